@@ -138,6 +138,8 @@ class Worker {
         LENJ_TEST_TIMES: undefined,
         // The Go programs of tests run for seconds, and compile for minutes.
         GOFLAGS: `${process.env.GOFLAGS ?? ""} -ldflags=-w '-gcflags=all=-N -l -dwarf=false'`,
+        // kubectl, and the compilers of Go and TypeScript, spend a third of a short run on collecting garbage.
+        GOGC: "400",
         PIP_COMPILE: "false",
         NODE_V8_COVERAGE: coverageDirectory,
         // Labs of tests never contact outside registries, and their pods reach nothing outside.

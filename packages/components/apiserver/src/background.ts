@@ -1,5 +1,7 @@
 // Loops beside the requests: compaction, the kubernetes service, repair of allocations. All belong to one task group.
+
 import type { TaskGroup } from "@lenj/base";
+import { whenAborted } from "@lenj/base";
 import { KubernetesService } from "./bootstrap/kubernetes-service.js";
 import { formatIP, type IPRange, usableAddresses } from "./core/ip-range.js";
 import type { ApiFaults } from "./faults/api-faults.js";
@@ -61,11 +63,5 @@ function firstAddress(range: IPRange): string {
 }
 
 export async function warm(feed: StoreFeed, signal: AbortSignal): Promise<void> {
-  await Promise.race([
-    feed.warm,
-    new Promise<void>((resolve) => {
-      if (signal.aborted) resolve();
-      else signal.addEventListener("abort", () => resolve(), { once: true });
-    }),
-  ]);
+  await Promise.race([feed.warm, whenAborted(signal)]);
 }

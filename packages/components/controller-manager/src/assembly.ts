@@ -2,7 +2,7 @@
 //
 // Owns:  informers, identities and controllers; close() ends them, work first.
 // Not:   the client (its maker closes it), who leads (see main.ts).
-import { type Clock, type Logger, type Random, TaskGroup } from "@lenj/base";
+import { type Clock, type Logger, type Random, TaskGroup, whenAborted } from "@lenj/base";
 import type { FailingReconcile, JournalReader } from "@lenj/base/journal";
 import { type ApiClient, type DiscoveryClient, InformerFactory } from "@lenj/client";
 import type { QueueMetrics } from "@lenj/controller-runtime";
@@ -90,7 +90,6 @@ export function createControllerManager(
 
 /** Rejects when the controller fails; ends quietly with the signal. */
 async function failureOf(failed: Promise<Error>, signal: AbortSignal): Promise<void> {
-  const stopped = new Promise<undefined>((resolve) => signal.addEventListener("abort", () => resolve(undefined), { once: true }));
-  const error = await Promise.race([failed, stopped]);
+  const error = await Promise.race([failed, whenAborted(signal)]);
   if (error !== undefined) throw error;
 }

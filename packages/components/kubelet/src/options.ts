@@ -1,5 +1,6 @@
 // Flags of the kubelet: upstream's names, units and defaults.
 
+import { attempt } from "@lenj/base";
 import { boolFlag, durationFlag, type FlagValues, intFlag, listFlag, mapFlag, parseDuration, stringFlag } from "@lenj/component-base";
 import { hostname } from "#host-identity";
 import { milliUnits, parseAmount, wholeUnits } from "./cgroups/core/amount.js";
@@ -211,11 +212,7 @@ function evictionProblems({ evictionHard, evictionSoft, evictionSoftGracePeriod 
   const signals = splitThresholds(evictionSoft).map(([signal]) => signal);
   const lacking = signals.filter((signal) => evictionSoftGracePeriod[signal] === undefined);
   const wrong = Object.entries(evictionSoftGracePeriod).filter(([, period]) => {
-    try {
-      return parseDuration(period) < 0;
-    } catch {
-      return true;
-    }
+    return attempt(() => parseDuration(period) < 0) ?? true;
   });
   return [
     ...unread.map(([signal, amount]) => `eviction threshold ${signal}: ${JSON.stringify(amount)} is neither a quantity nor a percentage`),

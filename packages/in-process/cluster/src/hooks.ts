@@ -1,6 +1,8 @@
 // A test's hooks, as interceptors of the api-server.
+
 import { newGenericServerResponse } from "@lenj/apimachinery";
 import type { InterceptedRequest, Interceptor } from "@lenj/apiserver/assembly";
+import { whenAborted } from "@lenj/base";
 import { serviceAccountUser } from "@lenj/faults";
 import type { Hook, HookedRequest, RequestFilter, RequestHandler } from "./hook-types.js";
 
@@ -28,7 +30,7 @@ export function interceptRequests(
     const request = selection.take(intercepted);
     if (request === undefined) return;
     const { signal } = intercepted;
-    const aborted = new Promise<void>((resolve) => signal.addEventListener("abort", () => resolve(), { once: true }));
+    const aborted = whenAborted(signal);
     const code = await Promise.race([codeOf(request), aborted]);
     signal.throwIfAborted();
     if (typeof code !== "number" || code < 400 || code > 599) return;

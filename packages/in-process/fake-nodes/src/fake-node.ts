@@ -3,7 +3,7 @@
 // Owns:  the node's runtime, and the kubelet that lives while the power is on.
 // N1. A powered-off node sends no requests. At power-on its kubelet finds its containers exited, as after a reboot.
 // N2. A node with nothing to do wakes for its lease only, and every few minutes for its status.
-import { type Clock, type Logger, type Random, TaskGroup } from "@lenj/base";
+import { type Clock, type Logger, type Random, TaskGroup, whenAborted } from "@lenj/base";
 import { type ApiClient, ApiError, intercept } from "@lenj/client";
 import {
   type ClusterView,
@@ -108,7 +108,7 @@ export class FakeNode {
   /** Resolves before the node is ready. */
   async start(): Promise<void> {
     const power = new AbortController();
-    const poweredOff = new Promise<undefined>((resolve) => power.signal.addEventListener("abort", () => resolve(undefined)));
+    const poweredOff = whenAborted(power.signal);
     const kubelet = new Kubelet(this.config, this.#kubeletPorts(whilePowered(this.ports.client, power.signal)));
     this.#power = power;
     this.#bootedAtMs = this.ports.clock.wallMs();

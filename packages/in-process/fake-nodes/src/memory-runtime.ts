@@ -2,7 +2,9 @@
 //
 // Owns:  sandboxes, containers and images of one node. It outlives kubelets, as a real one does.
 // T1. A call's effect is visible when it resolves. A spontaneous change is visible before it is reported.
+
 import type { Clock, Random, TaskGroup } from "@lenj/base";
+import { abortable } from "@lenj/base";
 import { encodeHex } from "@lenj/base/bytes";
 import { createHash } from "@lenj/base/hash";
 import {
@@ -202,17 +204,9 @@ export abstract class MemoryRuntime<W extends Workload = Workload>
     const container = this.#container(id);
     if (container.record.state !== "running") return;
     container.workload.stop(graceSeconds * 1000);
-    await new Promise<void>((resolve, reject) => {
-      const onAbort = (): void => {
-        container.onEnd.delete(onEnd);
-        reject(signal?.reason as Error);
-      };
-      const onEnd = (): void => {
-        signal?.removeEventListener("abort", onAbort);
-        resolve();
-      };
+    await abortable(signal, (onEnd) => {
       container.onEnd.add(onEnd);
-      signal?.addEventListener("abort", onAbort, { once: true });
+      return () => container.onEnd.delete(onEnd);
     });
   }
 

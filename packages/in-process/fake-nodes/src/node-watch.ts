@@ -1,4 +1,5 @@
 // The cluster view of all fake nodes in a process, with one shared watch per resource.
+import { unlessAborted } from "@lenj/base";
 import { InformerFactory, type InformerHandler, type KubeObject, resources } from "@lenj/client";
 import { type ClusterView, type ClusterViewPorts, type Watched, watched } from "@lenj/kubelet";
 import type { corev1, nodev1 } from "@lenj/proto/k8s";
@@ -51,12 +52,7 @@ export class NodeWatch {
 
   /** Resolves when pods, nodes and services are known; rejects with the signal's reason when aborted first. */
   whenSynced(signal: AbortSignal): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const onAbort = (): void => reject(signal.reason as Error);
-      if (signal.aborted) onAbort();
-      signal.addEventListener("abort", onAbort, { once: true });
-      this.#synced.then(resolve, reject).finally(() => signal.removeEventListener("abort", onAbort));
-    });
+    return unlessAborted(this.#synced, signal);
   }
 
   /** Whether the cluster has a node that really runs pods. */

@@ -2,7 +2,9 @@
 // awaiting a signature check costs more than the check itself. Callers check the claims, expiry included.
 // J1. The caller chooses the algorithm. A token whose header names another one is rejected.
 // Source: RFC 7515, RFC 7518 §3.
+
 import { constants, createHash, createHmac, createPublicKey, type KeyObject, sign, timingSafeEqual, verify } from "node:crypto";
+import { attempt } from "@lenj/base";
 
 export type JWTAlgorithm = `${"RS" | "PS" | "ES" | "HS"}${256 | 384 | 512}` | "EdDSA";
 export type JWTClaims = Readonly<Record<string, unknown>>;
@@ -66,9 +68,6 @@ function isSignature(key: JWTKey, data: Buffer, signature: Buffer): boolean {
     const expected = createSignature(key, data);
     return signature.length === expected.length && timingSafeEqual(signature, expected);
   }
-  try {
-    return verify(hashOf(key), data, keyOptions(key), signature);
-  } catch {
-    return false; // Node.js throws for an ECDSA signature of the wrong length.
-  }
+  // Node.js throws for an ECDSA signature of the wrong length.
+  return attempt(() => verify(hashOf(key), data, keyOptions(key), signature)) ?? false;
 }

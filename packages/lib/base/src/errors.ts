@@ -9,3 +9,10 @@ export function attempt<T>(read: () => T): T | undefined {
     return undefined;
   }
 }
+
+/** For a promise's `catch`: turns the errors that one of `tests` accepts into undefined. */
+export const ignoring =
+  (...tests: readonly ((error: unknown) => boolean)[]) =>
+  (error: unknown): undefined => {
+    if (!tests.some((isExpected) => isExpected(error))) throw error;
+  };

@@ -1,4 +1,7 @@
+export { readFilePart } from "./drivers/file-part.js";
 export { clientSecureContext, type TLSMaterial } from "./drivers/secure-context.js";
+export { closerOf } from "./drivers/server-closer.js";
 export { slowHandshakes } from "./drivers/slow-handshakes.js";
+export { fetchText, outcomeOf, readStart, readWhole } from "./drivers/streams.js";
 export { type TLSPeer, tlsPeerOf } from "./drivers/tls-peer.js";
 export * from "./portable.js";

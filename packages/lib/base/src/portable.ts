@@ -1,24 +1,26 @@
 // The exports that also run in a browser. index.ts adds those that need Node.js.
 
 export { SystemRandom } from "@lenj/base/system-random";
+export { abortable, unlessAborted, whenAborted } from "./async/abort.js";
 export { BoundedQueue } from "./async/bounded-queue.js";
 export { KeyedLock } from "./async/keyed-lock.js";
 export { Notifier } from "./async/notifier.js";
 export { finishSteps, type Steps } from "./async/steps.js";
 export { TaskGroup } from "./async/task-group.js";
-export { countBefore, groupBy, isRecord } from "./collections.js";
+export { countBefore, defined, getOrInsert, groupBy, isRecord } from "./collections.js";
 export { compareStrings } from "./compare-strings.js";
 export { Doorbell } from "./deprecated.js";
 export { SystemClock } from "./drivers/system-clock.js";
-export { attempt, messageOf } from "./errors.js";
+export { attempt, ignoring, messageOf } from "./errors.js";
 export { InvariantError, invariant, unreachable } from "./invariant.js";
+export { canonicalJSON, equalJSON } from "./json.js";
 export { componentAgent, kubernetesRelease, kubernetesVersion } from "./kubernetes-version.js";
 export { type LogFields, type Logger, silentLogger } from "./logger.js";
 export { formatIP, type IPAddress, type IPFamily, type IPRange, parseIP, parseIPRange, parseZonedIP } from "./net/ip-address.js";
 export type { OnceRequired } from "./once-required.js";
 export { unavailableInBrowser } from "./platform/unavailable.js";
 export { type Random, SeededRandom } from "./random/random.js";
-export { capitalize, plural } from "./text.js";
+export { capitalize, pathSegments, plural } from "./text.js";
 export { type Clock, delay, startDeadline, type Timer, timeoutReason } from "./time/clock.js";
 export { parseDurationNs } from "./time/duration.js";
 export { type ClockSpeed, FastClock, formatClockSpeed, parseClockSpeed, untilWall } from "./time/fast-clock.js";

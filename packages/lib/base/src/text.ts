@@ -2,3 +2,13 @@ export const capitalize = (text: string): string => text.charAt(0).toUpperCase()
 
 /** "1 node", "2 nodes". */
 export const plural = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? "" : "s"}`;
+
+/** The names in a path with slashes, after "." and ".." are resolved. */
+export function pathSegments(path: string): string[] {
+  const segments: string[] = [];
+  for (const segment of path.split("/")) {
+    if (segment === "..") segments.pop();
+    else if (segment !== "" && segment !== ".") segments.push(segment);
+  }
+  return segments;
+}

@@ -1,4 +1,5 @@
 // The names that an expression can use: variables, types and functions.
+import { getOrInsert } from "@lenj/base";
 import { conversions } from "./library/conversions.js";
 import { listFunctions } from "./library/lists.js";
 import { networkFunctions } from "./library/network.js";
@@ -24,9 +25,7 @@ export function createLibrary(extensions: readonly Overload[] = []): Library {
   const library = new Map<string, Overload[]>();
   const standard = [operators, conversions, textFunctions, listFunctions, timeFunctions, optionalFunctions, networkFunctions];
   for (const overload of [...standard.flat(), ...extensions]) {
-    const known = library.get(overload.name);
-    if (known === undefined) library.set(overload.name, [overload]);
-    else known.push(overload);
+    getOrInsert(library, overload.name, () => []).push(overload);
   }
   return library;
 }

@@ -3,12 +3,14 @@
 //   const environment = createEnvironment(createLibrary(), { variables: { object: dynType } });
 //   const program = compile("object.spec.replicas <= 5", environment);   // throws CelCompileError
 //   const { value, error, cost } = program.evaluate({ object });
+
+export { equalJSON } from "@lenj/base";
 export type { CallEstimate } from "./costs/call-estimates.js";
 export type { Range } from "./costs/range.js";
 export { createEnvironment, createLibrary, type Environment, type EnvironmentOptions, type Library } from "./environment.js";
 export { CelCostError, CelError, succeeds } from "./errors.js";
 export { escapeName, unescapeName } from "./field-names.js";
-export { equalJSON, LazyObject, toValue } from "./json-data.js";
+export { LazyObject, toValue } from "./json-data.js";
 export { FormatValue } from "./library/format-value.js";
 export { parseRequestURL } from "./library/request-url.js";
 export { isInt64 } from "./numbers.js";

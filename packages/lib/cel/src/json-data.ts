@@ -3,6 +3,7 @@
 // J1. What a schema says decides: numbers of `type: number` are doubles, texts with a time format are times.
 // J2. Data that no schema describes is taken as it looks.
 // Source: k8s.io/apiserver pkg/cel/common/valuesunstructured.go.
+import { equalJSON } from "@lenj/base";
 import { CelError } from "./errors.js";
 import { escapeName, unescapeName } from "./field-names.js";
 import { parseDuration, parseTimestamp } from "./library/time.js";
@@ -204,16 +205,4 @@ export class LazyObject extends MapValue {
   keys(): Iterable<Value> {
     return this.names;
   }
-}
-
-/** Strict equality of JSON data: null, an empty list and nothing are three things. */
-export function equalJSON(a: unknown, b: unknown): boolean {
-  if (a === b) return true;
-  if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;
-  if (Array.isArray(a) || Array.isArray(b)) {
-    return Array.isArray(a) && Array.isArray(b) && a.length === b.length && a.every((item, i) => equalJSON(item, b[i]));
-  }
-  const keys = Object.keys(a);
-  if (keys.length !== Object.keys(b).length) return false;
-  return keys.every((key) => Object.hasOwn(b, key) && equalJSON((a as Record<string, unknown>)[key], (b as Record<string, unknown>)[key]));
 }

@@ -1,5 +1,6 @@
 // Mistakes that only show in the text of literals: patterns, durations and times that cannot be read, and lists of mixed types.
 
+import { attempt } from "@lenj/base";
 import { CelError } from "./errors.js";
 import { type Clause, fillTemplate, refuse } from "./library/format-text.js";
 import { checkedTime, parseDuration, parseTimestamp } from "./library/time.js";
@@ -16,11 +17,7 @@ const isReadable: Readonly<Record<string, (literal: unknown) => boolean>> = {
 };
 
 function succeeds(parse: () => unknown): boolean {
-  try {
-    return parse() !== undefined;
-  } catch {
-    return false;
-  }
+  return attempt(() => parse() !== undefined) ?? false;
 }
 
 /** The first pattern of find() or findAll() that cannot be read, in Go's words. */

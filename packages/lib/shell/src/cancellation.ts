@@ -1,18 +1,12 @@
 // Stopping commands.
+import { unlessAborted } from "@lenj/base";
 import { allowListeners } from "@lenj/base/listeners";
 
 /** Rejects as soon as `signal` aborts, even if `work` ignores it. */
 export function untilAborted<T>(signal: AbortSignal, work: Promise<T> | T): Promise<T> {
   // Each nested command and each background job listens.
   allowListeners(signal);
-  return new Promise((resolve, reject) => {
-    const onAbort = (): void => reject(signal.reason);
-    if (signal.aborted) onAbort();
-    signal.addEventListener("abort", onAbort, { once: true });
-    void Promise.resolve(work)
-      .then(resolve, reject)
-      .finally(() => signal.removeEventListener("abort", onAbort));
-  });
+  return unlessAborted(Promise.resolve(work), signal);
 }
 
 /** A controller that also aborts with `parent`. Abort it when its work is done, to release the listener. */

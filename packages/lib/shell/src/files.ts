@@ -1,4 +1,5 @@
 // A file system in memory, for text files.
+import { pathSegments } from "@lenj/base";
 import type { FileSystem } from "./process.js";
 
 const reasons = {
@@ -20,14 +21,8 @@ export class FileError extends Error {
   }
 }
 
-export function resolvePath(cwd: string, path: string): string {
-  const names: string[] = [];
-  for (const name of (path.startsWith("/") ? path : `${cwd}/${path}`).split("/")) {
-    if (name === "..") names.pop();
-    else if (name !== "" && name !== ".") names.push(name);
-  }
-  return `/${names.join("/")}`;
-}
+export const resolvePath = (cwd: string, path: string): string =>
+  `/${pathSegments(path.startsWith("/") ? path : `${cwd}/${path}`).join("/")}`;
 
 export const baseName = (path: string): string => path.slice(path.lastIndexOf("/") + 1);
 

@@ -1,4 +1,4 @@
-export { carryCommand, commandProtocol } from "./command/open.js";
+export { carryCommand, commandProtocol, passOn } from "./command/open.js";
 export { type CommandStatus, exitStatus, failureStatus, parseStatus } from "./command/status.js";
 export { readTerminalSizes, type TerminalSize } from "./command/terminal-size.js";
 export { acceptCommand, type CommandStreams, type WantedStreams } from "./drivers/accept-command.js";

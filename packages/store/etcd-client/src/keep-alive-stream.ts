@@ -3,6 +3,7 @@
 // K1. Answers carry the lease's ID; several renewals of one lease in flight are answered in order.
 // K2. A broken stream fails all waiting renewals as UNAVAILABLE: renewing again is always safe.
 
+import { getOrInsert } from "@lenj/base";
 import { etcdserverpb } from "@lenj/proto/etcd";
 import { etcdErrorFromService } from "./call-once.js";
 import type { DuplexCall } from "./channel.js";
@@ -46,9 +47,7 @@ export class KeepAliveStream {
       signal.addEventListener("abort", onAbort, { once: true });
       const { call, endpoint, onLost } = (this.#stream ??= this.#connect());
       endpoint.wait(onLost);
-      const waiters = this.#waiting.get(id);
-      if (waiters === undefined) this.#waiting.set(id, [waiter]);
-      else waiters.push(waiter);
+      getOrInsert(this.#waiting, id, () => []).push(waiter);
       call.write({ ID: id });
     });
   }

@@ -1,14 +1,12 @@
+import { getOrInsert } from "@lenj/base";
+
 /** An object whose members are always those of the current target. */
 export function forwardTo<T extends object>(target: () => T): T {
   let owner: T | undefined;
   /** The owner's methods as they were given out: binding one anew at each call would show. */
   let bound = new Map<unknown, unknown>();
   const boundTo = (method: (...args: never) => unknown): unknown => {
-    let known = bound.get(method);
-    if (known === undefined) {
-      known = method.bind(owner);
-      bound.set(method, known);
-    }
+    const known = getOrInsert(bound, method, () => method.bind(owner));
     return known;
   };
   return new Proxy({} as T, {

@@ -1,4 +1,5 @@
 import { isIP } from "node:net";
+import { attempt } from "@lenj/base";
 import { type FlagValues, type LoggingChoice, type LogLevel, listFlag, parseDuration, stringFlag } from "@lenj/component-base";
 import { parseTokenOptions } from "./drivers/auth/token-options.js";
 import { unknownCipherSuite } from "./drivers/tls/cipher-suites.js";
@@ -207,9 +208,5 @@ export function parseRetention(mode: string, text: string): number {
   if (text === "") return 0;
   if (/^\d+$/.test(text)) return mode === "revision" ? Number(text) : Number(text) * 3_600_000;
   if (mode === "revision") return Number.NaN;
-  try {
-    return parseDuration(text);
-  } catch {
-    return Number.NaN;
-  }
+  return attempt(() => parseDuration(text)) ?? Number.NaN;
 }

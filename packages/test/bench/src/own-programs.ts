@@ -1,7 +1,7 @@
 // The programs that are measured: the bundles that labs and installations run, which `npm run bench` has built.
 import { existsSync } from "node:fs";
 import { lenjPath } from "@lenj/base/installation";
-import { v8FlagsOf } from "@lenj/base/programs";
+import { standaloneStoreFlags } from "@lenj/base/programs";
 
 let directory = lenjPath("dist/programs");
 
@@ -21,4 +21,4 @@ export function ownProgram(name: string): string {
 }
 
 /** What Node.js is given to run a store, as the store's README recommends. */
-export const storeArgs = (): string[] => ["--max-semi-space-size=4", ...v8FlagsOf(["store"]), ownProgram("store")];
+export const storeArgs = (): string[] => [...standaloneStoreFlags, ownProgram("store")];

@@ -1,5 +1,6 @@
 // `npm run bench -- rpc`: CPU time per operation of real processes on the lean gRPC driver and on grpc-js.
 // Only the measured side changes its driver; the other end of each connection stays on lean.
+
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { type ApiClient, createApiClient, type KubeObject, parseKubeconfig } from "@lenj/client";
@@ -8,8 +9,9 @@ import type { EtcdClient } from "@lenj/etcd-client";
 import { type GrpcDriverName, grpcDriverVariable } from "@lenj/grpc";
 import { configMap } from "./api/objects.js";
 import { ControlPlane } from "./cluster/control-plane.js";
-import { onInterrupt } from "./interrupts.js";
 import { readFlags } from "./read-flags.js";
+import { onInterrupt } from "./scratch.js";
+import { closeAllSessions } from "./sessions.js";
 import { BenchCluster } from "./store/cluster.js";
 import { inParallel, median } from "./store/load.js";
 
@@ -43,7 +45,7 @@ export async function benchRpc(argv: readonly string[]): Promise<void> {
   const directory = mkdtempSync(`${tmpdir()}/lenj-bench-`);
   const clients: (ApiClient | EtcdClient)[] = [];
   const cleanUp = async (): Promise<void> => {
-    await Promise.all([...clients.map((client) => client.close()), BenchCluster.closeAll(), ControlPlane.closeAll()]);
+    await Promise.all([...clients.map((client) => client.close()), closeAllSessions()]);
     rmSync(directory, { recursive: true, force: true });
   };
   const stopListening = onInterrupt(() => void cleanUp().then(() => process.exit(130)));

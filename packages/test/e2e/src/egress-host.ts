@@ -1,10 +1,12 @@
 // A host for labs with egress: network and mount namespaces of the test's own, whose default route leads to a second network namespace.
 // Nothing in either has an interface to the real host's network.
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readdirSync, readFileSync, readlinkSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
+import { attempt } from "@lenj/base";
 import { run, stop } from "./lab.js";
 
 /** Addresses of the outside. */
@@ -73,11 +75,10 @@ export class EgressHost {
     return readdirSync("/proc")
       .map(Number)
       .filter((pid) => {
-        try {
-          return readlinkSync(`/proc/${pid}/ns/net`) === namespace && readFileSync(`/proc/${pid}/cmdline`, "utf8").includes(text);
-        } catch {
-          return false;
-        }
+        return (
+          attempt(() => readlinkSync(`/proc/${pid}/ns/net`) === namespace && readFileSync(`/proc/${pid}/cmdline`, "utf8").includes(text)) ??
+          false
+        );
       });
   }
 

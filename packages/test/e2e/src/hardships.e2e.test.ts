@@ -1,5 +1,5 @@
 // Little memory, busy processors, bad links and full disks are felt by whom they are meant for, and are over when they are taken back.
-import { writeImageArchive } from "./image-archive.js";
+import { writeToolImage } from "./image-archive.js";
 import { describeLab, eventually, Lab, run } from "./lab.js";
 
 describeLab("hardships", () => {
@@ -102,10 +102,10 @@ describeLab("hardships", () => {
       await eventually("it to find what it wrote", async () => (await starts()) === "start\nstart\n");
       // A snapshot's record of running images has to get onto the node's disk.
       const version = async (): Promise<string> => (await own.kubectl(["exec", "tool", "--", "/busybox", "cat", "/version"])).stdout;
-      await own.mustLenj("image", "load", writeImageArchive(`${own.state}/..`, "first"));
+      await own.mustLenj("image", "load", writeToolImage(`${own.state}/..`, "first"));
       await own.must(["run", "tool", "--image=example.com/tool:1", `--overrides={"spec":{"terminationGracePeriodSeconds":1}}`]);
       await eventually("the first image to run", async () => (await version()) === "first");
-      await own.mustLenj("image", "load", writeImageArchive(`${own.state}/..`, "second"));
+      await own.mustLenj("image", "load", writeToolImage(`${own.state}/..`, "second"));
       await own.mustLenj("snapshot", "save", "moved");
       await own.mustLenj("rewind", "moved");
       await eventually("the pod to run again", async () => (await version()) !== "");

@@ -1,13 +1,15 @@
 // Drives a lab as a user does: by the `lenj` command and kubectl, and waits for conditions instead of time.
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { chmodSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname } from "node:path";
+import { outcomeOf } from "@lenj/base";
 import { lenjPath } from "@lenj/base/installation";
 import { programOf } from "@lenj/base/programs";
-import { describeNeeding, eventually, labNeeds, type Need } from "@lenj/base/testing";
+import { describeNeeding, eventually, labNeeds, type Need, stop } from "@lenj/base/testing";
 
-export { eventually };
+export { eventually, stop };
 
 export const repository = lenjPath();
 export const lenjProgram = programOf("cli");
@@ -38,29 +40,13 @@ export interface RunOptions {
 
 /** Runs a program to its end. Never throws for its exit code. */
 export function run(program: string, args: readonly string[], options: RunOptions = {}): Promise<Outcome> {
-  return new Promise((resolve) => {
-    const child = spawn(program, args, {
-      stdio: ["pipe", "pipe", "pipe"],
-      // Also for a test that builds its own environment.
-      env: { LENJ_EGRESS: "off", ...(options.env ?? process.env) },
-      cwd: options.cwd ?? repository,
-    });
-    const timer = setTimeout(() => child.kill("SIGKILL"), options.timeoutMs ?? 120_000);
-    let [stdout, stderr] = ["", ""];
-    child.stdout.setEncoding("utf8").on("data", (text: string) => {
-      stdout += text;
-    });
-    child.stderr.setEncoding("utf8").on("data", (text: string) => {
-      stderr += text;
-    });
-    child.stdin.on("error", () => {});
-    child.stdin.end(options.input ?? "");
-    child.once("error", (error) => resolve({ code: -1, stdout, stderr: error.message }));
-    child.once("close", (code) => {
-      clearTimeout(timer);
-      resolve({ code: code ?? -1, stdout, stderr });
-    });
-  });
+  const { cwd = repository, env = process.env, input = "", timeoutMs = 120_000 } = options;
+  // Also for a test that builds its own environment.
+  const child = spawn(program, args, { cwd, env: { LENJ_EGRESS: "off", ...env }, timeout: timeoutMs, killSignal: "SIGKILL" });
+  return outcomeOf(child, input).then(
+    (outcome) => ({ ...outcome, code: outcome.code ?? -1 }),
+    (error: Error) => ({ code: -1, stdout: "", stderr: error.message }),
+  );
 }
 
 /** What most end-to-end tests need. */
@@ -194,14 +180,6 @@ export function directoryForLab(name: string): string {
   const directory = mkdtempSync(`${tmpdir()}/lenj-${name}-`);
   if (process.env["LENJ_E2E_ROOTLESS"] === "1") chmodSync(directory, 0o777);
   return directory;
-}
-
-/** Ends a child and waits for it. */
-export async function stop(child: ChildProcess, signal: NodeJS.Signals = "SIGKILL"): Promise<void> {
-  if (child.exitCode !== null || child.signalCode !== null) return;
-  const ended = new Promise((resolve) => child.once("exit", resolve));
-  child.kill(signal);
-  await ended;
 }
 
 /** `describe` for tests of a lab, skipped unless the host has `e2eNeeds` and `moreNeeds`. */

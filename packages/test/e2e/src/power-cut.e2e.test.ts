@@ -1,7 +1,7 @@
 // What a command acknowledged is still there after a power cut of the host's disk. The tests share one lab, and run in order.
 import { existsSync, lstatSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { TestRegistry } from "@lenj/runtime/testing";
-import { writeImageArchive } from "./image-archive.js";
+import { writeToolImage } from "./image-archive.js";
 import { asOrdinaryUser, describeLab, eventually, Lab, repository } from "./lab.js";
 import { PowerCutDisk } from "./power-cut-disk.js";
 
@@ -73,7 +73,7 @@ describeLab("a power cut of the host", () => {
   const killed = new Set<string>();
 
   /** An image archive whose file /version has this text. */
-  const archiveOf = (version: string): string => writeImageArchive(disk.outside, version);
+  const archiveOf = (version: string): string => writeToolImage(disk.outside, version);
 
   /** Resolves with the digest. */
   async function push(version: string): Promise<string> {

@@ -1,6 +1,8 @@
 // A CPU limit for processes that are already running, and API load that counts every unexpected response.
+
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { Agent, request } from "node:https";
+import { fetchText } from "@lenj/base";
 import type { Lab } from "./lab.js";
 
 const periodUs = 100_000;
@@ -86,17 +88,10 @@ export class APILoad {
     this.requests += 1;
     const headers = { accept, "content-type": "application/json", ...(accept !== "application/json" && { "accept-encoding": "gzip" }) };
     try {
-      return await new Promise<string>((resolve, reject) => {
-        const sent = request(this.server + path, { method, headers, agent: this.agent }, (response) => {
-          const { statusCode = 0 } = response;
-          response.toArray().then((chunks: Buffer[]) => {
-            const text = Buffer.concat(chunks).toString();
-            if (statusCode < 300) resolve(text);
-            else reject(new Error(`${statusCode} ${text}`));
-          }, reject);
-        });
-        sent.on("error", reject).end(body && JSON.stringify(body));
-      });
+      const sent = request(this.server + path, { method, headers, agent: this.agent });
+      const { code, text } = await fetchText(sent, Number.POSITIVE_INFINITY, body && JSON.stringify(body));
+      if (code >= 300) throw new Error(`${code} ${text}`);
+      return text;
     } catch (error) {
       this.errors.push(`${method} ${path}: ${(error as Error).message}`);
       return undefined;

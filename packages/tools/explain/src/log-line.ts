@@ -1,4 +1,5 @@
 // The line of a process's log that tells of a decision. Pure.
+import { attempt } from "@lenj/base";
 
 /** A process, and what its lines about one object have: for each field the values that count. */
 export interface Decider {
@@ -30,9 +31,5 @@ export function findLine(log: string, { fields, since }: Decider): string | unde
 
 /** A process that was killed leaves half a line. */
 function parseLine(line: string): Readonly<Record<string, unknown>> | undefined {
-  try {
-    return JSON.parse(line) as Record<string, unknown>;
-  } catch {
-    return undefined;
-  }
+  return attempt(() => JSON.parse(line) as Record<string, unknown>);
 }

@@ -1,8 +1,10 @@
 // The namespace that kubectl would use. Upstream: client-go tools/clientcmd, loader.go.
+
 import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, dirname, join, resolve } from "node:path";
 import { parseYAML } from "@lenj/apimachinery/yaml";
+import { attempt } from "@lenj/base";
 import { type Mapping, mappingOf, mappingsOf, textOf } from "../lab-file/yaml-values.js";
 
 /** That of the kubeconfig that `lenj kubectl` uses: the user's if {@link hasUsersNamespace}, and otherwise that of the lab in `state`. */
@@ -58,9 +60,5 @@ function readAuthority(cluster: Mapping, directory: string): string {
 
 /** A file that is missing or damaged selects nothing. */
 function readConfig(file: string): Mapping {
-  try {
-    return mappingOf(parseYAML(readFileSync(file)).value);
-  } catch {
-    return {};
-  }
+  return attempt(() => mappingOf(parseYAML(readFileSync(file)).value)) ?? {};
 }

@@ -1,4 +1,5 @@
 // Serves the data interface on one WebSocket.
+import { attempt } from "@lenj/base";
 import type { WebSocket } from "ws";
 import { isRequest } from "../protocol/calls.js";
 import { Dispatcher, type Handler } from "../protocol/dispatcher.js";
@@ -23,9 +24,5 @@ export function serveSocket(socket: WebSocket, handlers: readonly Handler[]): vo
 }
 
 function parseOrUndefined(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
+  return attempt(() => JSON.parse(text));
 }

@@ -25,9 +25,6 @@ export function handle<C extends Channel, Params, Result, Item, Input>(
   return { channel, name, run };
 }
 
-export const untilAborted = (signal: AbortSignal): Promise<void> =>
-  new Promise((resolve) => (signal.aborted ? resolve() : signal.addEventListener("abort", () => resolve(), { once: true })));
-
 interface RunningCall {
   readonly channel: Channel;
   readonly stop: AbortController;

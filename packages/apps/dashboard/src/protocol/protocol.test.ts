@@ -1,5 +1,6 @@
+import { whenAborted } from "@lenj/base";
 import { defineCommand, defineQuery, defineStream, isRequest, type Request } from "./calls.js";
-import { Dispatcher, handle, untilAborted } from "./dispatcher.js";
+import { Dispatcher, handle } from "./dispatcher.js";
 import { DataSource } from "./source.js";
 
 const ticks = defineStream<string, string>("ticks");
@@ -12,7 +13,7 @@ function connect(source: DataSource) {
     handle(ticks, (first, { signal, emit }) => {
       seen.signals.push(signal);
       (seen.emit = emit)(first);
-      return untilAborted(signal);
+      return whenAborted(signal);
     }),
     handle(shell, (prompt, { signal, emit, onInput }) => {
       seen.signals.push(signal);

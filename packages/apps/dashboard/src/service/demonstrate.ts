@@ -1,4 +1,5 @@
 // What the dashboard's buttons do in the cluster: the same as the kubectl commands that they show.
+import { ignoring } from "@lenj/base";
 import { type ApiClient, isNotFound, type KubeObject, resources } from "@lenj/client";
 import { demonstration } from "../model/demonstrations.js";
 import type { Outcome } from "../protocol/commands.js";
@@ -22,9 +23,7 @@ export async function demonstrate(client: ApiClient, path: string, parameters: U
       await client.create<KubeObject>(resources.deployments, deployment(Number(parameters.get("replicas") ?? 1)));
       return { text: `deployment.apps/${name} created` };
     case "/deployment/delete":
-      await client.delete(resources.deployments, { namespace, name }, { propagationPolicy: "Background" }).catch((error: unknown) => {
-        if (!isNotFound(error)) throw error;
-      });
+      await client.delete(resources.deployments, { namespace, name }, { propagationPolicy: "Background" }).catch(ignoring(isNotFound));
       return { text: `deployment.apps "${name}" deleted` };
     default:
       return undefined;

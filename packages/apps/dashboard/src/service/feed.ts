@@ -2,14 +2,13 @@
 //
 // Owns: the informers, the stream of the lab's events, and the last state, which a new subscriber gets first.
 import { Quantity } from "@lenj/apimachinery";
-import { delay, messageOf, startDeadline } from "@lenj/base";
+import { delay, messageOf, startDeadline, whenAborted } from "@lenj/base";
 import { type InformerFactory, resources } from "@lenj/client";
 import { type HostFlow, LabError, problemsOf } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { DashboardMessage, HostRate, NodeView, PodView } from "../model/messages.js";
 import { viewPod } from "../model/pod-view.js";
 import type { Happening } from "../model/story.js";
-import { untilAborted } from "../protocol/dispatcher.js";
 import type { ReadAccess } from "./access.js";
 import { batchMs, createInformers } from "./object-streams.js";
 
@@ -139,7 +138,7 @@ export class DashboardFeed {
     try {
       const [status, flows] = await Promise.race([
         Promise.all([lab.status(), lab.flows().catch(noneIfUnsupported)]),
-        untilAborted(deadline.signal).then(() => Promise.reject(new Error("the lab is not responding"))),
+        whenAborted(deadline.signal).then(() => Promise.reject(new Error("the lab is not responding"))),
       ]);
       this.#rates = this.#ratesOf(flows);
       this.#flush();

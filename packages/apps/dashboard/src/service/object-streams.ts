@@ -1,11 +1,11 @@
 // Streams of objects, and of values that can only be polled.
 import { escapeFieldValue } from "@lenj/apimachinery";
-import { type Clock, delay, SeededRandom, type Timer } from "@lenj/base";
+import { type Clock, delay, SeededRandom, type Timer, whenAborted } from "@lenj/base";
 import { apiVersionOf, InformerFactory, type KubeObject, type ServedResource } from "@lenj/client";
 import { getRaw } from "@lenj/client/raw/read";
 import { type RawTransport, readBody } from "@lenj/client/raw/transport";
 import { resourcePath } from "@lenj/client/rest/resource-path";
-import { type CallContext, untilAborted } from "../protocol/dispatcher.js";
+import type { CallContext } from "../protocol/dispatcher.js";
 import type { ObjectChanges, ObjectSelection, ResourceTable } from "../protocol/reads.js";
 import type { ReadAccess } from "./access.js";
 import { scopeIn } from "./kinds.js";
@@ -54,7 +54,7 @@ export async function streamObjects(
     await informer.whenSynced(signal);
     informer.addHandler({ onAdd: (object) => onChange(object, object), onUpdate: onChange, onDelete: (object) => onChange(object) });
     flush();
-    await untilAborted(signal);
+    await whenAborted(signal);
   } finally {
     await informers.close();
     timer?.cancel();

@@ -1,10 +1,10 @@
 // Implements the queries and streams, in Node.js and in a worker. Nothing here changes the cluster.
 import { formatYAML } from "@lenj/apimachinery/yaml";
-import { delay } from "@lenj/base";
+import { delay, whenAborted } from "@lenj/base";
 import { dropManagedFields, resources } from "@lenj/client";
 import { getRaw } from "@lenj/client/raw/read";
 import { resourcePath } from "@lenj/client/rest/resource-path";
-import { type Handler, handle, untilAborted } from "../protocol/dispatcher.js";
+import { type Handler, handle } from "../protocol/dispatcher.js";
 import * as reads from "../protocol/reads.js";
 import type { ReadAccess } from "./access.js";
 import { DashboardFeed } from "./feed.js";
@@ -31,7 +31,7 @@ export function startReadService(access: ReadAccess): ReadService {
   feed.start();
   const handlers = [
     ...createInsightReads(access),
-    handle(reads.watchLab, (_, { signal, emit }) => untilAborted(signal).then(feed.subscribe(emit))),
+    handle(reads.watchLab, (_, { signal, emit }) => whenAborted(signal).then(feed.subscribe(emit))),
     handle(reads.watchCapabilities, (_, context) => poll(realClock, discoveryPollMs, context, () => lab.capabilities())),
     handle(reads.watchKinds, (_, context) => poll(realClock, discoveryPollMs, context, () => kinds.refresh(context.signal))),
     handle(reads.watchObjects, async (selection, context) =>

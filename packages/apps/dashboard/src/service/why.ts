@@ -1,4 +1,5 @@
 // Explains an object of any kind.
+import { attempt } from "@lenj/base";
 import { qualifiedResource, resources } from "@lenj/client";
 import { parseAbout } from "@lenj/explain";
 import { type Cause, conditionCause, warningCauses } from "@lenj/explain/cause";
@@ -26,11 +27,7 @@ export async function explainObject(access: ReadAccess, kinds: Kinds, ref: Objec
 }
 
 function canExplain(about: string): boolean {
-  try {
-    return parseAbout(about).kind.hasNoRules !== true;
-  } catch {
-    return false;
-  }
+  return attempt(() => parseAbout(about).kind.hasNoRules !== true) ?? false;
 }
 
 /** For a kind that `lenj why` has no rules for. */

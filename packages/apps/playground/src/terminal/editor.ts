@@ -1,4 +1,5 @@
 // Connects `edit FILE` and `kubectl edit` to the page's editor.
+import { abortable } from "@lenj/base";
 import { FileError, resolvePath } from "@lenj/shell/files";
 import type { Command, Process } from "@lenj/shell/process";
 
@@ -35,10 +36,7 @@ export class Editor {
     files.write(path, text);
     this.request = { id, path, isAwaited: true };
     try {
-      return await new Promise((resolve, reject) => {
-        this.#waiting.set(path, resolve);
-        signal.addEventListener("abort", () => reject(signal.reason), { once: true });
-      });
+      return await abortable(signal, (resolve) => void this.#waiting.set(path, resolve));
     } finally {
       this.#waiting.delete(path);
       this.request = undefined;

@@ -1,7 +1,7 @@
 // One APIService for each group and version that this server has, as clients of kube-aggregator expect.
 // Source: k8s.io/kube-aggregator pkg/controllers/autoregister; priorities: pkg/controlplane/apiserver/aggregator.go, cmd/kube-apiserver.
 import { isStatusError, semanticEqual } from "@lenj/apimachinery";
-import { type Clock, delay, type Logger, type TaskGroup } from "@lenj/base";
+import { type Clock, delay, type Logger, type TaskGroup, whenAborted } from "@lenj/base";
 import type { apiregistrationv1 } from "@lenj/proto/k8s";
 import type { KubeObject, ObjectReader, ObjectWriter, PostStartHook } from "../auth/ports.js";
 import type { DiscoveryGroup } from "../core/discovery.js";
@@ -122,7 +122,7 @@ export function followDefinitions(tasks: TaskGroup, { live, reader, writer, cloc
     let change = woken();
     const stop = live.observe(() => wake());
     signal.addEventListener("abort", () => wake(), { once: true });
-    await Promise.race([warm, new Promise((resolve) => signal.addEventListener("abort", resolve, { once: true }))]);
+    await Promise.race([warm, whenAborted(signal)]);
     while (!signal.aborted) {
       try {
         await sync(signal);

@@ -1,7 +1,9 @@
 // The ConfigMap kube-system/extension-apiserver-authentication: by it scheduler, controller-manager and extension servers know whose
 // certificates and which front proxies to believe. Each api-server adds what it believes itself.
 // Source: pkg/controlplane/controller/clusterauthenticationtrust.
-import { isStatusError } from "@lenj/apimachinery";
+
+import { hasReason } from "@lenj/apimachinery";
+import { ignoring } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { KubeObject, PostStartHook } from "../auth/ports.js";
 import { ensureNamespace } from "./system-objects.js";
@@ -35,9 +37,7 @@ export function clusterAuthenticationHook(authentication: ClusterAuthentication)
       if (found === undefined) {
         await ensureNamespace(reader, writer, namespace, signal);
         const object: ConfigMap = { apiVersion: "v1", kind: "ConfigMap", metadata: { name, namespace }, data };
-        await writer.create(configMaps, namespace, object, signal).catch((error: unknown) => {
-          if (!isStatusError(error, "AlreadyExists")) throw error;
-        });
+        await writer.create(configMaps, namespace, object, signal).catch(ignoring(hasReason("AlreadyExists")));
       } else if (Object.entries(data).some(([key, value]) => found.data?.[key] !== value)) {
         await writer.update(configMaps, namespace, { ...found, data } as ConfigMap, signal);
       }

@@ -5,8 +5,8 @@
 // K2. An address that means another machine to everyone (loopback, link-local) is no endpoint: without any other there are none.
 // Source: pkg/controlplane/reconcilers/lease.go, pkg/controlplane/controller/kubernetesservice.
 
-import { cloneJSON, isStatusError, semanticEqual } from "@lenj/apimachinery";
-import { type Clock, delay, type Logger } from "@lenj/base";
+import { cloneJSON, hasReason, isStatusError, semanticEqual } from "@lenj/apimachinery";
+import { type Clock, delay, ignoring, type Logger } from "@lenj/base";
 import { encodeUTF8 } from "@lenj/base/bytes";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import type { GroupResource, KubeObject, ObjectReader, ObjectWriter } from "../auth/ports.js";
@@ -156,11 +156,7 @@ export class KubernetesService {
   }
 
   async #create(resource: GroupResource, object: KubeObject, signal: AbortSignal): Promise<void> {
-    try {
-      await this.#options.writer.create(resource, "default", object, signal);
-    } catch (error) {
-      if (!isStatusError(error, "AlreadyExists")) throw error;
-    }
+    await this.#options.writer.create(resource, "default", object, signal).catch(ignoring(hasReason("AlreadyExists")));
   }
 }
 

@@ -1,6 +1,8 @@
 // What a request is about, read from its method, path and query alone.
 // Source: k8s.io/apiserver pkg/endpoints/request/requestinfo.go.
+
 import { queryBoolean } from "@lenj/apimachinery";
+import { attempt } from "@lenj/base";
 
 export interface RequestInfo {
   readonly isResourceRequest: boolean;
@@ -116,9 +118,5 @@ export function nameInFieldSelector(selector: string): string {
 
 /** Text with an invalid escape is returned unchanged. */
 export function percentDecode(segment: string): string {
-  try {
-    return decodeURIComponent(segment);
-  } catch {
-    return segment;
-  }
+  return attempt(() => decodeURIComponent(segment)) ?? segment;
 }

@@ -1,5 +1,7 @@
 // How far the caches are, and who waits for them to get further.
-import type { Clock, Timer } from "@lenj/base";
+
+import type { Clock } from "@lenj/base";
+import { abortable } from "@lenj/base";
 
 interface Waiter {
   readonly revision: number;
@@ -38,24 +40,18 @@ export class RevisionClock {
   waitFor(revision: number, options: { clock: Clock; timeoutMs: number; signal?: AbortSignal | undefined }): Promise<boolean> {
     if (revision <= this.#revision) return Promise.resolve(true);
     const { clock, timeoutMs, signal } = options;
-    return new Promise((resolve, reject) => {
-      if (signal?.aborted) return reject(signal.reason as Error);
-      let timer: Timer | undefined;
+    return abortable(signal, (resolve) => {
+      const leave = (): void => {
+        timer.cancel();
+        this.#waiters = this.#waiters.filter((candidate) => candidate.settle !== settle);
+      };
       const settle = (reached: boolean): void => {
-        timer?.cancel();
-        signal?.removeEventListener("abort", onAbort);
-        this.#waiters = this.#waiters.filter((candidate) => candidate !== waiter);
+        leave();
         resolve(reached);
       };
-      const onAbort = (): void => {
-        timer?.cancel();
-        this.#waiters = this.#waiters.filter((candidate) => candidate !== waiter);
-        reject(signal?.reason as Error);
-      };
-      const waiter: Waiter = { revision, settle };
-      this.#waiters.push(waiter);
-      timer = clock.after(timeoutMs, () => settle(false));
-      signal?.addEventListener("abort", onAbort, { once: true });
+      this.#waiters.push({ revision, settle });
+      const timer = clock.after(timeoutMs, () => settle(false));
+      return leave;
     });
   }
 }

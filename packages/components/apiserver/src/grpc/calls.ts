@@ -1,5 +1,7 @@
 // Calls of gRPC on the server's one way of requests: what they are about, and how they end.
+
 import { newBadRequest, newMethodNotSupported, StatusError, type Verb } from "@lenj/apimachinery";
+import { abortable } from "@lenj/base";
 import { type Bytes, encodeUTF8 } from "@lenj/base/bytes";
 import type { RpcCall, RpcFields, RpcServerStream, ServerStreamHandler, UnaryHandler } from "@lenj/grpc";
 import type { apiregistrationv1 } from "@lenj/proto/k8s";
@@ -224,14 +226,11 @@ const nothing = (): void => {};
 export async function writeMessage<Res>(stream: RpcServerStream<Res>, message: Res, signal: AbortSignal): Promise<void> {
   signal.throwIfAborted();
   if (stream.write(message)) return;
-  await new Promise<void>((resolve, reject) => {
-    const onAbort = (): void => reject(signal.reason as Error);
-    signal.addEventListener("abort", onAbort, { once: true });
+  await abortable(signal, (resolve) => {
     // Several may wait: both outputs of a command, say.
     const others = stream.onDrain;
     stream.onDrain = () => {
       stream.onDrain = nothing;
-      signal.removeEventListener("abort", onAbort);
       others();
       resolve();
     };

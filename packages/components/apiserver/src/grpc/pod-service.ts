@@ -1,6 +1,8 @@
 // lenj.api.v1.PodService: logs, exec, attach and port-forward, on the handlers that REST uses too.
+
 import { PassThrough, type Readable, Writable } from "node:stream";
 import { newBadRequest, newInternalError, newServiceUnavailable } from "@lenj/apimachinery";
+import { whenAborted } from "@lenj/base";
 import type { DuplexHandler, RpcDuplexStream, ServerStreamHandler } from "@lenj/grpc";
 import type {
   CommandRequest,
@@ -42,7 +44,7 @@ export function createPodService(context: HandlerContext, pipeline: Pipeline): P
           if (isOn) query.set(name, "true");
         await withPodConnection(context, call, { query, protocol: commandProtocol }, async (connection) => {
           begin();
-          const ended = new Promise<void>((resolve) => call.signal.addEventListener("abort", () => resolve(), { once: true }));
+          const ended = whenAborted(call.signal);
           const say = (value: CommandResponse): Promise<void> => writeMessage(stream, value, call.signal);
           const [stdout, stderr] = (["stdout", "stderr"] as const).map(($case) =>
             sink((bytes) => say({ message: { $case, value: bytes } })),

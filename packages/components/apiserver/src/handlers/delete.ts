@@ -1,5 +1,7 @@
 // Deletes, of one object and of collections. Source: k8s.io/apiserver pkg/registry/generic/registry/store.go Delete, DeleteCollection.
-import { beforeDelete, cloneJSON, type DeleteOptions, isStatusError, newInvalid, validateDeleteOptions } from "@lenj/apimachinery";
+
+import { beforeDelete, cloneJSON, type DeleteOptions, hasReason, newInvalid, validateDeleteOptions } from "@lenj/apimachinery";
+import { ignoring } from "@lenj/base";
 import type { CachedObject } from "../core/cached-object.js";
 import type { ListOptions, ListResult } from "../core/list-options.js";
 import type { Change } from "../resources/object-store.js";
@@ -67,11 +69,9 @@ export async function deleteCollection(
   const work = async (): Promise<void> => {
     for (const state of waiting) {
       call.signal.throwIfAborted();
-      try {
-        await deleteObject(context, { ...call, namespace: state.namespace, name: state.name }, options);
-      } catch (error) {
-        if (!isStatusError(error, "NotFound")) throw error;
-      }
+      await deleteObject(context, { ...call, namespace: state.namespace, name: state.name }, options).catch(
+        ignoring(hasReason("NotFound")),
+      );
     }
   };
   await Promise.all(Array.from({ length: collectionWorkers }, work));

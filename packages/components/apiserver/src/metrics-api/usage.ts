@@ -1,5 +1,6 @@
 // Usage of nodes and pods as metrics.k8s.io tells it, from what a kubelet says of itself. Pure.
 // Source: metrics-server pkg/api, k8s.io/kubelet pkg/apis/stats/v1alpha1.
+import { defined } from "@lenj/base";
 import type { corev1, metav1, metricsv1beta1 } from "@lenj/proto/k8s";
 
 /** The part of a kubelet's /stats/summary that is read here. */
@@ -45,9 +46,6 @@ function usageOf({ cpu, memory }: Usage): Record<string, string> | undefined {
 
 function about({ name, namespace, labels, creationTimestamp }: metav1.ObjectMeta = {}): metav1.ObjectMeta {
   return {
-    ...(name !== undefined && { name }),
-    ...(namespace !== undefined && { namespace }),
-    ...(labels !== undefined && { labels }),
-    ...(creationTimestamp !== undefined && { creationTimestamp }),
+    ...defined({ name, namespace, labels, creationTimestamp }),
   };
 }

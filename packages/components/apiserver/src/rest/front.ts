@@ -1,5 +1,7 @@
 // The REST front: reads requests off exchanges, and answers them by what the handlers return.
+
 import { newMethodNotSupported, StatusError } from "@lenj/apimachinery";
+import { attempt } from "@lenj/base";
 import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
 import { parseDuration } from "@lenj/component-base";
 import type { Aggregator } from "../aggregation/aggregator.js";
@@ -129,11 +131,7 @@ function arrivalOf(exchange: Exchange): Arrival {
 function timeoutOf(query: URLSearchParams): number | undefined {
   const text = query.get("timeout");
   if (!text) return undefined;
-  try {
-    return parseDuration(text);
-  } catch {
-    return Number.NaN;
-  }
+  return attempt(() => parseDuration(text)) ?? Number.NaN;
 }
 
 /** What all answers carry is known for sure only when one begins. */

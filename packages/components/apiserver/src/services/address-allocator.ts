@@ -1,8 +1,10 @@
 // Cluster IPs of services. An IPAddress object named like the address is the allocation: creating it takes the address, deleting it
 // gives it back, and the store lets only one creator win, however many api-servers there are.
 // Source: pkg/registry/core/service/ipallocator (IPAddress allocator), KEP-1880.
-import { isStatusError } from "@lenj/apimachinery";
+
+import { hasReason, isStatusError } from "@lenj/apimachinery";
 import type { Random } from "@lenj/base";
+import { ignoring } from "@lenj/base";
 import type { networkingv1 } from "@lenj/proto/k8s";
 import type { ObjectReader, ObjectWriter } from "../auth/ports.js";
 import { formatIP, type IPFamily, type IPRange, isUsable, parseIP, staticBand, usableAddresses } from "../core/ip-range.js";
@@ -80,11 +82,7 @@ export class AddressAllocator {
   }
 
   async release(address: string): Promise<void> {
-    try {
-      await this.tools.writer.delete(ipAddresses, undefined, address);
-    } catch (error) {
-      if (!isStatusError(error, "NotFound")) throw error;
-    }
+    await this.tools.writer.delete(ipAddresses, undefined, address).catch(ignoring(hasReason("NotFound")));
   }
 
   async #search(low: bigint, length: bigint, about: { owner: AddressOwner; dryRun: boolean }): Promise<string | undefined> {

@@ -4,8 +4,8 @@
 // Not:   the other ServiceCIDRs, and when a range may go: that is the controller-manager's.
 // SR1. Nothing is given out of a range that is on its way out.
 // Source: pkg/registry/core/service/ipallocator/cidrallocator.go, pkg/controlplane/controller/defaultservicecidr.
-import { isStatusError } from "@lenj/apimachinery";
-import { type Clock, delay, type Logger } from "@lenj/base";
+import { hasReason, isStatusError } from "@lenj/apimachinery";
+import { type Clock, delay, ignoring, type Logger } from "@lenj/base";
 import type { networkingv1 } from "@lenj/proto/k8s";
 import type { ObjectReader } from "../auth/ports.js";
 import { type IPFamily, type IPRange, parseIPRange } from "../core/ip-range.js";
@@ -93,11 +93,8 @@ export class DefaultServiceCIDR {
       metadata: { name: defaultName },
       spec: { cidrs: [...cidrs] },
     };
-    try {
-      return await this.ports.writer.create<networkingv1.ServiceCIDR>(serviceCIDRs, undefined, object, signal);
-    } catch (error) {
-      if (isStatusError(error, "AlreadyExists")) return undefined;
-      throw error;
-    }
+    return await this.ports.writer
+      .create<networkingv1.ServiceCIDR>(serviceCIDRs, undefined, object, signal)
+      .catch(ignoring(hasReason("AlreadyExists")));
   }
 }

@@ -1,5 +1,5 @@
 // The storage port in memory: a key space with revisions, history, compaction and watches. For tests and simulations.
-import { BoundedQueue } from "@lenj/base";
+import { BoundedQueue, getOrInsert } from "@lenj/base";
 import {
   type ListPage,
   type ListRange,
@@ -99,9 +99,7 @@ export class MemoryStorage implements ObjectStorage {
     this.#revision += 1;
     const change: StorageChange = { type, key, value, revision: this.#revision };
     this.#history.push(change);
-    const ofKey = this.#keys.get(key);
-    if (ofKey === undefined) this.#keys.set(key, [change]);
-    else ofKey.push(change);
+    getOrInsert(this.#keys, key, () => []).push(change);
     for (const { prefix, queue } of this.#watches)
       if (key.startsWith(prefix)) queue.offer({ revision: change.revision, changes: [change] });
     return { done: true, revision: this.#revision };

@@ -1,13 +1,16 @@
 // The api-server as a process with a real store, certificates and kubectl, all in a temporary folder. For tests.
+
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { request } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
 import { programOf } from "@lenj/base/programs";
-import { freePort, type Need } from "@lenj/base/testing";
-import { createAuthority, issueCertificate } from "@lenj/component-base/pki";
+import { eventually, freeMemberAddress, freePort, type MemberAddress, memberFlags, type Need, stop } from "@lenj/base/testing";
+import { formatKubeconfig } from "@lenj/client";
+import { writeTestCredentials } from "@lenj/component-base/testing";
 
 const run = promisify(execFile);
 const main = programOf("apiserver");
@@ -20,28 +23,10 @@ export interface StoreKind {
   readonly members?: number;
 }
 
-interface MemberPorts {
-  readonly store: number;
-  readonly peer: number;
-}
-
 export interface ServerPorts {
   readonly rest: number;
   readonly grpc: number;
 }
-
-export const storeFlags = (folder: string, all: readonly MemberPorts[], position: number): string[] => {
-  const { store, peer } = all[position] as MemberPorts;
-  return [
-    `--name=s${position}`,
-    `--data-dir=${folder}/store-${position}`,
-    `--listen-client-urls=http://127.0.0.1:${store}`,
-    `--advertise-client-urls=http://127.0.0.1:${store}`,
-    `--listen-peer-urls=http://127.0.0.1:${peer}`,
-    `--initial-advertise-peer-urls=http://127.0.0.1:${peer}`,
-    `--initial-cluster=${all.map((member, other) => `s${other}=http://127.0.0.1:${member.peer}`).join()}`,
-  ];
-};
 
 export const ownStore: StoreKind = {
   name: "lenj-store",
@@ -50,14 +35,7 @@ export const ownStore: StoreKind = {
 };
 export const stores: readonly StoreKind[] = [{ name: "etcd", needs: ["etcd"], command: (flags) => ["etcd", flags] }, ownStore];
 
-export async function until(check: () => Promise<boolean> | boolean, what: string): Promise<void> {
-  const end = Date.now() + 60_000;
-  while (Date.now() < end) {
-    if (await Promise.resolve(check()).catch(() => false)) return;
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
-  throw new Error(`Waited in vain: ${what}`);
-}
+export const until = (check: () => Promise<boolean> | boolean, what: string): Promise<unknown> => eventually(what, check);
 
 /** One cluster: a store, an api-server, certificates, all in a temporary folder. */
 export class ProcessCluster implements AsyncDisposable {
@@ -65,7 +43,8 @@ export class ProcessCluster implements AsyncDisposable {
   readonly #logs: string[] = [];
   /** `store` is the first member's. */
   ports = { store: 0, rest: 0, grpc: 0 };
-  #members: MemberPorts[] = [];
+  #members: MemberAddress[] = [];
+  #serverFlags: readonly string[] = [];
   pem = { ca: "", cert: "", key: "" };
 
   private constructor(
@@ -78,9 +57,9 @@ export class ProcessCluster implements AsyncDisposable {
   static async start(kind: StoreKind, flags: (folder: string) => Promise<readonly string[]> = async () => []): Promise<ProcessCluster> {
     const cluster = new ProcessCluster(await mkdtemp(join(tmpdir(), "lenj-apiserver-")), kind, flags);
     try {
-      await cluster.#makeCertificates();
-      for (let count = kind.members ?? 1; count > 0; count -= 1) cluster.#members.push({ store: await freePort(), peer: await freePort() });
-      cluster.ports = { store: cluster.#members[0]?.store ?? 0, rest: await freePort(), grpc: await freePort() };
+      ({ admin: cluster.pem, serverFlags: cluster.#serverFlags } = await writeTestCredentials(cluster.folder));
+      for (let n = 0; n < (kind.members ?? 1); n += 1) cluster.#members.push(await freeMemberAddress(`store-${n}`));
+      cluster.ports = { store: Number(cluster.#members[0]?.clientURL.split(":")[2]), rest: await freePort(), grpc: await freePort() };
       cluster.startStore();
       await cluster.startServer();
       return cluster;
@@ -98,12 +77,12 @@ export class ProcessCluster implements AsyncDisposable {
   members: readonly ChildProcess[] = [];
 
   get storeEndpoints(): string[] {
-    return this.#members.map(({ store }) => `http://127.0.0.1:${store}`);
+    return this.#members.map(({ clientURL }) => clientURL);
   }
 
   /** The flags with which `lenj-store restore` creates the first member's data directory. */
   get restoreFlags(): string[] {
-    return storeFlags(this.folder, this.#members, 0).filter((flag) => !/^--(listen|advertise)-/.test(flag));
+    return this.#flagsOf(this.#members[0] as MemberAddress).filter((flag) => !/^--(listen|advertise)-/.test(flag));
   }
 
   /** What all processes have logged so far. */
@@ -112,7 +91,7 @@ export class ProcessCluster implements AsyncDisposable {
   }
 
   startStore(): void {
-    this.members = this.#members.map((_, position) => this.#spawn(...this.kind.command(storeFlags(this.folder, this.#members, position))));
+    this.members = this.#members.map((member) => this.#spawn(...this.kind.command(this.#flagsOf(member))));
     this.store = this.members[0] as ChildProcess;
   }
 
@@ -131,13 +110,9 @@ export class ProcessCluster implements AsyncDisposable {
     const server = this.#spawn(process.execPath, [
       main,
       `--etcd-servers=${this.storeEndpoints.join()}`,
-      "--bind-address=127.0.0.1",
+      ...this.#serverFlags,
       `--secure-port=${ports.rest}`,
       `--grpc-port=${ports.grpc}`,
-      `--client-ca-file=${folder}/ca.crt`,
-      `--tls-cert-file=${folder}/server.crt`,
-      `--tls-private-key-file=${folder}/server.key`,
-      "--service-cluster-ip-range=10.96.0.0/16",
       "--disable-admission-plugins=ServiceAccount",
       "--log-format=text",
       ...(await this.flags(folder)),
@@ -186,11 +161,7 @@ export class ProcessCluster implements AsyncDisposable {
         },
         (response) => {
           options.onOpen?.();
-          const chunks: Buffer[] = [];
-          response.on("data", (chunk: Buffer) => chunks.push(chunk));
-          response.on("end", () =>
-            resolve({ code: response.statusCode ?? 0, headers: response.headers, body: Buffer.concat(chunks).toString("utf8") }),
-          );
+          text(response).then((body) => resolve({ code: response.statusCode ?? 0, headers: response.headers, body }), reject);
         },
       );
       sent.on("error", reject);
@@ -203,6 +174,10 @@ export class ProcessCluster implements AsyncDisposable {
     await rm(this.folder, { recursive: true, force: true });
   }
 
+  #flagsOf(member: MemberAddress): string[] {
+    return memberFlags(member, `${this.folder}/${member.name}`, this.#members);
+  }
+
   #spawn(program: string, args: readonly string[]): ChildProcess {
     const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] });
     for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk: Buffer) => this.#logs.push(chunk.toString("utf8")));
@@ -210,56 +185,15 @@ export class ProcessCluster implements AsyncDisposable {
     return child;
   }
 
-  async #makeCertificates(): Promise<void> {
-    const nowMs = Date.now();
-    const authority = await createAuthority({ commonName: "lenj-test-ca", validDays: 1, nowMs });
-    const server = await issueCertificate(authority, {
-      commonName: "kube-apiserver",
-      dnsNames: ["localhost"],
-      ipAddresses: ["127.0.0.1"],
-      usages: ["server"],
-      validDays: 1,
-      nowMs,
-    });
-    const admin = await issueCertificate(authority, {
-      commonName: "admin",
-      organizations: ["system:masters"],
-      usages: ["client"],
-      validDays: 1,
-      nowMs,
-    });
-    this.pem = { ca: authority.cert, cert: admin.cert, key: admin.key };
-    const files = {
-      "ca.crt": authority.cert,
-      "server.crt": server.cert,
-      "server.key": server.key,
-      "admin.crt": admin.cert,
-      "admin.key": admin.key,
-    };
-    for (const [name, text] of Object.entries(files)) await writeFile(join(this.folder, name), text);
-  }
-
   async writeKubeconfig(): Promise<void> {
-    const { folder } = this;
-    const config = {
-      apiVersion: "v1",
-      kind: "Config",
-      "current-context": "c",
-      clusters: [{ name: "c", cluster: { server: `https://127.0.0.1:${this.ports.rest}`, "certificate-authority": `${folder}/ca.crt` } }],
-      users: [{ name: "c", user: { "client-certificate": `${folder}/admin.crt`, "client-key": `${folder}/admin.key` } }],
-      contexts: [{ name: "c", context: { cluster: "c", user: "c" } }],
-    };
-    await writeFile(join(folder, "kubeconfig"), JSON.stringify(config));
+    const server = `https://127.0.0.1:${this.ports.rest}`;
+    await writeFile(join(this.folder, "kubeconfig"), formatKubeconfig({ cluster: "c", user: "c", server, ...this.pem }));
   }
 }
 
 export async function ended(child: ChildProcess, signal: NodeJS.Signals): Promise<number | null> {
-  if (child.exitCode === null && child.signalCode === null) {
-    const exit = new Promise((resolve) => child.once("exit", resolve));
-    child.kill(signal);
-    const timer = setTimeout(() => child.kill("SIGKILL"), 15_000);
-    await exit;
-    clearTimeout(timer);
-  }
+  const timer = setTimeout(() => child.kill("SIGKILL"), 15_000);
+  await stop(child, signal);
+  clearTimeout(timer);
   return child.exitCode;
 }

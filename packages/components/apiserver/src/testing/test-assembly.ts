@@ -1,7 +1,7 @@
 // The api-server's own assembly on a store in memory, without what runs beside the requests: for tests of handlers and fronts.
 import type { ResourceDeclaration } from "@lenj/apimachinery";
 import { createSchemaRegistry, type SchemaRegistry } from "@lenj/apimachinery/schema";
-import { type Clock, type Logger, SeededRandom, silentLogger } from "@lenj/base";
+import { type Clock, defined, type Logger, SeededRandom, silentLogger } from "@lenj/base";
 import { ManualClock } from "@lenj/base/testing";
 import { HealthChecks } from "@lenj/component-base";
 import { loadSchemaTable } from "@lenj/proto/k8s-schema";
@@ -61,9 +61,7 @@ export async function startTestAssembly(options: TestAssemblyOptions = {}): Prom
       ...settings,
       declarations,
       admission: { ...settings.admission, ...(typeof plugins !== "string" && { plugins }) },
-      ...(options.components !== undefined && { components: options.components }),
-      ...(options.kubelets !== undefined && { kubelets: options.kubelets }),
-      ...(options.serviceRanges !== undefined && { serviceRanges: options.serviceRanges }),
+      ...defined({ components: options.components, kubelets: options.kubelets, serviceRanges: options.serviceRanges }),
       ...(authorizer !== undefined && {
         createAuth: () => Promise.resolve({ ...openAuth, authorizer, reviews: reviewsBy(authorizer, clock) }),
       }),

@@ -1,6 +1,6 @@
 // Equality against the text that it stands for.
-import { SeededRandom } from "@lenj/base";
-import { canonicalJSON, isSameJSON } from "./canonical-json.js";
+import { canonicalJSON, SeededRandom } from "@lenj/base";
+import { isSameJSON } from "./canonical-json.js";
 
 const random = new SeededRandom(14);
 const leaves = [undefined, null, 0, 1, "", "a", true, false] as const;

@@ -1,14 +1,3 @@
-/** JSON with sorted keys and without undefined members, so that equal values give equal text. */
-export function canonicalJSON(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(canonicalJSON).join(",")}]`;
-  if (typeof value !== "object" || value === null) return JSON.stringify(value) ?? "null";
-  const members = Object.entries(value)
-    .filter(([, member]) => member !== undefined)
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([key, member]) => `${JSON.stringify(key)}:${canonicalJSON(member)}`);
-  return `{${members.join(",")}}`;
-}
-
 /** Equal as JSON, whatever the order of keys. Goes no further than the first difference: caches ask it for each change of an object. */
 export function isSameJSON(a: unknown, b: unknown): boolean {
   if (a === b) return true;

@@ -1,4 +1,5 @@
 // The pod that an owner makes from its template. Source: pkg/controller/controller_utils.go GetPodFromTemplate.
+import { defined } from "@lenj/base";
 import type { KubeObject } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { controllerReference, type OwnerKind } from "./owner.js";
@@ -14,10 +15,7 @@ export function podFromTemplate(owner: KubeObject, template: corev1.PodTemplateS
     kind: "Pod",
     metadata: {
       generateName: `${name.slice(0, GENERATE_NAME_MAX - 1)}-`,
-      ...(namespace !== undefined && { namespace }),
-      ...(labels !== undefined && { labels }),
-      ...(annotations !== undefined && { annotations }),
-      ...(finalizers !== undefined && { finalizers }),
+      ...defined({ namespace, labels, annotations, finalizers }),
       ownerReferences: [controllerReference(owner, kind)],
     },
     ...(template.spec !== undefined && { spec: template.spec }),

@@ -1,6 +1,6 @@
 // Hash of a pod template, the suffix of ReplicaSet names. Source: pkg/controller ComputeHash (32-bit FNV-1a, safe encoded).
 // The bytes hashed are ours (canonical JSON): the hash needs to be stable, not equal to another implementation's.
-import { canonicalJSON } from "./canonical-json.js";
+import { canonicalJSON } from "@lenj/base";
 
 const SAFE_LETTERS = "bcdfghjklmnpqrstvwxz2456789";
 

@@ -2,11 +2,12 @@
 //
 // TR1. The patch and, for StatefulSets, the hash are byte for byte upstream's, so that a change of the controller-manager starts no rollout.
 // Source: pkg/controller/history/controller_history.go.
+
 import { type JSONObject, semanticEqual } from "@lenj/apimachinery";
+import { canonicalJSON, defined } from "@lenj/base";
 import { isAlreadyExists, resources } from "@lenj/client";
 import type { Action, ActionFailure } from "@lenj/controller-runtime";
-import type { appsv1, corev1 } from "@lenj/proto/k8s";
-import { canonicalJSON } from "./canonical-json.js";
+import type { appsv1, corev1, metav1 } from "@lenj/proto/k8s";
 import { fnv1, safeEncode } from "./template-hash.js";
 
 /** On pods: the revision that they were made from. */
@@ -20,6 +21,18 @@ interface TemplatePatch {
 export function revisionData(template: corev1.PodTemplateSpec): JSONObject {
   const patch: TemplatePatch = { spec: { template: { $patch: "replace", ...template } } };
   return JSON.parse(canonicalJSON(patch)) as JSONObject;
+}
+
+export function revisionOf(
+  set: appsv1.DaemonSet | appsv1.StatefulSet,
+  own: { name: string; labels: Record<string, string>; owner: metav1.OwnerReference },
+  revision: number,
+): appsv1.ControllerRevision {
+  const { namespace, annotations = {} } = set.metadata ?? {};
+  const template = set.spec?.template ?? {};
+  const labels = { ...template.metadata?.labels, ...own.labels };
+  const metadata = defined({ name: own.name, namespace, labels, annotations: { ...annotations }, ownerReferences: [own.owner] });
+  return { apiVersion: "apps/v1", kind: "ControllerRevision", metadata, data: revisionData(template), revision };
 }
 
 /** Undefined: the revision holds something else. */

@@ -2,7 +2,9 @@
 //
 // K1. While a token is good it is shown, also when no new one is to be had.
 // Source: k8s.io/controller-manager pkg/clientbuilder/client_builder_dynamic.go.
+
 import type { Clock } from "@lenj/base";
+import { ignoring } from "@lenj/base";
 import { type ApiClient, isAlreadyExists, isNotFound, type KubeObject, type RenewedToken, resources, unavailableError } from "@lenj/client";
 import type { authenticationv1 } from "@lenj/proto/k8s";
 
@@ -79,8 +81,6 @@ export class AccountToken implements RenewedToken {
 
   async #createAccount(): Promise<void> {
     const account = { apiVersion: "v1", kind: "ServiceAccount", metadata: { namespace, name: this.account } };
-    await this.client.create(resources.serviceAccounts, account).catch((error: unknown) => {
-      if (!isAlreadyExists(error)) throw error;
-    });
+    await this.client.create(resources.serviceAccounts, account).catch(ignoring(isAlreadyExists));
   }
 }

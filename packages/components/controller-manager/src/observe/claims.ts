@@ -1,4 +1,5 @@
 // What an owner may claim. Source: pkg/controller/controller_ref_manager.go.
+import { ignoring } from "@lenj/base";
 import { type ApiClient, type GroupVersionResource, isNotFound, type KubeObject } from "@lenj/client";
 import { type Claims, type Membership, planClaims } from "../core/owner.js";
 
@@ -20,9 +21,6 @@ export async function observeClaims<T extends KubeObject>(
   if (claims.adopt.length === 0) return claims;
   const { namespace, name = "", uid } = owner.metadata ?? {};
   const key = { name, ...(namespace !== undefined && { namespace }) };
-  const live = await client.get<KubeObject>(resource, key, { signal }).catch((error: unknown) => {
-    if (isNotFound(error)) return undefined;
-    throw error;
-  });
+  const live = await client.get<KubeObject>(resource, key, { signal }).catch(ignoring(isNotFound));
   return live?.metadata?.uid === uid && live?.metadata?.deletionTimestamp === undefined ? claims : { ...claims, adopt: [] };
 }

@@ -1,5 +1,5 @@
 // Who may use a route. Pure.
-import { type IPRange, parseIP } from "@lenj/base";
+import { type IPRange, parseIP, pathSegments } from "@lenj/base";
 
 export interface BasicAuth {
   readonly realm: string;
@@ -38,10 +38,6 @@ export function normalizePath(path: string): string {
   const decoded = path
     .replace(/#.*/s, "")
     .replace(/%([0-7][0-9a-f])/gi, (_, code: string) => String.fromCharCode(Number.parseInt(code, 16)));
-  const segments: string[] = [];
-  for (const segment of decoded.split("/")) {
-    if (segment === "..") segments.pop();
-    else if (segment !== "" && segment !== ".") segments.push(segment);
-  }
+  const segments = pathSegments(decoded);
   return `/${segments.join("/")}${segments.length > 0 && /\/\.{0,2}$/.test(decoded) ? "/" : ""}`;
 }

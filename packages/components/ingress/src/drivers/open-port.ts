@@ -1,4 +1,5 @@
 // One listening port. It speaks HTTP/1.1 and HTTP/2: by ALPN with TLS, and by prior knowledge without. Closing it lets active requests finish.
+import { once } from "node:events";
 import { createServer as createHTTP1Server, IncomingMessage } from "node:http";
 import { createServer as createHTTP2Server, type Http2Session } from "node:http2";
 import { createServer, type Socket } from "node:net";
@@ -84,13 +85,7 @@ export class OpenPort {
   /** Rejects if the port cannot be bound. */
   static async listen(port: number, address: string, handlers: PortHandlers): Promise<OpenPort> {
     const open = new OpenPort(handlers);
-    await new Promise<void>((resolve, reject) => {
-      open.#listener.once("error", reject);
-      open.#listener.listen(port, address, () => {
-        open.#listener.off("error", reject);
-        resolve();
-      });
-    });
+    await once(open.#listener.listen(port, address), "listening");
     // The HTTP server enforces its timeouts from this event on.
     open.#http1.emit("listening");
     return open;

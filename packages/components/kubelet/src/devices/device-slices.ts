@@ -3,7 +3,7 @@
 // D1. At the start no driver has registered yet, and none may come back: all of the node's slices go, and drivers publish theirs again.
 // D2. A driver that comes back in time, as in an update, keeps its slices.
 // Source: pkg/kubelet/cm/dra/plugin/dra_plugin_manager.go.
-import { type Clock, type Logger, Notifier, type TaskGroup } from "@lenj/base";
+import { type Clock, ignoring, type Logger, Notifier, type TaskGroup } from "@lenj/base";
 import { type ApiClient, isNotFound, resources } from "@lenj/client";
 
 const patienceMs = 30_000;
@@ -59,8 +59,6 @@ export class DeviceSlices {
 
   async #remove(driver: string, signal: AbortSignal): Promise<void> {
     const fieldSelector = `spec.nodeName=${this.options.nodeName}${driver === everyDriver ? "" : `,spec.driver=${driver}`}`;
-    await this.options.client.deleteCollection(resources.resourceSlices, { fieldSelector }, { signal }).catch((error: unknown) => {
-      if (!isNotFound(error)) throw error;
-    });
+    await this.options.client.deleteCollection(resources.resourceSlices, { fieldSelector }, { signal }).catch(ignoring(isNotFound));
   }
 }

@@ -6,7 +6,7 @@
 // Source: pkg/kubelet/kubelet_node_status.go, k8s.io/component-helpers/apimachinery/lease.
 
 import { formatMicroTime, formatTime } from "@lenj/apimachinery";
-import { type Clock, delay, type Logger, Notifier, type TaskGroup } from "@lenj/base";
+import { type Clock, delay, ignoring, type Logger, Notifier, type TaskGroup } from "@lenj/base";
 import { type ApiClient, type EventRecorder, isAlreadyExists, isConflict, isNotFound, resources } from "@lenj/client";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
 import {
@@ -100,10 +100,7 @@ export class NodeReporter {
   async #sync(signal: AbortSignal): Promise<void> {
     const { client, nodeName, registerNode } = this.options;
     if (this.#node === undefined) {
-      this.#node = await client.get<corev1.Node>(resources.nodes, { name: nodeName }, { signal }).catch((error: unknown) => {
-        if (isNotFound(error)) return undefined;
-        throw error;
-      });
+      this.#node = await client.get<corev1.Node>(resources.nodes, { name: nodeName }, { signal }).catch(ignoring(isNotFound));
       if (this.#node === undefined && registerNode) this.#node = await this.#register(signal);
       if (this.#node === undefined) throw new Error(`node ${JSON.stringify(nodeName)} not found`);
       this.#areLabelsDue = true;
@@ -211,10 +208,7 @@ export class NodeReporter {
       known ??
       (await client
         .get<coordinationv1.Lease>(resources.leases, { namespace: leaseNamespace, name: nodeName }, { signal })
-        .catch((error: unknown) => {
-          if (isNotFound(error)) return undefined;
-          throw error;
-        }));
+        .catch(ignoring(isNotFound)));
     if (current === undefined) {
       const lease = {
         apiVersion: "coordination.k8s.io/v1",

@@ -5,7 +5,7 @@
 // M2. The mirror of a pod that has to end stays until it has ended; only then comes the one of its successor.
 // M3. A mirror that is refused keeps no other from being made.
 // Source: pkg/kubelet/pod/mirror_client.go, tryReconcileMirrorPods.
-import { type Clock, type Logger, Notifier, type TaskGroup } from "@lenj/base";
+import { type Clock, ignoring, type Logger, Notifier, type TaskGroup } from "@lenj/base";
 import { type ApiClient, isAlreadyExists, isNotFound, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { annotations, podKey, podUID } from "./core/identity.js";
@@ -124,9 +124,7 @@ export class MirrorPods {
     const uid = mirror.metadata?.uid;
     await this.options.client
       .delete(resources.pods, key, { gracePeriodSeconds: 0, ...(uid === undefined ? {} : { preconditions: { uid } }), signal })
-      .catch((error: unknown) => {
-        if (!isNotFound(error)) throw error;
-      });
+      .catch(ignoring(isNotFound));
     this.onGone(mirror);
   }
 }

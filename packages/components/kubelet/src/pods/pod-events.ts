@@ -1,3 +1,4 @@
+import { defined } from "@lenj/base";
 import type { EventRecorder } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { isStaticPod } from "./core/identity.js";
@@ -20,9 +21,7 @@ export class PodEvents implements PodEventRecorder {
         kind: "Pod",
         namespace: pod.metadata?.namespace ?? "default",
         name: pod.metadata?.name ?? "",
-        ...(uid === undefined ? {} : { uid }),
-        ...(pod.metadata?.resourceVersion === undefined ? {} : { resourceVersion: pod.metadata.resourceVersion }),
-        ...(fieldPath === undefined ? {} : { fieldPath }),
+        ...defined({ uid, resourceVersion: pod.metadata?.resourceVersion, fieldPath }),
       },
       type,
       reason,

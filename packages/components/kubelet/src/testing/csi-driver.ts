@@ -1,9 +1,11 @@
 // A small storage driver for tests: volumes are directories, staged and published by bind mounts. Runs as a program of its own.
 //
 // Arguments: a directory for sockets, volumes and the list of calls; the kubelet's plugins_registry; JSON of DriverOptions.
+
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { attempt } from "@lenj/base";
 import { csi, registration } from "@lenj/proto/plugins";
 import { type PluginMethods, PluginServer } from "./plugin-server.js";
 
@@ -61,11 +63,7 @@ function bind(source: string, target: string): void {
 }
 
 function release(target: string): object {
-  try {
-    execFileSync("umount", [target], { stdio: "ignore" });
-  } catch {
-    // It was not mounted any more.
-  }
+  attempt(() => execFileSync("umount", [target], { stdio: "ignore" })); // It was not mounted any more.
   return {};
 }
 

@@ -1,12 +1,13 @@
 // Another kubelet than ours in a test's node sandbox: upstream's, with our store and api-server to work for.
 //
 // U1. It changes nothing outside of the node sandbox: the settings of the kernel and the directories that it would write to are covered first.
-import { execFileSync, spawn } from "node:child_process";
-import { openSync, writeFileSync } from "node:fs";
+
+import { execFileSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
 import { programOf } from "@lenj/base/programs";
-import { eventually } from "@lenj/base/testing";
+import { eventually, spawnLogged } from "@lenj/base/testing";
 import { type ApiClient, createApiClient, formatKubeconfig, parseKubeconfig, resources } from "@lenj/client";
-import { createAuthority, createServiceAccountKey, issueCertificate } from "@lenj/component-base/pki";
+import { writeTestCredentials } from "@lenj/component-base/testing";
 
 /** It takes no address of the loopback range for its node. */
 const nodeIP = "10.200.1.1";
@@ -43,35 +44,23 @@ export async function startUpstreamKubelet(directory: string, program: string, r
     evictionHard: { "memory.available": "100Mi" },
   };
   writeFileSync(`${directory}/kubelet.json`, JSON.stringify(config));
-  run(`${directory}/kubelet.log`, program, [
-    ...[`--config=${directory}/kubelet.json`, `--kubeconfig=${directory}/kubeconfig`, `--root-dir=${directory}/kubelet`],
+  spawnLogged(`${directory}/kubelet.log`, [
+    ...[program, `--config=${directory}/kubelet.json`, `--kubeconfig=${directory}/kubeconfig`, `--root-dir=${directory}/kubelet`],
     ...["--hostname-override=n1", `--node-ip=${nodeIP}`],
   ]);
   return client;
 }
 
 async function startControlPlane(directory: string): Promise<ApiClient> {
-  const life = { validDays: 1, nowMs: Date.now() };
-  const authority = await createAuthority({ commonName: "test", ...life });
-  const serving = await issueCertificate(authority, { commonName: "server", ipAddresses: ["127.0.0.1"], usages: ["server"], ...life });
-  const admin = await issueCertificate(authority, { commonName: "admin", organizations: ["system:masters"], usages: ["client"], ...life });
-  const kubeconfig = formatKubeconfig({ cluster: "test", user: "admin", server: "https://127.0.0.1:6443", ca: authority.cert, ...admin });
-  const files = { "ca.crt": authority.cert, "apiserver.crt": serving.cert, "apiserver.key": serving.key, kubeconfig };
-  for (const [name, text] of Object.entries({ ...files, "accounts.key": createServiceAccountKey().privateKey }))
-    writeFileSync(`${directory}/${name}`, text, { mode: 0o600 });
-  run(`${directory}/store.log`, process.execPath, [programOf("store"), `--data-dir=${directory}/store`]);
-  run(`${directory}/apiserver.log`, process.execPath, [
-    ...[programOf("apiserver"), "--etcd-servers=http://127.0.0.1:2379", "--bind-address=127.0.0.1", `--advertise-address=${nodeIP}`],
-    ...[`--cert-dir=${directory}`, `--client-ca-file=${directory}/ca.crt`, "--service-account-issuer=https://test"],
-    ...[`--service-account-key-file=${directory}/accounts.key`, `--service-account-signing-key-file=${directory}/accounts.key`],
-    "--disable-admission-plugins=ServiceAccount,TaintNodesByCondition",
+  const { admin, serverFlags, tokenFlags } = await writeTestCredentials(directory);
+  const kubeconfig = formatKubeconfig({ cluster: "test", user: "admin", server: "https://127.0.0.1:6443", ...admin });
+  writeFileSync(`${directory}/kubeconfig`, kubeconfig, { mode: 0o600 });
+  spawnLogged(`${directory}/store.log`, [process.execPath, programOf("store"), `--data-dir=${directory}/store`]);
+  spawnLogged(`${directory}/apiserver.log`, [
+    ...[process.execPath, programOf("apiserver"), ...serverFlags, ...tokenFlags, "--etcd-servers=http://127.0.0.1:2379"],
+    ...[`--advertise-address=${nodeIP}`, "--disable-admission-plugins=ServiceAccount,TaintNodesByCondition"],
   ]);
   const client = await createApiClient(await parseKubeconfig(kubeconfig, { folder: directory, origin: "the test" }));
   await eventually("the api-server", () => client.get(resources.namespaces, { name: "default" }));
   return client;
-}
-
-function run(logFile: string, program: string, args: readonly string[]): void {
-  const log = openSync(logFile, "a");
-  spawn(program, args, { stdio: ["ignore", log, log] });
 }

@@ -1,13 +1,9 @@
 // Ranges of addresses. Pure.
-import { type IPRange, parseIP, parseIPRange } from "@lenj/base";
+import { attempt, type IPRange, parseIP, parseIPRange } from "@lenj/base";
 import type { IPFamily } from "./ip-family.js";
 
 function tryRange(text: string): IPRange | undefined {
-  try {
-    return parseIPRange(text);
-  } catch {
-    return undefined;
-  }
+  return attempt(() => parseIPRange(text));
 }
 
 export const isRange = (text: string): boolean => tryRange(text) !== undefined;

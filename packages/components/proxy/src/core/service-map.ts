@@ -3,6 +3,7 @@
 // P1. Endpoints that are ready take traffic; where none is, those that still serve while terminating do.
 // P2. Traffic policies only narrow: Local keeps the endpoints of this node, hints the near ones while there are any.
 // Upstream: pkg/proxy ServicePortMap, EndpointsMap and CategorizeEndpoints.
+import { getOrInsert } from "@lenj/base";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import { familyOf, type IPFamily } from "./ip-family.js";
 import { parseRanges } from "./ip-ranges.js";
@@ -73,9 +74,7 @@ export function observeServicePorts(
   for (const slice of slices) {
     if (slice.addressType !== family || slice.metadata?.labels?.["service.kubernetes.io/headless"] !== undefined) continue;
     const key = ownerKeyOf(slice);
-    const found = slicesByService.get(key);
-    if (found === undefined) slicesByService.set(key, [slice]);
-    else found.push(slice);
+    getOrInsert(slicesByService, key, () => []).push(slice);
   }
   return services
     .filter((service) => needsRules(service) && clusterIPsOf(service, family).length > 0)

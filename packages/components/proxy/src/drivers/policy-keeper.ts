@@ -4,7 +4,7 @@
 // P1. Pods, namespaces and the node are watched only once there is a policy: a cluster without any pays for one empty watch.
 // P2. What a proxy before this one installed stays until this one knows everything.
 // P3. A new pod of this node is held back until the kernel knows its address: that does not wait for the least time between two syncs.
-import { type Clock, delay, type Logger, type Random, startDeadline } from "@lenj/base";
+import { type Clock, delay, type Logger, Notifier, type Random, startDeadline } from "@lenj/base";
 import { type ApiClient, type Informer, InformerFactory, resources } from "@lenj/client";
 import type { corev1, networkingv1 } from "@lenj/proto/k8s";
 import type { IPFamily } from "../core/ip-family.js";
@@ -42,8 +42,7 @@ export class PolicyKeeper {
   /** What is not there is unknown. Without a policy there is no table. */
   #installed: ReadonlyMap<IPFamily, Installed> = new Map();
   #isLost = false;
-  #isDirty = true;
-  #wake: (() => void) | undefined;
+  readonly #changes = new Notifier();
   /** Ends the pause after a sync. */
   #hurry = new AbortController();
 
@@ -62,10 +61,11 @@ export class PolicyKeeper {
     const deadline = startDeadline(clock, clusterPoliciesMsMax, signal);
     await this.#clusterPolicies.whenKnown(deadline.signal).catch(() => undefined);
     deadline.cancel();
+    this.#changes.notify();
     for (;;) {
       await this.#informers.waitForSync(signal);
-      await this.#whenDirty(signal);
-      this.#isDirty = false;
+      await this.#changes.wait(clock, undefined, signal);
+      signal.throwIfAborted();
       this.#hurry = new AbortController();
       try {
         await this.#sync(signal);
@@ -73,7 +73,7 @@ export class PolicyKeeper {
       } catch (error) {
         signal.throwIfAborted();
         this.#installed = new Map();
-        this.#isDirty = true;
+        this.#changes.notify();
         logger.error("NetworkPolicies could not be put into the kernel", { error });
         await delay(clock, retryMs, signal);
       }
@@ -137,10 +137,7 @@ export class PolicyKeeper {
     await this.#informers.waitForSync(signal);
   }
 
-  readonly #touch = (): void => {
-    this.#isDirty = true;
-    this.#wake?.();
-  };
+  readonly #touch = (): void => this.#changes.notify();
 
   /** P3. */
   readonly #onPod = (before: corev1.Pod | undefined, after: corev1.Pod): void => {
@@ -149,19 +146,6 @@ export class PolicyKeeper {
   };
 
   readonly #onChange = { onAdd: this.#touch, onUpdate: this.#touch, onDelete: this.#touch };
-
-  #whenDirty(signal: AbortSignal): Promise<void> {
-    if (this.#isDirty) return Promise.resolve();
-    return new Promise((resolve, reject) => {
-      const onAbort = (): void => reject(signal.reason as Error);
-      signal.addEventListener("abort", onAbort, { once: true });
-      this.#wake = () => {
-        this.#wake = undefined;
-        signal.removeEventListener("abort", onAbort);
-        resolve();
-      };
-    });
-  }
 }
 
 type Installed = TableContent | "no table";

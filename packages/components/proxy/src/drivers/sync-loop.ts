@@ -3,7 +3,7 @@
 // Y1. A change is applied at once, or `minSyncPeriodMs` after the last sync; changes in between are one sync.
 // Y2. A failed sync is tried again after `retryMs`; the loop itself never ends by it.
 import type { Clock, Logger } from "@lenj/base";
-import { delay } from "@lenj/base";
+import { defined, delay, Notifier } from "@lenj/base";
 import { type Informer, type InformerFactory, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { Counter, Gauge, Histogram, type Registry } from "prom-client";
@@ -34,8 +34,7 @@ export class SyncLoop {
   readonly #durations: Histogram;
   readonly #failures: Counter;
   readonly #lastSync: Gauge;
-  #dirty = true;
-  #wake: (() => void) | undefined;
+  readonly #changes = new Notifier();
   #syncedOnce = false;
   #isFailing = false;
   /** What the next sync must not assume to be in the kernel. */
@@ -43,7 +42,7 @@ export class SyncLoop {
 
   constructor(readonly options: SyncLoopOptions) {
     const { informers, metrics } = options;
-    const onChange = (): void => this.#touch();
+    const onChange = (): void => this.#changes.notify();
     this.#podNetwork = new PodNetwork(options.clusterCIDR);
     this.#serviceKeeper = options.servesServices
       ? new ServiceKeeper({ ...options, onChange, isHealthy: () => !this.#isFailing })
@@ -75,9 +74,10 @@ export class SyncLoop {
   async run(signal: AbortSignal): Promise<void> {
     const { informers, clock, logger, minSyncPeriodMs } = this.options;
     await informers.waitForSync(signal);
+    this.#changes.notify();
     for (;;) {
-      await this.#whenDirty(signal);
-      this.#dirty = false;
+      await this.#changes.wait(clock, undefined, signal);
+      signal.throwIfAborted();
       try {
         await this.#sync();
         this.#isFailing = false;
@@ -86,7 +86,7 @@ export class SyncLoop {
         signal.throwIfAborted();
         this.#isFailing = true;
         this.#failures.inc();
-        this.#dirty = true;
+        this.#changes.notify();
         logger.error("Sync failed", { error });
         await delay(clock, retryMs, signal);
       }
@@ -100,7 +100,7 @@ export class SyncLoop {
 
   resync(isLost: boolean): void {
     this.#doubt = isLost ? "tables" : (this.#doubt ?? "routes");
-    this.#touch();
+    this.#changes.notify();
   }
 
   async close(): Promise<void> {
@@ -124,24 +124,6 @@ export class SyncLoop {
       logger.info("Synced", { ...services, routesChanged, tookMs: Math.round(tookMs) });
     this.#syncedOnce = true;
   }
-
-  #touch(): void {
-    this.#dirty = true;
-    this.#wake?.();
-  }
-
-  #whenDirty(signal: AbortSignal): Promise<void> {
-    if (this.#dirty) return Promise.resolve();
-    return new Promise((resolve, reject) => {
-      const onAbort = (): void => reject(signal.reason as Error);
-      signal.addEventListener("abort", onAbort, { once: true });
-      this.#wake = () => {
-        this.#wake = undefined;
-        signal.removeEventListener("abort", onAbort);
-        resolve();
-      };
-    });
-  }
 }
 
 /** Nodes change every few seconds in ways the proxy does not care for; what it keeps is small. */
@@ -149,9 +131,7 @@ function keepNetworkOfNode(node: corev1.Node): corev1.Node {
   const { name, uid, resourceVersion } = node.metadata ?? {};
   return {
     metadata: {
-      ...(name === undefined ? {} : { name }),
-      ...(uid === undefined ? {} : { uid }),
-      ...(resourceVersion === undefined ? {} : { resourceVersion }),
+      ...defined({ name, uid, resourceVersion }),
       labels: node.metadata?.labels ?? {},
     },
     spec: {

@@ -1,5 +1,6 @@
 // What is mounted in a container's file tree, in which order.
 // Upstream: containerd's default spec and CRI plugin (container_create_linux, spec_opts_linux), runc's default devices.
+import { pathSegments } from "@lenj/base";
 import { MS_NODEV, MS_NOEXEC, MS_NOSUID, MS_RDONLY, MS_STRICTATIME, S_IFBLK, S_IFCHR } from "@lenj/syscalls";
 import type { MountStep, OverlayMount, Propagation } from "./launch/mount-steps.js";
 
@@ -254,14 +255,7 @@ function bindStep(mount: RequestedMount): MountStep {
 }
 
 /** Absolute, without empty parts, "." and "..". */
-export function cleanPath(path: string): string {
-  const parts: string[] = [];
-  for (const part of path.split("/")) {
-    if (part === "..") parts.pop();
-    else if (part !== "" && part !== ".") parts.push(part);
-  }
-  return `/${parts.join("/")}`;
-}
+export const cleanPath = (path: string): string => `/${pathSegments(path).join("/")}`;
 
 function depthOf(path: string): number {
   return cleanPath(path)

@@ -1,7 +1,9 @@
 // Extenders over HTTP and HTTPS. The connections are kept for the next question.
+
 import { readFileSync } from "node:fs";
 import { Agent as PlainAgent, request as requestPlain } from "node:http";
 import { Agent, request as requestSecure } from "node:https";
+import { defined, fetchText } from "@lenj/base";
 import type { ExtenderSettings, PEM } from "@lenj/scheduler-framework/config";
 import type { ExtenderTransport } from "../scheduling/extender.js";
 
@@ -17,9 +19,7 @@ export function createExtenderTransport({ urlPrefix, tls, timeoutMs }: ExtenderS
     keepAlive: true,
     rejectUnauthorized: !tls.insecure,
     ...(tls.serverName !== "" && { servername: tls.serverName }),
-    ...(ca !== undefined && { ca }),
-    ...(cert !== undefined && { cert }),
-    ...(key !== undefined && { key }),
+    ...defined({ ca, cert, key }),
   });
   const plain = new PlainAgent({ keepAlive: true });
   const prefix = urlPrefix.replace(/\/+$/, "");
@@ -40,19 +40,5 @@ export function createExtenderTransport({ urlPrefix, tls, timeoutMs }: ExtenderS
 function post(url: URL, body: string, agent: Agent | PlainAgent, signal: AbortSignal): Promise<{ code: number; text: string }> {
   const request = url.protocol === "https:" ? requestSecure : requestPlain;
   const headers = { "content-type": "application/json", "content-length": Buffer.byteLength(body) };
-  return new Promise((resolve, reject) => {
-    const call = request(url, { method: "POST", agent, signal, headers }, (response) => {
-      const chunks: Buffer[] = [];
-      let sizeBytes = 0;
-      response.on("data", (chunk: Buffer) => {
-        chunks.push(chunk);
-        sizeBytes += chunk.length;
-        if (sizeBytes > answerBytesMax) call.destroy(new Error(`the response is larger than ${answerBytesMax} bytes`));
-      });
-      response.on("end", () => resolve({ code: response.statusCode ?? 0, text: Buffer.concat(chunks).toString("utf8") }));
-      response.on("error", reject);
-    });
-    call.on("error", reject);
-    call.end(body);
-  });
+  return fetchText(request(url, { method: "POST", agent, signal, headers }), answerBytesMax, body);
 }

@@ -3,7 +3,7 @@
 // Owns:  its incarnations; close() ends them.
 // K1. At most one incarnation has any effect. A killed one is cut off at once, and closed in the background only to free its resources.
 
-import { type Clock, TaskGroup, type Timer } from "@lenj/base";
+import { type Clock, TaskGroup, type Timer, whenAborted } from "@lenj/base";
 import { allowListeners } from "@lenj/base/listeners";
 import { Host } from "./host.js";
 
@@ -60,7 +60,7 @@ export class Component<Running extends Incarnation = Incarnation> extends Host {
     allowListeners(killed.signal);
     this.#killed = killed;
     this.#starts += 1;
-    const ended = new Promise<undefined>((resolve) => killed.signal.addEventListener("abort", () => resolve(undefined)));
+    const ended = whenAborted(killed.signal);
     const booted = (async (): Promise<Running> => {
       const running = await this.boot(this, killed.signal);
       if (!killed.signal.aborted) this.running = running;

@@ -1,5 +1,5 @@
 // The `lenj-fake-nodes` process: runs a fixed number of identical fake nodes.
-import { delay, TaskGroup } from "@lenj/base";
+import { delay, ignoring, TaskGroup } from "@lenj/base";
 import { type ApiClient, isNotFound, resources } from "@lenj/client";
 import { type ComponentContext, type RunningComponent, serveHealth } from "@lenj/component-base";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -65,8 +65,6 @@ async function removeOthers(client: ApiClient, names: ReadonlySet<string>, signa
   for (const { metadata } of items) {
     const name = metadata?.name ?? "";
     if (names.has(name) || !name.startsWith(namePrefix)) continue;
-    await client.delete(resources.nodes, { name }, { signal }).catch((error: unknown) => {
-      if (!isNotFound(error)) throw error;
-    });
+    await client.delete(resources.nodes, { name }, { signal }).catch(ignoring(isNotFound));
   }
 }

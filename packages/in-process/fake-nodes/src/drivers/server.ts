@@ -2,9 +2,11 @@
 //
 // Owns:  the listening socket and every connection; close() ends them.
 // S1. As on a real kubelet, every request but /healthz is authenticated and then authorized for the node whose address it came to.
+import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer } from "node:https";
-import type { AddressInfo, Socket } from "node:net";
+import type { AddressInfo } from "node:net";
+import { closerOf, defined } from "@lenj/base";
 import type { TLSMaterial } from "@lenj/component-base";
 import { Gate, sendText } from "@lenj/kubelet";
 import { refuseUpgrade } from "@lenj/streaming";
@@ -58,11 +60,8 @@ export async function serveFakeNodes(
     return document(admitted.node, response);
   }
 
-  const sockets = new Set<Socket>();
   const server = createServer({
-    ...(cert !== undefined && { cert }),
-    ...(key !== undefined && { key }),
-    ...(ca !== undefined && { ca }),
+    ...defined({ cert, key, ca }),
     requestCert: true,
     // Callers with a bearer token have no certificate.
     rejectUnauthorized: false,
@@ -80,21 +79,11 @@ export async function serveFakeNodes(
       })
       .catch(() => socket.destroy());
   });
-  server.on("connection", (socket: Socket) => {
-    sockets.add(socket);
-    socket.once("close", () => sockets.delete(socket));
-  });
-  await new Promise<void>((resolve, reject) => {
-    server.once("error", reject);
-    server.listen(port, address, resolve);
-  });
+  const close = closerOf(server);
+  await once(server.listen(port, address), "listening");
   return {
     port: (server.address() as AddressInfo).port,
-    close: () =>
-      new Promise((resolve) => {
-        server.close(() => resolve());
-        for (const socket of sockets) socket.destroy();
-      }),
+    close,
   };
 }
 

@@ -1,26 +1,22 @@
 // Real nodes, which the supervisor of a lab adds and removes on request.
+
 import { Client, credentials, type MethodDefinition } from "@grpc/grpc-js";
+import { abortable } from "@lenj/base";
 import { SupervisorServiceService as methods } from "@lenj/proto/supervisor";
 import type { NodeProvider } from "../autoscaler.js";
 
 export function createLabNodes(socketPath: string, signal: AbortSignal): Required<NodeProvider> {
   const client = new Client(`unix:${socketPath}`, credentials.createInsecure(), { "grpc.enable_http_proxy": 0 });
   const call = <Request, Response>(method: MethodDefinition<Request, Response>, request: Request): Promise<Response> =>
-    new Promise((resolve, reject) => {
-      signal.throwIfAborted();
-      const cancel = (): void => pending.cancel();
+    abortable(signal, (resolve, reject) => {
       const pending = client.makeUnaryRequest(
         method.path,
         method.requestSerialize,
         method.responseDeserialize,
         request,
-        (error, response) => {
-          signal.removeEventListener("abort", cancel);
-          if (error === null) resolve(response as Response);
-          else reject(error);
-        },
+        (error, response) => (error === null ? resolve(response as Response) : reject(error)),
       );
-      signal.addEventListener("abort", cancel);
+      return () => pending.cancel();
     });
   signal.addEventListener("abort", () => client.close());
   return {

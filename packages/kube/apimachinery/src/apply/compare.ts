@@ -2,12 +2,13 @@
 //
 // C1. What is equal costs one walk and no memory; names of list elements are made only where a list differs.
 // Source: sigs.k8s.io/structured-merge-diff typed/compare.go.
+import { equalJSON } from "@lenj/base";
 import type { JSONObject, JSONValue } from "../meta/json.js";
 import { type FieldSet, leaf, type MutableFieldSet, union } from "./field-set.js";
 import { everyField } from "./owned-fields.js";
 import { fieldElement } from "./path-element.js";
 import type { ListShape, MapShape, Shape } from "./shape.js";
-import { asList, asMap, elementOf, isEmptyMap, own, sameJSON, settled, shapeWithin, type Typed } from "./values.js";
+import { asList, asMap, elementOf, isEmptyMap, own, settled, shapeWithin, type Typed } from "./values.js";
 
 /** No field is in more than one of them. */
 export interface Comparison {
@@ -62,7 +63,7 @@ function compareAs(shape: Exclude<Shape, { kind: "free" }>, old: JSONValue, next
     const after = asMap(next);
     if (!isEmptyMap(before) || !isEmptyMap(after)) return compareMaps(shape, before ?? {}, after ?? {});
   }
-  return sameJSON(old, next) ? undefined : modifiedNode;
+  return equalJSON(old, next) ? undefined : modifiedNode;
 }
 
 function compareMaps(shape: MapShape, old: JSONObject, next: JSONObject): Difference | undefined {
@@ -82,7 +83,7 @@ function compareMaps(shape: MapShape, old: JSONObject, next: JSONObject): Differ
 }
 
 function compareLists(shape: ListShape, old: readonly JSONValue[], next: readonly JSONValue[]): Difference | undefined {
-  if (old.length === next.length && old.every((item, i) => sameJSON(item, next[i]))) return undefined;
+  if (old.length === next.length && old.every((item, i) => equalJSON(item, next[i]))) return undefined;
   const before = grouped(shape, old);
   const after = grouped(shape, next);
   const found = new Collector();
@@ -100,7 +101,7 @@ function compareElement(
 ): void {
   const [before, after] = [old[0], next[0]];
   if (old.length > 1 && next.length > 1) {
-    if (!sameJSON(old as JSONValue[], next as JSONValue[])) found.changed(element, modifiedNode);
+    if (!equalJSON(old as JSONValue[], next as JSONValue[])) found.changed(element, modifiedNode);
   } else if (old.length > 1) {
     if (after !== undefined) found.added(element, everyField(items, after));
     found.removed(element, leaf);

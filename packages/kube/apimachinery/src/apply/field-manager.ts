@@ -2,6 +2,7 @@
 //
 // F1. Objects that nobody tracked stay untracked until the first apply; then what is there belongs to "before-first-apply".
 // Source: k8s.io/apimachinery pkg/util/managedfields/internal/{fieldmanager,skipnonapplied,stripmeta}.go.
+import { equalJSON } from "@lenj/base";
 import type { JSONObject, JSONValue } from "../meta/json.js";
 import type { KubernetesObject, ManagedFieldsEntry } from "../meta/object.js";
 import { checkType } from "./check.js";
@@ -11,7 +12,7 @@ import { type Owner, readOwners, storedOwners, type Writer, writeOwners } from "
 import { type Applied, ApplyConflicts, apply, ownersAfterUpdate } from "./ownership.js";
 import type { Versions } from "./prune.js";
 import type { Shape } from "./shape.js";
-import { sameJSON, type Typed } from "./values.js";
+import type { Typed } from "./values.js";
 
 /** Where a write comes in. */
 export interface ApplyEndpoint {
@@ -55,7 +56,7 @@ function presentOwners(
   if (subresource === "" && given !== undefined && given !== null) {
     if (isReset(given)) return undefined;
     const stored = old?.metadata?.managedFields;
-    if (stored !== undefined && sameJSON(given as unknown as JSONValue, stored as unknown as JSONValue)) return storedOwners(stored);
+    if (stored !== undefined && equalJSON(given as unknown as JSONValue, stored as unknown as JSONValue)) return storedOwners(stored);
     const owners = readable(given);
     if (owners.size > 0) return owners;
   }

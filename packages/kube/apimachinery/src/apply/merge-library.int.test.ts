@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { SeededRandom } from "@lenj/base";
+import { equalJSON, SeededRandom } from "@lenj/base";
 import { itNeeding } from "@lenj/base/testing";
 import type { JSONObject, JSONValue } from "../meta/json.js";
 import { checkType } from "./check.js";
@@ -14,7 +14,7 @@ import { pathsOf } from "./field-set.js";
 import { compareText, type Owner } from "./owners.js";
 import { ApplyConflicts, apply, ownersAfterUpdate } from "./ownership.js";
 import { freeShape, type ListKey, type ListShape, type MapShape, type Shape, scalars } from "./shape.js";
-import { isTypeMismatch, sameJSON, type Typed } from "./values.js";
+import { isTypeMismatch, type Typed } from "./values.js";
 
 const seed = Number(process.env["SEED"] ?? 1);
 const caseCount = Number(process.env["CASES"] ?? 2_000);
@@ -247,7 +247,7 @@ itNeeding(
         const theirs = (JSON.parse(answers[position] as string) as Outcome[]).map(full);
         for (const { error, conflicts } of theirs) seen[error ? "errors" : conflicts ? "conflicts" : "objects"] += 1;
         const mine = JSON.parse(JSON.stringify(ours(steps))) as Outcome[];
-        if (!sameJSON(mine as never, theirs as never)) expect({ steps, outcomes: mine }).toEqual({ steps, outcomes: theirs });
+        if (!equalJSON(mine as never, theirs as never)) expect({ steps, outcomes: mine }).toEqual({ steps, outcomes: theirs });
       }
       // Each of them happens often enough to say something.
       expect(Math.min(...Object.values(seen))).toBeGreaterThan(caseCount / 20);

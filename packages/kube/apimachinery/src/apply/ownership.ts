@@ -4,6 +4,7 @@
 // W2. Whoever applies a field that others own shares it where the value is the same, and conflicts where it is another, unless by force.
 // W3. What is gone from the object has no owner.
 // Source: sigs.k8s.io/structured-merge-diff merge/update.go; k8s.io/apimachinery pkg/util/managedfields/internal.
+import { equalJSON } from "@lenj/base";
 import { type Comparison, compare, filtered } from "./compare.js";
 import { difference, type FieldSet, intersection, isEmptySet, isSameSet, setOfFields, union } from "./field-set.js";
 import { merge } from "./merge.js";
@@ -11,7 +12,7 @@ import { claimedFields } from "./owned-fields.js";
 import { capUpdaters, dropEmpty, identityOf, type Owner, type Owners, type Writer } from "./owners.js";
 import { prune, type Versions } from "./prune.js";
 import { reconcile } from "./reconcile.js";
-import { sameJSON, type Typed } from "./values.js";
+import type { Typed } from "./values.js";
 
 export interface Change {
   /** In the writer's version, as is `next`; without managedFields. */
@@ -85,7 +86,7 @@ export function apply(
   const object = prune(merge(live, config), { owners: present, last, apiVersion: writer.apiVersion, versions });
   const { rest, conflicts } = takeChanged(present, { old: live, next: object, versions, writer }, identity);
   if (conflicts.length > 0 && !force) throw new ApplyConflicts(conflicts);
-  const isUnchanged = sameJSON(live.value, object.value);
+  const isUnchanged = equalJSON(live.value, object.value);
   const own = rest.get(identity);
   if (own !== undefined) rest.set(identity, claimant(own, last, isUnchanged ? own.time : time));
   dropEmpty(rest);

@@ -76,21 +76,6 @@ function keyedElement(list: ListShape, item: JSONValue): string {
   return keyElement(fields);
 }
 
-/** Exact equality: null, absent and empty are three things. */
-export function sameJSON(a: JSONValue | undefined, b: JSONValue | undefined): boolean {
-  if (a === b) return true;
-  if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;
-  if (Array.isArray(a)) return Array.isArray(b) && a.length === b.length && a.every((item, i) => sameJSON(item, b[i]));
-  if (Array.isArray(b)) return false;
-  let count = 0;
-  for (const name in a) {
-    if (!Object.hasOwn(b, name) || !sameJSON(a[name], b[name])) return false;
-    count++;
-  }
-  for (const _ in b) count--;
-  return count === 0;
-}
-
 export function isTypeMismatch(error: unknown): error is TypeMismatch {
   return error instanceof TypeMismatch;
 }

@@ -28,6 +28,11 @@ export function isStatusError(error: unknown, reason?: StatusReason): error is S
   return error instanceof StatusError && (reason === undefined || error.code === reason);
 }
 
+export const hasReason =
+  (reason: StatusReason) =>
+  (error: unknown): boolean =>
+    isStatusError(error, reason);
+
 interface Failure {
   code: number;
   reason: StatusReason;

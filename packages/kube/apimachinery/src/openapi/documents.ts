@@ -6,7 +6,7 @@
 // O6. A document is joined from one encoded fragment per resource. Those of the v2 document are kept as long as their resource is.
 // Source: k8s.io/kube-openapi pkg/handler3; https://kubernetes.io/docs/concepts/overview/kubernetes-api/#openapi-v3.
 
-import { finishSteps, type Steps } from "@lenj/base";
+import { finishSteps, getOrInsert, type Steps } from "@lenj/base";
 import { type Bytes, concatBytes, decodeUTF8 } from "@lenj/base/bytes";
 import { createHash } from "@lenj/base/hash";
 import { formatAPIVersion, type GroupVersionKind } from "../meta/object.js";
@@ -86,9 +86,7 @@ export class OpenAPIDocuments {
     const byKey = new Map<string, OpenAPIResource[]>();
     for (const resource of resources) {
       const key = groupKey(resource.gvk);
-      const list = byKey.get(key);
-      if (list === undefined) byKey.set(key, [resource]);
-      else list.push(resource);
+      getOrInsert(byKey, key, () => []).push(resource);
     }
     const groups = new Map<string, GroupEntry>();
     for (const [key, list] of byKey) {

@@ -3,6 +3,7 @@
 // The messages mirror the JSON form, with two habits: maps are lists of named values in a message of their own, and where JSON allows
 // several forms a message for each lies between. The table says per field its number, and those of the messages between.
 
+import { getOrInsert } from "@lenj/base";
 import type { Bytes } from "@lenj/base/bytes";
 import { WireWriter } from "../codec/wire-writer.js";
 import type { SwaggerDocument } from "./swagger.js";
@@ -184,11 +185,7 @@ function writeMessage(writer: WireWriter, form: MessageForm, value: Value): void
 const fallingFieldsOf = new WeakMap<MessageForm, readonly (readonly [string, FieldForm])[]>();
 
 function fallingFields(form: MessageForm): readonly (readonly [string, FieldForm])[] {
-  let fields = fallingFieldsOf.get(form);
-  if (fields === undefined) {
-    fields = Object.entries(form.fields).sort(([, a], [, b]) => b.number - a.number);
-    fallingFieldsOf.set(form, fields);
-  }
+  const fields = getOrInsert(fallingFieldsOf, form, () => Object.entries(form.fields).sort(([, a], [, b]) => b.number - a.number));
   return fields;
 }
 

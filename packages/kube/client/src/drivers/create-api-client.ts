@@ -1,4 +1,4 @@
-import { type Clock, SystemClock } from "@lenj/base";
+import { type Clock, defined, SystemClock } from "@lenj/base";
 import type { ApiClient, TypedApiClient } from "../api-client.js";
 import type { ClientConfig } from "../config/client-config.js";
 import type { DiscoveryClient } from "../discovery/discovery.js";
@@ -94,10 +94,6 @@ export function withoutCredentials(config: ClientConfig): ClientConfig {
   return {
     server,
     namespace,
-    ...(grpcServer !== undefined && { grpcServer }),
-    ...(caData !== undefined && { caData }),
-    ...(insecureSkipTLSVerify !== undefined && { insecureSkipTLSVerify }),
-    ...(tlsServerName !== undefined && { tlsServerName }),
-    ...(userAgent !== undefined && { userAgent }),
+    ...defined({ grpcServer, caData, insecureSkipTLSVerify, tlsServerName, userAgent }),
   };
 }

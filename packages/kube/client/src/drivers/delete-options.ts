@@ -1,3 +1,4 @@
+import { defined } from "@lenj/base";
 import type { DeleteOptions } from "../api-client.js";
 
 /** DeleteOptions as a request body. */
@@ -6,8 +7,6 @@ export function encodeDeleteOptions(options: DeleteOptions): string {
   return JSON.stringify({
     kind: "DeleteOptions",
     apiVersion: "v1",
-    ...(gracePeriodSeconds !== undefined && { gracePeriodSeconds }),
-    ...(propagationPolicy !== undefined && { propagationPolicy }),
-    ...(preconditions !== undefined && { preconditions }),
+    ...defined({ gracePeriodSeconds, propagationPolicy, preconditions }),
   });
 }

@@ -1,7 +1,9 @@
 // Reads a kubeconfig file into a ClientConfig. Upstream: client-go tools/clientcmd.
+
 import { readFile } from "node:fs/promises";
 import { dirname, isAbsolute, resolve } from "node:path";
 import { parseYAML } from "@lenj/apimachinery/yaml";
+import { defined } from "@lenj/base";
 import type { ClientConfig } from "../config/client-config.js";
 import { credentialsOf, type UserEntry } from "../config/user-entry.js";
 
@@ -114,10 +116,7 @@ async function assemble(
   return {
     server: cluster.server ?? "",
     namespace: context.namespace ?? "default",
-    ...(extension?.server !== undefined && { grpcServer: extension.server }),
-    ...(caData !== undefined && { caData }),
-    ...(clientCertificateData !== undefined && { clientCertificateData }),
-    ...(clientKeyData !== undefined && { clientKeyData }),
+    ...defined({ grpcServer: extension?.server, caData, clientCertificateData, clientKeyData }),
     ...credentialsOf(entry, user.name, { folder, cluster: about }),
     ...(entry.tokenFile !== undefined && entry.tokenFile !== "" && { tokenFile: inFolder(entry.tokenFile, folder) }),
     ...(cluster["insecure-skip-tls-verify"] === true && { insecureSkipTLSVerify: true }),

@@ -4,7 +4,7 @@
 // E2. Writes about one object happen in order, one at a time. Those that wait and are about others go with them.
 // Upstream: client-go tools/record.
 
-import { BoundedQueue, type Clock, delay, type Logger, type Random, TaskGroup } from "@lenj/base";
+import { BoundedQueue, type Clock, delay, ignoring, type Logger, type Random, TaskGroup } from "@lenj/base";
 import { allowListeners } from "@lenj/base/listeners";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ApiClient, KubeObject } from "../api-client.js";
@@ -123,9 +123,7 @@ export class EventSink {
       }
     }
     const object = this.#newEvent(event, decision.message, namespace);
-    await this.#options.client.create(resources.events, object, { signal }).catch((error: unknown) => {
-      if (!isAlreadyExists(error)) throw error;
-    });
+    await this.#options.client.create(resources.events, object, { signal }).catch(ignoring(isAlreadyExists));
     this.#correlator.onWritten(decision.key, { name: object.metadata.name, count: 1 });
   }
 

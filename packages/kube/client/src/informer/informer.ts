@@ -7,7 +7,9 @@
 // I3. `hasSynced` turns true once, when the store held a complete state and every handler was notified of it.
 // I4. Cached objects are never written to; `freeze` makes the runtime enforce it.
 // Upstream: client-go tools/cache SharedIndexInformer.
+
 import type { Logger, OnceRequired } from "@lenj/base";
+import { abortable } from "@lenj/base";
 import type { GroupVersionResource, KubeObject } from "../api-client.js";
 import { handlingEvent } from "../cause.js";
 import { objectName, qualifiedResource } from "../resources.js";
@@ -126,21 +128,9 @@ export class SharedInformer<T extends KubeObject> implements Informer<T> {
 
   whenSynced(signal: AbortSignal): Promise<void> {
     if (this.#hasSynced) return Promise.resolve();
-    return new Promise((resolve, reject) => {
-      if (signal.aborted) {
-        reject(signal.reason as Error);
-        return;
-      }
-      const onSynced = (): void => {
-        signal.removeEventListener("abort", onAbort);
-        resolve();
-      };
-      const onAbort = (): void => {
-        this.#waiting.delete(onSynced);
-        reject(signal.reason as Error);
-      };
+    return abortable(signal, (onSynced) => {
       this.#waiting.add(onSynced);
-      signal.addEventListener("abort", onAbort, { once: true });
+      return () => this.#waiting.delete(onSynced);
     });
   }
 

@@ -6,7 +6,7 @@
 // F4. Objects are copied on the way in and out: no caller shares memory with the store.
 // Validation, defaulting, admission and authorisation are not here.
 import { applyJSONPatch, type JSONValue } from "@lenj/apimachinery";
-import { BoundedQueue, type Clock } from "@lenj/base";
+import { BoundedQueue, type Clock, canonicalJSON } from "@lenj/base";
 import { ManualClock } from "@lenj/base/testing";
 import type { metav1 } from "@lenj/proto/k8s";
 import type {
@@ -233,8 +233,8 @@ class MemoryObjects implements ApiClient {
     }
     merged.metadata = metadata;
     merged.apiVersion ??= apiVersionOf(gvr);
-    if (canonical(merged) === canonical(current)) return current;
-    if (canonical(merged["spec"]) !== canonical(current["spec"])) metadata.generation = (fixed.generation ?? 0) + 1;
+    if (canonicalJSON(merged) === canonicalJSON(current)) return current;
+    if (canonicalJSON(merged["spec"]) !== canonicalJSON(current["spec"])) metadata.generation = (fixed.generation ?? 0) + 1;
     if (
       metadata.deletionTimestamp !== undefined &&
       (metadata.finalizers ?? []).length === 0 &&
@@ -272,7 +272,7 @@ class MemoryObjects implements ApiClient {
       next.metadata.deletionGracePeriodSeconds = graceSeconds;
       next.metadata.generation = (next.metadata.generation ?? 0) + 1;
     }
-    if (canonical(next) !== canonical(current)) this.#commit(gvr, "MODIFIED", next, current);
+    if (canonicalJSON(next) !== canonicalJSON(current)) this.#commit(gvr, "MODIFIED", next, current);
   }
 
   #createSubresource(gvr: GroupVersionResource, object: KubeObject, options: CreateOptions): KubeObject {
@@ -380,19 +380,4 @@ function keyOf(object: KubeObject): ObjectKey {
 
 function nameOf(key: ObjectKey): string {
   return key.namespace === undefined || key.namespace === "" ? key.name : `${key.namespace}/${key.name}`;
-}
-
-/** Equal text for equal values whatever the order of keys. */
-function canonical(value: unknown): string {
-  return (
-    JSON.stringify(value, (_, member: unknown) =>
-      typeof member === "object" && member !== null && !Array.isArray(member)
-        ? Object.fromEntries(
-            Object.entries(member)
-              .filter(([, v]) => v !== undefined)
-              .sort(([a], [b]) => (a < b ? -1 : 1)),
-          )
-        : member,
-    ) ?? ""
-  );
 }

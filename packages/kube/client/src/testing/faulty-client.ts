@@ -3,7 +3,7 @@
 // Owns:  the record of calls, and the watches that run through it.
 // F1. A rejected request never reaches the api-server. A request whose response is lost was executed; the caller cannot tell the two apart.
 // F2. Every request is recorded in order, whether it is rejected or not.
-import { type Clock, delay } from "@lenj/base";
+import { type Clock, defined, delay } from "@lenj/base";
 import type { ApiClient, KubeObject, WatchEvent } from "../api-client.js";
 import { unavailableError } from "../errors.js";
 import { type ApiRequest, InterceptedClient, type Verb } from "../interceptor.js";
@@ -119,9 +119,7 @@ function toClientCall({ verb, resource, subresource, namespace, name, body }: Ap
   return {
     verb,
     resource: resource.resource,
-    ...(subresource !== undefined && { subresource }),
-    ...(namespace !== undefined && { namespace }),
-    ...(name !== undefined && { name }),
+    ...defined({ subresource, namespace, name }),
     // Copied, because the caller may modify its object later.
     ...(body !== undefined && { object: structuredClone(body) as KubeObject }),
   };

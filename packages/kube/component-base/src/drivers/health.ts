@@ -1,7 +1,10 @@
 // The small server for health checks and metrics.
+
+import { once } from "node:events";
 import { createServer as createHTTPServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { createServer as createHTTPSServer } from "node:https";
-import type { AddressInfo, Server, Socket } from "node:net";
+import type { AddressInfo, Server } from "node:net";
+import { closerOf } from "@lenj/base";
 import { type JournalReader, journalPath } from "@lenj/base/journal";
 import type { Registry } from "prom-client";
 import type { HealthChecks, HealthEndpoint } from "../health-checks.js";
@@ -76,24 +79,10 @@ export async function serveHealth(options: HealthServerOptions): Promise<HealthS
     options.tls === undefined
       ? createHTTPServer(onRequest)
       : createHTTPSServer({ cert: options.tls.cert, key: options.tls.key }, onRequest);
-  const sockets = new Set<Socket>();
-  server.on("connection", (socket: Socket) => {
-    sockets.add(socket);
-    socket.once("close", () => sockets.delete(socket));
-  });
-  await new Promise<void>((resolve, reject) => {
-    server.once("error", reject);
-    server.listen(options.port, options.address, () => {
-      server.off("error", reject);
-      resolve();
-    });
-  });
+  const close = closerOf(server);
+  await once(server.listen(options.port, options.address), "listening");
   return {
     port: (server.address() as AddressInfo).port,
-    close: () =>
-      new Promise((resolve) => {
-        server.close(() => resolve());
-        for (const socket of sockets) socket.destroy();
-      }),
+    close,
   };
 }

@@ -1,5 +1,7 @@
 import type { LogFields, Logger } from "@lenj/base";
 
+export { type TestCredentials, writeTestCredentials } from "./credentials.js";
+
 /** Keeps what was logged, for assertions. */
 export class RecordingLogger implements Logger {
   readonly isDebugEnabled = true;

@@ -1,5 +1,5 @@
 // The peers of a network fault on a pod. Pure.
-import { parseIP, parseIPRange } from "@lenj/base";
+import { attempt, parseIP, parseIPRange } from "@lenj/base";
 
 export interface Peer {
   /** An IP address or a CIDR. */
@@ -11,9 +11,8 @@ export interface Peer {
 export function parsePeer(text: string): Peer | undefined {
   const [, range = text, port] = /^([^:]+):(\d+)$/.exec(text) ?? [];
   if (Number(port) > 65_535) return undefined;
-  try {
-    return { range: parseIP(range) === undefined ? parseIPRange(range).text : range, ...(port !== undefined && { port: Number(port) }) };
-  } catch {
-    return undefined;
-  }
+  return attempt(() => ({
+    range: parseIP(range) === undefined ? parseIPRange(range).text : range,
+    ...(port !== undefined && { port: Number(port) }),
+  }));
 }

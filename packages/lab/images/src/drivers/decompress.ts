@@ -1,7 +1,9 @@
 // Archives as plain bytes, whatever they are compressed with: gzip and zstd like layers, other formats by the host's commands.
+
 import { type ChildProcessByStdio, spawn } from "node:child_process";
-import { closeSync, createReadStream, openSync, readSync } from "node:fs";
+import { closeSync, createReadStream, openSync } from "node:fs";
 import { PassThrough, Readable } from "node:stream";
+import { readFilePart } from "@lenj/base";
 import { findProgram } from "@lenj/base/programs";
 import { decompress } from "@lenj/runtime/registry";
 
@@ -23,7 +25,7 @@ const compressions: readonly Compression[] = [
 
 /** Content of a file, decompressed. Throws Error naming the compression when nothing here reads it; failures later destroy the stream. */
 export function openDecompressed(file: string): Readable {
-  const head = readHead(file);
+  const head = readFilePart(file, 0, 6).toString("hex");
   const compression = compressions.find(({ magic }) => head.startsWith(magic));
   if (compression === undefined) return Readable.from(decompress(createReadStream(file)), { objectMode: false });
   const { name, program } = compression;
@@ -33,16 +35,6 @@ export function openDecompressed(file: string): Readable {
     throw new Error(`it is compressed with ${name}, which cannot be read here: ${way} first`);
   }
   return throughProgram(file, path, name);
-}
-
-function readHead(file: string): string {
-  const head = Buffer.alloc(6);
-  const descriptor = openSync(file, "r");
-  try {
-    return head.subarray(0, readSync(descriptor, head, 0, head.length, 0)).toString("hex");
-  } finally {
-    closeSync(descriptor);
-  }
 }
 
 function throughProgram(file: string, program: string, name: string): Readable {

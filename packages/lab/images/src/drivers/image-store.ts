@@ -3,6 +3,7 @@
 // I1. A blob's file name is the SHA-256 of its bytes; it appears under that name only when it is complete and synced.
 // I2. A name is set only when all blobs of the image for this platform are present.
 // I3. Commands and the helper change the names one at a time.
+
 import { createHash, randomUUID } from "node:crypto";
 import {
   closeSync,
@@ -12,7 +13,6 @@ import {
   linkSync,
   openSync,
   readFileSync,
-  readSync,
   rmSync,
   statSync,
   writeFileSync,
@@ -20,6 +20,7 @@ import {
 import type { Readable } from "node:stream";
 import { Transform } from "node:stream";
 import { pipeline } from "node:stream/promises";
+import { readFilePart } from "@lenj/base";
 import { makeDirectory, publishFile, publishTree, readStateFile, removeDurably, syncPath, writeDurably } from "@lenj/base/durable";
 import { type Descriptor, formatImageReference, isSha256, type Manifest, parseImageReference, resolveImage } from "@lenj/runtime/core";
 import { removeAbandoned } from "./blob-files.js";
@@ -70,13 +71,7 @@ export class ImageStore {
   }
 
   readHead(digest: string, bytes: number): Buffer {
-    const head = Buffer.alloc(bytes);
-    const descriptor = openSync(this.blobPath(digest), "r");
-    try {
-      return head.subarray(0, readSync(descriptor, head, 0, bytes, 0));
-    } finally {
-      closeSync(descriptor);
-    }
+    return readFilePart(this.blobPath(digest), 0, bytes);
   }
 
   removeBlob(digest: string): void {

@@ -2,8 +2,11 @@
 //
 // Runtimes use it as a mirror of every registry: the query parameter `ns` says which one they mean, and basic authentication
 // carries a pod's credentials for that registry. Kubelets ask /preloaded?image=NAME which images count as present on their node.
+
+import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import { closerOf } from "@lenj/base";
 import { requestURL } from "@lenj/component-base";
 import { isSha256 } from "@lenj/runtime/core";
 import { PushedImages } from "../local-registry/drivers/pushed-images.js";
@@ -29,15 +32,9 @@ export async function serveRegistry(options: RegistryOptions): Promise<() => Pro
   const server = createServer((request, response) => {
     respond(store, request, response, options).catch((error: unknown) => sendFailure(response, error));
   });
-  await new Promise<void>((resolve, reject) => {
-    server.once("error", reject);
-    server.listen(options.port, options.address, resolve);
-  });
-  return () =>
-    new Promise((resolve) => {
-      server.close(() => resolve());
-      server.closeAllConnections();
-    });
+  const close = closerOf(server);
+  await once(server.listen(options.port, options.address), "listening");
+  return close;
 }
 
 async function respond(store: ImageStore, request: IncomingMessage, response: ServerResponse, options: RegistryOptions): Promise<void> {

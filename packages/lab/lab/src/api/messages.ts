@@ -1,14 +1,9 @@
 // Converts between the lab's types and the messages of lenj.lab.v1. Faults convert by name, so a new fault needs nothing here. Pure.
+import { defined } from "@lenj/base";
 import { describeFault, type Fault, type FaultType, faultTypes, parametersOf, scopeOf } from "@lenj/faults";
 import type * as wire from "@lenj/proto/lab";
 import type { ActiveFault, LabStatus } from "./control.js";
 import { LabError } from "./errors.js";
-
-/** Without the properties that are undefined, which is how ts-proto decodes absent fields. */
-export function defined<T extends object>(message: T): { [K in keyof T]?: Exclude<T[K], undefined> } & Pick<T, AlwaysSet<T>> {
-  return Object.fromEntries(Object.entries(message).filter(([, value]) => value !== undefined)) as never;
-}
-type AlwaysSet<T> = { [K in keyof T]-?: undefined extends T[K] ? never : K }[keyof T];
 
 const caseOf = (type: FaultType): string => type.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
 

@@ -1,10 +1,8 @@
 // Entry point of the supervisor of a process lab. `lenj up` starts it and passes it its listeners.
+
 import { spawn } from "node:child_process";
 import type { Server } from "node:net";
-import { messageOf, SystemClock } from "@lenj/base";
 import { allowConcurrentWaits } from "@lenj/base/listeners";
-import { createApiClient, loadKubeconfig } from "@lenj/client";
-import { createLogger } from "@lenj/component-base";
 import type { SupervisorStart } from "../api/control.js";
 import { bringUp } from "../backends/namespaces/drivers/bring-up.js";
 import { endInOrder } from "../backends/namespaces/drivers/shutdown.js";
@@ -14,13 +12,10 @@ import { scaleOperation } from "../backends/namespaces/nodes/drivers/scale-nodes
 import { ProcessSupervisor } from "../backends/process/drivers/process-supervisor.js";
 import { receiveStart } from "../backends/supervision/drivers/hand-over.js";
 import { StatusObserver } from "../backends/supervision/drivers/observe-status.js";
-import { Progress } from "../backends/supervision/drivers/progress.js";
 import { serveBackend } from "../backends/supervision/drivers/serve-backend.js";
-import { EventLog } from "../events/drivers/event-log.js";
 import { recordAnswers } from "../events/drivers/record-reactions.js";
 import { readLab } from "../state/drivers/lab-state.js";
-
-const logger = createLogger({ component: "lenj-supervisor", format: "json", level: "info" });
+import { logger, Supervision } from "./supervision.js";
 
 /**
  * Agents exit when the supervisor does, but a paused one cannot. So a shell kills the supervisor's process group when its pipe closes.
@@ -36,16 +31,13 @@ function killChildrenOnExit(): void {
 async function main(start: SupervisorStart, listeners: readonly Server[]): Promise<void> {
   killChildrenOnExit();
   allowConcurrentWaits();
-  const clock = new SystemClock();
   const lab = readLab(start.state);
   const { config, paths } = lab;
-  const events = new EventLog(paths, clock);
-  events.add("lab", "starts");
+  const supervision = new Supervision(lab);
+  const { clock, events, progress, stop } = supervision;
   const supervisor = new ProcessSupervisor(lab, events);
   await supervisor.startNetwork();
-  const progress = new Progress(clock);
-  const stop = new AbortController();
-  const client = await createApiClient(await loadKubeconfig(`${paths.kubeconfigs}/admin-inside`), { clock });
+  const client = await supervision.connectAs("admin-inside");
   const throttles = new Throttles(client);
   const observer = new StatusObserver(supervisor, client, progress);
   const { status, summary } = observer;
@@ -72,20 +64,14 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
   process.on("uncaughtException", (error) => logger.error("Unexpected error", { error }));
   process.send?.({ type: "received" });
 
-  try {
+  await supervision.start("Lab", async () => {
     supervisor.startAll();
     await Promise.all([
       bringUp({ supervisor, observer, config, client, clock, logger, progress, signal: stop.signal }),
       throttles.clear(stop.signal),
     ]);
     supervisor.addCloser(recordAnswers({ status: summary, client, clock, events }));
-    progress.ready();
-    events.add("lab", "is ready");
-  } catch (error) {
-    if (stop.signal.aborted) return;
-    logger.error("Lab failed to start", { error });
-    progress.failed(messageOf(error));
-  }
+  });
 }
 
 void receiveStart().then((start) => main(...start));

@@ -1,10 +1,8 @@
 // Entry of the supervisor process, inside the lab's namespaces. `lenj up` starts it and hands it its listeners.
 
 import { createServer, type Server } from "node:net";
-import { messageOf, plural, SystemClock, SystemRandom } from "@lenj/base";
+import { plural, SystemRandom } from "@lenj/base";
 import { allowConcurrentWaits } from "@lenj/base/listeners";
-import { createApiClient, loadKubeconfig } from "@lenj/client";
-import { createLogger } from "@lenj/component-base";
 import { PullRequestQueue, serveLocalRegistry, serveRegistry } from "@lenj/images";
 import type { SupervisorStart } from "../api/control.js";
 import { LabError } from "../api/errors.js";
@@ -24,34 +22,28 @@ import { scaleOperation } from "../backends/namespaces/nodes/drivers/scale-nodes
 import { receiveStart } from "../backends/supervision/drivers/hand-over.js";
 import { StatusObserver } from "../backends/supervision/drivers/observe-status.js";
 import { keepPodRoutes } from "../backends/supervision/drivers/pod-routes.js";
-import { Progress } from "../backends/supervision/drivers/progress.js";
-import { EventLog } from "../events/drivers/event-log.js";
 import { recordAnswers } from "../events/drivers/record-reactions.js";
 import { readLab } from "../state/drivers/lab-state.js";
 import { addressPlan } from "../topology/addresses.js";
 import { nodesMax, nodesOf } from "../topology/nodes.js";
 import { formatPublishedPort, publishedListener } from "../topology/published-port.js";
 import { superviseMember } from "./supervise-member.js";
-
-const logger = createLogger({ component: "lenj-supervisor", format: "json", level: "info" });
+import { logger, Supervision } from "./supervision.js";
 
 /** For a lab that does not pull through. */
 const imageAdvice =
   "the lab's nodes reach no other registry; bring the image in with `lenj image pull NAME` or `lenj image load ARCHIVE` (from `docker save`), or restart with `lenj up --pull-through`";
 
 async function main(start: SupervisorStart, listeners: readonly Server[]): Promise<void> {
-  const clock = new SystemClock();
   // The command may ask from here on.
   const onListening = (): void => void process.send?.({ type: "received" }, () => process.connected && process.disconnect());
   const lab = readLab(start.state);
   const { config, paths } = lab;
   if (config.member !== undefined) return superviseMember(lab, onListening);
-  const events = new EventLog(paths, clock);
-  events.add("lab", "starts");
+  const supervision = new Supervision(lab);
+  const { clock, events, progress, stop } = supervision;
   const supervisor = new Supervisor(config, paths, events);
-  const progress = new Progress(clock);
-  const stop = new AbortController();
-  const client = await createApiClient(await loadKubeconfig(`${paths.kubeconfigs}/admin-inside`), { clock });
+  const client = await supervision.connectAs("admin-inside");
 
   const throttles = new Throttles(client);
   const observer = new StatusObserver(supervisor, client, progress);
@@ -81,7 +73,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
   onListening();
   endInOrder(stop, { supervisor, client, closeControl, events, logger });
 
-  try {
+  await supervision.start("Lab", async () => {
     await supervisor.buildWorld();
     supervisor.addCloser(
       await serveRegistry({
@@ -124,17 +116,11 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
     }
     supervisor.addCloser(recordAnswers({ status: summary, client, clock, events, logs: paths.logs }));
     if (config.backend !== "process") supervisor.addCloser(keepPodRoutes(supervisor, client, clock, logger));
-    progress.ready();
     groupNodes.start();
     ingress.watch();
     ports.watch();
-    events.add("lab", "is ready");
     logger.info("Lab ready");
-  } catch (error) {
-    if (stop.signal.aborted) return;
-    logger.error("Lab failed to start", { error });
-    progress.failed(messageOf(error));
-  }
+  });
 }
 
 process.on("uncaughtException", (error) => logger.error("Unexpected error", { error }));

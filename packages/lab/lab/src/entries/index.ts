@@ -1,10 +1,11 @@
 // A lab's model: its topology, API, status and texts. It needs no Node.js module, and also runs in a browser.
+
+export { defined } from "@lenj/base";
 export type { ActiveFault, BackendName, LabStatus, ProcessStatus } from "../api/control.js";
 export { LabError, unknownName } from "../api/errors.js";
 export { readParameter } from "../api/fault-text.js";
 export type { Capabilities, Change, LabClient, LabSession, ServiceProxy } from "../api/lab-client.js";
 export { LabService } from "../api/lab-service.js";
-export { defined } from "../api/messages.js";
 export type {
   BackendStatus,
   FaultHandler,

@@ -12,7 +12,7 @@ import {
   type StorageMessage,
   type StoredRecord,
 } from "@lenj/apiserver/core";
-import { BoundedQueue } from "@lenj/base";
+import { attempt, BoundedQueue } from "@lenj/base";
 import { decodeUTF8 } from "@lenj/base/bytes";
 
 const historyMax = 500;
@@ -117,11 +117,7 @@ export class Mirror implements ObjectStorage {
 
 /** Undefined if the value is not JSON: users can write anything with etcdctl. */
 export function decodeObject<T>(record: StoredRecord | undefined): T | undefined {
-  try {
-    return record && ((JSON.parse(decodeUTF8(record.value)) as T | null) ?? undefined);
-  } catch {
-    return undefined;
-  }
+  return attempt(() => record && ((JSON.parse(decodeUTF8(record.value)) as T | null) ?? undefined));
 }
 
 function setRecord(records: Map<string, StoredRecord>, key: string, record: StoredRecord | undefined): void {

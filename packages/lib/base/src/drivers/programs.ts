@@ -8,7 +8,7 @@ import { createRequire } from "node:module";
 import { basename, delimiter } from "node:path";
 import { lenjPath } from "./installation.js";
 
-export { v8FlagsOf } from "./v8-flags.js";
+export { standaloneStoreFlags, v8FlagsOf } from "./v8-flags.js";
 
 /** Only a checkout has it. */
 const packages = lenjPath("node_modules/@lenj/");

@@ -20,3 +20,6 @@ const flagsOfComponent: Readonly<Record<string, readonly string[]>> = {
 /** `components` share one process. Node.js does not start with an unknown flag, so a V8 newer than that of Node.js 24 gets none. */
 export const v8FlagsOf = (components: readonly string[]): string[] =>
   v8Major > 13 ? [] : [...new Set(components.flatMap((component) => flagsOfComponent[component] ?? []))];
+
+/** For a store outside a lab, as its README recommends. */
+export const standaloneStoreFlags: readonly string[] = ["--max-semi-space-size=4", ...v8FlagsOf(["store"])];

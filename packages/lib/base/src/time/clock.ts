@@ -1,4 +1,5 @@
 // The only source of time for every core. Real processes use SystemClock, tests ManualClock, the simulator its own.
+import { abortable } from "../async/abort.js";
 
 /** Handle of a pending timer; `cancel` is idempotent and a no-op after the timer fired. */
 export interface Timer {
@@ -42,19 +43,8 @@ export function timeoutReason(): Error {
 
 /** Resolves after `delayMs`; rejects with `signal.reason` when aborted first. */
 export function delay(clock: Clock, delayMs: number, signal?: AbortSignal): Promise<void> {
-  return new Promise((resolve, reject) => {
-    if (signal?.aborted) {
-      reject(signal.reason as Error);
-      return;
-    }
-    const onAbort = (): void => {
-      timer.cancel();
-      reject(signal?.reason as Error);
-    };
-    const timer = clock.after(delayMs, () => {
-      signal?.removeEventListener("abort", onAbort);
-      resolve();
-    });
-    signal?.addEventListener("abort", onAbort, { once: true });
+  return abortable(signal, (resolve) => {
+    const timer = clock.after(delayMs, resolve);
+    return () => timer.cancel();
   });
 }

@@ -1,4 +1,5 @@
 // URLs as a request line may name them: absolute, or a path. The engine's own URL class mends what Go's parser refuses.
+import { attempt } from "@lenj/base";
 
 export interface RequestURL {
   readonly text: string;
@@ -58,11 +59,7 @@ function parseQuery(query: string): [string, string][] {
   return query.split("&").flatMap((part): [string, string][] => {
     if (part === "" || part.includes(";")) return [];
     const [name = "", value = ""] = part.split(/=(.*)/s);
-    try {
-      return [[decode(name), decode(value)]];
-    } catch {
-      return [];
-    }
+    return attempt(() => [[decode(name), decode(value)]]) ?? [];
   });
 }
 

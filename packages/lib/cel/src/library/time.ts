@@ -1,5 +1,5 @@
 // Durations and timestamps, and their parts in a time zone.
-import { parseDurationNs } from "@lenj/base";
+import { attempt, parseDurationNs } from "@lenj/base";
 import { CelError } from "../errors.js";
 import { member, type Overload } from "../overload.js";
 import { DurationValue, TimestampValue } from "../values.js";
@@ -15,11 +15,7 @@ export function checkedTime(nanoseconds: bigint, zoneMinutes = 0): TimestampValu
 }
 
 export function parseDuration(text: string): DurationValue | undefined {
-  try {
-    return new DurationValue(parseDurationNs(text));
-  } catch {
-    return undefined;
-  }
+  return attempt(() => new DurationValue(parseDurationNs(text)));
 }
 
 const rfc3339 = /^(\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)(?:[.,](\d+))?(Z|[+-]\d\d:\d\d)$/;

@@ -6,6 +6,7 @@
 //     HTTP/2 carries gRPC alone here, and gRPC's clients offer nothing else: one that offers both (curl, browsers, Go's net/http) wants pages.
 // N2. close() ends the listening sockets and every connection that came in through them.
 // Source: etcd's cmux in server/embed/serve.go.
+
 import { createServer as createHttpServer, type Server as HttpServer, type RequestListener } from "node:http";
 import { createServer as createNetServer, type Server, type Socket } from "node:net";
 import {
@@ -16,6 +17,7 @@ import {
   type Server as TLSServer,
   type TLSSocket,
 } from "node:tls";
+import { defined } from "@lenj/base";
 import type { RpcDriver, RpcPeer } from "../port.js";
 
 const http2Preface = Buffer.from("PRI * HTTP/2.0");
@@ -155,10 +157,7 @@ export class Listener {
     return {
       cert,
       key,
-      ...(ca === undefined ? {} : { ca }),
-      ...(ciphers === undefined ? {} : { ciphers }),
-      ...(minVersion === undefined ? {} : { minVersion }),
-      ...(maxVersion === undefined ? {} : { maxVersion }),
+      ...defined({ ca, ciphers, minVersion, maxVersion }),
     };
   }
 

@@ -1,4 +1,5 @@
 // Patterns with *, ? and [...]. A backslash makes the next character literal.
+import { attempt } from "@lenj/base";
 import { resolvePath } from "../files.js";
 import type { FileSystem } from "../process.js";
 
@@ -13,11 +14,8 @@ export function matchesPattern(pattern: string, text: string): boolean {
     if (token === "?") return ".";
     return token.length > 2 ? token.replace(/^\[!/, "[^") : escapeRegExp(token.slice(-1));
   });
-  try {
-    return new RegExp(`^${source}$`, "s").test(text);
-  } catch {
-    return false; // An invalid range, such as [z-a], matches nothing.
-  }
+  // An invalid range, such as [z-a], matches nothing.
+  return attempt(() => new RegExp(`^${source}$`, "s").test(text)) ?? false;
 }
 
 /** The matching paths, or the pattern's own text if there is none. */

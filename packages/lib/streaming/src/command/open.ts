@@ -36,7 +36,8 @@ export async function carryCommand(client: CommandStreams, runtime: SwitchedConn
   }
 }
 
-function passOn(from: Readable, to: Writable | undefined): Promise<void> {
+/** Resolves when `from` was read to its end. */
+export function passOn(from: Readable, to: Writable | undefined): Promise<void> {
   if (to === undefined) from.resume();
   else from.pipe(to, { end: false });
   return new Promise((resolve) => from.once("end", resolve).once("close", resolve));

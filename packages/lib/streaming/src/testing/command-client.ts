@@ -1,7 +1,9 @@
 // A client of exec, attach and port-forward in every protocol version, for tests of the serving sides.
+
 import { request } from "node:http";
 import { request as requestTLS } from "node:https";
-import type { Duplex, Readable } from "node:stream";
+import type { Duplex } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { WebSocket } from "ws";
 import { SPDYSession } from "../spdy/session.js";
@@ -50,7 +52,7 @@ async function talkOverSPDY(conversation: Conversation): Promise<CommandOutcome>
   if (size !== undefined) resize?.write(`${JSON.stringify(size)}\n`);
   stdin?.end(input);
   await sleep(idleMs);
-  const [out, err, status] = await Promise.all([readAll(stdout), stderr === undefined ? Buffer.alloc(0) : readAll(stderr), readAll(error)]);
+  const [out, err, status] = await Promise.all([buffer(stdout), stderr === undefined ? Buffer.alloc(0) : buffer(stderr), buffer(error)]);
   session.close();
   return { stdout: out, stderr: err, status: status.toString("utf8") };
 }
@@ -98,7 +100,7 @@ export async function talkToPort(conversation: Conversation, port: number): Prom
     error.end();
     // Ended only after the response: containerd gives the other direction half a second once one has ended.
     data.write(conversation.input);
-    const [answer, problem] = await Promise.all([readAll(data), readAll(error)]);
+    const [answer, problem] = await Promise.all([buffer(data), buffer(error)]);
     data.end();
     session.close();
     return { answer, error: problem.toString("utf8") };
@@ -136,7 +138,7 @@ function openWebSocket({ url, protocol, tls }: Conversation): WebSocket {
 function opened(socket: WebSocket): Promise<void> {
   return new Promise((resolve, reject) => {
     socket.once("open", resolve);
-    socket.once("unexpected-response", (_, response) => void readAll(response).then((text) => reject(new Error(text.toString("utf8")))));
+    socket.once("unexpected-response", (_, response) => void buffer(response).then((text) => reject(new Error(text.toString("utf8")))));
     socket.once("error", reject);
   });
 }
@@ -147,14 +149,8 @@ function connect({ url, protocol, tls }: Conversation): Promise<SPDYSession> {
   const asked = make(url, { method: "POST", agent: false, headers, ...tls, rejectUnauthorized: false } as never);
   return new Promise((resolve, reject) => {
     asked.once("upgrade", (_, socket: Duplex, head) => resolve(new SPDYSession(socket, { role: "client", head })));
-    asked.once("response", (response) => void readAll(response).then((text) => reject(new Error(text.toString("utf8")))));
+    asked.once("response", (response) => void buffer(response).then((text) => reject(new Error(text.toString("utf8")))));
     asked.once("error", reject);
     asked.end();
   });
-}
-
-async function readAll(stream: Readable): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of stream as AsyncIterable<Buffer>) chunks.push(chunk);
-  return Buffer.concat(chunks);
 }

@@ -1,3 +1,4 @@
+import { getOrInsert } from "@lenj/base";
 import type { Backend, Table } from "../backend.js";
 import { type Key, keyFromBytes, keyToBytes } from "../key-range.js";
 
@@ -23,11 +24,7 @@ export class MemoryBackend implements Backend {
   }
 
   #rows(table: Table): Map<Key, Uint8Array> {
-    let rows = this.#tables.get(table);
-    if (rows === undefined) {
-      rows = new Map();
-      this.#tables.set(table, rows);
-    }
+    const rows = getOrInsert(this.#tables, table, () => new Map());
     return rows;
   }
 }

@@ -1,4 +1,4 @@
-import { type Logger, type Random, silentLogger } from "@lenj/base";
+import { getOrInsert, type Logger, type Random, silentLogger } from "@lenj/base";
 import { decodeConfChange } from "../confchange/codec.js";
 import { RaftNode } from "../core/raft-node.js";
 import { raftRules, type SafetyRules } from "../core/safety-rules.js";
@@ -174,9 +174,7 @@ export class TestMember {
     const addressees = new Map<string, MemberID[]>();
     for (const message of messages) {
       const text = describeMessage(message);
-      const to = addressees.get(text);
-      if (to === undefined) addressees.set(text, [message.to]);
-      else to.push(message.to);
+      getOrInsert(addressees, text, () => []).push(message.to);
       this.send(message);
     }
     for (const [text, to] of addressees) this.narrate(`${this.id}: sends ${text} → ${to.join(",")}`);

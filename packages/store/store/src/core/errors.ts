@@ -1,25 +1,7 @@
 // Everything that can go wrong for a client, with etcd's own words: clients match on them.
 // Source: etcd api/v3rpc/rpctypes/error.go and server/etcdserver/api/v3rpc/util.go.
+import { grpcStatus } from "@lenj/grpc/status";
 import { isMvccError, type MvccErrorCode } from "@lenj/mvcc";
-
-/** gRPC codes by name; numbers are the wire's. */
-export const grpcStatus = {
-  CANCELLED: 1,
-  UNKNOWN: 2,
-  INVALID_ARGUMENT: 3,
-  DEADLINE_EXCEEDED: 4,
-  NOT_FOUND: 5,
-  PERMISSION_DENIED: 7,
-  RESOURCE_EXHAUSTED: 8,
-  FAILED_PRECONDITION: 9,
-  ABORTED: 10,
-  OUT_OF_RANGE: 11,
-  UNIMPLEMENTED: 12,
-  INTERNAL: 13,
-  UNAVAILABLE: 14,
-  DATA_LOSS: 15,
-  UNAUTHENTICATED: 16,
-} as const;
 
 const wire = {
   EMPTY_KEY: [3, "key is not provided"],

@@ -1,8 +1,10 @@
 // One face of the member: a driver for gRPC and the listeners that feed it.
 //
 // Owns:  both, and the look at renewed certificate files.
+
 import type { RequestListener } from "node:http";
 import type { Clock, Logger } from "@lenj/base";
+import { defined } from "@lenj/base";
 import { createTLSFilesCheck, readTLSFiles } from "@lenj/component-base";
 import { createServerDriver, Listener, type ListenerTLS, type ListenerTLSLimits, type RpcDriver, type RpcDriverOptions } from "@lenj/grpc";
 import type { TLSFiles } from "../config.js";
@@ -88,9 +90,7 @@ export function versionsOf({
 }: TLSFiles): Pick<ListenerTLSLimits, "ciphers" | "minVersion" | "maxVersion"> {
   const ciphers = cipherList(cipherSuites);
   return {
-    ...(ciphers === undefined ? {} : { ciphers }),
-    ...(minVersion === undefined ? {} : { minVersion }),
-    ...(maxVersion === undefined ? {} : { maxVersion }),
+    ...defined({ ciphers, minVersion, maxVersion }),
   };
 }
 

@@ -1,7 +1,7 @@
-export { freePort } from "@lenj/base/testing";
+export { freePort, type MemberAddress } from "@lenj/base/testing";
 export { EtcdProcess } from "./etcd-process.js";
 export { leaderName } from "./leader.js";
 export { LoopDisk, mebibytes } from "./loop-disk.js";
 export * from "./portable.js";
-export { type ClusterOptions, eventually, type MemberAddress, StoreCluster } from "./store-process.js";
+export { type ClusterOptions, eventually, StoreCluster } from "./store-process.js";
 export { expectAllEverywhere, Writer } from "./writer.js";

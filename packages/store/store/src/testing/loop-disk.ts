@@ -1,9 +1,11 @@
 // A small ext4 of its own on a loop device, to be filled and frozen. Needs root.
 //
 // L1. It never outlives its process, nor stays frozen: a guard, started along with it, thaws and removes it when the process is gone.
+
 import { spawn, spawnSync } from "node:child_process";
 import { mkdirSync, rmSync, statfsSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { attempt } from "@lenj/base";
 
 /** Freezes end by themselves after this long, whatever became of the test. */
 const frozenSecondsMax = 120;
@@ -60,11 +62,7 @@ export class LoopDisk {
     spawnSync("fsfreeze", ["-u", this.folder]);
     const pid = this.#thawGuard?.pid;
     if (pid !== undefined) {
-      try {
-        process.kill(-pid, "SIGKILL");
-      } catch {
-        // It has ended.
-      }
+      attempt(() => process.kill(-pid, "SIGKILL")); // It has ended.
     }
     this.#thawGuard = undefined;
   }

@@ -1,21 +1,15 @@
 // A store, or etcd, as a real process for tests: started by flags, ready by its API, ended by pid.
-import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { type ChildProcess, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { findProgram, programOf } from "@lenj/base/programs";
-import { freePort } from "@lenj/base/testing";
+import { findProgram, programOf, standaloneStoreFlags } from "@lenj/base/programs";
+import { freeMemberAddress, type MemberAddress, memberFlags, spawnLogged, eventually as waitFor } from "@lenj/base/testing";
 
 const mainFile = programOf("store");
 /** Of each member's log, when something did not come. */
 const linesShown = 15;
-
-export interface MemberAddress {
-  readonly name: string;
-  readonly clientURL: string;
-  readonly peerURL: string;
-}
 
 export interface ClusterOptions {
   readonly members: number;
@@ -42,9 +36,7 @@ export class StoreCluster {
 
   /** Gives one more member its addresses; it is started, and made a member, by the caller. */
   async reserve(name: string): Promise<MemberAddress> {
-    const scheme = this.options.scheme ?? "http";
-    const clientURL = `${scheme}://127.0.0.1:${await freePort()}`;
-    const address = { name, clientURL, peerURL: `${scheme}://127.0.0.1:${await freePort()}` };
+    const address = await freeMemberAddress(name, this.options.scheme);
     this.addresses.push(address);
     return address;
   }
@@ -66,19 +58,13 @@ export class StoreCluster {
     options: { readonly members?: readonly string[]; readonly flags?: readonly string[]; readonly listenPeerURL?: string } = {},
   ): void {
     const address = this.#address(name);
-    const flags = [
-      ...["--name", name, "--data-dir", join(this.folder, name)],
-      ...["--listen-client-urls", address.clientURL, "--advertise-client-urls", address.clientURL],
-      ...["--listen-peer-urls", options.listenPeerURL ?? address.peerURL, "--initial-advertise-peer-urls", address.peerURL],
-      ...["--initial-cluster", this.initialCluster(options.members)],
+    const members = this.addresses.filter((one) => options.members?.includes(one.name) ?? true);
+    const child = spawnLogged(join(this.folder, `${name}.log`), [
+      ...[process.execPath, ...standaloneStoreFlags, mainFile],
+      ...memberFlags(address, join(this.folder, name), members).with(-1, `--listen-peer-urls=${options.listenPeerURL ?? address.peerURL}`),
       ...(this.options.flags ?? []),
       ...(options.flags ?? []),
-    ];
-    const child = spawn(process.execPath, [mainFile, ...flags], { stdio: ["ignore", "pipe", "pipe"] });
-    const log = join(this.folder, `${name}.log`);
-    const keep = (chunk: Buffer): void => writeFileSync(log, chunk, { flag: "a" });
-    child.stdout.on("data", keep);
-    child.stderr.on("data", keep);
+    ]);
     this.#processes.set(name, { process: child, exited: once(child, "exit") });
   }
 
@@ -160,16 +146,6 @@ export class StoreCluster {
 
 /** Polls until `check` gives a value; its errors count as "not yet" until the time is up. */
 export async function eventually<T>(check: () => Promise<T | undefined>, timeoutMs = 30_000): Promise<T> {
-  const deadlineMs = Date.now() + timeoutMs;
-  let last: unknown = new Error("the condition never held");
-  while (Date.now() < deadlineMs) {
-    try {
-      const value = await check();
-      if (value !== undefined) return value;
-    } catch (error) {
-      last = error;
-    }
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
-  throw last;
+  const boxed = (): Promise<[T] | false> => check().then((value) => value !== undefined && [value]);
+  return (await waitFor("a condition", boxed, timeoutMs))[0];
 }

@@ -1,12 +1,14 @@
 // `npm run bench:api`: our api-server with our store, and kube-apiserver with etcd, in turn.
+
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { cpus, tmpdir } from "node:os";
+import { mkdtempSync } from "node:fs";
+import { cpus } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { boolFlag, intFlag, stringFlag } from "@lenj/component-base";
 import { note } from "../aims.js";
-import { onInterrupt } from "../interrupts.js";
 import { etcdFlag, missing, namesFlag, readFlags } from "../read-flags.js";
+import { inScratchFolder } from "../scratch.js";
+import { closeAllSessions } from "../sessions.js";
 import { median } from "../store/load.js";
 import { cell } from "../store/print.js";
 import { ask } from "./ask.js";
@@ -47,16 +49,7 @@ export async function benchAPI(argv: readonly string[]): Promise<void> {
   for (const [program, debianPackage] of Object.entries({ ...(upstream !== undefined && { [values.etcd]: "etcd-server" }), ...programs }))
     if (spawnSync(program, ["--version"]).error !== undefined)
       throw new Error(`${program} is not installed (Debian package ${debianPackage})`);
-  const folder = mkdtempSync(`${tmpdir()}/lenj-bench-`);
-  const removeFolder = (): void => rmSync(folder, { recursive: true, force: true });
-  const stopListening = onInterrupt(() => {
-    // Its failure leaves nothing to be done but to go.
-    void Side.closeAll().finally(() => {
-      removeFolder();
-      process.exit(1);
-    });
-  });
-  try {
+  await inScratchFolder(async (folder) => {
     const credentials = await createCredentials(folder);
     const start = (name: Side["options"]["name"], program?: string, etcd?: string): Promise<Side> =>
       Side.start({ name, program, etcd, folder: mkdtempSync(`${folder}/${name}-`), credentials });
@@ -67,11 +60,7 @@ export async function benchAPI(argv: readonly string[]): Promise<void> {
     printHead(upstream, values);
     if (values.only.some((part) => part !== "long-list")) await runClientRows(startSides, await buildClientGo(folder), values);
     if (values.only.includes("long-list")) await runLongLists(await startSides(), values);
-  } finally {
-    await Side.closeAll();
-    removeFolder();
-    stopListening();
-  }
+  });
 }
 
 function printHead(upstream: string | undefined, { rounds, etcd: store }: Options): void {
@@ -95,7 +84,7 @@ async function runClientRows(startSides: () => Promise<Side[]>, binary: string, 
     await sleep(settleMs);
     for (const { phase, row, loads } of runs) loads.push(await runOnSides(binary, sides, phase, row));
     memoryMB.push(sides.map((side) => side.usage().residentBytes / 1e6));
-    await Side.closeAll();
+    await closeAllSessions();
   }
   for (const { phase, row, loads } of runs) printLoads({ ...row, name: `${row.name}, ${phase}` }, loads);
   print("memory of the api-server after that", "MB", memoryMB);

@@ -1,18 +1,15 @@
 // Many requests to an api-server that has enough to do already.
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { isAlreadyExists, isApiError } from "@lenj/client";
+import { inParallel } from "../store/load.js";
 
 const inFlight = 32;
 const triesMax = 10;
 
 /** Several at a time; what the server is too busy for is asked again. */
-export async function each<T>(items: readonly T[], act: (item: T) => Promise<unknown>): Promise<void> {
-  let next = 0;
-  const lane = async (): Promise<void> => {
-    while (next < items.length) await retried(items[next++] as T, act);
-  };
-  await Promise.all(Array.from({ length: inFlight }, lane));
-}
+export const each = <T>(items: readonly T[], act: (item: T) => Promise<unknown>): Promise<void> =>
+  inParallel(items.length, inFlight, (n) => retried(items[n] as T, act));
 
 async function retried<T>(item: T, act: (item: T) => Promise<unknown>): Promise<void> {
   for (let attempt = 1; ; attempt++) {

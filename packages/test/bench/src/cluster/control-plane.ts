@@ -1,21 +1,20 @@
 // Our store and api-server, with one program beside them that is measured: a scheduler or a controller-manager, ours or upstream's.
-import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdirSync, openSync, writeFileSync } from "node:fs";
-import { setTimeout as sleep } from "node:timers/promises";
+
+import { mkdirSync, writeFileSync } from "node:fs";
 import { findKind } from "@lenj/api";
 import { silentLogger } from "@lenj/base";
 import { v8FlagsOf } from "@lenj/base/programs";
-import { type ApiClient, createApiClient, formatKubeconfig, type KubeObject, parseKubeconfig } from "@lenj/client";
-import { createAuthority, createServiceAccountKey, issueCertificate } from "@lenj/component-base/pki";
+import { eventually, freeMemberAddress, memberFlags } from "@lenj/base/testing";
+import { type ApiClient, createApiClient, formatKubeconfig, type KubeObject, loadKubeconfig, resources } from "@lenj/client";
+import { writeTestCredentials } from "@lenj/component-base/testing";
 import { createEtcdClient, type EtcdClient } from "@lenj/etcd-client";
 import { freePort } from "@lenj/store/testing";
 import { ownProgram } from "../own-programs.js";
-import { pidsUnder, type Usage, usageOf } from "../store/usage.js";
+import { Sessions } from "../sessions.js";
+import { type Usage, usageOf } from "../store/usage.js";
 
 const startMsMax = 120_000;
 const putsAtOnce = 100;
-const running = new Set<ControlPlane>();
 
 export interface Program {
   readonly name: string;
@@ -24,7 +23,7 @@ export interface Program {
 }
 
 export class ControlPlane {
-  readonly #children = new Map<string, ChildProcess>();
+  readonly #sessions = new Sessions(() => Promise.all([this.#client?.close(), this.#store?.close()]));
   #client: ApiClient | undefined;
   #store: EtcdClient | undefined;
 
@@ -33,13 +32,8 @@ export class ControlPlane {
   /** `folder` takes its data and logs. */
   static async start(folder: string): Promise<ControlPlane> {
     const plane = new ControlPlane(folder);
-    running.add(plane);
     await plane.#start();
     return plane;
-  }
-
-  static async closeAll(): Promise<void> {
-    await Promise.all([...running].map((plane) => plane.close()));
   }
 
   get client(): ApiClient {
@@ -73,87 +67,40 @@ export class ControlPlane {
   }
 
   usage(name: string): Usage {
-    const child = this.#children.get(name);
-    return usageOf(child === undefined ? [] : pidsUnder(child));
+    return usageOf(this.#sessions.pids(name));
   }
 
-  /** In a session of its own: Linux shares processors by session. A program that ends in .js is run by Node.js. */
+  /** A program that ends in .js is run by Node.js. */
   run(name: string, program: string, args: readonly string[]): void {
-    const log = openSync(`${this.folder}/${name}.log`, "a");
     const command = program.endsWith(".js") ? [process.execPath, ...v8FlagsOf([name]), program] : [program];
-    this.#children.set(name, spawn("setsid", ["--wait", ...command, ...args], { stdio: ["ignore", log, log], detached: true }));
+    this.#sessions.start(name, [...command, ...args], `${this.folder}/${name}.log`);
   }
 
-  async stop(name: string, signal: "SIGTERM" | "SIGKILL" = "SIGTERM"): Promise<void> {
-    const child = this.#children.get(name);
-    this.#children.delete(name);
-    if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
-    const gone = once(child, "exit");
-    for (const pid of pidsUnder(child)) process.kill(pid, signal);
-    await gone;
+  stop(name: string, signal: "SIGTERM" | "SIGKILL" = "SIGTERM"): Promise<void> {
+    return this.#sessions.stop(name, signal);
   }
 
   async close(): Promise<void> {
-    running.delete(this);
-    await this.#client?.close();
-    await this.#store?.close();
-    await Promise.all([...this.#children.keys()].map((name) => this.stop(name, "SIGKILL")));
+    await this.#sessions.close();
   }
 
   async #start(): Promise<void> {
     const { folder } = this;
     mkdirSync(folder, { recursive: true });
-    const [client, peer, port, grpcPort] = [await freePort(), await freePort(), await freePort(), await freePort()];
-    await this.#writeCredentials(port, grpcPort);
-    this.run("store", ownProgram("store"), [
-      ...["--name=s", `--data-dir=${folder}/store`, `--initial-cluster=s=http://127.0.0.1:${peer}`],
-      ...[`--listen-client-urls=http://127.0.0.1:${client}`, `--advertise-client-urls=http://127.0.0.1:${client}`],
-      ...[`--listen-peer-urls=http://127.0.0.1:${peer}`, `--initial-advertise-peer-urls=http://127.0.0.1:${peer}`],
-    ]);
-    this.#store = createEtcdClient({ endpoints: [`http://127.0.0.1:${client}`], logger: silentLogger });
+    const [member, port, grpcPort] = [await freeMemberAddress("s"), await freePort(), await freePort()];
+    const { admin, serverFlags, tokenFlags } = await writeTestCredentials(folder);
+    const servers = { server: `https://127.0.0.1:${port}`, grpcServer: `127.0.0.1:${grpcPort}` };
+    writeFileSync(this.kubeconfig, formatKubeconfig({ cluster: "bench", user: "admin", ...servers, ...admin }), { mode: 0o600 });
+    this.#client = await createApiClient(await loadKubeconfig(this.kubeconfig));
+    this.run("store", ownProgram("store"), memberFlags(member, `${folder}/store`));
+    this.#store = createEtcdClient({ endpoints: [member.clientURL], logger: silentLogger });
     this.run("apiserver", ownProgram("apiserver"), [
-      `--etcd-servers=http://127.0.0.1:${client}`,
-      ...["--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", `--secure-port=${port}`, `--grpc-port=${grpcPort}`],
-      ...[`--cert-dir=${folder}`, `--client-ca-file=${folder}/ca.crt`, "--service-account-issuer=https://bench"],
-      ...[`--service-account-key-file=${folder}/accounts.key`, `--service-account-signing-key-file=${folder}/accounts.key`],
-      "--service-cluster-ip-range=10.96.0.0/16",
+      ...[...serverFlags, ...tokenFlags, `--etcd-servers=${member.clientURL}`],
+      ...["--advertise-address=127.0.0.1", `--secure-port=${port}`, `--grpc-port=${grpcPort}`],
       // Nobody makes accounts for the pods here, nor says that the nodes are ready.
       "--disable-admission-plugins=ServiceAccount,TaintNodesByCondition",
     ]);
-    const deadlineMs = performance.now() + startMsMax;
-    const isReady = () =>
-      this.client.get({ group: "", version: "v1", resource: "namespaces" }, { name: "default" }).then(
-        () => true,
-        () => false,
-      );
-    while (!(await isReady())) {
-      if (performance.now() > deadlineMs) throw new Error(`the api-server does not start; its log is ${folder}/apiserver.log`);
-      await sleep(100);
-    }
-  }
-
-  async #writeCredentials(port: number, grpcPort: number): Promise<void> {
-    const { folder } = this;
-    const life = { validDays: 1, nowMs: Date.now() };
-    const authority = await createAuthority({ commonName: "bench", ...life });
-    const serving = await issueCertificate(authority, { commonName: "server", ipAddresses: ["127.0.0.1"], usages: ["server"], ...life });
-    const admin = await issueCertificate(authority, {
-      commonName: "admin",
-      organizations: ["system:masters"],
-      usages: ["client"],
-      ...life,
-    });
-    const kubeconfig = formatKubeconfig({
-      cluster: "bench",
-      user: "admin",
-      server: `https://127.0.0.1:${port}`,
-      grpcServer: `127.0.0.1:${grpcPort}`,
-      ca: authority.cert,
-      ...admin,
-    });
-    const files = { "ca.crt": authority.cert, "apiserver.crt": serving.cert, "apiserver.key": serving.key, kubeconfig };
-    for (const [name, text] of Object.entries({ ...files, "accounts.key": createServiceAccountKey().privateKey }))
-      writeFileSync(`${folder}/${name}`, text, { mode: 0o600 });
-    this.#client = await createApiClient(await parseKubeconfig(kubeconfig, { folder, origin: "the benchmark" }));
+    const readDefault = (): Promise<unknown> => this.client.get(resources.namespaces, { name: "default" });
+    await eventually(`the api-server, whose log is ${folder}/apiserver.log`, readDefault, startMsMax);
   }
 }

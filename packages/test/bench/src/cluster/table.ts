@@ -1,12 +1,12 @@
 // `npm run bench:cluster`: our scheduler and controller-manager beside upstream's, on the same store and api-server of ours.
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+
 import { resolve } from "node:path";
 import { intFlag, stringFlag } from "@lenj/component-base";
 import { note, noteRounds } from "../aims.js";
-import { onInterrupt } from "../interrupts.js";
 import { ownProgram, usePrograms } from "../own-programs.js";
 import { missing, namesFlag, programsFlag, readFlags } from "../read-flags.js";
+import { inScratchFolder } from "../scratch.js";
+import { closeAllSessions } from "../sessions.js";
 import { ControlPlane, type Program } from "./control-plane.js";
 import { ManagerMeter, measureCollection, measureRollouts, rolloutControllers, type Step, startNodes } from "./rollouts.js";
 import { createNodes, measureScheduling, type SchedulingResult } from "./scheduling.js";
@@ -36,17 +36,7 @@ export async function benchCluster(argv: readonly string[]): Promise<void> {
   });
   const wanted = values.only;
   if (values.programs !== "") usePrograms(resolve(values.programs));
-  const folder = mkdtempSync(`${tmpdir()}/lenj-bench-`);
-  const end = async (): Promise<void> => {
-    await ControlPlane.closeAll();
-    rmSync(folder, { recursive: true, force: true });
-  };
-  let isEnding = false;
-  const stopListening = onInterrupt(() => {
-    isEnding = true;
-    void end().finally(() => process.exit(1));
-  });
-  try {
+  await inScratchFolder(async (folder) => {
     const [scheduler = "", manager = ""] =
       values.upstream === "" ? [] : ["kube-scheduler", "kube-controller-manager"].map((name) => `${values.upstream}/${name}`);
     const { upstreamQps: qps } = values;
@@ -55,16 +45,10 @@ export async function benchCluster(argv: readonly string[]): Promise<void> {
     const chosen = wanted.filter((name) => !managerParts.includes(name));
     if (chosen.length > 0)
       await benchScheduling(await ControlPlane.start(`${folder}/scheduling`), chosen, { ...values, scheduler, limits });
-    await ControlPlane.closeAll();
+    await closeAllSessions();
     for (const part of managerParts.filter((name) => wanted.includes(name)))
       await benchManager(folder, part, { ...values, manager, limits });
-  } catch (error) {
-    // What was under way has lost its servers.
-    if (!isEnding) throw error;
-  } finally {
-    await end();
-    stopListening();
-  }
+  });
 }
 
 const isWanted =

@@ -1,5 +1,7 @@
 // All processes of a lab, and what they hold.
+
 import { readdirSync, readFileSync } from "node:fs";
+import { attempt } from "@lenj/base";
 
 /** The process itself, and all below it. */
 export function familyOf(root: number): number[] {
@@ -32,9 +34,5 @@ function parentOf(pid: number): number | undefined {
 
 /** Empty when the process is gone. */
 function textOf(pid: number, file: string): string {
-  try {
-    return readFileSync(`/proc/${pid}/${file}`, "utf8");
-  } catch {
-    return "";
-  }
+  return attempt(() => readFileSync(`/proc/${pid}/${file}`, "utf8")) ?? "";
 }

@@ -1,16 +1,14 @@
 // `npm run bench -- large`: the longest latency of small reads and writes while the API server handles a large request.
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import { boolFlag, floatFlag, stringFlag } from "@lenj/component-base";
 import { note } from "../aims.js";
 import { createCredentials } from "../api/credentials.js";
 import { Side } from "../api/side.js";
-import { onInterrupt } from "../interrupts.js";
 import { usePrograms } from "../own-programs.js";
 import { etcdFlag, missing, namesFlag, programsFlag, readFlags } from "../read-flags.js";
+import { inScratchFolder } from "../scratch.js";
 import { Client } from "./client.js";
 import { type Run, works } from "./works.js";
 
@@ -32,10 +30,7 @@ export async function benchLarge(argv: readonly string[]): Promise<void> {
     ...(values.scale > 0 ? [] : ["--scale must be a positive number"]),
   ]);
   if (programs !== "") usePrograms(programs);
-  const folder = mkdtempSync(`${tmpdir()}/lenj-bench-`);
-  const close = (): Promise<void> => Side.closeAll().finally(() => rmSync(folder, { recursive: true, force: true }));
-  const stopListening = onInterrupt(() => void close().finally(() => process.exit(1)));
-  try {
+  await inScratchFolder(async (folder) => {
     const credentials = await createCredentials(folder);
     const run = async (name: Side["options"]["name"], program?: string): Promise<ReadonlyMap<string, number>> =>
       measureSide(
@@ -46,10 +41,7 @@ export async function benchLarge(argv: readonly string[]): Promise<void> {
     const lenj = await run("lenj");
     const upstream = quick || kubeApiserver === "" ? undefined : await run("upstream", kubeApiserver);
     for (const [name, ours] of lenj) note(`longest wait: ${name}`, { ours, theirs: upstream?.get(name) ?? Number.NaN, unit: "ms" });
-  } finally {
-    await close();
-    stopListening();
-  }
+  });
 }
 
 /** Returns the longest wait of each row, and stops the server. */

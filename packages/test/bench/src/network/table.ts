@@ -7,8 +7,8 @@ import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { intFlag, stringFlag } from "@lenj/component-base";
 import { note } from "../aims.js";
-import { onInterrupt } from "../interrupts.js";
 import { missing, readFlags } from "../read-flags.js";
+import { onInterrupt } from "../scratch.js";
 import type { NetworkRow, NetworkSettings } from "./messages.js";
 
 const flags = {

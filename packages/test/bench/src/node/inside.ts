@@ -4,7 +4,7 @@
 // Arguments: a folder for everything; "lenj" or "containerd"; JSON of NodeSettings.
 import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { SystemClock, SystemRandom, silentLogger } from "@lenj/base";
+import { attempt, SystemClock, SystemRandom, silentLogger } from "@lenj/base";
 import { InformerFactory, resources } from "@lenj/client";
 import { startContainerd } from "@lenj/kubelet/testing";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -167,9 +167,5 @@ function podMemory(): number {
 }
 
 function nameOf(pid: number): string {
-  try {
-    return readFileSync(`/proc/${pid}/comm`, "utf8").trim();
-  } catch {
-    return "";
-  }
+  return attempt(() => readFileSync(`/proc/${pid}/comm`, "utf8").trim()) ?? "";
 }

@@ -9,8 +9,8 @@ import { fileURLToPath } from "node:url";
 import { intFlag } from "@lenj/component-base";
 import { capsuleProgram, removeCapsuleCgroups } from "@lenj/kubelet/testing";
 import { note } from "../aims.js";
-import { onInterrupt } from "../interrupts.js";
 import { missing, namesFlag, programsFlag, readFlags } from "../read-flags.js";
+import { onInterrupt } from "../scratch.js";
 import { median } from "../store/load.js";
 import type { NodeResult, NodeSettings } from "./inside.js";
 

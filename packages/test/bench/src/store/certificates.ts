@@ -1,8 +1,7 @@
 // One authority and one certificate for every member of both clusters, so that TLS costs both the same.
-import { writeFileSync } from "node:fs";
-import { createAuthority, issueCertificate } from "@lenj/component-base/pki";
+import { type TestCredentials, writeTestCredentials } from "@lenj/component-base/testing";
 
-export interface Certificates {
+export interface Certificates extends TestCredentials {
   /** Paths of PEM files. */
   readonly authorityFile: string;
   readonly certFile: string;
@@ -13,19 +12,9 @@ export interface Certificates {
 
 /** Writes them into `folder`. */
 export async function createCertificates(folder: string): Promise<Certificates> {
-  const life = { validDays: 1, nowMs: Date.now() };
-  const authority = await createAuthority({ commonName: "bench", ...life });
-  const member = await issueCertificate(authority, {
-    commonName: "member",
-    ipAddresses: ["127.0.0.1"],
-    usages: ["server", "client"],
-    ...life,
-  });
-  const files = { authorityFile: `${folder}/ca.crt`, certFile: `${folder}/member.crt`, keyFile: `${folder}/member.key` };
-  writeFileSync(files.authorityFile, authority.cert);
-  writeFileSync(files.certFile, member.cert);
-  writeFileSync(files.keyFile, member.key);
-  return { ...files, authority: authority.cert };
+  const written = await writeTestCredentials(folder);
+  const files = { authorityFile: `${folder}/ca.crt`, certFile: `${folder}/server.crt`, keyFile: `${folder}/server.key` };
+  return { ...written, ...files, authority: written.admin.ca };
 }
 
 /** Client faces prove themselves to clients; members prove themselves to each other. */

@@ -1,16 +1,15 @@
-// The two clusters under comparison: three members each, started alike, each in a session of its own
-// (Linux shares processors by session, and a member must not share with the client).
-import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
-import { get } from "node:http";
-import { get as getSecure } from "node:https";
+// The two clusters under comparison: three members each, started alike.
+
+import { request } from "node:http";
+import { request as requestSecure } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
-import { silentLogger } from "@lenj/base";
+import { fetchText, silentLogger } from "@lenj/base";
+import { freeMemberAddress, type MemberAddress, memberFlags } from "@lenj/base/testing";
 import { createEtcdClient, type EtcdClient } from "@lenj/etcd-client";
-import { freePort } from "@lenj/store/testing";
 import { storeArgs } from "../own-programs.js";
+import { Sessions } from "../sessions.js";
 import { type Certificates, certificateFlags } from "./certificates.js";
-import { pidsUnder, type Usage, usageOf } from "./usage.js";
+import { type Usage, usageOf } from "./usage.js";
 
 const memberCount = 3;
 const untilMsMax = 180_000;
@@ -18,8 +17,6 @@ const untilMsMax = 180_000;
 const quietShare = 0.15;
 const quietMsMax = 60_000;
 const pollMs = 10;
-
-const running = new Set<BenchCluster>();
 
 export type ClusterName = "lenj" | "etcd";
 
@@ -44,18 +41,17 @@ function slowDisk(delayMs: number): string[] {
 }
 
 export class BenchCluster {
-  readonly #members = new Map<number, ChildProcess>();
+  readonly #sessions = new Sessions();
 
   private constructor(
     readonly options: ClusterOptions,
-    readonly ports: readonly { readonly client: number; readonly peer: number }[],
+    readonly members: readonly MemberAddress[],
   ) {}
 
   static async start(options: ClusterOptions): Promise<BenchCluster> {
-    const ports: { client: number; peer: number }[] = [];
-    for (let n = 0; n < memberCount; n += 1) ports.push({ client: await freePort(), peer: await freePort() });
-    const cluster = new BenchCluster(options, ports);
-    running.add(cluster);
+    const members: MemberAddress[] = [];
+    for (let n = 0; n < memberCount; n += 1) members.push(await freeMemberAddress(`m${n}`, options.certificates ? "https" : "http"));
+    const cluster = new BenchCluster(options, members);
     cluster.startMembers();
     await cluster.untilWritable();
     return cluster;
@@ -66,50 +62,31 @@ export class BenchCluster {
   }
 
   get endpoints(): string[] {
-    return this.ports.map(({ client }) => this.#url(client));
+    return this.members.map(({ clientURL }) => clientURL);
   }
 
   startMembers(): void {
-    for (const n of this.ports.keys()) this.startMember(n);
+    for (const n of this.members.keys()) this.startMember(n);
   }
 
   startMember(n: number): void {
-    const { client, peer } = this.ports[n] as { client: number; peer: number };
-    const flags = [
-      `--name=m${n}`,
-      `--data-dir=${this.options.folder}/m${n}`,
-      `--listen-client-urls=${this.#url(client)}`,
-      `--advertise-client-urls=${this.#url(client)}`,
-      `--listen-peer-urls=${this.#url(peer)}`,
-      `--initial-advertise-peer-urls=${this.#url(peer)}`,
-      `--initial-cluster=${this.ports.map((member, index) => `m${index}=${this.#url(member.peer)}`).join(",")}`,
+    const { folder, etcd, certificates, fsyncDelayMs } = this.options;
+    this.#sessions.start(`m${n}`, [
+      ...slowDisk(fsyncDelayMs),
+      ...(this.name === "etcd" ? [etcd] : [process.execPath, ...storeArgs()]),
+      ...memberFlags(this.members[n] as MemberAddress, `${folder}/m${n}`, this.members),
       "--quota-backend-bytes=8589934592",
-      ...(this.options.certificates === undefined ? [] : certificateFlags(this.options.certificates)),
-    ];
-    const [program, args] = this.name === "etcd" ? [this.options.etcd, flags] : [process.execPath, [...storeArgs(), ...flags]];
-    this.#members.set(
-      n,
-      spawn("setsid", ["--wait", ...slowDisk(this.options.fsyncDelayMs), program, ...args], { stdio: "ignore", detached: true }),
-    );
+      ...(certificates === undefined ? [] : certificateFlags(certificates)),
+    ]);
   }
 
   /** Sends a member a signal, and returns a promise for its end. */
   stopMember(n: number, signal: "SIGKILL" | "SIGTERM"): Promise<unknown> {
-    const child = this.#members.get(n);
-    if (child?.exitCode !== null) return Promise.resolve();
-    const gone = once(child, "exit");
-    for (const pid of pidsUnder(child)) process.kill(pid, signal);
-    return gone;
+    return this.#sessions.stop(`m${n}`, signal);
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.ports.keys()].map((n) => this.stopMember(n, "SIGKILL")));
-    running.delete(this);
-  }
-
-  /** Ends every cluster that was started and not closed, also one that is still starting. */
-  static async closeAll(): Promise<void> {
-    await Promise.all([...running].map((cluster) => cluster.close()));
+    await this.#sessions.close();
   }
 
   /** A client that prefers the given member, and goes on to the next when that fails. */
@@ -126,12 +103,12 @@ export class BenchCluster {
 
   /** Of member `only`, or else of all members together. */
   usage(only?: number): Usage {
-    return usageOf([...this.#members].flatMap(([n, child]) => (only === undefined || n === only ? pidsUnder(child) : [])));
+    return usageOf(this.#sessions.pids(only === undefined ? undefined : `m${only}`));
   }
 
   /** Which member says that it leads. */
   async leader(): Promise<number> {
-    for (const n of this.ports.keys()) {
+    for (const n of this.members.keys()) {
       const client = this.clientOf(n);
       try {
         const { leader, header } = await client.status({ timeoutMs: 2_000 });
@@ -166,32 +143,16 @@ export class BenchCluster {
     }
   }
 
-  #url(port: number): string {
-    return `${this.options.certificates === undefined ? "http" : "https"}://127.0.0.1:${port}`;
-  }
-
   #createClient(endpoints: readonly string[]): EtcdClient {
     const { certificates } = this.options;
     return createEtcdClient({ endpoints, logger: silentLogger, ...(certificates && { tls: { ca: certificates.authority } }) });
   }
 
-  #isHealthy(n: number): Promise<boolean> {
-    const url = `${this.endpoints[n]}/health`;
+  async #isHealthy(n: number): Promise<boolean> {
     const { certificates } = this.options;
-    return new Promise((resolve, reject) => {
-      const options = { agent: false, timeout: 5_000 };
-      const request =
-        certificates === undefined ? get(url, options, onAnswer) : getSecure(url, { ...options, ca: certificates.authority }, onAnswer);
-      request.on("timeout", () => request.destroy(new Error("no answer in time")));
-      request.on("error", reject);
-      function onAnswer(answer: NodeJS.ReadableStream): void {
-        let text = "";
-        answer.on("data", (chunk: Buffer) => {
-          text += chunk.toString();
-        });
-        answer.on("end", () => resolve(/"health":\s*"true"/.test(text)));
-      }
-    });
+    const options = { agent: false, signal: AbortSignal.timeout(5_000), ca: certificates?.authority };
+    const { text } = await fetchText((certificates === undefined ? request : requestSecure)(`${this.endpoints[n]}/health`, options), 4_096);
+    return /"health":\s*"true"/.test(text);
   }
 }
 

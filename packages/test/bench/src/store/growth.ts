@@ -145,7 +145,7 @@ export function memoryFigures(cluster: BenchCluster, when: string): Figure[] {
 }
 
 async function restart(cluster: BenchCluster, keys: number): Promise<Figure[]> {
-  const members = [...cluster.ports.keys()];
+  const members = [...cluster.members.keys()];
   await Promise.all(members.map((n) => cluster.stopMember(n, "SIGTERM")));
   const startedMs = performance.now();
   cluster.startMembers();

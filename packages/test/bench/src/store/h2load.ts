@@ -1,8 +1,9 @@
 // Load by nghttp2's h2load: one message, sent again and again over many connections. It costs far less processor than any server.
+
 import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
+import { outcomeOf } from "@lenj/base";
 import type { BenchCluster } from "./cluster.js";
 import { framed } from "./framing.js";
 import { type Load, measure, type Times } from "./load.js";
@@ -90,11 +91,7 @@ export async function runRequests(urls: readonly string[], files: RequestFiles, 
     ],
     { stdio: ["ignore", "pipe", "inherit"] },
   );
-  let output = "";
-  child.stdout.on("data", (chunk: Buffer) => {
-    output += chunk.toString();
-  });
-  await once(child, "close");
+  const { stdout: output } = await outcomeOf(child);
   const succeeded = Number(/(\d+) succeeded/.exec(output)?.[1] ?? 0);
   if (succeeded !== shape.requests) throw new Error(`h2load at ${urls}: ${succeeded} of ${shape.requests} requests succeeded\n${output}`);
   // Each line: start time, HTTP status, duration; times in microseconds.

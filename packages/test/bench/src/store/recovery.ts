@@ -52,7 +52,7 @@ export async function handOverFigures(cluster: BenchCluster, times: number): Pro
   let failures = 0;
   for (let n = 0; n < times; n += 1) {
     const leader = await cluster.leader();
-    const [client, heir] = [cluster.clientOf(leader), cluster.clientOf((leader + 1) % cluster.ports.length)];
+    const [client, heir] = [cluster.clientOf(leader), cluster.clientOf((leader + 1) % cluster.members.length)];
     const targetID = (await heir.status()).header?.memberId ?? 0n;
     const writers = new Writers(cluster);
     await sleep(aroundMs);
@@ -85,7 +85,7 @@ class Writers {
   readonly #failed: Write[] = [];
 
   constructor(cluster: BenchCluster) {
-    this.#clients = [...cluster.ports.keys()].map((n) => cluster.clientOf(n));
+    this.#clients = [...cluster.members.keys()].map((n) => cluster.clientOf(n));
     this.#running = this.#clients.map((client, n) => this.#write(client, n));
   }
 

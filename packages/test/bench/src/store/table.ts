@@ -1,10 +1,9 @@
 // `npm run bench:store`: our store and etcd in turn, a ratio a row.
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { boolFlag, durationFlag, intFlag } from "@lenj/component-base";
-import { onInterrupt } from "../interrupts.js";
 import { etcdFlag, namesFlag, readFlags } from "../read-flags.js";
+import { inScratchFolder } from "../scratch.js";
 import { createCertificates } from "./certificates.js";
 import { BenchCluster, type ClusterOptions } from "./cluster.js";
 import { type Contest, type Part, type PartName, parts, type Settings } from "./parts.js";
@@ -48,24 +47,13 @@ export async function benchStore(argv: readonly string[]): Promise<void> {
     if (spawnSync(program, ["--version"]).error !== undefined)
       throw new Error(`${program} is not installed (Debian package ${debianPackage})`);
   const settings: Settings = { ...values, ...(values.quick && { rounds: 1 }), keys: values.million ? million : values.keys };
-  const folder = mkdtempSync(`${tmpdir()}/lenj-bench-`);
-  const removeFolder = (): void => rmSync(folder, { recursive: true, force: true });
-  const interrupted = new AbortController();
-  const stopListening = onInterrupt(() => {
-    interrupted.abort();
-    // Its failure leaves nothing to be done but to go.
-    void BenchCluster.closeAll().finally(() => {
-      removeFolder();
-      process.exit(1);
-    });
-  });
-  try {
+  await inScratchFolder(async (folder, signal) => {
     const certificates = values.tls ? await createCertificates(folder) : undefined;
     printHead(about(settings, values));
     const run = async (these: readonly string[], isFilled: boolean): Promise<void> => {
       if (these.length > 0)
         await withClusters({ folder, etcd: values.etcd, certificates, isFilled, fsyncDelayMs: values.fsyncDelay }, (both) =>
-          runParts(these, { ...both, settings, folder, signal: interrupted.signal }),
+          runParts(these, { ...both, settings, folder, signal }),
         );
     };
     const isAlone = (name: string): boolean => part(name as PartName).isAlone === true;
@@ -74,10 +62,7 @@ export async function benchStore(argv: readonly string[]): Promise<void> {
       true,
     );
     for (const name of wanted.filter(isAlone)) await run([name], false);
-  } finally {
-    removeFolder();
-    stopListening();
-  }
+  });
 }
 
 /** In the order of the parts, whatever the order they were asked for in. */

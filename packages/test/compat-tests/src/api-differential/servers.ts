@@ -1,16 +1,17 @@
 // The servers under comparison: kube-apiserver and Lenj's api-server, on one etcd under different prefixes. All listen on loopback.
-import { type ChildProcess, spawn } from "node:child_process";
-import { generateKeyPairSync } from "node:crypto";
+
+import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { Agent, request } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { programOf } from "@lenj/base/programs";
+import { freeMemberAddress, memberFlags, spawnLogged, stop } from "@lenj/base/testing";
+import { writeTestCredentials } from "@lenj/component-base/testing";
 import { freePort } from "@lenj/store/testing";
-import { makeCertificates } from "../testing/api-process.js";
 import type { Send } from "./play.js";
 
 const startMsMax = 300_000;
@@ -34,39 +35,17 @@ export class Servers {
   }
 
   async close(): Promise<void> {
-    const running = this.#children.filter(({ pid, exitCode, signalCode }) => pid !== undefined && exitCode === null && signalCode === null);
-    const exits = running.map((child) => once(child, "exit"));
-    for (const child of running) child.kill("SIGKILL");
-    await Promise.all(exits);
+    await Promise.all(this.#children.map((child) => stop(child)));
     rmSync(this.#directory, { recursive: true, force: true });
   }
 
   async #startShared(): Promise<{ flags: string[]; agent: Agent }> {
-    const directory = this.#directory;
-    const access = await makeCertificates(directory);
-    const tokenKey = join(directory, "tokens.key");
-    writeFileSync(tokenKey, generateKeyPairSync("rsa", { modulusLength: 2048 }).privateKey.export({ type: "pkcs1", format: "pem" }));
-    const [client, peer] = [`http://127.0.0.1:${await freePort()}`, `http://127.0.0.1:${await freePort()}`];
-    await this.#spawn("etcd", [
-      ...["etcd", `--data-dir=${directory}/etcd`, `--listen-client-urls=${client}`, `--advertise-client-urls=${client}`],
-      ...[`--listen-peer-urls=${peer}`, `--initial-advertise-peer-urls=${peer}`, `--initial-cluster=default=${peer}`],
-    ]);
-    const flags = [
-      ...[`--etcd-servers=${client}`, "--bind-address=127.0.0.1", "--service-cluster-ip-range=10.96.0.0/16", "--authorization-mode=RBAC"],
-      ...[
-        `--client-ca-file=${directory}/ca.crt`,
-        `--tls-cert-file=${directory}/server.crt`,
-        `--tls-private-key-file=${directory}/server.key`,
-      ],
-      ...[
-        "--service-account-issuer=https://127.0.0.1",
-        `--service-account-key-file=${tokenKey}`,
-        `--service-account-signing-key-file=${tokenKey}`,
-      ],
-      // No controller creates default service accounts here.
-      "--disable-admission-plugins=ServiceAccount",
-    ];
-    return { flags, agent: new Agent({ ...access, keepAlive: true }) };
+    const { admin, serverFlags, tokenFlags } = await writeTestCredentials(this.#directory);
+    const member = await freeMemberAddress("default");
+    await this.#spawn("etcd", ["etcd", ...memberFlags(member, `${this.#directory}/etcd`)]);
+    // No controller creates default service accounts here.
+    const flags = [`--etcd-servers=${member.clientURL}`, "--authorization-mode=RBAC", "--disable-admission-plugins=ServiceAccount"];
+    return { flags: [...serverFlags, ...tokenFlags, ...flags], agent: new Agent({ ...admin, keepAlive: true }) };
   }
 
   async #startAPIServer(name: string, command: readonly string[]): Promise<Send> {
@@ -83,9 +62,8 @@ export class Servers {
     );
   }
 
-  async #spawn(name: string, [program = "", ...args]: readonly string[]): Promise<ChildProcess> {
-    const log = openSync(join(this.#directory, `${name}.log`), "a");
-    const child = spawn(program, args, { stdio: ["ignore", log, log] });
+  async #spawn(name: string, command: readonly string[]): Promise<ChildProcess> {
+    const child = spawnLogged(join(this.#directory, `${name}.log`), command);
     this.#children.push(child);
     await once(child, "spawn").catch((cause: Error) => Promise.reject(new Error(`Cannot start ${name}: ${cause.message}`, { cause })));
     return child;

@@ -1,9 +1,10 @@
 // One of the servers under comparison: its process, its answers, what its watches have said.
+
 import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
 import { Client, type ClientDuplexStream, credentials, Metadata, type MethodDefinition, type ServiceError } from "@grpc/grpc-js";
+import { freeMemberAddress, memberFlags, stop } from "@lenj/base/testing";
 import { etcdserverpb } from "@lenj/proto/etcd";
-import { eventually, freePort } from "@lenj/store/testing";
+import { eventually } from "@lenj/store/testing";
 import { methods, type UnaryRequest } from "./methods.js";
 import { WatchFeed } from "./watch-feed.js";
 
@@ -30,19 +31,10 @@ export class Subject {
 
   /** Starts `command` with etcd's flags in `folder`, and waits until it answers. */
   static async start(name: string, command: readonly [string, ...string[]], folder: string): Promise<Subject> {
-    const [client, peer] = [`http://127.0.0.1:${await freePort()}`, `http://127.0.0.1:${await freePort()}`];
-    const flags = [
-      `--name=${name}`,
-      `--data-dir=${folder}/${name}`,
-      `--listen-client-urls=${client}`,
-      `--advertise-client-urls=${client}`,
-      `--listen-peer-urls=${peer}`,
-      `--initial-advertise-peer-urls=${peer}`,
-      `--initial-cluster=${name}=${peer}`,
-      "--bcrypt-cost=4",
-    ];
+    const member = await freeMemberAddress(name);
+    const flags = [...memberFlags(member, `${folder}/${name}`), "--bcrypt-cost=4"];
     const child = spawn(command[0], [...command.slice(1), ...flags], { stdio: "ignore" });
-    const subject = new Subject(name, child, client);
+    const subject = new Subject(name, child, member.clientURL);
     await eventually(async () => {
       const answer = await subject.ask({ name: "KV/Range", message: etcdserverpb.RangeRequest.fromPartial({ key: Buffer.from("ready") }) });
       return "response" in answer ? true : undefined;
@@ -65,9 +57,7 @@ export class Subject {
   async close(): Promise<void> {
     this.#stream?.cancel();
     this.#client.close();
-    const exited = once(this.process, "exit");
-    this.process.kill("SIGKILL");
-    await exited;
+    await stop(this.process);
   }
 
   #askUnary(method: MethodDefinition<unknown, unknown>, message: unknown, metadata: Metadata): Promise<Answer> {

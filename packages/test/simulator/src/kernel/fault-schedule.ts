@@ -5,27 +5,29 @@ import type { EventLoop } from "@lenj/virtual-world";
 export type ModelFault<Name extends FaultType | `${FaultType}:${string}`> = Name;
 
 /** Injects random faults at random times, and counts them. */
-export class FaultSchedule<Fault extends string> {
+export abstract class FaultSchedule<Fault extends string> {
   readonly counts = new Map<Fault, number>();
   #isStopped = false;
 
   constructor(
     readonly loop: EventLoop,
-    private readonly options: { readonly faultEveryMs: number; readonly faults: readonly Fault[] },
+    private readonly schedule: { readonly faultEveryMs: number; readonly faults: readonly Fault[] },
   ) {}
 
   /** One after the other, until it is stopped. */
-  start(inject: (kind: Fault) => void): void {
-    const { loop, options } = this;
-    loop.after(loop.between(1, 2 * options.faultEveryMs), () => {
+  start(): void {
+    const { loop, schedule } = this;
+    loop.after(loop.between(1, 2 * schedule.faultEveryMs), () => {
       if (this.#isStopped) return;
-      const kind = loop.pick(options.faults);
+      const kind = loop.pick(schedule.faults);
       loop.trace(`fault ${kind}`);
       this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1);
-      inject(kind);
-      this.start(inject);
+      this.inject(kind);
+      this.start();
     });
   }
+
+  protected abstract inject(kind: Fault): void;
 
   stop(): void {
     this.#isStopped = true;

@@ -9,28 +9,19 @@ import { ShortTerms } from "./short-terms.js";
 const noContext = new Uint8Array(0);
 
 /** Breaks things at random, one after the other, and repairs them all in the end. */
-export class Nemesis {
-  readonly #schedule: FaultSchedule<FaultKind>;
+export class Nemesis extends FaultSchedule<FaultKind> {
   readonly #common: CommonFaults<Member>;
   readonly #shortTerms: ShortTerms;
 
   constructor(readonly cluster: Cluster) {
-    this.#schedule = new FaultSchedule(cluster.loop, cluster.options);
-    this.#common = new CommonFaults(cluster, this.#schedule, [200, 6_000]);
+    super(cluster.loop, cluster.options);
+    this.#common = new CommonFaults(cluster, this, [200, 6_000]);
     this.#shortTerms = new ShortTerms(cluster);
   }
 
-  get counts(): ReadonlyMap<FaultKind, number> {
-    return this.#schedule.counts;
-  }
-
-  start(): void {
-    this.#schedule.start((kind) => this.#inject(kind));
-  }
-
   /** Ends all faults, and everybody runs. */
-  stop(): void {
-    this.#schedule.stop();
+  override stop(): void {
+    super.stop();
     this.#shortTerms.stop();
     this.#common.stop();
     for (const member of this.cluster.members) if (!member.isUp) member.start();
@@ -41,7 +32,7 @@ export class Nemesis {
     this.#shortTerms.onReady(member, ready);
   }
 
-  #inject(kind: FaultKind): void {
+  protected override inject(kind: FaultKind): void {
     const { loop, members } = this.cluster;
     const victim = loop.pick(members);
     switch (kind) {

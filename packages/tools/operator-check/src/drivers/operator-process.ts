@@ -3,12 +3,14 @@
 // Owns:  a process group; kill() ends it.
 // O1. The group ends when this process does, even by SIGKILL: a shell in the group waits for the end of a pipe. On Windows, libuv's job
 //     object does the same.
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, existsSync, openSync, readdirSync, readSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { createInterface } from "node:readline";
 import { stripVTControlCharacters } from "node:util";
+import { attempt } from "@lenj/base";
 import type { Check } from "../check.js";
 
 const hasGroups = process.platform !== "win32";
@@ -86,11 +88,7 @@ export class OperatorProcess {
   /** The signal is sent before this returns. */
   kill(): Promise<void> {
     const { pid } = this.#child;
-    try {
-      if (pid !== undefined && !this.#isKilled) process.kill(hasGroups ? -pid : pid, "SIGKILL");
-    } catch {
-      // The group has exited.
-    }
+    if (pid !== undefined && !this.#isKilled) attempt(() => process.kill(hasGroups ? -pid : pid, "SIGKILL")); // The group has exited.
     this.#isKilled = true;
     this.#closeFiles();
     return this.#ended;

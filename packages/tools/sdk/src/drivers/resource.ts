@@ -1,6 +1,6 @@
 // The typed calls of one kind.
 import { setTimeout as sleep } from "node:timers/promises";
-import { SystemClock, SystemRandom } from "@lenj/base";
+import { ignoring, SystemClock, SystemRandom } from "@lenj/base";
 import {
   type ApiClient,
   type WriteOptions as ApiWriteOptions,
@@ -136,9 +136,7 @@ export class Resource<T extends KubeObject> {
     const { api, informers } = this.#ports;
     const [served, place] = await this.#locate();
     // The informer would retry a missing permission or an invalid selector forever.
-    await api.list(served, { ...place, ...selector, limit: 1 }).catch((error: unknown) => {
-      if (!isTransient(error)) throw error;
-    });
+    await api.list(served, { ...place, ...selector, limit: 1 }).catch(ignoring(isTransient));
     const factory = new InformerFactory({ client: api, clock: new SystemClock(), random: new SystemRandom() });
     const informer = factory.informer<Stored<T>>(served, { ...place, ...selector });
     const notify = (event: EventType, object: Stored<T>): void => {

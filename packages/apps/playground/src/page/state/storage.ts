@@ -1,4 +1,5 @@
 // The browser's storage, which may be denied or full.
+import { attempt } from "@lenj/base";
 import { effect, type Signal, signal } from "@preact/signals";
 
 type Area = "localStorage" | "sessionStorage";
@@ -6,11 +7,7 @@ type Area = "localStorage" | "sessionStorage";
 const prefix = "lenj-playground/";
 
 export function load(area: Area, key: string): unknown {
-  try {
-    return JSON.parse(window[area].getItem(prefix + key) ?? "");
-  } catch {
-    return undefined;
-  }
+  return attempt(() => JSON.parse(window[area].getItem(prefix + key) ?? ""));
 }
 
 /** Returns whether it succeeded. */

@@ -1,6 +1,8 @@
 // Finds out whether a webhook or policy wants to see a write, and in which version of its resource.
 // Source: k8s.io/apiserver pkg/admission/plugin/webhook/generic/webhook.go ShouldCallHook, plugin/policy/matching.
+
 import { compileLabelSelector, type GroupVersionKind, newNotFound, type Selector } from "@lenj/apimachinery";
+import { getOrInsert } from "@lenj/base";
 import type { corev1, metav1 } from "@lenj/proto/k8s";
 import type { KubeObject, ObjectReader } from "../../auth/ports.js";
 import { findSubresource, type ServedResource, type ServedResources } from "../../resources/served-resources.js";
@@ -85,11 +87,7 @@ export class Matcher {
 
   #compile(selector: metav1.LabelSelector | undefined): Selector {
     const given = selector ?? {};
-    let compiled = this.#selectors.get(given);
-    if (compiled === undefined) {
-      compiled = compileLabelSelector(given as never);
-      this.#selectors.set(given, compiled);
-    }
+    const compiled = getOrInsert(this.#selectors, given, () => compileLabelSelector(given as never));
     return compiled;
   }
 

@@ -1,7 +1,9 @@
 // Lets into a namespace what its resource quotas have room for. Last of all plugins: what is refused for another reason takes nothing.
 // Source: k8s.io/apiserver pkg/admission/plugin/resourcequota.
+
 import { quotaRulesOf } from "@lenj/api/quota";
-import { isStatusError, newForbidden } from "@lenj/apimachinery";
+import { hasReason, newForbidden } from "@lenj/apimachinery";
+import { ignoring } from "@lenj/base";
 import type { AdmissionDependencies, AdmissionPlugin, AdmissionTools } from "../ports.js";
 import { judge, type QuotaClaim, type ResourceQuota, type Verdict } from "./charge.js";
 import { QuotaLedger } from "./ledger.js";
@@ -50,10 +52,5 @@ export function resourceQuota({ reader, clock, changer }: AdmissionDependencies 
 const isRefusal = (verdict: Verdict): boolean => verdict !== undefined && "refusal" in verdict;
 
 async function claimed(ledger: QuotaLedger, quota: ResourceQuota, claim: QuotaClaim): Promise<Verdict> {
-  try {
-    return await ledger.claim(quota, claim);
-  } catch (error) {
-    if (isStatusError(error, "NotFound")) return undefined;
-    throw error;
-  }
+  return await ledger.claim(quota, claim).catch(ignoring(hasReason("NotFound")));
 }

@@ -1,5 +1,6 @@
 // Who is asked about rights, and in which order, from an AuthorizationConfiguration. Pure.
 // Source: k8s.io/apiserver pkg/apis/apiserver/validation; defaults of pkg/apis/apiserver/v1.
+
 import {
   duplicate,
   type FieldError,
@@ -11,6 +12,7 @@ import {
   required,
 } from "@lenj/apimachinery";
 import { parseYAML } from "@lenj/apimachinery/yaml";
+import { attempt } from "@lenj/base";
 import { parseDuration } from "@lenj/component-base";
 import { type Known, refuseUnknownFields } from "../known-fields.js";
 import { joinProblems } from "../problems.js";
@@ -176,9 +178,5 @@ function kubeconfigOf({ connectionInfo = {} }: WireWebhook, at: FieldPath, error
 
 /** NaN for what is none. */
 function durationMs(text: string): number {
-  try {
-    return parseDuration(text);
-  } catch {
-    return Number.NaN;
-  }
+  return attempt(() => parseDuration(text)) ?? Number.NaN;
 }

@@ -1,7 +1,9 @@
 // What a node may do: read and report on itself and what belongs to it; for the rest, the rules of the role system:node.
 // What only the body of a write tells is checked by the NodeRestriction admission plugin.
 // Source: plugin/pkg/auth/authorizer/node/node_authorizer.go (with AuthorizeNodeWithSelectors, as since 1.34).
+
 import { type FieldRequirement, parseFieldSelector } from "@lenj/apimachinery";
+import { attempt } from "@lenj/base";
 import type { rbacv1 } from "@lenj/proto/k8s";
 import type { AuthorizationResult, Authorizer, AuthorizerAttributes, ObjectReader, SubjectRules, UserInfo } from "../ports.js";
 import { systemRoles } from "../rbac/bootstrap-policy/system-roles.js";
@@ -185,9 +187,5 @@ function selects({ fieldSelector }: AuthorizerAttributes, field: string, value: 
 
 /** A selector that cannot be read narrows nothing. */
 function requirementsOf(fieldSelector: string | undefined): readonly FieldRequirement[] {
-  try {
-    return fieldSelector === undefined ? [] : parseFieldSelector(fieldSelector);
-  } catch {
-    return [];
-  }
+  return attempt(() => (fieldSelector === undefined ? [] : parseFieldSelector(fieldSelector))) ?? [];
 }

@@ -1,7 +1,9 @@
 // Verifies the tokens of one issuer with the keys that it publishes.
 //
 // TV1. A key that is not known is looked for at the issuer once more, but not oftener than every few seconds.
+
 import type { Clock } from "@lenj/base";
+import { attempt } from "@lenj/base";
 import { createLocalJWKSet, decodeJwt, errors, type JSONWebKeySet, jwtVerify } from "jose";
 import type { Claims } from "./claims.js";
 import type { JWTIssuer } from "./configuration.js";
@@ -19,11 +21,7 @@ const allAlgorithms = ["RS256", "RS384", "RS512", "ES256", "ES384", "ES512", "PS
 
 /** "" for what is no token. */
 export function issuerNamedBy(token: string): string {
-  try {
-    return decodeJwt(token).iss ?? "";
-  } catch {
-    return "";
-  }
+  return attempt(() => decodeJwt(token).iss ?? "") ?? "";
 }
 
 export class TokenVerifier {

@@ -1,4 +1,5 @@
 // Rules of roles: whether one covers a request, and an index that finds those that could.
+import { getOrInsert } from "@lenj/base";
 import type { rbacv1 } from "@lenj/proto/k8s";
 import type { AuthorizerAttributes } from "../ports.js";
 
@@ -30,9 +31,7 @@ export class RuleIndex {
       for (const group of rule.apiGroups ?? []) {
         for (const resource of rule.resources ?? []) {
           const key = `${group} ${resource}`;
-          const known = this.#byResource.get(key);
-          if (known === undefined) this.#byResource.set(key, [rule]);
-          else known.push(rule);
+          getOrInsert(this.#byResource, key, () => []).push(rule);
         }
       }
     }

@@ -1,7 +1,9 @@
 // The audit log as a file, one event a line. A file that is full is set aside under its time.
+
 import { createWriteStream, openSync, readdirSync, renameSync, statSync, unlinkSync, type WriteStream } from "node:fs";
 import { basename, dirname, extname, join } from "node:path";
 import type { Clock, Logger } from "@lenj/base";
+import { attempt } from "@lenj/base";
 import type { AuditSink } from "../../audit/auditor.js";
 
 export interface AuditLogOptions {
@@ -71,9 +73,5 @@ function setAside({ path, backupsMax, ageDaysMax, clock, logger }: AuditLogOptio
 }
 
 function sizeOf(path: string): number {
-  try {
-    return statSync(path).size;
-  } catch {
-    return 0;
-  }
+  return attempt(() => statSync(path).size) ?? 0;
 }

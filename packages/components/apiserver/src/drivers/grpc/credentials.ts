@@ -1,3 +1,4 @@
+import { getOrInsert } from "@lenj/base";
 import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
 import type { RpcCall, RpcPeer } from "@lenj/grpc";
 import type { ClientCertificate, Credentials, RequestHeaders } from "../../auth/ports.js";
@@ -23,9 +24,7 @@ const extraNames = new Set(["impersonate-extra-bin", "x-remote-extra-bin"]);
 function headersOf(fields: readonly string[]): RequestHeaders {
   const headers = new Map<string, string[]>();
   const add = (name: string, value: string): void => {
-    const known = headers.get(name);
-    if (known === undefined) headers.set(name, [value]);
-    else known.push(value);
+    getOrInsert(headers, name, () => []).push(value);
   };
   for (let at = 0; at < fields.length; at += 2) {
     const [name, value] = [fields[at] as string, fields[at + 1] as string];

@@ -2,9 +2,12 @@
 //
 // Owns:  the listening socket and its connections.
 // Not:   what calls mean (see grpc/services.ts).
+
+import { once } from "node:events";
 import type { AddressInfo, Socket } from "node:net";
 import { createServer, type Server, type TLSSocket } from "node:tls";
 import type { Logger } from "@lenj/base";
+import { closerOf } from "@lenj/base";
 import { createServerDriver, type RpcDriver } from "@lenj/grpc";
 import type { GrpcService } from "../../grpc/service.js";
 import { CallFailure, failureOf } from "../../grpc/service-errors.js";
@@ -37,7 +40,7 @@ const keepAlive = { pingIntervalMsMin: 1_000, idlePingIntervalMsMin: 1_000, ping
 export class GrpcServer {
   readonly #server: Server;
   readonly #driver: RpcDriver;
-  readonly #sockets = new Set<Socket>();
+  readonly #closeSockets: () => Promise<void>;
   readonly #stopServing: () => void;
   #closed: Promise<void> | undefined;
 
@@ -60,11 +63,8 @@ export class GrpcServer {
       requestCert: tls.clientCA !== undefined,
       rejectUnauthorized: false,
     });
-    this.#server.on("connection", (socket: Socket) => {
-      this.#sockets.add(socket);
-      socket.once("close", () => this.#sockets.delete(socket));
-      socket.setNoDelay(true);
-    });
+    this.#closeSockets = closerOf(this.#server);
+    this.#server.on("connection", (socket: Socket) => socket.setNoDelay(true));
     // A client that breaks off its handshake is its own affair.
     this.#server.on("tlsClientError", (_error, socket) => socket.destroy());
     this.#server.on("secureConnection", (socket) => this.#driver.accept(socket, peerOf(socket)));
@@ -73,13 +73,7 @@ export class GrpcServer {
   /** Rejects with the listen error. */
   static async listen(options: GrpcServerOptions): Promise<GrpcServer> {
     const grpc = new GrpcServer(options);
-    await new Promise<void>((resolve, reject) => {
-      grpc.#server.once("error", reject);
-      grpc.#server.listen(options.port, options.address, () => {
-        grpc.#server.off("error", reject);
-        resolve();
-      });
-    });
+    await once(grpc.#server.listen(options.port, options.address), "listening");
     return grpc;
   }
 
@@ -106,7 +100,7 @@ export class GrpcServer {
   async #close(): Promise<void> {
     this.#server.close();
     await this.#driver.close();
-    for (const socket of this.#sockets) socket.destroy();
+    void this.#closeSockets();
   }
 }
 

@@ -1,13 +1,15 @@
 // One request and answer of HTTP/2.
 //
 // E1. The signal aborts when the client goes away before the answer is complete, or when the time is over.
+
 import { pipeline, Readable } from "node:stream";
 import { createGzip } from "node:zlib";
-import { newRequestEntityTooLarge } from "@lenj/apimachinery";
+import { readWhole } from "@lenj/base";
+import { asBytes } from "@lenj/base/bytes";
 import { unsentBytesMax, type WebStream } from "@lenj/grpc";
-import type { ClientCertificate, RequestHeaders } from "../../auth/ports.js";
+import type { ClientCertificate } from "../../auth/ports.js";
 import type { Exchange, ResponseStream } from "../../rest/exchange.js";
-import { connectionHeaders } from "./http1-exchange.js";
+import { BaseExchange, connectionHeaders, tooLarge } from "./base-exchange.js";
 import { slicesOf } from "./slices.js";
 
 /** Whoever is at the other end of a connection. */
@@ -18,16 +20,10 @@ export interface WebPeer {
 
 const noListener = (): void => {};
 
-export class WebExchange implements Exchange {
-  readonly path: string;
-  readonly query: URLSearchParams;
-  readonly rawQuery: string;
+export class WebExchange extends BaseExchange implements Exchange {
   readonly #stream: WebStream;
   readonly #peer: WebPeer;
-  readonly #abort = new AbortController();
   readonly #answerFields: [name: string, value: string][] = [];
-  #headerValues: RequestHeaders | undefined;
-  #beforeAnswer: (code: number) => void = noListener;
   #hasStarted = false;
   #isGone = false;
   /** As the signal says it; asking that costs more than sending an event does. */
@@ -35,13 +31,9 @@ export class WebExchange implements Exchange {
   #onRoom: (() => void) | undefined;
 
   constructor(stream: WebStream, peer: WebPeer) {
+    super(stream.head.method, stream.head.path, stream.head.fields);
     this.#stream = stream;
     this.#peer = peer;
-    const url = stream.head.path;
-    const mark = url.indexOf("?");
-    this.path = mark < 0 ? url : url.slice(0, mark);
-    this.rawQuery = mark < 0 ? "" : url.slice(mark);
-    this.query = new URLSearchParams(this.rawQuery);
     stream.onDrain = () => this.#onRoom?.();
     stream.onClose = (isComplete) => {
       if (!isComplete) {
@@ -52,10 +44,6 @@ export class WebExchange implements Exchange {
     };
   }
 
-  get method(): string {
-    return this.#stream.head.method;
-  }
-
   get remoteAddress(): string {
     return this.#peer.address;
   }
@@ -64,13 +52,9 @@ export class WebExchange implements Exchange {
     return this.#peer.certificate;
   }
 
-  get signal(): AbortSignal {
-    return this.#abort.signal;
-  }
-
   expire(reason: Error): void {
     this.#isAborted = true;
-    this.#abort.abort(reason);
+    this.life.abort(reason);
   }
 
   get isGone(): boolean {
@@ -99,27 +83,11 @@ export class WebExchange implements Exchange {
     return all;
   }
 
-  get headerValues(): RequestHeaders {
-    this.#headerValues ??= valuesOf(this.#stream.head.fields);
-    return this.#headerValues;
-  }
-
   readBody(limitBytes: number): Promise<Buffer> {
     const stream = this.#stream;
     if ((stream.head.contentLength ?? 0) > limitBytes) return Promise.reject(tooLarge(limitBytes));
     if (stream.isRemoteClosed) return Promise.resolve(stream.takeBody());
-    return this.#gatherBody(limitBytes);
-  }
-
-  async #gatherBody(limitBytes: number): Promise<Buffer> {
-    const pieces: Buffer[] = [];
-    let sizeBytes = 0;
-    for await (const piece of this.#bodyPieces()) {
-      sizeBytes += piece.length;
-      if (sizeBytes > limitBytes) throw tooLarge(limitBytes);
-      pieces.push(piece);
-    }
-    return pieces.length === 1 ? (pieces[0] as Buffer) : Buffer.concat(pieces);
+    return readWhole(this.#bodyPieces(), limitBytes, () => tooLarge(limitBytes));
   }
 
   async *#bodyPieces(): AsyncGenerator<Buffer> {
@@ -145,10 +113,6 @@ export class WebExchange implements Exchange {
     });
   }
 
-  beforeAnswer(listener: (code: number) => void): void {
-    this.#beforeAnswer = listener;
-  }
-
   setHeader(name: string, value: string | readonly string[]): void {
     if (this.#hasStarted) return;
     const known = this.#answerFields.findIndex((field) => field[0] === name);
@@ -158,7 +122,7 @@ export class WebExchange implements Exchange {
 
   send(code: number, headers: Readonly<Record<string, string>>, body: Uint8Array | readonly Uint8Array[] | string): Promise<void> {
     if (this.#isGone) return Promise.resolve();
-    const bytes = typeof body === "string" ? Buffer.from(body) : body instanceof Uint8Array ? bufferOf(body) : joined(body);
+    const bytes = typeof body === "string" ? Buffer.from(body) : body instanceof Uint8Array ? asBytes(body) : joined(body);
     const hasBody = code !== 304 && code !== 204;
     this.#start(code, hasBody ? { ...headers, "content-length": String(bytes.length) } : headers);
     if (this.method === "HEAD" || !hasBody) this.#stream.end();
@@ -205,14 +169,14 @@ export class WebExchange implements Exchange {
 
   /** Resolves when there is room for more, or nobody to get it. */
   #write(chunk: Uint8Array): Promise<void> {
-    if (this.#stream.write(bufferOf(chunk))) return written;
+    if (this.#stream.write(asBytes(chunk))) return written;
     return new Promise((resolve) => {
       this.#onRoom = resolve;
     });
   }
 
   #start(code: number, headers: Readonly<Record<string, string>>): void {
-    this.#beforeAnswer(code);
+    this.onAnswer?.(code);
     for (const name of Object.keys(headers)) if (!connectionHeaders.has(name)) this.setHeader(name, headers[name] as string);
     this.setHeader("date", httpDate());
     this.#hasStarted = true;
@@ -222,24 +186,7 @@ export class WebExchange implements Exchange {
 
 const written = Promise.resolve();
 
-const tooLarge = (limitBytes: number): Error => newRequestEntityTooLarge(`limit is ${limitBytes}`);
-
-const bufferOf = (bytes: Uint8Array): Buffer =>
-  Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-
-const joined = (pieces: readonly Uint8Array[]): Buffer => (pieces.length === 1 ? bufferOf(pieces[0] as Uint8Array) : Buffer.concat(pieces));
-
-/** Names and values in turn. */
-function valuesOf(fields: readonly string[]): RequestHeaders {
-  const values = new Map<string, string[]>();
-  for (let at = 0; at < fields.length; at += 2) {
-    const [name, value] = [fields[at] as string, fields[at + 1] as string];
-    const known = values.get(name);
-    if (known === undefined) values.set(name, [value]);
-    else known.push(value);
-  }
-  return values;
-}
+const joined = (pieces: readonly Uint8Array[]): Buffer => (pieces.length === 1 ? asBytes(pieces[0] as Uint8Array) : Buffer.concat(pieces));
 
 let dateSecond = 0;
 let dateText = "";

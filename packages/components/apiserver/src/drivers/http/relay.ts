@@ -4,10 +4,12 @@
 // P1. An upgraded connection is relayed as bytes both ways: WebSocket, SPDY and SPDY in WebSocket look the same from here.
 // P2. When either side ends, the other ends; nothing is kept.
 // Source: k8s.io/apimachinery pkg/util/proxy/upgradeaware.go.
+
 import { type ClientRequest, request as httpRequest, type IncomingMessage, type RequestOptions } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { Readable } from "node:stream";
 import { newServiceUnavailable } from "@lenj/apimachinery";
+import { readStart } from "@lenj/base";
 import { relayUpgrade as relayConnection } from "@lenj/streaming";
 import { isReadablePage, withRewrittenLinks } from "../../proxy/page-links.js";
 import { rewriteLink } from "../../proxy/proxied-path.js";
@@ -88,14 +90,7 @@ export async function relayUpgrade(client: UpgradeRequest, target: RelayTarget, 
 const refusalBytesMax = 64 * 1024;
 
 async function readText(response: IncomingMessage, bytesMax = refusalBytesMax): Promise<string> {
-  const chunks: Buffer[] = [];
-  let sizeBytes = 0;
-  for await (const chunk of response as AsyncIterable<Buffer>) {
-    chunks.push(chunk);
-    sizeBytes += chunk.length;
-    if (sizeBytes > bytesMax) break;
-  }
-  return Buffer.concat(chunks).toString("utf8").slice(0, bytesMax);
+  return (await readStart(response, bytesMax)).toString("utf8").slice(0, bytesMax);
 }
 
 function open(

@@ -2,11 +2,12 @@
 //
 // Owns:  the listening socket and its connections.
 // Not:   what requests mean (see request/pipeline.ts), upgraded connections (handed to `onUpgrade`).
+import { once } from "node:events";
 import { createServer as createHTTP1Server, type Server as HTTP1Server, type IncomingMessage } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { createServer as createTLSServer, type Server as TLSServer, type TLSSocket } from "node:tls";
-import { type Logger, silentLogger } from "@lenj/base";
+import { closerOf, type Logger, silentLogger } from "@lenj/base";
 import { createWebDriver, type WebDriver } from "@lenj/grpc";
 import { chosenGrpcDriver } from "@lenj/grpc/driver-choice";
 import type { Exchange } from "../../rest/exchange.js";
@@ -40,7 +41,7 @@ export class HTTPServer {
   readonly #server: TLSServer;
   readonly #http1: HTTP1Server;
   readonly #http2: WebDriver | NodeHTTP2Server;
-  readonly #sockets = new Set<Socket>();
+  readonly #closeSockets: () => Promise<void>;
   #isStopping = false;
   #closed: Promise<void> | undefined;
 
@@ -64,12 +65,8 @@ export class HTTPServer {
       ALPNProtocols: ["h2", "http/1.1"],
       ...(tls.clientCA !== undefined && { ca: tls.clientCA, requestCert: true, rejectUnauthorized: false }),
     });
-    this.#server.on("connection", (socket: Socket) => {
-      this.#sockets.add(socket);
-      socket.once("close", () => this.#sockets.delete(socket));
-      socket.setNoDelay(true);
-      socket.setKeepAlive(true, keepAliveMs);
-    });
+    this.#closeSockets = closerOf(this.#server);
+    this.#server.on("connection", (socket: Socket) => socket.setNoDelay(true).setKeepAlive(true, keepAliveMs));
     // A client that breaks off its handshake is its own affair.
     this.#server.on("tlsClientError", (_error, socket) => socket.destroy());
     this.#server.on("secureConnection", (socket) => this.#onConnection(socket, onRequest));
@@ -79,13 +76,7 @@ export class HTTPServer {
   static async listen(options: HTTPServerOptions): Promise<HTTPServer> {
     const http = new HTTPServer(options);
     const server = http.#server;
-    await new Promise<void>((resolve, reject) => {
-      server.once("error", reject);
-      server.listen(options.port, options.address, () => {
-        server.off("error", reject);
-        resolve();
-      });
-    });
+    await once(server.listen(options.port, options.address), "listening");
     return http;
   }
 
@@ -111,7 +102,7 @@ export class HTTPServer {
     this.#closed ??= new Promise((resolve) => {
       this.stopAccepting();
       this.#http2.close();
-      for (const socket of this.#sockets) socket.destroy();
+      void this.#closeSockets();
       // What was open is gone; the listener itself needs no wait.
       resolve();
     });

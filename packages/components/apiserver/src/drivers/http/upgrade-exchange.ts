@@ -1,78 +1,33 @@
 // A request that asks to change protocols: answered by hand on its socket until a relay takes the connection over or a WebSocket is made of it.
+
 import type { IncomingMessage } from "node:http";
 import { STATUS_CODES } from "node:http";
 import type { Duplex } from "node:stream";
 import { isWebSocketUpgrade } from "@lenj/streaming";
-import type { ClientCertificate, RequestHeaders } from "../../auth/ports.js";
 import type { Exchange, ResponseStream, UpgradeRequest } from "../../rest/exchange.js";
-import { certificateOf } from "../client-certificate.js";
-import { readHeaderValues } from "./http1-exchange.js";
+import { NodeExchange } from "./base-exchange.js";
 import { startWebSocketAnswer } from "./web-socket-response.js";
 
-export class UpgradeExchange implements Exchange {
-  readonly method: string;
-  readonly path: string;
-  readonly query: URLSearchParams;
-  readonly rawQuery: string;
+export class UpgradeExchange extends NodeExchange implements Exchange {
   readonly upgrade: UpgradeRequest;
-  readonly #abort = new AbortController();
   readonly #headers = new Map<string, string | readonly string[]>();
   #hasStarted = false;
-  #beforeAnswer: ((code: number) => void) | undefined;
 
   constructor(request: IncomingMessage, socket: Duplex, head: Buffer) {
+    super(request);
     this.upgrade = { request, socket, head, announce: (code) => this.#begin(code) };
-    this.method = request.method ?? "GET";
-    const url = request.url ?? "/";
-    const mark = url.indexOf("?");
-    this.path = mark < 0 ? url : url.slice(0, mark);
-    this.rawQuery = mark < 0 ? "" : url.slice(mark);
-    this.query = new URLSearchParams(this.rawQuery);
-    socket.once("close", () => this.#abort.abort(new Error("Client closed the connection")));
+    socket.once("close", () => this.life.abort(new Error("Client closed the connection")));
     socket.on("error", () => {
       // Its `close` follows and aborts the request.
     });
-  }
-
-  get remoteAddress(): string {
-    return this.upgrade.request.socket.remoteAddress ?? "";
-  }
-
-  get clientCertificate(): ClientCertificate | undefined {
-    return certificateOf(this.upgrade.request.socket);
-  }
-
-  get signal(): AbortSignal {
-    return this.#abort.signal;
   }
 
   get hasStarted(): boolean {
     return this.#hasStarted;
   }
 
-  header(name: string): string | undefined {
-    const value = this.upgrade.request.headers[name];
-    return Array.isArray(value) ? value.join(", ") : value;
-  }
-
-  headers(): Readonly<Record<string, string | string[] | undefined>> {
-    return this.upgrade.request.headers;
-  }
-
-  get headerValues(): RequestHeaders {
-    return readHeaderValues(this.upgrade.request.rawHeaders);
-  }
-
   readBody(): Promise<Buffer> {
     return Promise.resolve(Buffer.alloc(0));
-  }
-
-  bodyStream(): NodeJS.ReadableStream {
-    return this.upgrade.request;
-  }
-
-  beforeAnswer(listener: (code: number) => void): void {
-    this.#beforeAnswer = listener;
   }
 
   setHeader(name: string, value: string | readonly string[]): void {
@@ -107,7 +62,7 @@ export class UpgradeExchange implements Exchange {
   #begin(code: number): void {
     if (this.#hasStarted) return;
     this.#hasStarted = true;
-    this.#beforeAnswer?.(code);
+    this.onAnswer?.(code);
   }
 
   #writeHead(code: number, headers: Readonly<Record<string, string>>): void {

@@ -1,5 +1,7 @@
 // Asks the processes around the api-server how they are, for componentstatuses.
+
 import { request } from "node:https";
+import { readStart } from "@lenj/base";
 import type { EtcdClient } from "@lenj/etcd-client";
 import type { ComponentCheck, ComponentHealth } from "../../handlers/component-status.js";
 
@@ -24,18 +26,12 @@ function checkProcess(url: string, signal: AbortSignal): Promise<ComponentHealth
     // Such servers sign their certificates themselves; nothing secret is sent.
     const asked = request(url, { rejectUnauthorized: false, signal: AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]) });
     asked.on("response", (response) => {
-      const chunks: Buffer[] = [];
-      let sizeBytes = 0;
-      response.on("data", (chunk: Buffer) => {
-        if (sizeBytes < messageBytesMax) chunks.push(chunk);
-        sizeBytes += chunk.length;
-      });
-      response.on("end", () => {
-        const { statusCode = 0 } = response;
-        const message = Buffer.concat(chunks).toString("utf8").slice(0, messageBytesMax);
-        resolve({ isHealthy: statusCode >= 200 && statusCode < 400, message, error: "" });
-      });
-      response.on("error", (error) => resolve({ isHealthy: false, message: error.message, error: "" }));
+      const { statusCode = 0 } = response;
+      readStart(response, messageBytesMax).then(
+        (bytes) =>
+          resolve({ isHealthy: statusCode >= 200 && statusCode < 400, message: String(bytes).slice(0, messageBytesMax), error: "" }),
+        ({ message }: Error) => resolve({ isHealthy: false, message, error: "" }),
+      );
     });
     asked.on("error", (error) => resolve({ isHealthy: false, message: `Get ${JSON.stringify(url)}: ${error.message}`, error: "" }));
     asked.end();

@@ -1,6 +1,8 @@
 // What issuers of identity tokens publish: their public keys, and claims that have no room in a token.
 // Source: OpenID Connect Discovery 1.0, Core 1.0.
+
 import { request } from "node:https";
+import { fetchText, messageOf } from "@lenj/base";
 import type { FetchClaim } from "../../auth/oidc/distributed-claim.js";
 import type { FetchKeys } from "../../auth/oidc/verifier.js";
 
@@ -32,25 +34,14 @@ async function getJSON(url: string, ca: string | undefined): Promise<unknown> {
   }
 }
 
-function getText(url: string, ca: string | undefined, headers: Readonly<Record<string, string>>): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const fail = (why: string): void => reject(new Error(`Get ${JSON.stringify(url)}: ${why}`));
-    if (!url.startsWith("https://")) return fail("it must begin with https://");
-    const call = request(url, { ...(ca !== undefined && { ca }), signal: AbortSignal.timeout(timeoutMs), headers }, (response) => {
-      const chunks: Buffer[] = [];
-      let sizeBytes = 0;
-      response.on("data", (chunk: Buffer) => {
-        sizeBytes += chunk.length;
-        if (sizeBytes > answerBytesMax) call.destroy(new Error(`the response is larger than ${answerBytesMax} bytes`));
-        else chunks.push(chunk);
-      });
-      response.on("end", () => {
-        if (response.statusCode !== 200) return fail(`the response status is ${response.statusCode}`);
-        resolve(Buffer.concat(chunks).toString("utf8"));
-      });
-      response.on("error", (error) => fail(error.message));
-    });
-    call.on("error", (error) => fail(error.message));
-    call.end();
-  });
+async function getText(url: string, ca: string | undefined, headers: Readonly<Record<string, string>>): Promise<string> {
+  try {
+    if (!url.startsWith("https://")) throw new Error("it must begin with https://");
+    const call = request(url, { ...(ca !== undefined && { ca }), signal: AbortSignal.timeout(timeoutMs), headers });
+    const { code, text } = await fetchText(call, answerBytesMax);
+    if (code !== 200) throw new Error(`the response status is ${code}`);
+    return text;
+  } catch (cause) {
+    throw new Error(`Get ${JSON.stringify(url)}: ${messageOf(cause)}`, { cause });
+  }
 }

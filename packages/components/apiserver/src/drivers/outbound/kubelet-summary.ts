@@ -1,5 +1,7 @@
 // Reads /stats/summary of a node's kubelet.
+
 import { request } from "node:https";
+import { fetchText } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ObjectReader } from "../../auth/ports.js";
 import type { UsageSummary } from "../../metrics-api/usage.js";
@@ -15,30 +17,9 @@ export function kubeletSummaries(reader: ObjectReader, kubelets: KubeletAccess):
     const node = reader.get<corev1.Node>({ group: "", resource: "nodes" }, undefined, nodeName);
     const { host, port } = kubeletOf(node, nodeName, kubelets.preferredAddressTypes);
     const { cert, key, ca } = kubelets;
-    return new Promise<UsageSummary>((resolve, reject) => {
-      const asked = request({ host, port, path: "/stats/summary", cert, key, ca, rejectUnauthorized: ca !== undefined, signal });
-      asked.on("error", reject);
-      asked.on("response", (response) => {
-        const chunks: Buffer[] = [];
-        let sizeBytes = 0;
-        response.on("data", (chunk: Buffer) => {
-          sizeBytes += chunk.length;
-          if (sizeBytes > answerBytesMax) response.destroy(new Error(`the response of the kubelet of ${nodeName} is too large`));
-          else chunks.push(chunk);
-        });
-        response.on("error", reject);
-        response.on("end", () => {
-          const text = Buffer.concat(chunks).toString("utf8");
-          if (response.statusCode !== 200)
-            return reject(new Error(`the kubelet of ${nodeName} responded with ${response.statusCode}: ${text}`));
-          try {
-            resolve(JSON.parse(text) as UsageSummary);
-          } catch (error) {
-            reject(error as Error);
-          }
-        });
-      });
-      asked.end();
-    });
+    const asked = request({ host, port, path: "/stats/summary", cert, key, ca, rejectUnauthorized: ca !== undefined, signal });
+    const { code, text } = await fetchText(asked, answerBytesMax);
+    if (code !== 200) throw new Error(`the kubelet of ${nodeName} responded with ${code}: ${text}`);
+    return JSON.parse(text) as UsageSummary;
   };
 }

@@ -7,6 +7,7 @@ import { Agent, request as httpsRequest } from "node:https";
 import { posix } from "node:path";
 import { newGenericServerResponse } from "@lenj/apimachinery";
 import { parseExactJSON, stringifyExactJSON } from "@lenj/apimachinery/schema";
+import { fetchText } from "@lenj/base";
 import type { ClientRequest } from "@lenj/component-base";
 import type { ObjectReader } from "../../auth/ports.js";
 import type { WebhookCaller, WebhookTarget } from "../../core/webhook.js";
@@ -104,43 +105,27 @@ export class WebhookClient implements WebhookCaller {
     { signal, ca, target }: { signal: AbortSignal; ca: string | undefined; target: WebhookTarget },
   ): Promise<{ code: number; text: string }> {
     const { host, port, path, servername } = address;
-    return new Promise((resolve, reject) => {
-      const request = httpsRequest(
-        {
-          host,
-          port,
-          path,
-          signal,
-          agent: this.#agent,
-          method: "POST",
-          // Names of hosts alone are sent along in the handshake; addresses are checked all the same.
-          ...(/^[\d.]+$|:/.test(servername) ? {} : { servername }),
-          // As for upstream, every certificate of a bundle is trusted as it is: envtest names a webhook's own, not who signed it.
-          ...(ca !== undefined && { ca, allowPartialTrustChain: true }),
-          ...target.clientCertificate,
-          headers: {
-            ...(target.bearerToken !== undefined && { authorization: `Bearer ${target.bearerToken}` }),
-            host: `${servername}:${port}`,
-            "content-type": "application/json",
-            accept: "application/json",
-            "content-length": Buffer.byteLength(body),
-            "user-agent": "kube-apiserver-admission",
-          },
-        },
-        (response) => {
-          const chunks: Buffer[] = [];
-          let sizeBytes = 0;
-          response.on("data", (chunk: Buffer) => {
-            chunks.push(chunk);
-            sizeBytes += chunk.length;
-            if (sizeBytes > answerBytesMax) request.destroy(new Error(`the response is larger than ${answerBytesMax} bytes`));
-          });
-          response.on("end", () => resolve({ code: response.statusCode ?? 500, text: Buffer.concat(chunks).toString("utf8") }));
-          response.on("error", reject);
-        },
-      );
-      request.on("error", reject);
-      request.end(body);
+    const request = httpsRequest({
+      host,
+      port,
+      path,
+      signal,
+      agent: this.#agent,
+      method: "POST",
+      // Names of hosts alone are sent along in the handshake; addresses are checked all the same.
+      ...(/^[\d.]+$|:/.test(servername) ? {} : { servername }),
+      // As for upstream, every certificate of a bundle is trusted as it is: envtest names a webhook's own, not who signed it.
+      ...(ca !== undefined && { ca, allowPartialTrustChain: true }),
+      ...target.clientCertificate,
+      headers: {
+        ...(target.bearerToken !== undefined && { authorization: `Bearer ${target.bearerToken}` }),
+        host: `${servername}:${port}`,
+        "content-type": "application/json",
+        accept: "application/json",
+        "content-length": Buffer.byteLength(body),
+        "user-agent": "kube-apiserver-admission",
+      },
     });
+    return fetchText(request, answerBytesMax, body);
   }
 }

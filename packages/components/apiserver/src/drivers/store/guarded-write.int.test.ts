@@ -5,9 +5,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { SystemClock } from "@lenj/base";
-import { describeNeeding, freePort } from "@lenj/base/testing";
+import { describeNeeding, freeMemberAddress, memberFlags } from "@lenj/base/testing";
 import { createEtcdClient, type EtcdClient, EtcdError } from "@lenj/etcd-client";
-import { ended, storeFlags, stores, until } from "../../testing/process-cluster.js";
+import { ended, stores, until } from "../../testing/process-cluster.js";
 import { type GuardedOutcome, type GuardedWrite, GuardedWriter } from "./guarded-write.js";
 
 jest.setTimeout(120_000);
@@ -25,9 +25,9 @@ for (const kind of stores)
 
     beforeAll(async () => {
       directory = mkdtempSync(join(tmpdir(), "lenj-writes-"));
-      const ports = { store: await freePort(), peer: await freePort() };
-      store = spawn(...kind.command([...storeFlags(directory, [ports], 0), "--quota-backend-bytes=2000000"]), { stdio: "ignore" });
-      client = createEtcdClient({ endpoints: [`http://127.0.0.1:${ports.store}`] });
+      const member = await freeMemberAddress("s");
+      store = spawn(...kind.command([...memberFlags(member, `${directory}/store`), "--quota-backend-bytes=2000000"]), { stdio: "ignore" });
+      client = createEtcdClient({ endpoints: [member.clientURL] });
       await until(async () => (await client.range({ key: value })).count === 0, "the store is ready");
     });
 

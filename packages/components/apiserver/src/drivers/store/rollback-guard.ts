@@ -3,7 +3,9 @@
 // B1. A linearizable response never has a lower revision than one that was seen before its request was sent.
 // B2. After a rollback the caches hold objects that the store no longer has. The watch that feeds them is ended, and requests wait until the
 //     caches have been filled again, which the next watch shows.
+
 import type { Logger } from "@lenj/base";
+import { abortable } from "@lenj/base";
 import { StorageError } from "../../core/storage.js";
 
 /** What was known of the store when a request was sent. */
@@ -61,18 +63,9 @@ export class RollbackGuard {
   relisted(signal: AbortSignal | undefined): Promise<void> | undefined {
     const waiting = this.#waiting;
     if (waiting === undefined) return undefined;
-    return new Promise((resolve, reject) => {
-      signal?.throwIfAborted();
-      const onAbort = (): void => {
-        waiting.delete(resume);
-        reject(signal?.reason as Error);
-      };
-      const resume = (): void => {
-        signal?.removeEventListener("abort", onAbort);
-        resolve();
-      };
+    return abortable(signal, (resume) => {
       waiting.add(resume);
-      signal?.addEventListener("abort", onAbort, { once: true });
+      return () => waiting.delete(resume);
     });
   }
 }

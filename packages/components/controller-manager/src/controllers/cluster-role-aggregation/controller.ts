@@ -1,11 +1,13 @@
 // ClusterRole aggregation: a role with an aggregation rule holds the rules of all roles that the rule selects.
 // Source: pkg/controller/clusterroleaggregation.
+
 import { compileLabelSelector } from "@lenj/apimachinery";
+import { canonicalJSON } from "@lenj/base";
 import { objectName, resources } from "@lenj/client";
 import { defineController, type Plan, watch } from "@lenj/controller-runtime";
 import type { rbacv1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
-import { canonicalJSON, isSameJSON } from "../../core/canonical-json.js";
+import { isSameJSON } from "../../core/canonical-json.js";
 
 export function createClusterRoleAggregationController(context: ControllerContext): Controller {
   const roles = context.informers.informer<rbacv1.ClusterRole>(resources.clusterRoles);

@@ -4,7 +4,7 @@ import type { Action } from "@lenj/controller-runtime";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { controllerReference } from "../../core/owner.js";
 import { templateHash } from "../../core/template-hash.js";
-import { byRevision, forgetRevisions, holdsTemplate, REVISION_LABEL, renumbered, revisionData } from "../../core/template-revisions.js";
+import { byRevision, forgetRevisions, holdsTemplate, REVISION_LABEL, renumbered, revisionOf } from "../../core/template-revisions.js";
 import { DAEMON_SET_KIND } from "./daemon-pods.js";
 
 export interface DaemonRevisions {
@@ -53,22 +53,9 @@ function mergeRevisions(duplicates: readonly appsv1.ControllerRevision[], hash: 
 }
 
 function newRevision(set: appsv1.DaemonSet, revision: number): appsv1.ControllerRevision {
-  const { name = "", namespace, annotations = {} } = set.metadata ?? {};
-  const template = set.spec?.template ?? {};
-  const hash = templateHash(template, set.status?.collisionCount ?? 0);
-  return {
-    apiVersion: "apps/v1",
-    kind: "ControllerRevision",
-    metadata: {
-      name: `${name}-${hash}`,
-      ...(namespace !== undefined && { namespace }),
-      labels: { ...template.metadata?.labels, [REVISION_LABEL]: hash },
-      annotations: { ...annotations },
-      ownerReferences: [controllerReference(set, DAEMON_SET_KIND)],
-    },
-    data: revisionData(template),
-    revision,
-  };
+  const hash = templateHash(set.spec?.template ?? {}, set.status?.collisionCount ?? 0);
+  const name = `${set.metadata?.name ?? ""}-${hash}`;
+  return revisionOf(set, { name, labels: { [REVISION_LABEL]: hash }, owner: controllerReference(set, DAEMON_SET_KIND) }, revision);
 }
 
 function hashOf({ metadata }: appsv1.ControllerRevision): string {

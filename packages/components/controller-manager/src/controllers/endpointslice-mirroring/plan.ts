@@ -3,11 +3,11 @@
 // EM1. One slice for each address type and list of ports; addresses beyond the limit are left out, and an event says so.
 // EM2. An address stands once with all its ports, however many subsets name it; it is ready if one of them says so.
 // Source: pkg/controller/endpointslicemirroring, pkg/api/v1/endpoints RepackSubsets.
-import { parseIP } from "@lenj/base";
+import { canonicalJSON, parseIP } from "@lenj/base";
 import { resources } from "@lenj/client";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
-import { canonicalJSON, isSameJSON } from "../../core/canonical-json.js";
+import { isSameJSON } from "../../core/canonical-json.js";
 import { controllerOf, controllerReference } from "../../core/owner.js";
 import type { AddressType } from "../endpointslice/endpoint.js";
 import { MANAGED_BY_LABEL, SERVICE_NAME_LABEL } from "../endpointslice/plan.js";

@@ -6,10 +6,11 @@
 // ES3. All endpoints of one slice share one list of ports; pods whose named ports resolve differently get slices of their own.
 // Source: pkg/controller/endpointslice, staging/endpointslice/reconciler.go.
 
+import { canonicalJSON } from "@lenj/base";
 import { resources } from "@lenj/client";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
-import { canonicalJSON, isSameJSON } from "../../core/canonical-json.js";
+import { isSameJSON } from "../../core/canonical-json.js";
 import { type AddressType, endpointFor, portsFor } from "./endpoint.js";
 import { planHints, wantsTopologyHints } from "./topology-hints.js";
 

@@ -1,5 +1,7 @@
 // Makes the claims of volumes that live and die with their pod. Source: pkg/controller/volume/ephemeral.
+
 import { claimNamesOf, ownerProblem } from "@lenj/api/volume-matching";
+import { defined } from "@lenj/base";
 import { objectName, resources } from "@lenj/client";
 import { type Action, defineController, itself, type Plan, watch } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -33,9 +35,7 @@ export function planEphemeralClaims({ object: pod, claimNamed }: ObservedPodVolu
       kind: "PersistentVolumeClaim",
       metadata: {
         name: claim,
-        ...(namespace !== undefined && { namespace }),
-        ...(labels !== undefined && { labels }),
-        ...(annotations !== undefined && { annotations }),
+        ...defined({ namespace, labels, annotations }),
         ownerReferences: [controllerReference(pod, POD_KIND)],
       },
       spec: template.spec,

@@ -6,6 +6,7 @@
 // GC4. An owner in foreground deletion goes when no dependent with blockOwnerDeletion is left.
 // No defineController: it works on uids of every resource there is, and each step hangs on what the api-server answers to the last.
 // Source: pkg/controller/garbagecollector.
+import { ignoring } from "@lenj/base";
 import { type Informer, isConflict, isNotFound, type KubeObject, objectName, qualifiedResource, resources } from "@lenj/client";
 import type { WriteCause } from "@lenj/client/cause";
 import type { metav1 } from "@lenj/proto/k8s";
@@ -250,9 +251,7 @@ class GarbageCollector {
 
   async #patchMetadata(node: GraphNode, metadata: Partial<metav1.ObjectMeta>, call: Call): Promise<void> {
     const body = { metadata: { uid: node.uid, ...metadata } };
-    await this.#context.client.patch(gvrOf(node.resource), keyOf(node), { type: "merge", body }, call).catch((error: unknown) => {
-      if (!isNotFound(error)) throw error;
-    });
+    await this.#context.client.patch(gvrOf(node.resource), keyOf(node), { type: "merge", body }, call).catch(ignoring(isNotFound));
   }
 
   async #delete(node: GraphNode, propagationPolicy: "Foreground" | "Background" | "Orphan", because: string, call: Call): Promise<void> {
@@ -266,12 +265,9 @@ class GarbageCollector {
   }
 
   async #read(entry: CatalogEntry, namespace: string | undefined, name: string, call: Call): Promise<KubeObject | undefined> {
-    try {
-      return await this.#context.client.get(gvrOf(entry), { name, ...(namespace !== undefined && { namespace }) }, call);
-    } catch (error) {
-      if (isNotFound(error)) return undefined;
-      throw error;
-    }
+    return await this.#context.client
+      .get(gvrOf(entry), { name, ...(namespace !== undefined && { namespace }) }, call)
+      .catch(ignoring(isNotFound));
   }
 }
 

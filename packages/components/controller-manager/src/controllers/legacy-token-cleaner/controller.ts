@@ -1,6 +1,7 @@
 // Tokens in Secrets that clusters once made for every ServiceAccount: marked as invalid when nobody uses them, and deleted when nobody
 // has missed them. Those that somebody made by hand stay.
 // Source: pkg/controller/serviceaccount/legacy_serviceaccount_token_cleaner.go; KEP-2799.
+import { ignoring } from "@lenj/base";
 import { isNotFound, resources } from "@lenj/client";
 import { defineController, itself, type Plan, watch } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -30,10 +31,7 @@ export function createLegacyTokenCleaner(context: ControllerContext): Controller
   const pods = context.informers.informer<corev1.Pod>(resources.pods);
   const secrets = context.informers.informer<corev1.Secret>(resources.secrets, { fieldSelector: `type=${TYPE}` });
   const trackedSince = async (signal: AbortSignal): Promise<number | undefined> => {
-    const map = await client.get<corev1.ConfigMap>(resources.configMaps, TRACKING, { signal }).catch((error: unknown) => {
-      if (isNotFound(error)) return undefined;
-      throw error;
-    });
+    const map = await client.get<corev1.ConfigMap>(resources.configMaps, TRACKING, { signal }).catch(ignoring(isNotFound));
     return parseTime(map?.data?.["since"]);
   };
   const secretsOf = ({ metadata, secrets: named = [] }: corev1.ServiceAccount): string[] =>

@@ -4,6 +4,7 @@
 // N2. The finalizer is removed only after every resource was listed and found empty.
 // No defineController: what is left is known only from the answers to its own deletions, so there is no plan to make before them.
 // Source: pkg/controller/namespace/deletion.
+import { ignoring } from "@lenj/base";
 import { type CallOptions, type GroupVersionResource, isApiError, isNotFound, type KubeObject, resources } from "@lenj/client";
 import { PlanProblem } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -40,10 +41,7 @@ export function createNamespaceController(context: ControllerContext): Controlle
     reconcile: async (name, signal, revisions = []) => {
       const call = { signal, cause: { revisions, because: "the namespace is terminating" } };
       if (namespaces.lister.getByKey(name)?.metadata?.deletionTimestamp === undefined) return undefined;
-      const namespace = await client.get<corev1.Namespace>(resources.namespaces, { name }, call).catch((error: unknown) => {
-        if (isNotFound(error)) return undefined;
-        throw error;
-      });
+      const namespace = await client.get<corev1.Namespace>(resources.namespaces, { name }, call).catch(ignoring(isNotFound));
       if (namespace?.metadata?.deletionTimestamp === undefined || !(namespace.spec?.finalizers ?? []).includes(FINALIZER)) return undefined;
       const remainingPods = await empty(resources.pods, name, call);
       const catalog = await context.catalog.read({ maxAgeMs: CATALOG_AGE_MAX_MS, signal });
@@ -58,9 +56,7 @@ export function createNamespaceController(context: ControllerContext): Controlle
       const finalizers = (updated.spec?.finalizers ?? []).filter((finalizer) => finalizer !== FINALIZER);
       await client
         .update(resources.namespaces, { ...updated, spec: { ...updated.spec, finalizers } }, { subresource: "finalize", ...call })
-        .catch((error: unknown) => {
-          if (!isNotFound(error)) throw error;
-        });
+        .catch(ignoring(isNotFound));
       return undefined;
     },
   });

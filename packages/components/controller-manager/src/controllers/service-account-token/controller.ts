@@ -1,5 +1,6 @@
 // Token controller: fills Secrets of type kubernetes.io/service-account-token and removes them with their ServiceAccount.
 // Source: pkg/controller/serviceaccount/tokens_controller.go.
+import { ignoring } from "@lenj/base";
 import { isNotFound, objectName, resources } from "@lenj/client";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -19,10 +20,7 @@ export function createTokenController(context: ControllerContext): Controller {
   async function liveAccount(namespace: string, name: string, signal: AbortSignal): Promise<corev1.ServiceAccount | undefined> {
     const cached = accounts.lister.get(namespace, name);
     if (cached !== undefined || name === "") return cached;
-    return client.get<corev1.ServiceAccount>(resources.serviceAccounts, { namespace, name }, { signal }).catch((error: unknown) => {
-      if (isNotFound(error)) return undefined;
-      throw error;
-    });
+    return client.get<corev1.ServiceAccount>(resources.serviceAccounts, { namespace, name }, { signal }).catch(ignoring(isNotFound));
   }
 
   const secretsOf = ({ metadata }: corev1.ServiceAccount): readonly string[] =>

@@ -12,6 +12,7 @@ import {
   renumbered,
   revisionData,
   revisionHash,
+  revisionOf,
   templateOf,
 } from "../../core/template-revisions.js";
 import { STATEFUL_SET_KIND } from "./identity.js";
@@ -68,21 +69,7 @@ function updateRevision(
 }
 
 export function newRevision(set: appsv1.StatefulSet, revision: number): appsv1.ControllerRevision {
-  const { name = "", namespace, annotations = {} } = set.metadata ?? {};
-  const template = set.spec?.template ?? {};
-  const data = revisionData(template);
-  const hash = revisionHash(data, set.status?.collisionCount ?? 0);
-  return {
-    apiVersion: "apps/v1",
-    kind: "ControllerRevision",
-    metadata: {
-      name: `${name.slice(0, PREFIX_MAX)}-${hash}`,
-      ...(namespace !== undefined && { namespace }),
-      labels: { ...template.metadata?.labels, [HASH_LABEL]: hash },
-      annotations: { ...annotations },
-      ownerReferences: [controllerReference(set, STATEFUL_SET_KIND)],
-    },
-    data,
-    revision,
-  };
+  const hash = revisionHash(revisionData(set.spec?.template ?? {}), set.status?.collisionCount ?? 0);
+  const name = `${(set.metadata?.name ?? "").slice(0, PREFIX_MAX)}-${hash}`;
+  return revisionOf(set, { name, labels: { [HASH_LABEL]: hash }, owner: controllerReference(set, STATEFUL_SET_KIND) }, revision);
 }

@@ -2,6 +2,7 @@
 //
 // D1. Old versions are taken off the list only if the definition is as it was when the migration began: else objects may have been written in
 //     another version since.
+import { ignoring } from "@lenj/base";
 import { type ApiClient, isConflict, isNotFound, type KubeObject } from "@lenj/client";
 import type { apiextensionsv1 } from "@lenj/proto/k8s";
 import { formatTime } from "../../core/time.js";
@@ -51,10 +52,7 @@ async function applyStatus({ client, migration, nowMs, signal }: Occasion, decid
   if (group === "") return;
   const name = `${resource}.${group}`;
   for (let attempt = 1; ; attempt++) {
-    const definition = await client.get<Definition & KubeObject>(definitions, { name }, { signal }).catch((error: unknown) => {
-      if (isNotFound(error)) return undefined;
-      throw error;
-    });
+    const definition = await client.get<Definition & KubeObject>(definitions, { name }, { signal }).catch(ignoring(isNotFound));
     if (definition === undefined) return; // A resource of the api-server's own.
     const { resourceVersion, generation } = definition.metadata ?? {};
     const { storedVersions, ...said } = decide(definition);

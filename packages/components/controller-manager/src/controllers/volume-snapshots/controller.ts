@@ -3,7 +3,9 @@
 // SN1. A folder is copied aside and complete before its content is ready to use, under a name that belongs to that content alone.
 // SN2. Each kind is looked after while its definition is there, whatever became of the others: definitions that go take their objects along,
 //      and those wait for somebody to let them go. So what other kinds say is asked for, and not watched.
+
 import { Quantity } from "@lenj/apimachinery";
+import { ignoring } from "@lenj/base";
 import { type ApiClient, isAlreadyExists, isNotFound, resources } from "@lenj/client";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { apiextensionsv1, corev1 } from "@lenj/proto/k8s";
@@ -101,17 +103,12 @@ async function ensureClass(client: ApiClient, signal: AbortSignal): Promise<void
     driver: FOLDER_PROVISIONER,
     deletionPolicy: "Delete",
   };
-  await client.create(snapshotResources.classes, own).catch((error: unknown) => {
-    if (!isAlreadyExists(error)) throw error;
-  });
+  await client.create(snapshotResources.classes, own).catch(ignoring(isAlreadyExists));
 }
 
 /** Undefined: it is not there, or its kind is not. */
 async function find<T>(asked: Promise<T>): Promise<T | undefined> {
-  return asked.catch((error: unknown) => {
-    if (isNotFound(error)) return undefined;
-    throw error;
-  });
+  return asked.catch(ignoring(isNotFound));
 }
 
 function createSnapshotWorker(context: ControllerContext): Controller {

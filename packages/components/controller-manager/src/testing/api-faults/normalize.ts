@@ -1,7 +1,6 @@
 // Objects without what may differ between two correct runs: times, UIDs, versions, generated names and signatures.
-import { compareStrings } from "@lenj/base";
+import { canonicalJSON, compareStrings } from "@lenj/base";
 import type { KubeObject } from "@lenj/client";
-import { canonicalJSON } from "../../core/canonical-json.js";
 
 /** As upstream, an autoscaler does not write `lastScaleTime` again if that status update fails. */
 const incidental: ReadonlySet<string> = new Set(["resourceVersion", "managedFields", "lastScaleTime"]);

@@ -6,10 +6,12 @@
 // G3. With the driver systemd each of them is a slice that systemd knows, with its limits.
 // G4. A pod's group is made in the first hierarchy first, and removed there last: that one knows all of them.
 // No disk is behind these files, and waking a thread for each costs more than the call: only limits of memory are written aside, which may wait for it.
+
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { access, constants, readdir, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { Logger } from "@lenj/base";
+import { attempt } from "@lenj/base";
 import { handControllersDown } from "@lenj/component-base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { podUID } from "../../pods/core/identity.js";
@@ -217,11 +219,7 @@ function unifiedFiles(settings: CgroupSettings): [string, string][] {
 const isCpuset = (hierarchy: string): boolean => hierarchy.endsWith("/cpuset");
 
 function entriesOf(directory: string): string[] {
-  try {
-    return readdirSync(directory);
-  } catch {
-    return [];
-  }
+  return attempt(() => readdirSync(directory)) ?? [];
 }
 
 /** v1: an empty cpuset takes no process; it starts as its parent is. */

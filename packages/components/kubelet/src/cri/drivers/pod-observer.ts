@@ -9,7 +9,7 @@
 // L4. All callers that arrive during a relist share the next one, so many concurrent pods cost few relists.
 // Source: pkg/kubelet/pleg (generic and evented).
 import { setImmediate as turn } from "node:timers/promises";
-import { type Clock, delay, type Logger, Notifier, type TaskGroup } from "@lenj/base";
+import { type Clock, delay, type Logger, Notifier, type TaskGroup, unlessAborted } from "@lenj/base";
 import type * as wire from "@lenj/proto/cri";
 import { PodSandboxState } from "@lenj/proto/cri";
 import type { ObservedRuntime } from "../../assembly.js";
@@ -315,17 +315,6 @@ async function ignoreGone<T>(promise: Promise<T>): Promise<T | undefined> {
     if (criErrorCode(error) === criNotFound) return undefined;
     throw error;
   }
-}
-
-/** Lets one caller stop waiting without cancelling the promise for the others. */
-function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-  if (signal === undefined) return promise;
-  return new Promise((resolve, reject) => {
-    const onAbort = (): void => reject(signal.reason as Error);
-    if (signal.aborted) onAbort();
-    signal.addEventListener("abort", onAbort, { once: true });
-    promise.then(resolve, reject).finally(() => signal.removeEventListener("abort", onAbort));
-  });
 }
 
 function isKnown<T>(value: T | undefined): value is T {

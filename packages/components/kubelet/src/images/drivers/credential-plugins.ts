@@ -1,8 +1,10 @@
 // Runs credential provider plugins and caches their responses.
+
 import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Clock, Logger } from "@lenj/base";
+import { outcomeOf } from "@lenj/base";
 import {
   type CredentialProvider,
   isAskedFor,
@@ -53,22 +55,13 @@ export function openCredentialPrograms(
   };
 }
 
-function run(program: string, { apiVersion, args, env }: CredentialProvider, image: string): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const child = spawn(program, args, {
-      stdio: ["pipe", "pipe", "pipe"],
-      env: { ...process.env, ...env },
-      signal: AbortSignal.timeout(responseMsMax),
-      killSignal: "SIGKILL",
-    });
-    let [stdout, stderr] = ["", ""];
-    child.stdout.setEncoding("utf8").on("data", (text: string) => (stdout += text));
-    child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
-    child.stdin.on("error", () => {}); // It ended without reading; its exit code tells.
-    child.stdin.end(JSON.stringify({ apiVersion, kind: "CredentialProviderRequest", image }));
-    child.once("error", reject);
-    child.once("close", (code) =>
-      code === 0 ? resolve(stdout) : reject(new Error(`exit status ${code}: ${stderr.trim().slice(0, 500)}`)),
-    );
+async function run(program: string, { apiVersion, args, env }: CredentialProvider, image: string): Promise<string> {
+  const child = spawn(program, args, {
+    env: { ...process.env, ...env },
+    signal: AbortSignal.timeout(responseMsMax),
+    killSignal: "SIGKILL",
   });
+  const { code, stdout, stderr } = await outcomeOf(child, JSON.stringify({ apiVersion, kind: "CredentialProviderRequest", image }));
+  if (code !== 0) throw new Error(`exit status ${code}: ${stderr.trim().slice(0, 500)}`);
+  return stdout;
 }

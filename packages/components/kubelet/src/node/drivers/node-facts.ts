@@ -1,5 +1,7 @@
 // The host properties that the node reports, and the DNS servers that its pods may use.
+
 import { readFileSync } from "node:fs";
+import { attempt } from "@lenj/base";
 import type { KubeletConfig } from "../../config/config.js";
 import { amountOf } from "../../eviction/core/thresholds.js";
 import { type DNSSettings, parseResolvConf } from "../../pods/core/network/resolv-conf.js";
@@ -38,9 +40,5 @@ export function checkResolvConf(path: string): void {
 
 /** Read for each pod: the file changes with the node's network. */
 export function readNodeDNS(path: string): DNSSettings {
-  try {
-    return parseResolvConf(readFileSync(path, "utf8"));
-  } catch {
-    return { servers: [], searches: [], options: [] };
-  }
+  return attempt(() => parseResolvConf(readFileSync(path, "utf8"))) ?? { servers: [], searches: [], options: [] };
 }

@@ -1,6 +1,8 @@
 // gRPC calls to kubelet plugins on unix sockets.
+
 import type { CallOptions, ClientUnaryCall, ServiceError } from "@grpc/grpc-js";
 import { Metadata } from "@grpc/grpc-js";
+import { abortable } from "@lenj/base";
 
 export type Invoke<Q, R> = (
   request: Q,
@@ -22,17 +24,9 @@ export function call<Q, R>(
   request: Q,
   { timeoutMs, signal }: { timeoutMs: number; signal: AbortSignal },
 ): Promise<R> {
-  return new Promise((resolve, reject) => {
-    if (signal.aborted) {
-      reject(signal.reason as Error);
-      return;
-    }
-    const cancel = (): void => running.cancel();
-    const running = invoke(request, new Metadata(), { deadline: Date.now() + timeoutMs }, (error, response) => {
-      signal.removeEventListener("abort", cancel);
-      if (error === null) resolve(response);
-      else reject(signal.aborted ? (signal.reason as Error) : error);
-    });
-    signal.addEventListener("abort", cancel, { once: true });
+  return abortable(signal, (resolve, reject) => {
+    const options = { deadline: Date.now() + timeoutMs };
+    const running = invoke(request, new Metadata(), options, (error, response) => (error === null ? resolve(response) : reject(error)));
+    return () => running.cancel();
   });
 }

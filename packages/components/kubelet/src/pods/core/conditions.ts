@@ -1,4 +1,5 @@
 // Pod conditions the kubelet owns. Upstream: pkg/kubelet/status/generate.go.
+import { defined } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { restartingAllContainers } from "./container-status.js";
 import { isRestartableInit } from "./containers.js";
@@ -67,9 +68,7 @@ export function podConditions(input: ConditionsInput): corev1.PodCondition[] {
       status: condition.status,
       lastProbeTime: null as never,
       lastTransitionTime,
-      ...(generation === undefined ? {} : { observedGeneration: generation }),
-      ...(condition.reason === undefined ? {} : { reason: condition.reason }),
-      ...(condition.message === undefined ? {} : { message: condition.message }),
+      ...defined({ observedGeneration: generation, reason: condition.reason, message: condition.message }),
     };
   });
 }

@@ -7,7 +7,7 @@
 import { type FSWatcher, watch } from "node:fs";
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { type Clock, delay, type Logger, type TaskGroup } from "@lenj/base";
+import { attempt, type Clock, delay, type Logger, type TaskGroup } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { StaticPodSource } from "../../assembly.js";
 import { podKey, podUID } from "../core/identity.js";
@@ -24,11 +24,7 @@ export interface StaticPodsOptions {
 const settleMs = 200;
 
 function watchQuietly(path: string, onChange: () => void): FSWatcher | undefined {
-  try {
-    return watch(path, onChange).on("error", () => undefined);
-  } catch {
-    return undefined;
-  }
+  return attempt(() => watch(path, onChange).on("error", () => undefined));
 }
 
 type Handler = Parameters<StaticPodSource["start"]>[1];

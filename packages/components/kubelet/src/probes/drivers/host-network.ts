@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { type IncomingMessage, type RequestOptions, request as requestHTTP } from "node:http";
 import { request as requestHTTPS } from "node:https";
 import { connect } from "node:net";
-import { SystemClock } from "@lenj/base";
+import { readStart, SystemClock } from "@lenj/base";
 import { bodyBytesMax } from "../http-get.js";
 import type { ProbeNetwork, ProbeReply, ProbeRequest } from "../prober.js";
 
@@ -21,20 +21,9 @@ function get({ protocol, ...target }: ProbeRequest): Promise<ProbeReply> {
   const options: RequestOptions = { ...target, agent: false, insecureHTTPParser: true };
   return new Promise((resolve, reject) => {
     const onResponse = (response: IncomingMessage): void => {
-      const chunks: Buffer[] = [];
-      let size = 0;
-      const finish = (): void => {
-        const body = Buffer.concat(chunks).subarray(0, bodyBytesMax).toString("utf8");
-        resolve({ code: response.statusCode ?? 0, body, location: response.headers.location });
-        request.destroy();
-      };
-      response.on("data", (chunk: Buffer) => {
-        chunks.push(chunk);
-        size += chunk.length;
-        if (size >= bodyBytesMax) finish();
-      });
-      response.once("end", finish);
-      response.on("error", reject);
+      const { statusCode: code = 0, headers } = response;
+      const replyOf = (body: Buffer): ProbeReply => ({ code, body: body.toString("utf8", 0, bodyBytesMax), location: headers.location });
+      readStart(response, bodyBytesMax - 1).then((body) => resolve(replyOf(body)), reject);
     };
     // Probes do not verify certificates: a pod's certificate is its own affair.
     const request =

@@ -3,12 +3,15 @@
 // Owns:  the listening socket and every connection; close() ends them.
 // S1. Every request except /healthz is authenticated and authorized first.
 // Source: pkg/kubelet/server/server.go, auth.go.
+
+import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer, type Server } from "node:https";
-import type { AddressInfo, Socket } from "node:net";
+import type { AddressInfo } from "node:net";
 import type { Duplex } from "node:stream";
 import { queryBoolean } from "@lenj/apimachinery";
 import type { Logger } from "@lenj/base";
+import { closerOf } from "@lenj/base";
 import { answerHealth, type HealthChecks, requestURL } from "@lenj/component-base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { refuseUpgrade, type Upgrade } from "@lenj/streaming";
@@ -51,7 +54,7 @@ const headerBytesMax = 1024 * 1024;
 export class KubeletServer {
   readonly #server: Server;
   readonly #upgrades: Upgrades;
-  readonly #sockets = new Set<Socket>();
+  readonly close: () => Promise<void>;
 
   constructor(
     options: KubeletServerOptions,
@@ -77,10 +80,7 @@ export class KubeletServer {
         });
       },
     );
-    this.#server.on("connection", (socket: Socket) => {
-      this.#sockets.add(socket);
-      socket.once("close", () => this.#sockets.delete(socket));
-    });
+    this.close = closerOf(this.#server);
     this.#server.on("upgrade", (request: IncomingMessage, socket: Duplex, head: Buffer) => {
       socket.on("error", () => socket.destroy());
       this.#switch({ request, socket, head }).catch((error: unknown) => {
@@ -94,25 +94,12 @@ export class KubeletServer {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  listen({ port, address }: { port: number; address: string }): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#server.once("error", reject);
-      this.#server.listen(port, address, () => {
-        this.#server.off("error", reject);
-        resolve();
-      });
-    });
+  async listen({ port, address }: { port: number; address: string }): Promise<void> {
+    await once(this.#server.listen(port, address), "listening");
   }
 
   replaceTLS(tls: KubeletServerOptions["tls"]): void {
     this.#server.setSecureContext({ cert: tls.cert, key: tls.key, ...(tls.ca !== undefined && { ca: tls.ca }) });
-  }
-
-  close(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#server.close(() => resolve());
-      for (const socket of this.#sockets) socket.destroy();
-    });
   }
 
   async #reply(request: IncomingMessage, response: ServerResponse): Promise<void> {

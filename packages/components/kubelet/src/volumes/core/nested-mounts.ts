@@ -1,4 +1,5 @@
 // Places inside a read-only volume on which a container mounts others: no runtime can make them there. Upstream: pkg/volume/util/nested_volumes.go.
+import { pathSegments } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { podContainers } from "../../pods/core/containers.js";
 
@@ -16,11 +17,4 @@ export function nestedMountPoints(pod: corev1.Pod, volume: string): string[] {
 }
 
 /** With a slash at its end, and without "." and "..". */
-function directoryOf({ mountPath }: corev1.VolumeMount): string {
-  const parts: string[] = [];
-  for (const part of mountPath.split("/")) {
-    if (part === "..") parts.pop();
-    else if (part !== "" && part !== ".") parts.push(`${part}/`);
-  }
-  return `/${parts.join("")}`;
-}
+const directoryOf = ({ mountPath }: corev1.VolumeMount): string => ["", ...pathSegments(mountPath), ""].join("/");

@@ -8,7 +8,7 @@
 // Source: pkg/volume/csi.
 import { createHash } from "node:crypto";
 import { attachedVolumeName, attachmentName } from "@lenj/api/volume-attachment";
-import { type Clock, delay, KeyedLock, type Logger, type TaskGroup } from "@lenj/base";
+import { type Clock, delay, ignoring, KeyedLock, type Logger, type TaskGroup } from "@lenj/base";
 import { type ApiClient, isNotFound, resources } from "@lenj/client";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import type { csi } from "@lenj/proto/plugins";
@@ -302,10 +302,7 @@ export class CSIVolumes {
     for (;;) {
       const attachment = await client
         .get<storagev1.VolumeAttachment>(resources.volumeAttachments, { name }, { signal })
-        .catch((error: unknown) => {
-          if (isNotFound(error)) return undefined;
-          throw error;
-        });
+        .catch(ignoring(isNotFound));
       if (attachment?.metadata?.deletionTimestamp !== undefined) throw new Error("volume attachment is being deleted");
       if (attachment?.status?.attached === true) return attachment.status.attachmentMetadata ?? {};
       if (attachment?.status?.attachError !== undefined) throw new Error(attachment.status.attachError.message ?? "");

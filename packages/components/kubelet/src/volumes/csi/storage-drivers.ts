@@ -1,6 +1,7 @@
 // The CSI drivers registered on this node, and their entries in the CSINode and Node objects.
 //
 // Owns:  the connection to each driver, this node's CSINode, the driver's part of the Node's metadata.
+import { ignoring } from "@lenj/base";
 import { type ApiClient, isAlreadyExists, isConflict, isNotFound, resources } from "@lenj/client";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import { describeCRIError } from "../../cri/core/errors.js";
@@ -85,10 +86,7 @@ export class StorageDrivers implements PluginKind {
   ): Promise<void> {
     const { client, nodeName } = this.options;
     for (let attempt = 1; ; attempt += 1) {
-      const present = await client.get<storagev1.CSINode>(resources.csiNodes, { name: nodeName }, { signal }).catch((error: unknown) => {
-        if (isNotFound(error)) return undefined;
-        throw error;
-      });
+      const present = await client.get<storagev1.CSINode>(resources.csiNodes, { name: nodeName }, { signal }).catch(ignoring(isNotFound));
       const drivers = edit(present?.spec?.drivers ?? []);
       if (drivers === undefined) return;
       const uid = present === undefined ? ((await this.#node(signal)).metadata?.uid ?? "") : "";

@@ -1,4 +1,5 @@
 // Pods as policies see them: addresses, labels and named ports. Pure.
+import { defined } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { familyOf, type IPFamily } from "../ip-family.js";
 
@@ -13,12 +14,6 @@ export function keepPolicyPartOfPod({ metadata = {}, spec = { containers: [] }, 
       containers: [{ name: "", ports: ports.filter((port) => port.name !== undefined && port.name !== "") }],
     },
     status: { ...defined({ phase: status.phase, podIP: status.podIP, podIPs: status.podIPs }) },
-  };
-}
-
-function defined<T extends object>(fields: T): { [K in keyof T]: Exclude<T[K], undefined> } {
-  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as {
-    [K in keyof T]: Exclude<T[K], undefined>;
   };
 }
 

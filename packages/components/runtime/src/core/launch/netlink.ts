@@ -1,6 +1,7 @@
 // Messages of the kernel's routing netlink protocol, and the program steps that send them.
 //
 // Source: rtnetlink(7); struct layouts are those of linux/rtnetlink.h and linux/if_link.h.
+import { concatBytes } from "@lenj/base/bytes";
 import {
   AF_INET,
   AF_INET6,
@@ -65,12 +66,12 @@ export interface VethLink {
 
 export function encodeNewVeth(link: VethLink): Uint8Array {
   // By default the kernel creates queues for each CPU and then removes all but one pair.
-  const sizes = concat([
+  const sizes = concatBytes([
     attribute(IFLA_MTU, uint32(link.mtuBytes)),
     attribute(IFLA_NUM_TX_QUEUES, uint32(1)),
     attribute(IFLA_NUM_RX_QUEUES, uint32(1)),
   ]);
-  const peer = concat([
+  const peer = concatBytes([
     interfaceHeader(link.podIndex, 0),
     attribute(IFLA_IFNAME, textZ(link.podName)),
     attribute(IFLA_ADDRESS, Uint8Array.from(link.podHardwareAddress)),
@@ -79,12 +80,12 @@ export function encodeNewVeth(link: VethLink): Uint8Array {
   ]);
   const info = attribute(
     IFLA_LINKINFO,
-    concat([attribute(IFLA_INFO_KIND, textZ("veth")), attribute(IFLA_INFO_DATA, attribute(VETH_INFO_PEER, peer))]),
+    concatBytes([attribute(IFLA_INFO_KIND, textZ("veth")), attribute(IFLA_INFO_DATA, attribute(VETH_INFO_PEER, peer))]),
   );
   return message(
     RTM_NEWLINK,
     NLM_F_CREATE | NLM_F_EXCL,
-    concat([interfaceHeader(link.hostIndex, 0), attribute(IFLA_IFNAME, textZ(link.hostName)), sizes, info]),
+    concatBytes([interfaceHeader(link.hostIndex, 0), attribute(IFLA_IFNAME, textZ(link.hostName)), sizes, info]),
   );
 }
 
@@ -93,7 +94,7 @@ export function encodeLinkUp(index: number): Uint8Array {
 }
 
 export function encodeDeleteLink(name: string): Uint8Array {
-  return message(RTM_DELLINK, 0, concat([interfaceHeader(0, 0), attribute(IFLA_IFNAME, textZ(name))]));
+  return message(RTM_DELLINK, 0, concatBytes([interfaceHeader(0, 0), attribute(IFLA_IFNAME, textZ(name))]));
 }
 
 export function encodeNewAddress(index: number, address: Address, prefixBits: number): Uint8Array {
@@ -102,7 +103,7 @@ export function encodeNewAddress(index: number, address: Address, prefixBits: nu
   return message(
     RTM_NEWADDR,
     NLM_F_CREATE | NLM_F_REPLACE,
-    concat([header, attribute(IFA_LOCAL, Uint8Array.from(address)), attribute(IFA_ADDRESS, Uint8Array.from(address))]),
+    concatBytes([header, attribute(IFA_LOCAL, Uint8Array.from(address)), attribute(IFA_ADDRESS, Uint8Array.from(address))]),
   );
 }
 
@@ -135,7 +136,7 @@ export function encodeNewRoute(route: Route): Uint8Array {
   return message(
     RTM_NEWROUTE,
     NLM_F_CREATE | NLM_F_REPLACE,
-    concat([
+    concatBytes([
       header,
       ...(route.destination === undefined ? [] : [attribute(RTA_DST, Uint8Array.from(route.destination.address))]),
       attribute(RTA_OIF, uint32(route.interfaceIndex)),
@@ -162,7 +163,7 @@ export function emitNetlink(program: Program, socket: Variable, request: Uint8Ar
 }
 
 function interfaceHeader(index: number, flags: number): Uint8Array {
-  return concat([Uint8Array.of(0, 0, 0, 0), uint32(index), uint32(flags), uint32(flags)]);
+  return concatBytes([Uint8Array.of(0, 0, 0, 0), uint32(index), uint32(flags), uint32(flags)]);
 }
 
 function message(type: number, flags: number, body: Uint8Array): Uint8Array {
@@ -172,7 +173,7 @@ function message(type: number, flags: number, body: Uint8Array): Uint8Array {
   view.setUint16(4, type, true);
   view.setUint16(6, flags | NLM_F_REQUEST | NLM_F_ACK, true);
   view.setUint32(8, 1, true);
-  return concat([header, body]);
+  return concatBytes([header, body]);
 }
 
 function attribute(type: number, value: Uint8Array): Uint8Array {
@@ -190,14 +191,4 @@ function uint32(value: number): Uint8Array {
 
 function textZ(text: string): Uint8Array {
   return new TextEncoder().encode(`${text}\0`);
-}
-
-function concat(parts: readonly Uint8Array[]): Uint8Array {
-  const result = new Uint8Array(parts.reduce((total, part) => total + part.length, 0));
-  let offset = 0;
-  for (const part of parts) {
-    result.set(part, offset);
-    offset += part.length;
-  }
-  return result;
 }

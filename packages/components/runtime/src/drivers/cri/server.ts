@@ -1,6 +1,7 @@
 // The CRI's gRPC server on its unix socket.
 //
 // C1. A stale socket left by a killed process is replaced; one that accepts connections is not.
+import { once } from "node:events";
 import { chmodSync, existsSync, mkdirSync, rmSync, statSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { dirname } from "node:path";
@@ -38,10 +39,7 @@ export async function serveCRI(path: string, runtime: Runtime, streaming: Stream
   rpc.addService(runtimeService as RpcService, createRuntimeService(runtime, streaming));
   rpc.addService(ImageServiceService as RpcService, createImageService(runtime));
   const server = createServer((socket) => rpc.accept(socket, { address: path, commonName: undefined }));
-  await new Promise<void>((resolve, reject) => {
-    server.once("error", reject);
-    server.listen(path, resolve);
-  });
+  await once(server.listen(path), "listening");
   chmodSync(path, 0o660);
   return async () => {
     const closed = new Promise((resolve) => server.close(resolve));

@@ -1,6 +1,8 @@
 // Paths inside a directory that is some other system's root: symbolic links there must not lead out.
+
 import { lstatSync, readlinkSync } from "node:fs";
 import { join } from "node:path";
+import { attempt } from "@lenj/base";
 
 const linksMax = 40;
 
@@ -37,9 +39,5 @@ export function resolveInRoot(root: string, path: string): string {
 }
 
 function readHostLink(path: string): string | undefined {
-  try {
-    return lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true ? readlinkSync(path) : undefined;
-  } catch {
-    return undefined;
-  }
+  return attempt(() => (lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true ? readlinkSync(path) : undefined));
 }

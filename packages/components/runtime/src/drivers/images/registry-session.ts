@@ -4,7 +4,9 @@
 // S1. Credentials go only to the host they are for and to the token service it names, never to the target of a redirect.
 // S2. The registry's CAs also count for its token service and for the targets of its redirects, as with containerd.
 // Source: OCI distribution specification; docker's token authentication.
+
 import { STATUS_CODES } from "node:http";
+import { readWhole } from "@lenj/base";
 import type { Dispatcher } from "undici";
 import { parseChallenges } from "../../core/auth-challenges.js";
 import { RuntimeError } from "../../core/errors.js";
@@ -234,16 +236,8 @@ export async function* chunksOf(response: RegistryResponse): AsyncGenerator<Buff
   }
 }
 
-export async function readBody(response: RegistryResponse, bytesMax: number): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of chunksOf(response)) {
-    bytes += chunk.length;
-    if (bytes > bytesMax) throw new RuntimeError("UNKNOWN", `the registry's response is larger than ${bytesMax} bytes`);
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
-}
+export const readBody = (response: RegistryResponse, bytesMax: number): Promise<Buffer> =>
+  readWhole(chunksOf(response), bytesMax, () => new RuntimeError("UNKNOWN", `the registry's response is larger than ${bytesMax} bytes`));
 
 export function headerOf(response: RegistryResponse, name: string): string | undefined {
   const value = response.headers[name];

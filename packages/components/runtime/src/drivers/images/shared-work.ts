@@ -1,8 +1,10 @@
 // Work whose result several nodes of one host share: one does it, the others wait for it.
 //
 // H1. Nothing is wrong when two do the same: who waits takes over from a node that was killed or frozen, and that may wake up again.
+
 import { closeSync, openSync, rmSync, statSync, utimesSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
+import { attempt } from "@lenj/base";
 
 const touchMs = 500;
 const silentMsMax = 3_000;
@@ -46,11 +48,7 @@ function take(file: string): boolean {
 
 async function keepTouched(file: string, work: () => Promise<void>, hasProgressed: () => boolean): Promise<void> {
   const timer = setInterval(() => {
-    try {
-      if (hasProgressed()) utimesSync(file, new Date(), new Date());
-    } catch {
-      // Another process took over.
-    }
+    if (hasProgressed()) attempt(() => utimesSync(file, new Date(), new Date())); // Another process took over.
   }, touchMs);
   try {
     await work();

@@ -2,7 +2,9 @@
 //
 // W1. Every exit file is reported once, including those written while no runtime was watching.
 // W2. A shim that died without writing its file is reported as lost. A sweep finds those whose exit the starter does not report.
+
 import { existsSync, type FSWatcher, mkdirSync, readdirSync, readFileSync, watch } from "node:fs";
+import { attempt } from "@lenj/base";
 import { exitFileBytes } from "../../core/launch/container-program.js";
 import { exitCodeOf } from "../../core/launch/reports.js";
 
@@ -93,11 +95,8 @@ export class ExitWatch {
 }
 
 function filesIn(directory: string): string[] {
-  try {
-    return readdirSync(directory);
-  } catch {
-    return []; // Out of descriptors, for one: the next sweep tries again.
-  }
+  // Out of descriptors, for one: the next sweep tries again.
+  return attempt(() => readdirSync(directory)) ?? [];
 }
 
 export function readExit(file: string): ObservedExit | undefined {

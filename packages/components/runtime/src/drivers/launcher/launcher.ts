@@ -9,6 +9,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { chmodSync, mkdirSync, readdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Duplex, Readable, Writable } from "node:stream";
+import { attempt } from "@lenj/base";
 import { removeFile } from "@lenj/component-base";
 import { type Architecture, type AssembledProgram, encodeLauncher, formatErrno } from "@lenj/syscalls";
 import { RuntimeError } from "../../core/errors.js";
@@ -175,11 +176,7 @@ export class Launcher {
 }
 
 function endProcess(pid: number): void {
-  try {
-    process.kill(pid, "SIGKILL");
-  } catch {
-    // It has just ended.
-  }
+  attempt(() => process.kill(pid, "SIGKILL")); // It has just ended.
 }
 
 function readReports(status: Readable, onReport: (report: Report) => void): void {

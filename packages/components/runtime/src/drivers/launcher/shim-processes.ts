@@ -1,5 +1,7 @@
 // Finding and ending the processes that shims look after, safely across reuse of process IDs.
+
 import { readFileSync } from "node:fs";
+import { attempt } from "@lenj/base";
 import { shimName } from "../state/layout.js";
 import { parentOfProcess } from "./exit-watch.js";
 
@@ -29,17 +31,9 @@ export function signalShimmed(process_: { pid: number; shimPID: number }, signal
 /** Ends a shim whose work is done. */
 export function endShim(shimPID: number): void {
   if (!isShim(shimPID)) return;
-  try {
-    process.kill(shimPID, "SIGKILL");
-  } catch {
-    // It has just ended.
-  }
+  attempt(() => process.kill(shimPID, "SIGKILL")); // It has just ended.
 }
 
 function isShim(pid: number): boolean {
-  try {
-    return readFileSync(`/proc/${pid}/comm`, "utf8").trim() === shimName;
-  } catch {
-    return false;
-  }
+  return attempt(() => readFileSync(`/proc/${pid}/comm`, "utf8").trim() === shimName) ?? false;
 }

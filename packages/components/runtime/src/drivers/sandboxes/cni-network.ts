@@ -2,8 +2,10 @@
 //
 // N1. CHECK and DEL get the same input as ADD, even if the configuration has changed.
 // Source: containernetworking/cni SPEC.md (1.1.0), libcni.
+
 import { spawn } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { outcomeOf } from "@lenj/base";
 import {
   type Attachment,
   addressesOf,
@@ -86,21 +88,12 @@ export class CNINetwork {
     const { type } = call.plugin;
     const { programs } = this.directories;
     const program = this.#findProgram(type);
-    return new Promise((resolve, reject) => {
-      const env = { PATH: process.env["PATH"] ?? "", ...pluginEnvironment(command, call.pod, programs) };
-      const child = spawn(program, [], { stdio: ["pipe", "pipe", "pipe"], env, timeout: pluginMsMax, killSignal: "SIGKILL" });
-      const [output, complaints]: [Buffer[], Buffer[]] = [[], []];
-      child.stdout.on("data", (chunk: Buffer) => output.push(chunk));
-      child.stderr.on("data", (chunk: Buffer) => complaints.push(chunk));
-      child.stdin.on("error", () => {}); // It ended without reading; its exit code tells.
-      child.stdin.end(call.input);
-      child.once("error", (error) => reject(new RuntimeError("NOT_FOUND", `cannot run ${program}: ${error.message}`)));
-      child.once("close", (code) => {
-        const text = Buffer.concat(output).toString();
-        if (code === 0) return resolve(text);
-        const words = text === "" ? Buffer.concat(complaints).toString() : text;
-        reject(new RuntimeError("UNKNOWN", describeFailure(type, command, words)));
-      });
+    const env = { PATH: process.env["PATH"] ?? "", ...pluginEnvironment(command, call.pod, programs) };
+    const child = spawn(program, [], { env, timeout: pluginMsMax, killSignal: "SIGKILL" });
+    const { code, stdout, stderr } = await outcomeOf(child, call.input).catch((error: Error) => {
+      throw new RuntimeError("NOT_FOUND", `cannot run ${program}: ${error.message}`);
     });
+    if (code !== 0) throw new RuntimeError("UNKNOWN", describeFailure(type, command, stdout || stderr));
+    return stdout;
   }
 }

@@ -1,8 +1,10 @@
 // Keeps the kernel's host ports at what the sandboxes ask for.
+
 import { spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import type { Logger } from "@lenj/base";
+import { outcomeOf } from "@lenj/base";
 import { forgetFlows, listFlows } from "@lenj/syscalls/flows";
 import { formatHostPorts, type HostPort, observeHostPorts, planStaleFlows } from "../../core/host-ports.js";
 import type { SandboxRecord } from "../../core/records.js";
@@ -60,18 +62,9 @@ export function routeLoopback(link: string): void {
   writeFileSync(`/proc/sys/net/ipv4/conf/${link}/route_localnet`, "1");
 }
 
-function runNFT(script: string): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const child = spawn("nft", ["-f", "-"], { stdio: ["pipe", "ignore", "pipe"] });
-    let stderr = "";
-    child.stderr.setEncoding("utf8").on("data", (text: string) => {
-      stderr += text;
-    });
-    child.stdin.on("error", () => {}); // It ended without reading; its exit code tells.
-    child.stdin.end(script);
-    child.once("error", (cause) => reject(new Error(`cannot run nft: ${cause.message}`, { cause })));
-    child.once("close", (code) =>
-      code === 0 ? resolve() : reject(new Error(`nft refused the host ports (exit code ${code}): ${stderr.slice(0, 1_000).trim()}`)),
-    );
+async function runNFT(script: string): Promise<void> {
+  const { code, stderr } = await outcomeOf(spawn("nft", ["-f", "-"]), script).catch((cause: Error) => {
+    throw new Error(`cannot run nft: ${cause.message}`, { cause });
   });
+  if (code !== 0) throw new Error(`nft refused the host ports (exit code ${code}): ${stderr.slice(0, 1_000).trim()}`);
 }

@@ -2,9 +2,16 @@
 import { constants, openSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { Socket } from "node:net";
-import type { Readable, Writable } from "node:stream";
 import type { AttachRequest, ExecRequest } from "@lenj/proto/cri";
-import { type CommandStatus, type CommandStreams, exitStatus, failureStatus, readTerminalSizes, type Substream } from "@lenj/streaming";
+import {
+  type CommandStatus,
+  type CommandStreams,
+  exitStatus,
+  failureStatus,
+  passOn,
+  readTerminalSizes,
+  type Substream,
+} from "@lenj/streaming";
 import { closeStdinMessage, encodeResize } from "../../core/launch/relay-steps.js";
 import { exitCodeOf } from "../../core/launch/reports.js";
 import type { SandboxRecord } from "../../core/records.js";
@@ -40,13 +47,6 @@ export async function serveExec(runtime: Runtime, request: ExecRequest, client: 
   ended = true;
   for (const stream of [program.stdin, program.control]) stream.destroy();
   await client.finish(status);
-}
-
-/** Resolves when `from` was read to its end. */
-function passOn(from: Readable, to: Writable | undefined): Promise<void> {
-  if (to === undefined) from.resume();
-  else from.pipe(to, { end: false });
-  return new Promise((resolve) => from.once("end", resolve).once("close", resolve));
 }
 
 function describeFailure(request: ExecRequest, error: unknown): string {

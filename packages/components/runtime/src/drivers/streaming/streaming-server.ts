@@ -2,7 +2,9 @@
 //
 // T1. A URL works once, and for urlTimeoutMs after it was given out.
 // T2. An exec's process dies when its client goes away; an attached container does not.
+
 import { randomBytes } from "node:crypto";
+import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Duplex } from "node:stream";
@@ -49,10 +51,7 @@ export class StreamingServer {
 
   /** Rejects with the listen error. */
   async listen(address: string, port: number): Promise<void> {
-    await new Promise<void>((resolve, reject) => {
-      this.#http.once("error", reject);
-      this.#http.listen(port, address, resolve);
-    });
+    await once(this.#http.listen(port, address), "listening");
     const bound = this.#http.address() as AddressInfo;
     this.#address = `${bound.family === "IPv6" ? `[${bound.address}]` : bound.address}:${bound.port}`;
   }

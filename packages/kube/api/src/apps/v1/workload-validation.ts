@@ -73,17 +73,17 @@ export function validateCounters(status: object, path: FieldPath, fields: readon
   return fields.flatMap((name) => validateNonNegative((status as Record<string, number | undefined>)[name], path.child(name)));
 }
 
-/** Each named field counts part of what `whole` counts. */
-export function validateNotGreater(
-  status: object,
-  path: FieldPath,
-  options: { fields: readonly string[]; whole: string; message: string },
-): FieldError[] {
-  const counters = status as Record<string, number | undefined>;
-  const limit = counters[options.whole] ?? 0;
-  return options.fields
-    .filter((name) => (counters[name] ?? 0) > limit)
-    .map((name) => invalid(path.child(name), counters[name] ?? 0, options.message));
+/** `parts` count some of the replicas. `ready` is how upstream's message names the ready ones for this kind. */
+export function validateReplicaCounts(status: object, counters: readonly string[], parts: readonly string[], ready: string): FieldError[] {
+  const path = FieldPath.of("status");
+  const countOf = (name: string): number => (status as Record<string, number | undefined>)[name] ?? 0;
+  const notGreater = (name: string, whole: string, text: string): FieldError[] =>
+    countOf(name) > countOf(whole) ? [invalid(path.child(name), countOf(name), `cannot be greater than ${text}`)] : [];
+  return [
+    ...validateCounters(status, path, counters),
+    ...parts.flatMap((name) => notGreater(name, "replicas", "status.replicas")),
+    ...notGreater("availableReplicas", "readyReplicas", ready),
+  ];
 }
 
 export function validateCollisionCount(count: number | undefined, old: number | undefined, path: FieldPath): FieldError[] {
@@ -92,25 +92,6 @@ export function validateCollisionCount(count: number | undefined, old: number | 
 
 /** Of a ReplicaSet or a ReplicationController. */
 export function validateReplicaStatus({ status = {} }: KubernetesObject & { readonly status?: object | undefined }): FieldError[] {
-  const path = FieldPath.of("status");
-  return [
-    ...validateCounters(status, path, [
-      "replicas",
-      "fullyLabeledReplicas",
-      "readyReplicas",
-      "availableReplicas",
-      "observedGeneration",
-      "terminatingReplicas",
-    ]),
-    ...validateNotGreater(status, path, {
-      fields: ["fullyLabeledReplicas", "readyReplicas", "availableReplicas"],
-      whole: "replicas",
-      message: "cannot be greater than status.replicas",
-    }),
-    ...validateNotGreater(status, path, {
-      fields: ["availableReplicas"],
-      whole: "readyReplicas",
-      message: "cannot be greater than readyReplicas",
-    }),
-  ];
+  const parts = ["fullyLabeledReplicas", "readyReplicas", "availableReplicas"];
+  return validateReplicaCounts(status, ["replicas", ...parts, "observedGeneration", "terminatingReplicas"], parts, "readyReplicas");
 }

@@ -1,12 +1,12 @@
 // LabClient over lenj.lab.v1.
 
-import { messageOf } from "@lenj/base";
+import { defined, messageOf } from "@lenj/base";
 import type { JournalPage } from "@lenj/base/journal";
 import { type Fault, toFault } from "@lenj/faults";
 import { LabServiceService as methods } from "@lenj/proto/lab";
 import { LabDownError, LabError } from "../errors.js";
 import type { Capabilities, Injected, InjectOptions, LabClient, LabSession } from "../lab-client.js";
-import { decodeActiveFault, decodeStatus, defined, encodeFault } from "../messages.js";
+import { decodeActiveFault, decodeStatus, encodeFault } from "../messages.js";
 import { type LabChannel, supervisorMethods } from "./lab-channel.js";
 
 export function createLabClient(channel: LabChannel): LabClient {

@@ -2,6 +2,7 @@
 
 import { on } from "node:events";
 import { Client, credentials, type MethodDefinition, type ServiceError, status } from "@grpc/grpc-js";
+import { abortable } from "@lenj/base";
 import { describeStopped } from "../../state/drivers/lab-state.js";
 import { apiSocketOf, type LabPaths } from "../../topology/config.js";
 import { LabDownError, LabError, type LabErrorCode } from "../errors.js";
@@ -27,21 +28,15 @@ export class LabChannel {
   }
 
   call<Request, Response>(method: MethodDefinition<Request, Response>, request: NoInfer<Request>, signal?: AbortSignal): Promise<Response> {
-    return new Promise((resolve, reject) => {
-      signal?.throwIfAborted();
-      const cancel = (): void => call.cancel();
+    return abortable(signal, (resolve, reject) => {
       const call = this.#client.makeUnaryRequest(
         method.path,
         method.requestSerialize,
         method.responseDeserialize,
         request,
-        (error, response) => {
-          signal?.removeEventListener("abort", cancel);
-          if (error === null) resolve(response as Response);
-          else reject(signal?.aborted === true ? signal.reason : this.#errorOf(error));
-        },
+        (error, response) => (error === null ? resolve(response as Response) : reject(this.#errorOf(error))),
       );
-      signal?.addEventListener("abort", cancel);
+      return () => call.cancel();
     });
   }
 

@@ -6,6 +6,7 @@ import { chmodSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { createServer, type Server as Listener } from "node:net";
 import { dirname } from "node:path";
 import { ServerCredentials } from "@grpc/grpc-js";
+import { defined } from "@lenj/base";
 import { type FaultType, faultTypes } from "@lenj/faults";
 import { LabServiceService } from "@lenj/proto/lab";
 import { SupervisorServiceService } from "@lenj/proto/supervisor";
@@ -14,7 +15,7 @@ import { LabError, unknownName } from "../errors.js";
 import { readFaultSpec } from "../fault-spec.js";
 import type { ServiceProxy } from "../lab-client.js";
 import type { LabService } from "../lab-service.js";
-import { decodeFault, defined, encodeActiveFault, encodeStatus } from "../messages.js";
+import { decodeFault, encodeActiveFault, encodeStatus } from "../messages.js";
 import { GrpcServer, type Handlers, untilAborted } from "./grpc-serving.js";
 import { socketAddress } from "./socket-address.js";
 

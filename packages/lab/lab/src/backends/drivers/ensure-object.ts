@@ -1,4 +1,5 @@
 // Objects that an installer adds to a cluster, there after any number of runs.
+import { ignoring } from "@lenj/base";
 import { type ApiClient, isAlreadyExists, isNotFound, type KubeObject } from "@lenj/client";
 import type { clusterObjects } from "../../topology/cluster-objects.js";
 
@@ -16,9 +17,5 @@ export async function ensureObject(
   } catch (error) {
     if (!isNotFound(error)) throw error;
   }
-  try {
-    await client.create<KubeObject>(resource, object, options);
-  } catch (error) {
-    if (!isAlreadyExists(error)) throw error;
-  }
+  await client.create<KubeObject>(resource, object, options).catch(ignoring(isAlreadyExists));
 }

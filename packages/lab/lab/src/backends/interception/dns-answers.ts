@@ -1,5 +1,7 @@
 // What DNS faults do with a query. Pure.
+
 import type { Random } from "@lenj/base";
+import { attempt } from "@lenj/base";
 import type { DNSFaultParameters } from "@lenj/faults";
 import { findDNSFault, randomAddress } from "@lenj/faults/effects/dns";
 import packet, { type Answer, type Packet } from "dns-packet";
@@ -25,9 +27,5 @@ export function planAnswer(query: Buffer, faults: readonly DNSFaultParameters[],
 
 /** A malformed query is the real server's to refuse. */
 function decode(query: Buffer): Packet {
-  try {
-    return packet.decode(query);
-  } catch {
-    return {};
-  }
+  return attempt(() => packet.decode(query)) ?? {};
 }

@@ -2,6 +2,7 @@
 //
 // Owns:  its listeners, the connections, the look at each server's /readyz.
 // Not:   which server is chosen and whose connections end (core/backends.ts).
+import { once } from "node:events";
 import { Agent, get } from "node:https";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { type Clock, delay, TaskGroup } from "@lenj/base";
@@ -58,10 +59,7 @@ export class Balancer {
       void this.#passOn(inside, port);
     });
     this.#listeners.push(listener);
-    await new Promise<void>((resolve, reject) => {
-      listener.once("error", reject);
-      listener.listen(port, this.options.address, () => resolve());
-    });
+    await once(listener.listen(port, this.options.address), "listening");
   }
 
   async #passOn(inside: Socket, port: number): Promise<void> {

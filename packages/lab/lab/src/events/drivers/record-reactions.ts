@@ -2,8 +2,8 @@
 // steps of rollouts, evictions.
 //
 // Stores say in their logs that they have another leader, and watches tell the rest. Where the logs are somebody else's, it looks each second.
-import { closeSync, openSync, readSync, statSync, watch } from "node:fs";
-import { type Clock, SystemRandom } from "@lenj/base";
+import { statSync, watch } from "node:fs";
+import { type Clock, readFilePart, SystemRandom } from "@lenj/base";
 import { type ApiClient, InformerFactory, type KubeObject, resources } from "@lenj/client";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
 import type { LabStatus } from "../../api/control.js";
@@ -105,12 +105,4 @@ function watchStoreLogs(folder: string, onChange: () => void): () => void {
   return () => watcher.close();
 }
 
-function readPart(file: string, from: number, to: number): string {
-  const bytes = Buffer.alloc(to - from);
-  const log = openSync(file, "r");
-  try {
-    return bytes.subarray(0, readSync(log, bytes, 0, bytes.length, from)).toString("utf8");
-  } finally {
-    closeSync(log);
-  }
-}
+const readPart = (file: string, from: number, to: number): string => readFilePart(file, from, to - from).toString("utf8");

@@ -1,5 +1,7 @@
 // The processes of a lab, as seen from the host.
+
 import { readdirSync, readFileSync } from "node:fs";
+import { attempt } from "@lenj/base";
 
 export interface LabProcess {
   /** In the caller's PID namespace. */
@@ -24,17 +26,14 @@ export function descendantsOf(ancestor: number): LabProcess[] {
 
 /** The state letter of each thread, as in proc(5); none for a process that is gone. */
 export function threadStatesOf(pid: number): string[] {
-  try {
-    return readdirSync(`/proc/${pid}/task`).flatMap((tid) => /^State:\s+(\S)/m.exec(readStatus(`/proc/${pid}/task/${tid}`))?.[1] ?? []);
-  } catch {
-    return [];
-  }
+  return (
+    attempt(() =>
+      readdirSync(`/proc/${pid}/task`).flatMap((tid) => /^State:\s+(\S)/m.exec(readStatus(`/proc/${pid}/task/${tid}`))?.[1] ?? []),
+    ) ?? []
+  );
 }
 
 function readStatus(directory: string): string {
-  try {
-    return readFileSync(`${directory}/status`, "utf8");
-  } catch {
-    return ""; // It exited after the directory was listed.
-  }
+  // It exited after the directory was listed.
+  return attempt(() => readFileSync(`${directory}/status`, "utf8")) ?? "";
 }

@@ -1,5 +1,7 @@
 // Short-lived commands of the system (ip, nft, ...), with their words in the error when they fail.
+
 import { spawn } from "node:child_process";
+import { outcomeOf } from "@lenj/base";
 
 export interface RunOptions {
   readonly input?: string;
@@ -21,25 +23,11 @@ export interface RunResult {
   readonly stderr: string;
 }
 
-export function tryRun(program: string, args: readonly string[], options: RunOptions = {}): Promise<RunResult> {
-  return new Promise((resolve) => {
-    const child = spawn(program, args, { stdio: ["pipe", "pipe", "pipe"], env: options.env ?? process.env });
-    let stdout = "";
-    let stderr = "";
-    child.stdout.setEncoding("utf8").on("data", (text: string) => {
-      stdout += text;
-    });
-    child.stderr.setEncoding("utf8").on("data", (text: string) => {
-      stderr += text;
-    });
-    child.stdin.on("error", () => {
-      // The program ended without reading; its exit code tells.
-    });
-    child.stdin.end(options.input ?? "");
-    child.once("error", (error) => resolve({ code: -1, stdout, stderr: error.message }));
-    child.once("close", (code) => resolve({ code: code ?? -1, stdout, stderr }));
-  });
-}
+export const tryRun = (program: string, args: readonly string[], { env, input = "" }: RunOptions = {}): Promise<RunResult> =>
+  outcomeOf(spawn(program, args, { env }), input).then(
+    (outcome) => ({ ...outcome, code: outcome.code ?? -1 }),
+    (error: Error) => ({ code: -1, stdout: "", stderr: error.message }),
+  );
 
 /** An ordinary user's PATH often lacks the directories of nft and tc. */
 export const systemPath = (): string => `${process.env["PATH"] ?? "/usr/bin:/bin"}:/usr/sbin:/sbin`;

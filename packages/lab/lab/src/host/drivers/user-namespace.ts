@@ -1,18 +1,16 @@
 // The user namespace in which an ordinary user is root. It has the user's subordinate IDs if the host grants any, and otherwise one ID.
+
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { userInfo } from "node:os";
+import { attempt } from "@lenj/base";
 import { planIDMap } from "../subordinate-ids.js";
 
 export const isRoot = (): boolean => process.getuid?.() === 0;
 
 /** Empty if the file is missing or unreadable. */
 export function readSystemFile(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return "";
-  }
+  return attempt(() => readFileSync(path, "utf8")) ?? "";
 }
 
 /** True also inside a rootless lab, where the user ID is 0. */

@@ -2,9 +2,11 @@
 //
 // D1. A new lab starts only where none of Lenj's names is taken, and writes lab.json first. So beside a lab.json these names are Lenj's.
 // D2. Nothing else is removed or overwritten. lab.json goes last, so an interrupted purge can be repeated.
+
 import { spawnSync } from "node:child_process";
 import { chmodSync, existsSync, lstatSync, readdirSync, rmdirSync, rmSync } from "node:fs";
 import { dirname, resolve } from "node:path";
+import { attempt } from "@lenj/base";
 import { makeDirectory, removeDurably } from "@lenj/base/durable";
 import { asLabRoot } from "../../host/drivers/user-namespace.js";
 import { quoteIfNeeded } from "../../text/shell.js";
@@ -133,17 +135,9 @@ function unlock(path: Buffer): void {
 }
 
 function removeIfEmpty(directory: string): void {
-  try {
-    rmdirSync(directory);
-  } catch {
-    // It has other files, is a mount point, or is gone.
-  }
+  attempt(() => rmdirSync(directory)); // It has other files, is a mount point, or is gone.
 }
 
 export function namesIn(directory: string): string[] {
-  try {
-    return readdirSync(directory).sort();
-  } catch {
-    return [];
-  }
+  return attempt(() => readdirSync(directory).sort()) ?? [];
 }

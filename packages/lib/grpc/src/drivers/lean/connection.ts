@@ -14,9 +14,9 @@ import { ControlFrames } from "./control-frames.js";
 import { Deadlines } from "./deadlines.js";
 import { FloodGuard } from "./flood-guard.js";
 import { FrameReader, type FrameSink } from "./frame-reader.js";
-import { ConnectionError, errorCode, flag, frameType, uint31 } from "./frames.js";
+import { ConnectionError, endOfContent, errorCode, flag, frameType, startOfContent, uint31 } from "./frames.js";
 import { HeadCache } from "./head-cache.js";
-import { HeaderAssembly } from "./header-assembly.js";
+import { HeaderBlocks } from "./header-blocks.js";
 import type { HeaderList } from "./header-list.js";
 import { HpackError } from "./hpack/hpack-error.js";
 import { KeepAlive } from "./keep-alive.js";
@@ -52,7 +52,7 @@ export class Connection implements StreamHost, FrameSink {
   readonly #keepAlive: KeepAlive;
   readonly #deadlines: Deadlines<ServerStream>;
   readonly #prefaceTimer: Timer;
-  #assembly: HeaderAssembly | undefined;
+  readonly #blocks = new HeaderBlocks(this.#onHeaderBlock.bind(this));
   #hasSettings = false;
   #lastID = 0;
   #runningHandlers = 0;
@@ -174,8 +174,7 @@ export class Connection implements StreamHost, FrameSink {
   }
 
   onFrame(type: number, flags: number, id: number, bytes: Buffer, start: number, end: number): boolean {
-    if (this.#assembly !== undefined && (type !== frameType.continuation || id !== this.#assembly.streamID))
-      throw new ConnectionError(errorCode.protocolError, "Frame within a header block");
+    this.#blocks.admit(type, id);
     if (!this.#hasSettings && type !== frameType.settings)
       throw new ConnectionError(errorCode.protocolError, "First frame is not SETTINGS");
     switch (type) {
@@ -183,7 +182,7 @@ export class Connection implements StreamHost, FrameSink {
         this.#onData(flags, id, bytes, start, end);
         break;
       case frameType.headers:
-        this.#onHeaders(flags, id, bytes, start, end);
+        this.#blocks.onHeaders(flags, id, bytes, start, end);
         break;
       case frameType.windowUpdate:
         this.#onWindowUpdate(id, bytes, start, end);
@@ -198,7 +197,7 @@ export class Connection implements StreamHost, FrameSink {
         this.#onSettings(flags, id, bytes, start, end);
         break;
       case frameType.continuation:
-        this.#onContinuation(flags, bytes, start, end);
+        this.#blocks.onContinuation(flags, bytes, start, end);
         break;
       case frameType.priority:
         this.#onPriority(id, bytes, start, end);
@@ -216,12 +215,8 @@ export class Connection implements StreamHost, FrameSink {
   }
 
   #onData(flags: number, id: number, bytes: Buffer, from: number, until: number): void {
-    let start = from;
-    let end = until;
-    if ((flags & flag.padded) !== 0) {
-      end = withoutPadding(bytes, start, end);
-      start += 1;
-    }
+    const start = startOfContent(flags, from);
+    const end = endOfContent(flags, bytes, from, until);
     const isLast = (flags & flag.endStream) !== 0;
     const length = until - from;
     if (id === 0) throw new ConnectionError(errorCode.protocolError, "DATA on the connection");
@@ -248,39 +243,6 @@ export class Connection implements StreamHost, FrameSink {
       this.#guard.onIdleFrame();
       this.#sendReset(id, errorCode.streamClosed);
     }
-  }
-
-  #onHeaders(flags: number, id: number, bytes: Buffer, from: number, until: number): void {
-    let start = from;
-    let end = until;
-    if (id === 0) throw new ConnectionError(errorCode.protocolError, "HEADERS on the connection");
-    if ((flags & flag.padded) !== 0) {
-      end = withoutPadding(bytes, start, end);
-      start += 1;
-    }
-    let dependsOnItself = false;
-    if ((flags & flag.priority) !== 0) {
-      if (end - start < 5) throw new ConnectionError(errorCode.frameSizeError, "HEADERS is too short");
-      dependsOnItself = uint31(bytes, start) === id;
-      start += 5;
-    }
-    const isLast = (flags & flag.endStream) !== 0;
-    if ((flags & flag.endHeaders) !== 0) {
-      this.#onHeaderBlock(id, isLast, dependsOnItself, bytes, start, end);
-      return;
-    }
-    this.#assembly = new HeaderAssembly(id, isLast, dependsOnItself);
-    this.#assembly.add(bytes, start, end);
-  }
-
-  #onContinuation(flags: number, bytes: Buffer, start: number, end: number): void {
-    const assembly = this.#assembly;
-    if (assembly === undefined) throw new ConnectionError(errorCode.protocolError, "CONTINUATION without HEADERS");
-    assembly.add(bytes, start, end);
-    if ((flags & flag.endHeaders) === 0) return;
-    this.#assembly = undefined;
-    const block = assembly.whole();
-    this.#onHeaderBlock(assembly.streamID, assembly.isLast, assembly.dependsOnItself, block, 0, block.length);
   }
 
   #onHeaderBlock(id: number, isLast: boolean, dependsOnItself: boolean, bytes: Buffer, start: number, end: number): void {
@@ -523,10 +485,3 @@ export class Connection implements StreamHost, FrameSink {
 }
 
 const bytes0 = Buffer.alloc(0);
-
-function withoutPadding(bytes: Buffer, start: number, end: number): number {
-  if (start === end) throw new ConnectionError(errorCode.frameSizeError, "Padded frame is empty");
-  const padding = bytes[start] as number;
-  if (padding >= end - start) throw new ConnectionError(errorCode.protocolError, "Padding is longer than its frame");
-  return end - padding;
-}

@@ -65,3 +65,14 @@ export const uint32 = (bytes: Uint8Array, at: number): number => ((bytes[at] as 
 
 /** The reserved bit is ignored on receipt. */
 export const uint31 = (bytes: Uint8Array, at: number): number => (((bytes[at] as number) & 127) << 24) | uint24(bytes, at + 1);
+
+/** These two leave out the padding of DATA and HEADERS. */
+export const startOfContent = (flags: number, start: number): number => ((flags & flag.padded) === 0 ? start : start + 1);
+
+export function endOfContent(flags: number, bytes: Buffer, start: number, end: number): number {
+  if ((flags & flag.padded) === 0) return end;
+  if (start === end) throw new ConnectionError(errorCode.frameSizeError, "Padded frame is empty");
+  const padding = bytes[start] as number;
+  if (padding >= end - start) throw new ConnectionError(errorCode.protocolError, "Padding is longer than its frame");
+  return end - padding;
+}

@@ -1,5 +1,6 @@
 // --auth-token: which kind of token, and its parameters.
 // Source: etcd server/auth/options.go.
+import { attempt } from "@lenj/base";
 import { parseDuration } from "@lenj/component-base";
 
 export const jwtMethods = [
@@ -60,9 +61,6 @@ export function parseTokenOptions(text: string): TokenOptions | { readonly kind:
 const isJWTMethod = (text: string): text is JWTMethod => (jwtMethods as readonly string[]).includes(text);
 
 function parseTTL(text: string): number {
-  try {
-    return parseDuration(text);
-  } catch {
-    return Number.NaN; // The caller names the text.
-  }
+  // The caller names the text.
+  return attempt(() => parseDuration(text)) ?? Number.NaN;
 }

@@ -10,11 +10,11 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createFileRegistry, type DescMessage, fromBinary, fromJsonString, toBinary, toJson } from "@bufbuild/protobuf";
 import { FileDescriptorSetSchema } from "@bufbuild/protobuf/wkt";
-import { messageOf } from "@lenj/base";
+import { messageOf, readStart } from "@lenj/base";
 import { requestURL } from "@lenj/component-base";
 import type { DuplexHandler, RpcCall, RpcMethod, RpcStatus, ServerStreamHandler, UnaryHandler } from "@lenj/grpc";
+import { grpcStatus } from "@lenj/grpc/status";
 import { etcdDescriptorSet } from "@lenj/proto/etcd";
-import { grpcStatus } from "../../core/errors.js";
 import { gatewayRoutes } from "../../services/gateway-routes.js";
 import type { ClientService } from "../../services/index.js";
 import { GatewayCall, GatewayStream } from "./gateway-call.js";
@@ -156,14 +156,8 @@ export class Gateway {
 
   /** The text, or undefined when it is longer than allowed. */
   async #readBody(request: IncomingMessage): Promise<string | undefined> {
-    const parts: Buffer[] = [];
-    let bytes = 0;
-    for await (const part of request as AsyncIterable<Buffer>) {
-      bytes += part.length;
-      if (bytes > this.options.bodyBytesMax) return undefined;
-      parts.push(part);
-    }
-    return Buffer.concat(parts).toString();
+    const body = await readStart(request, this.options.bodyBytesMax);
+    return body.length > this.options.bodyBytesMax ? undefined : body.toString();
   }
 
   #fail(response: ServerResponse, { code, details }: RpcStatus): void {

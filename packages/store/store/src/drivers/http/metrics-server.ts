@@ -1,7 +1,10 @@
 // Metrics, health and version at addresses of their own, with clients' TLS where the address says https.
 // Source: etcd server/embed/etcd.go (serveMetrics).
+
+import { once } from "node:events";
 import { createServer, type RequestListener, type Server } from "node:http";
 import { createServer as createSecureServer, type ServerOptions } from "node:https";
+import { closerOf } from "@lenj/base";
 import { createTLSFilesCheck } from "@lenj/component-base";
 import { idlePageTimeoutMs } from "@lenj/grpc";
 import type { TLSFiles } from "../../config.js";
@@ -11,15 +14,9 @@ import { materialOf, versionsOf } from "../face.js";
 export async function serveMetrics(url: string, tls: TLSFiles, onRequest: RequestListener): Promise<() => Promise<void>> {
   const { protocol, hostname, port } = new URL(url);
   const server = protocol === "https:" ? secureServer(tls, onRequest) : createServer({ keepAliveTimeout: idlePageTimeoutMs }, onRequest);
-  await new Promise<void>((resolve, reject) => {
-    server.once("error", reject);
-    server.listen(Number(port), hostname.replace(/^\[|\]$/g, ""), resolve);
-  });
-  return () =>
-    new Promise((resolve) => {
-      server.close(() => resolve());
-      server.closeAllConnections();
-    });
+  const close = closerOf(server);
+  await once(server.listen(Number(port), hostname.replace(/^\[|\]$/g, "")), "listening");
+  return close;
 }
 
 function secureServer(tls: TLSFiles, onRequest: RequestListener): Server {

@@ -5,6 +5,7 @@
 import type { Logger } from "@lenj/base";
 import { messageOf } from "@lenj/base";
 import type { RpcDuplexStream, RpcHandlers, RpcServerStream, RpcService, RpcStatus } from "@lenj/grpc";
+import { grpcStatus } from "@lenj/grpc/status";
 import {
   type ClusterInfoReply,
   type FetchStateRequest,
@@ -25,7 +26,7 @@ import {
 } from "@lenj/proto/raft";
 import type { Message } from "@lenj/raft";
 import type { HashReport } from "../../core/compare-hashes.js";
-import { grpcStatus, toGrpcStatus } from "../../core/errors.js";
+import { toGrpcStatus } from "../../core/errors.js";
 import type { PeerAddress } from "../../replica/ports.js";
 import { PacedStream } from "../../services/paced-stream.js";
 import { decodeFrame, type ReceivedFrame } from "./frame-codec.js";

@@ -2,7 +2,9 @@
 //
 // Owns:  what is there of a state whose transfer broke off: it goes when another is sent, when the member is as far without it, or after a time.
 // Not:   rows and checksums (incoming-state), putting a state in place (member).
+
 import type { Clock, Logger, Timer } from "@lenj/base";
+import { whenAborted } from "@lenj/base";
 import type { SnapshotChunk, SnapshotReply } from "@lenj/proto/raft";
 import { IncomingState, type PartialStates } from "./incoming-state.js";
 import { onSnapshotOver, type PeerCounts, type SnapshotCounts } from "./peer-counts.js";
@@ -139,9 +141,7 @@ export class StateReceiver {
 
 async function* unlessAborted<T>(items: AsyncIterable<T>, signal: AbortSignal): AsyncGenerator<T, void, undefined> {
   const iterator = items[Symbol.asyncIterator]();
-  const aborted = new Promise<undefined>((resolve) => {
-    signal.addEventListener("abort", () => resolve(undefined));
-  });
+  const aborted = whenAborted(signal);
   for (;;) {
     const next = await Promise.race([iterator.next(), aborted]);
     signal.throwIfAborted();

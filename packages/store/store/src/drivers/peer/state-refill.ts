@@ -7,7 +7,7 @@
 // F2. Who leads may have joined since this member last heard of anybody: peers that do not lead are asked who the members are now.
 
 import type { Clock, Logger } from "@lenj/base";
-import { messageOf } from "@lenj/base";
+import { delay, messageOf } from "@lenj/base";
 import type { FetchStateRequest, SnapshotChunk } from "@lenj/proto/raft";
 import type { PeerAddress } from "../../replica/ports.js";
 import { IncomingState, type PartialStates } from "./incoming-state.js";
@@ -134,14 +134,4 @@ async function heldOf(partials: PartialStates, logger: Logger): Promise<Pick<Fet
   return { state, held };
 }
 
-async function pause(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
-  await new Promise<void>((resolve) => {
-    const done = (): void => {
-      timer.cancel();
-      signal.removeEventListener("abort", done);
-      resolve();
-    };
-    const timer = clock.after(ms, done);
-    signal.addEventListener("abort", done);
-  });
-}
+const pause = (clock: Clock, ms: number, signal: AbortSignal): Promise<void> => delay(clock, ms, signal).catch(() => {});

@@ -1,6 +1,7 @@
 // A way to one member's peer address that can be cut: what others dial instead of the member itself.
 //
 // R1. Cutting is one-way by nature: the member's own connections to the others do not pass through here.
+import { once } from "node:events";
 import { createConnection, createServer, type Server, type Socket } from "node:net";
 
 export type LinkFault = "cut" | "stalled" | "halfClosed";
@@ -18,10 +19,7 @@ export class Relay {
     const server = createServer({ allowHalfOpen: true });
     const relay = new Relay(server, targetPort);
     server.on("connection", (socket) => relay.#accept(socket));
-    await new Promise<void>((resolve, reject) => {
-      server.once("error", reject);
-      server.listen(port, "127.0.0.1", resolve);
-    });
+    await once(server.listen(port, "127.0.0.1"), "listening");
     return relay;
   }
 

@@ -1,6 +1,8 @@
 // An api-server over its link to the store.
+
 import type { APIServer } from "@lenj/apiserver/assembly";
 import { createInProcessDiscovery } from "@lenj/apiserver/in-process-client";
+import { getOrInsert } from "@lenj/base";
 import { clientFor, startAPIServer } from "@lenj/cluster/control-plane";
 import type { SkewedClock } from "@lenj/virtual-world";
 import type { Environment, Server, ServerSide } from "./environment.js";
@@ -47,11 +49,7 @@ export class APIServerHost extends Host implements Server {
 
   sideOf(user: string): ServerSide {
     const server = this.#server as APIServer;
-    let side = this.#clients.get(user);
-    if (side === undefined) {
-      side = { client: clientFor(server, user), discovery: createInProcessDiscovery(server) };
-      this.#clients.set(user, side);
-    }
+    const side = getOrInsert(this.#clients, user, () => ({ client: clientFor(server, user), discovery: createInProcessDiscovery(server) }));
     return side;
   }
 }

@@ -28,28 +28,18 @@ export interface Components {
 }
 
 /** Breaks things at random, one after the other, and repairs them all in the end. */
-export class ClusterNemesis {
-  readonly #schedule: FaultSchedule<ClusterFault>;
-
+export class ClusterNemesis extends FaultSchedule<ClusterFault> {
   constructor(
     readonly env: Environment,
     readonly components: Components,
   ) {
-    this.#schedule = new FaultSchedule(env.loop, env.options);
-  }
-
-  get counts(): ReadonlyMap<ClusterFault, number> {
-    return this.#schedule.counts;
-  }
-
-  start(): void {
-    this.#schedule.start((fault) => this.#inject(fault));
+    super(env.loop, env.options);
   }
 
   /** Ends all faults; who is down or stopped comes back at its time. */
-  stop(): void {
+  override stop(): void {
     const { storeFaults, networkFaults } = this.env;
-    this.#schedule.stop();
+    super.stop();
     Object.assign(storeFaults, { refusedPerMille: 0, lostPerMille: 0, slowMs: 0, watchLagMs: 0 });
     Object.assign(networkFaults, { lostCallPerMille: 0, lostAnswerPerMille: 0, slowMs: 0 });
     for (const { faults } of this.#clients()) Object.assign(faults, noLinkFaults());
@@ -63,7 +53,7 @@ export class ClusterNemesis {
     return [...controllerManagers, ...schedulers, ...kubelets, ...observers];
   }
 
-  #inject(fault: ClusterFault): void {
+  protected override inject(fault: ClusterFault): void {
     const { env, components } = this;
     const { loop, storeFaults, networkFaults } = env;
     const { servers } = components;
@@ -118,7 +108,7 @@ export class ClusterNemesis {
         const ms = this.#tell(`${name} reaches no api-server`, [500, 60_000]);
         faults.isCut = true;
         link?.breakWatches();
-        this.#schedule.later(ms, () => (faults.isCut = false));
+        this.later(ms, () => (faults.isCut = false));
         break;
       }
       case "break-watches": {
@@ -141,37 +131,37 @@ export class ClusterNemesis {
           "persistentvolumeclaims",
         ]);
         const ms = this.#tell(`${name} hears of ${faults.lateResource ?? "changes"} ${faults.watchLagMs} ms late`, [2_000, 30_000]);
-        this.#schedule.later(ms, () => (faults.watchLagMs = 0));
+        this.later(ms, () => (faults.watchLagMs = 0));
         break;
       }
       case "loss":
         networkFaults.lostCallPerMille = loop.pick([0, 50, 200]);
         networkFaults.lostAnswerPerMille = loop.pick([20, 100, 300]);
-        this.#schedule.later(this.#tell("requests and responses are lost", [1_000, 20_000]), () =>
+        this.later(this.#tell("requests and responses are lost", [1_000, 20_000]), () =>
           Object.assign(networkFaults, { lostCallPerMille: 0, lostAnswerPerMille: 0 }),
         );
         break;
       case "delay":
         networkFaults.slowMs = loop.pick([50, 500]);
-        this.#schedule.later(
+        this.later(
           this.#tell(`each way takes ${networkFaults.slowMs} ms more`, [1_000, 20_000], slowNewsMs),
           () => (networkFaults.slowMs = 0),
         );
         break;
       case "delay:store":
         storeFaults.slowMs = loop.pick([100, 1_000, 5_000]);
-        this.#schedule.later(this.#tell(`the store takes ${storeFaults.slowMs} ms`, [1_000, 20_000]), () => (storeFaults.slowMs = 0));
+        this.later(this.#tell(`the store takes ${storeFaults.slowMs} ms`, [1_000, 20_000]), () => (storeFaults.slowMs = 0));
         break;
       case "loss:store":
         storeFaults.refusedPerMille = loop.pick([0, 100, 1_000]);
         storeFaults.lostPerMille = loop.pick([20, 200]);
-        this.#schedule.later(this.#tell("the store rejects requests and drops responses", [1_000, 15_000]), () =>
+        this.later(this.#tell("the store rejects requests and drops responses", [1_000, 15_000]), () =>
           Object.assign(storeFaults, { refusedPerMille: 0, lostPerMille: 0 }),
         );
         break;
       case "delay:store-watches":
         storeFaults.watchLagMs = loop.pick([200, 2_000, 8_000]);
-        this.#schedule.later(
+        this.later(
           this.#tell(`api-servers hear of changes ${storeFaults.watchLagMs} ms late`, [2_000, 20_000]),
           () => (storeFaults.watchLagMs = 0),
         );

@@ -1,7 +1,7 @@
 // Who looks after the nodes: drains them for maintenance, taints them, and takes lost ones out of the cluster.
 //
 // O1. Whatever was done to a node is undone: by itself after a while, and at the latest when the run calms down.
-import { delay } from "@lenj/base";
+import { delay, ignoring } from "@lenj/base";
 import { isApiError, isNotFound, type KubeObject, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { isGoing, ownerOf } from "../checkers/facts.js";
@@ -95,11 +95,7 @@ export class Operator {
   async #evict({ metadata }: corev1.Pod): Promise<void> {
     const { namespace = "", name = "" } = metadata ?? {};
     const eviction: KubeObject = { apiVersion: "policy/v1", kind: "Eviction", metadata: { namespace, name } };
-    try {
-      await this.#user.client.create(resources.pods, eviction, { namespace, name, subresource: "eviction" });
-    } catch (error) {
-      if (!isApiError(error)) throw error;
-    }
+    await this.#user.client.create(resources.pods, eviction, { namespace, name, subresource: "eviction" }).catch(ignoring(isApiError));
   }
 
   #reopen(node: string): Promise<void> {

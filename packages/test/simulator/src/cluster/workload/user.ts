@@ -1,5 +1,5 @@
 // Somebody at a keyboard who asks until the api-server says that it is so.
-import { delay } from "@lenj/base";
+import { delay, ignoring } from "@lenj/base";
 import { type GroupVersionResource, isAlreadyExists, isInvalid, isNotFound, type KubeObject, type ObjectKey } from "@lenj/client";
 import { SimulatedProcess, SkewedClock } from "@lenj/virtual-world";
 import { ClientLink, noLinkFaults } from "../environment/client-link.js";
@@ -54,11 +54,7 @@ export class User {
   remove(resource: GroupVersionResource, key: ObjectKey): Promise<void> {
     this.#made.delete(placeOf(resource, key));
     return this.untilDone(async () => {
-      try {
-        await this.client.delete(resource, key, { propagationPolicy: "Background" });
-      } catch (error) {
-        if (!isNotFound(error)) throw error;
-      }
+      await this.client.delete(resource, key, { propagationPolicy: "Background" }).catch(ignoring(isNotFound));
     });
   }
 

@@ -3,6 +3,7 @@
 //
 // R1. Shares no code with the store: where the two differ, one of them is wrong.
 // Source: etcd's API guarantees and the comments of rpc.proto.
+import { getOrInsert } from "@lenj/base";
 import { etcdserverpb } from "@lenj/proto/etcd";
 
 const { AlarmRequest_AlarmAction: AlarmAction, AlarmType, Compare_CompareResult: Result, Compare_CompareTarget: Target } = etcdserverpb;
@@ -101,9 +102,7 @@ export class ReferenceStore {
   #change(key: string, pair: Pair | undefined): void {
     const change: Change = { revision: this.revision + 1, key, pair, previous: this.#newest(key) };
     this.changes.push(change);
-    const changes = this.#keys.get(key);
-    if (changes === undefined) this.#keys.set(key, [change]);
-    else changes.push(change);
+    getOrInsert(this.#keys, key, () => []).push(change);
   }
 
   /** One transaction: its changes have one revision, if there are any. */

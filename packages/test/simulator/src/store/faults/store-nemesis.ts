@@ -11,32 +11,23 @@ import type { StoreFault } from "../store-options.js";
 import { type Ballast, ballastText } from "../workload/ballast.js";
 import { Operator } from "./operator.js";
 
-export class StoreNemesis {
+export class StoreNemesis extends FaultSchedule<StoreFault> {
   readonly operator: Operator;
-  readonly #schedule: FaultSchedule<StoreFault>;
   readonly #common: CommonFaults<StoreMember>;
 
   constructor(
     readonly cluster: StoreCluster,
     readonly ballast: Ballast,
   ) {
-    this.#schedule = new FaultSchedule(cluster.loop, cluster.options);
-    this.#common = new CommonFaults(cluster, this.#schedule, [100, 5_000]);
+    super(cluster.loop, cluster.options);
+    this.#common = new CommonFaults(cluster, this, [100, 5_000]);
     this.operator = new Operator(cluster);
     if (cluster.options.corruptCheckMs > 0) this.operator.start();
   }
 
-  get counts(): ReadonlyMap<StoreFault, number> {
-    return this.#schedule.counts;
-  }
-
-  start(): void {
-    this.#schedule.start((kind) => this.#inject(kind));
-  }
-
   /** Ends all faults: disks have room again, and everybody runs who can. */
-  stop(): void {
-    this.#schedule.stop();
+  override stop(): void {
+    super.stop();
     this.#common.stop();
     for (const member of this.cluster.members) {
       member.disk.isFull = false;
@@ -47,7 +38,7 @@ export class StoreNemesis {
     this.operator.finish();
   }
 
-  #inject(kind: StoreFault): void {
+  protected override inject(kind: StoreFault): void {
     const { loop } = this.cluster;
     const members = this.cluster.members.filter((member) => member.canRun);
     const victim = loop.pick(members);
@@ -55,7 +46,7 @@ export class StoreNemesis {
     switch (kind) {
       case "io-fault:full":
         victim.disk.isFull = true;
-        this.#schedule.later(loop.between(100, 3_000), () => {
+        this.later(loop.between(100, 3_000), () => {
           victim.disk.isFull = false;
         });
         break;

@@ -11,13 +11,7 @@ import {
   validatePositiveIntOrPercent,
 } from "@lenj/apimachinery";
 import type { appsv1 } from "@lenj/proto/k8s";
-import {
-  countOrPercent,
-  validateCollisionCount,
-  validateCounters,
-  validateNotGreater,
-  validateSelectorAndTemplate,
-} from "../workload-validation.js";
+import { countOrPercent, validateCollisionCount, validateReplicaCounts, validateSelectorAndTemplate } from "../workload-validation.js";
 
 const specPath = FieldPath.of("spec");
 
@@ -72,27 +66,10 @@ function validateStrategy(strategy: appsv1.DeploymentStrategy, path: FieldPath):
 export function validateDeploymentStatus(deployment: appsv1.Deployment, old: appsv1.Deployment): FieldError[] {
   const path = FieldPath.of("status");
   const status = deployment.status ?? {};
+  const parts = ["updatedReplicas", "readyReplicas", "availableReplicas"];
+  const counters = ["observedGeneration", "replicas", ...parts, "unavailableReplicas", "terminatingReplicas", "collisionCount"];
   return [
-    ...validateCounters(status, path, [
-      "observedGeneration",
-      "replicas",
-      "updatedReplicas",
-      "readyReplicas",
-      "availableReplicas",
-      "unavailableReplicas",
-      "terminatingReplicas",
-      "collisionCount",
-    ]),
-    ...validateNotGreater(status, path, {
-      fields: ["updatedReplicas", "readyReplicas", "availableReplicas"],
-      whole: "replicas",
-      message: "cannot be greater than status.replicas",
-    }),
-    ...validateNotGreater(status, path, {
-      fields: ["availableReplicas"],
-      whole: "readyReplicas",
-      message: "cannot be greater than readyReplicas",
-    }),
+    ...validateReplicaCounts(status, counters, parts, "readyReplicas"),
     ...validateCollisionCount(status.collisionCount, old.status?.collisionCount, path),
   ];
 }

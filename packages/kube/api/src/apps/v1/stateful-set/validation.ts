@@ -15,13 +15,7 @@ import {
 } from "@lenj/apimachinery";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { validateClaimSpec } from "../../../core/v1/persistent-volume-claim/validation.js";
-import {
-  countOrPercent,
-  validateCollisionCount,
-  validateCounters,
-  validateNotGreater,
-  validateSelectorAndTemplate,
-} from "../workload-validation.js";
+import { countOrPercent, validateCollisionCount, validateReplicaCounts, validateSelectorAndTemplate } from "../workload-validation.js";
 
 const specPath = FieldPath.of("spec");
 
@@ -121,26 +115,10 @@ export function validateStatefulSetUpdate(object: appsv1.StatefulSet, old: appsv
 export function validateStatefulSetStatus(object: appsv1.StatefulSet, old: appsv1.StatefulSet): FieldError[] {
   const path = FieldPath.of("status");
   const status = object.status ?? { replicas: 0 };
+  const parts = ["readyReplicas", "currentReplicas", "updatedReplicas", "availableReplicas"];
+  const counters = ["replicas", ...parts, "observedGeneration", "collisionCount"];
   return [
-    ...validateCounters(status, path, [
-      "replicas",
-      "readyReplicas",
-      "currentReplicas",
-      "updatedReplicas",
-      "availableReplicas",
-      "observedGeneration",
-      "collisionCount",
-    ]),
-    ...validateNotGreater(status, path, {
-      fields: ["readyReplicas", "currentReplicas", "updatedReplicas", "availableReplicas"],
-      whole: "replicas",
-      message: "cannot be greater than status.replicas",
-    }),
-    ...validateNotGreater(status, path, {
-      fields: ["availableReplicas"],
-      whole: "readyReplicas",
-      message: "cannot be greater than status.readyReplicas",
-    }),
+    ...validateReplicaCounts(status, counters, parts, "status.readyReplicas"),
     ...validateCollisionCount(status.collisionCount, old.status?.collisionCount, path),
   ];
 }

@@ -2,7 +2,9 @@
 //
 // CS1. Time goes on while clocks are set: an hour that is skipped has no runs, one that comes twice has them twice.
 // Source: github.com/robfig/cron/v3 (what the fields may hold, and its texts).
+
 import { parseDurationNs } from "@lenj/apimachinery";
+import { attempt } from "@lenj/base";
 
 const MINUTE_MS = 60_000;
 /** A date that does not come in five years (30 February) never does. */
@@ -153,11 +155,7 @@ function localTimeReader(timeZone: string | undefined): LocalTimeReader {
 }
 
 export function isTimeZone(name: string): boolean {
-  try {
-    return name !== "" && new Intl.DateTimeFormat("en-US", { timeZone: name }) !== undefined;
-  } catch {
-    return false;
-  }
+  return attempt(() => name !== "" && new Intl.DateTimeFormat("en-US", { timeZone: name }) !== undefined) ?? false;
 }
 
 const threeLetterZones = ["CET", "EET", "EST", "GMT", "HST", "MET", "MST", "PRC", "ROC", "ROK", "UCT", "UTC", "WET"];

@@ -15,6 +15,7 @@ import {
   validateLabelSelector,
   validateNonNegative,
 } from "@lenj/apimachinery";
+import { attempt } from "@lenj/base";
 import type { batchv1 } from "@lenj/proto/k8s";
 import { validatePodTemplate } from "../../../core/v1/pod-spec/validation.js";
 import { checkPrefixedPath, checkRequired } from "../../../validation/checks.js";
@@ -65,11 +66,7 @@ function validateGeneratedSelector(job: batchv1.Job, old: batchv1.Job | undefine
 
 /** Undefined for a malformed selector. */
 function selects(selector: LabelSelector | undefined, labels: Labels | undefined): boolean | undefined {
-  try {
-    return selector !== undefined && compileLabelSelector(selector).matches(labels);
-  } catch {
-    return undefined;
-  }
+  return attempt(() => selector !== undefined && compileLabelSelector(selector).matches(labels));
 }
 
 function validateJobSpec(spec: batchv1.JobSpec | undefined, path: FieldPath): FieldError[] {

@@ -3,7 +3,7 @@
 // Owns:  that process. It exits when it has neither clients nor faults, or when the lab's containers or state directory are gone.
 import { existsSync, rmdirSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
-import { SystemClock } from "@lenj/base";
+import { attempt, SystemClock } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
 import { deprecatedSpellings, type FaultType, faultsOf } from "@lenj/faults";
 import { isListening } from "../../../api/drivers/connect.js";
@@ -50,11 +50,7 @@ export async function serveCompose(lab: Lab): Promise<void> {
     idleChecks = server.connections > 0 || (await hasWork()) ? 0 : idleChecks + 1;
   }
   server.close();
-  try {
-    rmdirSync(paths.sockets);
-  } catch {
-    // The next server is already using it.
-  }
+  attempt(() => rmdirSync(paths.sockets)); // The next server is already using it.
 }
 
 async function clearLeftovers({ network, faults }: ComposeBackend): Promise<void> {

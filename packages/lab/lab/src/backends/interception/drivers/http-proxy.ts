@@ -2,11 +2,13 @@
 //
 // H1. Every matching fault applies, oldest first: abort, then delay, then edits.
 // H2. Any failure resets the client's connection; the proxy never invents a response.
+
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type OutgoingMessage, request, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { pipeline } from "node:stream/promises";
 import { setTimeout } from "node:timers/promises";
+import { readWhole } from "@lenj/base";
 import { actsOnResponse, type Header, type HTTPFaultParameters } from "@lenj/faults";
 import { editMessage, type Message, matchesRequest, matchesResponse, withoutHeaders } from "@lenj/faults/effects/http";
 import type { ProxyPorts } from "../redirect-rules.js";
@@ -103,16 +105,8 @@ async function applyFaults(source: IncomingMessage, faults: Faults): Promise<Mes
   return message;
 }
 
-async function readBody(source: AsyncIterable<Buffer>): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of source) {
-    bytes += chunk.length;
-    if (bytes > patchedBodyBytesMax) throw new Error("The body is too large to patch");
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
-}
+const readBody = (source: AsyncIterable<Buffer>): Promise<Buffer> =>
+  readWhole(source, patchedBodyBytesMax, () => new Error("The body is too large to patch"));
 
 function headersOf({ headers, body }: Message): Header[] {
   if (body === undefined) return withoutHeaders(headers, connectionHeaders);

@@ -1,6 +1,6 @@
 // From started processes to a lab that is ready: waits for each part, and writes what the lab itself adds to the cluster.
 
-import { type Clock, delay, type Logger, messageOf, plural } from "@lenj/base";
+import { type Clock, delay, ignoring, type Logger, messageOf, plural } from "@lenj/base";
 import { type ApiClient, isNotFound, resources } from "@lenj/client";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
 import type { Condition } from "../../../api/control.js";
@@ -151,10 +151,7 @@ async function removeFormerNodes(options: BringUpOptions): Promise<void> {
   const { client, config, progress, signal } = options;
   const remove = async (): Promise<void> => {
     const names = findFormerNodes((await client.list<corev1.Node>(resources.nodes, { signal })).items, config);
-    for (const name of names)
-      await client.delete(resources.nodes, { name }, { signal }).catch((error: unknown) => {
-        if (!isNotFound(error)) throw error;
-      });
+    for (const name of names) await client.delete(resources.nodes, { name }, { signal }).catch(ignoring(isNotFound));
     if (names.length > 0)
       progress.step(`nodes: removed ${names.length > 3 ? names.length : names.join(", ")}, which the lab no longer has`);
   };

@@ -2,10 +2,12 @@
 //
 // Owns:  the child process, its log file and its restart timer.
 // P1. What runs is looked up, not remembered: signals may come from anywhere.
+
 import { type ChildProcess, spawn } from "node:child_process";
-import { closeSync, mkdirSync, openSync, readSync, statSync } from "node:fs";
+import { closeSync, mkdirSync, openSync, statSync } from "node:fs";
 import { constants } from "node:os";
 import { dirname } from "node:path";
+import { readFilePart } from "@lenj/base";
 import { bystanderMessage } from "@lenj/component-base";
 import { lastWords } from "../../../status/log-errors.js";
 import { bystanderExit } from "../../../status/start-problems.js";
@@ -256,16 +258,10 @@ export class SupervisedProcess {
     const size = sizeOf(logFile);
     if (size < (this.#logOffsets.get(logFile) ?? 0)) this.#logOffsets.set(logFile, 0); // It was rotated.
     const offset = this.#logOffsets.get(logFile) ?? 0;
-    const bytes = Buffer.alloc(Math.min(size - offset, lastWordsBytesMax));
-    if (bytes.length === 0) return "";
-    const log = openSync(logFile, "r");
-    try {
-      readSync(log, bytes, 0, bytes.length, size - bytes.length);
-    } finally {
-      closeSync(log);
-    }
-    const text = bytes.toString("utf8");
-    return size - bytes.length <= offset ? text : text.slice(text.indexOf("\n") + 1);
+    const length = Math.min(size - offset, lastWordsBytesMax);
+    if (length === 0) return "";
+    const text = readFilePart(logFile, size - length, length).toString("utf8");
+    return size - length <= offset ? text : text.slice(text.indexOf("\n") + 1);
   }
 
   /** A process runs without a log rather than not at all. */

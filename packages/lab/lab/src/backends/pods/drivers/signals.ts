@@ -2,7 +2,7 @@
 
 import { randomUUID } from "node:crypto";
 import { mkdirSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
-import { attempt } from "@lenj/base";
+import { attempt, ignoring } from "@lenj/base";
 import { isConflict, isNotFound, resources } from "@lenj/client";
 import { holdDirectoryOf } from "@lenj/kubelet/holds";
 import type { PodInjector } from "./pod-faults.js";
@@ -54,7 +54,5 @@ function preventRestarts(pod: RunningPod, container: string | undefined, undo: U
 async function forceDelete({ host, object }: RunningPod): Promise<void> {
   const { namespace = "", name = "", uid = "" } = object.metadata ?? {};
   const options = { gracePeriodSeconds: 0, preconditions: { uid }, signal: AbortSignal.timeout(callMsMax) };
-  await host.client.delete(resources.pods, { namespace, name }, options).catch((error: unknown) => {
-    if (!isNotFound(error) && !isConflict(error)) throw error;
-  });
+  await host.client.delete(resources.pods, { namespace, name }, options).catch(ignoring(isNotFound, isConflict));
 }

@@ -11,8 +11,20 @@ import type { ConnectionOptions } from "../../../client-port.js";
 import type { RpcStatus } from "../../../port.js";
 import { ControlFrames } from "../control-frames.js";
 import { FrameReader, type FrameSink } from "../frame-reader.js";
-import { ConnectionError, errorCode, flag, frameType, preface, setting, uint16, uint31, uint32 } from "../frames.js";
-import { HeaderAssembly } from "../header-assembly.js";
+import {
+  ConnectionError,
+  endOfContent,
+  errorCode,
+  flag,
+  frameType,
+  preface,
+  setting,
+  startOfContent,
+  uint16,
+  uint31,
+  uint32,
+} from "../frames.js";
+import { HeaderBlocks } from "../header-blocks.js";
 import { HpackDecoder } from "../hpack/decoder.js";
 import { headerTableBytes, streamWindowBytes } from "../limits.js";
 import { Output } from "../output.js";
@@ -47,7 +59,7 @@ export class ClientConnection implements FrameSink {
   readonly #frames = new FrameReader("server");
   readonly #headers = new HpackDecoder(headerTableBytes);
   readonly #streams = new Map<number, ClientSide>();
-  #assembly: HeaderAssembly | undefined;
+  readonly #blocks = new HeaderBlocks((id, isLast, _, bytes, start, end) => this.#onBlock(id, bytes, start, end, isLast));
   #timer: Timer;
   #heardMs: number;
   #isAsked = false;
@@ -161,8 +173,7 @@ export class ClientConnection implements FrameSink {
   }
 
   onFrame(type: number, flags: number, id: number, bytes: Buffer, start: number, end: number): boolean {
-    if (this.#assembly !== undefined && type !== frameType.continuation)
-      throw new ConnectionError(errorCode.protocolError, "Frame within a header block");
+    this.#blocks.admit(type, id);
     if (!this.#hasSettings && type !== frameType.settings)
       throw new ConnectionError(errorCode.protocolError, "First frame is not SETTINGS");
     switch (type) {
@@ -170,10 +181,10 @@ export class ClientConnection implements FrameSink {
         this.#onData(flags, id, bytes, start, end);
         break;
       case frameType.headers:
-        this.#onHeaders(flags, id, bytes, start, end);
+        this.#blocks.onHeaders(flags, id, bytes, start, end);
         break;
       case frameType.continuation:
-        this.#onContinuation(flags, bytes, start, end);
+        this.#blocks.onContinuation(flags, bytes, start, end);
         break;
       case frameType.settings:
         this.#onSettings(flags, bytes, start, end);
@@ -212,8 +223,8 @@ export class ClientConnection implements FrameSink {
   }
 
   #onData(flags: number, id: number, bytes: Buffer, from: number, until: number): void {
-    const [start, end] = (flags & flag.padded) === 0 ? [from, until] : [from + 1, until - (bytes[from] as number)];
-    if (start > end) throw new ConnectionError(errorCode.protocolError, "Padding is longer than its frame");
+    const start = startOfContent(flags, from);
+    const end = endOfContent(flags, bytes, from, until);
     this.room.onData(until - from);
     const side = this.#streams.get(id);
     // What was under way when the stream was cancelled.
@@ -229,29 +240,6 @@ export class ClientConnection implements FrameSink {
     if (!this.#streams.has(id)) return;
     if ((flags & flag.endStream) !== 0) this.#over(side, side.head.status(), false);
     else this.room.topUp(side);
-  }
-
-  #onHeaders(flags: number, id: number, bytes: Buffer, from: number, until: number): void {
-    let [start, end] = (flags & flag.padded) === 0 ? [from, until] : [from + 1, until - (bytes[from] as number)];
-    if ((flags & flag.priority) !== 0) start += 5;
-    if (start > end) throw new ConnectionError(errorCode.protocolError, "Padding is longer than its frame");
-    const isLast = (flags & flag.endStream) !== 0;
-    if ((flags & flag.endHeaders) !== 0) {
-      this.#onBlock(id, bytes, start, end, isLast);
-      return;
-    }
-    this.#assembly = new HeaderAssembly(id, isLast, false);
-    this.#assembly.add(bytes, start, end);
-  }
-
-  #onContinuation(flags: number, bytes: Buffer, start: number, end: number): void {
-    const assembly = this.#assembly;
-    if (assembly === undefined) throw new ConnectionError(errorCode.protocolError, "CONTINUATION without HEADERS");
-    assembly.add(bytes, start, end);
-    if ((flags & flag.endHeaders) === 0) return;
-    this.#assembly = undefined;
-    const block = assembly.whole();
-    this.#onBlock(assembly.streamID, block, 0, block.length, assembly.isLast);
   }
 
   #onBlock(id: number, bytes: Buffer, start: number, end: number, isLast: boolean): void {

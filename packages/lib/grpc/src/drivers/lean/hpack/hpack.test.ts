@@ -3,7 +3,7 @@ import { HpackDecoder } from "./decoder.js";
 import { DynamicTable } from "./dynamic-table.js";
 import { encodeFields, encodeInteger } from "./encoder.js";
 import { HpackError } from "./hpack-error.js";
-import { decodeHuffman, encodeHuffman, huffmanCodes } from "./huffman.js";
+import { decodeHuffman, huffmanCodes } from "./huffman.js";
 
 const bytes = (hex: string): Buffer => Buffer.from(hex.replaceAll(" ", ""), "hex");
 
@@ -192,3 +192,15 @@ describe("encodeInteger()", () => {
     expect(encodeInteger(42, 8, 0)).toEqual(bytes("2a"));
   });
 });
+
+/** The Huffman code of a string of one character a byte. */
+function encodeHuffman(text: string): Buffer {
+  const codes = huffmanCodes();
+  let bits = "";
+  for (let at = 0; at < text.length; at++) {
+    const entry = codes[text.charCodeAt(at)];
+    if (entry !== undefined) bits += entry.code.toString(2).padStart(entry.bits, "0");
+  }
+  bits = bits.padEnd(Math.ceil(bits.length / 8) * 8, "1");
+  return Buffer.from((bits.match(/.{8}/g) ?? []).map((byte) => Number.parseInt(byte, 2)));
+}

@@ -123,15 +123,3 @@ export function decodeHuffman(bytes: Uint8Array, start: number, end: number): st
   if (mayEnd[state] !== 1) throw new HpackError("Huffman code ends with invalid padding");
   return scratch.toString("latin1", 0, length);
 }
-
-/** The Huffman code of a string of one character a byte. */
-export function encodeHuffman(text: string): Buffer {
-  const codes = huffmanCodes();
-  let bits = "";
-  for (let at = 0; at < text.length; at++) {
-    const entry = codes[text.charCodeAt(at)];
-    if (entry !== undefined) bits += entry.code.toString(2).padStart(entry.bits, "0");
-  }
-  bits = bits.padEnd(Math.ceil(bits.length / 8) * 8, "1");
-  return Buffer.from((bits.match(/.{8}/g) ?? []).map((byte) => Number.parseInt(byte, 2)));
-}

@@ -1,8 +1,10 @@
 // What makes life hard for a lab's processes while they run: bad disks, little room on a node, a frozen node.
 //
 // Owns:  the programs that do it. H1. A hardship belongs to a name: who is started again under it has it again, until it is taken back.
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
+import { attempt } from "@lenj/base";
 import { findProgram, programFile } from "@lenj/base/programs";
 import type { FaultParameters } from "@lenj/faults";
 import { run } from "../../../../host/drivers/run.js";
@@ -143,11 +145,7 @@ export class Hardships {
 }
 
 function isTracedBy(pid: number, tracer: ChildProcess): boolean {
-  try {
-    return readFileSync(`/proc/${pid}/status`, "utf8").includes(`TracerPid:\t${tracer.pid}\n`);
-  } catch {
-    return false;
-  }
+  return attempt(() => readFileSync(`/proc/${pid}/status`, "utf8").includes(`TracerPid:\t${tracer.pid}\n`)) ?? false;
 }
 
 /** strace lets go of its process when it is told to end. */

@@ -1,7 +1,9 @@
 // Throttles a component with a FlowSchema whose priority level has no seats, which also works with upstream's api-server.
 //
 // Owns:  these objects. The store keeps them through a crash and in snapshots, so each start of a lab calls `clear`.
+
 import { setTimeout as sleep } from "node:timers/promises";
+import { ignoring } from "@lenj/base";
 import { type ApiClient, type GroupVersionResource, isNotFound, type KubeObject } from "@lenj/client";
 import { PartialChangeError } from "../../../backend.js";
 import { subjectsOf } from "../throttled-users.js";
@@ -68,9 +70,7 @@ export class Throttles {
 
   async #remove(name: string): Promise<void> {
     for (const resource of [schemas, levels])
-      await this.client.delete(resource, { name }, { signal: AbortSignal.timeout(deleteTimeoutMs) }).catch((error: unknown) => {
-        if (!isNotFound(error)) throw error;
-      });
+      await this.client.delete(resource, { name }, { signal: AbortSignal.timeout(deleteTimeoutMs) }).catch(ignoring(isNotFound));
   }
 }
 

@@ -1,6 +1,8 @@
 // Guards in the machine's own network: addresses of pods and services are unreachable there, so that no packet
 // for them ever leaves by one of its interfaces. They carry a protocol number of their own and stay while any lab runs.
+
 import { readdirSync, readFileSync } from "node:fs";
+import { attempt } from "@lenj/base";
 import { tryRun } from "../../../../host/drivers/run.js";
 import { addressPlan } from "../../../../topology/addresses.js";
 
@@ -26,10 +28,6 @@ export async function removeGuardRoutes(): Promise<void> {
 function anotherLabRuns(): boolean {
   return readdirSync("/proc").some((entry) => {
     if (!/^\d+$/.test(entry)) return false;
-    try {
-      return readFileSync(`/proc/${entry}/cmdline`, "utf8").includes("lenj-world-");
-    } catch {
-      return false;
-    }
+    return attempt(() => readFileSync(`/proc/${entry}/cmdline`, "utf8").includes("lenj-world-")) ?? false;
   });
 }
