@@ -16,7 +16,10 @@ export function copyDeclarations(entries: readonly string[], directory: string):
     const source = readFileSync(`${file.slice(0, -".js".length)}.d.ts`, "utf8").split("//# sourceMappingURL=")[0] ?? "";
     const text = editSource(source, "d.ts", (node) => {
       const specifier = node.type === "TSImportType" ? node.argument : "source" in node ? node.source : undefined;
-      if (specifier?.type !== "StringLiteral" || !/^(?:\.|#|@lenj\/)/.test(specifier.value)) return undefined;
+      if (specifier?.type !== "StringLiteral" || specifier.value.startsWith("node:")) return undefined;
+      // Bundled libraries are not installed. Only private types refer to theirs.
+      if (!/^(?:\.|#|@lenj\/)/.test(specifier.value))
+        return replacing(node, node.type === "TSImportType" ? "any" : `// @ts-ignore\n${source.slice(node.start ?? 0, node.end ?? 0)}`);
       const target = createRequire(file).resolve(specifier.value);
       files.add(target);
       return replacing(specifier, JSON.stringify(`./${relative(dirname(file), target).replaceAll(sep, "/")}`));

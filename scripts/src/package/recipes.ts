@@ -25,6 +25,7 @@ export const recipes: readonly Recipe[] = [
     bin: { lenj: "cli", ...Object.fromEntries(processes.map((name) => [`lenj-${name}`, name])) },
     files: [
       ...["dist/programs", "dist/dashboard", "dist/report", "proto", "examples", "docs", "README.md", "CHANGELOG.md"],
+      ...["ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md", "packages/store/store/README.md"],
       "packages/lab/images/assets",
       "packages/lab/lab/src/backends/namespaces/nodes/drivers/node-init.sh",
       // Never deploy/state, which holds keys.

@@ -24,7 +24,11 @@ function describe(name: string, { source, members }: Declaration): string[] {
   if (source === undefined || isDeprecated(source.node)) return [];
   const textOf = ({ start, end }: Node): string => source.text.slice(start ?? 0, end ?? 0);
   const signatureOf = (node: Node): string => textOf(node).replace(/\/\*\*.*?\*\/|\breadonly (?=\w+\??:)|;$/gs, "");
-  const rows = members.filter(({ node }) => !isDeprecated(node)).map(({ node }) => [code(signatureOf(node)), commentOf(node)]);
+  const declared = source.node.type === "ExportNamedDeclaration" ? source.node.declaration : source.node;
+  const all = declared?.type === "ClassDeclaration" ? declared.body.body : [];
+  const constructors = all.filter((node) => node.type === "TSDeclareMethod" && node.kind === "constructor" && !node.accessibility);
+  const nodes = [...constructors, ...members.map(({ node }) => node)].filter((node) => !isDeprecated(node));
+  const rows = nodes.map((node) => [code(signatureOf(node)), commentOf(node)]);
   const body =
     members.length > 0
       ? table(["Member", "Description"], rows)

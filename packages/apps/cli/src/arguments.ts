@@ -1,5 +1,6 @@
 // Parsers for the arguments and options of `lenj`. Each throws InvalidArgumentError with what it expects.
 
+import type { Field } from "@lenj/experiments/file/format/index";
 import {
   type HostPort,
   type NodeMount,
@@ -16,19 +17,10 @@ import { newGroupProblem, parseNodeGroup } from "@lenj/node-autoscaler/groups";
 import { InvalidArgumentError } from "commander";
 import { parseMountOptions } from "./lab-file/mount-options.js";
 
+/** What a parser accepts, for the JSON Schema and the reference of lab files. */
+export const valueTypes = new WeakMap<object, Pick<Field<unknown>, "expected" | "schema">>();
+
 const nodeMemoryBytesMin = 64 * 2 ** 20;
-
-export function parseNodeCount(text: string): number {
-  const count = parseCount(text);
-  if (count > nodesMax) throw new InvalidArgumentError(`Must be at most ${nodesMax}. For more nodes, use --fake-nodes.`);
-  return count;
-}
-
-export function parsePort(text: string): number {
-  if (!/^\d{1,5}$/.test(text) || Number(text) < 1 || Number(text) > 65_535)
-    throw new InvalidArgumentError("Must be a port from 1 to 65535.");
-  return Number(text);
-}
 
 export function parseCPUs(text: string): number {
   const cpus = readCPUs(text);
@@ -42,24 +34,39 @@ export function parseNodeMemory(text: string): number {
   return bytes;
 }
 
-export const integerIn =
-  (min: number, max: number) =>
-  (text: string): number => {
-    if (!/^\d+$/.test(text) || Number(text) < min || Number(text) > max)
-      throw new InvalidArgumentError(`Must be a whole number from ${min} to ${max}.`);
-    return Number(text);
+type Parser<T> = (text: string) => T;
+
+/** `advice` follows the message for a number above `max`. */
+export function integerIn(min: number, max: number, noun = "a whole number", advice = ""): Parser<number> {
+  const expected = `${noun} from ${min} to ${max}`;
+  const parse = (text: string): number => {
+    if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text);
+    throw new InvalidArgumentError(advice !== "" && Number(text) > max ? `Must be at most ${max}. ${advice}` : `Must be ${expected}.`);
   };
+  valueTypes.set(parse, { expected, schema: { type: ["integer", "string"], minimum: min, maximum: max, pattern: "^[0-9]+$" } });
+  return parse;
+}
+
+function choiceOf<T>(choices: readonly string[], convert: Parser<T>): Parser<T> {
+  const expected = `${choices.slice(0, -1).join(", ")} or ${choices.at(-1)}`;
+  const parse = (text: string): T => {
+    if (!choices.includes(text)) throw new InvalidArgumentError(`Must be ${expected}.`);
+    return convert(text);
+  };
+  valueTypes.set(parse, { expected, schema: { enum: [...choices, ...choices.map(Number).filter(Number.isInteger)] } });
+  return parse;
+}
+
+export const oneOf = (...choices: string[]): Parser<string> => choiceOf(choices, String);
+export const parseReplicas = choiceOf(["1", "3", "5"], Number);
+export const parsePort = integerIn(1, 65_535, "a port");
+export const parseNodeCount = integerIn(1, nodesMax, "a whole number", "For more nodes, use --fake-nodes.");
 
 /** For a repeatable option. */
 export const collect = (text: string, previous: readonly string[] = []): string[] => [...previous, text];
 
 export function parseCount(text: string): number {
   if (!/^\d+$/.test(text) || Number(text) < 1) throw new InvalidArgumentError("Must be a whole number of at least 1.");
-  return Number(text);
-}
-
-export function parseReplicas(text: string): number {
-  if (!["1", "3", "5"].includes(text)) throw new InvalidArgumentError("Must be 1, 3 or 5.");
   return Number(text);
 }
 
@@ -90,13 +97,6 @@ export function parseIPFamilies(text: string): IPFamily[] {
   if (text !== "ipv4" && text !== "ipv4,ipv6") throw new InvalidArgumentError("Must be ipv4 or ipv4,ipv6.");
   return text.split(",") as IPFamily[];
 }
-
-export const oneOf =
-  (...choices: string[]) =>
-  (text: string): string => {
-    if (!choices.includes(text)) throw new InvalidArgumentError(`Must be ${choices.join(" or ")}.`);
-    return text;
-  };
 
 export function parseSeconds(text: string): number {
   const seconds = (readDurationMs(text) ?? -1) / 1_000;

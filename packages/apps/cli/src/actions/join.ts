@@ -1,6 +1,6 @@
 // `lenj join`: adds this host as a node to a lab on another host.
 import { hostname } from "node:os";
-import { SystemClock } from "@lenj/base";
+import { defined, SystemClock } from "@lenj/base";
 import { loadKubeconfig } from "@lenj/client";
 import type { LabConfig, Member } from "@lenj/lab";
 import {
@@ -116,8 +116,7 @@ const memberConfig = (id: string, member: Member): LabConfig => ({
   ports: { apiserver: 0, grpc: 0, stores: [] },
   containerRuntime: "embedded",
   member,
-  ...(member.link.hasIPv6 === undefined ? {} : { hasIPv6: member.link.hasIPv6 }),
-  ...(member.link.clock === undefined ? {} : { clock: member.link.clock }),
+  ...defined({ hasIPv6: member.link.hasIPv6, clock: member.link.clock }),
 });
 
 async function start(lab: Lab, say: Progress): Promise<void> {

@@ -27,7 +27,6 @@ export function settingsOf(command: Command): Setting[] {
   const settings = options.map(
     (option): Setting => ({
       name: option.name(),
-      help: `${option.flags.match(/<.*/) ?? ""} ${command.createHelp().optionDescription(option)}`.trim(),
       formerName: formerNames[option.name()],
       isSwitch: option.isBoolean(),
       list: lists[option.name()],
@@ -35,8 +34,7 @@ export function settingsOf(command: Command): Setting[] {
     }),
   );
   const read = (given: unknown): unknown => resolveValues(readComponents(given), takesText);
-  const help = "by component or process: `args`, a mapping of its flags to their values, and `binary`, a path that replaces it";
-  return [...settings, { name: "components", help, isSwitch: false, parse: read, read }];
+  return [...settings, { name: "components", isSwitch: false, parse: read, read }];
 }
 
 export function readUpConfig(file: string, command: Command): UpFlags {

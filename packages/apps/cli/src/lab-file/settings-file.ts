@@ -5,8 +5,6 @@ import { meaningOf } from "./yaml-values.js";
 export interface Setting {
   /** The flag without its dashes: "node-memory". */
   readonly name: string;
-  /** For the schema and the reference. */
-  readonly help?: string;
   /** A deprecated key that is accepted too. */
   readonly formerName?: string | undefined;
   /** Whether the flag takes no value. */

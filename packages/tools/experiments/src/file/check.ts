@@ -14,12 +14,14 @@ const source = shape(
   {
     fields: {
       url: url.required("The metrics endpoint, or the Prometheus server.", ""),
-      min: number.optional("The lowest value that passes."),
+      min: number.optional("The lowest value that passes. Required without `max`."),
       max: number.optional("The highest value that passes."),
     },
   },
   (values, reader) => {
     if (!reader.has("min") && !reader.has("max")) reader.report([], "needs min or max");
+    if ((values.min ?? Number.NEGATIVE_INFINITY) > (values.max ?? Number.POSITIVE_INFINITY))
+      reader.report(["min"], "is above max, so the check could never pass");
     return defined(values);
   },
 );

@@ -62,7 +62,7 @@ export const command = shape(
   {
     fields: {
       run: argv.required(
-        "Runs a command. On the host it runs in the file's directory, with `KUBECONFIG`, `LENJ_STATE` and `LENJ_NAMESPACE` set.",
+        "Runs a command. On the host it runs in the file's directory, with `KUBECONFIG` and `LENJ_NAMESPACE` set, and on a lab `LENJ_STATE`.",
         [],
       ),
       in: orMappingOf(reference.optional("The pod to run it in. Default: the host."), selection),

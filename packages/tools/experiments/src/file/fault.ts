@@ -1,9 +1,11 @@
 // One entry of `faults` or `random.choose`. Its keys come from the descriptors of @lenj/faults. Pure.
+import { capitalize } from "@lenj/base";
 import {
   deprecatedSpellings,
   expectationOf,
   faultDescriptors,
   faultsOf,
+  httpFaultProblem,
   InvalidFaultError,
   isLasting,
   type Parameter,
@@ -68,15 +70,16 @@ const typeOfUnit: Readonly<Partial<Record<Unit, (parameter: Parameter) => Pick<V
 };
 
 function fieldOf(parameter: Parameter): Field<ParameterValue | undefined> {
-  const { unit, help, isRequired = false } = parameter;
-  const field = { ...(typeOfUnit[unit] ?? asText)(parameter).optional(sentence(help)), isRequired };
+  const { unit, help, scope, isRequired = false } = parameter;
+  const limit = scope === undefined ? "" : ` Only for ${targetForms[scope].split(",")[0]}.`;
+  const field = { ...(typeOfUnit[unit] ?? asText)(parameter).optional(sentence(help) + limit), isRequired };
   // readFault reads the selection.
   return unit === "host"
     ? { ...field, shape: selection, read: (reader, name) => (reader.isMapping(name) ? undefined : field.read(reader, name)) }
     : field;
 }
 
-const sentence = (phrase: string): string => `${phrase.charAt(0).toUpperCase()}${phrase.slice(1)}.`;
+const sentence = (phrase: string): string => `${capitalize(phrase)}.`;
 
 const takes = ({ parameters }: Spelling, key: string): boolean => parameters.some(({ name }) => name === key);
 const keysOf = (some: readonly Spelling[]): string[] =>
@@ -93,9 +96,10 @@ const targetForms: Readonly<Record<TargetScope, string>> = {
 /** Stands for the selected pods until they are known. */
 const anyPod = ({ namespace = "default" }: PodSelection, name: string): string => podTarget(namespace, name);
 
-function targetField({ types }: Spelling): Field<unknown> {
+function targetField({ types, needsParameter }: Spelling): Field<unknown> {
   const scopes = [...new Set(types.flatMap(scopesOf))];
-  const help = sentence(types.map((type) => faultDescriptors[type].summary).join());
+  const help =
+    sentence(types.map((type) => faultDescriptors[type].summary).join()) + (needsParameter ? " It needs a key that says how." : "");
   const field = { ...text.optional(help), expected: scopes.map((scope) => targetForms[scope]).join(", or ") };
   return scopes.includes("pod") ? orMappingOf(field, selection) : field;
 }
@@ -106,7 +110,10 @@ const declarationOf = (spelling: Spelling): Declaration => ({
 
 const fields = {
   for: duration.optional("How long the fault lasts. Default: until the end of the duration."),
-  until: mappingOf(check, "Ends the fault as soon as this check passes. The run is INCONCLUSIVE if that does not happen within `for`."),
+  until: mappingOf(
+    check,
+    "Ends the fault as soon as this check passes. The run is INCONCLUSIVE if that does not happen within `for`, which is required.",
+  ),
 };
 
 export interface FaultContext {
@@ -157,6 +164,8 @@ function readFault(reader: FieldReader, { namespace, file }: FaultContext): Faul
   try {
     const faults = faultsOf(spelling, target, values).map((fault) => (forMs === undefined ? fault : withDuration(fault)));
     if (forMs !== undefined && !faults.every(isLasting)) reader.report(["for"], `does not apply: a ${key} ends by itself`);
+    for (const problem of faults.flatMap((one) => (one.type === "http-fault" && httpFaultProblem(one)) || []))
+      reader.report([], `is refused. Invalid http-fault: ${problem}`);
     return { ...entry, faults };
   } catch (error) {
     if (!(error instanceof InvalidFaultError)) throw error;

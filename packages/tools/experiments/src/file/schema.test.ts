@@ -77,6 +77,11 @@ it.each([
   ["probes: [{ name: a, cel: 'size(objects)', objects: pods }]", "must evaluate to bool, not int"],
   ["probes: [{ name: a, metric: 'sum(a)', url: 'http://a', min: 1 }]", "must be a metric name"],
   ["probes: [{ name: a, metric: a, url: 'http://a' }]", "needs min or max"],
+  ["probes: [{ name: a, metric: a, url: 'http://a', min: 2, max: 1 }]", "min is above max"],
+  ["faults: [{ at: 0, http-fault: pod/a, port: 80 }]", "needs at least one of abort"],
+  ["faults: [{ at: 0, http-fault: pod/a, port: 70000, abort: true }]", "port must be at most 65535"],
+  ["faults: [{ at: 0, http-fault: pod/a, port: 80, setCode: 9999 }]", "setCode must be from 200 to 999"],
+  ["description: ''", "must be a string, is empty"],
   ["probes: [{ name: a, tcp: 'a:1', expect: { latency: { p99: 2s } } }]", "must be below the timeout"],
   ["probes: [{ name: a, tcp: 'a:1', phases: after, expect: { recovery: 1s } }]", "applies only to the phase"],
   ["probes: [{ name: a, tcp: 'a:1' }, { name: a, tcp: 'a:2' }]", "is the name of another probe"],
@@ -89,6 +94,11 @@ it.each([
   ["faults: [{ at: 0, chaos: { apiVersion: chaos-mesh.org/v1alpha1, kind: JVMChaos } }]", "JVMChaos"],
 ])("the reader refuses %s", (text, problem) => {
   expect(refusalOf(fileWith(text))).toContain(problem);
+});
+
+it("accepts a key without a value, as the reader does", () => {
+  const value = fileWith("description:\nseed:\nprobes:\nfaults: [{ at: 0, kill: a, signal: , for: }]");
+  expect([validate(value), refusalOf(value)]).toEqual([true, ""]);
 });
 
 it("accepts a bandwidth fault's burst and queue of a few kibibytes", () => {

@@ -3,7 +3,7 @@
 // Every object is a counter that starts at 0. A writer reads it, adds one, and updates it with the resourceVersion that it read as the
 // precondition. A correct api-server therefore gives each value to exactly one write and one resourceVersion, and the values order the
 // history without a search. A write with an unknown outcome may be applied at any later time, or never.
-import { countBefore } from "@lenj/base";
+import { countBefore, getOrInsert } from "@lenj/base";
 import type { CounterCall, CounterRead, CounterState, CounterWrite, History, WatchedChange, WatchRecord } from "../record.js";
 
 export interface Breach {
@@ -99,9 +99,7 @@ function sightingsOf(call: CounterCall): Sighting[] {
 function collectEvidence(calls: readonly CounterCall[], sightings: readonly Sighting[]): [number, Evidence][] {
   const byValue = new Map<number, Evidence>();
   const of = (value: number): Evidence => {
-    const evidence = byValue.get(value) ?? { sightings: [], writes: [] };
-    byValue.set(value, evidence);
-    return evidence;
+    return getOrInsert(byValue, value, () => ({ sightings: [], writes: [] }));
   };
   for (const sighting of sightings) of(sighting.value).sightings.push(sighting);
   for (const call of calls) if (call.type === "write") of(call.value).writes.push(call);

@@ -1,5 +1,5 @@
 // Starts an experiment's faults and steps at their times or on their conditions. The lab times and undoes the faults.
-import { delay, SeededRandom } from "@lenj/base";
+import { pause, SeededRandom } from "@lenj/base";
 import { type Fault, faultDescriptors, isLasting } from "@lenj/faults";
 import type { LabSession } from "@lenj/lab";
 import type { Check, Experiment, Step, Trigger } from "../experiment.js";
@@ -166,7 +166,7 @@ export class ScheduleRunner {
 
   async #sleepUntil(atMs: number): Promise<void> {
     const { nowMs, signal } = this.options;
-    await delay(this.options.ports.clock, Math.max(0, atMs - nowMs()), signal).catch(() => {}); // The caller reports the interruption.
+    await pause(this.options.ports.clock, Math.max(0, atMs - nowMs()), signal);
   }
 
   #note(subject: string, text: string, more: Partial<TimelineEntry> = {}): void {

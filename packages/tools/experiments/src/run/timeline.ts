@@ -1,6 +1,6 @@
 // What the lab itself did during a run, for the timeline, and what the pods logged.
 
-import { delay } from "@lenj/base";
+import { pause } from "@lenj/base";
 import { changesBetween, isClusterObject, type LabClient, type LabStatus } from "@lenj/lab";
 import type { TimelineEntry } from "../record.js";
 import type { RunPorts } from "./ports.js";
@@ -29,7 +29,7 @@ export async function watchLab(
     if (status !== undefined && last !== undefined) for (const change of changesBetween(last, status)) onChange(change);
     last = status ?? last;
     // On a busy host, polling takes at most half of the time.
-    await delay(clock, Math.max(pollMs, clock.monotonicMs() - sinceMs), signal).catch(() => {}); // The run has ended.
+    await pause(clock, Math.max(pollMs, clock.monotonicMs() - sinceMs), signal);
   }
 }
 

@@ -142,7 +142,7 @@ export class Client implements AsyncDisposable {
     throw unavailableError("The connection closed before the command exited");
   }
 
-  /** A new client with a one-hour token of a service account in this client's namespace. */
+  /** A new client with a one-hour token of a service account in this client's namespace. `@lenj/cluster` issues no tokens. */
   async asServiceAccount(name: string): Promise<Client> {
     const { namespace } = this;
     const options = { namespace, name, subresource: "token" };

@@ -1,8 +1,10 @@
 // Checks the settings of components before a lab starts, so that a mistake is an error and not a process that keeps exiting.
+
 import { execFileSync } from "node:child_process";
 import { existsSync, statSync } from "node:fs";
 import { parseYAML } from "@lenj/apimachinery/yaml";
 import { forbiddenLabels } from "@lenj/apiserver/node-labels";
+import { getOrInsert } from "@lenj/base";
 import { readConfiguration } from "@lenj/kubelet/config-file";
 import { type ComponentSettings, type Components, flagOf, flagValue, isReplaceable, kindOfComponent, type ProcessSpec } from "@lenj/lab";
 import { ownProgram, readUserText } from "@lenj/lab/drivers";
@@ -23,8 +25,7 @@ const typeOfFlag = (component: string, flag: string): string | undefined => help
 /** The flag's name, type and description. */
 function helpOfFlag(component: string, flag: string): RegExpMatchArray | undefined {
   const kind = kindOfComponent(component) ?? component;
-  const help = helpOfKind.get(kind) ?? execFileSync(process.execPath, [ownProgram(kind), "--help"], { encoding: "utf8" });
-  helpOfKind.set(kind, help);
+  const help = getOrInsert(helpOfKind, kind, () => execFileSync(process.execPath, [ownProgram(kind), "--help"], { encoding: "utf8" }));
   return [...help.matchAll(/^ {1,6}--([\w-]+) ?(\w*).*\s+(.*)/gm)].find(([, name]) => name === flag);
 }
 

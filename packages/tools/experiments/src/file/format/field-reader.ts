@@ -104,7 +104,7 @@ export class FieldReader {
 
 function describe(value: unknown): string {
   if (Array.isArray(value)) return "a list";
-  if (value === undefined || value === null) return "empty";
+  if ((value ?? "") === "") return "empty";
   const text = typeof value === "object" ? "a mapping" : JSON.stringify(value);
   return text.length > quotedLengthMax ? `${text.slice(0, quotedLengthMax)}...` : text;
 }

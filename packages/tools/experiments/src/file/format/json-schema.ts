@@ -18,13 +18,11 @@ export function jsonSchemaOf(format: Declaration): Schema {
     definitions[name] ??= mapping(declaration);
     return { allOf: [{ $ref: `#/definitions/${name}` }] };
   };
-  const schemaOf = ({ help, schema, shape, isList, default: given }: Field<unknown>): Schema => {
+  const schemaOf = ({ help, schema, shape, isList, isRequired, default: given }: Field<unknown>): Schema => {
     const inner = shape && (isList ? { type: ["array", "null"], items: nested(shape) } : nested(shape));
-    return {
-      description: help,
-      ...(given !== undefined && { default: given }),
-      ...(schema && inner ? { anyOf: [schema, inner] } : (schema ?? inner)),
-    };
+    // A key without a value counts as absent.
+    const forms = [schema, inner, !isRequired && schema && { type: "null" }].filter(Boolean) as Schema[];
+    return { description: help, ...(given !== undefined && { default: given }), ...(forms.length > 1 ? { anyOf: forms } : forms[0]) };
   };
   return {
     $schema: "http://json-schema.org/draft-07/schema#",
