@@ -11,22 +11,7 @@ import {
 } from "@bufbuild/protobuf";
 import { FileDescriptorSetSchema } from "@bufbuild/protobuf/wkt";
 
-export type Form =
-  | "object"
-  | "time"
-  | "micro-time"
-  | "duration"
-  | "quantity"
-  | "int-or-string"
-  | "raw"
-  | "json"
-  | "fields"
-  | "list"
-  | "schema-or-bool"
-  | "schema-or-array"
-  | "schema-or-strings";
-
-const forms: readonly Form[] = [
+const forms = [
   "object",
   "time",
   "micro-time",
@@ -40,7 +25,8 @@ const forms: readonly Form[] = [
   "schema-or-bool",
   "schema-or-array",
   "schema-or-strings",
-];
+] as const;
+export type Form = (typeof forms)[number];
 
 export interface StringsModel {
   readonly name: string;

@@ -141,10 +141,7 @@ export function validateOptions(options: APIServerOptions): string[] {
     problems.push("--tls-cert-file and --tls-private-key-file, or --cert-dir, must be given");
   if ((options.tlsCertFile === "") !== (options.tlsPrivateKeyFile === ""))
     problems.push("--tls-cert-file and --tls-private-key-file must be given together");
-  for (const [flag, port] of [
-    ["secure-port", options.securePort],
-    ["grpc-port", options.grpcPort],
-  ] as const) {
+  for (const [flag, port] of Object.entries({ "secure-port": options.securePort, "grpc-port": options.grpcPort })) {
     if (port < 0 || port > 65_535) problems.push(`--${flag} ${port} must be between 0 and 65535, inclusive`);
   }
   for (const component of options.componentHealthUrls) {
@@ -162,10 +159,10 @@ export function validateOptions(options: APIServerOptions): string[] {
   if (!mediaTypes.includes(options.storageMediaType)) problems.push(`--storage-media-type must be one of ${mediaTypes.join(", ")}`);
   if (options.maxRequestsInflight < 0 || options.maxMutatingRequestsInflight < 0)
     problems.push("--max-requests-inflight and --max-mutating-requests-inflight can not be negative value");
-  for (const [flag, seconds] of [
-    ["default-not-ready-toleration-seconds", options.defaultNotReadyTolerationSeconds],
-    ["default-unreachable-toleration-seconds", options.defaultUnreachableTolerationSeconds],
-  ] as const) {
+  for (const [flag, seconds] of Object.entries({
+    "default-not-ready-toleration-seconds": options.defaultNotReadyTolerationSeconds,
+    "default-unreachable-toleration-seconds": options.defaultUnreachableTolerationSeconds,
+  })) {
     if (seconds < 0) problems.push(`--${flag} can not be negative value`);
   }
   if ((options.oidcIssuerUrl === "") !== (options.oidcClientId === ""))
@@ -186,10 +183,10 @@ export function validateOptions(options: APIServerOptions): string[] {
     problems.push("--authorization-config can not be specified when --authorization-mode or --authorization-webhook-* flags are defined");
   else if (options.authorizationMode.includes("Webhook") !== (options.authorizationWebhookConfigFile !== ""))
     problems.push("--authorization-mode=Webhook and --authorization-webhook-config-file must be given together");
-  for (const [flag, version] of [
-    ["authentication-token-webhook-version", options.authenticationTokenWebhookVersion],
-    ["authorization-webhook-version", options.authorizationWebhookVersion],
-  ] as const) {
+  for (const [flag, version] of Object.entries({
+    "authentication-token-webhook-version": options.authenticationTokenWebhookVersion,
+    "authorization-webhook-version": options.authorizationWebhookVersion,
+  })) {
     if (version !== "v1" && version !== "v1beta1") problems.push(`--${flag} must be v1 or v1beta1, not ${JSON.stringify(version)}`);
   }
   if (!options.etcdPrefix.startsWith("/")) problems.push("--etcd-prefix must start with a slash");

@@ -1,5 +1,5 @@
 // Work that has to succeed once before the server is ready, such as objects that every cluster has.
-import { delay, type TaskGroup } from "@lenj/base";
+import { pause, type TaskGroup } from "@lenj/base";
 import type { HealthChecks } from "@lenj/component-base";
 import type { AuthModule } from "./auth/ports.js";
 import { warm } from "./background.js";
@@ -70,9 +70,7 @@ export function runHooks(tasks: TaskGroup, hooks: AuthModule["hooks"], tools: Ho
         } catch (error) {
           if (signal.aborted) return;
           tools.context.logger.warn("Post-start hook failed, trying again", { hook: hook.name, error });
-          await delay(tools.context.clock, hookRetryMs, signal).catch(() => {
-            // Stopped: the loop's condition ends it.
-          });
+          await pause(tools.context.clock, hookRetryMs, signal);
         }
       }
     });

@@ -32,10 +32,10 @@ export function validateDNSOptions(options: DNSOptions): string[] {
   for (const [name, address] of Object.entries(options.hosts))
     if (!/^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/.test(name) || isIP(address) !== 4)
       problems.push(`--hosts must have names in lower case and IPv4 addresses, got ${JSON.stringify(`${name}=${address}`)}`);
-  for (const [flag, value] of [
-    ["healthz-bind-address", options.healthzBindAddress],
-    ["metrics-bind-address", options.metricsBindAddress],
-  ] as const) {
+  for (const [flag, value] of Object.entries({
+    "healthz-bind-address": options.healthzBindAddress,
+    "metrics-bind-address": options.metricsBindAddress,
+  })) {
     if (value !== "" && parseBindAddress(value) === undefined)
       problems.push(`--${flag} must be an address and a port, got ${JSON.stringify(value)}`);
   }

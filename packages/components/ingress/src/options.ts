@@ -21,10 +21,7 @@ export function validateIngressOptions(options: IngressOptions): string[] {
   const problems: string[] = [];
   if (options.kubeconfig === "") problems.push("--kubeconfig is required");
   if (options.publishAddress === "") problems.push("--publish-address is required");
-  for (const [flag, value] of [
-    ["source-addresses", options.sourceAddresses],
-    ["dns-servers", options.dnsServers],
-  ] as const) {
+  for (const [flag, value] of Object.entries({ "source-addresses": options.sourceAddresses, "dns-servers": options.dnsServers })) {
     if (!listOf(value).every((address) => isIP(address) !== 0))
       problems.push(`--${flag} must be IP addresses separated by commas, got ${JSON.stringify(value)}`);
   }

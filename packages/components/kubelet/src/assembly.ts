@@ -2,7 +2,7 @@
 //
 // Owns:  the pods' workers, probes and statuses, the node's own reports; close() ends them and leaves all containers running.
 // Not:   the ports, which their maker closes.
-import { type Clock, delay, type Logger, Notifier, type Random, TaskGroup } from "@lenj/base";
+import { type Clock, delay, type Logger, Notifier, pause, type Random, TaskGroup } from "@lenj/base";
 import { type ApiClient, EventSink } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ClusterView } from "./cluster-view.js";
@@ -325,7 +325,7 @@ export class Kubelet {
           .housekeep(hasPods, signal)
           .catch((error: unknown) => logger.warn("Housekeeping failed", { error: (error as Error).message }));
       await this.#changed.wait(clock, this.config.checks.leftoversMs, signal);
-      await delay(clock, tidyAfterMs, signal).catch(() => undefined);
+      await pause(clock, tidyAfterMs, signal);
     }
   }
 

@@ -121,10 +121,7 @@ export function validateOptions(options: KubeletOptions): string[] {
     problems.push(`--cgroup-driver: unsupported value ${JSON.stringify(options.cgroupDriver)}, must be cgroupfs or systemd`);
   if (options.authorizationMode !== "Webhook" && options.authorizationMode !== "AlwaysAllow")
     problems.push(`--authorization-mode: ${JSON.stringify(options.authorizationMode)} is not a valid authorization mode`);
-  for (const [flag, port] of [
-    ["port", options.port],
-    ["healthz-port", options.healthzPort],
-  ] as const) {
+  for (const [flag, port] of Object.entries({ port: options.port, "healthz-port": options.healthzPort })) {
     if (port < 0 || port > 65_535) problems.push(`--${flag} ${port} must be between 0 and 65535, inclusive`);
   }
   if (options.maxPods < 0) problems.push("--max-pods must not be negative");

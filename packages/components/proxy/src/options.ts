@@ -41,17 +41,14 @@ export function validateProxyOptions(options: ProxyOptions): string[] {
     problems.push(
       `--cluster-cidr must be a range of addresses, or one of IPv4 and one of IPv6, got ${JSON.stringify(options.clusterCidr)}`,
     );
-  for (const [flag, value] of [
-    ["dns-addresses", options.dnsAddresses],
-    ["ingress-addresses", options.ingressAddresses],
-  ] as const) {
+  for (const [flag, value] of Object.entries({ "dns-addresses": options.dnsAddresses, "ingress-addresses": options.ingressAddresses })) {
     if (!listOf(value).every((entry) => isIP(entry) !== 0 || isRange(entry)))
       problems.push(`--${flag} must be addresses or ranges separated by commas, got ${JSON.stringify(value)}`);
   }
-  for (const [flag, value] of [
-    ["healthz-bind-address", options.healthzBindAddress],
-    ["metrics-bind-address", options.metricsBindAddress],
-  ] as const) {
+  for (const [flag, value] of Object.entries({
+    "healthz-bind-address": options.healthzBindAddress,
+    "metrics-bind-address": options.metricsBindAddress,
+  })) {
     if (value !== "" && parseBindAddress(value) === undefined)
       problems.push(`--${flag} must be an address and a port, got ${JSON.stringify(value)}`);
   }

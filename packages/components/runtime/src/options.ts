@@ -36,19 +36,13 @@ export type RuntimeProcessOptions = FlagValues<typeof runtimeFlags>;
 export function validateRuntimeOptions(options: RuntimeProcessOptions): string[] {
   const problems: string[] = [];
   if (socketPath(options.listen) === undefined) problems.push(`--listen must be unix:///path, got ${JSON.stringify(options.listen)}`);
-  for (const [flag, value] of [
-    ["root", options.root],
-    ["state", options.state],
-  ] as const) {
+  for (const [flag, value] of Object.entries({ root: options.root, state: options.state })) {
     if (!value.startsWith("/")) problems.push(`--${flag} must be an absolute path, got ${JSON.stringify(value)}`);
   }
   for (const [flag, urls] of Object.entries({ "registry-mirror": options.registryMirror, "docker-hub-mirror": options.dockerHubMirror }))
     for (const url of urls)
       if (!/^https?:\/\/[^/]+/.test(url)) problems.push(`--${flag} must be an http(s) URL, got ${JSON.stringify(url)}`);
-  for (const [flag, port] of [
-    ["streaming-port", options.streamingPort],
-    ["health-port", options.healthPort],
-  ] as const) {
+  for (const [flag, port] of Object.entries({ "streaming-port": options.streamingPort, "health-port": options.healthPort })) {
     if (port < 0 || port > 65_535) problems.push(`--${flag} must be between 0 and 65535, inclusive, got ${port}`);
   }
   if (options.podCidr !== "" && !/^\d+(\.\d+){3}\/\d+/.test(options.podCidr))

@@ -16,7 +16,7 @@ import { StorageError } from "@lenj/apiserver/core";
 import { alwaysAllowAuth, createRBACAuth } from "@lenj/apiserver/in-process-auth";
 import { createInProcessClient, createInProcessDiscovery } from "@lenj/apiserver/in-process-client";
 import { WebhookClient } from "@lenj/apiserver/webhook-client";
-import { type Clock, type Logger, type Random, TaskGroup } from "@lenj/base";
+import { type Clock, getOrInsert, type Logger, type Random, TaskGroup } from "@lenj/base";
 import { type ApiClient, type DiscoveryClient, unavailableError } from "@lenj/client";
 import { HealthChecks } from "@lenj/component-base";
 import { Registry } from "@lenj/component-base/metrics";
@@ -118,9 +118,7 @@ export async function startControlPlane(ports: ServerPorts): Promise<FaultyContr
   const clientOf = (user: string, host = outside, killed?: AbortSignal): ApiClient => {
     const clients = new WeakMap<APIServer, ApiClient>();
     const directClient = (server: APIServer): ApiClient => {
-      const client = clients.get(server) ?? clientFor(server, user, groupsOf(user));
-      clients.set(server, client);
-      return client;
+      return getOrInsert(clients, server, () => clientFor(server, user, groupsOf(user)));
     };
     return network.client(host, directClient, killed);
   };

@@ -1,5 +1,5 @@
 // The cluster view of all fake nodes in a process, with one shared watch per resource.
-import { unlessAborted } from "@lenj/base";
+import { getOrInsert, unlessAborted } from "@lenj/base";
 import { InformerFactory, type InformerHandler, type KubeObject, resources } from "@lenj/client";
 import { type ClusterView, type ClusterViewPorts, type Watched, watched } from "@lenj/kubelet";
 import type { corev1, nodev1 } from "@lenj/proto/k8s";
@@ -80,9 +80,7 @@ export class NodeWatch {
 }
 
 function shareOf<T extends KubeObject>(shares: Map<string, Share<T>>, nodeName: string): Share<T> {
-  const share = shares.get(nodeName) ?? { objects: new Map<string, T>(), handlers: new Set<InformerHandler<T>>() };
-  shares.set(nodeName, share);
-  return share;
+  return getOrInsert(shares, nodeName, () => ({ objects: new Map<string, T>(), handlers: new Set<InformerHandler<T>>() }));
 }
 
 /** Routes each object to its node's share. Objects without a node, such as unscheduled pods, are dropped. */

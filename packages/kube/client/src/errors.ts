@@ -1,3 +1,4 @@
+import { attempt } from "@lenj/base";
 import type { metav1 } from "@lenj/proto/k8s";
 
 /** The code of an error without a response: the server was unreachable, the connection broke, or the client timed out. */
@@ -68,13 +69,11 @@ export function apiErrorFromBody(httpCode: number, body: string): ApiError {
 /** The Status object in `text`, or undefined when it is something else. */
 export function parseStatus(text: string): metav1.Status | undefined {
   if (!text.startsWith("{")) return undefined;
-  try {
+  // Not JSON after all: the caller words the error from the raw text.
+  return attempt(() => {
     const value = JSON.parse(text) as metav1.Status & { kind?: string };
     return value.kind === "Status" ? value : undefined;
-  } catch {
-    // Not JSON after all: the caller words the error from the raw text.
-    return undefined;
-  }
+  });
 }
 
 export function isApiError(error: unknown): error is ApiError {

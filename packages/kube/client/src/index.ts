@@ -6,5 +6,6 @@ export {
   createTokenClients,
   withoutCredentials,
 } from "./drivers/create-api-client.js";
+export type { ActingUser } from "./drivers/grpc/grpc-api-client.js";
 export { GRPC_EXTENSION, loadKubeconfig, parseKubeconfig } from "./drivers/kubeconfig.js";
 export * from "./portable.js";

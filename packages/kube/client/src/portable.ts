@@ -19,7 +19,7 @@ export type {
   WatchOptions,
   WriteOptions,
 } from "./api-client.js";
-export type { ClientConfig } from "./config/client-config.js";
+export type { ClientConfig, ExecConfig } from "./config/client-config.js";
 export { formatKubeconfig, type KubeconfigParts } from "./config/format-kubeconfig.js";
 export type { Discovery, DiscoveryClient, ServedResource } from "./discovery/discovery.js";
 export {
@@ -37,9 +37,9 @@ export {
   isUnavailable,
   unavailableError,
 } from "./errors.js";
-export { type EventRecorder, EventSink, type EventType, referenceTo } from "./events/event-recorder.js";
+export { type EventRecorder, type EventRecorderOptions, EventSink, type EventType, referenceTo } from "./events/event-recorder.js";
 // For sibling packages.
-export { Backoff } from "./informer/backoff.js";
+export { Backoff, type BackoffOptions } from "./informer/backoff.js";
 export { deepFreeze } from "./informer/deep-freeze.js";
 export type { FactoryInformer, Informer, InformerHandler } from "./informer/informer.js";
 export { dropManagedFields, InformerFactory, type InformerFactoryOptions, type InformerOptions } from "./informer/informer-factory.js";

@@ -42,12 +42,11 @@ export function verifyJWT(keys: readonly JWTKey[], token: string): JWTClaims | u
 const encode = (value: object): string => Buffer.from(JSON.stringify(value)).toString("base64url");
 
 function decode(part: string): JWTClaims | undefined {
-  try {
+  // Not JSON, so not a token.
+  return attempt(() => {
     const value: unknown = JSON.parse(Buffer.from(part, "base64url").toString());
     return typeof value === "object" && value !== null ? (value as JWTClaims) : undefined;
-  } catch {
-    return undefined; // Not JSON, so not a token.
-  }
+  });
 }
 
 const hashOf = ({ algorithm }: JWTKey): string | undefined => (algorithm === "EdDSA" ? undefined : `sha${algorithm.slice(2)}`);

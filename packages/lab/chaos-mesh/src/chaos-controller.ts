@@ -4,8 +4,10 @@
 // C1. The lab clears the faults when this process dies. The next process injects them again, into the pods that the status names.
 // C2. Nothing is injected before the finalizer and the selection are stored. Recovery does not wait for the API server.
 // C3. A record has all of its faults or none.
+
 import { semanticEqual } from "@lenj/apimachinery";
 import type { Random } from "@lenj/base";
+import { getOrInsert } from "@lenj/base";
 import { type EventType, type Informer, objectName, referenceTo } from "@lenj/client";
 import { type ControllerPorts, ExponentialRateLimiter, ReconcileLoop } from "@lenj/controller-runtime";
 import { durationMsMax, type Fault } from "@lenj/faults";
@@ -58,8 +60,7 @@ export function createChaosController(kind: ChaosKind, informer: Informer<ChaosO
         runs.delete(key);
       }
       if (object === undefined) return {};
-      const run = runs.get(key) ?? new ChaosRun(kind, object, informer, ports);
-      runs.set(key, run);
+      const run = getOrInsert(runs, key, () => new ChaosRun(kind, object, informer, ports));
       const afterMs = await run.reconcile(object, signal);
       return Number.isFinite(afterMs) ? { requeueAfterMs: Math.min(afterMs, durationMsMax) } : {};
     },

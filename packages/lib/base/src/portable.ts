@@ -3,6 +3,7 @@
 export { SystemRandom } from "@lenj/base/system-random";
 export { abortable, unlessAborted, whenAborted } from "./async/abort.js";
 export { BoundedQueue } from "./async/bounded-queue.js";
+export { resultOf } from "./async/callback.js";
 export { KeyedLock } from "./async/keyed-lock.js";
 export { Notifier } from "./async/notifier.js";
 export { finishSteps, type Steps } from "./async/steps.js";
@@ -20,8 +21,8 @@ export { formatIP, type IPAddress, type IPFamily, type IPRange, parseIP, parseIP
 export type { OnceRequired } from "./once-required.js";
 export { unavailableInBrowser } from "./platform/unavailable.js";
 export { type Random, SeededRandom } from "./random/random.js";
-export { capitalize, pathSegments, plural } from "./text.js";
-export { type Clock, delay, startDeadline, type Timer, timeoutReason } from "./time/clock.js";
+export { capitalize, fnv1a, pathSegments, plural } from "./text.js";
+export { type Clock, delay, pause, startDeadline, type Timer, timeoutReason } from "./time/clock.js";
 export { parseDurationNs } from "./time/duration.js";
 export { type ClockSpeed, FastClock, formatClockSpeed, parseClockSpeed, untilWall } from "./time/fast-clock.js";
 export { ManualClock } from "./time/manual-clock.js";

@@ -12,3 +12,10 @@ export function pathSegments(path: string): string[] {
   }
   return segments;
 }
+
+/** 32-bit FNV-1a of the UTF-16 code units. */
+export function fnv1a(text: string, seed = 0x811c9dc5): number {
+  let hash = seed;
+  for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
+  return hash >>> 0;
+}

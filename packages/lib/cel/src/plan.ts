@@ -4,6 +4,7 @@
 // P2. Every step is charged as upstream charges it, so that a limit is reached at the same place.
 // Source of the costs: cel-go interpreter/runtimecost.go.
 
+import { getOrInsert } from "@lenj/base";
 import { costOfCall } from "./costs/actual.js";
 import type { Environment } from "./environment.js";
 import { type CelError, noSuchOverload } from "./errors.js";
@@ -81,8 +82,7 @@ class Planner {
       if (found !== undefined) return typeof found === "number" ? slotReader(found, name) : path(found);
     }
     if (this.environment.variables.has(name)) {
-      const slot = this.globals.get(name) ?? this.#slots++;
-      this.globals.set(name, slot);
+      const slot = getOrInsert(this.globals, name, () => this.#slots++);
       return slotReader(slot, name);
     }
     const type = this.environment.typeNamed(name);

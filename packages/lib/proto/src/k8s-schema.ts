@@ -1,45 +1,65 @@
 /**
  * The Kubernetes API types as data, for processes that serve, validate or encode them. Parsing costs a few milliseconds and some
- * megabytes, so it happens on call; the caller keeps the result. The form is that of SchemaTable in the API machinery.
+ * megabytes, so it happens on call; the caller keeps the result.
  */
 export { fingerprint } from "./gen/k8s/fingerprint.js";
 
 import { text } from "./gen/k8s/schema-table.js";
 
+/** Types by OpenAPI name: "io.k8s.api.core.v1.Pod". */
 export interface K8sSchemaTable {
   readonly types: Readonly<Record<string, K8sTypeEntry>>;
-  readonly strings: Readonly<Record<string, { readonly values: readonly string[]; readonly open?: boolean }>>;
+  /** Named string types with known values, by full name: "io.k8s.api.core.v1.Protocol". */
+  readonly strings: Readonly<Record<string, K8sStringsEntry>>;
+}
+
+interface K8sStringsEntry {
+  readonly values: readonly string[];
+  /** Other values are legal too. */
+  readonly open?: boolean;
 }
 
 export interface K8sTypeEntry {
+  /** "v1", "apps/v1" on kinds; "" on types that carry apiVersion and kind without belonging to one group. */
   readonly kind?: string;
-  readonly form?:
-    | "time"
-    | "micro-time"
-    | "duration"
-    | "quantity"
-    | "int-or-string"
-    | "raw"
-    | "json"
-    | "fields"
-    | "list"
-    | "schema-or-bool"
-    | "schema-or-array"
-    | "schema-or-strings";
+  readonly form?: K8sTypeForm;
+  /** Server-side apply owns the whole value. */
   readonly atomic?: boolean;
+  /** No protobuf encoding. */
   readonly jsonOnly?: boolean;
   readonly fields: readonly K8sFieldEntry[];
 }
 
+/** JSON forms that differ from an object with the declared fields. */
+type K8sTypeForm =
+  | "time"
+  | "micro-time"
+  | "duration"
+  | "quantity"
+  | "int-or-string"
+  | "raw"
+  | "json"
+  | "fields"
+  | "list"
+  | "schema-or-bool"
+  | "schema-or-array"
+  | "schema-or-strings";
+
 export interface K8sFieldEntry {
+  /** JSON name. */
   readonly name: string;
   readonly number: number;
+  /** A scalar ("string", "bool", "int32", "int64", "double", "bytes", "any") or a key of `types`. */
   readonly type: string;
+  /** Repeated, or a JSON object with string keys; absent: a single value. */
   readonly shape?: "list" | "map";
   readonly pointer?: boolean;
   readonly required?: boolean;
+  /** JSON shows the zero value. */
   readonly always?: boolean;
+  /** JSON shows the fields of `type` in the parent. */
   readonly inline?: boolean;
+  /** Full name of the named type; a key of `strings` where its values are known. */
   readonly named?: string;
   readonly default?: unknown;
   readonly keys?: readonly string[];

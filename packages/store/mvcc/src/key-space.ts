@@ -17,7 +17,7 @@ import { KeyIndex } from "./key-index.js";
 import { endOfKeys, type Key, type KeyRange, keyFromBytes, keyToBytes } from "./key-range.js";
 import { decodeHead, decodeKey, type EncodedKeyValue, encodeDeletion, encodeTombstone, isTombstone } from "./key-value.js";
 import type { LeaseID, LeaseTable } from "./lease/lease-table.js";
-import { decodeMain, decodeSub, encodeRevision, initialRevision, readUint64, revisionBytes, writeUint64 } from "./revision.js";
+import { decodeMain, decodeSub, encodeRevision, encodeUint64, initialRevision, readUint64, revisionBytes } from "./revision.js";
 import { ValueCache } from "./value-cache.js";
 
 export interface KeySpaceOptions {
@@ -308,7 +308,7 @@ export class KeySpace {
     if (revision <= this.#compactRevision) throw new MvccError("COMPACTED");
     if (revision > this.#currentRevision) throw new MvccError("FUTURE_REVISION");
     this.#compactRevision = revision;
-    this.backend.put("meta", scheduledCompactKey, encodeCounter(revision));
+    this.backend.put("meta", scheduledCompactKey, encodeUint64(revision));
     this.#isDropping = true;
   }
 
@@ -325,7 +325,7 @@ export class KeySpace {
     });
     if (!this.#isDropping) {
       this.#finishedCompactRevision = this.#compactRevision;
-      this.backend.put("meta", finishedCompactKey, encodeCounter(this.#finishedCompactRevision));
+      this.backend.put("meta", finishedCompactKey, encodeUint64(this.#finishedCompactRevision));
     }
     return this.#isDropping;
   }
@@ -386,10 +386,4 @@ const noValue = { createRevision: 0, version: 0, lease: 0n } as const;
 /** What one stored row counts as. */
 export function rowBytes(row: EncodedKeyValue): number {
   return row.length + revisionBytes;
-}
-
-function encodeCounter(value: number): Uint8Array {
-  const bytes = new Uint8Array(8);
-  writeUint64(bytes, 0, value);
-  return bytes;
 }

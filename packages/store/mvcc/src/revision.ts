@@ -48,3 +48,9 @@ function readUint32(bytes: Uint8Array, offset: number): number {
   const high = ((bytes[offset] as number) << 8) | (bytes[offset + 1] as number);
   return high * 0x1_0000 + (((bytes[offset + 2] as number) << 8) | (bytes[offset + 3] as number));
 }
+
+export function encodeUint64(value: number): Uint8Array {
+  const bytes = new Uint8Array(8);
+  writeUint64(bytes, 0, value);
+  return bytes;
+}

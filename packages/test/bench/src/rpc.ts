@@ -1,8 +1,7 @@
 // `npm run bench -- rpc`: CPU time per operation of real processes on the lean gRPC driver and on grpc-js.
 // Only the measured side changes its driver; the other end of each connection stays on lean.
 
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { type ApiClient, createApiClient, type KubeObject, parseKubeconfig } from "@lenj/client";
 import { intFlag } from "@lenj/component-base";
 import type { EtcdClient } from "@lenj/etcd-client";
@@ -10,8 +9,7 @@ import { type GrpcDriverName, grpcDriverVariable } from "@lenj/grpc";
 import { configMap } from "./api/objects.js";
 import { ControlPlane } from "./cluster/control-plane.js";
 import { readFlags } from "./read-flags.js";
-import { onInterrupt } from "./scratch.js";
-import { closeAllSessions } from "./sessions.js";
+import { inScratchFolder } from "./scratch.js";
 import { BenchCluster } from "./store/cluster.js";
 import { inParallel, median } from "./store/load.js";
 
@@ -42,19 +40,13 @@ interface Servers {
 
 export async function benchRpc(argv: readonly string[]): Promise<void> {
   const { rounds, requests, concurrency } = readFlags("rpc", flags, argv);
-  const directory = mkdtempSync(`${tmpdir()}/lenj-bench-`);
   const clients: (ApiClient | EtcdClient)[] = [];
-  const cleanUp = async (): Promise<void> => {
-    await Promise.all([...clients.map((client) => client.close()), closeAllSessions()]);
-    rmSync(directory, { recursive: true, force: true });
-  };
-  const stopListening = onInterrupt(() => void cleanUp().then(() => process.exit(130)));
   const microsOf = async ({ run, cpuSeconds }: Workload): Promise<number> => {
     const before = cpuSeconds();
     await inParallel(requests, concurrency, run);
     return ((cpuSeconds() - before) * 1e6) / requests;
   };
-  try {
+  await inScratchFolder(async (directory) => {
     const leanServers = await startServers("lean", directory);
     const lean = await workloads("lean", leanServers, leanServers, clients);
     const grpcJs = await workloads("grpc-js", await startServers("grpc-js", directory), leanServers, clients);
@@ -66,10 +58,7 @@ export async function benchRpc(argv: readonly string[]): Promise<void> {
       const of = (read: (pair: [number, number]) => number): number => median(pairs.slice(1).map(read));
       printRow(name, [of(([own]) => own).toFixed(0), of(([, other]) => other).toFixed(0), of(([own, other]) => other / own).toFixed(2)]);
     }
-  } finally {
-    stopListening();
-    await cleanUp();
-  }
+  }).finally(() => void Promise.all(clients.map((client) => client.close())));
 }
 
 /** The processes that `start` spawns and the connections that it opens use `driver`. */

@@ -11,9 +11,7 @@ export interface Dashboard {
 export async function startDashboard(state: string, lenj: string = lenjProgram): Promise<Dashboard> {
   const program = spawn(process.execPath, [lenj, "--state", state, "dashboard"], { stdio: ["ignore", "pipe", "inherit"] });
   let said = "";
-  program.stdout.on("data", (text: Buffer) => {
-    said += text.toString();
-  });
+  program.stdout.on("data", (text: Buffer) => (said += text.toString()));
   const close = (): Promise<void> => stop(program, "SIGTERM");
   try {
     return { address: await eventually("the dashboard's address", async () => /http:\S+/.exec(said)?.[0]), close };

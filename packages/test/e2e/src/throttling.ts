@@ -3,6 +3,7 @@
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { Agent, request } from "node:https";
 import { fetchText } from "@lenj/base";
+import { loadKubeconfig } from "@lenj/client";
 import type { Lab } from "./lab.js";
 
 const periodUs = 100_000;
@@ -29,11 +30,6 @@ export function throttle(pids: readonly number[], cpus: number): Disposable & { 
   };
 }
 
-interface Kubeconfig {
-  readonly clusters: readonly [{ readonly cluster: Readonly<Record<string, string>> }];
-  readonly users: readonly [{ readonly user: Readonly<Record<string, string>> }];
-}
-
 const definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 
 /** Sends plain requests without retries, so that no client library hides an error. */
@@ -47,15 +43,8 @@ export class APILoad {
   ) {}
 
   static async of(lab: Lab): Promise<APILoad> {
-    const { clusters, users } = JSON.parse(await lab.must(["config", "view", "--flatten", "--minify", "-o", "json"])) as Kubeconfig;
-    const [{ cluster }, { user }] = [clusters[0], users[0]];
-    const pem = (data = ""): Buffer => Buffer.from(data, "base64");
-    const tls = {
-      ca: pem(cluster["certificate-authority-data"]),
-      cert: pem(user["client-certificate-data"]),
-      key: pem(user["client-key-data"]),
-    };
-    return new APILoad(cluster["server"] ?? "", new Agent({ ...tls, keepAlive: true }));
+    const { server, caData: ca, clientCertificateData: cert, clientKeyData: key } = await loadKubeconfig(lab.kubeconfig);
+    return new APILoad(server, new Agent({ ca, cert, key, keepAlive: true }));
   }
 
   /** Creates, updates, reads and deletes a ConfigMap. */

@@ -1,5 +1,7 @@
 // Why a DaemonSet has no pod on some nodes. Pure.
+
 import { findUntolerated } from "@lenj/api/node-selection";
+import { getOrInsert } from "@lenj/base";
 import { resources } from "@lenj/client";
 import { daemonPod, fitsOf } from "@lenj/controller-manager/core";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
@@ -23,8 +25,7 @@ export function daemonSetFit(set: appsv1.DaemonSet, view: ClusterView): { desire
     let reason = nodeName && nodeName !== name ? `the nodeName ${nodeName}` : "labels that match its node affinity";
     if (missing.length > 0) reason = `the label ${missing.map(([key, value]) => `${key}=${value}`).join(",")} of its nodeSelector`;
     else if (taint !== undefined) reason = `a taint that it does not tolerate: ${taint.key}:${taint.effect}`;
-    const names = byReason.get(reason) ?? [];
-    byReason.set(reason, names);
+    const names = getOrInsert(byReason, reason, () => []);
     names.push(name);
   }
   const causes = [...byReason].map(([reason, names]) => {

@@ -2,7 +2,7 @@
 //
 // Owns: the informers, the stream of the lab's events, and the last state, which a new subscriber gets first.
 import { Quantity } from "@lenj/apimachinery";
-import { delay, messageOf, startDeadline, whenAborted } from "@lenj/base";
+import { messageOf, pause, startDeadline, whenAborted } from "@lenj/base";
 import { type InformerFactory, resources } from "@lenj/client";
 import { type HostFlow, LabError, problemsOf } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -113,7 +113,7 @@ export class DashboardFeed {
     const { signal } = this.#closed;
     while (!signal.aborted) {
       await work();
-      await delay(this.access.realClock, pauseMs, signal).catch(() => {}); // Closed.
+      await pause(this.access.realClock, pauseMs, signal);
     }
   }
 

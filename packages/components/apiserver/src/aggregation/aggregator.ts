@@ -5,7 +5,7 @@
 // A2. The other server learns who asks from headers that only this server, by its certificate, may set; the client's own are dropped.
 // Source: k8s.io/kube-aggregator pkg/apiserver/handler_proxy.go, pkg/controllers/status/remote.
 import { formatTime, semanticEqual } from "@lenj/apimachinery";
-import { type Clock, delay, type Logger, startDeadline, type TaskGroup } from "@lenj/base";
+import { type Clock, type Logger, Notifier, startDeadline, type TaskGroup } from "@lenj/base";
 import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
 import type { apiregistrationv1 } from "@lenj/proto/k8s";
 import type { ObjectReader, UserInfo } from "../auth/ports.js";
@@ -41,7 +41,7 @@ export class Aggregator {
   readonly #services = new Map<string, APIService>();
   readonly #known = new Map<string, RemoteVersion>();
   #versions: readonly RemoteVersion[] = [];
-  #wake: () => void = () => {};
+  readonly #changes = new Notifier();
 
   constructor(tools: AggregatorTools) {
     this.#tools = tools;
@@ -55,7 +55,6 @@ export class Aggregator {
   start(tasks: TaskGroup): void {
     const stop = this.#tools.reader.observe<APIService>(resource, (before, after) => this.#onChange(before, after));
     tasks.run("extension servers", async (signal) => {
-      signal.addEventListener("abort", () => this.#wake(), { once: true });
       try {
         await this.#run(signal);
       } finally {
@@ -95,14 +94,14 @@ export class Aggregator {
     if (after?.spec?.service !== undefined && before?.spec?.service !== undefined) {
       this.#services.set(nameOf(after), after);
       // As upstream, it stays available until a check of the new spec fails.
-      if (!semanticEqual(before.spec, after.spec)) this.#wake();
+      if (!semanticEqual(before.spec, after.spec)) this.#changes.notify();
       return;
     }
     if (before !== undefined && this.#services.delete(nameOf(before))) this.#note(nameOf(before), undefined);
     if (after?.spec?.service === undefined) return;
     this.#services.set(nameOf(after), after);
     this.#note(nameOf(after), unknownVersion(after));
-    this.#wake();
+    this.#changes.notify();
   }
 
   #note(name: string, version: RemoteVersion | undefined): void {
@@ -115,14 +114,9 @@ export class Aggregator {
   async #run(signal: AbortSignal): Promise<void> {
     const { clock } = this.#tools;
     while (!signal.aborted) {
-      const woken = new Promise<void>((resolve) => (this.#wake = resolve));
       await Promise.all([...this.#services].map(([name, service]) => this.#check(name, service, signal)));
       const isCalm = this.#versions.every(({ freshness }) => freshness === "Current");
-      const pause = new AbortController();
-      const waits = this.#services.size === 0 ? [] : [delay(clock, isCalm ? checkIntervalMs : retryIntervalMs, pause.signal)];
-      await Promise.race([woken, ...waits]);
-      pause.abort();
-      for (const wait of waits) await wait.catch(() => {});
+      await this.#changes.wait(clock, this.#services.size === 0 ? undefined : isCalm ? checkIntervalMs : retryIntervalMs, signal);
     }
   }
 

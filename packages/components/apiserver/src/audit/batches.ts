@@ -5,7 +5,7 @@
 // AB2. A batch goes when it is full, or when its first event has waited long enough; never more of them than `perSecond`, after a burst.
 // AB3. A batch that does not arrive is tried again, later each time.
 // Source: k8s.io/apiserver plugin/pkg/audit/{buffered,webhook}.
-import { type Clock, delay, type Logger, type Timer } from "@lenj/base";
+import { type Clock, type Logger, pause, type Timer } from "@lenj/base";
 import type { AuditSink } from "./auditor.js";
 
 export interface BatchOptions {
@@ -105,7 +105,7 @@ export class AuditBatches implements AuditSink {
       } catch (error) {
         if (isLast) return this.#lose(batch.length, (error as Error).message);
       }
-      await delay(clock, retryAfterMs * backoffFactor ** (attempt - 1), this.#ending.signal).catch(() => {});
+      await pause(clock, retryAfterMs * backoffFactor ** (attempt - 1), this.#ending.signal);
     }
   }
 

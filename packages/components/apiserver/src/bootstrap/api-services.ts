@@ -1,7 +1,7 @@
 // One APIService for each group and version that this server has, as clients of kube-aggregator expect.
 // Source: k8s.io/kube-aggregator pkg/controllers/autoregister; priorities: pkg/controlplane/apiserver/aggregator.go, cmd/kube-apiserver.
-import { isStatusError, semanticEqual } from "@lenj/apimachinery";
-import { type Clock, delay, type Logger, type TaskGroup, whenAborted } from "@lenj/base";
+import { hasReason, semanticEqual } from "@lenj/apimachinery";
+import { type Clock, ignoring, type Logger, Notifier, pause, type TaskGroup, whenAborted } from "@lenj/base";
 import type { apiregistrationv1 } from "@lenj/proto/k8s";
 import type { KubeObject, ObjectReader, ObjectWriter, PostStartHook } from "../auth/ports.js";
 import type { DiscoveryGroup } from "../core/discovery.js";
@@ -117,24 +117,18 @@ export function followDefinitions(tasks: TaskGroup, { live, reader, writer, cloc
     }
   };
   tasks.run("api services of custom resources", async (signal) => {
-    let wake = (): void => {};
-    const woken = (): Promise<void> => new Promise((resolve) => (wake = resolve));
-    let change = woken();
-    const stop = live.observe(() => wake());
-    signal.addEventListener("abort", () => wake(), { once: true });
+    const changes = new Notifier();
+    const stop = live.observe(() => changes.notify());
     await Promise.race([warm, whenAborted(signal)]);
     while (!signal.aborted) {
       try {
         await sync(signal);
-        await change;
+        await changes.wait(clock, undefined, signal);
       } catch (error) {
         if (signal.aborted) break;
         logger.warn("Cannot reconcile the APIServices of custom resources, will retry", { error, retryMs });
-        await delay(clock, retryMs, signal).catch(() => {
-          // Stopped: the loop's condition ends it.
-        });
+        await pause(clock, retryMs, signal);
       }
-      change = woken();
     }
     stop();
   });
@@ -155,9 +149,5 @@ function apiServiceOf(
 
 /** Another api-server may do the same at the same time. */
 async function unlessOvertaken(write: Promise<unknown>): Promise<void> {
-  try {
-    await write;
-  } catch (error) {
-    if (!["AlreadyExists", "Conflict", "NotFound"].some((reason) => isStatusError(error, reason as "Conflict"))) throw error;
-  }
+  await write.catch(ignoring(hasReason("AlreadyExists"), hasReason("Conflict"), hasReason("NotFound")));
 }

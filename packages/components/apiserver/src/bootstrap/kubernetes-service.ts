@@ -6,7 +6,7 @@
 // Source: pkg/controlplane/reconcilers/lease.go, pkg/controlplane/controller/kubernetesservice.
 
 import { cloneJSON, hasReason, isStatusError, semanticEqual } from "@lenj/apimachinery";
-import { type Clock, delay, ignoring, type Logger } from "@lenj/base";
+import { type Clock, ignoring, type Logger, pause } from "@lenj/base";
 import { encodeUTF8 } from "@lenj/base/bytes";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import type { GroupResource, KubeObject, ObjectReader, ObjectWriter } from "../auth/ports.js";
@@ -57,9 +57,7 @@ export class KubernetesService {
         waitMs = retryMs;
         if (!signal.aborted && !isStatusError(error, "NotFound")) logger.warn("Cannot reconcile the kubernetes service", { error });
       }
-      await delay(clock, waitMs, signal).catch(() => {
-        // Stopped: the loop's condition ends it.
-      });
+      await pause(clock, waitMs, signal);
     }
   }
 

@@ -1,6 +1,8 @@
 // Discovery documents: which groups, versions and resources this server has, in the aggregated and in the legacy form.
 // Source: k8s.io/apiserver pkg/endpoints/discovery, KEP-3352.
+
 import { compareKubeVersions, formatAPIVersion, type ResourceDeclaration, type Subresource, type Verb } from "@lenj/apimachinery";
+import { getOrInsert } from "@lenj/base";
 
 export interface DiscoveryGroup {
   /** Empty for the core group. */
@@ -14,10 +16,8 @@ export function groupDeclarations(declarations: readonly ResourceDeclaration[]):
   const groups = new Map<string, Map<string, ResourceDeclaration[]>>();
   for (const declaration of declarations) {
     const { group, version } = declaration.gvk;
-    const versions = groups.get(group) ?? new Map<string, ResourceDeclaration[]>();
-    groups.set(group, versions);
-    const resources = versions.get(version) ?? [];
-    versions.set(version, resources);
+    const versions = getOrInsert(groups, group, () => new Map<string, ResourceDeclaration[]>());
+    const resources = getOrInsert(versions, version, () => []);
     resources.push(declaration);
   }
   return [...groups].map(([name, versions]) => ({

@@ -6,7 +6,7 @@
 // D3. A definition ends after its last instance. Until then nobody makes new ones.
 // Source: k8s.io/apiextensions-apiserver pkg/controller/{status,establish,finalizer}.
 import { beforeDelete, cloneJSON, isStatusError, type ResourceDeclaration, semanticEqual } from "@lenj/apimachinery";
-import { type Clock, delay, type Logger, type TaskGroup } from "@lenj/base";
+import { type Clock, type Logger, Notifier, pause, type TaskGroup } from "@lenj/base";
 import type { apiextensionsv1 } from "@lenj/proto/k8s";
 import type { ObjectReader } from "../auth/ports.js";
 import type { DirectWriter } from "../handlers/direct-writer.js";
@@ -38,7 +38,7 @@ export class CustomResources {
   /** What each resource is served by. */
   readonly #served = new Map<string, Definition>();
   readonly #waiting = new Set<string>();
-  #wake: () => void = () => {};
+  readonly #changes = new Notifier();
 
   constructor(tools: DefinitionTools) {
     this.#tools = tools;
@@ -48,7 +48,6 @@ export class CustomResources {
   start(tasks: TaskGroup): void {
     const stop = this.#tools.reader.observe<Definition>(resource, (before, after) => this.#onChange(before, after));
     tasks.run("custom resource definitions", async (signal) => {
-      signal.addEventListener("abort", () => this.#wake(), { once: true });
       try {
         await this.#run(signal);
       } finally {
@@ -102,7 +101,7 @@ export class CustomResources {
 
   #reconcileSoon(name: string): void {
     this.#waiting.add(name);
-    this.#wake();
+    this.#changes.notify();
   }
 
   async #run(signal: AbortSignal): Promise<void> {
@@ -110,7 +109,7 @@ export class CustomResources {
     while (!signal.aborted) {
       const [name] = this.#waiting;
       if (name === undefined) {
-        await new Promise<void>((resolve) => (this.#wake = resolve));
+        await this.#changes.wait(clock, undefined, signal);
         continue;
       }
       this.#waiting.delete(name);
@@ -123,13 +122,7 @@ export class CustomResources {
         isDone = isStatusError(error, "Conflict") || isStatusError(error, "NotFound");
         if (!isDone) logger.warn("Cannot reconcile a CRD, will retry", { definition: name, error, retryMs });
       }
-      if (!isDone)
-        void delay(clock, retryMs, signal).then(
-          () => this.#reconcileSoon(name),
-          () => {
-            // Stopped: the loop ends.
-          },
-        );
+      if (!isDone) void pause(clock, retryMs, signal).then(() => this.#reconcileSoon(name));
     }
   }
 

@@ -8,7 +8,7 @@
 // F4. A resource that is added later is read by itself, and joins the watch without a gap.
 // F5. An object that cannot be decoded is in `unreadable`, so that no reader takes it for absent.
 // Source: k8s.io/apiserver pkg/storage/cacher (reflector, progress requests).
-import { type Clock, delay, type Logger, TaskGroup } from "@lenj/base";
+import { type Clock, delay, type Logger, pause, TaskGroup } from "@lenj/base";
 import type { CacheFreshness } from "../core/feed.js";
 import { RevisionClock } from "../core/revision-clock.js";
 import { isStorageError, type ObjectStorage, type StorageChange, type StorageMessage } from "../core/storage.js";
@@ -156,9 +156,7 @@ export class StoreFeed implements CacheFreshness {
           continue;
         }
         logger.warn("Store watch failed, trying again", { error, retryMs });
-        await delay(clock, retryMs, signal).catch(() => {
-          // Stopped: the loop's condition ends it.
-        });
+        await pause(clock, retryMs, signal);
       }
     }
   }
@@ -203,9 +201,7 @@ export class StoreFeed implements CacheFreshness {
       } catch (error) {
         if (signal.aborted) return;
         logger.warn("Cannot read stored objects, trying again", { resource: place.fed.prefix, error, retryMs });
-        await delay(clock, retryMs, signal).catch(() => {
-          // Stopped: the loop's condition ends it.
-        });
+        await pause(clock, retryMs, signal);
       }
     }
   }

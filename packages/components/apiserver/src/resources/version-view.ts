@@ -7,7 +7,7 @@
 // V3. What came while one conversion ran goes into the next one together.
 // V4. A conversion that fails is tried again; meanwhile this version alone stands still.
 import type { KubernetesObject } from "@lenj/apimachinery";
-import { type Clock, delay, type Logger } from "@lenj/base";
+import { type Clock, type Logger, pause } from "@lenj/base";
 import type { CachedObject } from "../core/cached-object.js";
 import type { CacheFreshness } from "../core/feed.js";
 import { RevisionClock } from "../core/revision-clock.js";
@@ -137,9 +137,7 @@ export class VersionView implements CacheFreshness {
         if (signal.aborted) return;
         const { clock, logger, name } = this.#options;
         logger.warn("Cannot convert stored objects, trying again", { resource: name, error, retryMs });
-        await delay(clock, retryMs, signal).catch(() => {
-          // Ended: the next look at the signal leaves.
-        });
+        await pause(clock, retryMs, signal);
         if (signal.aborted) return;
         // A reset brings anew what could not be converted.
         current = this.#waiting[0]?.resetTo === undefined ? [...current, ...this.#waiting] : this.#waiting;

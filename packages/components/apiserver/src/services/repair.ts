@@ -1,6 +1,6 @@
 // Makes allocations agree with the services that use them: after crashes between two writes, or a restored store.
 // Source: pkg/registry/core/service/ipallocator/controller/repairip.go, portallocator/controller/repair.go.
-import { type Clock, delay, type Logger } from "@lenj/base";
+import { type Clock, type Logger, pause } from "@lenj/base";
 import type { corev1, networkingv1 } from "@lenj/proto/k8s";
 import type { ObjectReader } from "../auth/ports.js";
 import { formatIP, parseIP } from "../core/ip-range.js";
@@ -39,9 +39,7 @@ export class AllocationRepair {
       } catch (error) {
         if (!signal.aborted) this.#options.logger.warn("Cannot repair service allocations", { error });
       }
-      await delay(this.#options.clock, intervalMs, signal).catch(() => {
-        // Stopped: the loop's condition ends it.
-      });
+      await pause(this.#options.clock, intervalMs, signal);
     }
   }
 

@@ -5,7 +5,7 @@
 // SR1. Nothing is given out of a range that is on its way out.
 // Source: pkg/registry/core/service/ipallocator/cidrallocator.go, pkg/controlplane/controller/defaultservicecidr.
 import { hasReason, isStatusError } from "@lenj/apimachinery";
-import { type Clock, delay, ignoring, type Logger } from "@lenj/base";
+import { type Clock, ignoring, type Logger, pause } from "@lenj/base";
 import type { networkingv1 } from "@lenj/proto/k8s";
 import type { ObjectReader } from "../auth/ports.js";
 import { type IPFamily, type IPRange, parseIPRange } from "../core/ip-range.js";
@@ -56,9 +56,7 @@ export class DefaultServiceCIDR {
   async run(signal: AbortSignal): Promise<void> {
     const { clock, logger } = this.ports;
     for (;;) {
-      await delay(clock, intervalMs, signal).catch(() => {
-        // Stopped: the next line ends it.
-      });
+      await pause(clock, intervalMs, signal);
       if (signal.aborted) return;
       await this.ensure(signal).catch((error: unknown) => {
         if (!signal.aborted && !isStatusError(error, "Conflict")) logger.warn("Cannot reconcile the default ServiceCIDR", { error });

@@ -1,12 +1,12 @@
 // Hash of a pod template, the suffix of ReplicaSet names. Source: pkg/controller ComputeHash (32-bit FNV-1a, safe encoded).
 // The bytes hashed are ours (canonical JSON): the hash needs to be stable, not equal to another implementation's.
-import { canonicalJSON } from "@lenj/base";
+import { canonicalJSON, fnv1a } from "@lenj/base";
 
 const SAFE_LETTERS = "bcdfghjklmnpqrstvwxz2456789";
 
 export function templateHash(template: unknown, collisionCount = 0): string {
-  let hash = fnv1a(0x811c9dc5, canonicalJSON(template));
-  if (collisionCount > 0) hash = fnv1a(hash, String(collisionCount));
+  let hash = fnv1a(canonicalJSON(template));
+  if (collisionCount > 0) hash = fnv1a(String(collisionCount), hash);
   return safeEncode(hash);
 }
 
@@ -18,13 +18,4 @@ export function safeEncode(hash: number): string {
 /** 32-bit FNV-1 of the text in UTF-8. */
 export function fnv1(text: string): number {
   return new TextEncoder().encode(text).reduce((hash, byte) => Math.imul(hash, 0x01000193) ^ byte, 0x811c9dc5) >>> 0;
-}
-
-function fnv1a(seed: number, text: string): number {
-  let hash = seed;
-  for (let at = 0; at < text.length; at += 1) {
-    hash ^= text.charCodeAt(at);
-    hash = Math.imul(hash, 0x01000193);
-  }
-  return hash >>> 0;
 }

@@ -1,5 +1,5 @@
 // The images of this node, as the Node object shows them, listed now and then.
-import { type Clock, delay, type Logger } from "@lenj/base";
+import { type Clock, type Logger, pause } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ImageService } from "../cri/container-runtime.js";
 import type { ImageCollector } from "./image-collector.js";
@@ -35,7 +35,7 @@ export class ImageList {
       } catch (error) {
         if (!signal.aborted) logger.debug("Listing images failed", { error: (error as Error).message });
       }
-      await delay(clock, intervalMs, signal).catch(() => undefined);
+      await pause(clock, intervalMs, signal);
     }
   }
 }

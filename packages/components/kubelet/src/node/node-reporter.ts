@@ -6,7 +6,7 @@
 // Source: pkg/kubelet/kubelet_node_status.go, k8s.io/component-helpers/apimachinery/lease.
 
 import { formatMicroTime, formatTime } from "@lenj/apimachinery";
-import { type Clock, delay, ignoring, type Logger, Notifier, type TaskGroup } from "@lenj/base";
+import { type Clock, ignoring, type Logger, Notifier, pause, type TaskGroup } from "@lenj/base";
 import { type ApiClient, type EventRecorder, isAlreadyExists, isConflict, isNotFound, resources } from "@lenj/client";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
 import {
@@ -195,7 +195,7 @@ export class NodeReporter {
         logger.debug("Renewing the node lease failed, will retry", { error: (error as Error).message });
         waitMs = 1_000;
       }
-      await delay(clock, waitMs, signal).catch(() => undefined);
+      await pause(clock, waitMs, signal);
     }
   }
 

@@ -4,7 +4,7 @@
 // H1. An unresponsive runtime is tolerated for half a minute: its containers keep running, and it may only be restarting.
 // H2. A runtime without a pod CIDR is sent it before its status is used, however often it has lost it.
 // Source: pkg/kubelet/runtime.go, updateRuntimeUp.
-import { type Clock, delay, type Logger, type TaskGroup } from "@lenj/base";
+import { type Clock, type Logger, pause, type TaskGroup } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { CgroupDriver } from "../cgroups/core/cgroup.js";
 import type { RuntimeControl, RuntimeObserver } from "../cri/container-runtime.js";
@@ -102,7 +102,7 @@ export class RuntimeHealth {
       while (!signal.aborted) {
         await this.check(signal);
         const waitMs = this.#isSilent || this.problems().length > 0 ? troubledIntervalMs : intervalMs;
-        await delay(this.options.clock, waitMs, signal).catch(() => undefined);
+        await pause(this.options.clock, waitMs, signal);
       }
     });
   }

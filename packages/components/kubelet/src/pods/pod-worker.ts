@@ -9,7 +9,7 @@
 // K5. After a failure the next try waits for its time; news of the runtime does not bring it forward, news of the pod does.
 // K6. A sync is not notified of the changes that it caused. A container exit during a sync triggers the next one at once.
 // Source: pkg/kubelet/pod_workers.go.
-import { delay, Notifier } from "@lenj/base";
+import { Notifier, pause } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { emptyRuntimeState, hasEndedBetween, type PodRuntimeState } from "../cri/core/runtime-state.js";
 import { Backoff } from "./core/backoff.js";
@@ -314,7 +314,7 @@ export class PodWorker {
           pod: podKey(this.#pod),
           error: (error as Error).message,
         });
-        await delay(this.ports.clock, retryMs, this.#close.signal).catch(() => undefined);
+        await pause(this.ports.clock, retryMs, this.#close.signal);
       }
     }
   }

@@ -8,7 +8,7 @@
 // U4. A pod is deleted for good (grace 0, by UID) only after its last status is written and nothing of it is left here.
 // Source: pkg/kubelet/status/status_manager.go.
 
-import { type Clock, delay, type Logger } from "@lenj/base";
+import { type Clock, type Logger, pause } from "@lenj/base";
 import { allowListeners } from "@lenj/base/listeners";
 import { type ApiClient, isConflict, isNotFound, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -171,7 +171,7 @@ export class StatusReporter implements PodStatuses {
           continue;
         }
         this.options.logger.warn("Writing a pod status failed", { pod: podKey(entry.pod), error: (error as Error).message });
-        await delay(this.options.clock, retryMs, signal).catch(() => undefined);
+        await pause(this.options.clock, retryMs, signal);
       }
     }
     // In the same tick as the last check of `dirty`: a status reported in between would never be written.

@@ -3,7 +3,9 @@
 // Owns:  the timers and the state machines (core/probe-worker.ts).
 // Q1. One probe of a container runs at a time; a slow one delays its next, not others.
 // Q2. `onChange` is called after the new verdict can be read.
+
 import type { Clock, Logger, Random, Timer } from "@lenj/base";
+import { getOrInsert } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { PodProbes } from "../pods/pod-ports.js";
 import { ProbeCounts, type ProbedPod } from "./core/probe-counts.js";
@@ -48,8 +50,7 @@ export class ProbeSet implements PodProbes {
   constructor(readonly options: ProbeSetOptions) {}
 
   addPod(uid: string, pod: corev1.Pod): void {
-    const running = this.#pods.get(uid) ?? new Map<string, Running>();
-    this.#pods.set(uid, running);
+    const running = getOrInsert(this.#pods, uid, () => new Map<string, Running>());
     const containers = [
       ...(pod.spec?.containers ?? []),
       ...(pod.spec?.initContainers ?? []).filter((container) => container.restartPolicy === "Always"),

@@ -3,7 +3,7 @@
 import { spawn } from "node:child_process";
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import { type LogFields, type Logger, SystemClock, SystemRandom, silentLogger } from "@lenj/base";
+import { type LogFields, type Logger, outcomeOf, SystemClock, SystemRandom, silentLogger } from "@lenj/base";
 import { eventually } from "@lenj/base/testing";
 import {
   type ApiClient,
@@ -142,14 +142,10 @@ const handlers: Record<HostRequest["method"], (...args: never[]) => Promise<unkn
   delete: (gvr: keyof typeof resources, namespace: string, name: string, grace?: number) =>
     client.delete(resources[gvr] as GroupVersionResource, { namespace, name }, grace === undefined ? {} : { gracePeriodSeconds: grace }),
   run: (program: string, ...args: string[]) =>
-    new Promise((resolve) => {
-      const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] });
-      let text = "";
-      child.stdout.on("data", (chunk: Buffer) => (text += chunk.toString()));
-      child.stderr.on("data", (chunk: Buffer) => (text += chunk.toString()));
-      child.once("close", (code) => resolve({ code, text }));
-      child.once("error", (error) => resolve({ code: -1, text: error.message }));
-    }),
+    outcomeOf(spawn(program, args), "").then(
+      ({ code, stdout, stderr }) => ({ code, text: stdout + stderr }),
+      (error: Error) => ({ code: -1, text: error.message }),
+    ),
   async command({ text, ...conversation }: StreamRequest) {
     const { stdout, stderr, status } = await talkToCommand({ ...conversation, ...(text !== undefined && { input: Buffer.from(text) }) });
     return { stdout: stdout.toString(), stderr: stderr.toString(), status };

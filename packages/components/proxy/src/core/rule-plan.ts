@@ -3,6 +3,7 @@
 // An endpoint is picked by random number: for most cluster IPs by the chain that they share, else by a chain of the service port's own.
 // Upstream: pkg/proxy/nftables, which has a chain for each service port and endpoint; that takes many times as long to load and to change.
 
+import { fnv1a } from "@lenj/base";
 import { formatEndpoint, wordsOf } from "./ip-family.js";
 import { isInRange } from "./ip-ranges.js";
 import { type Part, RuleLedger } from "./rule-ledger.js";
@@ -166,10 +167,4 @@ function choiceRules(
 function chainHash(port: ServicePort): string {
   const text = `${port.name}/${port.protocol}`;
   return [0x811c9dc5, 0x01000193].map((seed) => fnv1a(text, seed).toString(36).padStart(7, "0")).join("");
-}
-
-function fnv1a(text: string, seed: number): number {
-  let hash = seed;
-  for (let position = 0; position < text.length; position++) hash = Math.imul(hash ^ text.charCodeAt(position), 0x01000193);
-  return hash >>> 0;
 }

@@ -134,10 +134,7 @@ function keepNetworkOfNode(node: corev1.Node): corev1.Node {
       ...defined({ name, uid, resourceVersion }),
       labels: node.metadata?.labels ?? {},
     },
-    spec: {
-      ...(node.spec?.podCIDR === undefined ? {} : { podCIDR: node.spec.podCIDR }),
-      ...(node.spec?.podCIDRs === undefined ? {} : { podCIDRs: node.spec.podCIDRs }),
-    },
+    spec: defined({ podCIDR: node.spec?.podCIDR, podCIDRs: node.spec?.podCIDRs }),
     status: { addresses: node.status?.addresses ?? [] },
   };
 }

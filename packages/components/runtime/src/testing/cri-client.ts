@@ -1,5 +1,7 @@
 // A promise client of the CRI for tests.
+
 import { type CallOptions, credentials, type Metadata, type ServiceError } from "@grpc/grpc-js";
+import { resultOf } from "@lenj/base";
 import { ImageServiceClient, RuntimeServiceClient } from "@lenj/proto/cri";
 
 export interface CRIClient {
@@ -39,9 +41,5 @@ export function call<Request, Response>(
       ) => unknown),
   request: Request,
 ): Promise<Response> {
-  return new Promise((resolve, reject) => {
-    (method as UnaryMethod<Request, Response>).call(client, request, (error, response) =>
-      error === null ? resolve(response) : reject(error),
-    );
-  });
+  return resultOf((done) => (method as UnaryMethod<Request, Response>).call(client, request, done));
 }

@@ -6,4 +6,13 @@ export { FaultyProxy } from "./faulty-proxy.js";
 export { createTestNode, type RuntimeStarter, startLenjRuntime } from "./node-harness.js";
 export { type PushedImage, RealRegistry, registryLogin } from "./real-registry.js";
 export { makeCertificates } from "./test-certificates.js";
-export { packFiles, type TestFile, type TestImage, type TestLogin, TestRegistry, type TestTLS } from "./test-registry.js";
+export {
+  digestOf,
+  imageConfigOf,
+  packFiles,
+  type TestFile,
+  type TestImage,
+  type TestLogin,
+  TestRegistry,
+  type TestTLS,
+} from "./test-registry.js";

@@ -1,9 +1,11 @@
 // A node for tests: network, mount, uts, ipc and pid namespaces with an init of its own, in which a runtime is started and killed.
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, rmSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { attempt } from "@lenj/base";
 import { programOf } from "@lenj/base/programs";
 import { eventually } from "@lenj/base/testing";
 import { isListening } from "../drivers/cri/server.js";
@@ -115,10 +117,8 @@ function removeCgroup(path: string): void {
 }
 
 function childOf(pid: number | undefined): number | undefined {
-  try {
+  return attempt(() => {
     const children = readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").trim();
     return children === "" ? undefined : Number(children.split(" ")[0]);
-  } catch {
-    return undefined;
-  }
+  });
 }

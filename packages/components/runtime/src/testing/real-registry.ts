@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { gzipSync } from "node:zlib";
 import type { Descriptor } from "../core/image-manifest.js";
-import { digestOf, packFiles, type TestFile } from "./test-registry.js";
+import { digestOf, imageConfigOf, packFiles, type TestFile } from "./test-registry.js";
 
 /** What a registry started with `needsLogin` accepts. */
 export const registryLogin = { username: "alice", password: "se:cret pass" };
@@ -56,10 +56,8 @@ export class RealRegistry {
     { config = {}, compress }: { readonly config?: object; readonly compress?: (tar: Buffer) => Buffer } = {},
   ): Promise<PushedImage> {
     const tars = await Promise.all(layers.map(packFiles));
-    const architecture = process.arch === "x64" ? "amd64" : process.arch;
-    const image = { architecture, os: "linux", config, rootfs: { type: "layers", diff_ids: tars.map(digestOf) } };
     const manifest = {
-      config: await this.#pushBlob(name, oci("config.v1+json"), Buffer.from(JSON.stringify(image))),
+      config: await this.#pushBlob(name, oci("config.v1+json"), imageConfigOf(config, tars.map(digestOf))),
       layers: await Promise.all(
         tars.map((tar) =>
           this.#pushBlob(name, oci(`layer.v1.tar+${compress ? "zstd" : "gzip"}`), compress?.(tar) ?? gzipSync(tar, { level: 1 })),

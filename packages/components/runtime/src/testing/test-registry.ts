@@ -34,7 +34,6 @@ export interface TestLogin {
 }
 
 const indexType = "application/vnd.oci.image.index.v1+json";
-const architectures: Readonly<Record<string, string>> = { x64: "amd64", arm64: "arm64" };
 
 export class TestRegistry {
   readonly #blobs = new Map<string, Buffer>();
@@ -94,22 +93,9 @@ export class TestRegistry {
 
   /** Returns the image's ID. */
   async add(image: TestImage): Promise<string> {
-    const layers: Buffer[] = [];
-    const diffIDs: string[] = [];
-    for (const files of image.layers) {
-      const tar = await packFiles(files);
-      diffIDs.push(digestOf(tar));
-      layers.push(gzipSync(tar, { level: 1 }));
-    }
-    const config = Buffer.from(
-      JSON.stringify({
-        architecture: architectures[process.arch],
-        os: "linux",
-        config: image.config ?? {},
-        rootfs: { type: "layers", diff_ids: diffIDs },
-        history: [],
-      }),
-    );
+    const tars = await Promise.all(image.layers.map(packFiles));
+    const layers = tars.map((tar) => gzipSync(tar, { level: 1 }));
+    const config = imageConfigOf(image.config ?? {}, tars.map(digestOf));
     for (const blob of [config, ...layers]) this.#blobs.set(digestOf(blob), blob);
     const describe = (mediaType: string, blob: Buffer): object => ({ mediaType, digest: digestOf(blob), size: blob.length });
     const manifest = Buffer.from(
@@ -165,6 +151,11 @@ export class TestRegistry {
     this.#server?.closeAllConnections();
     await new Promise<void>((resolve) => this.#server?.close(() => resolve()));
   }
+}
+
+export function imageConfigOf(config: object, diffIDs: readonly string[]): Buffer {
+  const architecture = process.arch === "x64" ? "amd64" : process.arch;
+  return Buffer.from(JSON.stringify({ architecture, os: "linux", config, rootfs: { type: "layers", diff_ids: diffIDs }, history: [] }));
 }
 
 export async function packFiles(files: readonly TestFile[]): Promise<Buffer> {

@@ -3,7 +3,7 @@
 // B1. Decisions are made one after the other on a cache that counts what was decided before; everything is written concurrently.
 // B2. A decision whose binding fails is undone in the cache and the pod is tried again.
 // The loop waits only for the queue, for bindings when too many are under way (see #untilWoken), and for extenders.
-import { type Clock, delay, type Logger, type Random, TaskGroup } from "@lenj/base";
+import { abortable, type Clock, delay, type Logger, type Random, TaskGroup } from "@lenj/base";
 import { type ApiClient, type EventRecorder, type InformerFactory, objectName, referenceTo } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ClusterEvent, EventSubject, Plugin, Preparation, Rejection } from "@lenj/scheduler-framework";
@@ -282,17 +282,15 @@ export class SchedulingLoop {
 
   /** Until a change, or until the time is over. */
   #untilWoken(signal: AbortSignal, dueInMs?: number): Promise<void> {
-    return new Promise((resolve, reject) => {
+    return abortable(signal, (resolve) => {
       const timer = dueInMs === undefined ? undefined : this.options.clock.after(dueInMs, () => this.#wake?.());
-      const settle = (finish: () => void): void => {
+      const end = (): void => {
         this.#wake = undefined;
         timer?.cancel();
-        signal.removeEventListener("abort", onAbort);
-        finish();
+        resolve();
       };
-      const onAbort = (): void => settle(() => reject(signal.reason as Error));
-      signal.addEventListener("abort", onAbort, { once: true });
-      this.#wake = () => settle(resolve);
+      this.#wake = end;
+      return end;
     });
   }
 }

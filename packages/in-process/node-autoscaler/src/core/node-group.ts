@@ -1,5 +1,7 @@
 // Nodes that are alike, of which there may be more or fewer. Pure.
+
 import { isLabelValue, isQualifiedName, parseDurationNs, Quantity } from "@lenj/apimachinery";
+import { attempt } from "@lenj/base";
 import { fakeNodeLabels } from "@lenj/fake-nodes/labels";
 import type { corev1 } from "@lenj/proto/k8s";
 
@@ -97,12 +99,10 @@ export function newGroupProblem({ name: group, capacity, labels, taints }: NodeG
 }
 
 function parseIdleMs(text: string): number | undefined {
-  try {
+  return attempt(() => {
     const idleMs = Math.round(Number(parseDurationNs(text)) / 1e6);
     return idleMs > 0 ? idleMs : undefined;
-  } catch {
-    return undefined;
-  }
+  });
 }
 
 const amountOf = (quantity = "0"): number => Number(Quantity.parse(quantity).milliValue()) / 1_000;

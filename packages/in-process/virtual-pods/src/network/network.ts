@@ -2,7 +2,9 @@
 //
 // N1. Rules see only the first packet of a connection. Faults and the links between hosts affect every packet.
 // N2. A node that has passed a connection's first packet treats its retransmissions alike, as conntrack does.
+
 import type { Clock, Random } from "@lenj/base";
+import { getOrInsert } from "@lenj/base";
 import type { Fault } from "@lenj/faults";
 import type { Peer } from "@lenj/faults/effects/peer";
 import { isInRange } from "@lenj/proxy/assembly";
@@ -76,9 +78,7 @@ export class Network {
 
   /** Adds the host if it is new. */
   host(address: string): Host {
-    const host = this.#hosts.get(address) ?? new Host(this, address);
-    this.#hosts.set(address, host);
-    return host;
+    return getOrInsert(this.#hosts, address, () => new Host(this, address));
   }
 
   /** Undefined: the packet is dropped. `tracked` holds N2 for one connection. */

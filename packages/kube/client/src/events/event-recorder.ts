@@ -4,7 +4,7 @@
 // E2. Writes about one object happen in order, one at a time. Those that wait and are about others go with them.
 // Upstream: client-go tools/record.
 
-import { BoundedQueue, type Clock, delay, ignoring, type Logger, type Random, TaskGroup } from "@lenj/base";
+import { BoundedQueue, type Clock, defined, ignoring, type Logger, pause, type Random, TaskGroup } from "@lenj/base";
 import { allowListeners } from "@lenj/base/listeners";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ApiClient, KubeObject } from "../api-client.js";
@@ -42,9 +42,7 @@ export function referenceTo(object: KubeObject, kind: { readonly apiVersion: str
     apiVersion: kind.apiVersion,
     kind: kind.kind,
     name: name ?? "",
-    ...(namespace !== undefined && { namespace }),
-    ...(uid !== undefined && { uid }),
-    ...(resourceVersion !== undefined && { resourceVersion }),
+    ...defined({ namespace, uid, resourceVersion }),
   };
 }
 
@@ -102,7 +100,7 @@ export class EventSink {
         // The server's refusal is final (the namespace is going, the name exists); only silence is worth another try.
         if (signal.aborted || (isApiError(error) && error.code !== 0 && error.code < 500)) return;
         this.#options.logger.debug("Unable to write event, will retry", { reason: event.reason, attempt });
-        await delay(this.#options.clock, RETRY_AFTER_MS * this.#options.random.next(), signal).catch(() => undefined);
+        await pause(this.#options.clock, RETRY_AFTER_MS * this.#options.random.next(), signal);
       }
     }
   }

@@ -7,7 +7,7 @@
 // R3. Every failure waits with backoff; a watch that delivered anything resets it. A healthy end is resumed at once.
 // The only suspension points are the api-server's responses and the backoff wait.
 // Upstream: client-go tools/cache/reflector.go.
-import { type Clock, delay, type Logger, messageOf, type Random } from "@lenj/base";
+import { type Clock, type Logger, messageOf, pause, type Random } from "@lenj/base";
 import type { ApiClient, KubeObject, SelectOptions, WatchEvent } from "../api-client.js";
 import { ApiError, isApiError, isExpired } from "../errors.js";
 import { objectName, qualifiedResource } from "../resources.js";
@@ -68,7 +68,7 @@ export class Reflector<T extends KubeObject> {
         if (this.#resourceVersion === undefined && !this.#useWatchList) await this.#list(signal);
         const eventCount = await this.#watch(signal);
         const isShort = this.#deps.clock.monotonicMs() - startedMs < SHORT_WATCH_MS && eventCount === 0;
-        if (isShort) await delay(this.#deps.clock, this.#backoff.nextMs(), signal).catch(() => undefined);
+        if (isShort) await pause(this.#deps.clock, this.#backoff.nextMs(), signal);
       } catch (error) {
         if (signal.aborted) return;
         await this.#onFailure(error, signal);
@@ -92,7 +92,7 @@ export class Reflector<T extends KubeObject> {
       // A server that came back with an older history answers a future resource version with Timeout: start over.
       if (isApiError(error) && error.reason === "Timeout") this.#resourceVersion = undefined;
     }
-    await delay(this.#deps.clock, this.#backoff.nextMs(), signal).catch(() => undefined);
+    await pause(this.#deps.clock, this.#backoff.nextMs(), signal);
   }
 
   /** A rejected watch is logged once a minute. The client itself logs when there is no response. */

@@ -41,7 +41,7 @@ export interface FakeApiClientOptions {
   readonly withoutWatchList?: boolean;
 }
 
-/** Where there is an api-server to test against (`TestServer` of @lenj/apiserver/testing, @lenj/cluster), take that. */
+/** An `ApiClient` with its objects in memory, and without validation, defaulting or admission. `@lenj/cluster` has those. */
 export class FakeApiClient extends FaultyClient {
   readonly #objects: MemoryObjects;
 

@@ -8,7 +8,7 @@
 // LE3. Every write carries the resource version that was read, so only one of two competing candidates wins.
 // LE4. A leader that shuts down gracefully releases the Lease (holder "", one second), so that the next one need not wait.
 // Upstream: client-go tools/leaderelection.
-import { type Clock, delay, type Logger, messageOf, type Random, startDeadline } from "@lenj/base";
+import { type Clock, delay, type Logger, messageOf, pause, type Random, startDeadline } from "@lenj/base";
 import { type ApiClient, isConflict, isNotFound, resources } from "@lenj/client";
 import type { coordinationv1 } from "@lenj/proto/k8s";
 
@@ -84,7 +84,7 @@ export class LeaderElector {
   async hold(signal: AbortSignal): Promise<void> {
     const { config, clock, logger } = this.#options;
     while (!signal.aborted) {
-      await delay(clock, config.retryPeriodMs, signal).catch(() => undefined);
+      await pause(clock, config.retryPeriodMs, signal);
       if (signal.aborted) break;
       await this.#renewWithin(config.renewDeadlineMs, signal);
       if (this.isLeader) continue;

@@ -1,5 +1,5 @@
 // Requests to the API server, with impersonation, warnings and timeouts.
-import { componentAgent, delay, messageOf, startDeadline } from "@lenj/base";
+import { componentAgent, delay, ignoring, messageOf, startDeadline } from "@lenj/base";
 import { ApiError, type GroupVersionResource, isNotFound, type KubeObject, unavailableError } from "@lenj/client";
 import { readError } from "@lenj/client/raw/response-error";
 import type { RawTransport } from "@lenj/client/raw/transport";
@@ -43,10 +43,7 @@ export function itemsOf<T>({ apiVersion, kind, items }: List<T>): T[] {
 }
 
 /** For `catch`. */
-export function ignoreNotFound(error: unknown): undefined {
-  if (!isNotFound(error)) throw error;
-  return undefined;
-}
+export const ignoreNotFound = ignoring(isNotFound);
 
 export class Api {
   readonly headers: Readonly<Record<string, string | string[]>>;

@@ -1,4 +1,5 @@
 import { escapeFieldValue, formatHumanDuration } from "@lenj/apimachinery";
+import { ignoring } from "@lenj/base";
 import { isForbidden, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Target } from "../api/targets.js";
@@ -23,10 +24,7 @@ export function formatEventAge({ eventTime, firstTimestamp, lastTimestamp, serie
 }
 
 /** For `catch`: a description leaves out the related objects that the user may not list. */
-export function ignoreForbidden(error: unknown): undefined {
-  if (!isForbidden(error)) throw error;
-  return undefined;
-}
+export const ignoreForbidden = ignoring(isForbidden);
 
 export async function describeEvents(call: Invocation, { type, namespace, name, object }: Target): Promise<Lines> {
   const fieldSelector = `involvedObject.kind=${type.kind},involvedObject.name=${escapeFieldValue(name)}`;

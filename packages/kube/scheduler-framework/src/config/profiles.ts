@@ -3,6 +3,7 @@
 // SP1. What the file asks for and this scheduler cannot do is refused by its path: nothing is ignored in silence.
 // Source: k8s.io/kube-scheduler config/v1, pkg/scheduler/framework/runtime.
 
+import { defined } from "@lenj/base";
 import type { Plugin } from "../core/framework.js";
 import type { CandidateCount } from "../core/preemption.js";
 import { fieldsOf } from "./configuration-fields.js";
@@ -87,8 +88,7 @@ export function parseConfiguration(document: unknown, parts: ConfigurationParts 
     const known = withArguments(available, configurable, { profile, path, ignored });
     const candidates = candidatesOf(profile, path);
     return {
-      ...(share !== undefined && { percentageOfNodesToScore: share }),
-      ...(candidates !== undefined && { candidates }),
+      ...defined({ percentageOfNodesToScore: share, candidates }),
       ...parseProfile(profile, path, known),
     };
   });

@@ -45,9 +45,7 @@ function throughProgram(file: string, program: string, name: string): Readable {
   closeSync(input);
   const output = new PassThrough();
   let words = "";
-  child.stderr.setEncoding("utf8").on("data", (text: string) => {
-    words += text;
-  });
+  child.stderr.setEncoding("utf8").on("data", (text: string) => (words += text));
   child.once("error", (error) => output.destroy(error));
   // The end is passed on only when the program was content: half an archive may look whole.
   child.stdout.pipe(output, { end: false });

@@ -20,7 +20,7 @@ import {
 import type { Readable } from "node:stream";
 import { Transform } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { readFilePart } from "@lenj/base";
+import { attempt, readFilePart } from "@lenj/base";
 import { makeDirectory, publishFile, publishTree, readStateFile, removeDurably, syncPath, writeDurably } from "@lenj/base/durable";
 import { type Descriptor, formatImageReference, isSha256, type Manifest, parseImageReference, resolveImage } from "@lenj/runtime/core";
 import { removeAbandoned } from "./blob-files.js";
@@ -86,12 +86,10 @@ export class ImageStore {
       manifests.push(next);
       return this.readBlob(next).toString("utf8");
     };
-    try {
+    return attempt(() => {
       const { config, layers } = resolveImage(read(digest), process.arch, (entry) => read(entry.digest));
       return [config, ...layers].every((blob) => this.hasBlob(blob.digest)) ? manifests : undefined;
-    } catch {
-      return undefined;
-    }
+    });
   }
 
   /** Digests of everything that `images` consist of; by default, all named images. */

@@ -21,7 +21,7 @@ export { type HostFlow, parseFlows } from "../backends/namespaces/network/host-f
 export { applyExit, applyStart, newRecord, type ProcessRecord } from "../backends/namespaces/process-state.js";
 export { describeLink } from "../backends/netem/link-plan.js";
 export { describeHeal } from "../backends/network-faults.js";
-export { type SelectablePods, selectPods } from "../backends/pods/drivers/select-pods.js";
+export { type SelectablePods, selectPods } from "../backends/pod-faults/drivers/select-pods.js";
 export { absentKinds, planProcessTopology } from "../backends/process/topology.js";
 export { commonFaultHandlers, type FaultTargets } from "../backends/supervision/drivers/fault-handlers.js";
 export { changeOf, isClusterObject, toldReasons } from "../events/cluster-events.js";

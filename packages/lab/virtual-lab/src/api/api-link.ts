@@ -1,7 +1,7 @@
 // A process's connection to the API. With several servers it stays with one while that is ready, as behind a real lab's load balancer.
 import type { APIServer } from "@lenj/apiserver/assembly";
 import { createInProcessDiscovery, InProcessTransport, type InProcessUser } from "@lenj/apiserver/in-process-client";
-import { delay } from "@lenj/base";
+import { delay, getOrInsert } from "@lenj/base";
 import { type ApiClient, ApiError, type Discovery, unavailableError } from "@lenj/client";
 import type { RawTransport } from "@lenj/client/raw/transport";
 import { ResourceServiceClient, type ResourceTransport } from "@lenj/client/resource-service";
@@ -44,9 +44,7 @@ export class APILink {
   clientOf(user: InProcessUser): ApiClient {
     const direct = ({ server, transports }: Session): ResourceTransport => {
       if (this.servers.supervisor.throttled.has(this.from.name)) throw new ApiError(tooManyRequests);
-      const transport = transports.get(user) ?? new InProcessTransport(server, user);
-      transports.set(user, transport);
-      return transport;
+      return getOrInsert(transports, user, () => new InProcessTransport(server, user));
     };
     const transport: ResourceTransport = {
       unary: (method, request, signal, cause) =>

@@ -11,20 +11,20 @@ export class Notifier {
   }
 
   /** Without `forMs` there is no timeout. Also resolves when `signal` is aborted. */
-  wait(clock: Clock, forMs: number | undefined, signal: AbortSignal): Promise<void> {
+  wait(clock: Clock, forMs: number | undefined, signal?: AbortSignal): Promise<void> {
     return new Promise((resolve) => {
       const end = (): void => {
         timer?.cancel();
-        signal.removeEventListener("abort", end);
+        signal?.removeEventListener("abort", end);
         this.#wake = undefined;
         this.#isNotified = false;
         resolve();
       };
-      const timer = forMs === undefined || this.#isNotified || signal.aborted ? undefined : clock.after(forMs, end);
-      if (this.#isNotified || signal.aborted) end();
+      const timer = forMs === undefined || this.#isNotified || signal?.aborted ? undefined : clock.after(forMs, end);
+      if (this.#isNotified || signal?.aborted) end();
       else {
         this.#wake = end;
-        signal.addEventListener("abort", end, { once: true });
+        signal?.addEventListener("abort", end, { once: true });
       }
     });
   }

@@ -48,3 +48,6 @@ export function delay(clock: Clock, delayMs: number, signal?: AbortSignal): Prom
     return () => timer.cancel();
   });
 }
+
+/** For a loop that looks at `signal` itself: like `delay`, but an abort only ends the wait. */
+export const pause = (clock: Clock, delayMs: number, signal: AbortSignal): Promise<void> => delay(clock, delayMs, signal).catch(() => {});

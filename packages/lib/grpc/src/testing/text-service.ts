@@ -10,7 +10,7 @@ import {
   Metadata,
   type ServiceError,
 } from "@grpc/grpc-js";
-import { silentLogger } from "@lenj/base";
+import { resultOf, silentLogger } from "@lenj/base";
 import { Listener } from "../drivers/listener.js";
 import type { DuplexHandler, RpcDriver, RpcDriverOptions, RpcMethod, RpcService, ServerStreamHandler, UnaryHandler } from "../port.js";
 
@@ -118,11 +118,7 @@ export class TextClient {
   /** Rejects with a ServiceError. */
   ask(text: string, options: CallOptions & { readonly metadata?: Metadata; readonly path?: string } = {}): Promise<string> {
     const { metadata = new Metadata(), path = pathOf("Ask"), ...rest } = options;
-    return new Promise((resolve, reject) => {
-      this.#client.makeUnaryRequest(path, encode, decode, text, metadata, rest, (error, answer) =>
-        error === null ? resolve(answer ?? "") : reject(error),
-      );
-    });
+    return resultOf((done) => this.#client.makeUnaryRequest(path, encode, decode, text, metadata, rest, done));
   }
 
   /** The same, with the call at hand to cancel it. */

@@ -13,7 +13,7 @@
 // Source: etcd server/storage/schema, server/lease/leasepb; the shape is that of 3.5, which 3.4 and 3.6 read, too.
 
 import { allocBytes, type Bytes, copyBytes, decodeUTF8, encodeHex, encodeUTF8, writeBigUint64 } from "@lenj/base/bytes";
-import { decodeMain, encodeRevision, isTombstone, readUint64, revisionBytes, type Table, writeUint64 } from "@lenj/mvcc";
+import { decodeMain, encodeRevision, encodeUint64, isTombstone, readUint64, revisionBytes, type Table, writeUint64 } from "@lenj/mvcc";
 import { etcdserverpb, leasepb } from "@lenj/proto/etcd";
 import { MemberRecord } from "@lenj/proto/raft";
 import { decodeApplied } from "../core/command.js";
@@ -96,10 +96,10 @@ export function metaRows(marks: StateMarks, members: readonly MemberRecord[]): R
   const revision = (name: string, main: number): Row[] => (main < 0 ? [] : [[text(name), encodeRevision(main, 0)]]);
   return [
     [text("confState"), text(formatConfState(members))],
-    [text("consistent_index"), counterBytes(marks.appliedIndex)],
+    [text("consistent_index"), encodeUint64(marks.appliedIndex)],
     ...revision("finishedCompactRev", marks.finishedCompactRevision),
     ...revision("scheduledCompactRev", marks.scheduledCompactRevision),
-    [text("term"), counterBytes(marks.appliedTerm)],
+    [text("term"), encodeUint64(marks.appliedTerm)],
   ];
 }
 
@@ -212,10 +212,4 @@ function decodeLease(value: Uint8Array): Uint8Array {
   writeUint64(record, 0, Math.max(0, TTL));
   writeUint64(record, 8, Math.max(0, RemainingTTL));
   return record;
-}
-
-function counterBytes(value: number): Uint8Array {
-  const bytes = new Uint8Array(8);
-  writeUint64(bytes, 0, value);
-  return bytes;
 }

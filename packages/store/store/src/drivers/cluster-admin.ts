@@ -1,5 +1,7 @@
 // The members of a cluster that runs, asked for and changed by way of any of its endpoints.
+
 import { status as grpcCode, type Metadata, type ServiceError } from "@grpc/grpc-js";
+import { resultOf } from "@lenj/base";
 import { etcdserverpb } from "@lenj/proto/etcd";
 import type { MemberView } from "../commands/member-plan.js";
 import { authenticate, channelOf, type EndpointAccess } from "./endpoint-channel.js";
@@ -75,9 +77,7 @@ export class ClusterAdmin {
     const metadata = await authenticate(endpoint, this.access);
     const client = new etcdserverpb.ClusterClient(...channelOf(endpoint, this.access));
     const options = { deadline: Date.now() + callTimeoutMs };
-    return new Promise<T>((resolve, reject) => {
-      call({ client, metadata, options }, (error, response) => (error === null ? resolve(response) : reject(error)));
-    }).finally(() => client.close());
+    return resultOf<T>((done) => call({ client, metadata, options }, done)).finally(() => client.close());
   }
 
   async #isUp(clientURLs: readonly string[]): Promise<boolean> {
@@ -89,10 +89,9 @@ export class ClusterAdmin {
   async #hasLeader(url: string): Promise<boolean> {
     const metadata = await authenticate(url, this.access);
     const client = new etcdserverpb.MaintenanceClient(...channelOf(url, this.access));
-    return new Promise<boolean>((resolve, reject) => {
-      client.status({}, metadata, { deadline: Date.now() + statusTimeoutMs }, (error, { leader } = { leader: 0n } as never) =>
-        error === null ? resolve(leader !== 0n) : reject(error),
-      );
-    }).finally(() => client.close());
+    const asked = resultOf<etcdserverpb.StatusResponse>((done) =>
+      client.status({}, metadata, { deadline: Date.now() + statusTimeoutMs }, done),
+    );
+    return (await asked.finally(() => client.close())).leader !== 0n;
   }
 }

@@ -1,4 +1,5 @@
 // Maintenance.Status of one endpoint, of ours or of an etcd.
+import { resultOf } from "@lenj/base";
 import { etcdserverpb } from "@lenj/proto/etcd";
 import { detailsOf } from "./cluster-admin.js";
 import { authenticate, channelOf, type EndpointAccess } from "./endpoint-channel.js";
@@ -60,9 +61,7 @@ export async function askStatus(endpoint: string, access: EndpointAccess): Promi
 async function call(endpoint: string, access: EndpointAccess): Promise<etcdserverpb.StatusResponse> {
   const metadata = await authenticate(endpoint, access);
   const client = new etcdserverpb.MaintenanceClient(...channelOf(endpoint, access));
-  return new Promise<etcdserverpb.StatusResponse>((resolve, reject) => {
-    client.status({}, metadata, { deadline: Date.now() + timeoutMs }, (error, response) =>
-      error === null ? resolve(response) : reject(error),
-    );
-  }).finally(() => client.close());
+  return resultOf<etcdserverpb.StatusResponse>((done) => client.status({}, metadata, { deadline: Date.now() + timeoutMs }, done)).finally(
+    () => client.close(),
+  );
 }

@@ -33,9 +33,7 @@ export function ask(
       },
       (response) => {
         let sizeBytes = 0;
-        response.on("data", (chunk: Buffer) => {
-          sizeBytes += chunk.length;
-        });
+        response.on("data", (chunk: Buffer) => (sizeBytes += chunk.length));
         response.on("end", () => resolve({ code: response.statusCode ?? 0, sizeBytes }));
         response.on("error", reject);
       },

@@ -1,9 +1,7 @@
-// An application image of any size: gzip layers with many small files and some large ones, and a small layer on top that changes.
-import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
-import { packFiles, type TestFile } from "@lenj/runtime/testing";
+import { digestOf, imageConfigOf, packFiles, type TestFile } from "@lenj/runtime/testing";
 import { tinyImage } from "../node/tiny-image.js";
 
 export interface Layer {
@@ -20,8 +18,6 @@ const layersMin = 8;
 const blockBytes = 4_096;
 const filesPerDirectory = 10;
 const oci = "application/vnd.oci.image";
-
-const digestOf = (bytes: Buffer): string => `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
 
 /** About 40 kB on average and 3 kB in the median. */
 const sizeOf = (file: number): number => (file % 200 === 199 ? 5e6 : file % 10 === 9 ? 120_000 : 200 + ((file * 7_919) % 5_500));
@@ -79,8 +75,10 @@ export async function pushImage(registry: string, tag: string, layers: readonly 
     if (!ok) await send("POST", `blobs/uploads/?digest=${digest}`, "application/octet-stream", blob);
     return { mediaType, digest, size: blob.length };
   };
-  const rootfs = { type: "layers", diff_ids: layers.map(({ diffID }) => diffID) };
-  const config = Buffer.from(JSON.stringify({ os: "linux", architecture: "amd64", config: tinyImage("").config, rootfs }));
+  const config = imageConfigOf(
+    tinyImage("").config ?? {},
+    layers.map(({ diffID }) => diffID),
+  );
   const manifest = {
     schemaVersion: 2,
     mediaType: `${oci}.manifest.v1+json`,

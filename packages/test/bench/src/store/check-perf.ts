@@ -15,10 +15,7 @@ export async function checkPerf(cluster: BenchCluster, load: CheckLoad): Promise
     env: { ...process.env, ETCDCTL_API: "3" },
   });
   let output = "";
-  for (const stream of [child.stdout, child.stderr])
-    stream.on("data", (chunk: Buffer) => {
-      output += chunk.toString();
-    });
+  for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk: Buffer) => (output += chunk.toString()));
   await once(child, "close");
   const lines = output.split(/[\r\n]+/).filter((line) => /^(PASS|FAIL)/.test(line));
   if (lines.length === 0) throw new Error(`Cannot parse the output of etcdctl check perf:\n${output}`);

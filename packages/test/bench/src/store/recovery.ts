@@ -1,5 +1,7 @@
 // How long no write succeeds: after the leader was killed, and while leadership is handed over.
+
 import { setTimeout as sleep } from "node:timers/promises";
+import { Notifier, SystemClock } from "@lenj/base";
 import type { EtcdClient } from "@lenj/etcd-client";
 import type { BenchCluster } from "./cluster.js";
 import { type Figure, spread } from "./figures.js";
@@ -81,7 +83,7 @@ class Writers {
   readonly #clients: EtcdClient[];
   readonly #running: Promise<void>[];
   #isOver = false;
-  #onWrite: () => void = () => {};
+  readonly #news = new Notifier();
   readonly #failed: Write[] = [];
 
   constructor(cluster: BenchCluster) {
@@ -100,13 +102,7 @@ class Writers {
       const write = this.#writes.find(({ startedMs }) => startedMs >= sinceMs);
       if (write !== undefined) return write;
       if (performance.now() > deadlineMs) throw new Error(`no write succeeded for ${recoveryMsMax} ms`);
-      await new Promise<void>((resolve) => {
-        const timer = setTimeout(resolve, writeMsMax);
-        this.#onWrite = () => {
-          clearTimeout(timer);
-          resolve();
-        };
-      });
+      await this.#news.wait(new SystemClock(), writeMsMax);
     }
   }
 
@@ -147,7 +143,7 @@ class Writers {
     try {
       await client.put({ key, value }, { timeoutMs: writeMsMax });
       this.#writes.push({ member, startedMs, endedMs: performance.now() });
-      this.#onWrite();
+      this.#news.notify();
     } catch {
       this.#failed.push({ member, startedMs, endedMs: Number.POSITIVE_INFINITY });
     }

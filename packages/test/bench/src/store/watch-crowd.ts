@@ -1,6 +1,8 @@
 // Many watchers of one key on a few connections. They count what arrives instead of decoding it, so that they press as little as they
 // can on the processor that they share with the servers.
+
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
+import { Notifier, SystemClock } from "@lenj/base";
 import { Reader, tag, wireType } from "@lenj/base/wire";
 import { etcdserverpb } from "@lenj/proto/etcd";
 import type { BenchCluster } from "./cluster.js";
@@ -16,7 +18,7 @@ export class WatchCrowd {
   readonly #sessions: ClientHttp2Session[] = [];
   #created = 0;
   #arrived = 0;
-  #onArrival: () => void = () => {};
+  readonly #news = new Notifier();
   #failure: Error | undefined;
 
   private constructor(readonly size: number) {}
@@ -62,14 +64,14 @@ export class WatchCrowd {
     let rest: Buffer = Buffer.alloc(0);
     stream.on("data", (chunk: Buffer) => {
       rest = this.#countIn(rest.length === 0 ? chunk : Buffer.concat([rest, chunk]));
-      this.#onArrival();
+      this.#news.notify();
     });
     return stream;
   }
 
   #fail(error: Error): void {
     this.#failure ??= error;
-    this.#onArrival();
+    this.#news.notify();
   }
 
   /** Counts in whole messages; returns the piece of the last that has begun. */
@@ -99,13 +101,7 @@ export class WatchCrowd {
       if (this.#failure !== undefined) throw this.#failure;
       const leftMs = deadlineMs - performance.now();
       if (leftMs <= 0) throw new Error(`${this.#created} watches were created and ${this.#arrived} events arrived in ${arrivalMsMax} ms`);
-      await new Promise<void>((resolve) => {
-        const timer = setTimeout(resolve, leftMs);
-        this.#onArrival = () => {
-          clearTimeout(timer);
-          resolve();
-        };
-      });
+      await this.#news.wait(new SystemClock(), leftMs);
     }
   }
 }

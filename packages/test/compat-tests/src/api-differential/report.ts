@@ -1,4 +1,5 @@
 // Counts what was compared, and groups the differences by signature.
+import { getOrInsert } from "@lenj/base";
 import { compareOutcomes, type Outcome } from "./compare.js";
 import { explain } from "./explained.js";
 import { collectFields } from "./mutations.js";
@@ -39,8 +40,7 @@ export class Report {
     }
     for (const { signature, detail } of findings.filter(({ reason }) => reason === undefined)) {
       const lines = `${request.id}\n    ${detail}`.split("\n").map((line) => line.slice(0, exampleLengthMax));
-      const group = this.#groups.get(signature) ?? { count: 0, kinds: new Set(), example: lines.join("\n") };
-      this.#groups.set(signature, group);
+      const group = getOrInsert(this.#groups, signature, () => ({ count: 0, kinds: new Set<string>(), example: lines.join("\n") }));
       group.count++;
       group.kinds.add(kind.replace(/\..*/, ""));
     }

@@ -1,5 +1,7 @@
 // Random requests about users and roles, few enough that they meet.
+
 import type { Random } from "@lenj/base";
+import { getOrInsert } from "@lenj/base";
 import { authpb } from "@lenj/proto/etcd";
 import type { UnaryRequest } from "./methods.js";
 
@@ -115,9 +117,7 @@ export class AuthRequests {
    */
   #endOf(key: Buffer, drawn: Buffer): Buffer {
     const name = key.toString("hex");
-    const end = this.#ends.get(name) ?? drawn;
-    this.#ends.set(name, end);
-    return end;
+    return getOrInsert(this.#ends, name, () => drawn);
   }
 
   #pick<T>(from: readonly T[]): T {

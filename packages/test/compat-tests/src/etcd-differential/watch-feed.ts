@@ -1,5 +1,6 @@
 // What one server says on its watch stream, watch by watch, and two watches of our own beside those under comparison:
 // the observer, which sees everything, and the fence, whose answer shows that all that was said before it is answered.
+import { getOrInsert, Notifier, SystemClock } from "@lenj/base";
 import { etcdserverpb, mvccpb } from "@lenj/proto/etcd";
 import type { HistoryEvent } from "./watch-ledger.js";
 
@@ -27,7 +28,7 @@ export class WatchFeed {
   progressAnswers = 0;
   lastFence = firstFenceID;
   #fenceID = firstFenceID;
-  #heard: () => void = () => {};
+  readonly #news = new Notifier();
 
   constructor(readonly say: (message: etcdserverpb.WatchRequest) => void) {}
 
@@ -37,9 +38,7 @@ export class WatchFeed {
   }
 
   log(id: number): WatchLog {
-    const log = this.logs.get(id) ?? { lines: [], events: 0, compactions: 0, created: 0 };
-    this.logs.set(id, log);
-    return log;
+    return getOrInsert(this.logs, id, () => ({ lines: [], events: 0, compactions: 0, created: 0 }));
   }
 
   /** Asks for what is answered after all that was said before: then {@link lastFence} is at least the number that this returns. */
@@ -57,13 +56,7 @@ export class WatchFeed {
     while (!condition()) {
       const leftMs = deadlineMs - performance.now();
       if (leftMs <= 0) return false;
-      await new Promise<void>((resolve) => {
-        const timer = setTimeout(resolve, leftMs);
-        this.#heard = () => {
-          clearTimeout(timer);
-          resolve();
-        };
-      });
+      await this.#news.wait(new SystemClock(), leftMs);
     }
     return true;
   }
@@ -73,7 +66,7 @@ export class WatchFeed {
     if (id >= firstFenceID) this.#onFence(response, id);
     else if (id === noWatchID && !response.created && !response.canceled) this.#onProgress(response);
     else this.#onWatch(response, id);
-    this.#heard();
+    this.#news.notify();
   }
 
   #onFence(response: etcdserverpb.WatchResponse, id: number): void {

@@ -10,7 +10,7 @@ import { closeSync, existsSync, openSync, readdirSync, readSync } from "node:fs"
 import { type AddressInfo, createServer } from "node:net";
 import { createInterface } from "node:readline";
 import { stripVTControlCharacters } from "node:util";
-import { attempt } from "@lenj/base";
+import { attempt, getOrInsert } from "@lenj/base";
 import type { Check } from "../check.js";
 
 const hasGroups = process.platform !== "win32";
@@ -116,8 +116,7 @@ export class OperatorProcess {
   }
 
   #read(path: string): string {
-    const file = this.#files.get(path) ?? openSync(path, "r");
-    this.#files.set(path, file);
+    const file = getOrInsert(this.#files, path, () => openSync(path, "r"));
     return buffer.toString("latin1", 0, readSync(file, buffer, 0, buffer.length, 0));
   }
 

@@ -1,5 +1,7 @@
 // Executes steps through the API, in the same way on every testbed.
+
 import { parseAPIVersion } from "@lenj/apimachinery";
+import { ignoring } from "@lenj/base";
 import { type ApiClient, isNotFound, type KubeObject, type ObjectKey, type ServedResource } from "@lenj/client";
 import { compileCondition } from "@lenj/experiments/conditions";
 import { defined, suggest } from "@lenj/lab";
@@ -101,10 +103,7 @@ export class Administrator {
 
 const formatTarget = ({ kind, name }: Target): string => `${kind.split(".")[0]}/${name}`;
 
-export function ignoreNotFound(error: unknown): undefined {
-  if (isNotFound(error)) return undefined;
-  throw error;
-}
+export const ignoreNotFound = ignoring(isNotFound);
 
 /** A field that is not set yet makes the condition false. */
 function holds(condition: string, object: KubeObject): boolean {

@@ -2,7 +2,7 @@
 //
 // J1. Entries that were read are kept when their process dies, whose journal is only in its memory.
 // J2. A process that does not respond does not delay the others.
-import { delay, messageOf } from "@lenj/base";
+import { delay, getOrInsert, messageOf } from "@lenj/base";
 import type { Timed } from "@lenj/base/journal";
 import type { CallContext } from "../../protocol/dispatcher.js";
 import { type JournalBatch, type JournalSelection, journalEntriesMax } from "../../protocol/insight.js";
@@ -29,8 +29,7 @@ export class Journals<Entry extends object> {
   }
 
   async #follow(name: string, uid: string | undefined, { signal, emit }: CallContext<JournalBatch<Entry>>): Promise<never> {
-    const copy = this.#copies.get(name) ?? { entries: [], count: 0, cursor: "", problem: "" };
-    this.#copies.set(name, copy);
+    const copy = getOrInsert(this.#copies, name, () => ({ entries: [], count: 0, cursor: "", problem: "" }));
     let sent: { readonly count: number; readonly problem?: string } = { count: 0 };
     for (;;) {
       copy.reading ??= this.#read(name, copy).finally(() => (copy.reading = undefined));

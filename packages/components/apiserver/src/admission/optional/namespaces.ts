@@ -1,6 +1,8 @@
 // Namespaces that are made for whoever writes into them, and ones that have to be there.
 // Source: plugin/pkg/admission/namespace/{autoprovision,exists}.
-import { isStatusError, newNotFound } from "@lenj/apimachinery";
+
+import { hasReason, newNotFound } from "@lenj/apimachinery";
+import { ignoring } from "@lenj/base";
 import type { AdmissionAttributes, AdmissionDependencies, AdmissionPlugin, AdmissionTools } from "../ports.js";
 import { isMadeOrChanged } from "./pod-write.js";
 
@@ -18,11 +20,7 @@ export function namespaceAutoProvision({
     admit: async (write) => {
       const { namespace, dryRun, signal } = write;
       if (dryRun || !isWithin(write) || reader.get(namespaces, undefined, namespace) !== undefined) return;
-      try {
-        await create(namespaces, { metadata: { name: namespace } }, signal);
-      } catch (error) {
-        if (!isStatusError(error) || error.status.reason !== "AlreadyExists") throw error;
-      }
+      await create(namespaces, { metadata: { name: namespace } }, signal).catch(ignoring(hasReason("AlreadyExists")));
     },
   };
 }

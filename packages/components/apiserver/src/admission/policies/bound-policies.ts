@@ -1,5 +1,6 @@
 // Which policies are about a write, by their own match and by those of their bindings. The same for those that judge and those that change.
 // Source: k8s.io/apiserver pkg/admission/plugin/policy/{generic,matching}.
+import { getOrInsert } from "@lenj/base";
 import type { admissionregistrationv1, metav1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../../auth/ports.js";
 import { requestData } from "../expressions/request-data.js";
@@ -91,9 +92,7 @@ export class BoundPolicies<P extends Policy> {
 export function compiledOnce<P extends object, C>(compile: (policy: P) => C): (policy: P) => C {
   const compiled = new WeakMap<P, C>();
   return (policy) => {
-    const known = compiled.get(policy) ?? compile(policy);
-    compiled.set(policy, known);
-    return known;
+    return getOrInsert(compiled, policy, () => compile(policy));
   };
 }
 

@@ -2,7 +2,9 @@
 //
 // A1. The order comes from the flags or from a configuration file. That may change while the server runs; one that is wrong changes nothing.
 // Source: k8s.io/apiserver pkg/authorization/union, pkg/kubeapiserver/authorizer.
+
 import type { Clock, Logger } from "@lenj/base";
+import { getOrInsert } from "@lenj/base";
 import type { WebhookCaller } from "../../core/webhook.js";
 import { readTextFile } from "../../drivers/files/text-file.js";
 import { watchFile } from "../../drivers/files/watched-file.js";
@@ -107,8 +109,7 @@ async function linksOf(
     } else if (type === "AlwaysAllow") links.push({ authorize: () => ({ decision: "allow", reason: "" }) });
     else if (type === "AlwaysDeny") links.push({ authorize: () => ({ decision: "deny", reason: "Everything is forbidden." }) });
     else if (type === "Node" || type === "RBAC") {
-      const known = builtin.get(type) ?? (type === "Node" ? new NodeAuthorizer(reader) : new RBACAuthorizer(reader));
-      builtin.set(type, known);
+      const known = getOrInsert(builtin, type, () => (type === "Node" ? new NodeAuthorizer(reader) : new RBACAuthorizer(reader)));
       links.push(known);
     } else throw new Error(`Unknown --authorization-mode ${JSON.stringify(type)}: must be AlwaysAllow, AlwaysDeny, Node, RBAC or Webhook`);
   }

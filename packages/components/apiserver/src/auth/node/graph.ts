@@ -4,6 +4,7 @@
 // G1. A mirror pod belongs to its node and gives it nothing else: a node makes those itself.
 // G2. An object belongs to a node exactly as long as something that is still there says so.
 // Source: plugin/pkg/auth/authorizer/node/graph.go.
+import { getOrInsert } from "@lenj/base";
 import type { corev1, resourcev1, storagev1 } from "@lenj/proto/k8s";
 import type { KubeObject, ObjectReader } from "../ports.js";
 import { visitReferences, volumeSecrets } from "./pod-references.js";
@@ -68,8 +69,7 @@ export class NodeGraph {
   #count(pod: Pod, change: 1 | -1): void {
     const node = pod.spec?.nodeName;
     if (!node) return;
-    const uses = this.#uses.get(node) ?? new Map<string, number>();
-    this.#uses.set(node, uses);
+    const uses = getOrInsert(this.#uses, node, () => new Map<string, number>());
     for (const object of objectsOf(pod)) {
       const count = (uses.get(object) ?? 0) + change;
       if (count === 0) uses.delete(object);

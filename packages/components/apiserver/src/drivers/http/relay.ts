@@ -9,7 +9,7 @@ import { type ClientRequest, request as httpRequest, type IncomingMessage, type 
 import { request as httpsRequest } from "node:https";
 import type { Readable } from "node:stream";
 import { newServiceUnavailable } from "@lenj/apimachinery";
-import { readStart } from "@lenj/base";
+import { defined, readStart } from "@lenj/base";
 import { relayUpgrade as relayConnection } from "@lenj/streaming";
 import { isReadablePage, withRewrittenLinks } from "../../proxy/page-links.js";
 import { rewriteLink } from "../../proxy/proxied-path.js";
@@ -113,8 +113,7 @@ function open(
       : httpsRequest({
           ...common,
           rejectUnauthorized: tls?.isVerified === true,
-          ...(tls?.ca !== undefined && { ca: tls.ca }),
-          ...(tls?.servername !== undefined && { servername: tls.servername }),
+          ...defined({ ca: tls?.ca, servername: tls?.servername }),
           ...(tls?.cert !== undefined && tls.key !== undefined && { cert: tls.cert, key: tls.key }),
         });
   request.on("error", () => {

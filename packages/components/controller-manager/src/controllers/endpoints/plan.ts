@@ -1,5 +1,6 @@
 // The Endpoints object of a Service, for clients that have not moved to EndpointSlices. Pure.
 // Source: pkg/controller/endpoint/endpoints_controller.go, pkg/api/v1/endpoints RepackSubsets.
+import { getOrInsert } from "@lenj/base";
 import { type KubeObject, resources } from "@lenj/client";
 import type { Plan } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -59,8 +60,7 @@ export function planEndpoints(service: corev1.Service, pods: readonly corev1.Pod
       }),
     );
     const key = JSON.stringify(ports);
-    const subset = subsets.get(key) ?? { ports, addresses: [], notReadyAddresses: [] };
-    subsets.set(key, subset);
+    const subset = getOrInsert(subsets, key, () => ({ ports, addresses: [], notReadyAddresses: [] }));
     (withUnready || isPodReady(pod) ? subset.addresses : subset.notReadyAddresses).push(addressFor(pod, service));
   }
   const isHeadless = service.spec?.clusterIP === "None";

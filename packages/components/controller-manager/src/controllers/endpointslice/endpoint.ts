@@ -1,4 +1,5 @@
 // One pod as an endpoint of a Service. Source: staging/endpointslice/utils.go, pkg/controller/util/endpoint.
+import { defined } from "@lenj/base";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import { isSameJSON } from "../../core/canonical-json.js";
 import { isPodFinished, isPodReady } from "../../core/pod-state.js";
@@ -32,8 +33,7 @@ export function endpointFor(
     ...(hostname !== undefined && { hostname }),
     targetRef: { kind: "Pod", namespace, name, uid },
     ...(nodeName !== "" && { nodeName }),
-    ...(zone !== undefined && { zone }),
-    ...(hints !== undefined && { hints }),
+    ...defined({ zone, hints }),
   };
 }
 

@@ -3,6 +3,7 @@
 // RC1. A claim that was made for a pod is written into the pod's status, and only that one counts.
 // RC2. Devices are given back when the last pod that reserved them is done.
 // Source: pkg/controller/resourceclaim.
+import { defined } from "@lenj/base";
 import type { GroupVersionResource, KubeObject } from "@lenj/client";
 import { resources } from "@lenj/client";
 import type { Action, Plan } from "@lenj/controller-runtime";
@@ -68,8 +69,7 @@ function claimFor(pod: corev1.Pod, name: string, { spec }: resourcev1.ResourceCl
     kind: "ResourceClaim",
     metadata: {
       generateName: whole.length > baseLengthMax ? `${cut(podName)}-${cut(name)}` : whole,
-      ...(namespace !== undefined && { namespace }),
-      ...(labels !== undefined && { labels }),
+      ...defined({ namespace, labels }),
       annotations: { ...annotations, [CLAIM_ANNOTATION]: name },
       ownerReferences: [controllerReference(pod, POD_KIND)],
     },

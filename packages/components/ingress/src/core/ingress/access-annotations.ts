@@ -1,5 +1,5 @@
 // The annotations that restrict access: source ranges and basic authentication. Pure.
-import { type IPRange, parseIPRange } from "@lenj/base";
+import { attempt, type IPRange, parseIPRange } from "@lenj/base";
 import { type Access, type BasicAuth, isSupportedHash } from "../access.js";
 import type { AnnotationReader } from "./annotation-reader.js";
 
@@ -13,12 +13,10 @@ export function readAccess(reader: AnnotationReader, namespace: string, secretDa
 }
 
 function parseRanges(text: string): IPRange[] | undefined {
-  try {
+  return attempt(() => {
     const entries = text.split(",").map((entry) => entry.trim());
     return entries.map((entry) => parseIPRange(entry.includes("/") ? entry : `${entry}/${entry.includes(":") ? 128 : 32}`));
-  } catch {
-    return undefined;
-  }
+  });
 }
 
 function readBasicAuth(reader: AnnotationReader, namespace: string, secretData: SecretReader): BasicAuth | undefined {

@@ -9,7 +9,7 @@
 // L4. All callers that arrive during a relist share the next one, so many concurrent pods cost few relists.
 // Source: pkg/kubelet/pleg (generic and evented).
 import { setImmediate as turn } from "node:timers/promises";
-import { type Clock, delay, type Logger, Notifier, type TaskGroup, unlessAborted } from "@lenj/base";
+import { type Clock, getOrInsert, type Logger, Notifier, pause, type TaskGroup, unlessAborted } from "@lenj/base";
 import type * as wire from "@lenj/proto/cri";
 import { PodSandboxState } from "@lenj/proto/cri";
 import type { ObservedRuntime } from "../../assembly.js";
@@ -161,7 +161,7 @@ export class PodObserver implements ObservedRuntime {
         if (signal.aborted) return;
         this.options.logger.debug("Failed to list sandboxes and containers", { error: (error as Error).message });
       }
-      await delay(this.options.clock, listIntervalMs, signal).catch(() => undefined);
+      await pause(this.options.clock, listIntervalMs, signal);
       if (this.#hasEvents) await this.#changed.wait(this.options.clock, listIntervalWithEventsMs - listIntervalMs, signal);
     }
   }
@@ -187,7 +187,7 @@ export class PodObserver implements ObservedRuntime {
       }
       this.#hasEvents = false;
       this.#changed.notify();
-      await delay(clock, eventRetryMs, signal).catch(() => undefined);
+      await pause(clock, eventRetryMs, signal);
     }
   }
 
@@ -285,9 +285,7 @@ function groupByPod(
 ): Map<string, Listing> {
   const listings = new Map<string, Listing>();
   const of = (uid: string): Listing => {
-    const listing = listings.get(uid) ?? { sandboxes: [], containers: [] };
-    listings.set(uid, listing);
-    return listing;
+    return getOrInsert(listings, uid, () => ({ sandboxes: [], containers: [] }));
   };
   // Containers without our labels belong to someone else (crictl users).
   for (const sandbox of sandboxes) {

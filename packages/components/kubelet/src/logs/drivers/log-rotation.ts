@@ -8,7 +8,7 @@ import { readdir, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGzip } from "node:zlib";
-import { type Clock, delay, type Logger } from "@lenj/base";
+import { type Clock, type Logger, pause } from "@lenj/base";
 import type { ContainerRecord } from "../../cri/core/runtime-state.js";
 
 /** Upstream: containerLogMonitorInterval. */
@@ -27,7 +27,7 @@ export interface LogRotationPorts {
 
 export async function rotateLogsLoop(ports: LogRotationPorts, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
-    await delay(ports.clock, intervalMs, signal).catch(() => undefined);
+    await pause(ports.clock, intervalMs, signal);
     for (const container of ports.containers()) {
       if (signal.aborted) return;
       if (container.state !== "running" || container.logPath === "") continue;

@@ -1,4 +1,5 @@
 // The parts of a Pod that are desired state for the kubelet. Upstream: checkAndUpdatePod in pkg/kubelet/config, NeedToReconcilePodReadiness.
+import { getOrInsert } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 
 /** Whether `after` asks for anything else than `before`. What the kubelet itself wrote into the status does not count. */
@@ -10,9 +11,7 @@ export function hasDesiredStateChanged(before: corev1.Pod, after: corev1.Pod): b
 const texts = new WeakMap<corev1.Pod, string>();
 
 function textOf(pod: corev1.Pod): string {
-  const text = texts.get(pod) ?? JSON.stringify(desiredStateOf(pod));
-  texts.set(pod, text);
-  return text;
+  return getOrInsert(texts, pod, () => JSON.stringify(desiredStateOf(pod)));
 }
 
 function desiredStateOf(pod: corev1.Pod): unknown {

@@ -7,7 +7,7 @@
 import { type FSWatcher, watch } from "node:fs";
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { attempt, type Clock, delay, type Logger, type TaskGroup } from "@lenj/base";
+import { attempt, type Clock, delay, type Logger, pause, type TaskGroup } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { StaticPodSource } from "../../assembly.js";
 import { podKey, podUID } from "../core/identity.js";
@@ -59,7 +59,7 @@ export class StaticPods implements StaticPodSource {
         await delay(this.options.clock, this.options.intervalMs, AbortSignal.any([signal, changed.signal])).catch(() => undefined);
         watcher?.close();
         // Editors write in several steps.
-        await delay(this.options.clock, settleMs, signal).catch(() => undefined);
+        await pause(this.options.clock, settleMs, signal);
       }
     });
   }

@@ -1,6 +1,7 @@
 // Probe result counters for /metrics/probes. Upstream: pkg/kubelet/prober/prober_manager.go.
 //
 // Owns:  a count per pod, container, kind and result; it goes with its pod.
+import { getOrInsert } from "@lenj/base";
 import type { MetricFamily } from "../../stats/core/exposition.js";
 import type { ProbeKind } from "./probe-worker.js";
 
@@ -16,8 +17,7 @@ export class ProbeCounts {
   readonly #pods = new Map<string, Map<string, { readonly labels: Readonly<Record<string, string>>; value: number }>>();
 
   add(pod: ProbedPod, container: string, kind: ProbeKind, result: ProbeResult): void {
-    const counts = this.#pods.get(pod.uid) ?? new Map();
-    this.#pods.set(pod.uid, counts);
+    const counts = getOrInsert(this.#pods, pod.uid, () => new Map());
     const key = `${container}/${kind}/${result}`;
     const entry = counts.get(key) ?? {
       labels: {

@@ -1,5 +1,7 @@
 // What starting a container has to know of its image's files. They never change, so each thing is looked up once.
+
 import { dirname } from "node:path";
+import { getOrInsert } from "@lenj/base";
 import type { AccountFiles } from "../../core/accounts.js";
 import { cleanPath } from "../../core/mount-plan.js";
 import type { StoredImage } from "./image-store.js";
@@ -13,9 +15,7 @@ const resolved = new WeakMap<StoredImage["config"], Map<string, string>>();
 
 export function accountsOf({ config, layers }: StoredImage): AccountFiles {
   const read = (path: string): string => new LayerStack(layers).readText(path);
-  const files = accounts.get(config) ?? { passwd: read("/etc/passwd"), group: read("/etc/group") };
-  accounts.set(config, files);
-  return files;
+  return getOrInsert(accounts, config, () => ({ passwd: read("/etc/passwd"), group: read("/etc/group") }));
 }
 
 /** The directory that has to be there for a mount whose path leads through a link of the image; undefined: there is no link. */
@@ -30,10 +30,7 @@ export function linkedDirectory(
 
 /** Where the image's links lead a clean `path`. */
 export function realPathOf({ config, layers }: StoredImage, path: string): string {
-  const paths = resolved.get(config) ?? new Map<string, string>();
-  resolved.set(config, paths);
+  const paths = getOrInsert(resolved, config, () => new Map<string, string>());
   if (paths.size >= pathsMax) paths.clear();
-  const real = paths.get(path) ?? new LayerStack(layers).resolve(path);
-  paths.set(path, real);
-  return real;
+  return getOrInsert(paths, path, () => new LayerStack(layers).resolve(path));
 }

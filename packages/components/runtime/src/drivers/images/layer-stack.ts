@@ -2,8 +2,10 @@
 //
 // A layer hides files only with whiteouts (character devices 0:0). It has no opaque directories: layer-apply.ts does not create any.
 // Source: the kernel's Documentation/filesystems/overlayfs.rst.
+
 import { lstatSync, readdirSync, readFileSync, readlinkSync, type Stats } from "node:fs";
 import { dirname, join } from "node:path";
+import { getOrInsert } from "@lenj/base";
 import { resolveLinks } from "../host/rooted-path.js";
 
 export interface StackedFile {
@@ -71,9 +73,7 @@ export class LayerStack {
   }
 
   #layersOf(directory: string): readonly Buffer[] {
-    const layers = this.#layersByDirectory.get(directory) ?? this.find(directory)?.layers ?? [];
-    this.#layersByDirectory.set(directory, layers);
-    return layers;
+    return getOrInsert(this.#layersByDirectory, directory, () => this.find(directory)?.layers ?? []);
   }
 
   #hostPath(layer: Buffer, path: string): Buffer {

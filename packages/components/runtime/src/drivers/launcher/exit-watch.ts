@@ -119,10 +119,8 @@ export function isProcessAlive(pid: number): boolean {
 
 /** Parent of a process, or undefined when it is gone. */
 export function parentOfProcess(pid: number): number | undefined {
-  try {
+  return attempt(() => {
     const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
     return Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[1]);
-  } catch {
-    return undefined;
-  }
+  });
 }

@@ -4,8 +4,10 @@
 //     the file system write it out each time.
 // D2. CRI messages are kept in their wire form, so that fields unknown to this version survive.
 // D3. Only a directory with a record or its draft is removed at startup: --root may name a directory that holds other files.
+
 import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { getOrInsert } from "@lenj/base";
 import { removeTree } from "@lenj/component-base";
 import { ContainerConfig, PodSandboxConfig } from "@lenj/proto/cri";
 import type { ContainerRecord, SandboxRecord } from "../../core/records.js";
@@ -94,9 +96,7 @@ type Stored<T> = { [K in keyof T]: T[K] extends bigint ? string : T[K] };
 const wireTexts = new WeakMap<object, string>();
 
 function wireTextOf<Config extends object>(config: Config, type: { encode(config: Config): { finish(): Uint8Array } }): string {
-  const text = wireTexts.get(config) ?? Buffer.from(type.encode(config).finish()).toString("base64");
-  wireTexts.set(config, text);
-  return text;
+  return getOrInsert(wireTexts, config, () => Buffer.from(type.encode(config).finish()).toString("base64"));
 }
 
 export const containerCodec: RecordCodec<ContainerRecord> = {

@@ -1,5 +1,5 @@
 import { Client, Metadata, type MethodDefinition } from "@grpc/grpc-js";
-import { SystemClock } from "@lenj/base";
+import { resultOf, SystemClock } from "@lenj/base";
 import type { ClientConfig } from "../../config/client-config.js";
 import { createAuthorization } from "../token-source.js";
 import { channelCredentials, channelOptions } from "./channel.js";
@@ -18,11 +18,7 @@ export class ServiceChannel {
 
   /** Rejects with the ServiceError of grpc-js. */
   unary<Req, Res>({ path, requestSerialize, responseDeserialize }: MethodDefinition<Req, Res>, request: NoInfer<Req>): Promise<Res> {
-    return new Promise((resolve, reject) => {
-      this.#client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, this.#metadata(), (error, response) =>
-        error === null ? resolve(response as Res) : reject(error),
-      );
-    });
+    return resultOf((done) => this.#client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, this.#metadata(), done));
   }
 
   /** Sends all requests, and yields the responses. Throws ApiError. Leaving the loop cancels the call. */

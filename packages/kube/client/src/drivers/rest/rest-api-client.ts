@@ -1,7 +1,7 @@
 // ApiClient over the Kubernetes REST API in JSON: works against any conforming api-server.
 
 import type { Clock } from "@lenj/base";
-import { messageOf } from "@lenj/base";
+import { messageOf, readStart } from "@lenj/base";
 import type { metav1 } from "@lenj/proto/k8s";
 import type {
   ApiClient,
@@ -259,8 +259,5 @@ function queryOf(options: WriteOptions): Record<string, string | undefined> {
   };
 }
 
-async function readBody(response: HttpResponse): Promise<string> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of response.body) chunks.push(chunk as Buffer);
-  return Buffer.concat(chunks).toString("utf8");
-}
+const readBody = async ({ body }: HttpResponse): Promise<string> =>
+  String(await readStart(body as AsyncIterable<Buffer>, Number.POSITIVE_INFINITY));

@@ -2,10 +2,12 @@
 //
 // R1. It serves only what was pushed to it. Images that the lab pulled with the user's credentials are out of its reach.
 // R2. Web pages cannot use it: it refuses a request with an Origin, or with a Host that is not this host.
+
 import { createWriteStream, existsSync, rmSync, statSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import type { Server, Socket } from "node:net";
+import type { Server } from "node:net";
 import { pipeline } from "node:stream/promises";
+import { closerOf } from "@lenj/base";
 import { requestURL } from "@lenj/component-base";
 import { type Descriptor, mediaTypes } from "../../drivers/image-store.js";
 import { sendBlob, sendFailure } from "../../drivers/responses.js";
@@ -30,7 +32,6 @@ interface Call {
  */
 export function serveLocalRegistry(listener: Server, directory: string, hostPort?: number): () => void {
   const images = new PushedImages(directory);
-  const sockets = new Set<Socket>();
   // A large layer may take any time.
   const server = createServer({ requestTimeout: 0 }, (request, response) => {
     if (hostPort !== undefined && request.headers.host === `${request.socket.localAddress}:${request.socket.localPort}`)
@@ -39,14 +40,9 @@ export function serveLocalRegistry(listener: Server, directory: string, hostPort
       sendFailure(response, new DistributionError(403, "DENIED", "use this registry as localhost or 127.0.0.1, and not from a web page"));
     else route(images, request, response).catch((error: unknown) => sendFailure(response, error));
   });
-  listener.on("connection", (socket) => {
-    sockets.add(socket.setNoDelay().once("close", () => sockets.delete(socket)));
-    server.emit("connection", socket);
-  });
-  return () => {
-    listener.close();
-    for (const socket of sockets) socket.destroy();
-  };
+  listener.on("connection", (socket) => server.emit("connection", socket.setNoDelay()));
+  const close = closerOf(listener);
+  return () => void close();
 }
 
 const handlers: Readonly<Record<string, (call: Call) => unknown>> = {

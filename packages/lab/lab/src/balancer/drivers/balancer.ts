@@ -5,7 +5,7 @@
 import { once } from "node:events";
 import { Agent, get } from "node:https";
 import { connect, createServer, type Server, type Socket } from "node:net";
-import { type Clock, delay, TaskGroup } from "@lenj/base";
+import { type Clock, pause, TaskGroup } from "@lenj/base";
 import { join } from "../../backends/namespaces/network/drivers/relay.js";
 import { Backends, type Readiness, readinessOf } from "../endpoints.js";
 
@@ -87,7 +87,7 @@ export class Balancer {
       // Who goes on sending is only late with this answer.
       const isLate = readiness === "silent" && (this.#heardMs.get(server) ?? 0) > startedMs;
       if (!isLate) for (const lost of this.#backends.observe(server, readiness)) this.#cutOff(lost);
-      await delay(this.options.clock, lookEveryMs, signal).catch(() => {}); // The loop's condition ends it.
+      await pause(this.options.clock, lookEveryMs, signal);
     }
   }
 
@@ -97,9 +97,7 @@ export class Balancer {
       const request = get({ host, port: this.options.ports[0], path: "/readyz", agent: this.#agent, signal }, (response) => {
         let text = "";
         response.setEncoding("utf8");
-        response.on("data", (chunk: string) => {
-          text += chunk;
-        });
+        response.on("data", (chunk: string) => (text += chunk));
         response.on("end", () => resolve(readinessOf(response.statusCode ?? 0, text)));
         response.on("error", () => resolve("silent"));
       });

@@ -3,7 +3,7 @@
 // Owns:  what the lab remembers of other machines (machines.json), and the links to them, which end with the lab's world.
 // M1. A node that is deleted while its kubelet lives registers again; its machine is forgotten when it has not for `forgetAfterMs`.
 import { randomInt } from "node:crypto";
-import { type Clock, Doorbell, delay, type Logger, type Random } from "@lenj/base";
+import { type Clock, Doorbell, defined, delay, getOrInsert, type Logger, type Random } from "@lenj/base";
 import { readStateFile, writeDurably } from "@lenj/base/durable";
 import { type ApiClient, InformerFactory, isNotFound, type KubeObject, resources } from "@lenj/client";
 import { parseSigningRequest } from "@lenj/component-base/pki";
@@ -134,8 +134,7 @@ export class RemoteHostController {
       address: remoteNodeAddress(ordinal),
       apiserver: clusterAddress(config),
       podCIDR: podCIDROf(config),
-      ...(config.hasIPv6 === undefined ? {} : { hasIPv6: config.hasIPv6 }),
-      ...(config.clock === undefined ? {} : { clock: config.clock }),
+      ...defined({ hasIPv6: config.hasIPv6, clock: config.clock }),
     };
     const text = JSON.stringify(link);
     if (metadata?.annotations?.[linkAnnotation] === text) return;
@@ -154,8 +153,7 @@ export class RemoteHostController {
 
   async #forgetLater(name: string): Promise<void> {
     const nowMs = this.options.clock.monotonicMs();
-    const sinceMs = this.#missingSinceMs.get(name) ?? nowMs;
-    this.#missingSinceMs.set(name, sinceMs);
+    const sinceMs = getOrInsert(this.#missingSinceMs, name, () => nowMs);
     if (nowMs - sinceMs < forgetAfterMs) return;
     const { [name]: machine, ...others } = this.#machines;
     if (machine !== undefined) await this.#unlink(machine);

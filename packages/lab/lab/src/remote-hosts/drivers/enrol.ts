@@ -2,7 +2,7 @@
 // that says where the machine is. Upstream: kubelet TLS bootstrap.
 
 import { connect } from "node:net";
-import { type Clock, delay } from "@lenj/base";
+import { type Clock, delay, ignoring } from "@lenj/base";
 import { makeDirectory, writeDurably } from "@lenj/base/durable";
 import { type ApiClient, type ClientConfig, createApiClient, formatKubeconfig, isApiError, isNotFound, resources } from "@lenj/client";
 import type { KeyedCertificate } from "@lenj/component-base/pki";
@@ -108,6 +108,4 @@ export function addressTowards({ address, port }: { readonly address: string; re
   });
 }
 
-function unlessMissing(error: unknown): undefined {
-  if (!isNotFound(error)) throw error;
-}
+const unlessMissing = ignoring(isNotFound);

@@ -5,6 +5,7 @@
 import { existsSync, lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync, rmSync, symlinkSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, normalize } from "node:path";
+import { attempt } from "@lenj/base";
 import { makeDirectory, removeDurably, syncPath, writeDurably } from "@lenj/base/durable";
 import { hasStoreData, namesIn } from "./state-directory.js";
 
@@ -48,12 +49,11 @@ const stateOfId = (id: string): string =>
 
 /** Where the lab with this ID was last started, if it is still there and that is not `state`. */
 export function findOriginal(id: string, state: string): string | undefined {
-  try {
+  // It was moved or deleted.
+  return attempt(() => {
     const known = realpathSync(stateOfId(id));
     return known !== state && (JSON.parse(readFileSync(`${known}/lab.json`, "utf8")) as { id: string }).id === id ? known : undefined;
-  } catch {
-    return undefined; // It was moved or deleted.
-  }
+  });
 }
 
 export const knownIdOf = (state: string): string | undefined => namesIn(`${directory()}/known`).find((id) => stateOfId(id) === state);

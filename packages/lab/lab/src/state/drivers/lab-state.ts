@@ -1,9 +1,11 @@
 // The state folder of a lab: where everything is, and the configuration that outlives its processes.
+
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, realpathSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, delimiter, dirname, join, resolve } from "node:path";
+import { attempt } from "@lenj/base";
 import { makeDirectory, writeDurably } from "@lenj/base/durable";
 import { quoteIfNeeded } from "../../text/shell.js";
 import type { LabConfig, LabPaths } from "../../topology/config.js";
@@ -88,13 +90,11 @@ export function findLabToStop(state: string): Lab | undefined {
 }
 
 function parseLabConfig(text: string): LabConfig | undefined {
-  try {
+  return attempt(() => {
     const config = JSON.parse(text.replace(/^\uFEFF/, "")) as LabConfig;
     const isOwn = /^[0-9a-f]{10}$/.test(config.id) || (typeof config.id === "string" && Array.isArray(config.ports.stores));
     return isOwn ? config : undefined;
-  } catch {
-    return undefined;
-  }
+  });
 }
 
 /** The lab in a state directory. Throws Error when there is none. */
@@ -143,14 +143,12 @@ export function readLabPid(lab: Lab): number | undefined {
   const file = `${lab.paths.state}/world.pid`;
   if (!existsSync(file)) return undefined;
   const pid = Number(readFileSync(file, "utf8"));
-  try {
+  return attempt(() => {
     // Windows shows no command lines, so callers there also check the lab's socket.
     if (process.platform === "win32") return pid > 0 && process.kill(pid, 0) ? pid : undefined;
     // A recycled pid belongs to somebody else: only a command line with the lab's name is ours.
     return commandLineOf(pid).includes(labMark(lab.config.id)) ? pid : undefined;
-  } catch {
-    return undefined;
-  }
+  });
 }
 
 const commandLineOf = (pid: number): string =>

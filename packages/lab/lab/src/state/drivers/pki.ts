@@ -2,6 +2,7 @@
 
 import { type KeyObject, X509Certificate } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
+import { getOrInsert } from "@lenj/base";
 import { makeDirectory } from "@lenj/base/durable";
 import { formatKubeconfig } from "@lenj/client";
 import type { CertificateRequest, KeyedCertificate } from "@lenj/component-base/pki";
@@ -192,9 +193,7 @@ export async function issueNodeCredentials(
 const publicKeys = new WeakMap<KeyedCertificate, KeyObject>();
 
 function publicKeyOf(authority: KeyedCertificate): KeyObject {
-  const key = publicKeys.get(authority) ?? new X509Certificate(authority.cert).publicKey;
-  publicKeys.set(authority, key);
-  return key;
+  return getOrInsert(publicKeys, authority, () => new X509Certificate(authority.cert).publicKey);
 }
 
 /** Upstream's kube-apiserver serves only REST. */

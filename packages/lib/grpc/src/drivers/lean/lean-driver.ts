@@ -2,16 +2,18 @@
 //
 // Owns:  the methods that are served.
 // Not:   listening; connections come in through accept().
+
 import type { Duplex } from "node:stream";
 import { type Clock, SystemClock } from "@lenj/base";
 import type { RpcDriver, RpcDriverOptions, RpcHandlers, RpcPeer, RpcService } from "../../port.js";
+import { grpcStatus } from "../../status.js";
 import { Connections } from "./connections.js";
 import type { HeaderList } from "./header-list.js";
 import { etcdKeepAlive } from "./keep-alive.js";
 import { concurrentStreamsMax } from "./limits.js";
 import { requestHeadOf } from "./request-head.js";
 import type { Opening } from "./server-stream.js";
-import { type Refusal, statusCode, trailersOnlyBlock } from "./status.js";
+import { type Refusal, trailersOnlyBlock } from "./status.js";
 import { type LeanCall, type LeanMethod, LeanStream } from "./stream.js";
 
 export interface LeanDriverOptions extends RpcDriverOptions {
@@ -74,7 +76,7 @@ class LeanDriver implements RpcDriver {
 
   /** grpc-go's words. */
   #unknown(path: string): Refusal {
-    const refusal = (details: string): Refusal => ({ httpStatus: 200, code: statusCode.unimplemented, details });
+    const refusal = (details: string): Refusal => ({ httpStatus: 200, code: grpcStatus.UNIMPLEMENTED, details });
     if (path.lastIndexOf("/") < 1) return refusal(`malformed method name: "${path}"`);
     const { service, method } = splitPath(path);
     return refusal(this.#services.has(service) ? `unknown method ${method} for service ${service}` : `unknown service ${service}`);

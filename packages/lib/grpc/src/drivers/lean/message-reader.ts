@@ -2,9 +2,11 @@
 //
 // M1. A message that lies whole in one payload is handed on as a view of it; one that does not is copied together.
 // M2. What is allocated is at most twice what has arrived, whatever length a message claims.
+
 import { gunzipSync } from "node:zlib";
+import { grpcStatus } from "../../status.js";
 import { uint32 } from "./frames.js";
-import { StatusError, statusCode } from "./status.js";
+import { StatusError } from "./status.js";
 
 const prefixBytes = 5;
 
@@ -85,20 +87,20 @@ export class MessageReader {
 function messageLength(bytes: Buffer, at: number, { receiveBytesMax }: MessageSink): number {
   const length = uint32(bytes, at + 1);
   if (length > receiveBytesMax)
-    throw new StatusError(statusCode.resourceExhausted, `grpc: received message larger than max (${length} vs. ${receiveBytesMax})`);
+    throw new StatusError(grpcStatus.RESOURCE_EXHAUSTED, `grpc: received message larger than max (${length} vs. ${receiveBytesMax})`);
   return length;
 }
 
 /** Texts are grpc-go's. */
 function payload(format: number, bytes: Buffer, { isGzip, receiveBytesMax }: MessageSink): Buffer {
   if (format === 0) return bytes;
-  if (format !== 1) throw new StatusError(statusCode.internal, `grpc: received unexpected payload format ${format}`);
-  if (!isGzip) throw new StatusError(statusCode.internal, "grpc: compressed flag set with identity or empty encoding");
+  if (format !== 1) throw new StatusError(grpcStatus.INTERNAL, `grpc: received unexpected payload format ${format}`);
+  if (!isGzip) throw new StatusError(grpcStatus.INTERNAL, "grpc: compressed flag set with identity or empty encoding");
   try {
     return gunzipSync(bytes, { maxOutputLength: Math.max(1, receiveBytesMax) });
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    const { internal, resourceExhausted } = statusCode;
+    const { INTERNAL: internal, RESOURCE_EXHAUSTED: resourceExhausted } = grpcStatus;
     if (code !== "ERR_BUFFER_TOO_LARGE") throw new StatusError(internal, `grpc: failed to decompress the received message ${message}`);
     // How large it would have become is not known: unpacking stopped at the limit, as grpc-go's does.
     throw new StatusError(resourceExhausted, `grpc: received message larger than max (${receiveBytesMax + 1} vs. ${receiveBytesMax})`);

@@ -1,7 +1,9 @@
 // What gRPC reads from a request's header list.
+
 import type { RpcMetadata } from "../../port.js";
+import { grpcStatus } from "../../status.js";
 import { type HeaderList, valueOf } from "./header-list.js";
-import { type Refusal, statusCode } from "./status.js";
+import type { Refusal } from "./status.js";
 
 export interface RequestHead extends RpcMetadata {
   readonly path: string;
@@ -37,7 +39,7 @@ function refusalOf(
   { method, encoding, type }: { readonly method: string; readonly encoding: string; readonly type: string },
   timeoutFault: string | undefined,
 ): Refusal | undefined {
-  const { internal, unimplemented } = statusCode;
+  const { INTERNAL: internal, UNIMPLEMENTED: unimplemented } = grpcStatus;
   if (!/^application\/grpc($|[+;])/.test(type))
     return { httpStatus: 415, code: internal, details: `invalid gRPC request content-type "${type}"` };
   if (method !== "POST")

@@ -1,17 +1,8 @@
 // gRPC statuses and the header blocks of answers.
-import type { RpcFields, RpcStatus } from "../../port.js";
-import { encodeFields } from "./hpack/encoder.js";
 
-export const statusCode = {
-  ok: 0,
-  cancelled: 1,
-  unknown: 2,
-  deadlineExceeded: 4,
-  resourceExhausted: 8,
-  unimplemented: 12,
-  internal: 13,
-  unavailable: 14,
-} as const;
+import type { RpcFields, RpcStatus } from "../../port.js";
+import { grpcStatus } from "../../status.js";
+import { encodeFields } from "./hpack/encoder.js";
 
 /** A failure whose status this driver itself chooses; texts are grpc-go's where it has one. */
 export class StatusError extends Error implements RpcStatus {
@@ -45,7 +36,7 @@ export const okTrailersBlock = encodeFields([["grpc-status", "0"]]);
 
 /** After messages were sent. */
 export function trailersBlock(status: RpcStatus): Buffer {
-  return status.code === statusCode.ok && status.details === "" ? okTrailersBlock : encodeFields(statusFields(status));
+  return status.code === grpcStatus.OK && status.details === "" ? okTrailersBlock : encodeFields(statusFields(status));
 }
 
 /** Instead of headers, messages and trailers. */

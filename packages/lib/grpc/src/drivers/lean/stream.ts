@@ -2,13 +2,15 @@
 //
 // C1. `#isOver` turns true once, whoever ends the call; then `onDone` and `onClose` run, and nothing of the handler reaches the wire.
 // C2. What a handler or codec throws ends its own call and nothing else.
+
 import type { RpcCall, RpcDriverOptions, RpcDuplexStream, RpcFields, RpcMetadata, RpcMethod, RpcPeer, RpcStatus } from "../../port.js";
+import { grpcStatus } from "../../status.js";
 import { streamQueueBytesHigh, streamWindowBytes } from "./limits.js";
 import { MessageReader, type MessageSink, readWhole } from "./message-reader.js";
 import type { RequestHead } from "./request-head.js";
 import { SendSide } from "./sender.js";
 import type { ServerStream, StreamHost } from "./server-stream.js";
-import { answerHeadersBlock, okTrailersBlock, StatusError, statusCode, trailersBlock, trailersOnlyBlock } from "./status.js";
+import { answerHeadersBlock, okTrailersBlock, StatusError, trailersBlock, trailersOnlyBlock } from "./status.js";
 
 export interface LeanMethod {
   readonly definition: RpcMethod;
@@ -24,7 +26,7 @@ export interface LeanCall {
 }
 
 const nothing = (): void => {};
-const okStatus: RpcStatus = { code: statusCode.ok, details: "" };
+const okStatus: RpcStatus = { code: grpcStatus.OK, details: "" };
 
 export class LeanStream extends SendSide implements RpcDuplexStream<unknown, unknown>, MessageSink, ServerStream {
   onDrain: () => void = nothing;
@@ -120,12 +122,12 @@ export class LeanStream extends SendSide implements RpcDuplexStream<unknown, unk
   }
 
   #onRemoteEnd(): void {
-    if (this.#heldBytes > 0) this.fail(new StatusError(statusCode.internal, "unexpected EOF"));
+    if (this.#heldBytes > 0) this.fail(new StatusError(grpcStatus.INTERNAL, "unexpected EOF"));
     else if (this.call.method.definition.requestStream) this.#guard(() => this.onHalfClose());
     else if (this.#request === undefined) {
       // The same words as grpc-js, and the code that gRPC's specification has for a wrong number of requests.
       const kind = this.call.method.definition.responseStream ? "server streaming" : "unary";
-      this.fail(new StatusError(statusCode.unimplemented, `Received no request message for ${kind} method ${this.path}`));
+      this.fail(new StatusError(grpcStatus.UNIMPLEMENTED, `Received no request message for ${kind} method ${this.path}`));
     } else this.#run(this.#request);
   }
 
@@ -137,7 +139,7 @@ export class LeanStream extends SendSide implements RpcDuplexStream<unknown, unk
       this.#request = bytes;
     } else {
       const kind = definition.responseStream ? "server streaming" : "unary";
-      this.fail(new StatusError(statusCode.unimplemented, `Received a second request message for ${kind} method ${this.path}`));
+      this.fail(new StatusError(grpcStatus.UNIMPLEMENTED, `Received a second request message for ${kind} method ${this.path}`));
     }
     return !this.#isOver;
   }
@@ -194,13 +196,13 @@ export class LeanStream extends SendSide implements RpcDuplexStream<unknown, unk
     const wasOver = this.#isOver;
     this.#isOver = true;
     this.#abort?.abort();
-    if (!wasOver) this.#over(statusCode.cancelled);
+    if (!wasOver) this.#over(grpcStatus.CANCELLED);
   }
 
   onDeadline(): void {
     if (this.#isOver) return;
     this.#isCancelled = true;
-    this.#finish({ code: statusCode.deadlineExceeded, details: "context deadline exceeded" });
+    this.#finish({ code: grpcStatus.DEADLINE_EXCEEDED, details: "context deadline exceeded" });
     this.#abort?.abort();
   }
 
@@ -300,7 +302,7 @@ export class LeanStream extends SendSide implements RpcDuplexStream<unknown, unk
     try {
       return this.call.method.definition.requestDeserialize(bytes);
     } catch (error) {
-      throw new StatusError(statusCode.internal, `grpc: error unmarshalling request: ${error instanceof Error ? error.message : error}`);
+      throw new StatusError(grpcStatus.INTERNAL, `grpc: error unmarshalling request: ${error instanceof Error ? error.message : error}`);
     }
   }
 
@@ -308,7 +310,7 @@ export class LeanStream extends SendSide implements RpcDuplexStream<unknown, unk
     try {
       return this.call.method.definition.responseSerialize(message as never);
     } catch (error) {
-      throw new StatusError(statusCode.internal, `grpc: error while marshaling: ${error instanceof Error ? error.message : error}`);
+      throw new StatusError(grpcStatus.INTERNAL, `grpc: error while marshaling: ${error instanceof Error ? error.message : error}`);
     }
   }
 
@@ -317,7 +319,7 @@ export class LeanStream extends SendSide implements RpcDuplexStream<unknown, unk
       return this.call.options.toStatus(error);
     } catch (failure) {
       this.call.options.logger.error("Error could not be turned into a status", { path: this.path, error, failure });
-      return { code: statusCode.unknown, details: "" };
+      return { code: grpcStatus.UNKNOWN, details: "" };
     }
   }
 }

@@ -8,7 +8,7 @@
 // Source: etcd server/auth/store.go and range_perm_cache.go.
 
 import { allocBytes, asBytes, compareBytes, copyBytes, decodeBase64, decodeUTF8, encodeUTF8, equalBytes } from "@lenj/base/bytes";
-import { type Backend, type KeyRange, keyRangeFromWire, readUint64, writeUint64 } from "@lenj/mvcc";
+import { type Backend, encodeUint64, type KeyRange, keyRangeFromWire, readUint64 } from "@lenj/mvcc";
 import { authpb, type etcdserverpb } from "@lenj/proto/etcd";
 import { StoreError } from "../errors.js";
 import { isValidPermissionRange, KeyIntervals } from "./key-intervals.js";
@@ -255,9 +255,7 @@ export class AuthState {
   #commit(): void {
     this.#revision += 1;
     this.#permissions.clear();
-    const bytes = new Uint8Array(8);
-    writeUint64(bytes, 0, this.#revision);
-    this.backend.put("auth", revisionKey, bytes);
+    this.backend.put("auth", revisionKey, encodeUint64(this.#revision));
   }
 }
 

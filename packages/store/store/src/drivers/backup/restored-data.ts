@@ -3,7 +3,7 @@
 import type { Clock } from "@lenj/base";
 import { decodeUTF8, encodeUTF8 } from "@lenj/base/bytes";
 import type { BoltReader } from "@lenj/bbolt";
-import { decodeMain, writeUint64 } from "@lenj/mvcc";
+import { decodeMain, encodeUint64 } from "@lenj/mvcc";
 import type { MemberRecord } from "@lenj/proto/raft";
 import { marksOfBucket, type Row, rowFromEtcd, type StateMarks } from "../../backup/etcd-schema.js";
 import { StoreError } from "../../core/errors.js";
@@ -94,9 +94,7 @@ function writeMarks(backend: LevelBackend, marks: StateMarks, lastMain: number):
 }
 
 function putCounter(backend: LevelBackend, name: string, counter: number): void {
-  const value = new Uint8Array(8);
-  writeUint64(value, 0, counter);
-  backend.put("meta", encodeUTF8(name), value);
+  backend.put("meta", encodeUTF8(name), encodeUint64(counter));
 }
 
 export async function writeLog(folder: DataFolder, members: readonly MemberRecord[]): Promise<void> {

@@ -1,7 +1,7 @@
 // A client of another member's peer address, and single questions by it.
 import { readFileSync } from "node:fs";
 import { ChannelCredentials, type Client, Metadata } from "@grpc/grpc-js";
-import { tlsPeerOf } from "@lenj/base";
+import { resultOf, tlsPeerOf } from "@lenj/base";
 import type { ClientTLS } from "@lenj/grpc";
 import { type ClusterInfoReply, PeerClient } from "@lenj/proto/raft";
 import type { TLSFiles } from "../../config.js";
@@ -44,9 +44,5 @@ export async function askClusterInfo(url: string, tls: TLSFiles, timeoutMs: numb
 }
 
 export function clusterInfoOf(client: PeerClient, timeoutMs: number): Promise<ClusterInfoReply> {
-  return new Promise((resolve, reject) => {
-    client.clusterInfo({}, new Metadata(), { deadline: Date.now() + timeoutMs }, (error, reply) =>
-      error === null ? resolve(reply) : reject(error),
-    );
-  });
+  return resultOf((done) => client.clusterInfo({}, new Metadata(), { deadline: Date.now() + timeoutMs }, done));
 }

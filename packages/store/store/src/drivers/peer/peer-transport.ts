@@ -4,7 +4,7 @@
 // Not:   what messages mean (raft), what peers send here (peer-service).
 
 import { type ChannelCredentials, Metadata, type ServiceError } from "@grpc/grpc-js";
-import { type Clock, type Logger, type Random, RunningClock } from "@lenj/base";
+import { type Clock, type Logger, type Random, RunningClock, resultOf } from "@lenj/base";
 import type { ClientTLS } from "@lenj/grpc";
 import type {
   FetchStateRequest,
@@ -180,7 +180,7 @@ export class GrpcPeerTransport implements PeerTransport, LeaseForwarder, Promoti
   #call<T>(peerID: bigint, ask: (link: PeerLink, done: (error: ServiceError | null, value: T) => void) => void): Promise<T> {
     const link = this.#links.get(peerID)?.link;
     if (link === undefined) return Promise.reject(new Error("the leader is not a known peer"));
-    return new Promise((resolve, reject) => ask(link, (error, value) => (error === null ? resolve(value) : reject(error))));
+    return resultOf((done) => ask(link, done));
   }
 
   #linkTo(id: bigint, url: string): PeerLink {

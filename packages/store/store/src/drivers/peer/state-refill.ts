@@ -7,7 +7,7 @@
 // F2. Who leads may have joined since this member last heard of anybody: peers that do not lead are asked who the members are now.
 
 import type { Clock, Logger } from "@lenj/base";
-import { delay, messageOf } from "@lenj/base";
+import { messageOf, pause } from "@lenj/base";
 import type { FetchStateRequest, SnapshotChunk } from "@lenj/proto/raft";
 import type { PeerAddress } from "../../replica/ports.js";
 import { IncomingState, type PartialStates } from "./incoming-state.js";
@@ -133,5 +133,3 @@ async function heldOf(partials: PartialStates, logger: Logger): Promise<Pick<Fet
   await incoming.release();
   return { state, held };
 }
-
-const pause = (clock: Clock, ms: number, signal: AbortSignal): Promise<void> => delay(clock, ms, signal).catch(() => {});

@@ -1,5 +1,5 @@
 // The annotation that carries an autoscaler's behavior names fields as Go does, with capitals, and shows absent ones as null.
-import { capitalize } from "@lenj/base";
+import { attempt, capitalize } from "@lenj/base";
 import type { autoscalingv2 } from "@lenj/proto/k8s";
 
 type Behavior = autoscalingv2.HorizontalPodAutoscalerBehavior;
@@ -14,12 +14,10 @@ export function behaviorToText({ scaleUp, scaleDown }: Behavior): string {
 /** Undefined for text that is no behavior, or an empty one. */
 export function behaviorFromText(text: string | undefined): Behavior | undefined {
   if (text === undefined) return undefined;
-  try {
+  return attempt(() => {
     const behavior = lowered(JSON.parse(text)) as Behavior;
     return typeof behavior === "object" && Object.keys(behavior).length > 0 ? behavior : undefined;
-  } catch {
-    return undefined;
-  }
+  });
 }
 
 function rulesToGo(rules: autoscalingv2.HPAScalingRules | undefined): object | null {

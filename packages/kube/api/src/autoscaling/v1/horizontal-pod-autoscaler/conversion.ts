@@ -1,7 +1,9 @@
 // autoscaling/v1 shows of an autoscaler the target for CPU; everything else that v2 knows travels in annotations, so that a client of
 // v1 that writes back what it read loses nothing.
 // Source: pkg/apis/autoscaling/v1/conversion.go, pkg/apis/autoscaling/annotations.go.
+
 import type { KubernetesObject, StorageConversion } from "@lenj/apimachinery";
+import { attempt } from "@lenj/base";
 import type { autoscalingv1, autoscalingv2 } from "@lenj/proto/k8s";
 import { behaviorFromText, behaviorToText } from "./behavior.js";
 import { given, metricStatusToV1, metricStatusToV2, metricToV1, metricToV2 } from "./metrics.js";
@@ -123,10 +125,8 @@ function withAnnotations(metadata: V1["metadata"], texts: Readonly<Record<string
 /** What cannot be read is left out, as upstream does: the annotation may be anybody's text. */
 function listIn<T>(text: string | undefined): T[] | undefined {
   if (text === undefined) return undefined;
-  try {
+  return attempt(() => {
     const value = JSON.parse(text) as unknown;
     return Array.isArray(value) ? (value as T[]) : undefined;
-  } catch {
-    return undefined;
-  }
+  });
 }

@@ -3,16 +3,16 @@
 // A1. It clears its faults when its standard input closes, so they end even if the lab's server on the host is killed.
 import { hostname } from "node:os";
 import { createInterface } from "node:readline";
-import { messageOf, SystemClock } from "@lenj/base";
+import { getOrInsert, messageOf, SystemClock } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
 import type { Fault, FaultType } from "@lenj/faults";
 import { LabError, type LabErrorCode } from "../../../api/errors.js";
 import { runtimeSocket } from "../../../topology/nodes.js";
 import type { ObjectFaultHandler } from "../../backend.js";
-import { podFaultHandlers } from "../../pods/drivers/injectors.js";
-import { localPods } from "../../pods/drivers/local-pods.js";
-import type { PodHost } from "../../pods/drivers/running-pod.js";
-import type { SelectablePods } from "../../pods/drivers/select-pods.js";
+import { podFaultHandlers } from "../../pod-faults/drivers/injectors.js";
+import { localPods } from "../../pod-faults/drivers/local-pods.js";
+import type { PodHost } from "../../pod-faults/drivers/running-pod.js";
+import type { SelectablePods } from "../../pod-faults/drivers/select-pods.js";
 
 /** `key` identifies one injection. */
 export type AgentRequest =
@@ -40,8 +40,7 @@ export async function servePodAgent(kubeconfig: string): Promise<void> {
 
   const handle = async (request: AgentRequest): Promise<string> => {
     if (request.verb === "exec") return await localPods(host).exec(...request.args);
-    const fault = faults.get(request.key) ?? request.fault;
-    faults.set(request.key, fault);
+    const fault = getOrInsert(faults, request.key, () => request.fault);
     await handlerOf(fault)[request.verb](fault);
     return "";
   };

@@ -1,16 +1,18 @@
 // Faults on the pods of a Compose lab. An agent in each node's container (pod-agent.ts) injects them as a namespaces lab does.
 //
 // Owns:  the `docker exec` of each agent, from its first use until this process or the node exits.
+
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
+import { getOrInsert } from "@lenj/base";
 import type { ApiClient } from "@lenj/client";
 import type { Fault, PodSelection } from "@lenj/faults";
 import type { corev1 } from "@lenj/proto/k8s";
 import { LabError } from "../../../api/errors.js";
 import { type ObjectFaultHandlers, PartialChangeError } from "../../backend.js";
-import { mapInjectors } from "../../pods/drivers/injectors.js";
-import { readPod } from "../../pods/drivers/running-pod.js";
-import { selectPods } from "../../pods/drivers/select-pods.js";
+import { mapInjectors } from "../../pod-faults/drivers/injectors.js";
+import { readPod } from "../../pod-faults/drivers/running-pod.js";
+import { selectPods } from "../../pod-faults/drivers/select-pods.js";
 import { type Container, isNode } from "../status.js";
 import type { ContainerEngine } from "./engine.js";
 import type { AgentMessage, AgentRequest } from "./pod-agent.js";
@@ -73,9 +75,7 @@ export class PodAgents {
   #agentOf({ metadata, spec }: corev1.Pod, nodes: ReadonlyMap<string, Container>): Agent {
     const node = nodes.get(spec?.nodeName ?? "");
     if (node === undefined) throw new Error(`Pod ${metadata?.name} is not on a running node of the lab`);
-    const agent = this.#agents.get(node.Id) ?? new Agent(node, () => this.#agents.delete(node.Id));
-    this.#agents.set(node.Id, agent);
-    return agent;
+    return getOrInsert(this.#agents, node.Id, () => new Agent(node, () => this.#agents.delete(node.Id)));
   }
 }
 

@@ -6,6 +6,7 @@
 // L2. State that outlives the supervisor is under the state directory; nothing else needs to be known to start again.
 
 import { mkdirSync } from "node:fs";
+import { defined } from "@lenj/base";
 import { sizeOf } from "@lenj/node-autoscaler/groups";
 import type { EventLog } from "../../../events/drivers/event-log.js";
 import { nodeArgs, ownProgram } from "../../../host/drivers/own-programs.js";
@@ -154,8 +155,7 @@ export class Supervisor extends LabSupervisor {
     const directory = `${this.paths.hosts}/${host.name}`;
     const group = nodesOf(this.config).find(({ name }) => name === host.name)?.group;
     const limits = {
-      ...(this.config.nodeMemoryBytes === undefined ? {} : { memoryBytes: this.config.nodeMemoryBytes }),
-      ...(this.config.nodeCPUs === undefined ? {} : { cpus: this.config.nodeCPUs }),
+      ...defined({ memoryBytes: this.config.nodeMemoryBytes, cpus: this.config.nodeCPUs }),
       ...(group === undefined ? {} : sizeOf(group)),
     };
     for (const name of ["runtime", "kubelet", "manifests", "log/pods"]) mkdirSync(`${directory}/${name}`, { recursive: true });

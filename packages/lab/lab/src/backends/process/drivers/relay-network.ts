@@ -1,9 +1,11 @@
 // The network of a process lab. Each host reaches each server through a relay of its own on 127.0.0.1, which applies the faults between them.
 //
 // Owns:  the relays and their connections; close() ends them.
+
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { setTimeout } from "node:timers/promises";
+import { getOrInsert } from "@lenj/base";
 import type { LinkQuality } from "@lenj/faults";
 import type { Host } from "../../../topology/spec.js";
 import type { HostFlow } from "../../namespaces/network/host-flows.js";
@@ -126,8 +128,7 @@ export class RelayNetwork implements LabNetwork {
   #path(from: string, to: string): Path {
     const key = keyOf(from, to);
     const ends = from === to ? [] : [from, to];
-    const flow = this.#flows.get(key) ?? { from, to, bytes: 0 };
-    this.#flows.set(key, flow);
+    const flow = getOrInsert(this.#flows, key, () => ({ from, to, bytes: 0 }));
     const isBlocked = (): boolean => this.#cuts.has(key) || ends.some((host) => this.unplugged.has(host));
     return {
       isBlocked,

@@ -5,10 +5,12 @@
 // K1. Every stream hears exactly once that it is over, whoever ended it.
 // K2. What is written before the server has answered waits in memory.
 // K3. A server that says nothing, to a PING neither, is given up. Without streams nobody asks.
+
 import type { Socket } from "node:net";
 import type { Timer } from "@lenj/base";
 import type { ConnectionOptions } from "../../../client-port.js";
 import type { RpcStatus } from "../../../port.js";
+import { grpcStatus } from "../../../status.js";
 import { ControlFrames } from "../control-frames.js";
 import { FrameReader, type FrameSink } from "../frame-reader.js";
 import {
@@ -31,7 +33,7 @@ import { Output } from "../output.js";
 import { ReceiveRoom, type ReceiveSide } from "../receive-room.js";
 import { Sender, type SendSide } from "../sender.js";
 import { applySettings } from "../settings.js";
-import { StatusError, statusCode } from "../status.js";
+import { StatusError } from "../status.js";
 import { connectTo } from "./connect.js";
 import type { ResponseHead } from "./response-head.js";
 
@@ -80,7 +82,7 @@ export class ClientConnection implements FrameSink {
     this.#control = new ControlFrames(this.#output, () => this.flushSoon());
     this.room = new ReceiveRoom(this.#control);
     this.#heardMs = clock.monotonicMs();
-    this.#timer = clock.after(connectTimeoutMs, () => this.#fail(statusCode.unavailable, `no response from ${target}`));
+    this.#timer = clock.after(connectTimeoutMs, () => this.#fail(grpcStatus.UNAVAILABLE, `no response from ${target}`));
     this.#output.payload(preface);
     this.#control.settings([
       [setting.enablePush, 0],
@@ -91,8 +93,8 @@ export class ClientConnection implements FrameSink {
       this.#isConnected = true;
     });
     this.#socket.on("error", (error: NodeJS.ErrnoException) => this.#onSocketError(error));
-    this.#socket.on("end", () => this.#fail(statusCode.unavailable, "connection closed"));
-    this.#socket.on("close", () => this.#fail(statusCode.unavailable, "connection closed"));
+    this.#socket.on("end", () => this.#fail(grpcStatus.UNAVAILABLE, "connection closed"));
+    this.#socket.on("close", () => this.#fail(grpcStatus.UNAVAILABLE, "connection closed"));
     this.#socket.on("drain", () => {
       this.sender.pump();
       this.flush();
@@ -169,7 +171,7 @@ export class ClientConnection implements FrameSink {
   }
 
   close(): void {
-    this.#fail(statusCode.cancelled, "closed");
+    this.#fail(grpcStatus.CANCELLED, "closed");
   }
 
   onFrame(type: number, flags: number, id: number, bytes: Buffer, start: number, end: number): boolean {
@@ -217,7 +219,7 @@ export class ClientConnection implements FrameSink {
       this.#frames.read(chunk, this);
     } catch (error) {
       // Who has not even begun to speak HTTP/2 is no server of ours.
-      this.#fail(this.#hasSettings ? statusCode.internal : statusCode.unavailable, (error as Error).message);
+      this.#fail(this.#hasSettings ? grpcStatus.INTERNAL : grpcStatus.UNAVAILABLE, (error as Error).message);
     }
     this.flush();
   }
@@ -275,7 +277,7 @@ export class ClientConnection implements FrameSink {
     const side = this.#streams.get(id);
     if (side === undefined) return;
     const code = end - start === 4 ? uint32(bytes, start) : errorCode.internalError;
-    const status = code === errorCode.cancel ? statusCode.cancelled : statusCode.unavailable;
+    const status = code === errorCode.cancel ? grpcStatus.CANCELLED : grpcStatus.UNAVAILABLE;
     this.#over(side, { code: status, details: `stream was reset with code ${code}` }, code === errorCode.refusedStream);
   }
 
@@ -283,13 +285,13 @@ export class ClientConnection implements FrameSink {
   #onGoAway(bytes: Buffer, start: number, end: number): void {
     const lastID = end - start < 8 ? 0 : uint31(bytes, start);
     for (const side of [...this.#streams.values()])
-      if (side.id > lastID) this.#over(side, { code: statusCode.unavailable, details: "server is going away" }, true);
+      if (side.id > lastID) this.#over(side, { code: grpcStatus.UNAVAILABLE, details: "server is going away" }, true);
     this.leave();
   }
 
   #onSocketError({ message, code }: NodeJS.ErrnoException): void {
     this.#isRefused = code === "ECONNREFUSED";
-    this.#fail(statusCode.unavailable, message);
+    this.#fail(grpcStatus.UNAVAILABLE, message);
   }
 
   #watchLife(): void {
@@ -297,7 +299,7 @@ export class ClientConnection implements FrameSink {
     if (this.#streams.size === 0) this.#heardMs = clock.monotonicMs();
     const silentMs = clock.monotonicMs() - this.#heardMs;
     if (silentMs >= keepAlive.timeMs && this.#isAsked) {
-      this.#fail(statusCode.unavailable, `no ping response from ${target}`);
+      this.#fail(grpcStatus.UNAVAILABLE, `no ping response from ${target}`);
       return;
     }
     if (silentMs >= keepAlive.timeMs) {

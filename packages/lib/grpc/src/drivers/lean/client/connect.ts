@@ -1,6 +1,6 @@
 import { connect as connectPlain, type Socket } from "node:net";
 import { connect as connectTLS } from "node:tls";
-import { clientSecureContext, slowHandshakes } from "@lenj/base";
+import { clientSecureContext, defined, slowHandshakes } from "@lenj/base";
 import type { ClientTLS } from "../../../client-port.js";
 
 /** Of all connections: what is read leaves it before anything else is read. */
@@ -37,8 +37,7 @@ export function connectTo(target: string, tls: ClientTLS | undefined, onBytes: (
     // tls.connect() documents `onread`, but @types/node 20 declares it for net.connect() only.
     ...({ onread } as object),
     secureContext: clientSecureContext(tls),
-    ...(serverName === undefined ? {} : { servername: serverName }),
-    ...(checkServerIdentity === undefined ? {} : { checkServerIdentity }),
+    ...defined({ servername: serverName, checkServerIdentity }),
     ...(isUnverified === true ? { rejectUnauthorized: false } : {}),
   });
   socket.setNoDelay(true);

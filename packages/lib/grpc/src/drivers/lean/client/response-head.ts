@@ -1,6 +1,7 @@
 // What a server says about a call in its headers and trailers.
+
 import type { RpcStatus } from "../../../port.js";
-import { statusCode } from "../status.js";
+import { grpcStatus } from "../../../status.js";
 
 const noMetadata: ReadonlyMap<string, Buffer> = new Map();
 
@@ -25,7 +26,7 @@ export class ResponseHead {
   /** At the stream's end. */
   status(): RpcStatus {
     if (this.#grpcStatus !== undefined) return { code: Number(this.#grpcStatus), details: this.#details };
-    const { unavailable, unknown } = statusCode;
+    const { UNAVAILABLE: unavailable, UNKNOWN: unknown } = grpcStatus;
     // As gRPC maps HTTP's answers of those who are between a client and its server.
     const code = ["429", "502", "503", "504"].includes(this.#httpStatus) ? unavailable : unknown;
     if (this.#httpStatus !== "200") return { code, details: `Received HTTP status code ${this.#httpStatus}` };

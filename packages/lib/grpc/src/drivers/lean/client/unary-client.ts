@@ -7,12 +7,12 @@
 
 import { CallError, type CallHeaders, type UnaryCaller, type UnaryCallOptions } from "../../../client-port.js";
 import type { RpcStatus } from "../../../port.js";
+import { grpcStatus } from "../../../status.js";
 import { Deadlines } from "../deadlines.js";
 import { encodeFields } from "../hpack/encoder.js";
 import { streamWindowBytes } from "../limits.js";
 import { MessageReader } from "../message-reader.js";
 import { SendSide } from "../sender.js";
-import { statusCode } from "../status.js";
 import { ClientConnection, type ClientConnectionOptions, type ClientSide } from "./client-connection.js";
 import { kept } from "./connect.js";
 import { requestBlock } from "./request-block.js";
@@ -22,7 +22,7 @@ export type UnaryClientOptions = ClientConnectionOptions;
 
 /** Header blocks remembered: one for each method and deadline that are in use. */
 const blocksMax = 256;
-const noAnswer: RpcStatus = { code: statusCode.internal, details: "the call ended without a response" };
+const noAnswer: RpcStatus = { code: grpcStatus.INTERNAL, details: "the call ended without a response" };
 
 export class UnaryClient implements UnaryCaller {
   #connection: ClientConnection | undefined;
@@ -38,7 +38,7 @@ export class UnaryClient implements UnaryCaller {
     this.#deadlines = new Deadlines(
       options.clock,
       () => this.#calls,
-      (call) => call.stop({ code: statusCode.deadlineExceeded, details: "Deadline exceeded" }),
+      (call) => call.stop({ code: grpcStatus.DEADLINE_EXCEEDED, details: "Deadline exceeded" }),
     );
   }
 
@@ -55,7 +55,7 @@ export class UnaryClient implements UnaryCaller {
         return await this.#callOn(connection, path, message, { ...options, timeoutMs: endMs - this.options.clock.monotonicMs() });
       } catch (error) {
         const isTurnedAway =
-          error instanceof CallError && error.isUnseen && error.code === statusCode.unavailable && connection.wasConnected;
+          error instanceof CallError && error.isUnseen && error.code === grpcStatus.UNAVAILABLE && connection.wasConnected;
         if (!isTurnedAway || isAgain || this.#isClosed || this.#onDone !== undefined) throw error;
       }
     }
@@ -63,9 +63,9 @@ export class UnaryClient implements UnaryCaller {
 
   #callOn(connection: ClientConnection, path: string, message: Buffer, options: UnaryCallOptions): Promise<Buffer> {
     const { timeoutMs, signal, headers } = options;
-    if (timeoutMs <= 0) return Promise.reject(new CallError(statusCode.deadlineExceeded, "Deadline exceeded", true));
+    if (timeoutMs <= 0) return Promise.reject(new CallError(grpcStatus.DEADLINE_EXCEEDED, "Deadline exceeded", true));
     return new Promise((resolve, reject) => {
-      const onAbort = (): void => call.stop({ code: statusCode.cancelled, details: "cancelled" });
+      const onAbort = (): void => call.stop({ code: grpcStatus.CANCELLED, details: "cancelled" });
       const call = new UnaryCall(connection, (answer, error) => {
         signal?.removeEventListener("abort", onAbort);
         this.#calls.delete(call);
@@ -104,8 +104,8 @@ export class UnaryClient implements UnaryCaller {
   }
 
   #connect(): ClientConnection {
-    if (this.#onDone !== undefined) throw new CallError(statusCode.unavailable, "switched to another server", true);
-    if (this.#isClosed) throw new CallError(statusCode.cancelled, "closed", true);
+    if (this.#onDone !== undefined) throw new CallError(grpcStatus.UNAVAILABLE, "switched to another server", true);
+    if (this.#isClosed) throw new CallError(grpcStatus.CANCELLED, "closed", true);
     if (this.#connection === undefined || this.#connection.isLeaving) this.#connection = new ClientConnection(this.options);
     return this.#connection;
   }
@@ -164,8 +164,8 @@ class UnaryCall extends SendSide implements ClientSide {
   }
 
   onOver(status: RpcStatus, isUnseen: boolean): void {
-    const { code, details } = status.code === statusCode.ok && this.#answer === undefined ? noAnswer : status;
-    if (code === statusCode.ok) this.onDone(this.#answer, undefined);
+    const { code, details } = status.code === grpcStatus.OK && this.#answer === undefined ? noAnswer : status;
+    if (code === grpcStatus.OK) this.onDone(this.#answer, undefined);
     else this.onDone(undefined, new CallError(code, details, isUnseen, this.head.binary));
   }
 

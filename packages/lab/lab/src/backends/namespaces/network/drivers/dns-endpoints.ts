@@ -1,5 +1,5 @@
 // Sends questions of pods only to the replicas of cluster DNS that answer.
-import { type Clock, delay, type Logger } from "@lenj/base";
+import { type Clock, type Logger, pause } from "@lenj/base";
 import { type ApiClient, resources } from "@lenj/client";
 import type { discoveryv1 } from "@lenj/proto/k8s";
 import { readPage } from "../../../../status/drivers/read-page.js";
@@ -29,7 +29,7 @@ export async function keepDNSEndpoints(
         if (!signal.aborted) logger.debug("The endpoints of cluster DNS stay as they are", { error });
       }
     }
-    await delay(clock, lookMs, signal).catch(() => undefined);
+    await pause(clock, lookMs, signal);
   }
 }
 

@@ -2,7 +2,9 @@
 //
 // The listeners are made by `lenj up` in the machine's network namespace and handed over with their file descriptors;
 // a socket stays in the namespace it was made in, so accepting here still means the machine's 127.0.0.1.
+
 import { connect, type Server, type Socket } from "node:net";
+import { closerOf } from "@lenj/base";
 
 export interface RelayTarget {
   readonly address: string;
@@ -11,19 +13,11 @@ export interface RelayTarget {
 
 /** Forwards every connection of `server` to where `locate` says then. Returns a function that ends the listener and its connections. */
 export function relay(server: Server, locate: () => RelayTarget | Promise<RelayTarget>): () => void {
-  const sockets = new Set<Socket>();
-  const own = (socket: Socket): void => {
-    sockets.add(socket);
-    socket.once("close", () => sockets.delete(socket));
-  };
-  const forward = (inside: Socket, target: RelayTarget): void => {
-    const outside = connect({ host: target.address, port: target.port, noDelay: true });
-    own(outside);
-    join(inside, outside);
-  };
+  // Each connection takes the one that it is joined with along.
+  const close = closerOf(server);
+  const forward = (inside: Socket, { address, port }: RelayTarget): void => join(inside, connect({ host: address, port, noDelay: true }));
   server.on("connection", (inside: Socket) => {
     inside.setNoDelay(true);
-    own(inside);
     inside.on("error", () => inside.destroy());
     const target = locate();
     if (!(target instanceof Promise)) forward(inside, target);
@@ -33,10 +27,7 @@ export function relay(server: Server, locate: () => RelayTarget | Promise<RelayT
         () => inside.destroy(),
       );
   });
-  return () => {
-    server.close();
-    for (const socket of sockets) socket.destroy();
-  };
+  return () => void close();
 }
 
 /** Passes on what either says to the other, until one goes away; what went wrong is for the two ends to say. */

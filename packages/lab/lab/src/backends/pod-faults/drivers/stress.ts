@@ -41,9 +41,7 @@ async function startWorker(pod: RunningPod, { id, name, main }: RunningContainer
   const child = spawnProgram(assembleStressor(architecture(), place, workload), { hasInput: true });
   undo.watch(child, () => child.stdin?.end());
   let reports = "";
-  child.stdout?.on("data", (chunk: Buffer) => {
-    reports += chunk;
-  });
+  child.stdout?.on("data", (chunk: Buffer) => (reports += chunk));
   await confirm("the stress to begin", () => reports.includes(stressorReports.working) || child.stdout?.readableEnded === true);
   // A worker that joined and then vanished has met the OOM killer, which is an effect of the fault.
   if (!reports.includes(stressorReports.joined)) throw new Error(`cannot join the cgroups of container ${name}`);

@@ -8,7 +8,7 @@ import { once } from "node:events";
 import { mkdirSync } from "node:fs";
 import { createServer } from "node:net";
 import { dirname } from "node:path";
-import { attempt, KeyedLock } from "@lenj/base";
+import { attempt, getOrInsert, KeyedLock } from "@lenj/base";
 import { execGateOf } from "@lenj/runtime/faults";
 import { syscallNumber } from "@lenj/syscalls";
 import {
@@ -74,8 +74,7 @@ const lock = new KeyedLock();
 /** Resolves when every thread of the container is traced. */
 export function observe(pod: RunningPod, container: RunningContainer, observer: Observer, undo: Undo): Promise<void> {
   return lock.run(container.id, async () => {
-    const tracer = tracers.get(container.id) ?? new Tracer(container);
-    tracers.set(container.id, tracer);
+    const tracer = getOrInsert(tracers, container.id, () => new Tracer(container));
     tracer.observers.add(observer);
     undo.endsWhen(() => tracer.undo.isOver);
     undo.add(() =>

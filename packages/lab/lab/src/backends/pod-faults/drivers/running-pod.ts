@@ -1,5 +1,7 @@
 // Finds a pod's processes and namespaces, through the api-server and the CRI of its node.
-import { Client, credentials, type MethodDefinition } from "@grpc/grpc-js";
+
+import { Client, credentials, type MethodDefinition, type ServiceError } from "@grpc/grpc-js";
+import { resultOf } from "@lenj/base";
 import { type ApiClient, isNotFound, resources } from "@lenj/client";
 import { parsePodTarget } from "@lenj/faults";
 import { ContainerState, RuntimeServiceService as cri, PodSandboxState } from "@lenj/proto/cri";
@@ -41,16 +43,10 @@ function call<Request, Response>(
   const options = { "grpc.enable_channelz": 0, "grpc.enable_http_proxy": 0, "grpc.use_local_subchannel_pool": 1 };
   const client = new Client(`unix:${socket}`, credentials.createInsecure(), options);
   const { path, requestSerialize, responseDeserialize } = method;
-  return new Promise<Response>((resolve, reject) => {
-    client.makeUnaryRequest(
-      path,
-      requestSerialize,
-      responseDeserialize,
-      request,
-      { deadline: Date.now() + callMsMax },
-      (error, response) => (error === null ? resolve(response as Response) : reject(new Error(`container runtime: ${error.details}`))),
-    );
-  }).finally(() => client.close());
+  const limit = { deadline: Date.now() + callMsMax };
+  return resultOf<Response>((done) => client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, limit, done))
+    .catch((error: ServiceError) => Promise.reject(new Error(`container runtime: ${error.details}`)))
+    .finally(() => client.close());
 }
 
 /** Lenj's runtime, containerd and CRI-O all report the PID this way. */
