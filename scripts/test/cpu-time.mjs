@@ -30,10 +30,7 @@ export class CPUMeter {
 
   #sample() {
     const [before, now] = [this.#processes, new Map()];
-    for (const pid of readdirSync("/proc").filter((name) => /^\d+$/.test(name))) {
-      if (before.has(pid) && before.get(pid).worker === undefined && before.get(pid).isSettled) now.set(pid, before.get(pid));
-      else this.#observe(pid, before.get(pid), now);
-    }
+    for (const pid of readdirSync("/proc").filter((name) => /^\d+$/.test(name))) this.#observe(pid, before, now);
     const isCounted = ({ parent }) => before.get(parent)?.worker !== undefined && (now.has(parent) || isCounted(before.get(parent)));
     for (const [pid, one] of before)
       if (one.worker !== undefined && !now.has(pid) && !isCounted(one))
@@ -41,10 +38,15 @@ export class CPUMeter {
     this.#processes = now;
   }
 
-  #observe(pid, known, now) {
+  #observe(pid, before, now) {
+    const known = before.get(pid);
+    if (known?.isSettled && known.worker === undefined) now.set(pid, known);
+    if (now.has(pid)) return;
     try {
       const fields = readFileSync(`/proc/${pid}/stat`, "latin1").split(") ").at(-1).split(" ");
       const [parent, ticks] = [fields[1], fields.slice(11, 15).reduce((sum, field) => sum + Number(field), 0)];
+      // A lab's processes have no marker, and may be listed before their parent.
+      this.#observe(parent, before, now);
       const worker = known?.worker ?? this.#workerOf(pid) ?? now.get(parent)?.worker;
       // A process may have been seen between its fork and its exec.
       now.set(pid, { worker, parent, ticks, isSettled: known !== undefined });
