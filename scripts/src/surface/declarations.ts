@@ -18,9 +18,11 @@ export interface Declaration {
   readonly typeParameterCount: number;
   /** The public members of a class or interface, without inherited ones. */
   readonly members: readonly Member[];
-  /** The declaring statement and the text of its file. Absent for a namespace, or a name from another project. */
-  readonly source?: { readonly node: Node; readonly text: string };
+  /** The declaring statement, the text of its file, and what a name means there. Absent for a namespace, or a name from another project. */
+  readonly source?: { readonly node: Node; readonly text: string; readonly lookUp: LookUp };
 }
+
+type LookUp = (name: string) => Declaration | undefined;
 
 const opaque: Declaration = { isValue: false, isType: false, typeParameterCount: 0, members: [] };
 const cache = new Map<string, Map<string, Declaration>>();
@@ -41,7 +43,7 @@ export function exportsOf(file: string): ReadonlyMap<string, Declaration> {
       const found = statement.specifiers.find((specifier) => specifier.local.name === name);
       if (found?.type === "ImportSpecifier") return from(statement.source.value).get(nameOf(found.imported));
     }
-    return body.flatMap((statement) => declared(statement, text)).find(([each]) => each === name)?.[1];
+    return body.flatMap((statement) => declared(statement, text, local)).find(([each]) => each === name)?.[1];
   };
   const add = (name: string, found: Declaration, isTypeOnly: boolean): void => {
     const { isValue, isType } = exported.get(name) ?? opaque;
@@ -51,7 +53,7 @@ export function exportsOf(file: string): ReadonlyMap<string, Declaration> {
     if (statement.type === "ExportAllDeclaration")
       for (const [name, found] of from(statement.source.value)) add(name, found, statement.exportKind === "type");
     if (statement.type !== "ExportNamedDeclaration") continue;
-    for (const [name, found] of declared(statement, text)) add(name, found, false);
+    for (const [name, found] of declared(statement, text, local)) add(name, found, false);
     for (const specifier of statement.specifiers) {
       const isNamed = specifier.type === "ExportSpecifier";
       const own = isNamed ? specifier.local.name : "";
@@ -67,9 +69,9 @@ function resolve(file: string, specifier: string): string {
   return path.replace(/\.js$/, ".d.ts");
 }
 
-function declared(statement: Statement, text: string): [string, Declaration][] {
+function declared(statement: Statement, text: string, lookUp: LookUp): [string, Declaration][] {
   const node = statement.type === "ExportNamedDeclaration" ? statement.declaration : statement;
-  const source = { node: statement, text };
+  const source = { node: statement, text, lookUp };
   switch (node?.type) {
     case "VariableDeclaration":
       return node.declarations.map(({ id }) => [nameOf(id), { ...opaque, isValue: true, source }]);

@@ -295,5 +295,7 @@ export class Cluster implements AsyncDisposable {
 }
 
 function millis(duration: Duration): number {
-  return typeof duration === "number" ? duration : Number(parseDurationNs(duration)) / 1e6;
+  const ms = typeof duration === "number" ? duration : Number(parseDurationNs(duration)) / 1e6;
+  if (Number.isNaN(ms)) throw new RangeError("A duration must be a number of milliseconds, or text such as 5s, but is NaN");
+  return ms;
 }

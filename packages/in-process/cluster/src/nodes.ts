@@ -13,7 +13,7 @@ export interface NodeSettings {
   /** Default: "node-1", "node-2", and so on. */
   readonly name?: string;
   readonly labels?: Readonly<Record<string, string>>;
-  /** Default: 4 CPUs, 8 GiB, 110 pods. */
+  /** Default: 4 CPUs, 8 GiB, 110 pods. If it is given, it must have both `cpu` and `memory`: the node has none of what is left out. */
   readonly capacity?: Readonly<Record<string, string>>;
   readonly taints?: readonly corev1.Taint[];
 }

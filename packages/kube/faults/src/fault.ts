@@ -16,7 +16,7 @@ type Traffic = { from?: string; direction?: (typeof directions)[number] };
 /** A comma-separated list of container names. */
 type Containers = { container?: string };
 
-/** The parameters of each fault. descriptors.ts documents them. */
+/** The parameters of each fault. The reference of experiment files describes them. */
 interface ParametersByType extends ApiFaultParameters {
   kill: { signal?: (typeof signals)[number]; hold?: boolean; deletePod?: boolean } & Containers;
   pause: { hold?: boolean } & Containers;

@@ -40,6 +40,15 @@ describe("an experiment on the in-process backend", () => {
     expect(code).toBe(1);
   }, 120_000);
 
+  it("is inconclusive when a check's selector matches nothing, unless it expects that", async () => {
+    const probe = (cel: string) => runText(`probes: [{ name: a, objects: pods, selector: app=wbe, cel: "${cel}" }]`);
+    expect(await probe("objects.all(pod, pod.status.phase == 'Running')")).toMatchObject({
+      code: 2,
+      stdout: expect.stringContaining("UNPROVEN: a check saw no pods with app=wbe in the namespace default"),
+    });
+    expect((await probe("size(objects) == 0")).code).toBe(0);
+  }, 120_000);
+
   it.each([
     ["faults: [{ at: 0, loss: node-1, percent: 5% }]", "the in-process backend does not support the loss fault"],
     ["faults: [{ at: 0, power-off: node-1, graceful: true }]", "does not support a graceful power-off"],

@@ -60,7 +60,7 @@ describeNeeding(["downloads", "git"], "an installed package", () => {
     expect(run(process.execPath, "--test", "a.node.mjs")).toMatch(/pass 1/);
   }, 300_000);
 
-  it("loads every public entry from a module, with types that need no other package, and recognizes the errors of one package in another", () => {
+  it("loads every public entry from a module, compiles its types and examples without other packages, and recognizes the errors of one package in another", () => {
     writeFileSync(
       `${folder}/entries.mjs`,
       `import "@lenj/client/testing";
@@ -72,10 +72,16 @@ describeNeeding(["downloads", "git"], "an installed package", () => {
       console.log(client.isNotFound(error), sdk.isNotFound(error), sdk.isConflict(error), typeof sdk.Client.of);`,
     );
     expect(run(process.execPath, "entries.mjs")).toBe("true true false function\n");
+    const inline = 'declare const cluster: import("@lenj/cluster").Cluster; cluster.apply({ kind: "ConfigMap", data: { a: "b" } });';
     const entries = ["client", "client/testing", "cluster", "sdk"].map((name, index) => `export * as entry${index} from "@lenj/${name}";`);
-    writeFileSync(`${folder}/types.mts`, entries.join("\n"));
+    writeFileSync(`${folder}/types.mts`, [...entries, inline].join("\n"));
+    const examples = ["client", "sdk"].map((name) => {
+      const [, example] = /```ts\n(.*?)```/s.exec(readFileSync(`${folder}/node_modules/@lenj/${name}/README.md`, "utf8")) ?? [];
+      writeFileSync(`${folder}/${name}.mts`, example ?? "The README has no example");
+      return `${name}.mts`;
+    });
     const types = ["--types", "node", "--typeRoots", `${repository}node_modules/@types`];
-    run(`${repository}node_modules/.bin/tsc`, "--noEmit", "--strict", "--module", "nodenext", ...types, "types.mts");
+    run(`${repository}node_modules/.bin/tsc`, "--noEmit", "--strict", "--module", "nodenext", ...types, "types.mts", ...examples);
   }, 120_000);
 
   it("has the checkout's bundles, and keeps a code cache beside them", () => {

@@ -4,6 +4,7 @@ import type { ClientConfig } from "../config/client-config.js";
 import type { DiscoveryClient } from "../discovery/discovery.js";
 import { Failover, type FailoverOptions, type Transport } from "../failover.js";
 import { InterceptedClient } from "../interceptor.js";
+import type { StoredApiClient } from "../stored.js";
 import { type RenewedToken, withRenewedToken } from "../token-client.js";
 import type { ActingUser } from "./grpc/grpc-api-client.js";
 import type { TokenSource } from "./token-source.js";
@@ -17,7 +18,7 @@ import type { TokenSource } from "./token-source.js";
 export async function createApiClient(
   config: ClientConfig,
   options: Partial<Pick<FailoverOptions, "clock" | "logger" | "onRequest">> = {},
-): Promise<TypedApiClient> {
+): Promise<TypedApiClient & StoredApiClient> {
   const { clock = new SystemClock(), logger, onRequest } = options;
   const { grpcServer, server } = config;
   const transports: Transport[] = [];
@@ -28,7 +29,10 @@ export async function createApiClient(
   }
   const { RestApiClient } = await import("./rest/rest-api-client.js");
   transports.push({ name: "REST", client: new RestApiClient(config, clock) });
-  return new InterceptedClient(new Failover({ transports, server, clock, onRequest, ...(logger !== undefined && { logger }) }));
+  const client: ApiClient = new InterceptedClient(
+    new Failover({ transports, server, clock, onRequest, ...(logger !== undefined && { logger }) }),
+  );
+  return client;
 }
 
 /** Creates a client for API discovery, which always uses REST and connects on its first call. The caller must close it. */
@@ -75,7 +79,8 @@ export async function createTokenClients(
     clientOf: (tokens) => {
       const client = withRenewedToken(tokens, (token) => {
         const transports = shared.map(({ name, client }) => ({ name, client: client.withToken(token) }));
-        return new InterceptedClient(new Failover({ transports, server, clock, onRequest }));
+        const client: ApiClient = new InterceptedClient(new Failover({ transports, server, clock, onRequest }));
+        return client;
       });
       made.push(client);
       return client;

@@ -34,7 +34,9 @@ const subjects = {
   objects: shape(
     {
       fields: {
-        objects: matching("a kind such as pods", /^[\w.-]+$/).optional("The expression's list `objects`."),
+        objects: matching("a kind such as pods", /^[\w.-]+$/).optional(
+          "The expression's list `objects`. If it is always empty, the run is INCONCLUSIVE, unless the expression takes `size(objects)`.",
+        ),
         selector: labelSelector.optional("A label selector for `objects`."),
       },
     },

@@ -48,7 +48,12 @@ import {
   ValueType,
 } from "./format/index.js";
 
-const cpusMax = 64;
+const ranges: Readonly<Record<string, [min: number, max: number]>> = {
+  cpu: [1, 64],
+  port: [1, 65_535],
+  code: [200, 999],
+  setCode: [200, 999],
+};
 const allSpellings = [...spellings, ...deprecatedSpellings];
 
 const asText = (parameter: Parameter): ValueType<ParameterValue> =>
@@ -64,7 +69,7 @@ const typeOfUnit: Readonly<Partial<Record<Unit, (parameter: Parameter) => Pick<V
   percent: () => percent,
   bitrate: () => bitsPerSecond,
   bytes: ({ name }) => (name === "burst" || name === "queue" ? bufferBytes : bytes),
-  count: ({ name }) => integer(1, name === "cpu" ? cpusMax : Number.MAX_SAFE_INTEGER),
+  count: ({ name }) => integer(...(ranges[name] ?? [1, Number.MAX_SAFE_INTEGER])),
   flag: () => flag,
   choice: ({ choices = [] }) => oneOf(choices),
 };

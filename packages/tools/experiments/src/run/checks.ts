@@ -11,6 +11,7 @@ const quotedLengthMax = 100;
 
 export class Checks {
   #served: readonly ServedResource[] = [];
+  readonly #hasSeenObjects = new Map<Check<"cel">, boolean>();
 
   constructor(readonly ports: RunPorts) {}
 
@@ -22,6 +23,16 @@ export class Checks {
   /** Rejects with the reason unless the check passes. */
   perform(check: Check, signal: AbortSignal): Promise<void> {
     return withTimeout(this.ports.clock, check.timeoutMs, signal, (own) => this.#perform(check, own));
+  }
+
+  /** Of the checks whose list was always empty. An expression that takes its size may expect that. */
+  describeBlindChecks(): string[] {
+    return [...this.#hasSeenObjects]
+      .filter(([{ expression }, hasSeen]) => !hasSeen && !/size\(\s*objects|objects\.size\(/.test(expression))
+      .map(
+        ([{ resource, selector, namespace }]) =>
+          `a check saw no ${resource}${selector ? ` with ${selector}` : ""} in the namespace ${namespace}`,
+      );
   }
 
   async #perform(check: Check, signal: AbortSignal): Promise<void> {
@@ -51,12 +62,15 @@ export class Checks {
     }
   }
 
-  async #evaluate({ expression, resource: kind, name, selector = "", namespace }: Check<"cel">, signal: AbortSignal): Promise<void> {
+  async #evaluate(check: Check<"cel">, signal: AbortSignal): Promise<void> {
+    const { expression, resource: kind, name, selector = "", namespace } = check;
     const { client } = this.ports;
     const resource = await this.#findResource(kind.toLowerCase());
     const scope = resource.namespaced ? { namespace } : {};
-    if (name !== undefined) compileCondition(expression, "object")(await client.get(resource, { ...scope, name }, { signal }));
-    else compileCondition(expression, "objects")((await client.list(resource, { ...scope, labelSelector: selector, signal })).items);
+    if (name !== undefined) return compileCondition(expression, "object")(await client.get(resource, { ...scope, name }, { signal }));
+    const { items } = await client.list(resource, { ...scope, labelSelector: selector, signal });
+    if (items.length > 0 || !this.#hasSeenObjects.has(check)) this.#hasSeenObjects.set(check, items.length > 0);
+    compileCondition(expression, "objects")(items);
   }
 
   /** A step may install a CRD, so an unknown kind is looked up again. */

@@ -145,7 +145,7 @@ export class Load {
       probesBefore: this.#probesOf("before").map(({ name }) => name),
       probesAfter: this.#probesOf("after").map(({ name }) => name),
       clients: clients.map(({ record }) => record),
-      deviations: clients.flatMap(({ failures }) => failures),
+      deviations: [...clients.flatMap(({ failures }) => failures), ...this.options.checks.describeBlindChecks()],
       logs: this.#clients.map((client) => ({ name: `client ${client.load.name}`, text: client.log() })),
     };
   }
