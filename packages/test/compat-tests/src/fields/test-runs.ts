@@ -55,7 +55,7 @@ export class TestRuns {
     settings ??= JSON.parse(
       execFileSync(process.execPath, ["node_modules/jest/bin/jest.js", "--showConfig"], { cwd: root, encoding: "utf8" }),
     );
-    const globalConfig = { ...settings?.globalConfig, testNamePattern: words.replace(/\W/g, "\\$&"), updateSnapshot: "none" };
+    const globalConfig = { ...settings?.globalConfig, testNamePattern: words.replace(/\W/g, "\\$&") };
     const timer = setTimeout(() => this.#worker.kill("SIGKILL"), runMsMax);
     this.#worker.send({
       path: inPackages(this.test),

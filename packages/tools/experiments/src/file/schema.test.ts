@@ -57,7 +57,8 @@ it.each(faultTypes)("accepts each parameter of %s, as the reader does", (type) =
   for (const scope of scopesOf(type)) {
     const target = { lab: "a", pod: "pod/n/a", "service account": "serviceaccount/n/a" }[scope];
     const all = parametersIn(scope, type).filter(({ example }) => example !== undefined);
-    const base = all.filter((one) => one.isRequired || one === all.find(({ isModifier }) => !isModifier));
+    const effect = all.find(({ name, isModifier }) => (type === "http-fault" ? name === "latency" : !isModifier));
+    const base = all.filter((one) => one.isRequired || one === effect);
     for (const given of [base, ...all.map((one) => [...base, one])]) {
       const values = given.map(({ name, example = "" }) => [name, /^\d+$/.test(example) ? Number(example) : example]);
       const value = { name: "x", duration: "9s", faults: [{ at: 0, [type]: target, ...Object.fromEntries(values) }] };
