@@ -49,7 +49,7 @@ export async function startNodes(plane: ControlPlane, sizes: RolloutSizes): Prom
       "--node-capacity=cpu=1000,memory=1000Gi,pods=110",
     ],
     ...[`--port=${await freePort()}`, `--healthz-port=${await freePort()}`, `--client-ca-file=${folder}/ca.crt`],
-    ...[`--tls-cert-file=${folder}/apiserver.crt`, `--tls-private-key-file=${folder}/apiserver.key`],
+    ...[`--tls-cert-file=${folder}/server.crt`, `--tls-private-key-file=${folder}/server.key`],
   ]);
   await until("the fake nodes have registered", stepMsMax, async () => (await plane.client.list(resources.nodes)).items.length === count);
   // The controller that gives nodes their addresses is not among those that are measured.
