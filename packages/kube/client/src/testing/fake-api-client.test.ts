@@ -91,3 +91,40 @@ describe("matchesLabelSelector()", () => {
     expect(matchesLabelSelector(selector, labels as unknown as Record<string, string>)).toBe(expected);
   });
 });
+
+describe("FakeApiClient's write options", () => {
+  const deployment = { metadata: key, spec: { replicas: 1, template: { spec: { containers: [] } } } };
+
+  it("stores nothing in a dry run", async () => {
+    const client = new FakeApiClient();
+    const dryRun = true;
+    expect(await client.create(resources.pods, pod("b"), { dryRun })).toMatchObject(pod("b"));
+    const [stored] = await client.seed(resources.pods, pod("a"));
+    const body = { metadata: { labels: { x: "1" } } };
+    expect(await client.update(resources.pods, pod("a", body), { dryRun })).toMatchObject(body);
+    expect(await client.patch(resources.pods, key, { type: "merge", body }, { dryRun })).toMatchObject(body);
+    await client.create(resources.pods, { metadata: key }, { subresource: "eviction", dryRun });
+    expect(client.objects(resources.pods)).toEqual([stored]);
+    await client.delete(resources.pods, key);
+    expect(client.objects(resources.pods)).toEqual([]);
+  });
+
+  it("changes only the replicas through scale", async () => {
+    const client = new FakeApiClient();
+    await client.seed(resources.deployments, deployment);
+    const subresource = "scale";
+    const scale = await client.get(resources.deployments, key, { subresource });
+    expect(scale).toMatchObject({ kind: "Scale", spec: { replicas: 1 } });
+    const scaled = { ...scale, spec: { replicas: 3 } };
+    expect(await client.update(resources.deployments, scaled, { subresource })).toMatchObject({ kind: "Scale", spec: { replicas: 3 } });
+    expect(await client.update(resources.deployments, scaled, { subresource }).catch(isConflict)).toBe(true);
+    await client.patch(resources.deployments, key, { type: "merge", body: { spec: { replicas: 4 } } }, { subresource });
+    expect(client.objects(resources.deployments)).toMatchObject([{ spec: { ...deployment.spec, replicas: 4 } }]);
+  });
+
+  it("creates an object by an apply", async () => {
+    const client = new FakeApiClient();
+    await client.patch(resources.deployments, key, { type: "apply", body: deployment });
+    expect(client.objects(resources.deployments)).toMatchObject([deployment]);
+  });
+});

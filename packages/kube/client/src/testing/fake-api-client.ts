@@ -4,15 +4,15 @@
 // F2. Watches see every change after their resource version in order; selectors turn leaving into DELETED and entering into ADDED.
 // F3. Deletion honours finalizers, pod grace periods, propagation policy and preconditions as the api-server does.
 // F4. Objects are copied on the way in and out: no caller shares memory with the store.
-// Validation, defaulting, admission and authorisation are not here.
 import { applyJSONPatch, type JSONValue } from "@lenj/apimachinery";
-import { BoundedQueue, type Clock, canonicalJSON } from "@lenj/base";
+import { BoundedQueue, type Clock, canonicalJSON, defined } from "@lenj/base";
 import { ManualClock } from "@lenj/base/testing";
 import type { metav1 } from "@lenj/proto/k8s";
 import type {
   ApiClient,
   CreateOptions,
   DeleteOptions,
+  GetOptions,
   GroupVersionResource,
   KubeObject,
   ListOptions,
@@ -41,7 +41,10 @@ export interface FakeApiClientOptions {
   readonly withoutWatchList?: boolean;
 }
 
-/** An `ApiClient` with its objects in memory, and without validation, defaulting or admission. `@lenj/cluster` has those. */
+/**
+ * An `ApiClient` with its objects in memory. It has no validation, defaulting, admission, authorization or schemas: a strategic patch guesses
+ * the keys of lists, and an apply merges like one, without field ownership. `@lenj/cluster` has all of those.
+ */
 export class FakeApiClient extends FaultyClient {
   readonly #objects: MemoryObjects;
 
@@ -93,6 +96,8 @@ class MemoryObjects implements ApiClient {
   #compactedRevision = 0;
   #revision = 0;
   #sequence = 0;
+  /** Of the write in progress. Writes do not wait, so there is only one. */
+  #isDryRun = false;
 
   constructor(
     readonly clock: Clock,
@@ -104,8 +109,8 @@ class MemoryObjects implements ApiClient {
     this.#history = [];
   }
 
-  async get<T extends KubeObject>(gvr: GroupVersionResource, key: ObjectKey): Promise<T> {
-    return structuredClone(this.#must(gvr, key)) as T;
+  async get<T extends KubeObject>(gvr: GroupVersionResource, key: ObjectKey, options: GetOptions = {}): Promise<T> {
+    return viewOf(this.#must(gvr, key), options.subresource) as T;
   }
 
   async list<T extends KubeObject>(gvr: GroupVersionResource, options: ListOptions = {}): Promise<ListResult<T>> {
@@ -136,6 +141,7 @@ class MemoryObjects implements ApiClient {
     object: T,
     options: CreateOptions = {},
   ): Promise<R> {
+    this.#isDryRun = options.dryRun === true;
     const namespace = options.namespace ?? object.metadata?.namespace;
     if (options.subresource !== undefined)
       return this.#createSubresource(gvr, object, { ...options, ...(namespace !== undefined && { namespace }) }) as R;
@@ -143,25 +149,31 @@ class MemoryObjects implements ApiClient {
   }
 
   async update<T extends KubeObject>(gvr: GroupVersionResource, object: T, options: WriteOptions = {}): Promise<T> {
-    return structuredClone(this.#replace(gvr, keyOf(object), structuredClone(object), options.subresource)) as T;
+    this.#isDryRun = options.dryRun === true;
+    return viewOf(this.#replace(gvr, keyOf(object), structuredClone(object), options.subresource), options.subresource) as T;
   }
 
   async patch<T extends KubeObject>(gvr: GroupVersionResource, key: ObjectKey, patch: Patch, options: WriteOptions = {}): Promise<T> {
-    const current = structuredClone(this.#must(gvr, key));
+    this.#isDryRun = options.dryRun === true;
+    const body = patch.body as KubeObject;
+    if (patch.type === "apply" && !(options.subresource ?? body.metadata?.uid ?? this.#room(gvr).has(nameOf(key))))
+      return this.create(gvr, { ...body, metadata: { ...body.metadata, ...key } }, options);
+    const current = viewOf(this.#must(gvr, key), options.subresource);
     const next = (
       patch.type === "json"
         ? applyJSONPatch(current as JSONValue, patch.body as JSONValue)
         : mergePatch(current, structuredClone(patch.body), patch.type !== "merge")
     ) as KubeObject;
-    return structuredClone(this.#replace(gvr, key, next, options.subresource)) as T;
+    return viewOf(this.#replace(gvr, key, next, options.subresource), options.subresource) as T;
   }
 
   async delete(gvr: GroupVersionResource, key: ObjectKey, options: DeleteOptions = {}): Promise<void> {
+    this.#isDryRun = false;
     this.#remove(gvr, key, options);
   }
 
   async deleteCollection(gvr: GroupVersionResource, select: SelectOptions, options: DeleteOptions = {}): Promise<void> {
-    for (const object of this.select(gvr, select)) this.#remove(gvr, keyOf(object), options);
+    for (const object of this.select(gvr, select)) await this.delete(gvr, keyOf(object), options);
   }
 
   async close(): Promise<void> {}
@@ -208,6 +220,10 @@ class MemoryObjects implements ApiClient {
       throw this.#conflict(gvr, key, "the object has been modified; please apply your changes to the latest version and try again");
     if (next.metadata?.uid !== undefined && next.metadata.uid !== current.metadata?.uid)
       throw this.#conflict(gvr, key, "Precondition failed: UID in precondition does not match");
+    if (subresource === "scale") {
+      const spec = { ...(current as Scalable).spec, replicas: (next as Scalable).spec?.replicas ?? 0 };
+      return this.#replace(gvr, key, { ...current, spec } as KubeObject, undefined);
+    }
     const merged = (
       subresource === "status" ? { ...current, status: (next as Record<string, unknown>)["status"] } : { ...next }
     ) as KubeObject & Record<string, unknown>;
@@ -298,6 +314,7 @@ class MemoryObjects implements ApiClient {
   }
 
   #commit(gvr: GroupVersionResource, type: Change["type"], object: KubeObject, previous: KubeObject | undefined): KubeObject {
+    if (this.#isDryRun) return object;
     this.#revision += 1;
     const stored = { ...object, metadata: { ...object.metadata, resourceVersion: String(this.#revision) } };
     if (type === "DELETED") this.#room(gvr).delete(nameOf(keyOf(stored)));
@@ -335,6 +352,16 @@ class MemoryObjects implements ApiClient {
   #now(laterMs = 0): string {
     return `${new Date(this.clock.wallMs() + laterMs).toISOString().slice(0, 19)}Z`;
   }
+}
+
+type Scalable = KubeObject & { spec?: { replicas?: number }; status?: { replicas?: number } };
+
+/** A copy of the object, or its Scale. */
+function viewOf(object: Scalable, subresource: string | undefined): Scalable {
+  if (subresource !== "scale") return structuredClone(object);
+  const metadata = defined({ ...keyOf(object), uid: object.metadata?.uid, resourceVersion: object.metadata?.resourceVersion });
+  const [spec, status] = [{ replicas: object.spec?.replicas ?? 1 }, { replicas: object.status?.replicas ?? 0 }];
+  return { apiVersion: "autoscaling/v1", kind: "Scale", metadata, spec, status };
 }
 
 function offerChange(watcher: Watcher, change: Change): void {
