@@ -34,6 +34,8 @@ export async function assembleCluster(options: AssemblyOptions): Promise<Assembl
   const { authorization = "AlwaysAllow", exec, records = [], redirectWebhook } = options;
   if (!["AlwaysAllow", "RBAC"].includes(authorization))
     throw new Error(`Invalid authorization ${JSON.stringify(authorization)}: must be "AlwaysAllow" or "RBAC"`);
+  if (typeof options.nodes === "number" && !(Number.isInteger(options.nodes) && options.nodes >= 0))
+    throw new Error(`Invalid nodes ${options.nodes}: must be a whole number or a list`);
   const groups = (options.nodeGroups ?? []).map(parseNodeGroup);
   const real = groups.find(({ isReal }) => isReal);
   if (real !== undefined) throw new Error(`Node group ${real.name} has kind=real, which needs a lab: this cluster has only fake nodes`);

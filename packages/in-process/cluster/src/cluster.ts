@@ -92,6 +92,7 @@ export class Cluster implements AsyncDisposable {
   /** Advances time, and runs everything that falls due. Throws if a component has failed. */
   async advance(duration: Duration): Promise<void> {
     const { pace } = this.#parts;
+    if (millis(duration) < 0) throw new RangeError(`Cannot advance by ${duration}: time does not go back`);
     const endMs = pace.clock.monotonicMs() + millis(duration);
     while (await this.#step(endMs));
     await pace.rest(endMs);
@@ -128,7 +129,8 @@ export class Cluster implements AsyncDisposable {
    */
   async apply(manifests: Manifests): Promise<KubeObject[]> {
     const applied: KubeObject[] = [];
-    for (const object of readManifests(manifests)) applied.push(await this.#parts.pace.finish(this.#applyOne(object)));
+    for (const object of readManifests(manifests, { exactIntegers: true }))
+      applied.push(await this.#parts.pace.finish(this.#applyOne(object)));
     return applied;
   }
 

@@ -51,7 +51,7 @@ interface StoredReads {
 }
 
 /**
- * An ApiClient whose reads and watches return stored objects. Every ApiClient is one; declare the variable or parameter with this type.
+ * An ApiClient whose reads and watches return stored objects. `createApiClient` returns one, and the type `ApiClient` is assignable to it.
  * Do not use it for resources that are computed instead of stored, such as metrics: their objects have no UID.
  *
  * @example

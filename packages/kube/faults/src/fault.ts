@@ -16,7 +16,7 @@ type Traffic = { from?: string; direction?: (typeof directions)[number] };
 /** A comma-separated list of container names. */
 type Containers = { container?: string };
 
-/** The parameters of each fault. The reference of experiment files describes them. */
+/** The fields of each `Fault`. Experiment files and the SDK's `inject` spell some differently, such as `latency` for `delayMs`. */
 interface ParametersByType extends ApiFaultParameters {
   kill: { signal?: (typeof signals)[number]; hold?: boolean; deletePod?: boolean } & Containers;
   pause: { hold?: boolean } & Containers;

@@ -36,6 +36,9 @@ test("writes", async () => {
   const widgets = lab.client.custom<KubeObject & { status?: object }>("sdk.example.com/v1", "Widget");
   const widget = await widgets.create({ metadata: { name: "a" } });
   expect((await widgets.update({ ...widget, status: { size: 1 } }, { status: true })).status).toEqual({ size: 1 });
+  await widgets.patch("a", "status: { size: 9007199254740993 }", { status: true });
+  await widgets.update(await widgets.get("a"), { status: true });
+  expect(kubectl("get", "widget/a", "-o=json")).toContain("9007199254740993");
 });
 
 test("exec", async () => {

@@ -39,7 +39,7 @@ export function createSchemaService(context: HandlerContext, pipeline: Pipeline)
 function readObjects(manifests: Buffer): KubernetesObject[] {
   if (manifests.length > bodyLimitBytes) throw tooLarge();
   try {
-    return parseYAMLDocuments(manifests).flatMap(({ value }, position) => {
+    return parseYAMLDocuments(manifests, { exactIntegers: true }).flatMap(({ value }, position) => {
       if (value === null || value === undefined) return [];
       const items = isJSONObject(value) && value["kind"] === "List" ? [value["items"] ?? []].flat() : [value];
       if (!items.every(isJSONObject)) throw new Error(`document ${position + 1} is not an object`);

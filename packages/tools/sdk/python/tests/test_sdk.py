@@ -73,6 +73,8 @@ def test_writes(lab: Lab) -> None:
     widgets = lab.client.custom("sdk.example.com/v1", "Widget")
     widget = widgets.create({"metadata": {"name": "a"}})
     assert widgets.update({**widget, "status": {"size": 1}}, status=True)["status"] == {"size": 1}
+    large = widgets.patch("a", "status: {size: 9007199254740993}", status=True)
+    assert large["status"] == {"size": 9007199254740993}
 
 
 def test_exec_and_logs(lab: Lab) -> None:

@@ -106,7 +106,7 @@ export class Client implements AsyncDisposable {
   /** Creates or updates objects of any kind in order, like `kubectl apply --server-side`. */
   async apply(manifests: Manifests, options?: WriteOptions): Promise<Stored[]> {
     const applied: Stored[] = [];
-    for (const object of readManifests(manifests))
+    for (const object of readManifests(manifests, { exactIntegers: true }))
       applied.push(await this.custom(object.apiVersion ?? "", object.kind ?? "").apply(object, options));
     return applied;
   }

@@ -184,7 +184,7 @@ function optionsOf({ status, ...options }: WriteOptions): ApiWriteOptions {
 }
 
 function readOne(manifest: Manifest<KubeObject>): KubeObject {
-  const objects = readManifests(manifest);
+  const objects = readManifests(manifest, { exactIntegers: true });
   if (objects.length !== 1) throw new Error(`The manifest has ${objects.length} objects instead of one: use client.apply for several`);
   return objects[0] as KubeObject;
 }

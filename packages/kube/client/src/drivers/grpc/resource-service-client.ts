@@ -34,7 +34,7 @@ import type {
 import type { WriteCause } from "../../cause.js";
 import { isApiError, NO_RESPONSE_CODE } from "../../errors.js";
 import { encodeDeleteOptions } from "../delete-options.js";
-import { encodeBody } from "../encode-body.js";
+import { encodeBody, encodeUnrounded, mayBeRounded } from "../encode-body.js";
 
 /** Carries calls of ResourceService. Errors are ApiErrors, or the reason of an aborted signal. */
 export interface ResourceTransport {
@@ -74,10 +74,12 @@ export class ResourceServiceClient implements ApiClient {
     key: ObjectKey,
     options?: CallOptions & { readonly subresource?: string },
   ): Promise<T> {
-    const ref = refOf(gvr, { ...key, subresource: options?.subresource });
+    return decode<T>(await this.#read(refOf(gvr, { ...key, subresource: options?.subresource }), options?.signal));
+  }
+
+  #read(ref: ResourceRef, signal: AbortSignal | undefined): Promise<WireObject> {
     const request = { ref, resourceVersion: "", accept: ContentType.CONTENT_TYPE_JSON };
-    const { signal } = options ?? {};
-    return decode<T>(await readTwice(() => this.#transport.unary(ResourceServiceService.get, request, signal), signal));
+    return readTwice(() => this.#transport.unary(ResourceServiceService.get, request, signal), signal);
   }
 
   async list<T extends KubeObject>(gvr: GroupVersionResource, options: ListOptions = {}): Promise<ListResult<T>> {
@@ -126,14 +128,16 @@ export class ResourceServiceClient implements ApiClient {
   ): Promise<R> {
     const namespace = options.namespace ?? object.metadata?.namespace;
     const ref = refOf(gvr, { namespace, name: options.name, subresource: options.subresource });
-    const request = { ref, object: encode(object), options: this.#writeOptions(options) };
+    const request = { ref, object: encode(encodeBody(object)), options: this.#writeOptions(options) };
     return decode<R>(await this.#transport.unary(ResourceServiceService.create, request, options.signal, options.cause));
   }
 
   async update<T extends KubeObject>(gvr: GroupVersionResource, object: T, options: WriteOptions = {}): Promise<T> {
     const { namespace, name } = object.metadata ?? {};
     const ref = refOf(gvr, { namespace, name, subresource: options.subresource });
-    const request = { ref, object: encode(object), options: this.#writeOptions(options) };
+    let body = encodeBody(object);
+    if (mayBeRounded(body)) body = await encodeUnrounded(object, this.#read(ref, options.signal).then(textOf));
+    const request = { ref, object: encode(body), options: this.#writeOptions(options) };
     return decode<T>(await this.#transport.unary(ResourceServiceService.update, request, options.signal, options.cause));
   }
 
@@ -210,10 +214,9 @@ function selectorsOf(select: SelectOptions): { labelSelector: string; fieldSelec
   return { labelSelector: select.labelSelector ?? "", fieldSelector: select.fieldSelector ?? "" };
 }
 
-function encode(object: KubeObject): WireObject {
-  return { contentType: ContentType.CONTENT_TYPE_JSON, data: encodeUTF8(encodeBody(object)), warnings: [] };
+function encode(json: string): WireObject {
+  return { contentType: ContentType.CONTENT_TYPE_JSON, data: encodeUTF8(json), warnings: [] };
 }
 
-function decode<T>(object: WireObject): T {
-  return JSON.parse(decodeUTF8(object.data)) as T;
-}
+const textOf = (object: WireObject): string => decodeUTF8(object.data);
+const decode = <T>(object: WireObject): T => JSON.parse(textOf(object)) as T;

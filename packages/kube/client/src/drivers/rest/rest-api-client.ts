@@ -25,7 +25,7 @@ import type { ClientConfig } from "../../config/client-config.js";
 import { type Discovery, type DiscoveryClient, type GroupDiscoveryList, parseDiscovery } from "../../discovery/discovery.js";
 import { ApiError, apiErrorFromBody, unavailableError } from "../../errors.js";
 import { encodeDeleteOptions } from "../delete-options.js";
-import { encodeBody } from "../encode-body.js";
+import { encodeBody, encodeUnrounded, mayBeRounded } from "../encode-body.js";
 import { type Credentials, ExecCredentials } from "../exec-credentials.js";
 import { authorizationBy, createAuthorization, type TokenSource } from "../token-source.js";
 import { HttpConnection, type HttpResponse } from "./http-connection.js";
@@ -132,10 +132,12 @@ export class RestApiClient implements ApiClient, DiscoveryClient {
     return this.#json<R>({ method: "POST", path, body: encodeBody(object), cause: options.cause, signal: options.signal });
   }
 
-  update<T extends KubeObject>(gvr: GroupVersionResource, object: T, options: WriteOptions = {}): Promise<T> {
+  async update<T extends KubeObject>(gvr: GroupVersionResource, object: T, options: WriteOptions = {}): Promise<T> {
     const { namespace, name } = object.metadata ?? {};
     const path = resourcePath(gvr, { namespace, name, subresource: options.subresource, query: queryOf(options) });
-    return this.#json<T>({ method: "PUT", path, body: encodeBody(object), cause: options.cause, signal: options.signal });
+    let body = encodeBody(object);
+    if (mayBeRounded(body)) body = await encodeUnrounded(object, this.#json({ method: "GET", path, signal: options.signal }, String));
+    return this.#json<T>({ method: "PUT", path, body, cause: options.cause, signal: options.signal });
   }
 
   async patch<T extends KubeObject>(gvr: GroupVersionResource, key: ObjectKey, patch: Patch, options: WriteOptions = {}): Promise<T> {
@@ -182,7 +184,7 @@ export class RestApiClient implements ApiClient, DiscoveryClient {
     if (!this.#isShared) await this.#connection.http.close();
   }
 
-  async #json<T>(call: Call): Promise<T> {
+  async #json<T>(call: Call, parse: (body: string) => T = JSON.parse): Promise<T> {
     const deadline = new AbortController();
     const timer = this.#clock.after(UNARY_DEADLINE_MS, () =>
       deadline.abort(unavailableError("context deadline exceeded while awaiting a response")),
@@ -192,7 +194,7 @@ export class RestApiClient implements ApiClient, DiscoveryClient {
       const response = await this.send({ ...call, signal });
       const body = await readBody(response);
       if (response.code < 200 || response.code > 299) throw apiErrorFromBody(response.code, body);
-      return JSON.parse(body) as T;
+      return parse(body);
     } catch (error) {
       signal.throwIfAborted();
       throw error instanceof ApiError ? error : unavailableError(messageOf(error), error);

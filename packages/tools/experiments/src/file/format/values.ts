@@ -137,7 +137,7 @@ const within = (value: number, min: number, max: number): number | undefined => 
 
 /** Not negative; it may be quoted. */
 function parseInteger(value: unknown): number | undefined {
-  return typeof value !== "object" && /^\d{1,15}$/.test(String(value)) ? Number(value) : undefined;
+  return typeof value !== "object" && /^\d+$/.test(String(value)) && Number.isSafeInteger(Number(value)) ? Number(value) : undefined;
 }
 
 function parsePercent(value: unknown): number | undefined {
