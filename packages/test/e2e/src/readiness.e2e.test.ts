@@ -399,6 +399,14 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     }
   });
 
+  it("is found, and left running, from a shell with another TMPDIR", async () => {
+    await lab.mustLenj("up");
+    const [program = "", ...args] = [...lab.prefix, "env", `TMPDIR=${lab.state}/logs`, process.execPath, lenjProgram];
+    const elsewhere = (command: string) => run(program, [...args, "--state", lab.state, command]);
+    expect(await elsewhere("status")).toMatchObject({ code: 0 });
+    expect((await elsewhere("up")).stdout).toContain("lab is already up");
+  });
+
   it("restarts on its ports when its socket is gone", async () => {
     const readPorts = () => JSON.parse(readFileSync(`${lab.state}/lab.json`, "utf8")).ports;
     const ports = readPorts();

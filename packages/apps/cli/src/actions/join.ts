@@ -27,6 +27,7 @@ import {
   LabChannel,
   labIdentity,
   labPaths,
+  placeSockets,
   rememberLab,
   supervisorMethods,
   writeLab,
@@ -103,7 +104,7 @@ async function saveNode(
     const joined = { config: memberConfig(labIdentity(state), { name, link, lab }), paths };
     writeLab(joined);
     await writeIdentity({ client, clock }, { name, link, identity, ca }, paths);
-    return joined;
+    return placeSockets(joined);
   } finally {
     await client.close();
   }

@@ -3,7 +3,16 @@ import type { AddressInfo, Server } from "node:net";
 import { SystemClock } from "@lenj/base";
 import { type LabConfig, ordinals, publishedListener } from "@lenj/lab";
 import { listenLocally } from "@lenj/lab/backends";
-import { createStateDirectory, ensureCredentials, type Lab, labIdentity, labPaths, rememberLab, writeLab } from "@lenj/lab/drivers";
+import {
+  createStateDirectory,
+  ensureCredentials,
+  type Lab,
+  labIdentity,
+  labPaths,
+  placeSockets,
+  rememberLab,
+  writeLab,
+} from "@lenj/lab/drivers";
 import { refreshKubeconfig } from "../actions/kubeconfig.js";
 import type { FollowOptions, Progress } from "../drivers/follow-start.js";
 import type { PlannedConfig, UpFlags } from "../up-options.js";
@@ -35,10 +44,11 @@ const issueCredentials = ({ config, paths }: Lab): Promise<string[]> => ensureCr
 /** Writes lab.json, then calls `prepare`. If either fails for a new lab, its files are removed. */
 export async function saveLab(request: StartRequest, ports: LabConfig["ports"], prepare = issueCredentials): Promise<Lab> {
   const { state, config, existing, say } = request;
-  const lab: Lab = { config: { id: labIdentity(state), ...config, ports }, paths: labPaths(state) };
+  let lab: Lab = { config: { id: labIdentity(state), ...config, ports }, paths: labPaths(state) };
   const undo = existing === undefined ? createStateDirectory(lab.paths.state) : undefined;
   try {
     writeLab(lab);
+    lab = placeSockets(lab);
     for (const repaired of await prepare(lab)) say(repaired);
   } catch (error) {
     undo?.();

@@ -22,6 +22,7 @@ export {
   labIdentity,
   labMark,
   labPaths,
+  placeSockets,
   readLab,
   readLabPid,
   readOwnLab,

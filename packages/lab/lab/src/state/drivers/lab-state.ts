@@ -41,8 +41,20 @@ export function labPaths(state: string): LabPaths {
     hosts: `${real}/hosts`,
     kubeconfigs: `${real}/kubeconfigs`,
     // The user's id would differ inside a user namespace.
-    sockets: `${tmpdir()}/lenj-${labIdentity(state)}`,
+    sockets: `${temporaryDirectoryOf(real)}/lenj-${labIdentity(state)}`,
   };
+}
+
+/** That of the lab's last start: another shell may have another TMPDIR. */
+function temporaryDirectoryOf(state: string): string {
+  const recorded = attempt(() => readFileSync(`${state}/.lenj-tmpdir`, "utf8"));
+  return recorded !== undefined && existsSync(recorded) ? recorded : tmpdir();
+}
+
+/** For a lab that is about to start: its sockets will be in this process's temporary directory. */
+export function placeSockets({ config, paths }: Lab): Lab {
+  writeDurably(`${paths.state}/.lenj-tmpdir`, resolve(tmpdir()), { mode: 0o644 });
+  return { config, paths: labPaths(paths.state) };
 }
 
 /** The lab in a state directory, if there is one. Throws DamagedLabError, or Error for a lab.json that is not Lenj's. */
