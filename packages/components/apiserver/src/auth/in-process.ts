@@ -1,10 +1,11 @@
 // Authentication and authorization of an api-server inside a test: client certificates only, and no files.
 import type { Clock } from "@lenj/base";
+import { namespacesHook, priorityClassesHook } from "../bootstrap/system-objects.js";
 import { privilegedGroupAuthorizer, unionOf } from "./authorization/union.js";
 import { NodeAuthorizer } from "./node/authorizer.js";
 import type { Authenticator, AuthModule, Authorizer, ObjectReader } from "./ports.js";
 import { RBACAuthorizer } from "./rbac/authorizer.js";
-import { createRolesHook, namespacesHook, priorityClassesHook, rolesHook } from "./rbac/bootstrap.js";
+import { createRolesHook, rolesHook } from "./rbac/bootstrap.js";
 import { reviewHandlers } from "./reviews/handlers.js";
 
 const authenticator: Authenticator = {

@@ -1,6 +1,7 @@
 // Authentication and authorization of the server, as one module.
 import { createHash } from "node:crypto";
 import type { Clock, Logger, Random } from "@lenj/base";
+import { namespacesHook, priorityClassesHook } from "../bootstrap/system-objects.js";
 import { readTextFile } from "../drivers/files/text-file.js";
 import { fetchClaim, fetchIssuerKeys } from "../drivers/outbound/issuer-keys.js";
 import { WebhookClient } from "../drivers/outbound/webhook-client.js";
@@ -13,7 +14,7 @@ import { oidcAuthenticator } from "./oidc/authenticator.js";
 import { compileClaims } from "./oidc/claims.js";
 import { type AuthenticationRules, issuerOfFlags, parseAuthenticationConfiguration } from "./oidc/configuration.js";
 import type { AuthenticationResult, Authenticator, AuthModule, ObjectReader, UserInfo, WellKnownDocument } from "./ports.js";
-import { namespacesHook, priorityClassesHook, rolesHook } from "./rbac/bootstrap.js";
+import { rolesHook } from "./rbac/bootstrap.js";
 import { reviewHandlers } from "./reviews/handlers.js";
 import { ServiceAccountAuthenticator } from "./service-accounts/authenticator.js";
 import { LegacyTokenUse } from "./service-accounts/legacy-token-use.js";

@@ -21,34 +21,28 @@ const systemPriorityClasses = [
   },
 ] as const;
 
-export function systemObjectHooks(serviceCIDR: DefaultServiceCIDR): PostStartHook[] {
-  return [
-    {
-      name: "start-system-namespaces-controller",
-      run: async ({ reader, writer, signal }) => {
-        for (const name of systemNamespaces) await ensureNamespace(reader, writer, name, signal);
-      },
-    },
-    {
-      name: "scheduling/bootstrap-system-priority-classes",
-      run: async ({ reader, writer, signal }) => {
-        for (const { name, value, description } of systemPriorityClasses) {
-          await ensure(
-            reader,
-            writer,
-            priorityClasses,
-            { apiVersion: "scheduling.k8s.io/v1", kind: "PriorityClass", metadata: { name }, value, description } as KubeObject,
-            signal,
-          );
-        }
-      },
-    },
-    {
-      name: "start-kubernetes-service-cidr-controller",
-      run: ({ signal }) => serviceCIDR.ensure(signal),
-    },
-  ];
-}
+export const namespacesHook: PostStartHook = {
+  name: "start-system-namespaces-controller",
+  run: async ({ reader, writer, signal }) => {
+    for (const name of systemNamespaces) await ensureNamespace(reader, writer, name, signal);
+  },
+};
+
+export const priorityClassesHook: PostStartHook = {
+  name: "scheduling/bootstrap-system-priority-classes",
+  run: async ({ reader, writer, signal }) => {
+    for (const { name, ...fields } of systemPriorityClasses) {
+      const object = { apiVersion: "scheduling.k8s.io/v1", kind: "PriorityClass", metadata: { name }, ...fields };
+      await ensure(reader, writer, priorityClasses, object, signal);
+    }
+  },
+};
+
+export const systemObjectHooks = (serviceCIDR: DefaultServiceCIDR): PostStartHook[] => [
+  namespacesHook,
+  priorityClassesHook,
+  { name: "start-kubernetes-service-cidr-controller", run: ({ signal }) => serviceCIDR.ensure(signal) },
+];
 
 export function ensureNamespace(reader: ObjectReader, writer: ObjectWriter, name: string, signal: AbortSignal): Promise<void> {
   return ensure(reader, writer, namespaces, { apiVersion: "v1", kind: "Namespace", metadata: { name } }, signal);

@@ -1,9 +1,9 @@
-// Objects that exist in every cluster: system namespaces, roles and bindings, priority classes. Made, and mended, at each start.
+// The roles and bindings that exist in every cluster. Made, and mended, at each start.
 //
 // P1. What a hook finds it extends by what is missing and takes nothing away, unless the object opted out of it.
-// Upstream: rbac/bootstrap-roles and scheduling/bootstrap-system-priority-classes post-start hooks, system namespaces controller.
+// Upstream: the rbac/bootstrap-roles post-start hook.
 import { isStatusError } from "@lenj/apimachinery";
-import type { rbacv1, schedulingv1 } from "@lenj/proto/k8s";
+import type { rbacv1 } from "@lenj/proto/k8s";
 import type { GroupResource, KubeObject, ObjectReader, ObjectWriter, PostStartHook } from "../ports.js";
 import {
   type BootstrapBinding,
@@ -18,42 +18,11 @@ const rbacGroup = "rbac.authorization.k8s.io";
 const autoupdate = "rbac.authorization.kubernetes.io/autoupdate";
 const common = { labels: { "kubernetes.io/bootstrapping": "rbac-defaults" }, annotations: { [autoupdate]: "true" } };
 const concurrentWritesMax = 16;
-const systemNamespaces = ["kube-system", "kube-public", "kube-node-lease", "default"];
 
 interface Tools {
   readonly reader: ObjectReader;
   readonly writer: ObjectWriter;
 }
-
-export const namespacesHook: PostStartHook = {
-  name: "start-system-namespaces-controller",
-  run: async (tools) => {
-    for (const name of systemNamespaces)
-      await ensure(tools, { group: "", resource: "namespaces" }, undefined, { apiVersion: "v1", kind: "Namespace", metadata: { name } });
-  },
-};
-
-export const priorityClassesHook: PostStartHook = {
-  name: "scheduling/bootstrap-system-priority-classes",
-  run: async (tools) => {
-    const classes = [
-      {
-        name: "system-node-critical",
-        value: 2_000_001_000,
-        description: "Used for system critical pods that must not be moved from their current node.",
-      },
-      {
-        name: "system-cluster-critical",
-        value: 2_000_000_000,
-        description: "Used for system critical pods that must run in the cluster, but can be moved to another node if necessary.",
-      },
-    ];
-    for (const { name, ...rest } of classes) {
-      const object: schedulingv1.PriorityClass = { apiVersion: "scheduling.k8s.io/v1", kind: "PriorityClass", metadata: { name }, ...rest };
-      await ensure(tools, { group: "scheduling.k8s.io", resource: "priorityclasses" }, undefined, object as KubeObject);
-    }
-  },
-};
 
 export const createRolesHook = (isWanted: (object: { readonly name: string }) => boolean): PostStartHook => ({
   name: "rbac/bootstrap-roles",

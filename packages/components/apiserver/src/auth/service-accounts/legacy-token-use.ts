@@ -5,8 +5,8 @@
 import { isStatusError } from "@lenj/apimachinery";
 import type { Clock, Logger } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
+import { namespacesHook } from "../../bootstrap/system-objects.js";
 import type { KubeObject, ObjectReader, ObjectWriter, PostStartHook } from "../ports.js";
-import { namespacesHook } from "../rbac/bootstrap.js";
 
 const lastUsedLabel = "kubernetes.io/legacy-token-last-used";
 const configMaps = { group: "", resource: "configmaps" } as const;
