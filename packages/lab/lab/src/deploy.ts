@@ -106,7 +106,7 @@ program
   .argument("<device>", "the interface")
   .argument("<microseconds>", "for how long", parseCount)
   .action(async (device: string, microseconds: number) => {
-    const line = await (await import("./backends/netem/drivers/delay-line.js")).startDelayLine(device, microseconds / 1_000);
+    const line = await (await import("./backends/faults/network/drivers/delay-line.js")).startDelayLine(device, microseconds / 1_000);
     process.once("SIGTERM", () => void line.close());
     process.stdout.write(`${device} is slow\n`);
   });

@@ -11,10 +11,10 @@ import { setTimeout } from "node:timers/promises";
 import { messageOf } from "@lenj/base";
 import type { DNSFaultParameters, HTTPFaultParameters } from "@lenj/faults";
 import { forgetFlows, listFlows } from "@lenj/syscalls/flows";
-import { serveDNS } from "../backends/interception/drivers/dns-proxy.js";
-import { serveHTTP } from "../backends/interception/drivers/http-proxy.js";
-import { ProxySockets } from "../backends/interception/drivers/sockets.js";
-import { redirectRules, sourcePortsOutside, stopRedirecting } from "../backends/interception/redirect-rules.js";
+import { serveDNS } from "../backends/faults/http-and-dns/drivers/dns-proxy.js";
+import { serveHTTP } from "../backends/faults/http-and-dns/drivers/http-proxy.js";
+import { ProxySockets } from "../backends/faults/http-and-dns/drivers/sockets.js";
+import { redirectRules, sourcePortsOutside, stopRedirecting } from "../backends/faults/http-and-dns/redirect-rules.js";
 import { run } from "../host/drivers/run.js";
 import { addressPlan } from "../topology/addresses.js";
 

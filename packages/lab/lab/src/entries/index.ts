@@ -17,11 +17,11 @@ export type {
 export { gatewayPorts, isStartedByCompose, lasting, nameOf, projectOf } from "../backends/compose/status.js";
 export { deleteObject } from "../backends/drivers/delete-object.js";
 export { ensureObject } from "../backends/drivers/ensure-object.js";
+export { describeLink } from "../backends/faults/network/link-plan.js";
+export { type SelectablePods, selectPods } from "../backends/faults/pods/drivers/select-pods.js";
 export { type HostFlow, parseFlows } from "../backends/namespaces/network/host-flows.js";
 export { applyExit, applyStart, newRecord, type ProcessRecord } from "../backends/namespaces/process-state.js";
-export { describeLink } from "../backends/netem/link-plan.js";
 export { describeHeal } from "../backends/network-faults.js";
-export { type SelectablePods, selectPods } from "../backends/pod-faults/drivers/select-pods.js";
 export { absentKinds, planProcessTopology } from "../backends/process/topology.js";
 export { commonFaultHandlers, type FaultTargets } from "../backends/supervision/drivers/fault-handlers.js";
 export { changeOf, isClusterObject, toldReasons } from "../events/cluster-events.js";

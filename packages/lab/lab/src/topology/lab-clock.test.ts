@@ -1,4 +1,4 @@
-import { withSkew } from "../backends/namespaces/faults/skewed-clock.js";
+import { withSkew } from "../backends/faults/nodes-and-components/skewed-clock.js";
 import { describeClock, isOtherClock, planClock } from "./lab-clock.js";
 
 const nowMs = Date.parse("2026-01-01T00:00:00Z");

@@ -2,7 +2,7 @@
 
 import type { LinkQuality } from "@lenj/faults";
 import type { LabStatus } from "../../api/control.js";
-import { lossMatch, planShaping } from "../netem/link-plan.js";
+import { lossMatch, planShaping } from "../faults/network/link-plan.js";
 import type { Cut } from "./status.js";
 
 /** What is wrong with a lab's network on purpose. */

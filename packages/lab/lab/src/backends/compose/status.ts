@@ -4,7 +4,7 @@ import type { LabStatus, NodeStatus, ProcessStatus } from "../../api/control.js"
 import type { Component } from "../../status/component-flags.js";
 import type { StoreStatus } from "../../status/store-status.js";
 import type { LabConfig } from "../../topology/config.js";
-import { withSkew } from "../namespaces/faults/skewed-clock.js";
+import { withSkew } from "../faults/nodes-and-components/skewed-clock.js";
 import type { ProcessPhase } from "../namespaces/process-state.js";
 
 export interface ComposeConfig extends LabConfig {

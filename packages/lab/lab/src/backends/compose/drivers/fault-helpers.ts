@@ -7,7 +7,7 @@ import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
 import type { Fault } from "@lenj/faults";
-import { planDiskFault } from "../../namespaces/faults/disk-plan.js";
+import { planDiskFault } from "../../faults/nodes-and-components/disk-plan.js";
 import type { Container } from "../status.js";
 import { firstLine } from "./engine.js";
 

@@ -3,7 +3,7 @@
 // Owns:  the rules in the containers' networks, and the file that remembers them. Rules end with a container's life, and so do its faults.
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { isUnknownDiscipline } from "../../netem/link-plan.js";
+import { isUnknownDiscipline } from "../../faults/network/link-plan.js";
 import { delayArguments, leavingDelayMs, type NetworkFaults, networkRules } from "../network-rules.js";
 import { addressOf, type Container, lasting, nameOf } from "../status.js";
 import { type ContainerEngine, firstLine } from "./engine.js";

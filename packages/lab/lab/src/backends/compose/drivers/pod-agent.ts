@@ -9,10 +9,10 @@ import type { Fault, FaultType } from "@lenj/faults";
 import { LabError, type LabErrorCode } from "../../../api/errors.js";
 import { runtimeSocket } from "../../../topology/nodes.js";
 import type { ObjectFaultHandler } from "../../backend.js";
-import { podFaultHandlers } from "../../pod-faults/drivers/injectors.js";
-import { localPods } from "../../pod-faults/drivers/local-pods.js";
-import type { PodHost } from "../../pod-faults/drivers/running-pod.js";
-import type { SelectablePods } from "../../pod-faults/drivers/select-pods.js";
+import { podFaultHandlers } from "../../faults/pods/drivers/injectors.js";
+import { localPods } from "../../faults/pods/drivers/local-pods.js";
+import type { PodHost } from "../../faults/pods/drivers/running-pod.js";
+import type { SelectablePods } from "../../faults/pods/drivers/select-pods.js";
 
 /** `key` identifies one injection. */
 export type AgentRequest =

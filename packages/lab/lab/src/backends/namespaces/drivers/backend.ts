@@ -6,12 +6,12 @@ import { listenPrivately } from "../../../api/drivers/lab-server.js";
 import { openTunnel } from "../../../api/drivers/tunnels.js";
 import { tunnelSocketOf } from "../../../topology/config.js";
 import { containerdSocket, runtimeSocket } from "../../../topology/nodes.js";
-import { podFaultHandlers } from "../../pod-faults/drivers/injectors.js";
-import { localPods } from "../../pod-faults/drivers/local-pods.js";
-import type { PodHost } from "../../pod-faults/drivers/running-pod.js";
-import { selectPods } from "../../pod-faults/drivers/select-pods.js";
+import { faultHandlersOf } from "../../faults/nodes-and-components/drivers/handlers.js";
+import { podFaultHandlers } from "../../faults/pods/drivers/injectors.js";
+import { localPods } from "../../faults/pods/drivers/local-pods.js";
+import type { PodHost } from "../../faults/pods/drivers/running-pod.js";
+import { selectPods } from "../../faults/pods/drivers/select-pods.js";
 import { type BackendParts, serveBackend } from "../../supervision/drivers/serve-backend.js";
-import { faultHandlersOf } from "../faults/drivers/handlers.js";
 import type { Supervisor } from "./supervisor.js";
 
 export interface SupervisorParts extends Omit<BackendParts, "name" | "freezer" | "faults"> {

@@ -2,7 +2,7 @@
 //
 // Normally the bridge drops the packets. Kernels without the bridge family, such as WSL2's, have each receiver drop them by the sender's MAC address.
 import { addressPlan } from "../../../topology/addresses.js";
-import { formatLossRules, lossMatch } from "../../netem/link-plan.js";
+import { formatLossRules, lossMatch } from "../../faults/network/link-plan.js";
 
 /** Stands for the bridge's own interface, where the ingress, load balancers and experiments send from. */
 export const bridgePort = "bridge";

@@ -1,9 +1,9 @@
 // The faults that every supervisor can inject.
 import { LabError } from "../../../api/errors.js";
 import type { FaultHandlers } from "../../backend.js";
+import type { Throttles } from "../../faults/nodes-and-components/drivers/throttle.js";
+import { canThrottle } from "../../faults/nodes-and-components/throttled-users.js";
 import type { SupervisedProcess } from "../../namespaces/drivers/supervised-process.js";
-import type { Throttles } from "../../namespaces/faults/drivers/throttle.js";
-import { canThrottle } from "../../namespaces/faults/throttled-users.js";
 import { linkHandlers } from "../../network-faults.js";
 import type { LabSupervisor } from "./lab-supervisor.js";
 

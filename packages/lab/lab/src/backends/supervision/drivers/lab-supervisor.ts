@@ -12,10 +12,10 @@ import { apiserverPorts, clusterAddress, storePorts } from "../../../topology/ad
 import { groupByProcess } from "../../../topology/compact.js";
 import type { LabConfig, LabPaths } from "../../../topology/config.js";
 import type { Host, ProcessSpec, Topology } from "../../../topology/spec.js";
+import { withSkew } from "../../faults/nodes-and-components/skewed-clock.js";
 import { StoreReplacement } from "../../namespaces/drivers/store-replacement.js";
 import type { ProcessOptions } from "../../namespaces/drivers/supervised-process.js";
 import { SupervisedProcess } from "../../namespaces/drivers/supervised-process.js";
-import { withSkew } from "../../namespaces/faults/skewed-clock.js";
 import { relay } from "../../namespaces/network/drivers/relay.js";
 import type { HostFlow } from "../../namespaces/network/host-flows.js";
 import type { LabNetwork } from "../lab-network.js";

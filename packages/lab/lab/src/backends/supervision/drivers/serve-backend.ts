@@ -10,7 +10,7 @@ import { LabService } from "../../../api/lab-service.js";
 import type { BackendStatus, LabBackend } from "../../backend.js";
 import { deleteObject } from "../../drivers/delete-object.js";
 import { readJournal } from "../../drivers/read-journal.js";
-import type { Throttles } from "../../namespaces/faults/drivers/throttle.js";
+import type { Throttles } from "../../faults/nodes-and-components/drivers/throttle.js";
 import { describeHeal } from "../../network-faults.js";
 import { apiFaultHandlers } from "./api-faults.js";
 import { commonFaultHandlers, type NodeFreezer } from "./fault-handlers.js";

@@ -6,7 +6,7 @@ import { type ApiClient, isNotFound, resources } from "@lenj/client";
 import { parsePodTarget } from "@lenj/faults";
 import { ContainerState, RuntimeServiceService as cri, PodSandboxState } from "@lenj/proto/cri";
 import type { corev1 } from "@lenj/proto/k8s";
-import { LabError, unknownName } from "../../../api/errors.js";
+import { LabError, unknownName } from "../../../../api/errors.js";
 import { MainProcess } from "./processes.js";
 
 export const callMsMax = 20_000;

@@ -6,8 +6,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { KeyedLock, messageOf } from "@lenj/base";
 import { type Fault, type FaultType, isLasting, settingOf } from "@lenj/faults";
-import { LabError } from "../../../api/errors.js";
-import type { ObjectFaultHandler } from "../../backend.js";
+import { LabError } from "../../../../api/errors.js";
+import type { ObjectFaultHandler } from "../../../backend.js";
 import { type PodHost, RunningPod, readPod } from "./running-pod.js";
 import { Undo } from "./undo.js";
 

@@ -8,12 +8,12 @@ import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { programFile } from "@lenj/base/programs";
 import { type Fault, httpFaultProblem } from "@lenj/faults";
-import { LabError } from "../../../api/errors.js";
-import { nodeArgs } from "../../../host/drivers/own-programs.js";
-import { runNft } from "../../pod-faults/drivers/nft.js";
-import type { PodInjector } from "../../pod-faults/drivers/pod-faults.js";
-import type { RunningPod } from "../../pod-faults/drivers/running-pod.js";
-import type { Undo } from "../../pod-faults/drivers/undo.js";
+import { LabError } from "../../../../api/errors.js";
+import { nodeArgs } from "../../../../host/drivers/own-programs.js";
+import { runNft } from "../../pods/drivers/nft.js";
+import type { PodInjector } from "../../pods/drivers/pod-faults.js";
+import type { RunningPod } from "../../pods/drivers/running-pod.js";
+import type { Undo } from "../../pods/drivers/undo.js";
 import { removeRedirect } from "../redirect-rules.js";
 
 /** A proxy that takes longer is killed. */

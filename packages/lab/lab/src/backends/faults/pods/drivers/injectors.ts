@@ -1,7 +1,7 @@
 // The faults that a lab injects into pods.
 import type { FaultType } from "@lenj/faults";
-import type { ObjectFaultHandler, ObjectFaultHandlers } from "../../backend.js";
-import { dnsFault, httpFault } from "../../interception/drivers/injectors.js";
+import type { ObjectFaultHandler, ObjectFaultHandlers } from "../../../backend.js";
+import { dnsFault, httpFault } from "../../http-and-dns/drivers/injectors.js";
 import { clockSkew } from "./clock.js";
 import { bandwidth, delay, loss, partition } from "./network.js";
 import { PodFaults, type PodInjector } from "./pod-faults.js";

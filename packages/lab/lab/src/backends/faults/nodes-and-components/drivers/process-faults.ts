@@ -8,7 +8,7 @@ import { attempt } from "@lenj/base";
 import { findProgram, programFile } from "@lenj/base/programs";
 import type { FaultParameters } from "@lenj/faults";
 import { run } from "../../../../host/drivers/run.js";
-import { type ProcessOptions, SupervisedProcess } from "../../drivers/supervised-process.js";
+import { type ProcessOptions, SupervisedProcess } from "../../../namespaces/drivers/supervised-process.js";
 import { planDiskFault } from "../disk-plan.js";
 
 /** A program appears some time after the shell that starts it. */

@@ -3,7 +3,7 @@
 import { closeSync, openSync, readdirSync, readFileSync, readlinkSync, readSync, writeSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { attempt } from "@lenj/base";
-import { threadStatesOf } from "../../../host/drivers/process-tree.js";
+import { threadStatesOf } from "../../../../host/drivers/process-tree.js";
 import type { Undo } from "./undo.js";
 
 const confirmMsMax = 30_000;

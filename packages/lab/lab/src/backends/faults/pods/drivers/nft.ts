@@ -1,5 +1,5 @@
 // nftables tables that last as long as a fault.
-import { run, tryRun } from "../../../host/drivers/run.js";
+import { run, tryRun } from "../../../../host/drivers/run.js";
 import type { Undo } from "./undo.js";
 
 let tableCount = 0;

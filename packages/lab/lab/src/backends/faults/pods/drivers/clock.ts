@@ -7,7 +7,7 @@ import { readFileSync } from "node:fs";
 import { attempt } from "@lenj/base";
 import type { Fault } from "@lenj/faults";
 import { type Patch, planClockPatches } from "@lenj/syscalls/faults";
-import { LabError } from "../../../api/errors.js";
+import { LabError } from "../../../../api/errors.js";
 import type { PodInjector } from "./pod-faults.js";
 import { confirm, type MainProcess, readMemory, stopProcesses, threadsOf, writeMemory } from "./processes.js";
 import { followContainers, observe } from "./tracing.js";

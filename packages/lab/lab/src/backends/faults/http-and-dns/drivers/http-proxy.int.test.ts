@@ -5,7 +5,7 @@ import { type AddressInfo, connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { describeNeeding } from "@lenj/base/testing";
 import type { HTTPFaultParameters } from "@lenj/faults";
-import { tryRun } from "../../../host/drivers/run.js";
+import { tryRun } from "../../../../host/drivers/run.js";
 import { serveHTTP } from "./http-proxy.js";
 import { ProxySockets } from "./sockets.js";
 

@@ -7,7 +7,7 @@ import type { Fault } from "@lenj/faults";
 import type { corev1 } from "@lenj/proto/k8s";
 import { resolveInRoot } from "@lenj/runtime/faults";
 import { AT_FDCWD } from "@lenj/syscalls";
-import { LabError } from "../../../api/errors.js";
+import { LabError } from "../../../../api/errors.js";
 import { compileGlob, type FileCall, fileMethods, methodsNeedingSpace } from "../file-calls.js";
 import type { PodInjector } from "./pod-faults.js";
 import { readMemory } from "./processes.js";

@@ -2,7 +2,7 @@
 //
 // Owns:  the program that does it, and the rules that lead there. They go with it, however it ends: the link is whole again then.
 import { architecture, spawnProgram } from "@lenj/syscalls/spawn";
-import { run, tryRun } from "../../../host/drivers/run.js";
+import { run, tryRun } from "../../../../host/drivers/run.js";
 import { assembleDelayLine, formatDetour, formatDetourRemoval, tapOf } from "../delay-line.js";
 
 export interface DelayLine {

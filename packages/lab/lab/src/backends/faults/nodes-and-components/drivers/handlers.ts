@@ -1,6 +1,6 @@
 // The faults that only a namespaces lab has.
 import type { FaultHandlers } from "../../../backend.js";
-import type { Supervisor } from "../../drivers/supervisor.js";
+import type { Supervisor } from "../../../namespaces/drivers/supervisor.js";
 
 export function faultHandlersOf(supervisor: Supervisor): FaultHandlers {
   const { hardships } = supervisor;

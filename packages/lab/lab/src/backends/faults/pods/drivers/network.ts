@@ -2,8 +2,8 @@
 import { SystemRandom } from "@lenj/base";
 import { type Fault, parsePodTarget } from "@lenj/faults";
 import { type Peer, parsePeer } from "@lenj/faults/effects/peer";
-import { LabError } from "../../../api/errors.js";
-import { lossMatch } from "../../netem/link-plan.js";
+import { LabError } from "../../../../api/errors.js";
+import { lossMatch } from "../../network/link-plan.js";
 import { bandwidthShaper, delayShaper, lossShaper } from "../shapers.js";
 import { formatDuplication, formatTrafficRules, markForDuplication } from "../traffic-rules.js";
 import { addTable } from "./nft.js";

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { assembleStressor, stressorReports, type Workload } from "@lenj/syscalls/faults";
 import { architecture, spawnProgram } from "@lenj/syscalls/spawn";
-import { LabError } from "../../../api/errors.js";
+import { LabError } from "../../../../api/errors.js";
 import type { PodInjector } from "./pod-faults.js";
 import { confirm } from "./processes.js";
 import type { RunningContainer, RunningPod } from "./running-pod.js";
