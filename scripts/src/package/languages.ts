@@ -46,6 +46,7 @@ function makeModule(target: string, version: string): string {
     ];
     cpSync(inPackages("sdk/go"), `${module}/sdk`, { recursive: true });
     writeFileSync(`${module}/go.mod`, `module lenj.dev/api\n\ngo 1.24.0\n\nrequire (\n${needs.map((line) => `\t${line}\n`).join("")})\n`);
+    cpSync(`${root}LICENSE`, `${module}/LICENSE`);
     const file = join(target, `lenj-api-go-${version}.tar.gz`);
     run("tar", ["-czf", file, "-C", stage, "lenj-api-go"]);
     return file;
@@ -67,6 +68,7 @@ function makeWheel(target: string, version: string): string {
     const outputs = ["--python_out", "--pyi_out", "--grpc_python_out"].map((option) => `${option}=${stage}`);
     run(python, ["-m", "grpc_tools.protoc", "-I.", ...outputs, ...files], { cwd: `${root}proto` });
     cpSync(inPackages("sdk/python"), stage, { recursive: true });
+    cpSync(`${root}LICENSE`, `${stage}/LICENSE`);
     writeFileSync(`${stage}/VERSION`, version);
     writeFileSync(`${stage}/lenj/kinds.py`, kindsModule(files));
     for (const name of ["lenj", "k8s"]) writeFileSync(`${stage}/${name}/py.typed`, "");

@@ -1,4 +1,4 @@
-import { createApiClient, parseKubeconfig } from "@lenj/client";
+import { createApiClient, type KubeObject, parseKubeconfig } from "@lenj/client";
 import { startCluster } from "./index.js";
 
 const widgets = { group: "example.com", version: "v1", resource: "widgets" };
@@ -23,7 +23,7 @@ it.each(["in the process", "over REST"])("keeps integers beyond 2^53 through an 
   const key = { name: "a" };
   const has = (path: string, value: unknown) => client.patch(widgets, key, { type: "json", body: [{ op: "test", path, value }] });
 
-  const read = await client.get<any>(widgets, key);
+  const read = await client.get<KubeObject & { spec: object }>(widgets, key);
   await client.update(widgets, { ...read, spec: { ...read.spec, size: 7, added: 9007199254740995n } });
   await has("/spec", { ids: [1234567890123456789n, 1234567890123456790n], size: 7, added: 9007199254740995n });
   await expect(has("/spec/ids/0", 1234567890123456790n)).rejects.toThrow();

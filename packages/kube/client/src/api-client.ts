@@ -80,7 +80,7 @@ export interface WatchOptions extends SelectOptions, CallOptions {
   readonly resourceVersion?: string;
   /** Lets the server send BOOKMARK events, which carry only a newer resource version to resume from. Default: false. */
   readonly allowBookmarks?: boolean;
-  /** Sends the current objects first, then a bookmark annotated `k8s.io/initial-events-end`. Default: false. */
+  /** Sends the current objects first, then, with `allowBookmarks`, a bookmark annotated `k8s.io/initial-events-end`. Default: false. */
   readonly sendInitialEvents?: boolean;
   /** The server ends the watch normally after this many seconds. Default: the server chooses. */
   readonly timeoutSeconds?: number;

@@ -6,7 +6,7 @@ import { stringifyExactJSON } from "@lenj/apimachinery/schema";
 import { parseYAMLDocuments } from "@lenj/apimachinery/yaml";
 import type { KubeObject } from "../api-client.js";
 
-/** YAML or JSON text, the path of a file or directory (a string of one line without a colon, or a `file:` URL), or objects. */
+/** YAML or JSON text, the path of a file or directory (a string of one line without a colon, or a `URL` object), or objects. */
 export type Manifests = Manifest | readonly Manifest[];
 type Manifest = string | URL | KubeObject | (KubeObject & Readonly<Record<string, unknown>>);
 

@@ -53,7 +53,7 @@ interface Ports {
   readonly discover: () => Promise<ServedResource>;
 }
 
-/** The objects of one kind in one namespace. Calls reject with `ApiError`. */
+/** The objects of one kind in one namespace. A request that fails rejects with `ApiError`; an unknown kind, a bad manifest or a timeout with `Error`. */
 export class Resource<T extends KubeObject> {
   readonly #ports: Ports;
 
