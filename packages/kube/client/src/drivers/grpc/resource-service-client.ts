@@ -136,7 +136,7 @@ export class ResourceServiceClient implements ApiClient {
     const { namespace, name } = object.metadata ?? {};
     const ref = refOf(gvr, { namespace, name, subresource: options.subresource });
     let body = encodeBody(object);
-    if (mayBeRounded(body)) body = await encodeUnrounded(object, this.#read(ref, options.signal).then(textOf));
+    if (mayBeRounded(body)) body = await encodeUnrounded(object, this.#read({ ...ref, subresource: "" }, options.signal).then(textOf));
     const request = { ref, object: encode(body), options: this.#writeOptions(options) };
     return decode<T>(await this.#transport.unary(ResourceServiceService.update, request, options.signal, options.cause));
   }

@@ -136,7 +136,8 @@ export class RestApiClient implements ApiClient, DiscoveryClient {
     const { namespace, name } = object.metadata ?? {};
     const path = resourcePath(gvr, { namespace, name, subresource: options.subresource, query: queryOf(options) });
     let body = encodeBody(object);
-    if (mayBeRounded(body)) body = await encodeUnrounded(object, this.#json({ method: "GET", path, signal: options.signal }, String));
+    const read = () => this.#json({ method: "GET", path: resourcePath(gvr, { namespace, name }), signal: options.signal }, String);
+    if (mayBeRounded(body)) body = await encodeUnrounded(object, read());
     return this.#json<T>({ method: "PUT", path, body, cause: options.cause, signal: options.signal });
   }
 
