@@ -35,12 +35,15 @@ export function openAuditLog(options: AuditLogOptions): AuditLog {
     );
   let stream = open();
   let sizeBytes = sizeOf(path);
+  // Resolves when every stream ended so far has written what it held.
+  let written = Promise.resolve();
+  const end = (): Promise<void> => (written = Promise.all([written, new Promise((resolve) => stream.end(resolve))]).then(() => {}));
   return {
     write: (event) => {
       const line = Buffer.from(`${event}\n`);
       if (sizeMax > 0 && sizeBytes > 0 && sizeBytes + line.length > sizeMax * megabyte) {
         // What the old stream still holds goes to the file that it has open, whatever that is called now.
-        stream.end();
+        void end();
         setAside(options);
         stream = open();
         sizeBytes = 0;
@@ -48,7 +51,7 @@ export function openAuditLog(options: AuditLogOptions): AuditLog {
       sizeBytes += line.length;
       stream.write(line);
     },
-    close: () => new Promise((resolve) => stream.end(() => resolve())),
+    close: end,
   };
 }
 
