@@ -61,12 +61,11 @@ function describe(name: string, { source, members }: Declaration, remark = ""): 
         ? (declared.extends ?? [])
         : [];
   const heritage = parents.map((parent) => `Extends ${code(textOf(parent))}.`);
-  return [`## ${name}`, prose([remark, ...heritage, commentOf(source.node).trim()].filter(Boolean).join(" ")), ...body];
+  const [comment = "", ...examples] = commentOf(source.node).split("@example\n");
+  const blocks = examples.map((example) => `For example:\n\n\`\`\`ts\n${example.trim()}\n\`\`\``);
+  return [`## ${name}`, prose([remark, ...heritage, comment.trim()].filter(Boolean).join(" ")), ...body, ...blocks];
 }
 
 const commentOf = (node: Node | undefined): string =>
-  (node?.leadingComments?.at(-1)?.value ?? "")
-    .replace(/^ *\* ?/gm, "")
-    .replace(/\{@link ([^}]*)\}/g, "`$1`")
-    .replace(/@example\n(.*)/s, (_, lines: string) => `For example: ${lines.trim().split("\n").map(code).join(" ")}`);
+  (node?.leadingComments?.at(-1)?.value ?? "").replace(/^ *\* ?/gm, "").replace(/\{@link ([^}]*)\}/g, "`$1`");
 const isDeprecated = (node: Node | undefined): boolean => commentOf(node).includes("@deprecated");
