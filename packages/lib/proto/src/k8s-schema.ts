@@ -31,16 +31,24 @@ export interface K8sTypeEntry {
 }
 
 /** JSON forms that differ from an object with the declared fields. */
-type K8sTypeForm =
+export type K8sTypeForm =
+  | "list"
+  /** RFC 3339 text with seconds; null when zero. */
   | "time"
+  /** RFC 3339 text with microseconds; null when zero. */
   | "micro-time"
+  /** Go duration text. */
   | "duration"
+  /** Canonical quantity text. */
   | "quantity"
   | "int-or-string"
+  /** An embedded API object. */
   | "raw"
+  /** Any JSON value. */
   | "json"
+  /** A field set of server-side apply. */
   | "fields"
-  | "list"
+  /** A JSON schema, or one of its short forms. */
   | "schema-or-bool"
   | "schema-or-array"
   | "schema-or-strings";

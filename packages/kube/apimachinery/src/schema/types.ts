@@ -3,39 +3,14 @@
 // A schema describes the JSON form of a value; where a protobuf form exists, fields carry its numbers. Schemas are immutable and
 // may refer to each other in cycles (JSONSchemaProps), so fields resolve their schema lazily through a getter.
 // Readers: normal-form.ts, decode.ts (types and normal form), lookup.ts (patches), ../codec (protobuf), ../openapi.
+import type { K8sTypeForm } from "@lenj/proto/k8s-schema";
 import type { GroupVersionKind } from "../meta/object.js";
 import type { JSONSchemaProps } from "./custom/props.js";
 
 export type Schema = ScalarSchema | ListSchema | MapSchema | StructSchema;
 
-/** Leaves, including those whose JSON form is more than one primitive. */
-export type ScalarType =
-  | "string"
-  | "bool"
-  | "int32"
-  | "int64"
-  | "double"
-  /** Base64 text. */
-  | "bytes"
-  /** RFC 3339 text with seconds; null when zero. */
-  | "time"
-  /** RFC 3339 text with microseconds; null when zero. */
-  | "micro-time"
-  /** Go duration text. */
-  | "duration"
-  /** Canonical quantity text. */
-  | "quantity"
-  | "int-or-string"
-  /** An embedded API object. */
-  | "raw"
-  /** Any JSON value. */
-  | "json"
-  /** A field set of server-side apply. */
-  | "fields"
-  /** A JSON schema, or one of its short forms. */
-  | "schema-or-bool"
-  | "schema-or-array"
-  | "schema-or-strings";
+/** Leaves, including those whose JSON form is more than one primitive. "bytes" is Base64 text. */
+export type ScalarType = "string" | "bool" | "int32" | "int64" | "double" | "bytes" | Exclude<K8sTypeForm, "list">;
 
 export interface ScalarSchema {
   readonly type: ScalarType;
