@@ -407,6 +407,16 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     expect((await elsewhere("up")).stdout).toContain("lab is already up");
   });
 
+  it("starts with a TMPDIR that is too long for a socket, and prints its HTTPS port", async () => {
+    await lab.mustLenj("down");
+    const long = `${lab.state}/logs/${"x".repeat(120)}`;
+    mkdirSync(long);
+    const [program = "", ...args] = [...lab.prefix, "env", `TMPDIR=${long}`, process.execPath, lenjProgram, "--state", lab.state, "up"];
+    const { stdout } = await run(program, args);
+    expect(stdout).toContain("lab is ready");
+    expect(stdout).toContain(`HTTPS: port ${JSON.parse(readFileSync(`${lab.state}/lab.json`, "utf8")).ports.ingress[1]}`);
+  });
+
   it("restarts on its ports when its socket is gone", async () => {
     const readPorts = () => JSON.parse(readFileSync(`${lab.state}/lab.json`, "utf8")).ports;
     const ports = readPorts();

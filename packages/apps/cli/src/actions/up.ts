@@ -154,7 +154,7 @@ function printNextSteps(lab: Lab): void {
     ...(hasExamples(directory) ? [] : ["npx lenj examples      copy example manifests to this directory"]),
     "kubectl apply -f examples/deployment.yaml",
     "npx lenj dashboard     watch the lab and inject faults in the browser",
-    ...(ingress === undefined ? [] : [`http://127.0.0.1:${ingress[0]}  Ingresses and Gateways, by host name`]),
+    ...(ingress === undefined ? [] : [`http://127.0.0.1:${ingress[0]}  Ingresses and Gateways, by host name (HTTPS: port ${ingress[1]})`]),
     ...(registry === undefined ? [] : [`${`localhost:${registry}`.padEnd(22)} image registry: push your images here`]),
     "npx lenj status        show processes, store roles and nodes",
     "npx lenj kill store-1  kill a process and watch the cluster recover",

@@ -64,7 +64,7 @@ async function stop(lab: Lab): Promise<void> {
   refuseContainers(lab, "docker compose down");
   if (await isUp(lab)) {
     process.stdout.write("Stopping all processes (some seconds)\n");
-    await requestStop(lab);
+    requestStop(lab).catch(() => {}); // A supervisor that hangs never responds.
     const deadlineMs = performance.now() + orderlyStopMs;
     while (readLabPid(lab) !== undefined && performance.now() < deadlineMs) await setTimeout(50);
   }

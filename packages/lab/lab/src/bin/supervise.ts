@@ -1,7 +1,7 @@
 // Entry of the supervisor process, inside the lab's namespaces. `lenj up` starts it and hands it its listeners.
 
 import { createServer, type Server } from "node:net";
-import { plural, SystemRandom } from "@lenj/base";
+import { messageOf, plural, SystemRandom } from "@lenj/base";
 import { allowConcurrentWaits } from "@lenj/base/listeners";
 import { PullRequestQueue, serveLocalRegistry, serveRegistry } from "@lenj/images";
 import type { SupervisorStart } from "../api/control.js";
@@ -129,6 +129,6 @@ allowConcurrentWaits();
 receiveStart()
   .then((start) => main(...start))
   .catch((error: unknown) => {
-    logger.error("Unexpected error", { error });
-    process.exitCode = 1;
+    // Its listeners would keep it alive, and `lenj up` waiting.
+    process.stderr.write(`Cannot start the supervisor: ${messageOf(error)}\n`, () => process.exit(1));
   });

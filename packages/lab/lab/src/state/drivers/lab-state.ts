@@ -2,7 +2,7 @@
 
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, realpathSync, symlinkSync } from "node:fs";
+import { accessSync, constants, existsSync, mkdirSync, readFileSync, realpathSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, delimiter, dirname, join, resolve } from "node:path";
 import { attempt } from "@lenj/base";
@@ -48,12 +48,21 @@ export function labPaths(state: string): LabPaths {
 /** That of the lab's last start: another shell may have another TMPDIR. */
 function temporaryDirectoryOf(state: string): string {
   const recorded = attempt(() => readFileSync(`${state}/.lenj-tmpdir`, "utf8"));
-  return recorded !== undefined && existsSync(recorded) ? recorded : tmpdir();
+  return recorded !== undefined && existsSync(recorded) ? recorded : usableTemporaryDirectory();
+}
+
+/** The kernel cuts the path of a socket off after 103 bytes on macOS, and a lab appends 29. */
+const temporaryPathBytesMax = 74;
+
+function usableTemporaryDirectory(): string {
+  const given = resolve(tmpdir());
+  const isUsable = Buffer.byteLength(given) <= temporaryPathBytesMax && attempt(() => accessSync(given, constants.W_OK) ?? true);
+  return isUsable || process.platform === "win32" ? given : "/tmp";
 }
 
 /** For a lab that is about to start: its sockets will be in this process's temporary directory. */
 export function placeSockets({ config, paths }: Lab): Lab {
-  writeDurably(`${paths.state}/.lenj-tmpdir`, resolve(tmpdir()), { mode: 0o644 });
+  writeDurably(`${paths.state}/.lenj-tmpdir`, usableTemporaryDirectory(), { mode: 0o644 });
   return { config, paths: labPaths(paths.state) };
 }
 

@@ -7,6 +7,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, mkdirSync, openSync, rmSync } from "node:fs";
 import { createServer, type Server } from "node:net";
+import { dirname } from "node:path";
 import { programFile } from "@lenj/base/programs";
 import { nodeArgs } from "../../../host/drivers/own-programs.js";
 import { descendantsOf, threadStatesOf } from "../../../host/drivers/process-tree.js";
@@ -71,7 +72,7 @@ export async function startNamespaces(lab: Lab, listeners: readonly { readonly n
   const child = spawn(command.program, command.args, {
     detached: true,
     stdio: ["ignore", log, log, "ipc"],
-    env: { ...env, ...command.env },
+    env: { ...env, TMPDIR: dirname(lab.paths.sockets), ...command.env },
   });
   closeSync(log);
   if (child.pid === undefined) throw new Error("Cannot start the supervisor: unshare could not be run");
