@@ -2,7 +2,7 @@
 import type { metav1 } from "@lenj/proto/k8s";
 import type { WriteCause } from "./cause.js";
 
-/** Identifies a resource. `resources` has the built-in ones. */
+/** Identifies a resource. `resources` has the common ones; for any other, write the three fields. */
 export interface GroupVersionResource {
   /** Empty for the core group. */
   readonly group: string;
@@ -97,7 +97,7 @@ export interface WriteOptions extends CallOptions {
   readonly subresource?: string;
   /** Runs admission and validation and returns the result, but persists nothing. Default: false. */
   readonly dryRun?: boolean;
-  /** The owner of the written fields in `metadata.managedFields`. Default: the first part of the config's `userAgent`. */
+  /** The owner of the written fields in `metadata.managedFields`. Default: the first part of the config's `userAgent`, or "lenj". */
   readonly fieldManager?: string;
   /** What the server does with unknown or duplicate fields. Default: "Warn". */
   readonly fieldValidation?: "Strict" | "Warn" | "Ignore";

@@ -25,7 +25,7 @@ const gvr = <T extends KubeObject>(group: string, version: string, resource: str
   Object.freeze({ group, version, resource });
 const namespaced: <T extends KubeObject>(group: string, version: string, resource: string) => NamespacedResource<T> = gvr;
 
-/** Built-in resources by upstream's plural, in camel case where two words meet. */
+/** The common built-in resources, by their plural in camel case. Write any other as `{ group, version, resource }`. */
 export const resources = {
   bindings: namespaced<corev1.Binding>("", "v1", "bindings"),
   configMaps: namespaced<corev1.ConfigMap>("", "v1", "configmaps"),

@@ -43,7 +43,8 @@ export interface FakeApiClientOptions {
 
 /**
  * An `ApiClient` with its objects in memory. It has no validation, defaulting, admission, authorization or schemas: a strategic patch guesses
- * the keys of lists, and an apply merges like one, without field ownership. `@lenj/cluster` has all of those.
+ * the keys of lists, and an apply merges like one, without field ownership. Any write may change `status`, reads ignore `resourceVersion`,
+ * watches ignore `timeoutSeconds`, and a malformed patch or selector throws no `ApiError`. `@lenj/cluster` behaves like a real server.
  */
 export class FakeApiClient extends FaultyClient {
   readonly #objects: MemoryObjects;

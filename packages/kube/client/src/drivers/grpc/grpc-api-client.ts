@@ -20,13 +20,13 @@ const keepAlive = { timeMs: 15_000, timeoutMs: 10_000 } as const;
 
 export class GrpcApiClient extends ResourceServiceClient {
   readonly #channel: ChannelTransport;
-  readonly #userAgent: string | undefined;
+  readonly #userAgent: string;
 
   constructor(config: ClientConfig & { readonly grpcServer: string }, clock: Clock) {
     const channel = new ChannelTransport(config, clock);
-    super(channel, config.userAgent);
+    super(channel, config.userAgent ?? "lenj");
     this.#channel = channel;
-    this.#userAgent = config.userAgent;
+    this.#userAgent = config.userAgent ?? "lenj";
   }
 
   /** A client on the same channel whose calls count as the other user's; closing it closes nothing. */

@@ -3,7 +3,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { createApiClient, resources } from "../../index.js";
 
-it("sends no request for an object without a name to the collection", async () => {
+it("sends no request for an object without a name to the collection, and names the manager of an apply", async () => {
   const requests: string[] = [];
   const server = createServer(({ method, url }, response) => {
     requests.push(`${method} ${url}`);
@@ -21,6 +21,8 @@ it("sends no request for an object without a name to the collection", async () =
     }
     await client.delete(resources.configMaps, { namespace: "default", name: "a" });
     expect(requests).toEqual(["DELETE /api/v1/namespaces/default/configmaps/a"]);
+    await client.patch(resources.configMaps, { namespace: "default", name: "a" }, { type: "apply", body: {} });
+    expect(requests.at(-1)).toBe("PATCH /api/v1/namespaces/default/configmaps/a?fieldManager=lenj");
   } finally {
     server.closeAllConnections();
     server.close();

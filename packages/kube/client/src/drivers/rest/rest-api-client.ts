@@ -142,7 +142,9 @@ export class RestApiClient implements ApiClient, DiscoveryClient {
   }
 
   async patch<T extends KubeObject>(gvr: GroupVersionResource, key: ObjectKey, patch: Patch, options: WriteOptions = {}): Promise<T> {
-    const query = { ...queryOf(options), ...(patch.force === true && { force: true }) };
+    // For other writes the server takes this default from the user agent itself.
+    const fieldManager = options.fieldManager ?? (patch.type === "apply" ? this.#userAgent.split("/")[0] : undefined);
+    const query = { ...queryOf(options), fieldManager, ...(patch.force === true && { force: true }) };
     const path = objectPath(gvr, { ...key, subresource: options.subresource, query });
     return this.#json<T>({
       method: "PATCH",
