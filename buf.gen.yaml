@@ -8,6 +8,8 @@ plugins:
       - outputServices=grpc-js
       - env=node
       - esModuleInterop=true
+      # Its Exact<> type does not compile with TypeScript 7, and is in the published declarations.
+      - useExactTypes=false
       - importSuffix=.js
       - forceLong=bigint
       - useJsTypeOverride=true
