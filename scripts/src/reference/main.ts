@@ -9,7 +9,7 @@ import { libraryReference } from "./libraries.js";
 
 const formats = await loadFormats();
 const schema = (format: string): string =>
-  `\`lenj schema ${format}\` prints its JSON Schema, for editors. A key without a value counts as absent.`;
+  `\`lenj schema ${format}\` prints its JSON Schema, for editors; Lenj itself checks more than a schema can. A key without a value counts as absent. As in Kubernetes, YAML reads \`y\`, \`no\` and \`on\` as booleans, also in keys, unless they are quoted.`;
 const pages: Readonly<Record<string, readonly string[]>> = {
   cli: await cliReference(),
   components: componentReference(),

@@ -65,7 +65,7 @@ export async function startInProcessEnvironment(seed: number): Promise<Environme
     lab,
     client: cluster.client,
     limits: ["containers and the replicated store (the in-process backend has fake nodes and keeps objects in memory)"],
-    variables: {},
+    variables: { LENJ_STATE: undefined },
     kubeconfig: lazily(async () => {
       writeFileSync(`${temporary()}/kubeconfig`, await cluster.kubeconfig(), { mode: 0o600 });
       return `${temporary()}/kubeconfig`;

@@ -48,7 +48,7 @@ export const selection = shape(
     fields: {
       pods: labelSelector.required("A label selector, such as `app=redis`. Pods are selected when they are needed.", ""),
       namespace,
-      pick: pick.optional("How many. Default: one; for `from`, all."),
+      pick: pick.optional("How many. Default: one; for `from`, all. A command runs `in` only one."),
       where: argv.optional("Keeps the pods in which this command succeeds."),
       namedBy: argv.optional("Keeps the pod whose name or address this command prints in most pods."),
       container: text.optional("The container in which `where` and `namedBy` run."),

@@ -94,7 +94,7 @@ export class Administrator {
         kind,
         served.map((one) => one.kind),
       );
-      throw new Error(`the cluster has no kind "${kind.replace(/\.$/, "")}".${hint || " Add its CRD to `setup`."}`);
+      throw new Error(`the cluster has no kind "${kind.replace(/\.$/, "")}".${hint || " Write its full name, or add its CRD to `setup`."}`);
     }
     const key = resource.namespaced ? { namespace, name } : { name };
     return { resource, key, found: await this.ports.client.get(resource, key).catch(ignoreNotFound) };

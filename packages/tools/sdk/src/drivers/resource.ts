@@ -114,7 +114,7 @@ export class Resource<T extends KubeObject> {
   /** Polls until the object exists and meets the condition, also through outages of the api-server. */
   async wait(name: string, condition: (object: Stored<T>) => unknown = () => true, { timeoutMs = 120_000 } = {}): Promise<Stored<T>> {
     let last = "no response";
-    for (const signal = AbortSignal.timeout(timeoutMs); !signal.aborted; await sleep(pollMs)) {
+    for (const signal = AbortSignal.timeout(Math.min(Math.ceil(timeoutMs), 2 ** 31 - 1)); !signal.aborted; await sleep(pollMs)) {
       try {
         const object = await this.get(name, { signal });
         if (await condition(object)) return object;

@@ -102,7 +102,7 @@ export const bitsPerSecond = quantity({}, "a rate such as 1.5mbit or 500kbit", r
 const percentPattern = { pattern: "^[0-9.]+ ?%$" };
 export const percent = new ValueType(
   { ...string, ...percentPattern },
-  "a percentage above 0, such as 5%",
+  "a percentage above 0 and at most 100, such as 5%",
   (value) => parsePercent(value) || undefined,
 );
 
