@@ -231,7 +231,7 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
         help: "a volume's name, or a directory in the container (default: all writable volumes)",
       },
       path: { name: "path", unit: "text", ...podOption, help: "affect only files that match this pattern, such as /data/**/*.log" },
-      methods: { name: "methods", unit: "text", ...podOption, help: "affect only these operations, such as read,write,fsync" },
+      methods: { name: "methods", unit: "text", ...podOption, help: "affect only these FUSE operations, such as read,write,fsync" },
       percent: { name: "percent", unit: "percent", ...podOption, help: "share of operations to affect (default 100%)" },
       container,
     },
@@ -259,7 +259,7 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
     alsoTargets: "pod",
     parameters: {
       skewMs: { name: "offset", unit: "offset", ...argument, example: "5m", help: "5m is ahead, -5m is behind" },
-      clocks: { name: "clocks", unit: "text", ...podOption, help: "clock IDs, comma-separated (default CLOCK_REALTIME)" },
+      clocks: { name: "clocks", unit: "text", ...podOption, help: "clocks of clock_gettime(2), comma-separated (default CLOCK_REALTIME)" },
       container,
     },
     describe: ({ skewMs }) => `has a clock that is ${Math.abs(skewMs) / 1_000} s ${skewMs > 0 ? "ahead" : "behind"}`,

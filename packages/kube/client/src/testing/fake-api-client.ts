@@ -44,7 +44,7 @@ export interface FakeApiClientOptions {
 /**
  * An `ApiClient` with its objects in memory. It has no validation, defaulting, admission, authorization or schemas: a strategic patch guesses
  * the keys of lists, and an apply merges like one, without field ownership. Any write may change `status`, reads ignore `resourceVersion`,
- * watches ignore `timeoutSeconds`, and a malformed patch or selector throws no `ApiError`. `@lenj/cluster` behaves like a real server.
+ * watches ignore `timeoutSeconds`, and a failed patch or bad selector throws no `ApiError`. Where details matter, use `@lenj/cluster`.
  */
 export class FakeApiClient extends FaultyClient {
   readonly #objects: MemoryObjects;

@@ -114,7 +114,7 @@ const declarationOf = (spelling: Spelling): Declaration => ({
 });
 
 const fields = {
-  for: duration.optional("How long the fault lasts. Default: until the end of the duration."),
+  for: duration.optional("How long the fault lasts. Default: until the end of the duration. A restart or deletion cannot have it."),
   until: mappingOf(
     check,
     "Ends the fault as soon as this check passes. The run is INCONCLUSIVE if that does not happen within `for`, which is required.",
@@ -186,8 +186,9 @@ function readParameters(reader: FieldReader, spelling: Spelling): Record<string,
     const owners = [spellings, deprecatedSpellings].map((some) => some.filter((one) => takes(one, key))).find((some) => some.length > 0);
     reader.report([key], `belongs to ${owners?.map(({ name }) => name).join(" or ")}, not to ${spelling.name}`);
   }
-  if (spelling.needsParameter && !parameters.some(({ name }) => reader.has(name)))
-    reader.report([], `needs at least one of ${parameters.map(({ name }) => name).join(", ")}`);
+  const effects = parameters.filter(({ isModifier }) => !isModifier).map(({ name }) => name);
+  if (spelling.needsParameter && !effects.some((name) => reader.has(name)))
+    reader.report([], `needs at least one of ${effects.join(", ")}`);
   for (const { name, isRequired } of parameters) if (isRequired) reader.required(name, undefined);
   return Object.fromEntries(parameters.map((parameter) => [parameter.field, fieldOf(parameter).read(reader, parameter.name)]));
 }

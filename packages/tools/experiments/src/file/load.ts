@@ -124,7 +124,11 @@ export const load = shape(
   {
     fields: {
       requests: listOf(requests, listLengthMax, "HTTP requests to Services, each on a new connection."),
-      clients: listOf(client, listLengthMax, "Programs that print their operations on a data store as JSON lines."),
+      clients: listOf(
+        client,
+        listLengthMax,
+        "Programs that print their operations on a data store as JSON lines, until their standard input is closed.",
+      ),
       writes: mappingOf(writes, "Writes to ConfigMaps in a namespace of the run. `{}` uses the defaults."),
     },
   },

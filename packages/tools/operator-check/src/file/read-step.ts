@@ -41,7 +41,7 @@ const types = {
     objects: objectsOf(reader, "apply", apply, context),
   })),
   delete: shape(
-    { fields: { delete: objectsField("Deletes objects. It also takes KIND/NAME.") } },
+    { fields: { delete: objectsField("Deletes objects. It also takes one KIND/NAME, but not in a list.") } },
     ({ delete: given }, reader, context: Context) => {
       const isReference = typeof given === "string" && !/\.(ya?ml|json)$/i.test(given) && !context.sources.exists(given);
       const targets = isReference
