@@ -61,7 +61,8 @@ export function sdkSuites(subject: () => { readonly lab: Lab; readonly directory
       ...inherited,
       PATH,
       NO_COLOR: "1",
-      KUBECONFIG: tour.kubeconfig,
+      // As after `export KUBECONFIG=$KUBECONFIG:FILE`. kubectl skips empty and missing entries.
+      KUBECONFIG: `:/lenj-missing:${tour.kubeconfig}`,
       LENJ_TEST_STATE: lab.state,
       SDK: `${repository}packages/tools/sdk`,
     };

@@ -54,11 +54,17 @@ type entry struct {
 	}
 }
 
-// LoadConfig reads one context of a kubeconfig. An empty path means the first file of $KUBECONFIG, or ~/.kube/config.
-// An empty contextName means the current context.
+// LoadConfig reads one context of a kubeconfig. An empty path means the first file of $KUBECONFIG that exists, or without
+// that variable ~/.kube/config. An empty contextName means the current context.
 func LoadConfig(path, contextName string) (Config, error) {
 	home, _ := os.UserHomeDir()
-	path = cmp.Or(path, cmp.Or(filepath.SplitList(os.Getenv("KUBECONFIG"))...), filepath.Join(home, ".kube", "config"))
+	listed := cmp.Or(os.Getenv("KUBECONFIG"), filepath.Join(home, ".kube", "config"))
+	for _, file := range filepath.SplitList(listed) {
+		if _, err := os.Stat(file); err == nil {
+			path = cmp.Or(path, file)
+		}
+	}
+	path = cmp.Or(path, listed)
 	config, err := readConfig(path, contextName)
 	if err != nil {
 		return Config{}, fmt.Errorf("cannot use kubeconfig %s: %w", path, err)

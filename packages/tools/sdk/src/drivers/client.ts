@@ -1,4 +1,5 @@
 // The client: resources, manifests, logs and exec.
+import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -31,7 +32,7 @@ const discoveryTimeoutMs = 5_000;
 const chunkBytes = 32 * 1024;
 
 export interface ConnectOptions {
-  /** A path. Default: the first file of $KUBECONFIG, or ~/.kube/config. */
+  /** A path. Default: the first file of $KUBECONFIG that exists, or without that variable ~/.kube/config. Files are not merged. */
   readonly kubeconfig?: string;
   /** Default: the current context. */
   readonly context?: string;
@@ -64,8 +65,8 @@ export interface ExecResult {
 
 /** Creates a client from a kubeconfig. Close it, or it keeps the process alive. */
 export async function connect({ kubeconfig, ...options }: ConnectOptions = {}): Promise<Client> {
-  const path = kubeconfig ?? (process.env["KUBECONFIG"]?.split(delimiter)[0] || join(homedir(), ".kube", "config"));
-  return Client.of(await loadKubeconfig(path, options));
+  const listed = process.env["KUBECONFIG"] || join(homedir(), ".kube", "config");
+  return Client.of(await loadKubeconfig(kubeconfig ?? listed.split(delimiter).find(existsSync) ?? listed, options));
 }
 
 /** A connection to an api-server. Only `logs` and `exec` need Lenj's gRPC API; the rest falls back to REST. */

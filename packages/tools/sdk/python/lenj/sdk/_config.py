@@ -31,8 +31,9 @@ class Config:
 
     @staticmethod
     def load(kubeconfig: str | Path | None = None, context: str | None = None) -> Config:
-        """Read a kubeconfig. The default is the current context of the first file of $KUBECONFIG, or ~/.kube/config."""
-        path = Path(kubeconfig or os.environ.get("KUBECONFIG", "").split(os.pathsep)[0] or "~/.kube/config")
+        """Read a kubeconfig. The default is the first file of $KUBECONFIG that exists, or without that variable ~/.kube/config."""
+        listed = os.environ.get("KUBECONFIG") or "~/.kube/config"
+        path = Path(kubeconfig or next(filter(os.path.exists, listed.split(os.pathsep)), listed))
         try:
             return _read(path.expanduser().absolute(), context)
         except (OSError, ValueError, TypeError, AttributeError, yaml.YAMLError) as error:
