@@ -1,4 +1,5 @@
 // Targets that are Kubernetes objects, "pod/NAMESPACE/NAME" and "serviceaccount/NAMESPACE/NAME", and the selection of pods.
+import type { Random } from "@lenj/base";
 
 /** "lab" is a process, node or host of the lab itself. */
 export type TargetScope = "lab" | "pod" | "service account";
@@ -53,4 +54,11 @@ export function pickCount(pick: string, candidates: number): number | undefined 
   if (pick === "one" || /^[1-9]\d*$/.test(pick)) return Math.min(candidates, pick === "one" ? 1 : Number(pick));
   const percent = Number(/^(\d+(?:\.\d+)?)%$/.exec(pick)?.[1]);
   return percent > 0 && percent <= 100 ? Math.min(candidates, Math.max(1, Math.floor((candidates * percent) / 100))) : undefined;
+}
+
+/** `count` of the candidates, in their order. */
+export function sample<T>(candidates: readonly T[], count: number, random: Random): T[] {
+  const kept = [...candidates];
+  while (kept.length > count) kept.splice(random.below(kept.length), 1);
+  return kept;
 }

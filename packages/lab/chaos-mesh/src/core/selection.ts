@@ -2,6 +2,7 @@
 import { compileLabelSelector, escapeFieldValue, formatLabelSelector, type Labels } from "@lenj/apimachinery";
 import type { Random } from "@lenj/base";
 import type { Namespaced, SelectOptions } from "@lenj/client";
+import { sample } from "@lenj/faults";
 import type { corev1 } from "@lenj/proto/k8s";
 import { listOf, mapOf, matching, object, oneOf, type Refuse, refine, text, type ValueOf } from "./fields.js";
 
@@ -81,7 +82,5 @@ export function isSelected({ metadata, spec, status }: Pod, given: Selector, all
 export function pickByMode<T>(candidates: readonly T[], { mode, value }: Omit<Selection, "selector">, random: Random): T[] {
   const percent = mode === "random-max-percent" ? 1 + random.below(Number(value)) : mode === "all" ? 100 : Number(value);
   const count = mode === "one" ? 1 : mode === "fixed" ? Number(value) : Math.ceil((candidates.length * percent) / 100);
-  const picked = [...candidates];
-  while (picked.length > count) picked.splice(random.below(picked.length), 1);
-  return picked;
+  return sample(candidates, count, random);
 }

@@ -98,9 +98,7 @@ function sightingsOf(call: CounterCall): Sighting[] {
 /** In the order of the values. */
 function collectEvidence(calls: readonly CounterCall[], sightings: readonly Sighting[]): [number, Evidence][] {
   const byValue = new Map<number, Evidence>();
-  const of = (value: number): Evidence => {
-    return getOrInsert(byValue, value, () => ({ sightings: [], writes: [] }));
-  };
+  const of = (value: number): Evidence => getOrInsert(byValue, value, () => ({ sightings: [], writes: [] }));
   for (const sighting of sightings) of(sighting.value).sightings.push(sighting);
   for (const call of calls) if (call.type === "write") of(call.value).writes.push(call);
   return [...byValue].sort(([a], [b]) => a - b);

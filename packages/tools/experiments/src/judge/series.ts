@@ -95,7 +95,6 @@ function judgeLatency(
         findings: [
           {
             atMs,
-
             text: `the ${name} latency of ${subject} is ${measured}; at most ${limitMs} ms are allowed`,
             operations: callsAround(calls, atMs),
           },

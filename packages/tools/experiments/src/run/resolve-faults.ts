@@ -1,7 +1,7 @@
 // Turns the roles and selectors of a planned fault into the targets that they mean now.
 import { SeededRandom } from "@lenj/base";
 import { resolveChaos } from "@lenj/chaos-mesh";
-import { type Fault, pickCount } from "@lenj/faults";
+import { type Fault, pickCount, sample } from "@lenj/faults";
 import type { FaultRecord } from "../record.js";
 import { isRole, NoTargetError, type PlannedFault, resolveTarget } from "../schedule.js";
 import type { RunPorts } from "./ports.js";
@@ -26,12 +26,8 @@ export async function resolveFaults(planned: PlannedFault, { lab, client, clock 
   });
 }
 
-function pickSome(candidates: readonly string[], pick: string, seed: number): string[] {
-  const random = new SeededRandom(seed);
-  const kept = candidates.toSorted();
-  while (kept.length > (pickCount(pick, candidates.length) ?? 0)) kept.splice(random.below(kept.length), 1);
-  return kept;
-}
+const pickSome = (candidates: readonly string[], pick: string, seed: number): string[] =>
+  sample(candidates.toSorted(), pickCount(pick, candidates.length) ?? 0, new SeededRandom(seed));
 
 /** Of pods, only those of a StatefulSet have the same name in another run. */
 export function chosenTarget({ target, pods }: PlannedFault, [chosen = "", ...more]: readonly string[]): Pick<FaultRecord, "chosen"> {

@@ -1,8 +1,8 @@
 import { SeededRandom } from "@lenj/base";
-import { pickCount, toFault } from "@lenj/faults";
+import { pickCount, sample, toFault } from "@lenj/faults";
 import { parsePeer } from "@lenj/faults/effects/peer";
 import { compileGlob } from "./file-calls.js";
-import { mostNamed, sample } from "./selection.js";
+import { mostNamed } from "./selection.js";
 import { bandwidthShaper, delayShaper, lossShaper, type Shaper } from "./shapers.js";
 
 describe("a selection", () => {

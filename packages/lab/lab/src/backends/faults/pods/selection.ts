@@ -1,5 +1,4 @@
 // Chooses among the candidates of a PodSelection. Pure.
-import type { Random } from "@lenj/base";
 
 export interface Named {
   readonly name: string;
@@ -13,11 +12,4 @@ export function mostNamed<T extends Named>(candidates: readonly T[], outputs: re
     output.split(/[^\w:]+/).some((word) => addresses.includes(word));
   const votes = candidates.map((candidate) => outputs.filter((output) => isNamedIn(candidate, output)).length);
   return candidates.filter((_, index) => votes[index] === Math.max(1, ...votes));
-}
-
-/** `count` of the candidates, in their order. */
-export function sample<T>(candidates: readonly T[], count: number, random: Random): T[] {
-  const kept = [...candidates];
-  while (kept.length > count) kept.splice(random.below(kept.length), 1);
-  return kept;
 }

@@ -1,10 +1,10 @@
 // Resolves a PodSelection to the targets of faults.
 import { messageOf, SeededRandom, SystemRandom } from "@lenj/base";
 import { type ApiClient, ApiError, resources } from "@lenj/client";
-import { type PodSelection, pickCount, podTarget } from "@lenj/faults";
+import { type PodSelection, pickCount, podTarget, sample } from "@lenj/faults";
 import type { corev1 } from "@lenj/proto/k8s";
 import { LabError } from "../../../../api/errors.js";
-import { mostNamed, type Named, sample } from "../selection.js";
+import { mostNamed, type Named } from "../selection.js";
 
 const listTimeoutMs = 20_000;
 const reportCharactersMax = 200;
