@@ -14,34 +14,44 @@ export function libraryReference(entry: string, introduction: string, first: rea
   const isListed = ([name, { source }]: (typeof exported)[number]): boolean => source === undefined || name === "resources";
   const rankOf = ([name]: (typeof exported)[number]): number => (first.includes(name) ? first.indexOf(name) : first.length);
   const described = exported.filter((each) => !isListed(each)).sort((a, b) => rankOf(a) - rankOf(b));
-  const listed = exported.filter(isListed).map(([name]) => code(name));
-  const used = usedTypesOf(described, new Set(exported.map(([name]) => name)));
+  const listed = exported.filter(isListed).map(([name, { source }]) => code(name) + (source === undefined ? "" : ` has ${keysOf(source)}`));
+  const names: Names = new Map(exported.toReversed().map(([name, { source }]) => [source?.node, name]));
+  const used = usedTypesOf(described, names);
   return [
     `# ${entry}`,
     introduction,
-    ...described.flatMap(([name, declaration]) => describe(name, declaration)),
-    ...used.flatMap(([name, declaration]) => describe(name, declaration, "Not exported.")),
-    ...(listed.length === 0 ? [] : ["## Kubernetes resources and types", listed.join(", ")]),
+    ...described.flatMap(([name, declaration]) => describe(name, declaration, names)),
+    ...used.flatMap(([name, declaration]) => describe(name, declaration, names, "Not exported.")),
+    ...(listed.length === 0 ? [] : ["## Kubernetes resources and types", `${listed.join("; ")}.`]),
   ];
 }
 
+type Source = NonNullable<Declaration["source"]>;
+/** The one name that each declaration has on a page. Its own file may import it under another, or give that name to another type. */
+type Names = Map<Node | undefined, string>;
+
+const typeName = /(?<![.\w"])[A-Z]\w+/g;
+const codeOf = ({ text, node }: Source): string => text.slice(node.start ?? 0, node.end ?? 0).replace(/\/\*.*?\*\//gs, "");
+const keysOf = (source: Source): string => Array.from(codeOf(source).matchAll(/readonly (\w+):/g), ([, key = ""]) => code(key)).join(", ");
+
 /** The types that these refer to without exporting them, and theirs. Classes, and the types that only they refer to, are private. */
-function usedTypesOf(declarations: readonly [string, Declaration][], known: Set<string>): [string, Declaration][] {
+function usedTypesOf(declarations: readonly [string, Declaration][], names: Names): [string, Declaration][] {
   const all = [...declarations];
   for (const [, { source }] of all)
-    for (const [name] of source?.text
-      .slice(source.node.start ?? 0, source.node.end ?? 0)
-      .replace(/\/\*.*?\*\//gs, "")
-      .matchAll(/(?<![.\w])[A-Z]\w+/g) ?? []) {
-      const found = known.has(name) || wiring.test(name) || isDeprecated(source?.node) ? undefined : source?.lookUp(name);
-      if (found?.source !== undefined && !found.isValue && known.add(name)) all.push([name, found]);
+    for (let [name] of source === undefined || isDeprecated(source.node) ? [] : codeOf(source).matchAll(typeName)) {
+      const found = wiring.test(name) ? undefined : source?.lookUp(name);
+      if (found?.source === undefined || found.isValue || names.has(found.source.node)) continue;
+      while ([...names.values()].includes(name)) name += "2";
+      names.set(found.source.node, name);
+      all.push([name, found]);
     }
   return all.slice(declarations.length);
 }
 
-function describe(name: string, { source, members }: Declaration, remark = ""): string[] {
+function describe(name: string, { source, members }: Declaration, names: Names, remark = ""): string[] {
   if (source === undefined || isDeprecated(source.node)) return [];
-  const textOf = ({ start, end }: Node): string => source.text.slice(start ?? 0, end ?? 0);
+  const onPage = (word: string): string => names.get(source.lookUp(word)?.source?.node ?? ({} as Node)) ?? word;
+  const textOf = ({ start, end }: Node): string => source.text.slice(start ?? 0, end ?? 0).replace(typeName, onPage);
   const signatureOf = (node: Node): string => textOf(node).replace(/\/\*\*.*?\*\/|\breadonly (?=\w+\??:)|;$/gs, "");
   const declared = source.node.type === "ExportNamedDeclaration" ? source.node.declaration : source.node;
   const all = declared?.type === "ClassDeclaration" ? declared.body.body : [];

@@ -6,7 +6,7 @@ export function addEnv(program: Command, context: ProgramContext): void {
     .command("env")
     .summary("print environment variables for kubectl, etcdctl and gRPC clients")
     .description(
-      'Print export statements for KUBECONFIG, ETCDCTL_*, LENJ_GRPC, LENJ_CACERT, LENJ_CERT and LENJ_KEY. Usage: eval "$(lenj env)"',
+      'Print export statements for KUBECONFIG, ETCDCTL_*, LENJ_GRPC, LENJ_LAB_GRPC, LENJ_CACERT, LENJ_CERT and LENJ_KEY. Usage: eval "$(lenj env)"',
     )
     .action(async () => {
       const { formatEnvironment } = await import("../actions/env.js");

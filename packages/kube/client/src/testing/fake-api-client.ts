@@ -34,6 +34,7 @@ export type FakeVerb = ClientCall["verb"];
 export type FakeCall = ClientCall;
 
 export interface FakeApiClientOptions {
+  /** Default: one that stands still, so a call with a delay never returns. */
   readonly clock?: Clock;
   /** Runs before every call; what it throws is the call's answer. */
   readonly onCall?: NonNullable<FaultyClient["onCall"]>;
