@@ -31,7 +31,7 @@ class Config:
 
     @staticmethod
     def load(kubeconfig: str | Path | None = None, context: str | None = None) -> Config:
-        """Read a kubeconfig. The default is the first file of $KUBECONFIG that exists, or without that variable ~/.kube/config."""
+        """Read a kubeconfig: by default the first file of $KUBECONFIG that exists, or if unset ~/.kube/config."""
         listed = os.environ.get("KUBECONFIG") or "~/.kube/config"
         path = Path(kubeconfig or next(filter(os.path.exists, listed.split(os.pathsep)), listed))
         try:
