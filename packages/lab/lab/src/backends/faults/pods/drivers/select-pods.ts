@@ -37,14 +37,10 @@ export async function selectPods(pods: SelectablePods, selection: PodSelection):
   ): Promise<void> => {
     if (command.length === 0) return;
     const results = await Promise.allSettled(candidates.map(async ({ pod }) => pods.exec(pod, container, command)));
-    const reports = results
-      .slice(0, 3)
-      .map((result, index) =>
-        `${candidates[index]?.name}: ${result.status === "fulfilled" ? JSON.stringify(result.value) : messageOf(result.reason)}`.slice(
-          0,
-          reportCharactersMax,
-        ),
-      );
+    const reports = results.slice(0, 3).map((result, index) => {
+      const outcome = result.status === "fulfilled" ? JSON.stringify(result.value) : messageOf(result.reason);
+      return `${candidates[index]?.name}: ${outcome}`.slice(0, reportCharactersMax);
+    });
     candidates = keep(results.map((result) => (result.status === "fulfilled" ? result.value : undefined)));
     if (candidates.length === 0) throw new LabError("NOT_FOUND", `${nobody} ${verb} \`${command.join(" ")}\` (${reports.join("; ")})`);
   };

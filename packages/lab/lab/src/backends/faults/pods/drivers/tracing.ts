@@ -149,12 +149,8 @@ class Tracer {
   }
 
   #attachThread(tid: number): void {
-    this.#send(
-      encodeAttach(
-        tid,
-        [...this.observers].some(({ onFileCall }) => onFileCall !== undefined),
-      ),
-    );
+    const tracesCalls = [...this.observers].some(({ onFileCall }) => onFileCall !== undefined);
+    this.#send(encodeAttach(tid, tracesCalls));
   }
 
   #onReport({ type, tid, number, args }: TracerReport): void {
