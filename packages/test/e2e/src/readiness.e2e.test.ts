@@ -421,7 +421,10 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     const readPorts = () => JSON.parse(readFileSync(`${lab.state}/lab.json`, "utf8")).ports;
     const ports = readPorts();
     rmSync(labPaths(lab.state).sockets, { recursive: true });
-    expect(await lab.mustLenj("up")).toContain("found the state of an earlier start");
+    expect((await lab.lenj("faults")).stderr).toContain("is running, but has no sockets");
+    const output = await lab.mustLenj("up");
+    expect(output).toContain("found the state of an earlier start");
+    expect(output).toContain(`npx lenj --state ${labPaths(lab.state).state} down`);
     expect(readPorts()).toEqual(ports);
   });
 

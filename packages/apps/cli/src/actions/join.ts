@@ -20,6 +20,7 @@ import {
 } from "@lenj/lab/backends";
 import {
   checkNewStateDirectory,
+  commandFor,
   createStateDirectory,
   findLab,
   isUp,
@@ -135,7 +136,7 @@ async function start(lab: Lab, say: Progress): Promise<void> {
   await followStart(lab, say);
   process.stdout.write(`
 Node ${name} is ready for pods. On this host:
-  npx lenj status        show the node's processes
-  npx lenj down          stop the node; \`lenj join\` starts it again
+  npx ${commandFor(lab.paths.state)} status        show the node's processes
+  npx ${commandFor(lab.paths.state)} down          stop the node; \`lenj join\` starts it again
 `);
 }

@@ -8,6 +8,7 @@ import { type Components, type ProcessSpec, planTopology, quoteIfNeeded, realGro
 import { isRoot, probeControllers } from "@lenj/lab/backends";
 import {
   checkNewStateDirectory,
+  commandFor,
   findLab,
   findRepairedLab,
   kubeconfigVariableOf,
@@ -145,7 +146,7 @@ async function withCheckedComponents(config: PlannedConfig, state: string): Prom
 function printNextSteps(lab: Lab): void {
   const directory = process.env["INIT_CWD"] ?? process.cwd();
   const kubeconfig = kubeconfigVariableOf(lab.paths);
-  const { ingress, registry } = lab.config.ports;
+  const [{ ingress, registry }, lenj] = [lab.config.ports, commandFor(lab.paths.state)];
   const steps = [
     process.platform === "win32"
       ? `$env:KUBECONFIG = '${kubeconfig.replaceAll("'", "''")}'`
@@ -153,12 +154,12 @@ function printNextSteps(lab: Lab): void {
     "kubectl get nodes",
     ...(hasExamples(directory) ? [] : ["npx lenj examples      copy example manifests to this directory"]),
     "kubectl apply -f examples/deployment.yaml",
-    "npx lenj dashboard     watch the lab and inject faults in the browser",
+    `npx ${lenj} dashboard     watch the lab and inject faults in the browser`,
     ...(ingress === undefined ? [] : [`http://127.0.0.1:${ingress[0]}  Ingresses and Gateways, by host name (HTTPS: port ${ingress[1]})`]),
     ...(registry === undefined ? [] : [`${`localhost:${registry}`.padEnd(22)} image registry: push your images here`]),
-    "npx lenj status        show processes, store roles and nodes",
-    "npx lenj kill store-1  kill a process and watch the cluster recover",
-    "npx lenj down          stop the lab (--purge also deletes its state)",
+    `npx ${lenj} status        show processes, store roles and nodes`,
+    `npx ${lenj} kill store-1  kill a process and watch the cluster recover`,
+    `npx ${lenj} down          stop the lab (--purge also deletes its state)`,
   ];
   process.stdout.write(`\nNext steps:\n${steps.map((step) => `  ${step}\n`).join("")}`);
 }

@@ -15,6 +15,7 @@ export { discoverResources } from "../host/drivers/served-resources.js";
 export { readUserText } from "../host/drivers/user-file.js";
 export { contextNameOf, forgetLab, knownLabs, nameOfState, rememberLab, stateOfName } from "../state/drivers/known-labs.js";
 export {
+  commandFor,
   findLab,
   findLabToStop,
   kubeconfigVariableOf,

@@ -127,9 +127,15 @@ export function readLab(state: string): Lab {
 
 /** `lenj up` alone would create another lab, unless the state is in the working directory. */
 export function describeStopped(state: string): string {
-  const path = quoteIfNeeded(state);
-  return `The lab in ${state} is not running: start it with \`lenj ${realPathOf(".lenj") === state ? "" : `--state ${path} `}up\``;
+  const lab = attempt(() => findLab(state));
+  const hasLostSockets = lab !== undefined && process.platform !== "win32" && !existsSync(lab.paths.sockets) && readLabPid(lab);
+  const finding = hasLostSockets ? "is running, but has no sockets in its TMPDIR: restart" : "is not running: start";
+  return `The lab in ${state} ${finding} it with \`${commandFor(state)} up\``;
 }
+
+/** What the user must type, in this directory and shell, to address this lab and no other. */
+export const commandFor = (state: string): string =>
+  realPathOf(process.env["LENJ_STATE"] || ".lenj") === state ? "lenj" : `lenj --state ${quoteIfNeeded(state)}`;
 
 /** The value for $KUBECONFIG. That is a list separated by colons, so a path with a colon gets a link, which lasts until `lenj down`. */
 export function kubeconfigVariableOf({ state, sockets }: LabPaths): string {
