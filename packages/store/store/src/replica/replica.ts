@@ -3,7 +3,7 @@
 // Owns:  the raft core, the state machine, the order of persisting and applying.
 // Not:   sockets (transport, front), files (log and backend), requests that wait (proposals, read points), applying itself (applier).
 // The loop is `#pump`, run once per event-loop turn in which something happened; its only suspension is between turns.
-// L1. Log writes go to disk one at a time and in order; everything that arrives while one runs shares the next (group commit).
+// L1. Log writes go to disk one at a time and in order; what arrives while one runs shares the next (group commit).
 // L2. A Ready's `messagesAfterPersist` leave, and the core hears of it, only after its write is on disk.
 // L3. The log is cut only below what the backend has on disk.
 // L4. That the log has lost entries is on disk before the member ends for it: the next leader would not know, and let it vote.
@@ -32,6 +32,8 @@ import { Ticker } from "./ticker.js";
 
 /** Committed but not applied entries past which requests are refused. */
 const applyLagMax = 5_000;
+/** A group commit takes no further Ready past this. Its entries are copied four times on their way to the disk. */
+const logWriteBytesMax = 8 * 1024 * 1024;
 const leaderlessReportMs = 5_000;
 /** As upstream logs it before it exits. */
 const removedText = "the member has been permanently removed from the cluster";
@@ -44,7 +46,7 @@ export class Replica {
   readonly #reads: ReadPoints;
   readonly #applier: Applier;
   readonly #electionMs: number;
-  #persistQueue: Ready[] = [];
+  readonly #persistQueue: Ready[] = [];
   #isPersisting = false;
   readonly #truncation: LogTruncation;
   readonly dropper: RowDropper;
@@ -406,11 +408,10 @@ export class Replica {
     this.#persistQueue.push(ready);
   }
 
-  /** One write for all that waits; without anything to write, only the bookkeeping. */
+  /** One write for what waits; without anything to write, only the bookkeeping. */
   #persist(): void {
     if (this.#isPersisting || this.#persistQueue.length === 0) return;
-    const batch = this.#persistQueue;
-    this.#persistQueue = [];
+    const batch = this.#persistQueue.splice(0, countFitting(this.#persistQueue));
     const snapshot = batch.find((ready) => ready.snapshot !== undefined)?.snapshot;
     invariant(snapshot === undefined, () => "a snapshot came without its data");
     const needsWrite = batch.some((ready) => ready.mustSync || ready.entries.length > 0);
@@ -481,4 +482,11 @@ export class Replica {
     this.onApplied();
     if (this.node.hasReady()) this.#schedulePump();
   }
+}
+
+/** How many of the first Readys share a log write. */
+function countFitting(queue: readonly Ready[]): number {
+  let [count, bytes] = [0, 0];
+  while (count < queue.length && bytes < logWriteBytesMax) for (const { data } of queue[count++]?.entries ?? []) bytes += data.length;
+  return count;
 }
