@@ -3,7 +3,7 @@ import { credentials, type ServiceError } from "@grpc/grpc-js";
 import { etcdserverpb } from "@lenj/proto/etcd";
 import { eventually, expectAllEverywhere, leaderName, StoreCluster } from "./testing/index.js";
 
-jest.setTimeout(120_000);
+jest.setTimeout(240_000);
 
 const valueBytes = 1_000_000;
 /** At once: more than may wait. */
@@ -71,8 +71,11 @@ describe("a flood of writes", () => {
     expect(outcomes.get(refusedText)).toBeGreaterThan(0);
     expect(largest - before).toBeLessThan(growthBytesMax);
 
-    for (const { name } of others) await cluster.signal(name, "SIGCONT");
-    await eventually(async () => ((await put("w/after", 1)) === "" ? true : undefined), 60_000);
+    // With only one peer back, the longest log wins the election, and all of it must be sent.
+    for (const { name } of others) {
+      await cluster.signal(name, "SIGCONT");
+      await eventually(async () => ((await put(`w/after-${name}`, 1)) === "" ? true : undefined), 60_000);
+    }
     await expectAllEverywhere(cluster, { acknowledged });
   });
 });

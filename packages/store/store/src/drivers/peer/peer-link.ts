@@ -1,6 +1,6 @@
 // The way to one peer: a long-lived stream of message batches, and single calls beside it.
 //
-// P1. Messages of one event-loop turn leave as one frame.
+// P1. Messages of one event-loop turn leave as one frame, or as several if they are large: the peer refuses a frame above its limit.
 // P2. A broken stream is made anew after a pause that grows; what was on it, and what does not fit, is lost: raft repeats.
 import type { ChannelCredentials, ChannelOptions, Client } from "@grpc/grpc-js";
 import { type Clock, type Logger, type Timer, tlsPeerOf } from "@lenj/base";
@@ -15,6 +15,8 @@ const firstPauseMs = 50;
 const longestPauseMs = 1_000;
 /** Bytes written and not yet taken by the system past which a peer counts as stuck. */
 const unsentBytesMax = 64 * 1024 * 1024;
+/** A frame takes no further message past this many bytes of entries. */
+const frameBytesMax = 4 * 1024 * 1024;
 const replyBytesMax = 64 * 1024;
 const firstConnectTimeoutMs = 5_000;
 const longestConnectTimeoutMs = 20_000;
@@ -75,6 +77,7 @@ export class PeerLink {
   #retry: Timer | undefined;
   #closed = false;
   #waiting: Message[] = [];
+  #waitingBytes = 0;
   #flushScheduled = false;
 
   constructor(readonly options: PeerLinkOptions) {
@@ -96,9 +99,14 @@ export class PeerLink {
     }
     if (message.type === "heartbeat") count.onHeartbeatSent(clock.monotonicMs());
     this.#waiting.push(message);
+    if ("entries" in message) for (const { data } of message.entries) this.#waitingBytes += data.length;
+    if (this.#waitingBytes >= frameBytesMax) this.#flush();
     if (this.#flushScheduled) return;
     this.#flushScheduled = true;
-    queueMicrotask(() => this.#flush());
+    queueMicrotask(() => {
+      this.#flushScheduled = false;
+      this.#flush();
+    });
   }
 
   close(): void {
@@ -110,10 +118,10 @@ export class PeerLink {
   }
 
   #flush(): void {
-    this.#flushScheduled = false;
     const messages = this.#waiting;
     this.#waiting = [];
-    this.#write(encodeBatch(messages));
+    this.#waitingBytes = 0;
+    if (messages.length > 0) this.#write(encodeBatch(messages));
   }
 
   #write(frame: Buffer): void {
