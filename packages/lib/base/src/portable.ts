@@ -6,6 +6,7 @@ export { BoundedQueue } from "./async/bounded-queue.js";
 export { resultOf } from "./async/callback.js";
 export { KeyedLock } from "./async/keyed-lock.js";
 export { Notifier } from "./async/notifier.js";
+export { singleFlight } from "./async/single-flight.js";
 export { finishSteps, type Steps } from "./async/steps.js";
 export { TaskGroup } from "./async/task-group.js";
 export { countBefore, defined, getOrInsert, groupBy, isRecord } from "./collections.js";
