@@ -1,26 +1,25 @@
 # Replacements for the vDSO's clock functions, which add an offset to the kernel's result. ../src/faults/vdso.ts installs them.
         .intel_syntax noprefix
         .equ SYS_clock_gettime, 228
+        .equ CLOCKS, 10
         .equ SECOND_NS, 1000000000
 
         .text
 # Filled in by vdso.ts, which also knows the offsets of the functions.
-clocks:         .quad 0                         # one bit for each clock ID to shift
-seconds:        .quad 0
-nanoseconds:    .quad 0                         # from 0 to SECOND_NS - 1
+offsets:        .skip 16 * CLOCKS               # a timespec for each clock ID
 
-        .org 32
+        .org 160
 clock_gettime:                                  # (edi: clock, rsi: timespec)
         mov     eax, SYS_clock_gettime
         syscall
         test    rax, rax
         jne     done
-        cmp     edi, 64
+        cmp     edi, CLOCKS
         jae     done
-        bt      dword ptr [rip + clocks], edi
-        jnc     done
-        mov     rcx, [rip + seconds]
-        mov     rdx, [rip + nanoseconds]
+        shl     edi, 4
+        lea     rdx, [rip + offsets]
+        mov     rcx, [rdx + rdi]
+        mov     rdx, [rdx + rdi + 8]
         add     rdx, [rsi + 8]
         cmp     rdx, SECOND_NS
         jb      store
@@ -32,7 +31,7 @@ store:
 done:
         ret
 
-        .org 112
+        .org 240
 gettimeofday:                                   # (rdi: timeval or null, rsi: timezone or null)
         xor     eax, eax
         test    rsi, rsi
@@ -52,7 +51,7 @@ no_zone:
         xor     eax, eax
         ret
 
-        .org 160
+        .org 288
 time:                                           # (rdi: time_t or null)
         push    rdi
         sub     rsp, 16

@@ -1,4 +1,4 @@
-// A program that uses CPU time or memory in a container's cgroups, until its standard input is closed or the container exits. Pure.
+// A program that uses CPU time, memory or the disk in a container's cgroups, until its standard input is closed or the container exits. Pure.
 import {
   AT_FDCWD,
   CLOCK_MONOTONIC,
@@ -11,11 +11,16 @@ import {
   SIGCHLD,
   SIGKILL,
 } from "../kernel-constants.js";
-import { type AssembledProgram, Program } from "../program.js";
+import { type AssembledProgram, Program, type Variable } from "../program.js";
 import type { Architecture } from "../syscall-table.js";
 import { emitPollSet } from "./steps.js";
 
-export type Workload = { readonly loadPercent: number } | { readonly memoryBytes: number };
+export type Workload =
+  | { readonly loadPercent: number }
+  /** With `isLimited`, a cgroup ends the allocation, so it may exceed the host's memory. */
+  | { readonly memoryBytes: number; readonly oomScoreAdj?: number | undefined; readonly isLimited?: boolean }
+  /** A file that does not exist. It is unlinked at once. */
+  | { readonly writesTo: string };
 
 export interface StressorPlace {
   /** Paths of cgroup.procs files. */
@@ -30,6 +35,8 @@ export const stressorReports = { joined: "j", working: "w", failed: "f" } as con
 
 const PROT_READ_WRITE = 3;
 const MAP_PRIVATE_ANONYMOUS_POPULATE = 0x8022;
+const MAP_NORESERVE = 0x4000;
+const [O_WRONLY_CREAT_EXCL, writeBytes, writesPerSync] = [0xc1, 2 ** 20, 16];
 const periodNs = 100_000_000;
 const spinsPerCheck = 10_000;
 
@@ -58,14 +65,38 @@ export function assembleStressor(architecture: Architecture, place: StressorPlac
     program.call("write", [file, program.text("0"), 1]);
   }
   report(stressorReports.joined);
-  if ("memoryBytes" in workload) program.call("mmap", [0, workload.memoryBytes, PROT_READ_WRITE, MAP_PRIVATE_ANONYMOUS_POPULATE, -1, 0]);
+  if ("memoryBytes" in workload) {
+    const { memoryBytes, oomScoreAdj, isLimited } = workload;
+    if (oomScoreAdj !== undefined) {
+      program.call("openat", [AT_FDCWD, program.text("/proc/self/oom_score_adj"), O_WRONLY], { into: file });
+      // Only root may lower it.
+      program.call("write", [file, program.text(`${oomScoreAdj}`), `${oomScoreAdj}`.length], { onError: "ignore" });
+    }
+    program.call("mmap", [0, memoryBytes, PROT_READ_WRITE, MAP_PRIVATE_ANONYMOUS_POPULATE | (isLimited ? MAP_NORESERVE : 0), -1, 0]);
+  }
+  if ("writesTo" in workload) {
+    program.call("openat", [AT_FDCWD, program.text(workload.writesTo), O_WRONLY_CREAT_EXCL, 0o600], { into: file });
+    program.call("unlinkat", [AT_FDCWD, program.text(workload.writesTo), 0]);
+  }
   report(stressorReports.working);
-  if ("loadPercent" in workload && workload.loadPercent > 0) emitLoad(program, Math.ceil((periodNs * workload.loadPercent) / 100));
+  if ("writesTo" in workload) emitWrites(program, file);
+  else if ("loadPercent" in workload && workload.loadPercent > 0) emitLoad(program, Math.ceil((periodNs * workload.loadPercent) / 100));
   else program.call("ppoll", []);
   program.place(failed);
   report(stressorReports.failed);
   program.call("exit_group", [1]);
   return program.assemble();
+}
+
+/** A full disk does not stop it. */
+function emitWrites(program: Program, file: Variable): void {
+  const [again, bytes] = [program.label(), program.variable()];
+  program.call("mmap", [0, writeBytes, PROT_READ_WRITE, MAP_PRIVATE_ANONYMOUS_POPULATE, -1, 0], { into: bytes });
+  program.place(again);
+  for (let count = 0; count < writesPerSync; count++)
+    program.call("pwrite64", [file, bytes, writeBytes, count * writeBytes], { onError: "ignore" });
+  program.call("fdatasync", [file], { onError: "ignore" });
+  program.jump(again);
 }
 
 function emitLoad(program: Program, busyNs: number): void {

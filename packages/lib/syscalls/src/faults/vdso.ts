@@ -15,20 +15,23 @@ export interface ClockPatches {
 }
 
 /** As in ../../asm/clock-x64.s. */
-const entries = { __vdso_clock_gettime: 32, __vdso_gettimeofday: 112, __vdso_time: 160 } as const;
+const entries = { __vdso_clock_gettime: 160, __vdso_gettimeofday: 240, __vdso_time: 288 } as const;
 const [SHT_DYNSYM, SHF_ALLOC, JMP_REL32] = [11, 2, 0xe9];
 const [sectionBytes, symbolBytes, jumpBytes] = [64, 24, 5];
 
-/** `vdso` is the whole, unchanged mapping. Throws if it cannot be patched. */
-export function planClockPatches(vdso: Buffer, clockIDs: readonly number[], offsetMs: number): ClockPatches {
+/** `vdso` is the whole, unchanged mapping. `offsetMs` applies to all the clocks, or gives each its own. Throws if it cannot be patched. */
+export function planClockPatches(
+  vdso: Buffer,
+  clockIDs: readonly number[],
+  offsetMs: number | ((clockID: number) => number),
+): ClockPatches {
   const bytes = Buffer.from(clockCode.x64.replaceAll("\n", ""), "hex");
-  const seconds = Math.floor(offsetMs / 1_000);
-  bytes.writeUInt32LE(
-    clockIDs.reduce((mask, id) => mask | (1 << id), 0),
-    0,
-  );
-  bytes.writeBigInt64LE(BigInt(seconds), 8);
-  bytes.writeUInt32LE((offsetMs - seconds * 1_000) * 1e6, 16);
+  for (const id of clockIDs) {
+    const ms = typeof offsetMs === "number" ? offsetMs : offsetMs(id);
+    const seconds = Math.floor(ms / 1_000);
+    bytes.writeBigInt64LE(BigInt(seconds), 16 * id);
+    bytes.writeUInt32LE((ms - seconds * 1_000) * 1e6, 16 * id + 8);
+  }
   const start = vdso.length - bytes.length;
   const { symbols, usedBytes } = readELF(vdso);
   if (start < usedBytes) throw new Error("this kernel's vDSO has no free space");
