@@ -165,7 +165,8 @@ export class Cluster implements AsyncDisposable {
 
   /**
    * Injects a fault: `inject({ type: "partition", target: "node-2" }, { for: "2m" })`. It replaces an active fault of the same type on the
-   * same target. Rejects if the fault or its target is not supported; `faultTargets` lists those that are.
+   * same target, unless they select different `verbs` or `resources`.
+   * Rejects if the fault or its target is not supported; `faultTargets` lists those that are.
    */
   async inject(fault: Fault, options: InjectOptions = {}): Promise<void> {
     const durationMs = options.for === undefined ? undefined : millis(options.for);

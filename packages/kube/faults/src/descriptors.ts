@@ -1,4 +1,5 @@
 // One descriptor for each fault. The CLI's commands, the keys of experiment files, the dashboard's actions and validation derive from it.
+import { plural } from "@lenj/base";
 import { apiFaultDescriptors } from "./api.js";
 import { directions, diskErrors, type Fault, type FaultParameters, type FaultType, signals } from "./fault.js";
 import { expectationOf, type FieldParameter, isValidValue, type Parameter } from "./parameter.js";
@@ -179,7 +180,7 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
     describeCleared: () => "has no bandwidth limit any more",
   },
   stress: {
-    summary: "use up the CPU or memory of a node or pod, or a node's disk space",
+    summary: "use up the CPU, memory or disk of a node or pod",
     target: "node",
     alsoTargets: "pod",
     needsParameter: true,
@@ -193,14 +194,22 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
         example: "1Gi",
         help: "disk space to fill; needs a lab started with --node-disk",
       },
+      diskWriters: { name: "writers", unit: "count", scope: "pod", help: "number of processes that keep writing to the node's disk" },
+      oomScoreAdj: {
+        name: "oomScoreAdj",
+        unit: "text",
+        ...podOption,
+        help: "of the process that holds the memory, from -1000 to 1000; below 0 needs root and a memory limit",
+      },
       loadPercent: { name: "load", unit: "percent", ...podOption, help: "share of the time that each CPU is busy (default 100%)" },
       container: { ...container, help: "container names, comma-separated (default: the first)" },
     },
-    describe: ({ cpus, memoryBytes, diskBytes }) =>
+    describe: ({ cpus, memoryBytes, diskBytes, diskWriters }) =>
       `is under stress: ${listed(
         cpus !== undefined && `${cpus} busy CPU${cpus === 1 ? "" : "s"}`,
         memoryBytes !== undefined && `${mebibytes(memoryBytes)} less memory`,
         diskBytes !== undefined && `${mebibytes(diskBytes)} less disk`,
+        diskWriters !== undefined && plural(diskWriters, "disk writer"),
       )}`,
     describeCleared: () => "is no longer under stress",
   },
@@ -247,7 +256,7 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
     describeCleared: () => "has no DNS fault any more",
   },
   "http-fault": {
-    summary: "abort, delay or change the HTTP/1 requests that a pod receives or sends on new connections",
+    summary: "abort, delay or change the cleartext HTTP and gRPC requests that a pod receives or sends",
     target: "pod",
     parameters: httpFaultParameters,
     describe: describeHTTPFault,

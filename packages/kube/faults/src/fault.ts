@@ -26,7 +26,14 @@ interface ParametersByType extends ApiFaultParameters {
   delay: { delayMs: number; jitterMs?: number; reorderPercent?: number; correlationPercent?: number } & Traffic;
   loss: { lossPercent: number; duplicatePercent?: number; corruptPercent?: number; correlationPercent?: number } & Traffic;
   bandwidth: { rateBits: number; queueBytes?: number; burstBytes?: number } & Traffic;
-  stress: { cpus?: number; loadPercent?: number; memoryBytes?: number; diskBytes?: number } & Containers;
+  stress: {
+    cpus?: number;
+    loadPercent?: number;
+    memoryBytes?: number;
+    diskBytes?: number;
+    diskWriters?: number;
+    oomScoreAdj?: string;
+  } & Containers;
   "io-fault": {
     delayMs?: number;
     error?: (typeof diskErrors)[number];
@@ -56,27 +63,17 @@ export const isLasting = (fault: Fault): boolean => (fault.type === "kill" ? fau
 /** What a fault means when it is given a duration: a killed process stays down for that time. */
 export const withDuration = (fault: Fault): Fault => (fault.type === "kill" && !fault.deletePod ? { ...fault, hold: true } : fault);
 
-/** Faults on a pod add up if they differ in one of these. */
-const podSettingFields: readonly string[] = [
-  "type",
-  "target",
-  "container",
-  "from",
-  "direction",
-  "oneWay",
-  "volume",
-  "path",
-  "methods",
+/** Faults on a pod or service account that differ in one of these select different things. */
+const selectionFields: readonly string[] = [
+  ...["type", "target", "container", "from", "direction", "oneWay", "volume", "path", "methods", "clocks", "verbs", "resources"],
   ...["names", "port", "method", "requestHeaders", "response", "code", "responseHeaders"],
 ];
-/** They also add up if only one of them has one of these. */
-const podEffectFields: readonly string[] = ["duplicatePercent", "corruptPercent", "memoryBytes", "errorNumber"];
 
-/** Equal for faults that change the same setting, so that only one of them can be in effect at a time. */
+/** Equal for faults of one type that select the same thing. `combineFaults` gives their joint effect. */
 export function settingOf(fault: Fault): string {
-  if (scopeOf(fault.target) === "pod") {
-    const values: Readonly<Record<string, unknown>> = fault;
-    return JSON.stringify([podSettingFields.map((field) => values[field]), podEffectFields.filter((field) => field in values)]);
+  if (scopeOf(fault.target) !== "lab") {
+    const values: Readonly<Record<string, unknown>> = fault.type === "api-error" ? { ...fault, code: undefined } : fault;
+    return JSON.stringify(selectionFields.map((field) => values[field]));
   }
   const targets = fault.type === "partition" && fault.from !== undefined ? [fault.target, fault.from].sort() : [fault.target];
   return [fault.type, ...targets].join(" ");

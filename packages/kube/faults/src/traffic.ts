@@ -3,6 +3,26 @@ import type { Parameter } from "./parameter.js";
 
 export const dnsAnswers = ["error", "nxdomain", "timeout", "random"] as const;
 
+/** In the order of their numbers, from 1. */
+export const grpcStatuses = [
+  "CANCELLED",
+  "UNKNOWN",
+  "INVALID_ARGUMENT",
+  "DEADLINE_EXCEEDED",
+  "NOT_FOUND",
+  "ALREADY_EXISTS",
+  "PERMISSION_DENIED",
+  "RESOURCE_EXHAUSTED",
+  "FAILED_PRECONDITION",
+  "ABORTED",
+  "OUT_OF_RANGE",
+  "UNIMPLEMENTED",
+  "INTERNAL",
+  "UNAVAILABLE",
+  "DATA_LOSS",
+  "UNAUTHENTICATED",
+] as const;
+
 export type DNSFaultParameters = {
   answer?: (typeof dnsAnswers)[number];
   names?: string;
@@ -18,6 +38,7 @@ export type HTTPFaultParameters = {
   code?: number;
   responseHeaders?: string;
   abort?: boolean;
+  grpcStatus?: (typeof grpcStatuses)[number];
   delayMs?: number;
   setPath?: string;
   setMethod?: string;
@@ -51,7 +72,13 @@ export const httpFaultParameters: Record<keyof HTTPFaultParameters, Parameter> =
   requestHeaders: text("requestHeaders", "Host: web", "only requests with these headers, one on each line"),
   code: { name: "code", unit: "count", example: "200", help: "only responses with this status code" },
   responseHeaders: text("responseHeaders", "Server: nginx", "only responses with these headers, one on each line"),
-  abort: { name: "abort", unit: "flag", help: "reset the connection" },
+  abort: { name: "abort", unit: "flag", help: "reset the connection, or the HTTP/2 stream; a gRPC call gets UNAVAILABLE" },
+  grpcStatus: {
+    name: "grpcStatus",
+    unit: "choice",
+    choices: grpcStatuses,
+    help: "abort only gRPC calls, with this status, such as INTERNAL",
+  },
   delayMs: { name: "latency", unit: "duration", example: "2s", help: "time added to each request or response" },
   setPath: text("setPath", "/v2", "replace the request's path"),
   setMethod: text("setMethod", "DELETE", "replace the request's method"),
@@ -70,6 +97,8 @@ const token = /^[\w!#$%&'*+.^`|~-]+$/;
 export const actsOnResponse = ({ response, code, responseHeaders, setCode }: HTTPFaultParameters): boolean =>
   response === true || (code ?? responseHeaders ?? setCode) !== undefined;
 
+export const aborts = ({ abort, grpcStatus }: HTTPFaultParameters): boolean => abort === true || grpcStatus !== undefined;
+
 export type Header = readonly [name: string, value: string];
 
 export const parseHeaders = (lines = ""): Header[] =>
@@ -83,8 +112,8 @@ export const isValidHeader = ([name, value]: Header): boolean => token.test(name
 /** What is wrong with parameters that are each valid for their unit. */
 export function httpFaultProblem(fault: HTTPFaultParameters): string | undefined {
   if (fault.port > 65_535) return "port must be at most 65535";
-  if (!fault.abort && fault.delayMs === undefined && edits.every((edit) => fault[edit] === undefined))
-    return `needs at least one of abort, latency, ${edits.join(", ")}`;
+  if (!aborts(fault) && fault.delayMs === undefined && edits.every((edit) => fault[edit] === undefined))
+    return `needs at least one of abort, grpcStatus, latency, ${edits.join(", ")}`;
   for (const name of ["setPath", "setMethod", "setQuery", "addQuery"] as const)
     if (fault[name] !== undefined && actsOnResponse(fault)) return `${name} changes a request, but the fault acts on responses`;
   for (const name of ["code", "setCode"] as const)
@@ -107,9 +136,9 @@ export function describeDNSFault({ answer = "error", names = "all names" }: DNSF
 }
 
 export function describeHTTPFault(fault: HTTPFaultParameters): string {
-  const { port, method, path, abort, delayMs } = fault;
+  const { port, method, path, grpcStatus, delayMs } = fault;
   const effects = [delayMs !== undefined && `delayed by ${delayMs} ms`, edits.some((edit) => fault[edit] !== undefined) && "modified"];
   const scope = [method, path].filter(Boolean).join(" ");
-  const messages = `HTTP ${actsOnResponse(fault) ? "responses" : "requests"}${scope && ` for ${scope}`} on port ${port}`;
-  return `has a fault: ${messages} are ${abort ? "aborted" : effects.filter(Boolean).join(" and ")}`;
+  const messages = `${grpcStatus === undefined ? "HTTP" : "gRPC"} ${actsOnResponse(fault) ? "responses" : "requests"}${scope && ` for ${scope}`} on port ${port}`;
+  return `has a fault: ${messages} are ${aborts(fault) ? `aborted${grpcStatus === undefined ? "" : ` with ${grpcStatus}`}` : effects.filter(Boolean).join(" and ")}`;
 }

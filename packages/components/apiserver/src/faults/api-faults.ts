@@ -11,8 +11,12 @@ import type { InterceptedRequest, InterceptedWatch, Interceptor } from "../reque
 const brokenWatchLifetimeMs = 2_000;
 const reason = "injected fault";
 
+interface Counter {
+  hits: number;
+}
+
 export class ApiFaults {
-  readonly #active = new Map<string, { readonly rule: ApiFaultRule; readonly undo: Set<() => void> }>();
+  readonly #active = new Map<string, { readonly rule: ApiFaultRule; readonly undo: Set<() => void>; readonly counter: Counter }>();
 
   constructor(readonly context: Pick<HandlerContext, "clock" | "random" | "interceptors" | "resources">) {}
 
@@ -27,14 +31,20 @@ export class ApiFaults {
     for (const [key, rule] of wanted) {
       if (this.#active.has(key)) continue;
       const undo = new Set<() => void>();
-      undo.add(this.context.interceptors.add(this.#interceptorOf(rule, undo)));
-      this.#active.set(key, { rule, undo });
+      const counter = { hits: 0 };
+      undo.add(this.context.interceptors.add(this.#interceptorOf(rule, undo, counter)));
+      this.#active.set(key, { rule, undo, counter });
     }
     for (const [key, { undo }] of this.#active) {
       if (wanted.has(key)) continue;
       this.#active.delete(key);
       for (const step of undo) step();
     }
+  }
+
+  /** The requests and watches that an active rule has affected. */
+  hitsOf(rule: ApiFaultRule): number {
+    return this.#active.get(JSON.stringify(rule))?.counter.hits ?? 0;
   }
 
   /** Why the fault would have no effect on this server. */
@@ -48,8 +58,9 @@ export class ApiFaults {
     return unknown && `Unknown resource ${JSON.stringify(unknown)}: use a plural name, such as pods, pods/status or deployments.apps`;
   }
 
-  #interceptorOf({ fault, revision = 0 }: ApiFaultRule, undo: Set<() => void>): Interceptor {
-    const applies = this.#selectorOf(fault);
+  #interceptorOf({ fault, revision = 0 }: ApiFaultRule, undo: Set<() => void>, counter: Counter): Interceptor {
+    const selects = this.#selectorOf(fault);
+    const applies = (request: InterceptedRequest): boolean => selects(request) && ++counter.hits > 0;
     const onSelected = (act: (request: InterceptedRequest) => void): Interceptor => ({
       onRequest: (request) => (applies(request) ? act(request) : undefined),
     });
@@ -64,10 +75,18 @@ export class ApiFaults {
           throw fault.type === "throttle" ? new Overloaded(1) : errorOf(fault.code, info);
         });
       case "lost-response":
-        return onSelected(({ beforeResponse }) => void beforeResponse.push(() => "drop"));
+        return {
+          onRequest: (request) => {
+            if (!selects(request)) return;
+            request.beforeResponse.push(() => {
+              counter.hits++;
+              return "drop";
+            });
+          },
+        };
       case "stale-read":
         return {
-          ...onSelected((request) => void (request.readRevision = revision)),
+          ...onSelected((request) => void (request.readRevision = Math.min(revision, request.readRevision ?? revision))),
           onWatch: (watch, isNew) => {
             if (!(isNew ? watch.request.readRevision === revision : applies(watch.request))) return;
             const release = watch.hold((item) => revisionOf(item) > revision);

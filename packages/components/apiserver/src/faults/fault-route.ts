@@ -10,7 +10,7 @@ import type { ApiFaults } from "./api-faults.js";
 
 const administrators = "system:masters";
 
-/** Applies `initial`. PUT replaces the faults, and responds with the generation in effect and the problem of each fault, if any. */
+/** Applies `initial`. PUT replaces the faults, and responds with the generation in effect and each fault's hits and problem. */
 export function withFaultRoute(others: NonResourceHandler, faults: ApiFaults, initial: ApiFaultSet): NonResourceHandler {
   let current = initial;
   faults.set(current.rules);
@@ -31,6 +31,7 @@ export function withFaultRoute(others: NonResourceHandler, faults: ApiFaults, in
     await sendDocument(answer, 200, {
       generation: current.generation,
       problems: current.rules.map(({ fault }) => faults.problemOf(fault) ?? ""),
+      hits: current.rules.map((rule) => faults.hitsOf(rule)),
     });
     return true;
   };

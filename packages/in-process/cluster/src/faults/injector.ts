@@ -155,9 +155,11 @@ export class FaultInjector {
     return handler.inject(host, fault);
   }
 
-  /** Does nothing if no fault of that setting is active. */
+  /** Does nothing if no fault of that setting is active. An API fault that matches none exactly ends those of its type and target. */
   clear(given: Fault): void | Promise<void> {
     const fault = qualified(given);
+    if (isApiFault(fault) && !this.#active.has(settingOf(fault)))
+      for (const other of this.list()) if (other.type === fault.type && other.target === fault.target) void this.clear(other);
     const host = this.#active.get(settingOf(fault))?.host;
     const isListed = this.list().some((active) => settingOf(active) === settingOf(fault));
     this.#forget(fault);

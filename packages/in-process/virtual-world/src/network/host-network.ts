@@ -22,16 +22,6 @@ export class HostNetwork {
     return [...this.#sentBytes].flatMap(([from, sent]) => [...sent].map(([to, bytes]) => ({ from, to, bytes })));
   }
 
-  cut(host: string, other: string, isOneWay: boolean): void {
-    this.heal(host, other);
-    this.cuts = [...this.cuts, isOneWay ? [host, other, "one-way"] : [host, other]];
-  }
-
-  /** An absent name matches every host. */
-  heal(host?: string, other?: string): void {
-    this.cuts = this.cuts.filter((cut) => ![host, other].every((name) => name === undefined || cut.includes(name)));
-  }
-
   isCut(from: string, to: string): boolean {
     if (this.links.get(from)?.lossPercent === 100 || this.links.get(to)?.lossPercent === 100) return true;
     return this.cuts.some(([a, b, oneWay]) => (a === from && b === to) || (oneWay === undefined && a === to && b === from));

@@ -6,7 +6,7 @@ import { matchesWildcard } from "./wildcard.js";
 const canonical = (name: string): string => name.trim().toLowerCase().replace(/\.$/, "");
 
 /** The newest fault that matches decides. */
-export const findDNSFault = (faults: readonly DNSFaultParameters[], name: string): DNSFaultParameters | undefined =>
+export const findDNSFault = <T extends DNSFaultParameters>(faults: readonly T[], name: string): T | undefined =>
   faults.findLast(({ names = "*" }) => names.split(",").some((one) => matchesWildcard(canonical(one), canonical(name))));
 
 /** From the ranges for benchmarks (RFC 2544, RFC 5180), so that a lab with egress sends nothing to a stranger. */

@@ -27,7 +27,11 @@ function splitURL(url: string): [path: string, query: string] {
   return at < 0 ? [url, ""] : [url.slice(0, at), url.slice(at)];
 }
 
-export const matchesRequest = ({ path = "*", method, requestHeaders }: HTTPFaultParameters, request: Message): boolean =>
+export const isGRPC = ({ headers }: Message): boolean =>
+  headers.some(([name, value]) => isSameName(name, "Content-Type") && /^application\/grpc(\+|;|$)/.test(value));
+
+export const matchesRequest = ({ path = "*", method, requestHeaders, grpcStatus }: HTTPFaultParameters, request: Message): boolean =>
+  (grpcStatus === undefined || isGRPC(request)) &&
   matchesWildcard(path, splitURL(request.url)[0]) &&
   isSameName(method ?? request.method, request.method) &&
   hasHeaders(request, requestHeaders);

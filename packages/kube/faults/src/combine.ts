@@ -1,0 +1,69 @@
+// How faults with the same setting (`settingOf`) add up, and when they contradict each other. Pure.
+import type { Fault } from "./fault.js";
+import { scopeOf } from "./targets.js";
+
+type Values = Readonly<Record<string, unknown>>;
+
+const sum = (one = 0, other = 0): number | undefined => one + other || undefined;
+const eitherPercent = (one = 100, other = 100): number => 100 - ((100 - one) * (100 - other)) / 100;
+const watchModesByStrength = ["stall", "drop", "expire"];
+
+/** Of any other field, the newer value counts. */
+const additions: Readonly<Record<string, (one: never, other: never) => unknown>> = {
+  delayMs: sum,
+  skewMs: sum,
+  cpus: sum,
+  memoryBytes: sum,
+  diskBytes: sum,
+  lossPercent: eitherPercent,
+  percent: eitherPercent,
+  rateBits: Math.min,
+  mode: (one = "drop", other = "drop") => watchModesByStrength.findLast((mode) => mode === one || mode === other),
+};
+
+/** The one fault that has the effect of all these, which are oldest first. Undefined if there are none, or they cancel each other out. */
+export function combineFaults([first, ...others]: readonly Fault[]): Fault | undefined {
+  if (first === undefined || others.length === 0 || first.type === "power-off") return first;
+  if (first.type === "partition") {
+    const { oneWay, ...bothWays } = first;
+    return others.every((other) => other.target === first.target && "oneWay" in other) ? first : bothWays;
+  }
+  const combined = others.reduce(add, first);
+  return first.type === "clock-skew" && !("skewMs" in combined) ? undefined : (combined as Fault);
+}
+
+function add(one: Values, other: Values): Values {
+  const entries = Object.entries({ ...one, ...other }).map(([field, newer]) => {
+    const addition = additions[field];
+    return [field, addition === undefined ? newer : addition(one[field] as never, other[field] as never)];
+  });
+  return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
+}
+
+/** What a fault dictates for the things that it selects, by the name of its parameter. */
+function outcomesOf(fault: Fault): Values {
+  switch (fault.type) {
+    case "io-fault":
+      return { error: fault.errorNumber ?? (fault.error && { full: 28, broken: 5 }[fault.error]) };
+    case "dns-fault":
+      return { answer: fault.answer ?? "error" };
+    case "api-error":
+      return { code: fault.code ?? "500" };
+    case "http-fault": {
+      const { setCode, setBody, setPath, setMethod, grpcStatus } = fault;
+      return { setCode, setBody, setPath, setMethod, grpcStatus };
+    }
+    default:
+      return {};
+  }
+}
+
+/** The parameter in which two faults with the same setting contradict each other, if any. */
+export function contradictionOf(one: Fault, other: Fault): string | undefined {
+  const isPartial = [one, other].some((fault) => "percent" in fault && fault.percent < 100);
+  // Faults on a pod act one after the other, so each hits what the other has spared.
+  if (isPartial && scopeOf(one.target) === "pod") return undefined;
+  if (isPartial && one.type === "broken-watch" && other.type === one.type && (one.mode ?? "drop") !== (other.mode ?? "drop")) return "mode";
+  const [mine, theirs] = [outcomesOf(one), outcomesOf(other)];
+  return Object.keys(mine).find((name) => mine[name] !== undefined && theirs[name] !== undefined && mine[name] !== theirs[name]);
+}

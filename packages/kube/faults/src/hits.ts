@@ -1,0 +1,80 @@
+// What the hits of a fault are, why it may have none, and what it does not model. Pure.
+import { plural } from "@lenj/base";
+import type { Fault, FaultType } from "./fault.js";
+import { scopeOf } from "./targets.js";
+
+/** The other faults act on processes, and are confirmed when they are injected. */
+const hitUnits: Readonly<Partial<Record<FaultType, string>>> = {
+  partition: "packet",
+  delay: "packet",
+  loss: "packet",
+  bandwidth: "packet",
+  "io-fault": "call",
+  "dns-fault": "lookup",
+  "http-fault": "request",
+  throttle: "request",
+  "api-error": "request",
+  "lost-response": "request",
+  "stale-read": "request",
+  "broken-watch": "request",
+};
+
+/** Undefined for a fault that has nothing to count. */
+export const hitUnitOf = (type: FaultType): string | undefined => hitUnits[type];
+
+/** "12 packets" */
+export const formatHits = (type: FaultType, hits: number): string => plural(hits, hitUnitOf(type) ?? "hit");
+
+const words = (...parts: readonly (string | false | undefined)[]): string => parts.filter(Boolean).join(" ");
+
+/** The likely reason why a fault hit nothing. */
+export function explainMiss(fault: Fault): string {
+  const byChance = "percent" in fault && fault.percent < 100 && `, or too few for ${fault.percent}%`;
+  switch (fault.type) {
+    case "io-fault": {
+      if (scopeOf(fault.target) === "lab") return "the process did not call fsync";
+      const { methods, error, volume = "its volumes", path = volume } = fault;
+      return `the pod made no ${methods ?? (error === "full" ? "write" : "file")} call on ${path}${byChance || ""}`;
+    }
+    case "dns-fault":
+      return fault.names === undefined
+        ? "the pod looked up no name"
+        : `the pod looked up no name that matches ${fault.names}; a pattern must match the full name, as db.* does for the Service db`;
+    case "http-fault": {
+      const { grpcStatus, method, path, port, code, requestHeaders, responseHeaders } = fault;
+      const filters = words(
+        path && `for ${path}`,
+        (requestHeaders ?? responseHeaders) && "with those headers",
+        code !== undefined && `with status ${code}`,
+      );
+      return words("the pod saw no cleartext", grpcStatus === undefined ? "HTTP" : "gRPC", method, "request", filters, `on port ${port}`);
+    }
+    case "partition":
+    case "delay":
+    case "loss":
+    case "bandwidth": {
+      const tooFew = fault.type === "loss" && fault.lossPercent < 100 && "or too little for its share";
+      return `there was no traffic${fault.from === undefined ? "" : ` with ${fault.from}`}${tooFew ? `, ${tooFew}` : ""}`;
+    }
+    default: {
+      const verbs =
+        "verbs" in fault ? fault.verbs : { "broken-watch": "watch", "lost-response": "write", "stale-read": "read" }[fault.type as string];
+      return words("the account made no", verbs, "request", "resources" in fault && `for ${fault.resources}`) + (byChance || "");
+    }
+  }
+}
+
+/** What the real failure would affect, and the fault does not. */
+export function gapOf(fault: Fault): string | undefined {
+  if (fault.type === "power-off" && fault.graceful !== true)
+    return "loss of unsynced writes (a power-off kills processes, but disks keep their cache)";
+  if (scopeOf(fault.target) === "lab")
+    return fault.type === "io-fault" ? "reads and unsynced writes (an io-fault on a component affects only fsync)" : undefined;
+  const gaps: Readonly<Partial<Record<FaultType, string>>> = {
+    "io-fault": "I/O through mmap or io_uring (an io-fault affects only file system calls)",
+    "http-fault": "requests over TLS or within the pod (an http-fault does not see them)",
+    "dns-fault": "cached lookups, and DNS over TLS or HTTPS (a dns-fault affects only port 53)",
+    "clock-skew": "file timestamps, and programs that read the clock without the vDSO (a clock-skew does not shift them)",
+  };
+  return gaps[fault.type];
+}
