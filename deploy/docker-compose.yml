@@ -119,6 +119,7 @@ services:
       - --service-cluster-ip-range=10.96.0.0/16
       - --authorization-mode=Node,RBAC
       - --kubelet-preferred-address-types=InternalIP
+      - --api-faults={}
     # For routes to pods and Services.
     cap_add: [NET_ADMIN]
     environment: { LENJ_GATEWAY_ROUTES: 10.244.0.0/16 10.96.0.0/16 }

@@ -154,6 +154,24 @@ expect "connected" lenj clear --all
 eventually "the pod to reach the Service again" from_pod "$address"
 say "faults on a pod"
 
+# API faults, through the SDK's fixture.
+cat > "$work/fixture.mjs" << EOF
+import { resources, startLab } from "$here/../packages/tools/sdk/dist/index.js";
+const lab = await startLab();
+const client = await lab.client.asServiceAccount("default");
+await lab.client.apply({ apiVersion: "rbac.authorization.k8s.io/v1", kind: "RoleBinding", metadata: { name: "view" },
+  roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "view" },
+  subjects: [{ kind: "ServiceAccount", name: "default", namespace: lab.client.namespace }] });
+await lab.inject("api-error", "serviceaccount/default", { code: 409, resources: "configmaps" });
+while ((await client.resource(resources.configMaps).list().catch(String)).includes?.("injected fault") !== true);
+console.log("hits:", (await lab.faults())[0].hits);
+await client.close();
+await lab.close();
+EOF
+expect "hits: 1" env LENJ_BIN="$cli" LENJ_TEST_STATE="$LENJ_STATE" timeout 120 node "$work/fixture.mjs"
+expect "No faults" lenj faults
+say "an API fault, through a fixture"
+
 # Bad links.
 milliseconds_to() { curl --silent --output "$work/out" --write-out '%{time_total}' "$1" | awk '{ print int($1 * 1000) }'; }
 expect "has a link 60 ms slower" lenj link registry --delay 60ms
@@ -188,6 +206,7 @@ expect: { failedRequests: 0, healedWithin: 120s }
 EOF
 expect "PASSED: Containers under faults" lenj experiment run "$work/experiment.yaml"
 cat "$work/out"
+[ "$(grep -c 'hit [1-9][0-9]* packet' "$work/out")" = 2 ] || failed
 say "an experiment passed"
 expect "PASSED: The control plane stumbles" lenj experiment run "$here/../examples/experiments/control-plane.yaml" --backend compose
 

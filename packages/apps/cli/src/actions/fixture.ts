@@ -4,14 +4,18 @@ import { once } from "node:events";
 import { existsSync, mkdtempSync, rmdirSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { isUp, readOwnLab } from "@lenj/lab/drivers";
+import { bridgeLabApi, isUp, type Lab, readOwnLab, readStatus } from "@lenj/lab/drivers";
 
 const self = process.argv.slice(1, 2);
 const stopSignals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 export async function runFixture(flags: readonly string[]): Promise<void> {
   const running = process.env["LENJ_TEST_STATE"];
-  if (running) return announce(running);
+  if (running) {
+    // This process serves the lab API of a Compose lab.
+    if ((await announce(running)).config.containers !== undefined) await untilReleased().then(() => process.stdin.destroy());
+    return;
+  }
   // In a session of its own, the keeper survives a kill of the test's process group. Its pipe also closes if only this process dies.
   const keeper = spawn(process.execPath, [...self, "fixture", "--detached", "--", ...flags], {
     detached: true,
@@ -47,14 +51,17 @@ function untilReleased(): Promise<unknown> {
   });
 }
 
-async function announce(state: string): Promise<void> {
+async function announce(state: string): Promise<Lab> {
   const lab = readOwnLab(state);
-  const { labApi } = lab.config.ports;
-  if (labApi === undefined) throw new Error("This lab does not serve the lab API to tests. Use --backend namespaces or --backend process.");
-  if (!(await isUp(lab))) throw new Error(`The lab in ${state} is not running. Start it with \`lenj up\`, or unset LENJ_TEST_STATE.`);
+  const isCompose = lab.config.containers !== undefined;
+  const labApi = isCompose ? await bridgeLabApi(lab) : lab.config.ports.labApi;
+  if (labApi === undefined) throw new Error("This lab does not serve the lab API to tests. Restart it with `lenj down` and `lenj up`.");
+  const isRunning = isCompose ? (await readStatus(lab)).processes.some((one) => one.state === "running") : await isUp(lab);
+  if (!isRunning) throw new Error(`The lab in ${state} is not running. Start it with \`lenj up\`, or unset LENJ_TEST_STATE.`);
   process.stdout.write(
     `${JSON.stringify({ state: lab.paths.state, kubeconfig: join(lab.paths.state, "kubeconfig"), labApi: `127.0.0.1:${labApi}` })}\n`,
   );
+  return lab;
 }
 
 function lenj(args: readonly string[], cwd: string): Promise<void> {

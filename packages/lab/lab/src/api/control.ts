@@ -45,7 +45,9 @@ export interface Condition {
   readonly lastError?: { readonly process: string; readonly text: string; readonly time: string };
 }
 
+/** A fault that is or was in effect, as the lab has observed it. */
 export interface ActiveFault {
+  /** Empty for a fault that ends by itself, such as a restart. */
   readonly id: string;
   readonly fault: Fault;
   /** Milliseconds since 1970. */
@@ -55,6 +57,13 @@ export interface ActiveFault {
   readonly session?: string;
   /** Why the last attempt to clear it failed. The lab retries every second. */
   readonly clearError?: string;
+  /** The packets, requests, lookups or calls that it has affected. Absent if the fault has none, or the backend cannot count them. */
+  readonly hits?: number;
+  /** These three are absent while it is in effect. */
+  readonly endedAtMs?: number;
+  /** "Completed" after its duration; "Interrupted" by something else, such as the deletion of its pod. */
+  readonly endReason?: "Completed" | "Cleared" | "SessionEnded" | "Interrupted";
+  readonly endMessage?: string;
 }
 
 export interface LabStatus {
@@ -63,6 +72,8 @@ export interface LabStatus {
   /** HOST:PORT of the lab API for gRPC clients, with TLS. */
   readonly labApi?: string;
   readonly faults?: readonly ActiveFault[];
+  /** The ten that ended last. */
+  readonly endedFaults?: readonly ActiveFault[];
   /** "starting" until everything was Ready once. */
   readonly phase: "starting" | "ready" | "failed";
   readonly processes: readonly ProcessStatus[];

@@ -1,5 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { ManualClock } from "@lenj/base/testing";
+import type { Fault } from "@lenj/faults";
 import { PartialChangeError } from "../backends/backend.js";
 import { FaultKeeper, type Lifetime } from "./fault-keeper.js";
 
@@ -27,8 +28,7 @@ describe("FaultKeeper", () => {
       if (isUndoBroken) throw new Error("no response");
       active.delete(subject);
     };
-    const fault = { type: "pause", target: subject } as const;
-    return keeper.apply({ fault, subject, text: "paused", clearedText: "resumed", setting: subject, apply: execute, clear }, lifetime);
+    return keeper.apply({ type: "pause", target: subject }, { inject: execute, clear, isActive: () => active.has(subject) }, lifetime);
   };
 
   it("undoes a fault after its duration, and leaves one without a duration alone", async () => {
@@ -70,7 +70,7 @@ describe("FaultKeeper", () => {
     await apply("a", { durationMs: 1_000 });
     isUndoBroken = true;
     await advance(60_000);
-    expect(keeper.failures).toEqual(['cannot undo "a paused" yet, retrying: no response']);
+    expect(keeper.failures).toEqual(['cannot undo "a paused until lenj resume a" yet, retrying: no response']);
     isUndoBroken = false;
     await advance(1_000);
     expect([[...active], keeper.failures]).toEqual([[], []]);
@@ -81,5 +81,101 @@ describe("FaultKeeper", () => {
     await expect(apply("a", {}, failing)).rejects.toThrow("refused");
     await advance(0);
     expect([...active]).toEqual([]);
+  });
+
+  it("records when and why each fault ended", async () => {
+    const [session, startMs] = [keeper.openSession(), clock.wallMs()];
+    await apply("a", { durationMs: 1_500 });
+    await apply("b", { durationMs: 60_000 });
+    await apply("c", { session });
+    const id = await apply("d", {});
+    active.delete("b");
+    await advance(1_000);
+    await advance(500);
+    await keeper.endSession(session);
+    await keeper.clear([id]);
+    expect(keeper.ended.map(({ fault, endReason, endedAtMs = 0 }) => [fault.target, endReason, endedAtMs - startMs])).toEqual([
+      ["b", "Interrupted", 1_000],
+      ["a", "Completed", 1_500],
+      ["c", "SessionEnded", 1_500],
+      ["d", "Cleared", 1_500],
+    ]);
+  });
+
+  describe("with faults of one setting", () => {
+    let inEffect: Fault | undefined;
+    let packets: number;
+    const handler = {
+      inject: async (fault: Fault) => void (inEffect = fault),
+      clear: async () => void (inEffect = undefined),
+      countHits: () => ({ packets }),
+    };
+    const node = { target: "node-1" };
+    const account = { target: "serviceaccount/default/a" };
+    beforeEach(() => void ([inEffect, packets] = [undefined, 100]));
+
+    it.each<[Fault, Fault, object | undefined]>([
+      [{ ...node, type: "delay", delayMs: 10 }, { ...node, type: "delay", delayMs: 5 }, { delayMs: 15 }],
+      [{ ...node, type: "loss", lossPercent: 50 }, { ...node, type: "loss", lossPercent: 20 }, { lossPercent: 60 }],
+      [{ ...node, type: "bandwidth", rateBits: 5 }, { ...node, type: "bandwidth", rateBits: 9 }, { rateBits: 5 }],
+      [
+        { ...node, type: "stress", cpus: 1 },
+        { ...node, type: "stress", cpus: 1, memoryBytes: 7 },
+        { cpus: 2, memoryBytes: 7 },
+      ],
+      [
+        { ...node, type: "io-fault", error: "full" },
+        { ...node, type: "io-fault", delayMs: 5 },
+        { error: "full", delayMs: 5 },
+      ],
+      [{ ...node, type: "clock-skew", skewMs: 5 }, { ...node, type: "clock-skew", skewMs: -5 }, undefined],
+      [
+        { ...node, type: "partition", from: "b", oneWay: true },
+        { type: "partition", target: "b", from: "node-1", oneWay: true },
+        { from: "b" },
+      ],
+      [{ ...account, type: "api-error", percent: 50 }, { ...account, type: "api-error" }, { percent: 100 }],
+      [{ ...account, type: "broken-watch", mode: "expire" }, { ...account, type: "broken-watch", mode: "stall" }, { mode: "expire" }],
+    ])("applies the sum of %j and %j, and ends each by itself", async (one, other, sum) => {
+      for (const first of [0, 1]) {
+        const ids = [await keeper.apply(one, handler, {}), await keeper.apply(other, handler, {})];
+        expect(inEffect).toEqual(sum && { type: one.type, target: one.target, ...sum });
+        await keeper.clear(ids.splice(first, 1));
+        expect(inEffect).toEqual(first === 0 ? other : one);
+        await keeper.clear(ids);
+        expect(inEffect).toBeUndefined();
+      }
+    });
+
+    it.each<[Fault, Fault]>([
+      [
+        { ...account, type: "api-error", code: "409" },
+        { ...account, type: "api-error" },
+      ],
+      [
+        { type: "io-fault", target: "pod/a/b", error: "full" },
+        { type: "io-fault", target: "pod/a/b", errorNumber: 5 },
+      ],
+      [
+        { type: "dns-fault", target: "pod/a/b" },
+        { type: "dns-fault", target: "pod/a/b", answer: "random" },
+      ],
+    ])("refuses to contradict %j with %j", async (one, other) => {
+      await keeper.apply(one, handler, {});
+      await expect(keeper.apply(other, handler, {})).rejects.toThrow(/contradicts fault 1: .* Clear that first/);
+      expect(inEffect).toBe(one);
+    });
+
+    it("gives each the hits of its own time, across a reset of the counter", async () => {
+      const delay = (): Promise<string> => keeper.apply({ ...node, type: "delay", delayMs: 1 }, handler, {});
+      const first = await delay();
+      packets += 7;
+      await delay();
+      packets = 3;
+      await keeper.clear([first]);
+      packets += 10;
+      await keeper.countHits();
+      expect([...keeper.ended, ...keeper.faults].map(({ hits }) => hits)).toEqual([10, 13]);
+    });
   });
 });

@@ -48,6 +48,13 @@ export interface FaultSelector {
   readonly target?: string;
 }
 
+export interface FaultQuery {
+  /** Also list the faults that have ended. The lab retains 1,000. */
+  readonly includeEnded?: boolean;
+  /** Only these. Default: all. */
+  readonly ids?: readonly string[];
+}
+
 export interface ObjectReference {
   readonly group: string;
   readonly version: string;
@@ -56,13 +63,15 @@ export interface ObjectReference {
   readonly namespace: string;
   readonly name: string;
   readonly uid: string;
+  /** A JSON merge patch. With it, the object is patched instead of deleted. */
+  readonly undoPatch?: string;
 }
 
 /** The lab clears a session's faults when the session is closed or its client dies. */
 export interface LabSession {
   readonly id: string;
   inject(fault: Fault, options?: InjectOptions): Promise<Injected>;
-  /** The lab deletes the API object when the session ends. */
+  /** The lab deletes or patches the API object when the session ends. */
   own(object: ObjectReference): Promise<void>;
   /** Resolves when the lab has tried once to clear each fault; it keeps retrying those that failed. Idempotent. */
   close(): Promise<void>;
@@ -126,13 +135,10 @@ export interface LabClient extends LabOperations {
   status(): Promise<LabStatus>;
   capabilities(): Promise<Capabilities>;
   events(options?: EventOptions): AsyncIterable<LabEvent>;
-  /**
-   * A fault without a session replaces an earlier one without a session that changes the same setting (see `settingOf`). Other such
-   * faults overlap: the newest is in effect, and the setting is restored when the last one ends.
-   */
+  /** Faults add up, and each ends by itself. Rejects with FAILED_PRECONDITION if the fault contradicts an active one. */
   inject(fault: Fault, options?: InjectOptions): Promise<Injected>;
-  /** The faults that are in effect, oldest first. */
-  faults(): Promise<ActiveFault[]>;
+  /** The faults that are in effect, oldest first, with their current hits. */
+  faults(query?: FaultQuery): Promise<ActiveFault[]>;
   /** Returns one change for each selected fault. Rejects if one cannot be cleared yet; the lab then keeps retrying. */
   clear(selector: FaultSelector): Promise<Change[]>;
   openSession(): Promise<LabSession>;

@@ -1,9 +1,8 @@
 // The lab API on any backend: validates requests, refuses what the backend does not declare, keeps faults and records events.
 
-import type { Clock } from "@lenj/base";
-import { messageOf } from "@lenj/base";
+import { isJSONObject } from "@lenj/apimachinery";
+import { attempt, type Clock, messageOf } from "@lenj/base";
 import {
-  describeCleared,
   describeFault,
   durationMsMax,
   type Fault,
@@ -15,7 +14,6 @@ import {
   qualifyTarget,
   scopeOf,
   scopesOf,
-  settingOf,
   type TargetScope,
   toFault,
   withDuration,
@@ -25,11 +23,12 @@ import type { EventFeed } from "../events/event-feed.js";
 import { isReady, problemsOf } from "../status/problems.js";
 import type { ActiveFault, LabStatus } from "./control.js";
 import { LabError, unknownName } from "./errors.js";
-import { type Effect, FaultKeeper } from "./fault-keeper.js";
+import { FaultKeeper } from "./fault-keeper.js";
 import type {
   Capabilities,
   Change,
   EventOptions,
+  FaultQuery,
   FaultSelector,
   Injected,
   InjectOptions,
@@ -40,6 +39,8 @@ import type {
   ObjectReference,
 } from "./lab-client.js";
 
+const endedFaultsShown = 10;
+
 export class LabService implements LabClient {
   readonly #keeper: FaultKeeper;
   readonly #events: EventFeed;
@@ -49,7 +50,8 @@ export class LabService implements LabClient {
     { clock, events }: { readonly clock: Clock; readonly events: EventFeed },
   ) {
     this.#events = events;
-    this.#keeper = new FaultKeeper(clock, (change) => this.#record(change));
+    // A virtual lab reads its own status regularly.
+    this.#keeper = new FaultKeeper(clock, (change) => this.#record(change), backend.name !== "virtual");
   }
 
   /** Whether a failed attempt to clear a fault or to delete an object is being retried. */
@@ -63,8 +65,15 @@ export class LabService implements LabClient {
   }
 
   async status(): Promise<LabStatus> {
-    const [status, faults] = await Promise.all([this.backend.status(), this.faults()]);
-    const found = { ...status, backend: this.backend.name, faults, failedUndos: this.#keeper.failures };
+    const [status, faults] = await Promise.all([this.backend.status(), this.#activeFaults()]);
+    const { ended, failures: failedUndos } = this.#keeper;
+    const found = {
+      ...status,
+      backend: this.backend.name,
+      faults,
+      failedUndos,
+      ...(ended.length > 0 && { endedFaults: ended.slice(-endedFaultsShown) }),
+    };
     return { ...found, isReady: isReady(found), problems: problemsOf(found) };
   }
 
@@ -96,22 +105,26 @@ export class LabService implements LabClient {
     };
     if (dryRun === true) return change;
     if (!isLasting(fault)) {
+      const injectedAtMs = this.#keeper.clock.wallMs();
       await handler.inject(fault);
+      this.#keeper.note(fault, lifetime, injectedAtMs);
       await this.#keeper.prune();
       return this.#record(change);
     }
     // Before, too: a fault that has ended unnoticed must not count as overlapping with this one.
     await this.#keeper.prune();
-    return { id: await this.#keeper.apply(effectOf(fault, handler), lifetime), ...this.#record(change) };
+    return { id: await this.#keeper.apply(fault, handler, lifetime), ...this.#record(change) };
   }
 
-  async faults(): Promise<ActiveFault[]> {
-    await this.#keeper.prune();
-    return this.#keeper.faults;
+  async faults({ includeEnded = false, ids }: FaultQuery = {}): Promise<ActiveFault[]> {
+    await Promise.all([this.#keeper.prune(), this.#keeper.countHits(ids)]);
+    return [...(includeEnded ? this.#keeper.ended : []), ...this.#keeper.faults]
+      .filter(({ id }) => ids?.includes(id) ?? true)
+      .sort((one, other) => one.injectedAtMs - other.injectedAtMs);
   }
 
   async clear({ ids, types, target }: FaultSelector): Promise<Change[]> {
-    const active = await this.faults();
+    const active = await this.#activeFaults();
     const unknown = ids?.find((id) => !active.some((one) => one.id === id));
     if (unknown !== undefined)
       throw new LabError("NOT_FOUND", `No active fault has the ID ${JSON.stringify(unknown)}. \`lenj faults\` lists them.`);
@@ -139,13 +152,12 @@ export class LabService implements LabClient {
   async own(session: string, object: ObjectReference): Promise<void> {
     if (object.uid === "") throw new LabError("INVALID_ARGUMENT", "The object's uid is missing");
     const name = `${object.resource}/${object.name}`;
-    const created = { subject: "experiment", text: `created ${name}` };
-    const clear = (): Promise<void> => this.backend.deleteObject(object);
-    await this.#keeper.apply(
-      { ...created, setting: object.uid, clearedText: `deleted ${name}`, apply: async () => {}, clear },
-      { session },
-    );
-    this.#record(created);
+    const { uid, undoPatch } = object;
+    if (!isJSONObject(attempt(() => JSON.parse(undoPatch ?? "{}"))))
+      throw new LabError("INVALID_ARGUMENT", "The patch must be a JSON object");
+    const [done, undone] = undoPatch === undefined ? ["created", "deleted"] : ["changed", "restored"];
+    const change = this.#record({ subject: "experiment", text: `${done} ${name}` });
+    this.#keeper.own({ ...change, uid, clearedText: `${undone} ${name}`, clear: () => this.backend.deleteObject(object) }, session);
   }
 
   readonly resume: LabOperations["resume"] = (target) =>
@@ -170,6 +182,12 @@ export class LabService implements LabClient {
 
   close(): void {
     this.#keeper.close();
+  }
+
+  /** With the hits that were last counted. */
+  async #activeFaults(): Promise<ActiveFault[]> {
+    await this.#keeper.prune();
+    return this.#keeper.faults;
   }
 
   #handlersIn(scope: TargetScope): ObjectFaultHandlers {
@@ -207,7 +225,7 @@ export class LabService implements LabClient {
   }
 
   async #clearWhere(matches: (fault: Fault) => boolean): Promise<Change[]> {
-    return await this.#keeper.clear((await this.faults()).flatMap(({ id, fault }) => (matches(fault) ? [id] : [])));
+    return await this.#keeper.clear((await this.#activeFaults()).flatMap(({ id, fault }) => (matches(fault) ? [id] : [])));
   }
 
   /** With `peer`, only the faults that list it. */
@@ -234,8 +252,8 @@ export class LabService implements LabClient {
 
   /** An operation may end faults. */
   async #change(operate: () => Promise<Change>): Promise<Change> {
-    const change = await operate();
     await this.#keeper.prune();
+    const change = await this.#keeper.endingFaults(operate);
     return this.#record(change);
   }
 
@@ -264,19 +282,4 @@ function checkTargets(fault: Fault, targets: readonly string[]): void {
   for (const [field, name] of Object.entries(fault))
     if ((field === "target" || hostFields.includes(field)) && !targets.includes(String(name)))
       throw unknownName(faultDescriptors[fault.type].target, String(name), targets);
-}
-
-function effectOf(fault: Fault, handler: ObjectFaultHandler<FaultType>): Effect {
-  const { terminates, parameters } = faultDescriptors[fault.type];
-  return {
-    fault,
-    subject: fault.target,
-    text: describeFault(fault),
-    clearedText: describeCleared(fault),
-    setting: settingOf(fault),
-    apply: () => handler.inject(fault),
-    clear: () => handler.clear(fault),
-    isActive: () => handler.isActive?.(fault) ?? true,
-    isRepeatable: terminates !== true && Object.keys(parameters).length > 0,
-  };
 }

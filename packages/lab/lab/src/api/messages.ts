@@ -25,7 +25,8 @@ export function decodeFault(message: wire.Fault | undefined): Fault {
 }
 
 export const encodeActiveFault = (active: ActiveFault): wire.ActiveFault => ({ ...active, fault: encodeFault(active.fault) });
-export const decodeActiveFault = ({ fault, ...rest }: wire.ActiveFault): ActiveFault => ({ ...defined(rest), fault: decodeFault(fault) });
+export const decodeActiveFault = ({ fault, ...rest }: wire.ActiveFault): ActiveFault =>
+  ({ ...defined(rest), fault: decodeFault(fault) }) as ActiveFault;
 
 export function encodeStatus(status: LabStatus): wire.LabStatus {
   return {
@@ -39,6 +40,7 @@ export function encodeStatus(status: LabStatus): wire.LabStatus {
     })),
     nodes: [...status.nodes],
     faults: (status.faults ?? []).map(encodeActiveFault),
+    endedFaults: (status.endedFaults ?? []).map(encodeActiveFault),
     cuts: status.cuts.map(([host, other, oneWay]) => ({ host, other, oneWay: oneWay !== undefined })),
     links: [...status.links],
     hosts: [...(status.hosts ?? [])],
@@ -48,12 +50,13 @@ export function encodeStatus(status: LabStatus): wire.LabStatus {
   };
 }
 
-export function decodeStatus({ isDiskFull, hosts, conditions, ...message }: wire.LabStatus): LabStatus {
+export function decodeStatus({ isDiskFull, hosts, conditions, endedFaults, ...message }: wire.LabStatus): LabStatus {
   const faults = message.faults.map(decodeActiveFault);
   return {
     ...defined(message),
     ...(isDiskFull && { isDiskFull }),
     ...(hosts.length > 0 && { hosts }),
+    ...(endedFaults.length > 0 && { endedFaults: endedFaults.map(decodeActiveFault) }),
     ...(conditions.length > 0 && { conditions: conditions.map(defined) }),
     processes: message.processes.map(({ pid = null, store, ...process }) => ({
       ...defined(process),

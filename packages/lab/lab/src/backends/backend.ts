@@ -15,12 +15,12 @@ export interface LabBackend {
   /** A backend supports exactly the operations that are present here. */
   readonly operations: Partial<LabOperations>;
   status(): Promise<BackendStatus>;
-  /** Deletes an API object if it still has that UID. Succeeds if the object is gone. */
+  /** Deletes or patches an API object if it still has that UID. Succeeds if the object is gone. */
   deleteObject(object: ObjectReference): Promise<void>;
 }
 
 /** The rest of the status is derived from the active faults. */
-export type BackendStatus = Omit<LabStatus, "backend" | "faults" | "hardships" | "failedUndos" | "isReady" | "problems">;
+export type BackendStatus = Omit<LabStatus, "backend" | "faults" | "endedFaults" | "hardships" | "failedUndos" | "isReady" | "problems">;
 
 export type FaultHandlers = { readonly [T in FaultType]?: FaultHandler<T> };
 
@@ -30,15 +30,23 @@ export interface FaultHandler<T extends FaultType> {
   /** Throws if this lab cannot inject this particular fault. Called first, so it may explain a target that is not among `targets`. */
   check?(fault: Fault<T>): void | Promise<void>;
   /**
-   * Resolves when the fault is in effect. It replaces a fault that changes the same setting (see `settingOf`), and leaves all others alone:
-   * delay, loss and bandwidth on one host add up. Throws PartialChangeError if it fails and leaves something behind.
+   * Resolves when the fault is in effect. Faults on pods are independent, and identified by their object. Any other fault is the sum of
+   * the active ones with its setting (see `combineFaults`), and replaces their former sum. Throws PartialChangeError if it fails and
+   * leaves something behind.
    */
   inject(fault: Fault<T>): Promise<void>;
   /** Ends a lasting fault. It is retried until it succeeds, so it must be idempotent and accept a target that has been removed. */
   clear(fault: Fault<T>): Promise<void>;
   /** False once something else has ended the fault, such as `resume` or a restart of its target. Default: true until it is cleared. */
   isActive?(fault: Fault<T>): boolean | Promise<boolean>;
+  /** What has ended it, once `isActive` is false: "its pod is gone". */
+  explainEnd?(fault: Fault<T>): string | undefined;
+  /** Counters of what the fault has affected. Also read before `inject` and after `clear`. Absent if the backend cannot count. */
+  countHits?: ((fault: Fault<T>) => HitCounters | Promise<HitCounters>) | undefined;
 }
+
+/** By any name. A counter may be absent for a while, and may start again at 0. */
+export type HitCounters = Readonly<Record<string, number>>;
 
 /** A dry run calls only `check`, which must accept an object that does not exist yet. `inject` then rejects with NOT_FOUND. */
 export type ObjectFaultHandler<T extends FaultType> = Omit<FaultHandler<T>, "targets">;

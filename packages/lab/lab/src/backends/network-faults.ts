@@ -9,13 +9,14 @@ type LinkFault = "delay" | "loss" | "bandwidth";
 export interface Links {
   readonly targets: FaultHandler<LinkFault>["targets"];
   readonly check?: (host: string) => void;
+  readonly countHits?: FaultHandler<LinkFault>["countHits"];
   readonly get: (host: string) => LinkQuality | undefined;
   /** Undefined restores the link. */
   readonly set: (host: string, quality: LinkQuality | undefined) => Promise<void>;
 }
 
 /** Delay, loss and bandwidth, for a backend that sets all three of a host at once. */
-export function linkHandlers({ targets, check, get, set }: Links): FaultHandlers {
+export function linkHandlers({ targets, check, countHits, get, set }: Links): FaultHandlers {
   const lock = new KeyedLock();
   const update = (host: string, field: keyof LinkQuality, value: number | undefined): Promise<void> =>
     lock.run(host, () => {
@@ -24,6 +25,7 @@ export function linkHandlers({ targets, check, get, set }: Links): FaultHandlers
     });
   const handler = (field: keyof LinkQuality): FaultHandler<LinkFault> => ({
     targets,
+    countHits,
     check: ({ target }) => check?.(target),
     inject: (fault: Fault<LinkFault> & LinkQuality) =>
       update(fault.target, field, fault[field]).catch((error: unknown) => {

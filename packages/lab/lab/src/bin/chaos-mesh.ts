@@ -18,14 +18,21 @@ void runComponent({
     const lab = createLabClient(new LabChannel(paths));
     const session = await lab.openSession();
     const clear = async (ids: readonly string[]): Promise<void> => {
-      const active = async (): Promise<string[]> => (await lab.faults()).map(({ id }) => id).filter((id) => ids.includes(id));
+      const active = async (): Promise<string[]> => (await lab.faults({ ids })).map(({ id }) => id);
       const attempt = async (): Promise<unknown> => lab.clear({ ids: await active() });
       // The lab may end a fault between the two calls.
       if (ids.length > 0) await attempt().catch(attempt);
     };
     const pem = (name: string): string => readFileSync(`${paths.pki}/${name}`, "utf8");
     const webhook = { address, port: chaosMeshPorts.webhook, cert: pem("chaos-mesh.crt"), key: pem("chaos-mesh.key"), ca: pem("ca.crt") };
-    const manager = await startManager({ client, clock, random, logger, webhook, injector: { ...session, clear } });
+    const manager = await startManager({
+      client,
+      clock,
+      random,
+      logger,
+      webhook,
+      injector: { ...session, clear, observe: (ids) => lab.faults({ ids, includeEnded: true }) },
+    });
     health.register("crds", () => {
       if (!manager.isReady()) throw new Error("The CRDs are not served yet");
     }, ["readyz"]);

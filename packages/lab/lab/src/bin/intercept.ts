@@ -1,7 +1,8 @@
 // The proxy of the DNS faults of a pod, or of the HTTP faults on one of its ports. It runs in the pod's network namespace.
 //
 // Arguments: the fault type, the port, and the name of its nftables table, which the supervisor deletes when this process has exited.
-// Each line of standard input lists all faults in JSON, and is acknowledged with a line once they are in effect. An empty list ends the proxy.
+// Each line of standard input lists all faults in JSON, each with an `id`. Once they are in effect, it is acknowledged with a line that has
+// the hits by ID. An empty list ends the proxy.
 
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -13,10 +14,13 @@ import type { DNSFaultParameters, HTTPFaultParameters } from "@lenj/faults";
 import { forgetFlows, listFlows } from "@lenj/syscalls/flows";
 import { serveDNS } from "../backends/faults/http-and-dns/drivers/dns-proxy.js";
 import { serveHTTP } from "../backends/faults/http-and-dns/drivers/http-proxy.js";
+import type { Counted } from "../backends/faults/http-and-dns/drivers/message-faults.js";
 import { ProxySockets } from "../backends/faults/http-and-dns/drivers/sockets.js";
 import { redirectRules, sourcePortsOutside, stopRedirecting } from "../backends/faults/http-and-dns/redirect-rules.js";
 import { run } from "../host/drivers/run.js";
 import { addressPlan } from "../topology/addresses.js";
+
+type ListedFault = DNSFaultParameters & HTTPFaultParameters & { readonly id: number };
 
 const confirmMsMax = 10_000;
 /** How long open connections may continue after the last fault has ended. */
@@ -51,18 +55,20 @@ async function confirm(): Promise<void> {
 }
 
 async function main(): Promise<void> {
-  let faults: (DNSFaultParameters & HTTPFaultParameters)[] = [];
+  let faults: Counted<ListedFault>[] = [];
+  const hits: Record<number, number> = {};
+  const acknowledge = (): boolean => process.stdout.write(`${JSON.stringify(hits)}\n`);
   const ports = await (type === "dns-fault" ? serveDNS : serveHTTP)(sockets, () => faults);
   for await (const line of createInterface(process.stdin)) {
     const isFirst = faults.length === 0;
-    faults = JSON.parse(line) as typeof faults;
+    faults = (JSON.parse(line) as ListedFault[]).map((fault) => ({ ...fault, onHit: () => (hits[fault.id] = (hits[fault.id] ?? 0) + 1) }));
     if (faults.length === 0) break;
     if (isFirst) await applyRules(redirectRules(table, sockets.port, ports, sockets.sourcePorts)).then(confirm);
-    process.stdout.write("\n");
+    acknowledge();
   }
   faults = [];
   await applyRules(stopRedirecting(table));
-  process.stdout.write("\n");
+  acknowledge();
   const deadlineMs = performance.now() + drainMsMax;
   do await setTimeout(500);
   while (sockets.clients.size > 0 && performance.now() < deadlineMs);

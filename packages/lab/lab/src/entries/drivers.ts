@@ -5,6 +5,7 @@ export { LabChannel, supervisorMethods } from "../api/drivers/lab-channel.js";
 export { serveLab } from "../api/drivers/lab-server.js";
 export { requestStop } from "../api/drivers/stop-lab.js";
 export { connectInside } from "../api/drivers/tunnels.js";
+export { bridgeLabApi } from "../backends/compose/drivers/tls-bridge.js";
 export { eventFileOf } from "../events/drivers/event-log.js";
 export { resolveKubectl } from "../host/drivers/kubectl-binary.js";
 export { nodeArgs, ownProgram } from "../host/drivers/own-programs.js";

@@ -24,6 +24,7 @@ export { applyExit, applyStart, newRecord, type ProcessRecord } from "../backend
 export { describeHeal } from "../backends/network-faults.js";
 export { absentKinds, planProcessTopology } from "../backends/process/topology.js";
 export { commonFaultHandlers, type FaultTargets } from "../backends/supervision/drivers/fault-handlers.js";
+export { cutsOf, Partitions } from "../backends/supervision/partitions.js";
 export { changeOf, isClusterObject, toldReasons } from "../events/cluster-events.js";
 export { EventFeed, formatEvent } from "../events/event-feed.js";
 export { changesBetween } from "../events/status-changes.js";

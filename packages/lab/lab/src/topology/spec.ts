@@ -43,3 +43,6 @@ export interface Topology {
   readonly hosts: readonly Host[];
   readonly processes: readonly ProcessSpec[];
 }
+
+/** Stands for the lab's own address, from which the supervisor, the ingress, load balancers and experiments send. */
+export const labHost = "lab";

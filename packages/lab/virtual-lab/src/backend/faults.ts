@@ -79,19 +79,27 @@ export function serviceAccountFaults(servers: APIServers, mirror: Mirror): Objec
     clear: async (fault) => {
       servers.rules = without(fault);
     },
+    countHits: (fault) => {
+      const rule = servers.rules.find((one) => settingOf(one.fault) === settingOf(fault));
+      const counters = servers.processes.map(({ name, running }) => [
+        `${name} ${JSON.stringify(rule)}`,
+        rule && running?.server.faults.hitsOf(rule),
+      ]);
+      return Object.fromEntries(counters.filter(([, hits]) => hits !== undefined));
+    },
   };
   return Object.fromEntries(apiFaultTypes.map((type) => [type, handler]));
 }
 
 /** A fault ends with its pod. A new pod of the same name is not affected. */
 export function podFaults(pods: VirtualPods, mirror: Mirror, client: ApiClient): ObjectFaultHandlers {
-  const active = new Map<string, { readonly uid: string; readonly undo: () => void }>();
+  const active = new Map<Fault, { readonly uid: string; readonly undo: () => void }>();
   const keyOf = ({ target }: Fault): { namespace: string; name: string } => parsePodTarget(target) ?? { namespace: "", name: "" };
   const uidOf = (fault: Fault): string | undefined =>
     mirror.object<KubeObject>(`pods/${keyOf(fault).namespace}/${keyOf(fault).name}`)?.metadata?.uid;
   const clear = (fault: Fault): void => {
-    active.get(settingOf(fault))?.undo();
-    active.delete(settingOf(fault));
+    active.get(fault)?.undo();
+    active.delete(fault);
   };
   const handler: ObjectFaultHandler<FaultType> = {
     inject: async (fault) => {
@@ -100,16 +108,15 @@ export function podFaults(pods: VirtualPods, mirror: Mirror, client: ApiClient):
       if (fault.type === "kill" && fault.deletePod === true) {
         const undo = pods.inject({ ...fault, deletePod: false, hold: true });
         await client.delete(resources.pods, key, { gracePeriodSeconds: 0, preconditions: { uid } }).finally(undo);
-      } else if (isLasting(fault)) {
-        clear(fault);
-        active.set(settingOf(fault), { uid, undo: pods.inject(fault) });
-      } else pods.inject(fault);
+      } else if (isLasting(fault)) active.set(fault, { uid, undo: pods.inject(fault) });
+      else pods.inject(fault);
     },
     clear: async (fault) => clear(fault),
     isActive: (fault) => {
-      if (active.get(settingOf(fault))?.uid !== uidOf(fault)) clear(fault);
-      return active.has(settingOf(fault));
+      if (active.get(fault)?.uid !== uidOf(fault)) clear(fault);
+      return active.has(fault);
     },
+    explainEnd: () => "its pod is gone",
   };
   return Object.fromEntries(podFaultTypes.map((type) => [type, handler]));
 }

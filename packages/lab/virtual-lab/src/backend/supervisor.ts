@@ -3,7 +3,7 @@
 // Owns:  every process; killAll() kills them.
 import type { LinkQuality } from "@lenj/faults";
 import type { FaultTargets } from "@lenj/lab";
-import { EventFeed, type Host, LabError, unknownName } from "@lenj/lab";
+import { cutsOf, EventFeed, type Host, LabError, Partitions, unknownName } from "@lenj/lab";
 import { HostNetwork } from "@lenj/virtual-world";
 import { Incarnation } from "../kernel/incarnation.js";
 import type { LabLoop } from "../kernel/lab-loop.js";
@@ -21,6 +21,10 @@ export class Supervisor implements FaultTargets, Supervision {
   readonly skewsMs = new Map<string, number>();
   /** The processes whose API requests are rejected with 429. */
   readonly throttled = new Set<string>();
+  readonly partitions = new Partitions(
+    () => this.hosts,
+    (links) => void (this.network.cuts = cutsOf(links)),
+  );
   readonly #poweredOff = new Set<string>();
 
   constructor(readonly loop: LabLoop) {
@@ -33,7 +37,7 @@ export class Supervisor implements FaultTargets, Supervision {
     return this.processes.map(({ name }) => name);
   }
 
-  get cuts(): FaultTargets["cuts"] {
+  get cuts(): Partitions["cuts"] {
     return this.network.cuts;
   }
 
@@ -88,13 +92,9 @@ export class Supervisor implements FaultTargets, Supervision {
     for (const one of this.processes) if (one.host === node) one.start();
   }
 
-  async partition(host: string, other: string | undefined, isOneWay = false): Promise<void> {
-    for (const { name } of this.hosts) if (name !== host && name === (other ?? name)) this.network.cut(host, name, isOneWay);
-  }
-
   async heal(host: string | undefined, other: string | undefined): Promise<void> {
     for (const name of [host, other]) if (name !== undefined) find("host", name, this.hosts);
-    this.network.heal(host, other);
+    await this.partitions.heal(host, other);
   }
 
   linkOf(host: string): LinkQuality | undefined {
@@ -109,11 +109,6 @@ export class Supervisor implements FaultTargets, Supervision {
   checkHasClock(name: string): void {
     if (this.process(name).definition.kind === "store")
       throw new LabError("FAILED_PRECONDITION", `Cannot skew the clock of ${name}: the store does not use the time of day`);
-  }
-
-  skew(name: string, skewMs: number): Promise<void> {
-    this.skewsMs.set(name, skewMs);
-    return this.restart(name);
   }
 
   killAll(): void {

@@ -23,7 +23,10 @@ export function createLabClient(channel: LabChannel): LabClient {
     return {
       id,
       inject: (fault, options) => inject(fault, options, id),
-      own: async (object) => void (await channel.call(methods.ownObject, { ...object, session: id })),
+      own: async ({ undoPatch, ...reference }) => {
+        const object = { ...reference, session: id };
+        await (undoPatch === undefined ? channel.call(methods.ownObject, object) : channel.call(methods.ownChange, { object, undoPatch }));
+      },
       close: () => {
         // The faults of a lab that is down have ended with it.
         closing ??= channel
@@ -44,7 +47,10 @@ export function createLabClient(channel: LabChannel): LabClient {
     },
     events: ({ sinceMs, follow = false, signal } = {}) => channel.stream(methods.watchEvents, { sinceMs, follow }, signal ?? closed.signal),
     inject: (fault, options) => inject(fault, options),
-    faults: async () => (await channel.call(methods.listFaults, {})).faults.map(decodeActiveFault),
+    faults: async ({ includeEnded, ids } = {}) =>
+      ids?.length === 0
+        ? []
+        : (await channel.call(methods.listFaults, { includeEnded, ids: [...(ids ?? [])] })).faults.map(decodeActiveFault),
     clear: async ({ ids, types, target }) => {
       // On the wire, an empty list is the same as none.
       if (ids?.length === 0 || types?.length === 0) return [];

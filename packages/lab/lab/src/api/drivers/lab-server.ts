@@ -103,7 +103,9 @@ function handlersOf(lab: LabService): Required<Handlers<LabServiceService>> {
       const { fault, ...duration } = spec === undefined ? { fault: decodeFault(message) } : readFaultSpec(spec);
       return lab.inject(fault, { ...defined(options), ...duration });
     },
-    listFaults: async () => ({ faults: (await lab.faults()).map(encodeActiveFault) }),
+    listFaults: async ({ includeEnded = false, ids }) => ({
+      faults: (await lab.faults({ includeEnded, ...(ids.length > 0 && { ids }) })).map(encodeActiveFault),
+    }),
     clearFaults: async ({ ids, types, target, all }) => {
       const selector = { ...(ids.length > 0 && { ids }), ...(types.length > 0 && { types: types.map(toType) }), ...defined({ target }) };
       if (!all && Object.keys(selector).length === 0) throw new LabError("INVALID_ARGUMENT", "Set ids, types, target or all");
@@ -117,6 +119,11 @@ function handlersOf(lab: LabService): Required<Handlers<LabServiceService>> {
     },
     closeSession: ({ id }) => lab.closeSession(id).then(empty),
     ownObject: ({ session, ...object }) => lab.own(session, object).then(empty),
+    ownChange: ({ object, undoPatch }) => {
+      if (object === undefined) throw new LabError("INVALID_ARGUMENT", "Set object");
+      const { session, ...reference } = object;
+      return lab.own(session, { ...reference, undoPatch }).then(empty);
+    },
     resume: ({ target }) => lab.resume(target),
     start: ({ target }) => lab.start(target),
     replace: ({ target }) => lab.replace(target),

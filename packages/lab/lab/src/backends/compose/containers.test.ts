@@ -48,7 +48,7 @@ it("has cuts and bad links in the host's own rules, both ways or one, and takes 
     networkRules(host, { cuts, links }, (name) => (name === "gone" ? undefined : `ip-of-${name}`))
       .split("; ")
       .filter((line) => line.startsWith("add rule"))
-      .map((line) => line.replace("add rule inet lenj_faults ", ""));
+      .map((line) => line.replace(/^add rule inet lenj_faults | counter(?= drop)| comment .*/g, ""));
   expect(rulesOf("store-1")).toEqual([
     ...["said ip daddr ip-of-store-2 drop", "passed ip daddr ip-of-store-2 drop"],
     ...["heard ip saddr ip-of-store-2 drop", "passed ip saddr ip-of-store-2 drop"],
@@ -56,6 +56,7 @@ it("has cuts and bad links in the host's own rules, both ways or one, and takes 
   expect(rulesOf("node-1")).toEqual(["said ip daddr ip-of-store-3 drop", "passed ip daddr ip-of-store-3 drop"]);
   expect(rulesOf("store-3")).toContain('heard iifname != "lo" drop');
   expect(rulesOf("node-2")).toEqual([
+    ...['arrives iifname "eth0" counter', 'leaves oifname "eth0" counter'],
     ...[
       'arrives iifname "eth0" meta random & 2147483647 < 268435456 drop',
       'leaves oifname "eth0" meta random & 2147483647 < 268435456 drop',

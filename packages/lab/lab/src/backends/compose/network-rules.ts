@@ -30,21 +30,26 @@ export function networkRules(host: string, { cuts, links }: NetworkFaults, addre
   const chains = Object.entries({ heard: "input", said: "output", passed: "forward", arrives: "prerouting", leaves: "postrouting" }).map(
     ([chain, hook]) => `add chain ${table} ${chain} { type filter hook ${hook} priority -300; }`,
   );
-  const anew = rules.length === 0 ? [] : [`add table ${table}`, ...chains, ...rules.map((rule) => `add rule ${table} ${rule} drop`)];
+  const anew = rules.length === 0 ? [] : [`add table ${table}`, ...chains, ...rules.map((rule) => `add rule ${table} ${rule}`)];
   return [`add table ${table}`, `delete table ${table}`, ...anew].join("; ");
 }
+
+/** Prints the table, so that `parseCounters` can read it. */
+export const listRules = `add table ${table}; list table ${table}`;
 
 function cutRules([, other, oneWay]: Cut, addressOf: (name: string) => string | undefined): string[] {
   const address = other === everybody ? undefined : addressOf(other);
   if (other !== everybody && address === undefined) return [];
   const [from, to] = address === undefined ? ['iifname != "lo"', 'oifname != "lo"'] : [`ip saddr ${address}`, `ip daddr ${address}`];
-  return [`said ${to}`, `passed ${to}`, ...(oneWay === undefined ? [`heard ${from}`, `passed ${from}`] : [])];
+  const matches = [`said ${to}`, `passed ${to}`, ...(oneWay === undefined ? [`heard ${from}`, `passed ${from}`] : [])];
+  return matches.map((match) => `${match} counter drop comment "to ${other}"`);
 }
 
 function linkRules({ lossPercent, rateBits }: LinkQuality): string[] {
   const bad = [
-    ...(lossPercent === undefined ? [] : [lossMatch(lossPercent)]),
-    ...(rateBits === undefined ? [] : [`limit rate over ${Math.ceil(rateBits / 8)} bytes/second burst ${burstBytes} bytes`]),
+    'counter comment "carried"',
+    ...(lossPercent === undefined ? [] : [`${lossMatch(lossPercent)} counter drop comment "lost"`]),
+    ...(rateBits === undefined ? [] : [`limit rate over ${Math.ceil(rateBits / 8)} bytes/second burst ${burstBytes} bytes drop`]),
   ];
   return bad.flatMap((rule) => [`arrives iifname "eth0" ${rule}`, `leaves oifname "eth0" ${rule}`]);
 }

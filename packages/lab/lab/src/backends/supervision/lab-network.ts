@@ -1,16 +1,18 @@
 import type { LinkQuality } from "@lenj/faults";
+import type { HitCounters } from "../backend.js";
 import type { HostFlow } from "../namespaces/network/host-flows.js";
+import type { Link } from "./partitions.js";
 
 /** The network between a lab's hosts, as its supervisor controls it. */
 export interface LabNetwork {
   readonly links: ReadonlyMap<string, LinkQuality>;
-  /** Blocks one direction. */
-  cut(from: string, to: string): Promise<void>;
-  heal(from: string, to: string): Promise<void>;
-  healAll(): Promise<void>;
-  /** Blocks the traffic between a host and the supervisor; with "one-way", only what the host sends. */
-  setIsolated(host: string, mode: "both-ways" | "one-way" | undefined): Promise<void>;
+  /** Replaces all blocked links. */
+  setBlocked(links: readonly Link[]): Promise<void>;
   setLink(host: string, quality: LinkQuality | undefined): Promise<void>;
+  /** Counters of the packets that were dropped on blocked links. */
+  countBlocked(links: readonly Link[]): Promise<HitCounters>;
+  /** Counters of the packets that a host's link has carried, or has dropped by chance. */
+  countPackets(host: string, which: "carried" | "lost"): Promise<HitCounters>;
   flows(): Promise<HostFlow[]>;
   /** Absent if pods have no network. */
   routePods?(podCIDRs: readonly string[], nodeAddress: string): Promise<void>;

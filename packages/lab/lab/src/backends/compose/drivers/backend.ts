@@ -1,5 +1,6 @@
 // A Compose lab (deploy/docker-compose.yml) as a LabBackend.
 import { type ApiClient, resources } from "@lenj/client";
+import { apiFaultTypes, type FaultType } from "@lenj/faults";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Change } from "../../../api/lab-client.js";
 import type { Lab } from "../../../state/drivers/lab-state.js";
@@ -8,13 +9,14 @@ import { readPage } from "../../../status/drivers/read-page.js";
 import { isNodeReady } from "../../../status/node-ready.js";
 import { parseStoreStatus, type StoreStatus } from "../../../status/store-status.js";
 import { storePorts } from "../../../topology/addresses.js";
-import type { FaultHandlers, LabBackend } from "../../backend.js";
+import type { FaultHandlers, LabBackend, ObjectFaultHandler, ObjectFaultHandlers } from "../../backend.js";
 import { deleteObject } from "../../drivers/delete-object.js";
 import { readJournal } from "../../drivers/read-journal.js";
 import { Throttles } from "../../faults/nodes-and-components/drivers/throttle.js";
 import { withSkew } from "../../faults/nodes-and-components/skewed-clock.js";
 import { canThrottle } from "../../faults/nodes-and-components/throttled-users.js";
 import { describeHeal, linkHandlers } from "../../network-faults.js";
+import { type ApiServer, apiFaultHandlers } from "../../supervision/drivers/api-faults.js";
 import { everybody, healed } from "../network-rules.js";
 import { addressOf, type Container, isNode, lasting, nameOf, statusOfContainers } from "../status.js";
 import { ContainerEngine } from "./engine.js";
@@ -34,6 +36,7 @@ export class ComposeBackend implements LabBackend {
   readonly name = "compose";
   readonly faults: FaultHandlers;
   readonly podFaults: LabBackend["podFaults"];
+  readonly serviceAccountFaults: ObjectFaultHandlers;
   readonly operations: LabBackend["operations"];
   readonly network: ContainerNetwork;
   readonly #engine: ContainerEngine;
@@ -50,6 +53,7 @@ export class ComposeBackend implements LabBackend {
     this.faults = { ...lifecycleFaults(targets), ...this.#networkFaults(targets), ...this.#componentFaults(targets) };
     const agents = new PodAgents(this.#engine, client);
     this.podFaults = agents.handlers;
+    this.serviceAccountFaults = this.#apiFaults();
     this.operations = {
       ...this.#operationsOn(targets),
       ...snapshotOperations(this.#engine, this.status),
@@ -90,9 +94,14 @@ export class ComposeBackend implements LabBackend {
           })),
         clear: ({ target, from = everybody }) => this.#heal(target, from),
         isActive: ({ target, from = everybody }) => this.network.faults.cuts.some((cut) => cut.includes(target) && cut.includes(from)),
+        countHits: async ({ target, from = everybody }) => ({
+          here: await this.network.countPackets(target, `to ${from}`),
+          there: await this.network.countPackets(from, `to ${target}`),
+        }),
       },
       ...linkHandlers({
         targets: () => targets.hosts(),
+        countHits: async ({ type, target }) => ({ packets: await this.network.countPackets(target, type === "loss" ? "lost" : "carried") }),
         get: (name) => this.network.faults.links.flatMap(({ host, ...quality }) => (host === name ? [quality] : []))[0],
         set: (host, quality) =>
           this.network.change(({ cuts, links }) => ({
@@ -125,18 +134,41 @@ export class ComposeBackend implements LabBackend {
             return straceArguments(container, await targets.pidOf(container, fault.target), fault);
           }),
         clear: (fault) => helpers.stop(fault),
+        countHits: ({ target }) => ({ calls: helpers.diskHits.get(target) ?? 0 }),
       },
-      "clock-skew": file.recording<"clock-skew">({
+      "clock-skew": {
         targets: () => among(componentsWithClock),
-        inject: ({ target, skewMs }) => targets.setFlag(target, withSkew([], skewMs).join()),
-        clear: ({ target }) => targets.setFlag(target, ""),
-      }),
-      throttle: file.recording<"throttle">({
+        ...file.recording<"clock-skew">({
+          inject: ({ target, skewMs }) => targets.setFlag(target, withSkew([], skewMs).join()),
+          clear: ({ target }) => targets.setFlag(target, ""),
+        }),
+      },
+      throttle: {
         targets: async () => (await targets.all()).filter(canThrottle),
-        inject: ({ target }) => throttles.add(target),
-        clear: ({ target }) => throttles.remove(target),
-      }),
+        ...file.recording<"throttle">({
+          inject: ({ target }) => throttles.add(target),
+          clear: ({ target }) => throttles.remove(target),
+        }),
+      },
     };
+  }
+
+  /** A server that restarts gets them again when their hits are next counted. */
+  #apiFaults(): ObjectFaultHandlers {
+    const { paths, config } = this.lab;
+    const observeApiServers = async (): Promise<ApiServer[]> =>
+      lasting(await this.#engine.containers())
+        .filter((container) => componentOf(nameOf(container)) === "apiserver")
+        .map((container) => {
+          const { Status } = container.State;
+          const state = Status === "running" || Status === "paused" ? Status : "down";
+          return { name: nameOf(container), address: `127.0.0.1:${config.ports.apiserver}`, state };
+        });
+    // The generation must exceed those of this process's predecessors.
+    const handlers = apiFaultHandlers({ paths, observeApiServers, apiFaults: { generation: Date.now(), rules: [] } }, this.client);
+    return Object.fromEntries(
+      apiFaultTypes.map((type) => [type, this.network.file.recording(handlers[type] as ObjectFaultHandler<FaultType>)]),
+    );
   }
 
   #operationsOn(targets: Targets): LabBackend["operations"] {

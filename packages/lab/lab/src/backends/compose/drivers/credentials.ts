@@ -8,7 +8,16 @@ import { findLab, type Lab, labPaths, writeLab } from "../../../state/drivers/la
 import { ensureCredentials } from "../../../state/drivers/pki.js";
 import type { ComposeConfig } from "../status.js";
 
-const exportedKeys = ["ca.crt", "admin.crt", "admin.key", "etcd/ca.crt", "etcd/client.crt", "etcd/client.key"];
+const exportedKeys = [
+  "ca.crt",
+  "admin.crt",
+  "admin.key",
+  "lab-api.crt",
+  "lab-api.key",
+  "etcd/ca.crt",
+  "etcd/client.crt",
+  "etcd/client.key",
+];
 
 export interface CredentialsOptions {
   readonly state: string;

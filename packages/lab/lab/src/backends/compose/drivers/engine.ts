@@ -48,7 +48,7 @@ export class ContainerEngine {
 export function firstLine(child: ChildProcess, failure: string): Promise<string> {
   return new Promise((resolve, reject) => {
     let complaint = "";
-    child.stderr?.setEncoding("utf8").on("data", (text: string) => (complaint += text));
+    child.stderr?.setEncoding("utf8").on("data", (text: string) => (complaint = (complaint + text).slice(-2_000)));
     if (child.stdout !== null) createInterface({ input: child.stdout }).once("line", resolve);
     child.stdin?.on("error", () => {}); // It ended first, and says why.
     child.once("error", reject);

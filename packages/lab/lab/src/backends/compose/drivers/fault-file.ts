@@ -1,7 +1,7 @@
 // faults.json: the faults of a Compose lab that stay in effect if its server on the host is killed.
 import { readStateFile, writeDurably } from "@lenj/base/durable";
-import type { Fault, FaultType } from "@lenj/faults";
-import type { FaultHandler } from "../../backend.js";
+import { type Fault, type FaultType, settingOf } from "@lenj/faults";
+import type { ObjectFaultHandler } from "../../backend.js";
 import type { NetworkFaults } from "../network-rules.js";
 
 interface StoredFaults extends NetworkFaults {
@@ -25,9 +25,8 @@ export class FaultFile {
   }
 
   /** The same handler, with each fault listed in `toClear` from before its injection until it is cleared. */
-  recording<T extends FaultType>(handler: FaultHandler<T>): FaultHandler<T> {
-    const others = ({ type, target }: Fault<T>): Fault[] =>
-      (this.read().toClear ?? []).filter((one) => one.type !== type || one.target !== target);
+  recording<T extends FaultType>(handler: ObjectFaultHandler<T>): ObjectFaultHandler<T> {
+    const others = (fault: Fault<T>): Fault[] => (this.read().toClear ?? []).filter((one) => settingOf(one) !== settingOf(fault as Fault));
     return {
       ...handler,
       inject: (fault) => {

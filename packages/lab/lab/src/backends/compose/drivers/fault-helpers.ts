@@ -5,9 +5,10 @@
 // H2. A command that exits with its target is started again, until the fault is cleared.
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
+import { createInterface } from "node:readline";
 import { setTimeout } from "node:timers/promises";
 import type { Fault } from "@lenj/faults";
-import { planDiskFault } from "../../faults/nodes-and-components/disk-plan.js";
+import { isHit, planDiskFault } from "../../faults/nodes-and-components/disk-plan.js";
 import type { Container } from "../status.js";
 import { firstLine } from "./engine.js";
 
@@ -35,6 +36,9 @@ export const straceArguments = ({ Id, Config }: Container, pid: string, fault: F
 export class FaultHelpers {
   readonly #stops = new Map<string, () => Promise<void>>();
 
+  /** The calls that strace has delayed or failed, by target. */
+  readonly diskHits = new Map<string, number>();
+
   /** Resolves when the fault is in effect. `plan` returns the arguments of `docker` for each start. */
   async start(fault: Fault, plan: () => Promise<string[]>): Promise<void> {
     await this.stop(fault);
@@ -42,6 +46,9 @@ export class FaultHelpers {
     const launch = async (): Promise<{ exited: Promise<unknown>; end: () => void }> => {
       const child = spawn("docker", await plan(), { windowsHide: true });
       const exited = new Promise((resolve) => child.once("close", resolve));
+      createInterface(child.stderr).on("line", (line) => {
+        if (isHit(line)) this.diskHits.set(fault.target, (this.diskHits.get(fault.target) ?? 0) + 1);
+      });
       await firstLine(child, `Cannot inject ${fault.type} into ${fault.target}`);
       if (isStopped) child.stdin.end();
       return { exited, end: () => child.stdin.end() };

@@ -4,12 +4,20 @@
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { isUnknownDiscipline } from "../../faults/network/link-plan.js";
-import { delayArguments, leavingDelayMs, type NetworkFaults, networkRules } from "../network-rules.js";
+import { parseCounters } from "../../namespaces/network/filter-rules.js";
+import { delayArguments, leavingDelayMs, listRules, type NetworkFaults, networkRules } from "../network-rules.js";
 import { addressOf, type Container, lasting, nameOf } from "../status.js";
 import { type ContainerEngine, firstLine } from "./engine.js";
 import type { FaultFile } from "./fault-file.js";
 
+/** Reading the counters starts a container. */
+const countEveryMs = 5_000;
+
+type Counters = ReturnType<typeof parseCounters>;
+
 export class ContainerNetwork {
+  /** By host: the packets that its former rules and its current rules have counted. */
+  readonly #counters = new Map<string, { former: Counters; current: Counters; readMs: number }>();
   #changing: Promise<unknown> = Promise.resolve();
 
   constructor(
@@ -32,9 +40,24 @@ export class ContainerNetwork {
     return done;
   }
 
+  /** The packets that a host's rules with this comment have counted. */
+  async countPackets(host: string, comment: string): Promise<number> {
+    const counters = this.#counters.get(host);
+    if (counters === undefined) return 0;
+    if (performance.now() - counters.readMs > countEveryMs) {
+      counters.readMs = performance.now();
+      await this.inTurn(async () => {
+        const container = lasting(await this.engine.containers()).find((one) => nameOf(one) === host && one.State.Status === "running");
+        if (container !== undefined) counters.current = parseCounters(await this.#inNetworkOf(container, "nft", listRules));
+      });
+    }
+    return [...counters.former, ...counters.current].reduce((sum, [name, packets]) => sum + (name === comment ? packets : 0), 0);
+  }
+
   /** The network that they were in ended with it. */
   forget(name: string): void {
     const { cuts, links } = this.faults;
+    this.#retire(name, this.#counters.get(name)?.current ?? []);
     this.file.update({ cuts: cuts.filter(([host]) => host !== name), links: links.filter(({ host }) => host !== name) });
   }
 
@@ -48,9 +71,15 @@ export class ContainerNetwork {
       const name = nameOf(container);
       if (leavingDelayMs(name, before) !== leavingDelayMs(name, faults)) await this.#delay(container, faults);
       const rulesOf = (some: NetworkFaults): string => networkRules(name, some, (other) => addresses.get(other) || undefined);
-      if (rulesOf(before) !== rulesOf(faults)) await this.#inNetworkOf(container, "nft", rulesOf(faults));
+      if (rulesOf(before) !== rulesOf(faults))
+        this.#retire(name, parseCounters(await this.#inNetworkOf(container, "nft", `${listRules}; ${rulesOf(faults)}`)));
     }
     this.file.update(faults);
+  }
+
+  /** `last` are the counters of the rules that have just ended. */
+  #retire(host: string, last: Counters): void {
+    this.#counters.set(host, { former: [...(this.#counters.get(host)?.former ?? []), ...last], current: [], readMs: performance.now() });
   }
 
   async #delay(container: Container, faults: NetworkFaults): Promise<void> {

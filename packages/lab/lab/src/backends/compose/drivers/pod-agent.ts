@@ -3,12 +3,12 @@
 // A1. It clears its faults when its standard input closes, so they end even if the lab's server on the host is killed.
 import { hostname } from "node:os";
 import { createInterface } from "node:readline";
-import { getOrInsert, messageOf, SystemClock } from "@lenj/base";
+import { getOrInsert, KeyedLock, messageOf, SystemClock, singleFlight } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
-import type { Fault, FaultType } from "@lenj/faults";
+import { type Fault, type FaultType, isLasting } from "@lenj/faults";
 import { LabError, type LabErrorCode } from "../../../api/errors.js";
 import { runtimeSocket } from "../../../topology/nodes.js";
-import type { ObjectFaultHandler } from "../../backend.js";
+import type { HitCounters, ObjectFaultHandler } from "../../backend.js";
 import { podFaultHandlers } from "../../faults/pods/drivers/injectors.js";
 import { localPods } from "../../faults/pods/drivers/local-pods.js";
 import type { PodHost } from "../../faults/pods/drivers/running-pod.js";
@@ -21,9 +21,9 @@ export type AgentRequest =
 
 export type AgentMessage =
   | { readonly id: number; readonly output?: string; readonly error?: { readonly code: LabErrorCode; readonly message: string } }
-  | { readonly endedKey: number };
+  | { readonly key: number; readonly hits: HitCounters; readonly endReason?: string | undefined };
 
-const sweepMs = 250;
+const sweepMs = 500;
 
 /** Resolves when the process should exit. */
 export async function servePodAgent(kubeconfig: string): Promise<void> {
@@ -35,22 +35,34 @@ export async function servePodAgent(kubeconfig: string): Promise<void> {
   const handlers = podFaultHandlers(host);
   const handlerOf = ({ type }: Fault): ObjectFaultHandler<FaultType> => handlers[type] as ObjectFaultHandler<FaultType>;
   const faults = new Map<number, Fault>();
+  const lock = new KeyedLock();
   const send = (message: AgentMessage): void => void process.stdout.write(`${JSON.stringify(message)}\n`);
   process.stdout.on("error", () => {}); // The server is gone.
 
+  const report = async (key: number, fault: Fault): Promise<void> => {
+    const endReason = handlerOf(fault).explainEnd?.(fault);
+    send({ key, hits: (await handlerOf(fault).countHits?.(fault)) ?? {}, endReason });
+    if (endReason !== undefined) faults.delete(key);
+  };
   const handle = async (request: AgentRequest): Promise<string> => {
     if (request.verb === "exec") return await localPods(host).exec(...request.args);
-    const fault = getOrInsert(faults, request.key, () => request.fault);
-    await handlerOf(fault)[request.verb](fault);
+    const { key, verb } = request;
+    const fault = getOrInsert(faults, key, () => request.fault);
+    // A request that timed out is followed by its `clear`.
+    await lock.run(String(key), async () => {
+      await handlerOf(fault)
+        [verb](fault)
+        .catch((error: unknown) => {
+          if (verb === "inject") faults.delete(key);
+          throw error;
+        });
+      await report(key, fault);
+      if (verb === "clear" || !isLasting(fault)) faults.delete(key);
+    });
     return "";
   };
-  const sweep = async (): Promise<void> => {
-    for (const [key, fault] of faults) {
-      if (await handlerOf(fault).isActive?.(fault)) continue;
-      if (faults.delete(key)) send({ endedKey: key });
-    }
-  };
-  const sweeper = setInterval(() => void sweep(), sweepMs);
+  const sweep = (): Promise<unknown> => Promise.allSettled([...faults].map(([key, fault]) => report(key, fault)));
+  const sweeper = setInterval(singleFlight(sweep), sweepMs);
 
   const lines = createInterface({ input: process.stdin });
   process.once("SIGTERM", () => lines.close());

@@ -9,7 +9,7 @@ import type { ApiClient } from "@lenj/client";
 import type { Fault, PodSelection } from "@lenj/faults";
 import type { corev1 } from "@lenj/proto/k8s";
 import { LabError } from "../../../api/errors.js";
-import { type ObjectFaultHandlers, PartialChangeError } from "../../backend.js";
+import { type HitCounters, type ObjectFaultHandlers, PartialChangeError } from "../../backend.js";
 import { mapInjectors } from "../../faults/pods/drivers/injectors.js";
 import { readPod } from "../../faults/pods/drivers/running-pod.js";
 import { selectPods } from "../../faults/pods/drivers/select-pods.js";
@@ -23,10 +23,18 @@ const startScript = `set -- $(ps -eo pid,args | grep 'node[.]sh inside'); exec n
 /** A paused node does not respond. */
 const responseMsMax = 90_000;
 
+/** As the agent last reported it. A paused node could not respond to a request. */
+interface Injection {
+  readonly agent: Agent;
+  readonly key: number;
+  hits: HitCounters;
+  endReason?: string | undefined;
+}
+
 export class PodAgents {
   /** By container ID. */
   readonly #agents = new Map<string, Agent>();
-  readonly #injections = new WeakMap<Fault, { readonly agent: Agent; readonly key: number }>();
+  readonly #injections = new WeakMap<Fault, Injection>();
   #keyCount = 0;
 
   constructor(
@@ -37,22 +45,20 @@ export class PodAgents {
   readonly handlers: ObjectFaultHandlers = mapInjectors((injector) => ({
     check: (fault) => injector.check?.(fault),
     inject: async (fault) => {
-      const { agent, key } = this.#injections.get(fault) ?? {
-        agent: this.#agentOf(await readPod(this, fault.target), await this.#nodes()),
-        key: ++this.#keyCount,
-      };
-      this.#injections.set(fault, { agent, key });
-      agent.activeKeys.add(key);
-      await agent.request({ verb: "inject", key, fault });
+      const agent = this.#agentOf(await readPod(this, fault.target), await this.#nodes());
+      const injection = { agent, key: ++this.#keyCount, hits: {} };
+      this.#injections.set(fault, injection);
+      agent.injections.set(injection.key, injection);
+      await agent.request({ verb: "inject", key: injection.key, fault });
     },
     clear: async (fault) => {
       const { agent, key = 0 } = this.#injections.get(fault) ?? {};
-      if (agent?.activeKeys.has(key)) await agent.request({ verb: "clear", key, fault });
+      if (agent?.injections.has(key)) await agent.request({ verb: "clear", key, fault });
+      agent?.injections.delete(key);
     },
-    isActive: (fault) => {
-      const { agent, key = 0 } = this.#injections.get(fault) ?? {};
-      return agent?.activeKeys.has(key) === true;
-    },
+    isActive: (fault) => this.#injections.get(fault)?.endReason === undefined,
+    explainEnd: (fault) => this.#injections.get(fault)?.endReason,
+    countHits: (fault) => this.#injections.get(fault)?.hits ?? {},
   }));
 
   async select(selection: PodSelection): Promise<string[]> {
@@ -80,7 +86,8 @@ export class PodAgents {
 }
 
 class Agent {
-  readonly activeKeys = new Set<number>();
+  /** Those that have not ended, by key. */
+  readonly injections = new Map<number, Injection>();
   readonly #pending = new Map<number, (result: string | Error) => void>();
   readonly #child: ChildProcessWithoutNullStreams;
   #requestCount = 0;
@@ -106,7 +113,8 @@ class Agent {
     });
     this.#child.on("error", note).once("close", () => {
       onExit();
-      this.activeKeys.clear();
+      for (const injection of this.injections.values()) injection.endReason = "its node has stopped";
+      this.injections.clear();
       this.#exit = new Error(`The fault agent on ${node.Config.Hostname} has exited. ${complaint}`.trim());
       for (const settle of this.#pending.values()) settle(this.#exit);
     });
@@ -130,8 +138,10 @@ class Agent {
   }
 
   #onMessage(message: AgentMessage): void {
-    if ("endedKey" in message) this.activeKeys.delete(message.endedKey);
-    else
+    if ("key" in message) {
+      Object.assign(this.injections.get(message.key) ?? {}, message);
+      if (message.endReason !== undefined) this.injections.delete(message.key);
+    } else
       this.#pending.get(message.id)?.(
         message.error === undefined ? (message.output ?? "") : new LabError(message.error.code, message.error.message),
       );

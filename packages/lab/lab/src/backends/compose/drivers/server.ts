@@ -5,7 +5,7 @@ import { existsSync, rmdirSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { attempt, SystemClock } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
-import { deprecatedSpellings, type FaultType, faultsOf } from "@lenj/faults";
+import { deprecatedSpellings, type Fault, type FaultType, faultsOf, isApiFault } from "@lenj/faults";
 import { isListening } from "../../../api/drivers/connect.js";
 import { serveLab } from "../../../api/drivers/lab-server.js";
 import { LabService } from "../../../api/lab-service.js";
@@ -13,7 +13,7 @@ import { EventLog } from "../../../events/drivers/event-log.js";
 import { recordAnswers } from "../../../events/drivers/record-reactions.js";
 import type { Lab } from "../../../state/drivers/lab-state.js";
 import { apiSocketOf } from "../../../topology/config.js";
-import type { FaultHandler } from "../../backend.js";
+import type { ObjectFaultHandler } from "../../backend.js";
 import { ComposeBackend } from "./backend.js";
 
 const checkMs = 2_000;
@@ -44,7 +44,7 @@ export async function serveCompose(lab: Lab): Promise<void> {
   });
   recordAnswers({ status: backend.status, client, clock, events });
   const hasWork = async (): Promise<boolean> =>
-    ((await service.faults()).length > 0 || service.isClearing) && (await backend.hasContainers().catch(() => true));
+    (service.knownFaults.length > 0 || service.isClearing) && (await backend.hasContainers().catch(() => true));
   while (!isStopped && idleChecks < idleChecksMax && existsSync(`${paths.state}/lab.json`)) {
     await setTimeout(checkMs);
     idleChecks = server.connections > 0 || (await hasWork()) ? 0 : idleChecks + 1;
@@ -53,11 +53,11 @@ export async function serveCompose(lab: Lab): Promise<void> {
   attempt(() => rmdirSync(paths.sockets)); // The next server is already using it.
 }
 
-async function clearLeftovers({ network, faults }: ComposeBackend): Promise<void> {
+async function clearLeftovers({ network, faults, serviceAccountFaults }: ComposeBackend): Promise<void> {
+  const handlerOf = (fault: Fault): ObjectFaultHandler<FaultType> =>
+    (isApiFault(fault) ? serviceAccountFaults : faults)[fault.type] as ObjectFaultHandler<FaultType>;
   // A fault that cannot be cleared now stays listed for the next server.
-  await Promise.allSettled(
-    (network.file.read().toClear ?? []).map((fault) => (faults[fault.type] as FaultHandler<FaultType>).clear(fault)),
-  );
+  await Promise.allSettled((network.file.read().toClear ?? []).map((fault) => handlerOf(fault).clear(fault)));
 }
 
 /** Link faults outlive a server that was killed, and must stay clearable. */

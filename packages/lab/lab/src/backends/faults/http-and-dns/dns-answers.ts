@@ -8,21 +8,26 @@ import packet, { type Answer, type Packet } from "dns-packet";
 
 const responseCodes = { error: 2, nxdomain: 3, random: 0 } as const;
 
-export function planAnswer(query: Buffer, faults: readonly DNSFaultParameters[], random: Random): Buffer | "forward" | "drop" {
+/** Undefined: the query is forwarded. Without a response, it is dropped. */
+export function planAnswer<T extends DNSFaultParameters>(
+  query: Buffer,
+  faults: readonly T[],
+  random: Random,
+): { fault: T; response?: Buffer } | undefined {
   const { id, flags = 0, questions: [question] = [] } = decode(query);
-  if (question === undefined) return "forward";
+  if (question === undefined) return undefined;
   const { name, type } = question;
   const fault = findDNSFault(faults, name);
-  if (fault === undefined) return "forward";
+  if (fault === undefined) return undefined;
   const { answer = "error" } = fault;
-  if (answer === "timeout") return "drop";
+  if (answer === "timeout") return { fault };
   const answers: Answer[] = [];
   if (answer === "random") {
-    if (type !== "A" && type !== "AAAA") return "forward";
+    if (type !== "A" && type !== "AAAA") return undefined;
     answers.push({ name, type, ttl: 0, data: randomAddress(type, random) });
   }
   const responseFlags = (flags & packet.RECURSION_DESIRED) | packet.RECURSION_AVAILABLE | responseCodes[answer];
-  return packet.encode({ type: "response", id, flags: responseFlags, questions: [question], answers });
+  return { fault, response: packet.encode({ type: "response", id, flags: responseFlags, questions: [question], answers }) };
 }
 
 /** A malformed query is the real server's to refuse. */

@@ -6,14 +6,6 @@ export function lossMatch(percent: number): string {
   return `meta random & 2147483647 < ${Math.round((percent / 100) * 2 ** 31)}`;
 }
 
-/** Loss that the bridge's rules make; in a chain of its own, written anew as a whole. */
-export function formatLossRules(lossPercentByInterface: ReadonlyMap<string, number>): string {
-  const rules = [...lossPercentByInterface].flatMap(([name, percent]) =>
-    ["iifname", "oifname"].map((side) => `add rule bridge lenj loss ${side} "${name}" ${lossMatch(percent)} drop`),
-  );
-  return ["flush chain bridge lenj loss", ...rules, ""].join("\n");
-}
-
 /**
  * Arguments of `tc` for one end of a link; undefined: nothing to shape there. Only a delay needs the kernel's netem, which not every kernel
  * has (delay-line.ts is for those); loss is left to the bridge's rules.

@@ -11,5 +11,8 @@ export function planDiskFault(pid: number, { delayMs, error }: FaultParameters<"
     ...(delayMs === undefined ? [] : [`delay_enter=${delayMs * 1_000}`]),
     ...(error === undefined ? [] : [`error=${errors[error]}`]),
   ];
-  return ["-f", "-qq", "-o", "/dev/null", `--attach=${pid}`, `--trace=${calls}`, `--inject=${calls}:${how.join(":")}`];
+  return ["-f", "-qq", `--attach=${pid}`, `--trace=${calls}`, `--inject=${calls}:${how.join(":")}`];
 }
+
+/** Whether a line of strace's standard error reports a call that it delayed or failed. */
+export const isHit = (line: string): boolean => /\((INJECTED|DELAYED)\)/.test(line);

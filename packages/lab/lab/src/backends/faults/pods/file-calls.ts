@@ -44,11 +44,19 @@ export const fileCalls: readonly FileCall[] = [
   calls("unlink", { ...relative, unlinkFlags: 2 }, "unlinkat"),
   calls("access", relative, "faccessat faccessat2"),
   calls("rename", relative, "renameat2"),
+  ...["rename", "link"].flatMap((name) => [calls(name, { path: 1 }, name), calls(name, { descriptor: 2, path: 3 }, `${name}at`)]),
+  calls("rename", { descriptor: 2, path: 3 }, "renameat2"),
   calls("symlink", { path: 1 }, "symlink"),
   calls("symlink", { descriptor: 1, path: 2 }, "symlinkat"),
 ].flat();
 
 export const fileMethods: readonly string[] = [...new Set(fileCalls.map(({ method }) => method)), "opendir"].sort();
+
+/** These act on a symbolic link itself, and not on its target. */
+export const methodsOnLinks: readonly string[] = ["unlink", "rmdir", "rename", "link", "symlink", "readlink", "mkdir", "mknod"];
+
+/** The whole names that a pattern begins with, before its first wildcard. */
+export const literalPrefixOf = (pattern: string): string => /^(\/[^/*?[]+(?=\/|$))*/.exec(pattern)?.[0] ?? "";
 
 /** On a full volume, a program can still read and delete files. */
 export const methodsNeedingSpace: readonly string[] = ["write", "create", "mkdir", "mknod", "symlink", "link"];

@@ -2,8 +2,8 @@
 import type { Random } from "@lenj/base";
 import type { FaultParameters } from "@lenj/faults";
 
-/** `flipsBit` counts from the start of the packet. */
-export type Fate = "drop" | { readonly waitMs: number; readonly flipsBit?: number };
+/** `flipsBit` counts from the start of the packet. A packet that chance has spared is no hit. */
+export type Fate = "drop" | { readonly waitMs: number; readonly flipsBit?: number; readonly isSpared?: true };
 export type Shaper = (packetBytes: number, nowMs: number) => Fate;
 
 /** Uniform numbers in [0, 1). Unlike netem's weighted average, repeating the previous number keeps the distribution. */
@@ -30,7 +30,7 @@ export function lossShaper({ lossPercent, corruptPercent = 0, correlationPercent
   const [loss, corruption] = [correlated(random, correlationPercent), correlated(random, correlationPercent)];
   return (bytes) => {
     if (loss() * 100 < lossPercent) return "drop";
-    if (corruption() * 100 >= corruptPercent) return { waitMs: 0 };
+    if (corruption() * 100 >= corruptPercent) return { waitMs: 0, isSpared: true };
     return { waitMs: 0, flipsBit: bytes * 8 - 1 - random.below(Math.max(1, bytes - headerBytes) * 8) };
   };
 }

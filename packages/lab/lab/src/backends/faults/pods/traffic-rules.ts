@@ -24,8 +24,9 @@ const sides = {
   in: { chain: "received", pod: "d", peer: "s", asClient: "reply" },
 } as const;
 
-/** The body of an inet table that applies `actions` to the traffic. */
-export function formatTrafficRules({ addresses, peers, direction }: Traffic, actions: readonly string[]): string {
+const chain = (name: string, lines: readonly string[]): string => `chain ${name} {\n${lines.join("\n")}\n}\n`;
+
+function formatClassifier({ addresses, peers, direction }: Traffic): string {
   const rules = (direction === "both" ? [sides.out, sides.in] : [sides[direction]]).flatMap(({ chain, pod, peer, asClient }) =>
     addresses.flatMap((address) => {
       const ip = familyOf(address);
@@ -37,16 +38,24 @@ export function formatTrafficRules({ addresses, peers, direction }: Traffic, act
       return (peers?.flatMap(matchesOf) ?? [""]).map((match) => `${ip} ${pod}addr ${address} ${match} goto ${chain}`);
     }),
   );
-  const chain = (name: string, lines: readonly string[]): string => `chain ${name} {\n${lines.join("\n")}\n}\n`;
+  return chain("classify", ["icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept", ...rules]);
+}
+
+/** The body of an inet table that applies `actions` to the traffic. */
+export function formatTrafficRules(traffic: Traffic, actions: readonly string[]): string {
   const hook = (name: string, match: string): string => chain(name, [`type filter hook ${name} priority 50;`, `${match} goto classify`]);
   return [
     ...trafficChains.map((name) => chain(name, actions)),
-    chain("classify", ["icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept", ...rules]),
+    formatClassifier(traffic),
     hook("forward", ""),
-    hook("input", peers === undefined ? "ct direction original" : ""),
-    hook("output", peers === undefined ? "ct direction reply" : ""),
+    hook("input", traffic.peers === undefined ? "ct direction original" : ""),
+    hook("output", traffic.peers === undefined ? "ct direction reply" : ""),
   ].join("");
 }
+
+/** Gives such a table other peers, in one transaction. */
+export const formatPeerChange = (table: string, traffic: Traffic): string =>
+  `flush chain inet ${table} classify\ntable inet ${table} {\n${formatClassifier(traffic)}}\n`;
 
 const duplicateMark = 0x1000_0000;
 export const markForDuplication = `meta mark set meta mark or ${duplicateMark}`;

@@ -50,6 +50,8 @@ export class Supervisor extends LabSupervisor {
     super(config, paths, events, { plan: planTopology });
     this.hardships = new Hardships({
       pidOf: (name) => this.process(name).pid(),
+      initPidOf: (node) => this.initPidOf(node),
+      pausedPidsOf: (node) => this.processesOf(node).flatMap((process) => (process.isPaused && process.pid()) || []),
       commandOn: (node, program, args) => ({
         ...this.#sandboxOf(node).command(program, args),
         env: processEnvironment(),

@@ -2,59 +2,87 @@
 //
 // Normally the bridge drops the packets. Kernels without the bridge family, such as WSL2's, have each receiver drop them by the sender's MAC address.
 import { addressPlan } from "../../../topology/addresses.js";
-import { formatLossRules, lossMatch } from "../../faults/network/link-plan.js";
+import { lossMatch } from "../../faults/network/link-plan.js";
 
 /** Stands for the bridge's own interface, where the ingress, load balancers and experiments send from. */
 export const bridgePort = "bridge";
 
-/** Of what passes the bridge's own interface, loss applies to egress and to the host's ports, but not to the registry or `lenj` commands. */
+/** Of what passes the bridge's own interface, loss applies to pods, egress and the host's ports, but not to the registry or `lenj` commands. */
 const beyondLab = `!= { 10.200.0.0/31, 10.200.0.4-10.200.255.255, ${addressPlan.serviceCIDR}, ${addressPlan.widePodCIDR} }`;
+const lossyMatches = (side: "s" | "d", other: "s" | "d"): string[] => [
+  `ip ${side}addr ${addressPlan.widePodCIDR}`,
+  `ip6 ${side}addr ${addressPlan.podCIDRIPv6}`,
+  `ip ${side}addr != ${addressPlan.widePodCIDR} ip ${other}addr ${beyondLab}`,
+];
+/** The packets between a host and the bridge's own interface that can be lost. No packet matches twice. */
+const lossy = { fromHost: lossyMatches("s", "d"), toHost: lossyMatches("d", "s") };
 
 export interface Drops {
   readonly blocked: readonly (readonly [from: string, to: string])[];
   readonly lossPercent: ReadonlyMap<string, number>;
 }
 
+/** The names of the counters. */
+export const blockedCounter = (from: string, to: string): string => `${from} to ${to}`;
+export const lossCounter = (port: string): string => `loss ${port}`;
+
+const drop = (counter: string): string => `counter drop comment "${counter}"`;
+
+/** From the output of `nft list table`. */
+export const parseCounters = (listing: string): [name: string, packets: number][] =>
+  [...listing.matchAll(/counter packets (\d+) bytes \d+ (?:drop )?comment "([^"]*)"/g)].map(([, packets, name = ""]) => [
+    name,
+    Number(packets),
+  ]);
+
+const jumps = (matches: readonly string[]): string => matches.map((match) => `${match} jump loss;`).join(" ");
+
 /** The chains run before br_netfilter, which has priority 0 and skips other hooks of that priority, depending on their order. */
 export const bridgeTable = `table bridge lenj {
-  set blocked { type ifname . ifname; }
-  set unheard { type ifname; }
-  set unreached { type ifname; }
+  chain blocked { }
+  chain unheard { }
+  chain unreached { }
   chain loss { }
-  chain input { type filter hook input priority -200; policy accept; iifname @unheard drop; ip daddr ${beyondLab} jump loss; }
-  chain output { type filter hook output priority -200; policy accept; oifname @unreached drop; ip saddr ${beyondLab} jump loss; }
-  chain forward { type filter hook forward priority -200; policy accept; iifname . oifname @blocked drop; jump loss; }
+  chain input { type filter hook input priority -200; policy accept; jump unheard; ${jumps(lossy.fromHost)} }
+  chain output { type filter hook output priority -200; policy accept; jump unreached; ${jumps(lossy.toHost)} }
+  chain forward { type filter hook forward priority -200; policy accept; jump blocked; jump loss; }
 }`;
 
 /** Replaces the content of `bridgeTable` in one transaction. */
 export function formatBridgeRules({ blocked, lossPercent }: Drops): string {
-  const elementOf = ([from, to]: Drops["blocked"][number]): string =>
-    to === bridgePort ? `unheard { "${from}" }` : from === bridgePort ? `unreached { "${to}" }` : `blocked { "${from}" . "${to}" }`;
-  return [
-    ...["blocked", "unheard", "unreached"].map((set) => `flush set bridge lenj ${set}`),
-    ...blocked.map((pair) => `add element bridge lenj ${elementOf(pair)}`),
-    formatLossRules(lossPercent),
-  ].join("\n");
+  const matchOf = (from: string, to: string): string => {
+    if (to === bridgePort) return `unheard iifname "${from}"`;
+    return from === bridgePort ? `unreached oifname "${to}"` : `blocked iifname "${from}" oifname "${to}"`;
+  };
+  const rules = [
+    ...blocked.map(([from, to]) => `${matchOf(from, to)} ${drop(blockedCounter(from, to))}`),
+    ...[...lossPercent].flatMap(([port, percent]) =>
+      ["iifname", "oifname"].map((side) => `loss ${side} "${port}" ${lossMatch(percent)} ${drop(lossCounter(port))}`),
+    ),
+  ];
+  const chains = ["blocked", "unheard", "unreached", "loss"];
+  return [...chains.map((chain) => `flush chain bridge lenj ${chain}`), ...rules.map((rule) => `add rule bridge lenj ${rule}`)].join("\n");
 }
 
 /** Replaces the table in one receiver's network namespace. The chain runs before defragmentation and connection tracking. */
 export function formatReceiverRules(receiver: string, { blocked, lossPercent }: Drops, macOf: (port: string) => string): string {
   // With br_netfilter, the bridge's namespace also sees the packets between hosts.
   const arrives = receiver === bridgePort ? `ether daddr ${macOf(bridgePort)}` : 'iifname "eth0"';
-  const matches = [
-    ...blocked.filter(([, to]) => to === receiver).map(([from]) => macOf(from)),
-    ...(receiver === bridgePort ? [] : [...lossPercent]).map(
-      ([port, percent]) => `${port === receiver ? `!= ${macOf(bridgePort)}` : macOf(port)} ${lossMatch(percent)}`,
+  const sendersOf = (port: string): string[] => {
+    if (receiver === bridgePort) return lossy.fromHost.map((match) => `${macOf(port)} ${match}`);
+    if (port !== receiver) return [macOf(port)];
+    return [`!= ${macOf(bridgePort)}`, ...lossy.toHost.map((match) => `${macOf(bridgePort)} ${match}`)];
+  };
+  const rules = [
+    ...blocked.filter(([, to]) => to === receiver).map(([from, to]) => `${macOf(from)} ${drop(blockedCounter(from, to))}`),
+    ...[...lossPercent].flatMap(([port, percent]) =>
+      sendersOf(port).map((match) => `${match} ${lossMatch(percent)} ${drop(lossCounter(port))}`),
     ),
-    ...[...lossPercent].flatMap(([port, percent]) => {
-      if (receiver === bridgePort) return `${macOf(port)} ip daddr ${beyondLab} ${lossMatch(percent)}`;
-      return port === receiver ? `${macOf(bridgePort)} ip saddr ${beyondLab} ${lossMatch(percent)}` : [];
-    }),
   ];
   return [
     "add table inet lenj-faults",
     "add chain inet lenj-faults arriving { type filter hook prerouting priority -450; }",
     "flush chain inet lenj-faults arriving",
-    ...matches.map((match) => `add rule inet lenj-faults arriving ${arrives} ether saddr ${match} drop`),
+    ...rules.map((rule) => `add rule inet lenj-faults arriving ${arrives} ether saddr ${rule}`),
   ].join("\n");
 }

@@ -4,6 +4,7 @@ import { createInterface } from "node:readline";
 import { pathToFileURL } from "node:url";
 import { programFile } from "@lenj/base/programs";
 import type { LabPaths } from "../../../topology/config.js";
+import { labHost } from "../../../topology/spec.js";
 import type { Endpoint, Route } from "./redirect-sockets.js";
 
 export type AgentMessage =
@@ -16,9 +17,6 @@ export type SupervisorMessage =
   // Windows has no signals.
   | { readonly type: "signal"; readonly signal: NodeJS.Signals }
   | { readonly type: "pause"; readonly whileExists: string };
-
-/** The host name of the supervisor and of the user's clients. */
-export const labHost = "lab";
 
 export const agentSocketOf = ({ sockets }: LabPaths): string => `${sockets}/agent.sock`;
 

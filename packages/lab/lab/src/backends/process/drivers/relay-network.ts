@@ -7,10 +7,11 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { setTimeout } from "node:timers/promises";
 import { getOrInsert } from "@lenj/base";
 import type { LinkQuality } from "@lenj/faults";
-import type { Host } from "../../../topology/spec.js";
+import { type Host, labHost } from "../../../topology/spec.js";
+import type { HitCounters } from "../../backend.js";
 import type { HostFlow } from "../../namespaces/network/host-flows.js";
 import type { LabNetwork } from "../../supervision/lab-network.js";
-import { labHost } from "./agent-protocol.js";
+import type { Link } from "../../supervision/partitions.js";
 import { anyAddress, type Endpoint, isInRange, loopback, type Route } from "./redirect-sockets.js";
 import { type Path, RelayedStream } from "./relayed-stream.js";
 
@@ -21,11 +22,15 @@ const socketOptions = { noDelay: true, allowHalfOpen: true } as const;
 
 const keyOf = (...parts: readonly (string | number)[]): string => parts.join(" ");
 
+const linkKeyOf = (link: Link): string => link.join(" ");
+
 export class RelayNetwork implements LabNetwork {
   readonly links = new Map<string, LinkQuality>();
   /** Hosts that are powered off. */
   readonly unplugged = new Set<string>();
-  readonly #cuts = new Set<string>();
+  #cuts: ReadonlySet<string> = new Set();
+  /** A relay sees no packets, so it counts connection attempts and chunks of data. */
+  readonly #counters = new Map<string, number>();
   readonly #listeners = new Map<string, { readonly owner: object; readonly localPort: number }>();
   readonly #relays = new Map<string, Server>();
   readonly #streams = new Set<RelayedStream>();
@@ -52,6 +57,7 @@ export class RelayNetwork implements LabNetwork {
     const paths = [this.#path(from, to), this.#path(to, from)] as const;
     for (let waitedMs = 0; paths.some((path) => path.isBlocked() || path.isLost()); waitedMs += connectRetryMs) {
       if (waitedMs >= connectMsMax) return "ETIMEDOUT";
+      for (const path of paths) path.transmit(0);
       await setTimeout(connectRetryMs);
     }
     const listener = [address, anyAddress].map((one) => keyOf(to, one, port)).find((key) => this.#listeners.has(key));
@@ -70,22 +76,17 @@ export class RelayNetwork implements LabNetwork {
     }
   }
 
-  async cut(from: string, to: string): Promise<void> {
-    this.#cuts.add(keyOf(from, to));
-  }
-
-  async heal(from: string, to: string): Promise<void> {
-    if (this.#cuts.delete(keyOf(from, to))) this.#onChanged();
-  }
-
-  async healAll(): Promise<void> {
-    this.#cuts.clear();
+  async setBlocked(links: readonly Link[]): Promise<void> {
+    this.#cuts = new Set(links.map(linkKeyOf));
     this.#onChanged();
   }
 
-  async setIsolated(host: string, mode: "both-ways" | "one-way" | undefined): Promise<void> {
-    await (mode === undefined ? this.heal(host, labHost) : this.cut(host, labHost));
-    await (mode === "both-ways" ? this.cut(labHost, host) : this.heal(labHost, host));
+  async countBlocked(links: readonly Link[]): Promise<HitCounters> {
+    return Object.fromEntries(links.map(linkKeyOf).map((key) => [key, this.#counters.get(keyOf("blocked", key)) ?? 0]));
+  }
+
+  async countPackets(host: string, which: "carried" | "lost"): Promise<HitCounters> {
+    return { [which]: this.#counters.get(keyOf(which, host)) ?? 0 };
   }
 
   async setLink(host: string, quality: LinkQuality | undefined): Promise<void> {
@@ -129,13 +130,19 @@ export class RelayNetwork implements LabNetwork {
     const key = keyOf(from, to);
     const ends = from === to ? [] : [from, to];
     const flow = getOrInsert(this.#flows, key, () => ({ from, to, bytes: 0 }));
+    const count = (...name: string[]): true => {
+      this.#counters.set(keyOf(...name), (this.#counters.get(keyOf(...name)) ?? 0) + 1);
+      return true;
+    };
     const isBlocked = (): boolean => this.#cuts.has(key) || ends.some((host) => this.unplugged.has(host));
     return {
       isBlocked,
       delayMs: () => ends.reduce((sum, host) => sum + (this.links.get(host)?.delayMs ?? 0), 0),
-      isLost: () => ends.some((host) => Math.random() * 100 < (this.links.get(host)?.lossPercent ?? 0)),
+      isLost: () => ends.some((host) => Math.random() * 100 < (this.links.get(host)?.lossPercent ?? 0) && count("lost", host)),
       transmit: (bytes) => {
+        if (this.#cuts.has(key)) count("blocked", key);
         if (!isBlocked()) flow.bytes += bytes;
+        for (const host of ends) if (this.links.has(host)) count("carried", host);
         return Math.max(0, ...ends.map((host) => this.#occupy(host, host === from ? "out" : "in", bytes)));
       },
     };

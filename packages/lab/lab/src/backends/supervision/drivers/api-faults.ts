@@ -1,7 +1,7 @@
 // Sends the faults of service accounts to the lab's api-servers.
 //
-// A1. The faults are only in the memory of the supervisor and its api-servers, so no crash, restart of the lab or snapshot keeps them.
-// A2. An api-server gets them as a flag when it starts, so it serves no request without them.
+// A1. The faults are only in memory, so no restart of the lab or snapshot keeps them.
+// A2. A supervisor gives them to an api-server as a flag, so it serves no request without them. Counting the hits sends them again.
 // A3. A change succeeds when every api-server that has a process has confirmed it.
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -11,32 +11,61 @@ import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { KeyedLock, messageOf } from "@lenj/base";
 import { type ApiClient, resources } from "@lenj/client";
-import { type ApiFault, type ApiFaultRule, apiFaultsPath, apiFaultTypes, parseServiceAccountTarget, ruleOf, settingOf } from "@lenj/faults";
+import {
+  type ApiFault,
+  type ApiFaultRule,
+  type ApiFaultSet,
+  apiFaultsPath,
+  apiFaultTypes,
+  parseServiceAccountTarget,
+  ruleOf,
+  settingOf,
+} from "@lenj/faults";
 import { LabError } from "../../../api/errors.js";
-import type { ProcessSpec } from "../../../topology/spec.js";
+import type { LabPaths } from "../../../topology/config.js";
 import { type ObjectFaultHandler, type ObjectFaultHandlers, PartialChangeError } from "../../backend.js";
-import type { LabSupervisor } from "./lab-supervisor.js";
 
 /** Long enough for an api-server to start. */
 const confirmTimeoutMs = 30_000;
+const countTimeoutMs = 2_000;
 const retryMs = 200;
 
-export function apiFaultHandlers(supervisor: LabSupervisor, client: ApiClient): ObjectFaultHandlers {
+export interface ApiServer {
+  readonly name: string;
+  /** HOST:PORT */
+  readonly address: string;
+  readonly state: "running" | "paused" | "down";
+  /** Present if it is not Lenj's. */
+  readonly program?: string | undefined;
+}
+
+export interface ApiServers {
+  readonly paths: LabPaths;
+  apiFaults: ApiFaultSet;
+  observeApiServers(): readonly ApiServer[] | Promise<readonly ApiServer[]>;
+}
+
+/** In the order of the rules. */
+interface Response {
+  readonly problems?: readonly string[];
+  readonly hits?: readonly number[];
+}
+
+export function apiFaultHandlers(servers: ApiServers, client: ApiClient): ObjectFaultHandlers {
   const lock = new KeyedLock();
-  const without = (fault: ApiFault): ApiFaultRule[] =>
-    supervisor.apiFaults.rules.filter((rule) => settingOf(rule.fault) !== settingOf(fault));
+  const without = (fault: ApiFault): ApiFaultRule[] => servers.apiFaults.rules.filter((rule) => settingOf(rule.fault) !== settingOf(fault));
   /** Returns the problem that the servers have with the last rule. */
   const publish = async (rules: readonly ApiFaultRule[]): Promise<string | undefined> => {
-    supervisor.apiFaults = { generation: supervisor.apiFaults.generation + 1, rules };
-    const problems = await Promise.all(supervisor.apiServers.map((server) => confirm(supervisor, server)));
+    servers.apiFaults = { generation: servers.apiFaults.generation + 1, rules };
+    const problems = await Promise.all((await servers.observeApiServers()).map((server) => confirm(servers, server)));
     return problems.includes("") ? undefined : problems.find(Boolean);
   };
   const partial = (error: unknown): never => {
     throw new PartialChangeError(error);
   };
   const handler: ObjectFaultHandler<ApiFault["type"]> = {
-    check: ({ type }) => {
-      const replaced = supervisor.apiServers.find(({ program }) => program !== undefined);
+    check: async ({ type }) => {
+      const replaced = (await servers.observeApiServers()).find(({ program }) => program !== undefined);
       if (replaced !== undefined)
         throw new LabError(
           "UNIMPLEMENTED",
@@ -44,7 +73,7 @@ export function apiFaultHandlers(supervisor: LabSupervisor, client: ApiClient): 
         );
     },
     inject: async (fault) => {
-      for (const server of supervisor.apiServers) checkNotPaused(supervisor, server);
+      for (const server of await servers.observeApiServers()) checkNotPaused(server);
       const { namespace = "", name = "" } = parseServiceAccountTarget(fault.target) ?? {};
       const selection = { namespace, fieldSelector: `metadata.name=${name}`, signal: AbortSignal.timeout(confirmTimeoutMs) };
       const { items, resourceVersion } = await client.list(resources.serviceAccounts, selection);
@@ -52,7 +81,7 @@ export function apiFaultHandlers(supervisor: LabSupervisor, client: ApiClient): 
       if (items.length === 0)
         throw new LabError("NOT_FOUND", `Service account "${name}" does not exist in namespace "${namespace}"${hint}`);
       await lock.run("", async () => {
-        const before = supervisor.apiFaults.rules;
+        const before = servers.apiFaults.rules;
         const problem = await publish([...without(fault), ruleOf(fault, Number(resourceVersion))]).catch(partial);
         if (problem === undefined) return;
         await publish(before).catch(partial);
@@ -60,38 +89,49 @@ export function apiFaultHandlers(supervisor: LabSupervisor, client: ApiClient): 
       });
     },
     clear: (fault) => lock.run("", async () => void (await publish(without(fault)))),
+    countHits: async (fault) => {
+      const { apiFaults, paths } = servers;
+      const position = apiFaults.rules.findIndex((rule) => settingOf(rule.fault) === settingOf(fault));
+      const running = position < 0 ? [] : (await servers.observeApiServers()).filter(({ state }) => state === "running");
+      const count = async (server: ApiServer): Promise<[string, number]> => {
+        const { hits = [] } = await send(paths, apiFaults, server, AbortSignal.timeout(countTimeoutMs));
+        return [`${server.name} ${JSON.stringify(apiFaults.rules[position])}`, hits[position] ?? 0];
+      };
+      const results = await Promise.allSettled(running.map(count));
+      return Object.fromEntries(results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : [])));
+    },
   };
   return Object.fromEntries(apiFaultTypes.map((type) => [type, handler]));
 }
 
-function checkNotPaused(supervisor: LabSupervisor, { name }: ProcessSpec): void {
-  if (supervisor.process(name).isPaused)
-    throw new Error(`${name} is paused, so its API faults cannot change. Use \`lenj resume ${name}\`.`);
+function checkNotPaused({ name, state }: ApiServer): void {
+  if (state === "paused") throw new Error(`${name} is paused, so its API faults cannot change. Use \`lenj resume ${name}\`.`);
 }
 
 /** The server's problem with the last rule, or "". Undefined if the server is down. */
-async function confirm(supervisor: LabSupervisor, server: ProcessSpec): Promise<string | undefined> {
+async function confirm(servers: ApiServers, first: ApiServer): Promise<string | undefined> {
   const signal = AbortSignal.timeout(confirmTimeoutMs);
-  while (supervisor.process(server.name).pid() !== undefined) {
-    checkNotPaused(supervisor, server);
+  for (let server: ApiServer | undefined = first; server !== undefined && server.state !== "down"; ) {
+    checkNotPaused(server);
     try {
-      return await send(supervisor, server, signal);
+      return (await send(servers.paths, servers.apiFaults, server, signal)).problems?.at(-1) ?? "";
     } catch (cause) {
       if (signal.aborted) throw new Error(`${server.name} has not confirmed its API faults: ${messageOf(cause)}`, { cause });
       await sleep(retryMs);
+      server = (await servers.observeApiServers()).find(({ name }) => name === first.name);
     }
   }
   return undefined;
 }
 
-async function send({ paths, apiFaults }: LabSupervisor, { health }: ProcessSpec, signal: AbortSignal): Promise<string> {
-  const [ca, cert, key] = ["ca.crt", "admin.crt", "admin.key"].map((file) => readFileSync(`${paths.pki}/${file}`));
-  const sent = request(`https://${health}${apiFaultsPath}`, { method: "PUT", agent: false, ca, cert, key, signal });
+async function send({ pki }: LabPaths, faults: ApiFaultSet, { address }: ApiServer, signal: AbortSignal): Promise<Response> {
+  const [ca, cert, key] = ["ca.crt", "admin.crt", "admin.key"].map((file) => readFileSync(`${pki}/${file}`));
+  const sent = request(`https://${address}${apiFaultsPath}`, { method: "PUT", agent: false, ca, cert, key, signal });
   // `once` and `text` report errors.
-  sent.on("error", () => {}).end(JSON.stringify(apiFaults));
+  sent.on("error", () => {}).end(JSON.stringify(faults));
   const [response] = (await once(sent, "response")) as [IncomingMessage];
   const body = await text(response);
-  const { generation, problems = [] } = JSON.parse(body) as { generation?: number; problems?: string[] };
-  if (generation !== apiFaults.generation) throw new Error(body);
-  return problems.at(-1) ?? "";
+  const { generation, ...rest } = JSON.parse(body) as Response & { generation?: number };
+  if (generation !== faults.generation) throw new Error(body);
+  return rest;
 }

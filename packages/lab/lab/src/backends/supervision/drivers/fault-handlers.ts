@@ -8,11 +8,12 @@ import { linkHandlers } from "../../network-faults.js";
 import type { LabSupervisor } from "./lab-supervisor.js";
 
 type Power = "node" | "isPoweredOn" | "powerOff" | "powerOn";
-type Network = "hosts" | "cuts" | "partition" | "heal" | "linkOf" | "setLink";
+type Network = "hosts" | "partitions" | "linkOf" | "setLink";
 
 /** What the handlers need of a supervisor. */
 export interface FaultTargets
-  extends Pick<LabSupervisor, Power | Network | "processNames" | "restart" | "checkHasClock" | "skew" | "skewsMs"> {
+  extends Pick<LabSupervisor, Power | Network | "processNames" | "restart" | "checkHasClock" | "skewsMs">,
+    Partial<Pick<LabSupervisor, "packets">> {
   process(name: string): Pick<SupervisedProcess, "kill" | "start" | "pause" | "resume" | "isRunning" | "isPaused" | "isKeptDown">;
 }
 
@@ -22,6 +23,8 @@ export interface NodeFreezer {
   /** Does nothing to a node that is not frozen. */
   thaw(node: string): Promise<void>;
   isFrozen(node: string): boolean;
+  /** A process of the node has been resumed. It stays stopped if the node is frozen. */
+  keepFrozen?(node: string, process: string): void;
   onPoweredOff?(node: string): void;
 }
 
@@ -45,6 +48,12 @@ export function commonFaultHandlers(
   const nodes = (): string[] => supervisor.hosts.flatMap(({ name, kind }) => (kind === "node" ? [name] : []));
   const exists = (name: string): boolean => processes().includes(name);
   const isOff = (node: string): boolean => nodes().includes(node) && !supervisor.isPoweredOn(node);
+  const { partitions } = supervisor;
+  const counts = "packets" in supervisor;
+  /** A process that another fault keeps down gets its clock when it starts. */
+  const restartUnlessDown = async (name: string): Promise<void> => {
+    if (!supervisor.process(name).isKeptDown && !isOff(name.split("/")[0] ?? "")) await supervisor.restart(name);
+  };
   return {
     kill: {
       targets: processes,
@@ -59,7 +68,8 @@ export function commonFaultHandlers(
         unlessGone(() => {
           if (!exists(target)) return freezer.thaw(target);
           const process = supervisor.process(target);
-          return process.isRunning && process.resume();
+          if (process.isRunning) process.resume();
+          return freezer.keepFrozen?.(target.split("/")[0] ?? "", target);
         }),
       isActive: ({ target }) => (exists(target) ? supervisor.process(target).isPaused : freezer.isFrozen(target)),
     },
@@ -77,9 +87,10 @@ export function commonFaultHandlers(
     },
     partition: {
       targets: hosts,
-      inject: ({ target, from, oneWay }) => supervisor.partition(target, from, oneWay),
-      clear: ({ target, from }) => unlessGone(() => supervisor.heal(target, from)),
-      isActive: ({ target, from = target }) => supervisor.cuts.some((cut) => cut.includes(target) && cut.includes(from)),
+      inject: (fault) => partitions.set(fault),
+      clear: (fault) => partitions.delete(fault),
+      isActive: (fault) => partitions.has(fault),
+      countHits: counts ? (fault) => supervisor.packets?.countBlocked(partitions.linksOf(fault)) ?? {} : undefined,
     },
     ...linkHandlers({
       targets: hosts,
@@ -89,19 +100,20 @@ export function commonFaultHandlers(
       },
       get: (host) => supervisor.linkOf(host),
       set: (host, quality) => unlessGone(() => supervisor.setLink(host, quality)),
+      countHits: counts
+        ? ({ type, target }) => supervisor.packets?.countPackets(target, type === "loss" ? "lost" : "carried") ?? {}
+        : undefined,
     }),
     "clock-skew": {
       targets: processes,
       check: ({ target }) => supervisor.checkHasClock(target),
-      inject: ({ target, skewMs }) =>
-        supervisor.skew(target, skewMs).catch((error: unknown) => {
-          // Otherwise a process on a node that is off would start with the wrong clock later.
-          supervisor.skewsMs.delete(target);
-          throw error;
-        }),
+      inject: ({ target, skewMs }) => {
+        supervisor.skewsMs.set(target, skewMs);
+        return restartUnlessDown(target);
+      },
       clear: ({ target }) => {
         supervisor.skewsMs.delete(target);
-        return unlessGone(() => supervisor.restart(target));
+        return unlessGone(() => restartUnlessDown(target));
       },
     },
     ...(throttles && {

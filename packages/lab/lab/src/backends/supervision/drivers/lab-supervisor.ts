@@ -19,6 +19,8 @@ import { SupervisedProcess } from "../../namespaces/drivers/supervised-process.j
 import { relay } from "../../namespaces/network/drivers/relay.js";
 import type { HostFlow } from "../../namespaces/network/host-flows.js";
 import type { LabNetwork } from "../lab-network.js";
+import { Partitions } from "../partitions.js";
+import type { ApiServer } from "./api-faults.js";
 
 export const stopGraceMs = 5_000;
 
@@ -33,9 +35,10 @@ export abstract class LabSupervisor {
   protected topology: Topology;
   #config: LabConfig;
   readonly #processes = new Map<string, SupervisedProcess>();
-  readonly #cuts = new Map<string, LabStatus["cuts"][number]>();
-  /** Nodes that are partitioned from all other hosts, and so from the lab's own address too. */
-  readonly #isolated = new Set<string>();
+  readonly partitions = new Partitions(
+    () => this.hosts,
+    (links) => this.network?.setBlocked(links),
+  );
   readonly #closers: (() => void | Promise<void>)[] = [];
   readonly #replacement: StoreReplacement;
   /** How far the clocks of processes are ahead. */
@@ -82,7 +85,7 @@ export abstract class LabSupervisor {
 
   /** Whether the host at this address is partitioned from the supervisor too. */
   isIsolated(address: string): boolean {
-    return this.hosts.some((host) => host.address === address && this.#isolated.has(host.name));
+    return this.hosts.some((host) => host.address === address && this.partitions.isIsolated(host.name));
   }
 
   /** Except those of nodes that are powered off. */
@@ -105,8 +108,16 @@ export abstract class LabSupervisor {
     return this.topology.processes.filter(({ kind }) => kind === "apiserver");
   }
 
-  get cuts(): LabStatus["cuts"] {
-    return [...this.#cuts.values()];
+  observeApiServers(): ApiServer[] {
+    return this.apiServers.map(({ name, health, program }) => {
+      const process = this.process(name);
+      return { name, program, address: health, state: !process.isRunning ? "down" : process.isPaused ? "paused" : "running" };
+    });
+  }
+
+  /** Undefined until the network is created. */
+  get packets(): Pick<LabNetwork, "countBlocked" | "countPackets"> | undefined {
+    return this.network;
   }
 
   linkOf(host: string): LinkQuality | undefined {
@@ -197,47 +208,14 @@ export abstract class LabSupervisor {
     for (const process of this.processesOf(node)) process.start();
   }
 
-  /** Cuts two hosts off from each other; with one name, that host from all others. One way: only what `a` sends is lost. */
-  async partition(a: string, b: string | undefined, isOneWay = false): Promise<void> {
-    const host = this.host(a).name;
-    for (const other of this.#others(host, b)) {
-      await this.network?.cut(host, other);
-      if (!isOneWay) await this.network?.cut(other, host);
-      this.#cuts.set(pairOf(host, other), isOneWay ? [host, other, "one-way"] : [host, other]);
-    }
-    // The control plane stays reachable: `lenj status` and kubectl come from that address.
-    if (b !== undefined || this.host(host).kind !== "node") return;
-    this.#isolated.add(host);
-    await this.network?.setIsolated(host, isOneWay ? "one-way" : "both-ways");
-  }
-
-  async heal(a: string | undefined, b: string | undefined): Promise<void> {
-    if (a === undefined) {
-      await this.network?.healAll();
-      this.#cuts.clear();
-    } else {
-      const host = this.host(a).name;
-      for (const other of this.#others(host, b)) {
-        await this.network?.heal(host, other);
-        await this.network?.heal(other, host);
-        this.#cuts.delete(pairOf(host, other));
-      }
-    }
-    for (const node of [...this.#isolated].filter((name) => ![...this.#cuts.values()].some((cut) => cut.includes(name)))) {
-      await this.network?.setIsolated(node, undefined);
-      this.#isolated.delete(node);
-    }
+  async heal(host: string | undefined, other: string | undefined): Promise<void> {
+    for (const name of [host, other]) if (name !== undefined) this.host(name);
+    await this.partitions.heal(host, other);
   }
 
   checkHasClock(name: string): void {
     const isTimeless = this.topology.processes.some((spec) => spec.name === name && (spec.kind === "store" || spec.program !== undefined));
     if (isTimeless) throw new Error(`${name} has no clock of its own that could be wrong`);
-  }
-
-  /** Restarts a process with a clock that is this far ahead. */
-  async skew(name: string, skewMs: number): Promise<void> {
-    this.skewsMs.set(name, skewMs);
-    await this.restart(name);
   }
 
   /** Makes a host's link worse; undefined: as good as it was. */
@@ -282,7 +260,7 @@ export abstract class LabSupervisor {
       );
     const links = [...(this.network?.links ?? [])].map(([host, quality]) => ({ host, ...quality }));
     const found = { id: this.config.id, phase, processes, nodes, apiAnswers: readyNodes !== undefined };
-    return { ...found, cuts: this.cuts, links, ...(isDiskFull(this.paths) && { isDiskFull: true }) };
+    return { ...found, cuts: this.partitions.cuts, links, ...(isDiskFull(this.paths) && { isDiskFull: true }) };
   }
 
   async close(): Promise<void> {
@@ -361,14 +339,7 @@ export abstract class LabSupervisor {
     if (host.kind !== "node") throw new LabError("NOT_FOUND", `${name} is not a node`);
     return host;
   }
-
-  #others(host: string, other: string | undefined): string[] {
-    return other === undefined ? this.hosts.map(({ name }) => name).filter((name) => name !== host) : [this.host(other).name];
-  }
 }
-
-/** The same for both orders. */
-const pairOf = (a: string, b: string): string => [a, b].sort().join(" ");
 
 export function logFileOf(paths: LabPaths, processName: string): string {
   return `${paths.logs}/${processName.replaceAll("/", "_")}.log`;

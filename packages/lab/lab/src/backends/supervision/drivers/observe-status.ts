@@ -77,7 +77,7 @@ export class StatusObserver {
   #describeDNSFaults(node: string): string {
     const { supervisor } = this;
     const servers = supervisor.components.filter(({ kind }) => kind === "dns").map(({ name }) => supervisor.hostOfProcess(name));
-    const cuts = supervisor.cuts.filter((cut) => cut.includes(node) && servers.some((server) => cut.includes(server)));
+    const cuts = supervisor.partitions.cuts.filter((cut) => cut.includes(node) && servers.some((server) => cut.includes(server)));
     const faults = [...cuts, ...[node, ...servers].flatMap((host) => supervisor.linkOf(host) ?? [])];
     return faults.length === 0 ? "" : JSON.stringify(faults);
   }

@@ -6,16 +6,19 @@ import { SystemRandom } from "@lenj/base";
 import type { DNSFaultParameters } from "@lenj/faults";
 import { planAnswer } from "../dns-answers.js";
 import type { ProxyPorts } from "../redirect-rules.js";
+import type { Counted } from "./message-faults.js";
 import type { ProxySockets } from "./sockets.js";
 
 /** Resolvers give up after this time. */
 const responseMsMax = 5_000;
 
-export async function serveDNS(sockets: ProxySockets, faults: () => readonly DNSFaultParameters[]): Promise<ProxyPorts> {
+export async function serveDNS(sockets: ProxySockets, faults: () => readonly Counted<DNSFaultParameters>[]): Promise<ProxyPorts> {
   const random = new SystemRandom();
   const answer = async (query: Buffer, forward: () => Promise<Buffer | undefined>): Promise<Buffer | undefined> => {
     const planned = planAnswer(query, faults(), random);
-    return planned === "forward" ? await forward() : planned === "drop" ? undefined : planned;
+    if (planned === undefined) return await forward();
+    planned.fault.onHit?.();
+    return planned.response;
   };
 
   const datagrams = await bind("udp6").catch(() => bind("udp4"));

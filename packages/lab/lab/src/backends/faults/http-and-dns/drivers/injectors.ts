@@ -21,10 +21,12 @@ const acknowledgeMsMax = 60_000;
 
 /** Those that have faults. */
 const proxies = new Map<string, ProxyProcess>();
-let tableCount = 0;
+let [tableCount, faultCount] = [0, 0];
 
 class ProxyProcess {
-  readonly faults = new Set<Fault>();
+  /** By ID. */
+  readonly faults = new Map<number, Fault>();
+  hits: Readonly<Record<number, number>> = {};
   hasExited = false;
   readonly #child: ChildProcessWithoutNullStreams;
   readonly #acknowledgements: AsyncIterator<string>;
@@ -47,12 +49,12 @@ class ProxyProcess {
     this.#child.stdin.on("error", () => {}); // It has exited.
   }
 
-  /** Puts `faults` into effect. If the proxy has exited, returns why. */
+  /** Puts `faults` into effect, and updates `hits`. If the proxy has exited, returns why. */
   async update(): Promise<string | undefined> {
     const timer = setTimeout(() => this.#child.kill("SIGKILL"), acknowledgeMsMax);
-    this.#child.stdin.write(`${JSON.stringify([...this.faults])}\n`);
-    const { done } = await this.#acknowledgements.next().finally(() => clearTimeout(timer));
-    if (done !== true) return undefined;
+    this.#child.stdin.write(`${JSON.stringify([...this.faults].map(([id, fault]) => ({ ...fault, id })))}\n`);
+    const { done, value } = await this.#acknowledgements.next().finally(() => clearTimeout(timer));
+    if (done !== true) return void (this.hits = JSON.parse(value));
     await this.#removeTable();
     return (await this.#errors) || "the proxy was killed";
   }
@@ -64,10 +66,12 @@ async function start(fault: Fault<"dns-fault" | "http-fault">, pod: RunningPod, 
   const known = proxies.get(key);
   const proxy = known?.hasExited === false ? known : new ProxyProcess(fault.type, port, pod);
   proxies.set(key, proxy);
-  proxy.faults.add(fault);
-  undo.endsWhen(() => proxy.hasExited);
+  const id = ++faultCount;
+  proxy.faults.set(id, fault);
+  undo.endsWhen(() => proxy.hasExited, "its proxy has exited");
+  undo.count(() => proxy.update().then(() => proxy.hits[id] ?? 0));
   undo.add(() => {
-    proxy.faults.delete(fault);
+    proxy.faults.delete(id);
     if (proxy.faults.size === 0 && proxies.get(key) === proxy) proxies.delete(key);
     return proxy.update();
   });

@@ -21,6 +21,7 @@ export function faultHandlersOf(supervisor: Supervisor): FaultHandlers {
       targets: processes,
       inject: (fault) => hardships.setDisk(fault.target, fault),
       clear: ({ target }) => hardships.setDisk(target, undefined),
+      countHits: ({ target }) => ({ calls: hardships.diskHits.get(target) ?? 0 }),
     },
   };
 }

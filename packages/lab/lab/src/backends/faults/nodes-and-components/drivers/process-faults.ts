@@ -4,39 +4,26 @@
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { attempt } from "@lenj/base";
+import { createInterface } from "node:readline";
+import { attempt, getOrInsert } from "@lenj/base";
 import { findProgram, programFile } from "@lenj/base/programs";
 import type { FaultParameters } from "@lenj/faults";
-import { run } from "../../../../host/drivers/run.js";
 import { type ProcessOptions, SupervisedProcess } from "../../../namespaces/drivers/supervised-process.js";
-import { planDiskFault } from "../disk-plan.js";
+import { pidsOfNode, sendSignal, stopProcesses } from "../../pods/drivers/processes.js";
+import { Undo } from "../../pods/drivers/undo.js";
+import { isHit, planDiskFault } from "../disk-plan.js";
 
 /** A program appears some time after the shell that starts it. */
 const appearMsMax = 5_000;
 const pollMs = 20;
 
-/**
- * Run inside a node, whose /proc has nothing but its own processes: stops each but the init and itself, again until none has slipped through
- * by a fork, and prints their numbers. Those that were stopped already are not among them.
- */
-const freezeScript = `
-  stopped=" "
-  for round in 1 2 3 4 5 6 7 8; do
-    before=$stopped
-    for folder in /proc/[0-9]*; do
-      pid=\${folder#/proc/}
-      case " 1 $$$stopped" in *" $pid "*) continue ;; esac
-      read -r stat < $folder/stat || continue
-      case \${stat##*) } in T*) continue ;; esac
-      kill -STOP $pid && stopped="$stopped$pid "
-    done 2>/dev/null
-    [ "$stopped" = "$before" ] && break
-  done
-  echo $stopped`;
-
 export interface HardshipPorts {
   /** Undefined while it does not run. */
   readonly pidOf: (process: string) => number | undefined;
+  /** Undefined while the node is powered off. */
+  readonly initPidOf: (node: string) => number | undefined;
+  /** The processes of a node that a fault has paused. */
+  readonly pausedPidsOf: (node: string) => readonly number[];
   /** Runs a program on a node. */
   readonly commandOn: (node: string, program: string, args: readonly string[]) => ReturnType<ProcessOptions["command"]>;
   readonly logFileOf: (process: string) => string;
@@ -45,8 +32,9 @@ export interface HardshipPorts {
 export class Hardships {
   readonly #disks = new Map<string, { readonly quality: FaultParameters<"io-fault">; tracer?: ChildProcess }>();
   readonly #presses = new Map<string, SupervisedProcess>();
-  /** Node → processes that were stopped, by the numbers that they have inside. */
-  readonly #frozen = new Map<string, readonly string[]>();
+  readonly #frozen = new Map<string, Undo>();
+  /** The calls that strace has delayed or failed, by process. */
+  readonly diskHits = new Map<string, number>();
 
   constructor(readonly ports: HardshipPorts) {}
 
@@ -92,7 +80,11 @@ export class Hardships {
     const pid = this.ports.pidOf(name);
     if (pid === undefined || this.#disks.get(name) !== disk) return;
     await endOf(disk.tracer);
-    disk.tracer = spawn("strace", planDiskFault(pid, disk.quality), { stdio: "ignore" });
+    const tracer = spawn("strace", planDiskFault(pid, disk.quality), { stdio: ["ignore", "ignore", "pipe"] });
+    disk.tracer = tracer;
+    createInterface(tracer.stderr).on("line", (line) => {
+      if (isHit(line)) this.diskHits.set(name, (this.diskHits.get(name) ?? 0) + 1);
+    });
     disk.tracer.on("error", () => {}); // It was there a moment ago.
   }
 
@@ -115,26 +107,29 @@ export class Hardships {
 
   /** Its kernel goes on: connections are accepted and packets forwarded, and nobody reads them. */
   async freeze(node: string): Promise<void> {
-    const pids = (await this.#shell(node, freezeScript)).match(/\d+/g) ?? [];
-    this.#frozen.set(node, [...(this.#frozen.get(node) ?? []), ...pids]);
+    const initPid = this.ports.initPidOf(node);
+    if (initPid === undefined) throw new Error(`Cannot pause ${node}: it is powered off`);
+    await stopProcesses(
+      () => pidsOfNode(initPid),
+      getOrInsert(this.#frozen, node, () => new Undo()),
+    );
   }
 
-  /** Does nothing to a node that is not frozen. */
+  /** Does nothing to a node that is not frozen. A process or pod that has a pause of its own stays paused. */
   async thaw(node: string): Promise<void> {
-    const pids = this.#frozen.get(node) ?? [];
-    this.#frozen.delete(node);
-    // Some may have been killed meanwhile.
-    if (pids.length > 0) await this.#shell(node, `kill -CONT ${pids.join(" ")} 2>/dev/null || true`);
+    await this.#frozen.get(node)?.run();
+    if (this.#frozen.delete(node)) for (const pid of this.ports.pausedPidsOf(node)) sendSignal(pid, "SIGSTOP");
+  }
+
+  keepFrozen(node: string, process: string): void {
+    const pid = this.ports.pidOf(process);
+    if (this.isFrozen(node) && pid !== undefined) sendSignal(pid, "SIGSTOP");
   }
 
   /** What was frozen has ended with the node. */
   onPoweredOff(node: string): void {
+    void this.#frozen.get(node)?.run();
     this.#frozen.delete(node);
-  }
-
-  #shell(node: string, script: string): Promise<string> {
-    const { program, args } = this.ports.commandOn(node, "sh", ["-c", script]);
-    return run(program, args);
   }
 
   async close(): Promise<void> {
@@ -151,7 +146,7 @@ function isTracedBy(pid: number, tracer: ChildProcess): boolean {
 /** strace lets go of its process when it is told to end. */
 async function endOf(child: ChildProcess | undefined): Promise<void> {
   if (child?.pid === undefined || child.exitCode !== null || child.signalCode !== null) return;
-  const ended = new Promise((resolve) => child.once("exit", resolve));
+  const ended = new Promise((resolve) => child.once("close", resolve));
   child.kill("SIGTERM");
   await ended;
 }

@@ -21,12 +21,9 @@ it("a throttle that fails halfway leaves no object behind, even if the api-serve
   const resource = { group: "flowcontrol.apiserver.k8s.io", version: "v1", resource: "prioritylevelconfigurations" };
   const levels = async (): Promise<number> => (await server.list(resource, { labelSelector: "lenj.dev/fault" })).items.length;
   const subject = "scheduler-1";
-  const effect = { subject, text: "is throttled", clearedText: "", setting: subject };
-  const actions = { apply: () => throttles.add(subject), clear: () => throttles.remove(subject) };
+  const handler = { inject: () => throttles.add(subject), clear: () => throttles.remove(subject) };
 
-  await expect(keeper.apply({ ...effect, ...actions, fault: { type: "throttle", target: subject } }, {})).rejects.toThrow(
-    "connection refused",
-  );
+  await expect(keeper.apply({ type: "throttle", target: subject }, handler, {})).rejects.toThrow("connection refused");
   await clock.advance(5_000);
   expect([await levels(), keeper.failures.length, keeper.faults[0]?.clearError]).toEqual([1, 1, "connection refused"]);
   [isDown, willFail] = [false, false];

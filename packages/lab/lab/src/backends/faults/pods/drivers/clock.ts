@@ -2,15 +2,20 @@
 //
 // C1. A child inherits the patch. execve maps a new vDSO, which is patched before the program starts.
 // C2. Running processes are stopped while their code changes.
+// C3. Each clock of a container has the sum of its skews.
 
 import { readFileSync } from "node:fs";
-import { attempt } from "@lenj/base";
+import { setTimeout } from "node:timers/promises";
+import { attempt, getOrInsert, KeyedLock } from "@lenj/base";
 import type { Fault } from "@lenj/faults";
 import { type Patch, planClockPatches } from "@lenj/syscalls/faults";
 import { LabError } from "../../../../api/errors.js";
+import { followContainers } from "./follow-containers.js";
 import type { PodInjector } from "./pod-faults.js";
 import { confirm, type MainProcess, readMemory, stopProcesses, threadsOf, writeMemory } from "./processes.js";
-import { followContainers, observe } from "./tracing.js";
+import type { RunningContainer, RunningPod } from "./running-pod.js";
+import { changeGraceMs, ShiftedWaits } from "./shifted-waits.js";
+import { observe } from "./tracing.js";
 import { Undo } from "./undo.js";
 
 /** A clock includes its coarse variant, because programs mix the two. */
@@ -28,8 +33,9 @@ const clockIDs: ReadonlyMap<string, readonly number[]> = new Map([
 ]);
 const elfHeaderBytes = 64;
 
-/** The IDs of the containers whose clock is shifted. */
-const shifted = new Set<string>();
+/** By container ID. */
+const skewed = new Map<string, SkewedContainer>();
+const lock = new KeyedLock();
 
 function clocksOf({ clocks = "CLOCK_REALTIME" }: Fault<"clock-skew">): number[] {
   return clocks.split(",").flatMap((name) => {
@@ -51,20 +57,59 @@ export const clockSkew: PodInjector<"clock-skew"> = {
     const own = vdsoOf(process.pid);
     if (own === undefined) throw new Error("this kernel has no vDSO");
     const original = readMemory(process.pid, BigInt(own.start), own.end - own.start);
-    const { code, jumps } = planClockPatches(original, clocksOf(fault), fault.skewMs);
-    const restoration = jumps.map(({ offset, bytes }) => ({ offset, bytes: original.subarray(offset, offset + bytes.length) }));
-    const shift = (pid: number): void => patch(pid, original, [code, ...jumps]);
-    await followContainers(pod, fault.container, undo, async (container, undoOne) => {
-      const { id, name, main } = container;
-      if (shifted.has(id)) throw new Error(`container ${name} has another clock-skew fault. Clear that first.`);
-      shifted.add(id);
-      undoOne.add(() => shifted.delete(id));
-      undoOne.add(() => whileStopped(main, [], (pid) => attempt(() => patch(pid, original, restoration))));
-      await observe(pod, container, { onExec: shift }, undoOne);
-      await whileStopped(main, jumps, shift);
-    });
+    await followContainers(pod, fault.container, undo, (container, own) =>
+      lock.run(container.id, async () => {
+        const clocks = getOrInsert(skewed, container.id, () => new SkewedContainer(container, original));
+        own.endsWhen(() => clocks.undo.isOver);
+        own.add(() => lock.run(container.id, () => clocks.remove(fault)));
+        await clocks.add(fault, pod);
+      }),
+    );
   },
 };
+
+class SkewedContainer {
+  readonly undo = new Undo();
+  readonly #faults = new Set<Fault<"clock-skew">>();
+  readonly #waits = new ShiftedWaits();
+  /** What the vDSO of a new program needs. */
+  #patches: readonly Patch[] = [];
+
+  constructor(
+    readonly container: RunningContainer,
+    readonly original: Buffer,
+  ) {}
+
+  async add(fault: Fault<"clock-skew">, pod: RunningPod): Promise<void> {
+    if (this.#faults.add(fault).size === 1) {
+      const { onWait, onReturn } = this.#waits;
+      await observe(pod, this.container, { onWait, onReturn, onExec: (pid) => patch(pid, this.original, this.#patches) }, this.undo);
+    }
+    await this.#apply(patch);
+  }
+
+  async remove(fault: Fault<"clock-skew">): Promise<void> {
+    this.#faults.delete(fault);
+    await this.#apply((...args) => attempt(() => patch(...args)));
+    if (this.#faults.size > 0) return;
+    if (this.container.main.isAlive) await setTimeout(changeGraceMs);
+    await this.undo.run();
+    skewed.delete(this.container.id);
+  }
+
+  async #apply(write: typeof patch): Promise<void> {
+    const offsets = new Map<number, number>();
+    for (const fault of this.#faults) for (const id of new Set(clocksOf(fault))) offsets.set(id, (offsets.get(id) ?? 0) + fault.skewMs);
+    const { code, jumps } = planClockPatches(this.original, [...offsets.keys()], (id) => offsets.get(id) ?? 0);
+    const restoration = jumps.map(({ offset, bytes }) => ({ offset, bytes: this.original.subarray(offset, offset + bytes.length) }));
+    await whileStopped(this.container.main, jumps, (pids) => {
+      this.#patches = offsets.size > 0 ? [code, ...jumps] : [];
+      this.#waits.setOffsets(offsets);
+      // A thread that is inside the code finishes there, so its offsets are reset too.
+      for (const pid of pids) write(pid, this.original, [code, ...(offsets.size > 0 ? jumps : restoration)]);
+    });
+  }
+}
 
 function vdsoOf(pid: number): { start: number; end: number } | undefined {
   const [, start, end] = attempt(() => /^(\w+)-(\w+) .* \[vdso\]$/m.exec(readFileSync(`/proc/${pid}/maps`, "latin1"))) ?? [];
@@ -84,8 +129,8 @@ function patch(pid: number, original: Buffer, patches: readonly Patch[]): void {
   }
 }
 
-/** Changes each process at a moment when none of their threads is in the middle of the instructions that `replaced` covers. */
-function whileStopped(main: MainProcess, replaced: readonly Patch[], change: (pid: number) => void): Promise<void> {
+/** Changes the processes at a moment when none of their threads is in the middle of the instructions that `replaced` covers. */
+function whileStopped(main: MainProcess, replaced: readonly Patch[], change: (pids: readonly number[]) => void): Promise<void> {
   const isInside = (pid: number): boolean => {
     const start = vdsoOf(pid)?.start ?? 0;
     const counters = threadsOf(pid).map(
@@ -99,7 +144,7 @@ function whileStopped(main: MainProcess, replaced: readonly Patch[], change: (pi
       await stopProcesses(() => main.pids(), stop);
       const pids = main.pids();
       if (pids.some(isInside)) return false;
-      for (const pid of pids) change(pid);
+      change(pids);
       return true;
     } finally {
       await stop.run();

@@ -1,15 +1,17 @@
 // Partitions a pod, and delays, drops or limits its packets. The rules are on its node, where the pod cannot see or change them.
-import { SystemRandom } from "@lenj/base";
+import { isDeepStrictEqual } from "node:util";
+import { SystemRandom, singleFlight } from "@lenj/base";
 import { type Fault, parsePodTarget } from "@lenj/faults";
-import { type Peer, parsePeer } from "@lenj/faults/effects/peer";
+import { parsePeer } from "@lenj/faults/effects/peer";
 import { LabError } from "../../../../api/errors.js";
 import { lossMatch } from "../../network/link-plan.js";
 import { bandwidthShaper, delayShaper, lossShaper } from "../shapers.js";
-import { formatDuplication, formatTrafficRules, markForDuplication } from "../traffic-rules.js";
-import { addTable } from "./nft.js";
+import { formatDuplication, formatPeerChange, formatTrafficRules, markForDuplication, type Traffic } from "../traffic-rules.js";
+import { addTable, countPackets, runNft } from "./nft.js";
 import { shapePackets } from "./packet-queue.js";
+import { Peers } from "./peers.js";
 import type { PodInjector } from "./pod-faults.js";
-import { addressesOf, RunningPod, readPod } from "./running-pod.js";
+import type { RunningPod } from "./running-pod.js";
 import type { Undo } from "./undo.js";
 
 type NetworkFault = Fault<"partition" | "delay" | "loss" | "bandwidth">;
@@ -25,35 +27,32 @@ function check({ type, from }: NetworkFault): void {
     );
 }
 
-async function resolvePeer(text: string, { host }: RunningPod): Promise<Peer[]> {
-  const peer = parsePeer(text);
-  if (peer !== undefined) return [peer];
-  const object = await readPod(host, text);
-  // After a node's restart, the API has a pod's former addresses for a while.
-  const asksRuntime = object.spec?.hostNetwork !== true && host.initPidOf(object.spec?.nodeName ?? "") !== undefined;
-  const running = asksRuntime
-    ? await RunningPod.find(host, object).catch((error: Error) => Promise.reject(new Error(`peer ${text}: ${error.message}`)))
-    : undefined;
-  const peers = (running?.addresses ?? addressesOf(object)).flatMap((address) => parsePeer(address) ?? []);
-  if (peers.length === 0) throw new Error(`${text} has no IP address yet`);
-  return peers;
-}
-
 /** Returns the name of the table. */
 async function addRules(fault: NetworkFault, pod: RunningPod, actions: readonly string[], undo: Undo): Promise<string> {
   const { from, direction = "oneWay" in fault ? "out" : "both" } = fault;
-  const peers = from === undefined ? undefined : (await Promise.all(from.split(",").map((text) => resolvePeer(text, pod)))).flat();
-  return await addTable(
-    pod.enterNetwork("node"),
-    "inet",
-    formatTrafficRules({ addresses: pod.addresses, peers, direction }, actions),
-    undo,
-  );
+  const peers = from === undefined ? undefined : await Peers.find(pod.host, from);
+  const enter = pod.enterNetwork("node");
+  let traffic: Traffic = { addresses: pod.addresses, peers: peers?.current, direction };
+  const table = await addTable(enter, "inet", formatTrafficRules(traffic, actions), undo);
+  if (actions.length > 0) undo.count(() => countPackets(enter, table));
+  if (peers === undefined || peers.named.length === 0) return table;
+  let isEnded = false;
+  const follow = singleFlight(async () => {
+    await peers.update();
+    const next = { ...traffic, peers: peers.current };
+    if (isEnded || isDeepStrictEqual(next, traffic)) return;
+    await runNft(enter, formatPeerChange(table, next));
+    traffic = next;
+  });
+  // Clearing must not wait for the API server.
+  undo.repeat(async () => follow());
+  undo.add(() => (isEnded = true));
+  return table;
 }
 
 export const partition: PodInjector<"partition"> = {
   check,
-  start: async (fault, pod, undo) => void (await addRules(fault, pod, ["drop"], undo)),
+  start: async (fault, pod, undo) => void (await addRules(fault, pod, ["counter drop"], undo)),
 };
 
 export const delay: PodInjector<"delay"> = {
@@ -72,11 +71,11 @@ export const loss: PodInjector<"loss"> = {
   async start(fault, pod, undo) {
     const { lossPercent, duplicatePercent = 0, corruptPercent = 0, correlationPercent = 0 } = fault;
     const needsQueue = corruptPercent > 0 || correlationPercent > 0;
-    const actions = needsQueue || lossPercent === 0 ? [] : [`${lossMatch(lossPercent)} drop`];
+    const actions = needsQueue || lossPercent === 0 ? [] : [`${lossMatch(lossPercent)} counter drop`];
     if (duplicatePercent > 0) {
       for (const family of pod.addresses.map((address) => (address.includes(":") ? "ip6" : "ip")))
         await addTable(pod.enterNetwork("node"), family, formatDuplication(family), undo);
-      actions.push(`${lossMatch(duplicatePercent)} ${markForDuplication}`);
+      actions.push(`${lossMatch(duplicatePercent)} counter ${markForDuplication}`);
     }
     const table = await addRules(fault, pod, actions, undo);
     if (needsQueue) await shapePackets(pod, table, corruptPercent > 0 ? "contents" : "sizes", () => lossShaper(fault, random), undo);

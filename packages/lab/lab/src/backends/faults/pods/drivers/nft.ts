@@ -20,3 +20,9 @@ export async function addTable(enter: readonly string[], family: "inet" | "ip" |
   );
   return name;
 }
+
+/** The sum of the counters of an inet table. */
+export async function countPackets(enter: readonly string[], table: string): Promise<number> {
+  const listing = await runNft(enter, `list table inet ${table}\n`);
+  return [...listing.matchAll(/counter packets (\d+)/g)].reduce((sum, [, packets]) => sum + Number(packets), 0);
+}

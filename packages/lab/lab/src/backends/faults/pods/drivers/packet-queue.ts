@@ -41,6 +41,7 @@ export async function shapePackets(
     usedQueues.add(queue);
     const line = new Line(createShaper(), send);
     lines.set(queue, line);
+    undo.count(() => line.hits);
     undo.add(() => line.release(Number.POSITIVE_INFINITY));
     if (!(await request(encodeQueueBind(queue, detail)))) throw new Error("the kernel lacks the module nfnetlink_queue");
     // Kernels have xt_NFQUEUE, nft_queue or both.
@@ -89,6 +90,7 @@ function openSocket(through: readonly string[], onPacket: (packet: QueuedPacket)
 class Line {
   readonly #waiting: { readonly dueMs: number; readonly verdict: Buffer }[] = [];
   #timer: NodeJS.Timeout | undefined;
+  hits = 0;
 
   constructor(
     readonly shaper: Shaper,
@@ -98,6 +100,7 @@ class Line {
   onPacket(packet: QueuedPacket): void {
     const nowMs = performance.now();
     const fate = this.shaper(packet.bytes, nowMs);
+    if (fate === "drop" || fate.isSpared !== true) this.hits++;
     if (fate === "drop") {
       this.send(encodeVerdict(packet, "drop"));
       return;

@@ -3,9 +3,9 @@
 // Owns:  the Undo of each of them.
 // P1. A fault belongs to one sandbox of one pod, and is undone when that ends. A new pod with the same name is not affected.
 // P2. An injection that fails is undone at once.
-import { isDeepStrictEqual } from "node:util";
+// P3. Faults are independent of each other. Each is identified by its object.
 import { KeyedLock, messageOf } from "@lenj/base";
-import { type Fault, type FaultType, isLasting, settingOf } from "@lenj/faults";
+import { type Fault, type FaultType, isLasting } from "@lenj/faults";
 import { LabError } from "../../../../api/errors.js";
 import type { ObjectFaultHandler } from "../../../backend.js";
 import { type PodHost, RunningPod, readPod } from "./running-pod.js";
@@ -20,70 +20,71 @@ export interface PodInjector<T extends FaultType> {
   start(fault: Fault<T>, pod: RunningPod, undo: Undo): Promise<void>;
 }
 
-interface Active {
-  readonly fault: Fault;
-  readonly sandboxID: string;
+interface Injection {
   readonly undo: Undo;
-  readonly sweeper: NodeJS.Timeout;
+  readonly lock: KeyedLock;
+  sweeper?: NodeJS.Timeout;
+  hits: number;
+  /** These two are set once undoing has begun. */
+  isEnding?: true;
+  endReason?: string | undefined;
 }
 
 export class PodFaults {
-  /** By setting. */
-  readonly #active = new Map<string, Active>();
-  readonly #sandboxIDs = new WeakMap<Fault, string>();
-  readonly #lock = new KeyedLock();
+  readonly #injections = new WeakMap<Fault, Injection>();
 
   constructor(readonly host: PodHost) {}
 
   handlerOf(injector: PodInjector<FaultType>): ObjectFaultHandler<FaultType> {
+    const explainEnd = (fault: Fault): string | undefined => {
+      const injection = this.#injections.get(fault);
+      return injection?.isEnding ? injection.endReason : injection?.undo.endReason;
+    };
+    const withInjection = async (fault: Fault, use: (injection: Injection) => Promise<void>): Promise<void> => {
+      const injection = this.#injections.get(fault);
+      await injection?.lock.run("", () => use(injection));
+    };
     return {
       check: (fault) => injector.check?.(fault),
       inject: (fault) =>
-        this.#lock
-          .run(settingOf(fault), () => this.#inject(fault, injector))
-          .catch((cause: unknown) => {
-            throw cause instanceof LabError
-              ? cause
-              : new Error(`Cannot inject ${fault.type} into ${fault.target}: ${messageOf(cause)}`, { cause });
-          }),
-      clear: (fault) => this.#lock.run(settingOf(fault), () => this.#end(settingOf(fault))),
-      isActive: (fault) =>
-        this.#lock.run(settingOf(fault), async () => {
-          const active = this.#active.get(settingOf(fault));
-          return active !== undefined && active.sandboxID === this.#sandboxIDs.get(fault) && !active.undo.isOver;
+        this.#inject(fault, injector).catch((cause: unknown) => {
+          throw cause instanceof LabError
+            ? cause
+            : new Error(`Cannot inject ${fault.type} into ${fault.target}: ${messageOf(cause)}`, { cause });
         }),
+      clear: (fault) => withInjection(fault, end),
+      isActive: (fault) => explainEnd(fault) === undefined,
+      explainEnd,
+      countHits: (fault) => withInjection(fault, count).then(() => ({ hits: this.#injections.get(fault)?.hits ?? 0 })),
     };
   }
 
   async #inject(fault: Fault, injector: PodInjector<FaultType>): Promise<void> {
-    const setting = settingOf(fault);
     const pod = await RunningPod.find(this.host, await readPod(this.host, fault.target));
-    const { sandboxID } = pod;
-    if ((this.#sandboxIDs.get(fault) ?? sandboxID) !== sandboxID) return await this.#end(setting);
-    this.#sandboxIDs.set(fault, sandboxID);
-    const former = this.#active.get(setting);
-    // Peers are resolved again, because they may have been replaced.
-    if (former?.sandboxID === sandboxID && !former.undo.isOver && isDeepStrictEqual(former.fault, fault) && !("from" in fault)) return;
-    if (isLasting(fault)) await this.#end(setting);
-    const undo = new Undo();
-    undo.endsWhen(() => !pod.sandbox.isAlive);
+    const injection: Injection = { undo: new Undo(), lock: new KeyedLock(), hits: 0 };
+    const { undo, lock } = injection;
+    undo.endsWhen(() => !pod.sandbox.isAlive, "its pod has stopped, or was deleted");
     await injector.start(fault, pod, undo).catch(async (error: unknown) => {
       await undo.run();
       throw error;
     });
     if (!isLasting(fault)) return await undo.run();
-    const endIfCurrent = async (): Promise<unknown> => this.#active.get(setting)?.undo === undo && this.#end(setting);
     // The next sweep retries what fails.
-    const sweeper = setInterval(() => {
-      if (undo.isOver) this.#lock.run(setting, endIfCurrent).catch(() => {});
+    injection.sweeper = setInterval(() => {
+      if (undo.isOver) lock.run("", () => end(injection)).catch(() => {});
     }, sweepMs).unref();
-    this.#active.set(setting, { fault, sandboxID, undo, sweeper });
+    this.#injections.set(fault, injection);
   }
+}
 
-  async #end(setting: string): Promise<void> {
-    const active = this.#active.get(setting);
-    await active?.undo.run();
-    clearInterval(active?.sweeper);
-    this.#active.delete(setting);
-  }
+/** The counters end with the node. */
+async function count(injection: Injection): Promise<void> {
+  if (!injection.isEnding) injection.hits = Math.max(injection.hits, await injection.undo.countHits().catch(() => 0));
+}
+
+async function end(injection: Injection): Promise<void> {
+  await count(injection);
+  if (!injection.isEnding) Object.assign(injection, { isEnding: true, endReason: injection.undo.endReason });
+  await injection.undo.run();
+  clearInterval(injection.sweeper);
 }

@@ -26,6 +26,20 @@ function startTimeOf(directory: string): number | undefined {
   return fields === undefined || fields[0] === "Z" ? undefined : Number(fields[19]);
 }
 
+const namespaceOf = (directory: string, kind: string): string | undefined => attempt(() => readlinkSync(`${directory}/ns/${kind}`));
+
+/** All processes of a node and its containers, except its init process. */
+export function pidsOfNode(initPid: number): number[] {
+  const isOnNode = (pid: number): boolean => {
+    const nodePid = statusField(pid, "NSpid")?.split(/\s+/)[1] ?? "1";
+    const namespace = nodePid === "1" ? undefined : namespaceOf(`/proc/${pid}`, "pid");
+    return namespace !== undefined && namespace === namespaceOf(`/proc/${initPid}/root/proc/${nodePid}`, "pid");
+  };
+  return readdirSync("/proc")
+    .map(Number)
+    .filter((pid) => pid > 0 && isOnNode(pid));
+}
+
 /** The first process of a container or sandbox. */
 export class MainProcess {
   readonly #startTime: number | undefined;
@@ -46,7 +60,6 @@ export class MainProcess {
 
   /** The processes that share its mount and PID namespaces, oldest first. This needs no cgroups, which a rootless lab may lack. */
   pids(): number[] {
-    const namespaceOf = (directory: string, kind: string): string | undefined => attempt(() => readlinkSync(`${directory}/ns/${kind}`));
     const own = ["mnt", "pid"].map((kind) => [kind, namespaceOf(this.directory, kind) ?? "none"] as const);
     const found = readdirSync("/proc")
       .filter((entry) => /^\d+$/.test(entry) && own.every(([kind, id]) => namespaceOf(`/proc/${entry}`, kind) === id))

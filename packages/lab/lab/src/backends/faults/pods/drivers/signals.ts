@@ -35,7 +35,7 @@ export const kill: PodInjector<"kill"> = {
 export const pause: PodInjector<"pause"> = {
   async start({ container }, pod, undo) {
     const containers = await pod.requireContainers(container);
-    undo.endsWhen(() => haveExited(containers));
+    undo.endsWhen(() => haveExited(containers), "its containers have exited, perhaps after a failed liveness probe");
     await stopProcesses(() => containers.flatMap(({ main }) => main.pids()), undo);
   },
 };

@@ -2,7 +2,7 @@
 //
 // Owns:  one tracer for each container that has such a fault. The faults share it, because a thread can have only one.
 // T1. Children are traced from their start. So are commands of `kubectl exec`: Lenj's runtime holds them at a gate until then.
-// T2. A restarted container, and a command that another runtime starts, are found by polling.
+// T2. A command that another runtime starts is found by polling.
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync } from "node:fs";
@@ -15,12 +15,16 @@ import {
   assembleTracer,
   decodeTracerReport,
   encodeAttach,
+  encodeFollow,
+  encodeMute,
   encodeResume,
+  encodeSetArgument,
   encodeSync,
   type TracerReport,
   tracerReportBytes,
 } from "@lenj/syscalls/faults";
 import { architecture, spawnProgram } from "@lenj/syscalls/spawn";
+import { absoluteFutexOperations, deadlineFinders } from "../deadlines.js";
 import { type FileCall, fileCalls } from "../file-calls.js";
 import { confirm, statusField, threadsOf } from "./processes.js";
 import type { RunningContainer, RunningPod } from "./running-pod.js";
@@ -32,39 +36,18 @@ export interface CallOutcome {
   readonly errorNumber: number;
 }
 
+export interface ArgumentChange {
+  readonly position: number;
+  readonly value: bigint;
+}
+
 /** The thread is stopped during each callback. */
 export interface Observer {
   readonly onFileCall?: (tid: number, calls: readonly FileCall[], args: readonly bigint[]) => CallOutcome | undefined;
+  /** For a call that may have a deadline. After a change, `onReturn` follows. */
+  readonly onWait?: (tid: number, call: string, args: readonly bigint[], stackPointer: bigint) => ArgumentChange | undefined;
+  readonly onReturn?: (tid: number, result: number) => ArgumentChange | undefined;
   readonly onExec?: (pid: number) => void;
-}
-
-/** Applies a fault to the listed containers, and again to each one that is restarted. */
-export async function followContainers(
-  pod: RunningPod,
-  list: string | undefined,
-  undo: Undo,
-  apply: (container: RunningContainer, undo: Undo) => Promise<void>,
-): Promise<void> {
-  const applied = new Map<string, Undo>();
-  const start = async (container: RunningContainer): Promise<void> => {
-    const own = new Undo();
-    own.endsWhen(() => !container.main.isAlive);
-    applied.set(container.name, own);
-    await apply(container, own).catch((error: unknown) => {
-      own.endsWhen(() => true);
-      // The fault itself may have made the container exit.
-      if (container.main.isAlive) throw error;
-    });
-  };
-  undo.add(() => Promise.all([...applied.values()].map((own) => own.run())));
-  for (const container of await pod.requireContainers(list)) await start(container);
-  undo.repeat(async () => {
-    for (const [name, own] of applied) {
-      if (!own.isOver) continue;
-      await own.run();
-      for (const container of await pod.containers(name)) await start(container);
-    }
-  });
 }
 
 /** By container ID. */
@@ -94,7 +77,8 @@ class Tracer {
   readonly observers = new Set<Observer>();
   readonly undo = new Undo();
   readonly #calls = new Map<number, FileCall[]>();
-  readonly #delayed = new Map<number, NodeJS.Timeout>();
+  readonly #waits = new Map(Object.keys(deadlineFinders).map((name) => [syscallNumber(architecture(), name) ?? 0, name]));
+  readonly #delayed = new Map<number, { readonly timer: NodeJS.Timeout; readonly by: Set<Observer> }>();
   readonly #syncs = { sent: 0, done: 0 };
   readonly #child: ChildProcess;
 
@@ -103,7 +87,10 @@ class Tracer {
       const number = syscallNumber(architecture(), call.name);
       if (number !== undefined) this.#calls.set(number, [...(this.#calls.get(number) ?? []), call]);
     }
-    this.#child = spawnProgram(assembleTracer(architecture(), [...this.#calls.keys()]), { hasInput: true });
+    const waits = [...this.#waits].map(([number, name]) =>
+      name === "futex" ? { number, position: 1, values: absoluteFutexOperations, nonZero: 3 } : number,
+    );
+    this.#child = spawnProgram(assembleTracer(architecture(), [...this.#calls.keys()], waits), { hasInput: true });
     this.undo.watch(this.#child, () => this.#child.stdin?.end());
     this.undo.repeat(() => this.attach("new"));
     let unread: Buffer = Buffer.alloc(0);
@@ -140,40 +127,50 @@ class Tracer {
     }
   }
 
-  /** Calls that are being delayed continue at once. */
+  /** The calls that it is delaying continue at once. */
   remove(observer: Observer): void {
     this.observers.delete(observer);
     // There is no thread 0: this only updates whether calls are traced.
     this.#attachThread(0);
-    for (const tid of this.#delayed.keys()) this.#resume(tid, 0);
+    for (const [tid, { by }] of this.#delayed) if (by.delete(observer) && by.size === 0) this.#resume(tid, 0);
   }
 
   #attachThread(tid: number): void {
-    const tracesCalls = [...this.observers].some(({ onFileCall }) => onFileCall !== undefined);
-    this.#send(encodeAttach(tid, tracesCalls));
+    const [files = false, waits = false] = (["onFileCall", "onWait"] as const).map((name) => [...this.observers].some((one) => one[name]));
+    this.#send(Buffer.concat([encodeMute(0, !files), encodeMute(1, !waits), encodeAttach(tid, files || waits)]));
   }
 
-  #onReport({ type, tid, number, args }: TracerReport): void {
-    if (type === "synced") {
-      this.#syncs.done++;
-      return;
-    }
+  #onReport(report: TracerReport): void {
+    if (report.type === "synced") this.#syncs.done++;
+    else if (report.type === "return" || (report.type === "call" && this.#waits.has(report.number))) this.#onWait(report);
+    else this.#onCall(report);
+  }
+
+  #onWait({ type, tid, number, args, stackPointer, result }: TracerReport): void {
+    const [change] = [...this.observers].flatMap(
+      ({ onWait, onReturn }) =>
+        attempt(() => (type === "call" ? onWait?.(tid, this.#waits.get(number) ?? "", args, stackPointer) : onReturn?.(tid, result))) ?? [],
+    );
+    const next = change !== undefined && type === "call" ? encodeFollow(tid) : encodeResume(tid);
+    this.#send(change === undefined ? next : Buffer.concat([encodeSetArgument(tid, change.position, change.value), next]));
+  }
+
+  #onCall({ type, tid, number, args }: TracerReport): void {
     let [delayMs, errorNumber] = [0, 0];
-    for (const { onExec, onFileCall } of this.observers) {
+    const by = new Set<Observer>();
+    for (const observer of this.observers) {
+      const { onExec, onFileCall } = observer;
       const outcome = attempt(() => (type === "exec" ? void onExec?.(tid) : onFileCall?.(tid, this.#calls.get(number) ?? [], args)));
       delayMs += outcome?.delayMs ?? 0;
       errorNumber ||= outcome?.errorNumber ?? 0;
+      if (outcome !== undefined) by.add(observer);
     }
     if (delayMs === 0) this.#resume(tid, errorNumber);
-    else
-      this.#delayed.set(
-        tid,
-        setTimeout(() => this.#resume(tid, errorNumber), delayMs),
-      );
+    else this.#delayed.set(tid, { timer: setTimeout(() => this.#resume(tid, errorNumber), delayMs), by });
   }
 
   #resume(tid: number, errorNumber: number): void {
-    clearTimeout(this.#delayed.get(tid));
+    clearTimeout(this.#delayed.get(tid)?.timer);
     this.#delayed.delete(tid);
     this.#send(encodeResume(tid, errorNumber));
   }

@@ -1,4 +1,4 @@
-// What one fault on a pod has changed, and how to reverse it.
+// What one fault on a pod has changed, how to observe it, and how to reverse it.
 //
 // U1. Steps run in reverse order. A step that fails stays, with those before it, for the next `run`.
 // U2. Nothing is recorded on disk: all that a fault changes ends with the node's namespaces, and those end with a supervisor.
@@ -9,19 +9,34 @@ const pollMs = 200;
 
 export class Undo {
   readonly #steps: (() => unknown)[] = [];
-  readonly #ends: (() => boolean)[] = [];
+  readonly #ends: { readonly hasEnded: () => boolean; readonly reason: string | (() => string) }[] = [];
+  readonly #counters: (() => number | Promise<number>)[] = [];
 
-  /** Whether the fault has ended by itself. */
+  /** Why the fault has ended by itself, if it has. */
+  get endReason(): string | undefined {
+    const reason = this.#ends.find(({ hasEnded }) => hasEnded())?.reason;
+    return typeof reason === "function" ? reason() : reason;
+  }
+
   get isOver(): boolean {
-    return this.#ends.some((hasEnded) => hasEnded());
+    return this.endReason !== undefined;
   }
 
   add(step: () => unknown): void {
     this.#steps.push(step);
   }
 
-  endsWhen(hasEnded: () => boolean): void {
-    this.#ends.push(hasEnded);
+  endsWhen(hasEnded: () => boolean, reason: string | (() => string) = "its helper process has exited"): void {
+    this.#ends.push({ hasEnded, reason });
+  }
+
+  /** `read` returns what one part of the fault has hit so far. */
+  count(read: () => number | Promise<number>): void {
+    this.#counters.push(read);
+  }
+
+  async countHits(): Promise<number> {
+    return (await Promise.all(this.#counters.map(async (read) => read()))).reduce((sum, hits) => sum + hits, 0);
   }
 
   /** The fault ends if the child exits, and the child is stopped when the fault ends. */

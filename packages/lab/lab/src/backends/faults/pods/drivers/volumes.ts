@@ -8,13 +8,16 @@ import type { corev1 } from "@lenj/proto/k8s";
 import { resolveInRoot } from "@lenj/runtime/faults";
 import { AT_FDCWD } from "@lenj/syscalls";
 import { LabError } from "../../../../api/errors.js";
-import { compileGlob, type FileCall, fileMethods, methodsNeedingSpace } from "../file-calls.js";
+import { compileGlob, type FileCall, fileMethods, literalPrefixOf, methodsNeedingSpace, methodsOnLinks } from "../file-calls.js";
+import { followContainers } from "./follow-containers.js";
 import type { PodInjector } from "./pod-faults.js";
 import { readMemory } from "./processes.js";
-import { followContainers, type Observer, observe } from "./tracing.js";
+import { type Observer, observe } from "./tracing.js";
 
 const errorNumbers = { full: 28, broken: 5 } as const;
 const errorNumberMax = 133;
+/** A link may be created or changed while the fault lasts. */
+const resolveEveryMs = 50;
 const [PATH_MAX, AT_REMOVEDIR] = [4096, 0x200];
 
 const methodsOf = ({ methods, error }: Fault<"io-fault">): readonly string[] =>
@@ -38,11 +41,7 @@ export const ioFault: PodInjector<"io-fault"> = {
       const found = pod
         .specsOf(name)
         .flatMap((spec) => directoriesOf(spec, volume))
-        .flatMap((path) => {
-          // The kernel reports an open file by its real path, such as /run for /var/run.
-          const real = resolveInRoot(root, path);
-          return existsSync(real) ? [posix.resolve("/", path), real.slice(root.length)] : [];
-        });
+        .filter((path) => existsSync(resolveInRoot(root, path)));
       if (found.length > 0) directories.set(name, found);
     }
     if (directories.size === 0)
@@ -51,8 +50,15 @@ export const ioFault: PodInjector<"io-fault"> = {
           ? "it mounts no writable volume. Name a directory as the volume, such as /tmp."
           : `it has no volume or directory ${JSON.stringify(volume)}`,
       );
+    let hits = 0;
+    undo.count(() => hits);
     await followContainers(pod, [...directories.keys()].join(","), undo, (container, own) =>
-      observe(pod, container, observerOf(fault, directories.get(container.name) ?? []), own),
+      observe(
+        pod,
+        container,
+        observerOf(fault, directories.get(container.name) ?? [], () => hits++),
+        own,
+      ),
     );
   },
 };
@@ -64,18 +70,36 @@ function directoriesOf({ volumeMounts = [] }: corev1.Container, volume: string |
     .flatMap(({ mountPath }) => mountPath ?? []);
 }
 
-function observerOf(fault: Fault<"io-fault">, directories: readonly string[]): Observer {
-  const { delayMs = 0, error, errorNumber = error === undefined ? 0 : errorNumbers[error], percent = 100 } = fault;
-  const [methods, pattern] = [methodsOf(fault), compileGlob(fault.path ?? "**")];
-  const isAffected = (file: string): boolean =>
-    directories.some((directory) => `${file}/`.startsWith(`${directory}/`)) && pattern.test(file);
+/** The path in the container, without symbolic links. */
+const realPathOf = (tid: number, path: string): string => resolveInRoot(`/proc/${tid}/root`, path).slice(`/proc/${tid}/root`.length) || "/";
+
+const isWithin = (directory: string, file: string): boolean => directory === "/" || `${file}/`.startsWith(`${directory}/`);
+
+/** Files are compared by their real paths, such as /run for /var/run. So are the directories, and the pattern up to its first wildcard. */
+function observerOf(fault: Fault<"io-fault">, directories: readonly string[], onHit: () => void): Observer {
+  const { delayMs = 0, error, errorNumber = error === undefined ? 0 : errorNumbers[error], percent = 100, path = "**" } = fault;
+  const [methods, pattern, prefix] = [methodsOf(fault), compileGlob(path), literalPrefixOf(path)];
+  let real = { atMs: Number.NEGATIVE_INFINITY, directories, prefix };
+  const isAffected = (tid: number, file: string): boolean => {
+    if (performance.now() - real.atMs > resolveEveryMs)
+      real = {
+        atMs: performance.now(),
+        directories: directories.map((one) => realPathOf(tid, one)),
+        prefix: prefix && realPathOf(tid, prefix),
+      };
+    const spelled = isWithin(real.prefix, file) ? prefix + file.slice(real.prefix.length) : file;
+    return real.directories.some((directory) => isWithin(directory, file)) && (pattern.test(file) || pattern.test(spelled));
+  };
   return {
     onFileCall(tid, calls, args) {
-      const matches = calls.some((call) => {
-        const file = fileOf(tid, call, args);
-        return isAffected(file) && methods.includes(methodOf(call, args, `/proc/${tid}/root${file}`));
-      });
-      return matches && Math.random() * 100 < percent ? { delayMs, errorNumber } : undefined;
+      const matches = calls.some((call) =>
+        filesOf(tid, call, args).some(
+          (file) => isAffected(tid, file) && methods.includes(methodOf(call, args, `/proc/${tid}/root${file}`)),
+        ),
+      );
+      if (!matches || Math.random() * 100 >= percent) return undefined;
+      onHit();
+      return { delayMs, errorNumber };
     },
   };
 }
@@ -83,14 +107,16 @@ function observerOf(fault: Fault<"io-fault">, directories: readonly string[]): O
 const integerAt = (args: readonly bigint[], position: number | undefined): number | undefined =>
   position === undefined ? undefined : Number(BigInt.asIntN(32, args[position] ?? 0n));
 
-/** The absolute path in the container, or a name such as "socket:[1]". */
-function fileOf(tid: number, call: FileCall, args: readonly bigint[]): string {
+/** Real paths in the container: a symbolic link, and its target if the call follows it. None for a socket or pipe. */
+function filesOf(tid: number, call: FileCall, args: readonly bigint[]): string[] {
   const address = call.path === undefined ? undefined : args[call.path];
   const bytes = address ? readMemory(tid, address, PATH_MAX) : undefined;
   const path = bytes?.toString("utf8", 0, bytes.indexOf(0)) ?? "";
-  if (path.startsWith("/")) return posix.normalize(path);
   const descriptor = integerAt(args, call.descriptor) ?? AT_FDCWD;
-  return posix.join(readlinkSync(`/proc/${tid}/${descriptor === AT_FDCWD ? "cwd" : `fd/${descriptor}`}`), path);
+  const base = path.startsWith("/") ? "/" : readlinkSync(`/proc/${tid}/${descriptor === AT_FDCWD ? "cwd" : `fd/${descriptor}`}`);
+  if (path === "" || !base.startsWith("/")) return base.startsWith("/") ? [base] : [];
+  const entry = posix.join(realPathOf(tid, posix.dirname(`${base}/${path}`)), posix.basename(path));
+  return methodsOnLinks.includes(call.method) ? [entry] : [realPathOf(tid, entry), entry];
 }
 
 function methodOf({ method, openFlags, unlinkFlags }: FileCall, args: readonly bigint[], hostPath: string): string {

@@ -6,13 +6,16 @@
 //     without which no host has a default route.
 // F2. Every host hangs on the bridge by an interface of its own, so a cut between two hosts is one rule on a pair of interfaces.
 // F3. A slow link belongs to its host: it is as slow after the host was off and on again.
+import { readFileSync } from "node:fs";
 import type { LinkQuality } from "@lenj/faults";
 import { run, tryRun } from "../../../../host/drivers/run.js";
 import { addressIPv6Of, addressPlan } from "../../../../topology/addresses.js";
-import type { Host } from "../../../../topology/spec.js";
+import { type Host, labHost } from "../../../../topology/spec.js";
+import type { HitCounters } from "../../../backend.js";
 import { type DelayLine, startDelayLine } from "../../../faults/network/drivers/delay-line.js";
 import { isUnknownDiscipline, planShaping } from "../../../faults/network/link-plan.js";
-import { bridgePort } from "../filter-rules.js";
+import type { Link } from "../../../supervision/partitions.js";
+import { blockedCounter, bridgePort, lossCounter } from "../filter-rules.js";
 import { type HostFlow, parseFlows } from "../host-flows.js";
 import { PacketFilter } from "./packet-filter.js";
 
@@ -146,24 +149,27 @@ export class BridgeNetwork {
     if (this.#attached.has(name)) await tryRun("ip", ["link", "set", this.#interface(name), "down"]);
   }
 
-  /** Drops everything that `a` sends to `b`. */
-  async cut(a: string, b: string): Promise<void> {
-    await this.filter.setBlocked(this.#interface(a), this.#interface(b), true);
+  async setBlocked(links: readonly Link[]): Promise<void> {
+    await this.filter.setBlocked(links.map(([from, to]) => [this.#port(from), this.#port(to)]));
   }
 
-  /** Lets what `a` sends to `b` through again. */
-  async heal(a: string, b: string): Promise<void> {
-    await this.filter.setBlocked(this.#interface(a), this.#interface(b), false);
+  countBlocked(links: readonly Link[]): Promise<HitCounters> {
+    return this.#countDropped(links.map(([from, to]) => blockedCounter(this.#port(from), this.#port(to))));
   }
 
-  healAll(): Promise<void> {
-    return this.filter.unblockHosts();
+  async countPackets(host: string, which: "carried" | "lost"): Promise<HitCounters> {
+    if (which === "lost") return await this.#countDropped([lossCounter(this.#port(host))]);
+    // Unlike /sys/class/net, this file belongs to the reader's network namespace.
+    const row = readFileSync("/proc/self/net/dev", "utf8")
+      .split("\n")
+      .map((line) => line.trim().split(/[\s:]+/))
+      .find(([name]) => name === this.#port(host));
+    return row === undefined ? {} : { received: Number(row[2]), sent: Number(row[10]) };
   }
 
-  /** Drops the traffic between a host and the bridge's own address. */
-  async setIsolated(name: string, mode: "both-ways" | "one-way" | undefined): Promise<void> {
-    await this.filter.setBlocked(this.#interface(name), bridgePort, mode !== undefined);
-    await this.filter.setBlocked(bridgePort, this.#interface(name), mode === "both-ways");
+  async #countDropped(counters: readonly string[]): Promise<HitCounters> {
+    const dropped = await this.filter.countDropped();
+    return Object.fromEntries(counters.map((name) => [name, dropped.get(name) ?? 0]));
   }
 
   /** What each host sent to each other one since it was attached, in bytes; empty where the kernel does not count it. */
@@ -227,6 +233,10 @@ export class BridgeNetwork {
   async routePods(podCIDRs: readonly string[], nodeAddress: string): Promise<void> {
     for (const podCIDR of podCIDRs)
       await run("ip", ["route", "replace", podCIDR, "via", podCIDR.includes(":") ? addressIPv6Of(nodeAddress) : nodeAddress]);
+  }
+
+  #port(host: string): string {
+    return host === labHost ? bridgePort : this.#interface(host);
   }
 
   #interface(host: string): string {

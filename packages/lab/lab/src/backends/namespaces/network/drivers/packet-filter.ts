@@ -1,15 +1,26 @@
 // Keeps the kernel's rules equal to the partitions and the packet loss that were requested. Hosts are named by their ports on the bridge.
 import { randomBytes } from "node:crypto";
+import { KeyedLock } from "@lenj/base";
 import { run, tryRun } from "../../../../host/drivers/run.js";
-import { bridgePort, bridgeTable, type Drops, formatBridgeRules, formatReceiverRules } from "../filter-rules.js";
+import { bridgePort, bridgeTable, type Drops, formatBridgeRules, formatReceiverRules, parseCounters } from "../filter-rules.js";
+
+/** A network namespace with rules. Default: the bridge's. */
+interface Receiver {
+  readonly namespace?: string;
+  rules?: string;
+  /** What its current rules have dropped. */
+  counters?: readonly (readonly [string, number])[];
+}
 
 export class PacketFilter {
-  readonly #blocked = new Map<string, Drops["blocked"][number]>();
+  #blocked: Drops["blocked"] = [];
   #lossPercent: Drops["lossPercent"] = new Map();
   readonly #macs = new Map<string, string>();
-  /** By port: the host's network namespace, and the rules that it has. */
-  readonly #receivers = new Map<string, { readonly namespace?: string; rules?: string }>([[bridgePort, {}]]);
-  #applying: Promise<unknown> = Promise.resolve();
+  /** By port. With the bridge family, only the bridge has rules. */
+  readonly #receivers = new Map<string, Receiver>([[bridgePort, {}]]);
+  /** What former rules have dropped, by counter. */
+  readonly #dropped = new Map<string, number>();
+  readonly #lock = new KeyedLock();
 
   private constructor(readonly hasBridgeFamily: boolean) {}
 
@@ -25,27 +36,31 @@ export class PacketFilter {
   }
 
   async onAttached(port: string, namespace: string): Promise<void> {
+    if (this.hasBridgeFamily) return;
     this.#receivers.set(port, { namespace });
-    if (this.#blocked.size + this.#lossPercent.size > 0) await this.#apply();
+    if (this.#blocked.length + this.#lossPercent.size > 0) await this.#apply();
   }
 
-  async onDetached(port: string): Promise<void> {
-    this.#receivers.delete(port);
-    await this.#applying;
+  onDetached(port: string): Promise<void> {
+    return this.#lock.run("", async () => {
+      this.#retire(this.#receivers.get(port) ?? {});
+      this.#receivers.delete(port);
+    });
   }
 
-  async setBlocked(from: string, to: string, isBlocked: boolean): Promise<void> {
-    if (isBlocked) {
-      this.#checkLocal([from, to]);
-      this.#blocked.set(`${from} ${to}`, [from, to]);
-    } else this.#blocked.delete(`${from} ${to}`);
+  async setBlocked(blocked: Drops["blocked"]): Promise<void> {
+    this.#checkLocal(blocked.flat());
+    this.#blocked = blocked;
     await this.#apply();
   }
 
-  /** Leaves what is blocked to or from the bridge itself. */
-  async unblockHosts(): Promise<void> {
-    for (const [key, pair] of this.#blocked) if (!pair.includes(bridgePort)) this.#blocked.delete(key);
-    await this.#apply();
+  /** The packets that have been dropped, by `blockedCounter` and `lossCounter`. */
+  countDropped(): Promise<ReadonlyMap<string, number>> {
+    return this.#lock.run("", async () => {
+      const totals = new Map(this.#dropped);
+      for (const receiver of this.#receivers.values()) addTo(totals, await this.#readCounters(receiver));
+      return totals;
+    });
   }
 
   async setLoss(lossPercent: Drops["lossPercent"]): Promise<void> {
@@ -60,18 +75,36 @@ export class PacketFilter {
   }
 
   #apply(): Promise<void> {
-    const applied = this.#applying.then(async () => {
-      const drops: Drops = { blocked: [...this.#blocked.values()], lossPercent: this.#lossPercent };
-      if (this.hasBridgeFamily) return void (await run("nft", ["-f", "-"], { input: formatBridgeRules(drops) }));
+    return this.#lock.run("", async () => {
+      const drops: Drops = { blocked: this.#blocked, lossPercent: this.#lossPercent };
       for (const [port, receiver] of this.#receivers) {
-        const rules = formatReceiverRules(port, drops, (sender) => this.#macs.get(sender) ?? "");
+        const rules = this.hasBridgeFamily
+          ? formatBridgeRules(drops)
+          : formatReceiverRules(port, drops, (one) => this.#macs.get(one) ?? "");
         if (rules === receiver.rules) continue;
-        const enter = receiver.namespace === undefined ? [] : [`--net=/run/netns/${receiver.namespace}`];
-        await run("nsenter", [...enter, "--", "nft", "-f", "-"], { input: rules });
+        await this.#readCounters(receiver);
+        await nft(receiver, rules);
+        this.#retire(receiver);
         receiver.rules = rules;
       }
     });
-    this.#applying = applied.catch(() => {}); // The caller gets the error.
-    return applied;
   }
+
+  async #readCounters(receiver: Receiver): Promise<NonNullable<Receiver["counters"]>> {
+    const table = this.hasBridgeFamily ? "bridge lenj" : "inet lenj-faults";
+    receiver.counters = receiver.rules?.includes("counter") ? parseCounters(await nft(receiver, `list table ${table}`)) : [];
+    return receiver.counters;
+  }
+
+  #retire(receiver: Receiver): void {
+    addTo(this.#dropped, receiver.counters ?? []);
+    receiver.counters = [];
+  }
+}
+
+const nft = ({ namespace }: Receiver, input: string): Promise<string> =>
+  run("nsenter", [...(namespace === undefined ? [] : [`--net=/run/netns/${namespace}`]), "--", "nft", "-f", "-"], { input });
+
+function addTo(totals: Map<string, number>, counters: NonNullable<Receiver["counters"]>): void {
+  for (const [name, packets] of counters) totals.set(name, (totals.get(name) ?? 0) + packets);
 }

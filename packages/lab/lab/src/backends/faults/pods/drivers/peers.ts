@@ -1,0 +1,86 @@
+// The addresses of a network fault's peers. They follow pods that are restarted or replaced.
+import { resources } from "@lenj/client";
+import { type Peer, parsePeer } from "@lenj/faults/effects/peer";
+import type { corev1 } from "@lenj/proto/k8s";
+import { successorsOf } from "../successors.js";
+import { addressesOf, callMsMax, type PodHost, RunningPod, readPod } from "./running-pod.js";
+
+const listEveryMs = 1_000;
+
+const uidOf = ({ metadata }: corev1.Pod): string => metadata?.uid ?? "";
+
+export class Peers {
+  /** The peers whose sandbox can be watched, by UID. */
+  readonly #local = new Map<string, RunningPod>();
+  #earlierUIDs: ReadonlySet<string> = new Set();
+  #pods: readonly corev1.Pod[];
+  #listedMs = performance.now();
+
+  private constructor(
+    readonly host: PodHost,
+    readonly ranges: readonly Peer[],
+    readonly named: readonly corev1.Pod[],
+  ) {
+    this.#pods = named;
+  }
+
+  /** `list` is comma-separated. Rejects if one of its pods has no address. */
+  static async find(host: PodHost, list: string): Promise<Peers> {
+    const items = list.split(",");
+    const named = await Promise.all(items.filter((item) => parsePeer(item) === undefined).map((item) => readPod(host, item)));
+    const peers = new Peers(
+      host,
+      items.flatMap((item) => parsePeer(item) ?? []),
+      named,
+    );
+    peers.#earlierUIDs = new Set((await peers.#list()).map(uidOf));
+    for (const pod of named) {
+      const name = `pod/${pod.metadata?.namespace}/${pod.metadata?.name}`;
+      await peers.#locate(pod).catch((cause: Error) => Promise.reject(new Error(`peer ${name}: ${cause.message}`, { cause })));
+      if (peers.#addressesOf(pod).length === 0) throw new Error(`${name} has no IP address yet`);
+    }
+    return peers;
+  }
+
+  get current(): Peer[] {
+    return [...this.ranges, ...this.#pods.flatMap((pod) => this.#addressesOf(pod)).flatMap((address) => parsePeer(address) ?? [])];
+  }
+
+  /** Cheap while every peer runs. Without the API server, the addresses stay as they are. */
+  async update(): Promise<void> {
+    const isComplete = this.#pods.length >= this.named.length && this.#pods.every((pod) => this.#addressesOf(pod).length > 0);
+    if (isComplete && performance.now() - this.#listedMs < listEveryMs) return;
+    this.#listedMs = performance.now();
+    const pods = successorsOf(this.named, this.#earlierUIDs, await this.#list());
+    // A new pod has no sandbox at first.
+    await Promise.allSettled(pods.map((pod) => this.#locate(pod)));
+    // A pod that was deleted by force may still be running.
+    const lingering = this.#pods.filter(
+      (old) => this.#local.get(uidOf(old))?.sandbox.isAlive && !pods.some((pod) => uidOf(pod) === uidOf(old)),
+    );
+    this.#pods = [...pods, ...lingering];
+  }
+
+  async #list(): Promise<corev1.Pod[]> {
+    const namespaces = new Set(this.named.map(({ metadata }) => metadata?.namespace ?? ""));
+    const list = async (namespace: string): Promise<corev1.Pod[]> =>
+      (await this.host.client.list<corev1.Pod>(resources.pods, { namespace, signal: AbortSignal.timeout(callMsMax) })).items;
+    return (await Promise.all([...namespaces].map(list))).flat();
+  }
+
+  /** The runtime knows a pod's addresses before the API does. After a node's restart, the API has the former ones for a while. */
+  #asksRuntime({ spec }: corev1.Pod): boolean {
+    return spec?.hostNetwork !== true && this.host.initPidOf(spec?.nodeName ?? "") !== undefined;
+  }
+
+  async #locate(pod: corev1.Pod): Promise<void> {
+    if (this.#asksRuntime(pod) && !this.#local.get(uidOf(pod))?.sandbox.isAlive)
+      this.#local.set(uidOf(pod), await RunningPod.find(this.host, pod));
+  }
+
+  #addressesOf(pod: corev1.Pod): readonly string[] {
+    if (!this.#asksRuntime(pod)) return addressesOf(pod);
+    const running = this.#local.get(uidOf(pod));
+    return running?.sandbox.isAlive ? running.addresses : [];
+  }
+}
