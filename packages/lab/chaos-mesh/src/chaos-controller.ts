@@ -4,6 +4,7 @@
 // C1. The lab clears the faults when this process dies. The next process injects them again, into the pods that the status names.
 // C2. Nothing is injected before the finalizer and the selection are stored. Recovery does not wait for the API server.
 // C3. A record has all of its faults or none.
+// C4. A record is Injected only while the lab has its faults. One that has ended early stays so, until the resource is paused and resumed.
 
 import { semanticEqual } from "@lenj/apimachinery";
 import type { Random } from "@lenj/base";
@@ -24,6 +25,7 @@ import {
   stageOf,
   stages,
   statusOf,
+  withEarlyEnd,
   withOutcome,
 } from "./core/status.js";
 import { resolveTarget, selectTargets } from "./resolve.js";
@@ -33,6 +35,16 @@ export interface FaultInjector {
   inject(fault: Fault, options: { readonly durationMs?: number; readonly dryRun?: boolean }): Promise<{ readonly id?: string }>;
   /** Accepts the IDs of faults that have already ended. */
   clear(ids: readonly string[]): Promise<void>;
+  /** Includes those that have ended. */
+  observe(ids: readonly string[]): Promise<readonly ObservedFault[]>;
+}
+
+interface ObservedFault {
+  readonly id: string;
+  readonly hits?: number;
+  readonly endedAtMs?: number;
+  readonly endReason?: string;
+  readonly endMessage?: string;
 }
 
 export interface ChaosPorts extends ControllerPorts {
@@ -42,6 +54,7 @@ export interface ChaosPorts extends ControllerPorts {
 
 /** After a failed selection, injection or recovery. */
 const retryMs = 3_000;
+const observeEveryMs = 2_000;
 
 export function createChaosController(kind: ChaosKind, informer: Informer<ChaosObject>, ports: ChaosPorts): ReconcileLoop {
   const runs = new Map<string, ChaosRun>();
@@ -76,6 +89,9 @@ class ChaosRun {
   /** Undefined for an invalid resource that bypassed the webhook. */
   readonly #chaos: Chaos | undefined;
   readonly #faultIDs = new Map<number, string[]>();
+  /** The positions of records. */
+  readonly #endedEarly = new Set<number>();
+  #observedMs = 0;
   #object: ChaosObject;
   #records: readonly ChaosRecord[];
   #stage: Stage | undefined;
@@ -107,12 +123,36 @@ class ChaosRun {
     const stage = stageOf(object, chaos, clock.wallMs());
     if (stage !== this.#stage) this.#event("Normal", stage, stages[stage]);
     this.#stage = stage;
+    // Each status write causes another reconcile.
+    if (stage !== "Started" || clock.monotonicMs() - this.#observedMs >= observeEveryMs / 2) await this.#observe();
     if (stage === "Started") await this.#start(chaos, signal);
-    else await this.#forEachRecord("Recover", (_, position) => this.#clear(position));
+    else {
+      this.#endedEarly.clear();
+      await this.#forEachRecord("Recover", (_, position) => this.#clear(position));
+    }
     await this.#writeStatus(stage, signal);
     if (stage === "Deleted" && !this.#hasFailed) await this.#setFinalizer(false, signal);
     const endMs = stage === "Started" || stage === "Paused" ? remainingMs(object, chaos, clock.wallMs()) : Number.POSITIVE_INFINITY;
-    return this.#hasFailed ? Math.min(retryMs, endMs) : endMs;
+    if (this.#hasFailed) return Math.min(retryMs, endMs);
+    return [...this.#faultIDs.values()].flat().length > 0 ? Math.min(observeEveryMs, endMs) : endMs;
+  }
+
+  /** C4 */
+  async #observe(): Promise<void> {
+    this.#observedMs = this.ports.clock.monotonicMs();
+    const observed = await this.ports.injector.observe([...this.#faultIDs.values()].flat());
+    const update = async (record: ChaosRecord, position: number): Promise<ChaosRecord> => {
+      const own = observed.filter(({ id }) => this.#faultIDs.get(position)?.includes(id));
+      const counts = own.flatMap(({ hits }) => hits ?? []);
+      const counted = { ...record, ...(counts.length > 0 && { hits: counts.reduce((sum, hits) => sum + hits) }) };
+      const { endedAtMs, endMessage = "" } = own.find(({ endReason = "Completed" }) => endReason !== "Completed") ?? {};
+      if (endedAtMs === undefined) return counted;
+      await this.#clear(position);
+      this.#endedEarly.add(position);
+      this.#event("Warning", "Interrupted", `The chaos for ${record.id} ended early: ${endMessage}`);
+      return withEarlyEnd(counted, endMessage, endedAtMs);
+    };
+    this.#records = await Promise.all(this.#records.map(update));
   }
 
   close(): Promise<void> {
@@ -155,7 +195,7 @@ class ChaosRun {
   async #forEachRecord(operation: Operation, execute: (record: ChaosRecord, position: number) => Promise<void>): Promise<void> {
     const done = operation === "Apply" ? "Applied" : "Recovered";
     const advance = async (record: ChaosRecord, position: number): Promise<ChaosRecord> => {
-      if ((record.phase === "Injected") === (operation === "Apply")) return record;
+      if ((record.phase === "Injected") === (operation === "Apply") || this.#endedEarly.has(position)) return record;
       const failure = await execute(record, position).then(
         () => void this.#event("Normal", done, `${done} chaos for ${record.id}`),
         (error: unknown) => this.#fail(`${operation.toLowerCase()} chaos for ${record.id}`, error),

@@ -63,6 +63,7 @@ describe("selection", () => {
   });
 });
 
+const everywhere = "0.0.0.0/0,::/0";
 const webs = { mode: "all", selector: { labelSelectors: { app: "web" } } };
 
 it.each<[string, object, object[]]>([
@@ -78,20 +79,30 @@ it.each<[string, object, object[]]>([
     "NetworkChaos",
     { action: "netem", delay: { latency: "1s", jitter: "0ms" }, corrupt: { corrupt: "0.5", correlation: "20" } },
     [
-      { type: "delay", delayMs: 1_000, direction: "out" },
-      { type: "loss", lossPercent: 0, corruptPercent: 0.5, correlationPercent: 20, direction: "out" },
+      { type: "delay", delayMs: 1_000, direction: "out", from: everywhere },
+      { type: "loss", lossPercent: 0, corruptPercent: 0.5, correlationPercent: 20, direction: "out", from: everywhere },
     ],
   ],
   [
     "NetworkChaos",
     { action: "bandwidth", bandwidth: { rate: "2mbps", limit: 9_000, buffer: 3_000 } },
-    [{ type: "bandwidth", rateBits: 16e6, queueBytes: 9_000, burstBytes: 3_000, direction: "out" }],
+    [{ type: "bandwidth", rateBits: 16e6, queueBytes: 9_000, burstBytes: 3_000, direction: "out", from: everywhere }],
   ],
   ["StressChaos", { stressors: { memory: { size: "25%" } } }, [{ type: "stress", memoryBytes: 2 ** 30, container: "main" }]],
   [
     "StressChaos",
     { stressors: { cpu: { workers: 2, load: 30 }, memory: { workers: 4, size: "64MB" } } },
     [{ type: "stress", cpus: 2, loadPercent: 30, memoryBytes: 64e6, container: "main" }],
+  ],
+  [
+    "StressChaos",
+    { stressors: { cpu: { workers: 1, load: 100, options: ["--cpu 2", "--timeout 600", "--hdd 1"] } } },
+    [{ type: "stress", cpus: 2, loadPercent: 100, diskWriters: 1, container: "main" }],
+  ],
+  [
+    "StressChaos",
+    { stressors: { memory: { workers: 1, size: "10GB", oomScoreAdj: -1000 } } },
+    [{ type: "stress", memoryBytes: 1e10, oomScoreAdj: "-1000", container: "main" }],
   ],
   [
     "IOChaos",

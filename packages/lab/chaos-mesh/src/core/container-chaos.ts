@@ -28,9 +28,25 @@ const size = parsed("a size such as 256MB, 1GiB or 25%", (given): { bytes?: numb
 
 const options = unsupported("Lenj does not run stress-ng; use workers, load and size");
 const workers = integer(1, 8_192);
+
+const stressOptions = { cpu: /^(--cpu|-c)$/, load: /^(--cpu-load|-l)$/, hdd: /^(--hdd|-d)$/, timeout: /^(--timeout|-t)$/ };
+
+/** As in stress-ng, the last value of an option counts. The timeout is in seconds. */
+const cpuOptions = refine(listOf(text), (given, refuse) => {
+  const values: Partial<Record<keyof typeof stressOptions, number>> = {};
+  for (const [, flag = "", value = ""] of given.join(" ").matchAll(/([^\s=]+)(?:[\s=]+([^-\s]\S*))?/g)) {
+    const name = (Object.keys(stressOptions) as (keyof typeof stressOptions)[]).find((one) => stressOptions[one].test(flag));
+    const [, count, unit = ""] = (name === "timeout" ? /^([1-9]\d*)([smh]?)$/ : /^([1-9]\d*)$/).exec(value) ?? [];
+    if (name === undefined) refuse(`is not supported with ${flag}: Lenj knows --cpu, --cpu-load, --hdd and --timeout`);
+    else if (count === undefined) refuse(`needs a number above 0 after ${flag}`);
+    else values[name] = Number(count) * ({ m: 60, h: 3_600 }[unit] ?? 1);
+  }
+  return values;
+});
+
 const stressors = {
-  cpu: object({ workers }, { load: integer(0, 100), options }),
-  memory: object({ size }, { workers, options, oomScoreAdj: unsupported("the OOM score of the stress process is fixed") }),
+  cpu: object({ workers }, { load: integer(0, 100), options: cpuOptions }),
+  memory: object({ size }, { workers, options, oomScoreAdj: integer(-1_000, 1_000) }),
 };
 
 export const stressChaos = refine(
@@ -38,8 +54,14 @@ export const stressChaos = refine(
   (spec, refuse): Experiment => {
     const { cpu, memory } = spec.stressors;
     if (cpu === undefined && memory === undefined) refuse("needs cpu or memory", "stressors");
+    const { cpu: cpus = cpu?.workers, load: loadPercent = cpu?.load, hdd: diskWriters, timeout } = cpu?.options ?? {};
+    const durationMs = timeout === undefined ? spec.duration : Math.min(timeout * 1_000, spec.duration ?? Number.POSITIVE_INFINITY);
+    if (memory !== undefined && durationMs !== spec.duration)
+      refuse("is not supported with a --timeout that ends the CPU stress before the memory stress", "stressors", "cpu", "options");
+    const oomScoreAdj = memory?.oomScoreAdj ? String(memory.oomScoreAdj) : undefined;
     return {
-      ...experimentOf(spec, [{ type: "stress", cpus: cpu?.workers, loadPercent: cpu?.load, memoryBytes: memory?.size.bytes }], refuse),
+      ...experimentOf(spec, [{ type: "stress", cpus, loadPercent, diskWriters, memoryBytes: memory?.size.bytes, oomScoreAdj }], refuse),
+      durationMs,
       memoryPercent: memory?.size.percent,
       containerNames: spec.containerNames ?? [],
     };

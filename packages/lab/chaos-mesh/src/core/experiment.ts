@@ -13,7 +13,7 @@ export interface Experiment {
   readonly selection: Selection;
   /** Present if the faults go into containers. Empty means the first container. */
   readonly containerNames?: readonly string[];
-  /** The other side of network faults. With neither, they affect all traffic. */
+  /** The other side of network faults. */
   readonly peers?: Selection | undefined;
   readonly addresses?: readonly string[];
   readonly faults: readonly FaultTemplate[];

@@ -79,6 +79,9 @@ export const networkChaos = refine(
     if (action === "netem" && faults.length === 0) refuse(`needs one of ${emulationNames.join(", ")} for the action netem`);
     const direction = ({ to: "out", from: "in", both: "both" } as const)[spec.direction ?? "to"];
     const directed = faults.map((fault) => ({ ...fault, direction }));
-    return { ...experimentOf(spec, directed, refuse), peers: spec.target, addresses: spec.externalTargets ?? [] };
+    // Upstream's rules are in the pod, so without a target they also affect the kubelet's probes.
+    const { target: peers, externalTargets = [] } = spec;
+    const addresses = peers === undefined && externalTargets.length === 0 ? ["0.0.0.0/0", "::/0"] : externalTargets;
+    return { ...experimentOf(spec, directed, refuse), peers, addresses };
   },
 );

@@ -13,6 +13,8 @@ export interface ChaosRecord extends Target {
   readonly phase: "Injected" | "Not Injected";
   readonly injectedCount: number;
   readonly recoveredCount: number;
+  /** Lenj's addition: the packets, requests, lookups or calls that its latest injection has affected. */
+  readonly hits?: number;
   readonly events?: readonly { type: "Succeeded" | "Failed"; operation: Operation; message?: string; timestamp: string }[];
 }
 
@@ -66,6 +68,15 @@ export function withOutcome(record: ChaosRecord, operation: Operation, failure: 
     ? { ...record, events, phase: "Injected", injectedCount: record.injectedCount + 1 }
     : { ...record, events, phase: "Not Injected", recoveredCount: record.recoveredCount + 1 };
 }
+
+/** The lab has ended the record's faults, although they were meant to last. */
+export const withEarlyEnd = (record: ChaosRecord, reason: string, endedAtMs: number): ChaosRecord => {
+  const recovered = withOutcome(record, "Recover", undefined, endedAtMs);
+  return {
+    ...recovered,
+    events: recovered.events?.map((event, at, all) => (at === all.length - 1 ? { ...event, message: reason } : event)) ?? [],
+  };
+};
 
 export function statusOf(object: ChaosObject, stage: Stage, records: readonly ChaosRecord[]): ChaosStatus {
   const isSelected = records.length > 0;

@@ -68,7 +68,7 @@ export const httpChaos = refine(
       delay: durationOrZero,
       replace: object({}, { path: urlPath, method, code, body: base64Text, headers, queries: refine(entries, formatQuery) }),
       patch: object({}, { body: mergePatch, headers: refine(pairs, formatHeaders), queries: refine(pairs, formatQuery) }),
-      tls: unsupported("Lenj changes only plain HTTP/1"),
+      tls: unsupported("Lenj changes only cleartext HTTP"),
     },
   ),
   (spec, refuse): Experiment => {
