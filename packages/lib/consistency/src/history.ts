@@ -40,17 +40,23 @@ const outcomes = new Map<unknown, Operation["outcome"]>([
 
 type Line = Partial<Record<"type" | "process" | "key" | "f" | "value" | "error", unknown>>;
 
-/** Lines without a JSON object are a client's log, and are skipped. */
 export function parseHistory(lines: readonly string[], model: Model): History {
+  return createHistoryReader(model)(lines);
+}
+
+/** For a history that grows: each call reads only the new lines. Lines without a JSON object are a client's log, and are skipped. */
+export function createHistoryReader(model: Model): (lines: readonly string[]) => History {
   const operations: Operation[] = [];
   const open = new Map<string, Operation>();
+  let count = 0;
+  let problem: string | undefined;
   const onLine = (line: Line, number: number): void => {
     const process = nameOf(line.process ?? 0);
     const started = open.get(process);
     if (line.type === "invoke") {
       if (started !== undefined)
         throw new Error(`process ${process} has not completed line ${started.invoked}. Give each concurrent operation its own "process".`);
-      const operation: Operation = { process, ...readCall(line, model), outcome: "unknown", invoked: number, completed: lines.length + 1 };
+      const operation: Operation = { process, ...readCall(line, model), outcome: "unknown", invoked: number, completed: 0 };
       operations.push(operation);
       open.set(process, operation);
       return;
@@ -64,15 +70,18 @@ export function parseHistory(lines: readonly string[], model: Model): History {
     Object.assign(started, { outcome, value, completed: number }, Boolean(line.error) && { error: nameOf(line.error) });
     open.delete(process);
   };
-  for (const [index, text] of lines.entries()) {
-    if (!/^\s*\{|"type"\s*:/.test(text)) continue;
-    try {
-      onLine(JSON.parse(quoteLongIntegers(text.trim())) as Line, index + 1);
-    } catch (error) {
-      return { operations, problem: `line ${index + 1}: ${(error as Error).message}` };
+  return (lines) => {
+    while (problem === undefined && count < lines.length) {
+      const text = lines[count++] ?? "";
+      try {
+        if (/^\s*\{|"type"\s*:/.test(text)) onLine(JSON.parse(quoteLongIntegers(text.trim())) as Line, count);
+      } catch (error) {
+        problem = `line ${count}: ${(error as Error).message}`;
+      }
     }
-  }
-  return { operations };
+    for (const operation of open.values()) Object.assign(operation, { completed: lines.length + 1 });
+    return { operations, ...(problem !== undefined && { problem }) };
+  };
 }
 
 /** JSON.parse would round different 64-bit values to the same number. */

@@ -8,7 +8,16 @@ import type { SearchLimits } from "./register/search.js";
 import { checkSet } from "./set.js";
 
 export type { Anomaly, AnomalyKind } from "./finding.js";
-export { formatOperation, formatValue, type History, type Model, models, type Operation, parseHistory } from "./history.js";
+export {
+  createHistoryReader,
+  formatOperation,
+  formatValue,
+  type History,
+  type Model,
+  models,
+  type Operation,
+  parseHistory,
+} from "./history.js";
 export type { SearchLimits };
 export { checkRegister };
 

@@ -25,7 +25,7 @@ describe("an experiment on the in-process backend", () => {
   it("passes the example for every backend, says what it did not check, and leaves no file", async () => {
     const { code, stdout, stderr } = await run(`${examples}/experiments/control-plane.yaml`);
     expect(stderr).toBe("");
-    expect(stdout).toMatch(/faults injected: 4\nwrites: [1-9].*the lab and 1 workload\nnot checked: containers.*PASSED/s);
+    expect(stdout).toMatch(/faults injected: 4\n( {2}.*\n){4}writes: [1-9].*the lab and 1 workload\nnot checked: containers.*PASSED/s);
     expect(code).toBe(0);
     expect(readdirSync(cwd)).toEqual([]);
   }, 120_000);

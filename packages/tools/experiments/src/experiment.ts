@@ -76,6 +76,9 @@ export interface ClientLoad extends Command {
   readonly forward: Readonly<Record<string, string>>;
 }
 
+export const allowances = ["no-hits", "early-end"] as const;
+export type Allowance = (typeof allowances)[number];
+
 /** One entry of `faults` or `random.choose`. */
 export interface FaultEntry {
   /** The key that names the fault in the file. */
@@ -88,6 +91,8 @@ export interface FaultEntry {
   readonly forMs?: number;
   /** Cleared as soon as this check passes, which must happen within `forMs`. */
   readonly until?: Check;
+  /** What is expected of it, and so does not make the run inconclusive. */
+  readonly allow?: readonly Allowance[];
   /** Selected at injection. They replace `target` and `from`. */
   readonly pods?: PodSelection;
   readonly peers?: PodSelection;

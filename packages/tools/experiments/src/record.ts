@@ -1,6 +1,8 @@
 // What was seen during an experiment. Times are milliseconds since the load began.
 
 import type { Model } from "@lenj/consistency";
+import type { Fault } from "@lenj/faults";
+import type { Allowance } from "./experiment.js";
 import type { FieldPath } from "./file/file-problems.js";
 
 /** One request to a Service, result of a probe, or operation of a client. */
@@ -31,9 +33,26 @@ export interface Span {
   readonly name: string;
   readonly fromMs: number;
   readonly untilMs: number;
+  /** Of a fault: its effect, its hits, and why it ended early. */
+  readonly detail?: string;
+}
+
+/** What the lab reported about the faults of one type that an entry of the file injected together. */
+export interface ObservedFault {
+  /** The first of them. */
+  readonly fault: Fault;
+  /** Absent if the type has none, or the lab does not count them. */
+  readonly hits?: number;
 }
 
 export interface FaultRecord extends Span {
+  /** Absent in the runs of earlier releases. */
+  readonly observed?: readonly ObservedFault[];
+  /** Why it did not last as planned. */
+  readonly earlyEnd?: string;
+  /** Why the load cannot have passed through it. */
+  readonly bypass?: string;
+  readonly allow?: readonly Allowance[];
   /** Its entry in the file, its planned time and its seed, with which it can be repeated. */
   readonly path: FieldPath;
   readonly key: string;
@@ -134,6 +153,10 @@ export interface ExperimentRecord {
   readonly workloadsChecked: number;
   /** Workloads that were unhealthy before the run. */
   readonly workloadsSkipped: readonly string[];
+  /** Those of them that belong to the experiment. */
+  readonly workloadsNeverReady?: readonly string[];
+  /** The run was cut short, so its figures prove nothing. */
+  readonly isInterrupted?: boolean;
   /** What the backend cannot check. */
   readonly limits?: readonly string[];
   readonly timeline: readonly TimelineEntry[];

@@ -1,9 +1,9 @@
 // `lenj experiment run`: an experiment from its file to its verdict.
-import { SystemRandom } from "@lenj/base";
+import { messageOf, SystemRandom } from "@lenj/base";
 import { type Environment, openLabEnvironment, startInProcessEnvironment } from "@lenj/experiments/drivers/environment";
 import { type LoadedExperiment, loadExperiment } from "@lenj/experiments/drivers/experiment-file";
 import { createHostPorts } from "@lenj/experiments/drivers/host-ports";
-import { checkReportFile } from "@lenj/experiments/drivers/report-files";
+import { checkReportFile, writeErrorReport } from "@lenj/experiments/drivers/report-files";
 import { checkRunFile, judgeRun, keepRun, type SavedRun, writeRun } from "@lenj/experiments/drivers/saved-run";
 import { formatEntry } from "@lenj/experiments/report/report";
 import { checkLab, runExperiment } from "@lenj/experiments/run/run-experiment";
@@ -28,11 +28,27 @@ const interruptions = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /** Resolves with the exit code for the verdict. */
 export async function runExperimentFile(name: string, options: ExperimentOptions): Promise<number> {
-  const { report = [], save, state } = options;
+  const { report = [], save } = options;
   for (const file of report) checkReportFile(file);
-  if (save !== undefined) checkRunFile(save);
-  const loaded = loadExperiment(name);
-  const run = await interruptibly((signal) => recordRun(loaded, options, signal, say));
+  const startedAt = new Date().toISOString();
+  let loaded: LoadedExperiment | undefined;
+  let interrupted: SavedRun | undefined;
+  let run: SavedRun;
+  try {
+    if (save !== undefined) checkRunFile(save);
+    const file = loadExperiment(name);
+    loaded = file;
+    run = await interruptibly((signal) => recordRun(file, options, signal, say, (partial) => (interrupted = partial)));
+  } catch (error) {
+    const problem = { name: loaded?.experiment.name ?? name, startedAt, message: messageOf(error) };
+    if (interrupted !== undefined) saveAndReport(interrupted, options);
+    else for (const file of report) writeErrorReport(file, problem);
+    throw error;
+  }
+  return saveAndReport(run, options);
+}
+
+function saveAndReport(run: SavedRun, { report = [], save, state }: ExperimentOptions): number {
   let failure: unknown;
   try {
     if (save !== undefined) writeRun(save, run);
@@ -65,6 +81,7 @@ export async function recordRun(
   options: ExperimentOptions,
   signal: AbortSignal,
   onLine: (text: string) => void,
+  onInterrupted?: (run: SavedRun) => void,
 ): Promise<SavedRun> {
   const { file, experiment, directory } = loaded;
   const seed = options.seed ?? experiment.seed ?? new SystemRandom().below(2 ** 31);
@@ -74,6 +91,7 @@ export async function recordRun(
     await checkLab(file, experiment, ports, signal);
     onLine(`${experiment.name}: ${experiment.durationMs / 1_000} s, seed ${seed}`);
     const onWait = (text: string): void => onLine(`Waiting: ${text}`);
+    const runOf = (record: SavedRun["record"]): SavedRun => ({ ...loaded, record, isInProcess: options.backend === "in-process" });
     const record = await runExperiment({
       experiment,
       ports,
@@ -81,8 +99,9 @@ export async function recordRun(
       onEntry: (entry) => onLine(formatEntry(entry)),
       onWait,
       signal,
+      ...(onInterrupted && { onInterrupted: (partial: SavedRun["record"]) => onInterrupted(runOf(partial)) }),
     });
-    return { ...loaded, record, isInProcess: options.backend === "in-process" };
+    return runOf(record);
   } finally {
     await environment.close();
   }

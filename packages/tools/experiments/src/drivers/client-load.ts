@@ -1,11 +1,11 @@
 // Runs a client of the user's data store, and records its output. Closing its standard input tells it to read once more and exit.
 import { createInterface } from "node:readline";
 import { SystemClock } from "@lenj/base";
-import { parseHistory } from "@lenj/consistency";
+import { createHistoryReader, type Operation } from "@lenj/consistency";
 import type { ClientLoad } from "../experiment.js";
-import { historyBytesMax } from "../judge/clients.js";
+import { historyBytesMax, kindsOf } from "../judge/clients.js";
 import type { ClientRecord } from "../record.js";
-import type { RunningClient } from "../run/ports.js";
+import type { ClientCalls, RunningClient } from "../run/ports.js";
 import { startMsMax } from "../run/recovery.js";
 import { PermanentError, retry, withTimeout } from "../run/waiting.js";
 import type { ClusterNetwork } from "./cluster-network.js";
@@ -19,7 +19,7 @@ export class HistoryClient implements RunningClient {
   readonly #lines: string[] = [];
   /** These times are of `performance.now()`, because a client starts before the run. */
   readonly #timesMs: number[] = [];
-  #succeededMs = 0;
+  readonly #read: ReturnType<typeof createHistoryReader>;
   /** Why the history does not cover the whole run. */
   #failure: string | undefined;
   #isFinishing = false;
@@ -28,6 +28,7 @@ export class HistoryClient implements RunningClient {
     readonly load: ClientLoad,
     readonly started: Started,
   ) {
+    this.#read = createHistoryReader(load.model);
     const { stdout } = started.child;
     let bytes = 0;
     stdout.on("data", (chunk: Buffer) => {
@@ -39,7 +40,6 @@ export class HistoryClient implements RunningClient {
     createInterface({ input: stdout, crlfDelay: Number.POSITIVE_INFINITY }).on("line", (line) => {
       this.#lines.push(line);
       this.#timesMs.push(performance.now());
-      if (/"type"\s*:\s*"ok"/.test(line)) this.#succeededMs = performance.now();
     });
     void started.ended.then((failure) => {
       if (failure !== undefined) this.#failure ??= `failed: ${failure}`;
@@ -54,10 +54,10 @@ export class HistoryClient implements RunningClient {
     for (const [name, address] of Object.entries(load.forward)) variables[name] = await network.forward(address, load.namespace);
     const client = new HistoryClient(load, await commands.start(load, variables, signal));
     await retry(clock, startMsMax, signal, async () => {
-      const { problem } = parseHistory(client.#lines, load.model);
+      const { operations, problem } = client.#read(client.#lines);
       if (problem !== undefined) throw new PermanentError(`The output of client ${load.name} is invalid in ${problem}`);
       if (client.#failure !== undefined) throw new PermanentError(`Client ${load.name} ${client.#failure}`);
-      if (client.#succeededMs === 0)
+      if (!operations.some(({ outcome }) => outcome === "ok"))
         throw new Error(`Client ${load.name} completed no operation before any fault. Its last line: ${client.#lines.at(-1) ?? "none"}`);
     });
     return client;
@@ -67,9 +67,19 @@ export class HistoryClient implements RunningClient {
     return this.started.log();
   }
 
-  /** A client that has failed says nothing about the data store. */
-  isStalled(sinceMs: number): boolean {
-    return this.#failure === undefined && this.#succeededMs < sinceMs;
+  observe(startMs: number): ClientCalls[] {
+    const { operations, problem } = this.#read(this.#lines);
+    if ((this.#failure ?? problem) !== undefined) return [];
+    const timesMs = this.#timesMs.map((atMs) => atMs - startMs);
+    const isOpen = ({ completed }: Operation): boolean => completed > timesMs.length;
+    const completed = kindsOf(
+      { timesMs },
+      operations.filter((operation) => !isOpen(operation)),
+    );
+    return completed.map((kind) => ({
+      ...kind,
+      openSinceMs: timesMs[(operations.find((one) => one.f === kind.name && isOpen(one))?.invoked ?? 0) - 1],
+    }));
   }
 
   async finish(startMs: number, signal: AbortSignal): Promise<{ record: ClientRecord; failures: string[] }> {

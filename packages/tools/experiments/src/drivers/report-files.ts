@@ -3,6 +3,7 @@
 import { accessSync, constants, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, extname } from "node:path";
 import { lenjPath } from "@lenj/base/installation";
+import type { SetupError } from "../report/error-report.js";
 import type { PageAssets } from "../report/page.js";
 import type { Outcome } from "../report/report.js";
 import { type ReportForm, reportForms } from "../report/report-forms.js";
@@ -33,6 +34,10 @@ export function chooseReportForm<Form extends Pick<ReportForm, "isReport">>(file
 /** Checks the file again: it may have appeared during the run. */
 export function writeReportFile(file: string, outcome: Outcome): void {
   writeFileSync(file, checkReportFile(file).format(outcome, readPageAssets));
+}
+
+export function writeErrorReport(file: string, error: SetupError): void {
+  writeFileSync(file, checkReportFile(file).formatError(error, readPageStyle()));
 }
 
 const read = (name: string): string => readFileSync(lenjPath(`dist/report/${name}`), "utf8");

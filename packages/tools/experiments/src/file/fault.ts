@@ -22,7 +22,7 @@ import {
   withDuration,
 } from "@lenj/faults";
 import { defined, readParameter } from "@lenj/lab";
-import type { FaultEntry } from "../experiment.js";
+import { allowances, type FaultEntry } from "../experiment.js";
 import { chaosField, readChaosEntry } from "./chaos.js";
 import { check } from "./check.js";
 import { selection } from "./common-fields.js";
@@ -44,6 +44,7 @@ import {
   readFields,
   type Shape,
   signedDuration,
+  someOf,
   text,
   ValueType,
 } from "./format/index.js";
@@ -119,6 +120,9 @@ const fields = {
     check,
     "Ends the fault as soon as this check passes. The run is INCONCLUSIVE if that does not happen within `for`, which is required.",
   ),
+  allow: someOf(allowances).optional(
+    "What is expected, and so does not make the run INCONCLUSIVE: that the fault hits nothing, or that something else ends it early.",
+  ),
 };
 
 export interface FaultContext {
@@ -139,10 +143,10 @@ export const fault: Shape<FaultEntry, FaultContext> = {
 
 function readFault(reader: FieldReader, { namespace, file }: FaultContext): FaultEntry {
   const problemsBefore = reader.problems.length;
-  const { for: forMs, until: readUntil } = readFields(reader, fields);
+  const { for: forMs, until: readUntil, allow } = readFields(reader, fields);
   const until = readUntil(namespace);
   if (reader.has("until") && !reader.has("for")) reader.report(["until"], "needs `for`, the longest time to wait for it");
-  if (reader.has("chaos")) return { ...readChaosEntry(reader, namespace, file), ...defined({ forMs, until }) };
+  if (reader.has("chaos")) return { ...readChaosEntry(reader, namespace, file), ...defined({ forMs, until, allow }) };
   reader.allow([...currentKeys, "chaos"], allKeys);
   const present = allSpellings.filter(({ name }) => reader.has(name));
   // Beside `slow`, the key `delay` is a parameter.
@@ -160,7 +164,7 @@ function readFault(reader: FieldReader, { namespace, file }: FaultContext): Faul
   const scopes = spelling.types.flatMap(scopesOf);
   if (target !== "" && !scopes.includes(scopeOf(target)))
     reader.report([key], `must name ${[...new Set(scopes)].map((scope) => targetForms[scope]).join(", or ")}`);
-  const entry = defined({ key, target, faults: [], forMs, until, pods, peers });
+  const entry = defined({ key, target, faults: [], forMs, until, allow, pods, peers });
   const values = readParameters(reader, spelling);
   const { from } = values;
   if (typeof from === "string") values["from"] = from.replace(/[^, ]+/g, (peer) => qualifyTarget(peer, namespace));

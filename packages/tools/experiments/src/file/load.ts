@@ -25,8 +25,8 @@ import {
   oneOf,
   percent,
   shape,
+  someOf,
   text,
-  ValueType,
 } from "./format/index.js";
 
 export const listLengthMax = 100;
@@ -55,7 +55,9 @@ const bounds = shape(
     fields: {
       availability: percent.optional("The share of attempts that must succeed."),
       latency: mappingOf(latency, "A timeout counts with the time that it waited; other failures are left out."),
-      recovery: duration.optional("The longest time from a failed attempt to the next successful one."),
+      recovery: duration.optional(
+        "The longest outage: the time from a failed attempt to the next successful one, or for which attempts keep failing after a fault.",
+      ),
     },
   },
   (values, _, timeoutMs: number): Bounds =>
@@ -107,7 +109,7 @@ const client = shape(
       model: oneOf(models).required("What its history is checked against.", "set"),
       namespace,
       forward: forward.optional("Each variable gets a local address that leads there. Only on the host."),
-      expect: mappingOf(clientBounds, "Bounds on its operations."),
+      expect: mappingOf(clientBounds, "Bounds on its operations. `availability` and `recovery` also apply to each kind of operation."),
     },
   },
   ({ name, model, forward = {}, expect, namespace: given }, reader, context: LoadContext): ClientLoad => {
@@ -139,22 +141,13 @@ export const load = shape(
   }),
 );
 
-const somePhases = new ValueType(
-  { anyOf: [{ enum: phases }, { type: "array", items: { enum: phases } }] },
-  `one or a list of ${phases.join(", ")}`,
-  (value) => {
-    const found = phases.filter((phase) => [value].flat().includes(phase));
-    return found.length > 0 && found.length === [value].flat().length ? found : undefined;
-  },
-);
-
 export const probe = shape(
   {
     title: "Probe",
     includes: [check],
     fields: {
       name,
-      phases: somePhases.or(phases, "When it must pass."),
+      phases: someOf(phases).or(phases, "When it must pass."),
       every: duration.or("1s", "The interval during the run."),
       expect: mappingOf(bounds, "Without a bound on `availability` or `recovery`, every check during the run must pass."),
     },

@@ -61,7 +61,7 @@ const types = {
     {
       fields: {
         drain: matching("the name of a node", /^[a-z0-9][a-z0-9.-]*$/).required(
-          "Evicts the node's pods. It is uncordoned after the run, unless the command is killed with SIGKILL.",
+          "Evicts the node's pods. It is uncordoned after the run.",
           "",
         ),
       },

@@ -2,15 +2,20 @@
 import { groupBy, plural } from "@lenj/base";
 import { type Anomaly, checkConsistency, formatOperation, formatValue, type Model, type Operation, parseHistory } from "@lenj/consistency";
 import type { Bounds } from "../experiment.js";
-import type { ClientRecord, Series } from "../record.js";
+import type { ClientRecord, RequestRecord, Series } from "../record.js";
 import { abridge, contextCount, type Finding, type Findings, type OperationRow } from "./findings.js";
-import { judgeSeries, type RequestFigures } from "./series.js";
+import { isFailure, longestLingering, longestOf, longestStall } from "./outages.js";
+import { type Disturbances, judgeAvailability, judgeSeries, type RequestFigures } from "./series.js";
 
 export const historyBytesMax = 128 * 2 ** 20;
 const lostShownMax = 10;
 
+export type KindFigures = Pick<RequestFigures, "name" | "requests" | "failed" | "longestOutageMs">;
+
 export interface ClientFigures extends RequestFigures {
   readonly model: Model;
+  /** For each kind of operation, named as in the history. */
+  readonly kinds: readonly KindFigures[];
   readonly acknowledged: number;
   readonly unknown: number;
   readonly reads: number;
@@ -20,7 +25,13 @@ export interface ClientFigures extends RequestFigures {
   readonly lostWrites: readonly Pick<Operation, "key" | "value">[];
 }
 
-export function judgeClient(client: ClientRecord, bounds: Bounds, found: Findings, isTimeUp: () => boolean): ClientFigures {
+export function judgeClient(
+  client: ClientRecord,
+  bounds: Bounds,
+  found: Findings,
+  disturbances: Disturbances,
+  isTimeUp: () => boolean,
+): ClientFigures {
   const { name, model } = client;
   const history = parseHistory(client.lines, model);
   const { operations } = history;
@@ -38,7 +49,8 @@ export function judgeClient(client: ClientRecord, bounds: Bounds, found: Finding
   found.inconclusive.push(...abridge(inconclusive).map((text) => `client ${name}: ${text}`));
   if (isPartial) found.notChecked.push(`whether adds above 1 are atomic (client ${name})`);
   return {
-    ...judgeSeries(seriesOf(client, operations), "client", bounds, found),
+    ...judgeSeries(seriesOf(client, operations), "client", bounds, found, disturbances),
+    kinds: kindsOf(client, operations).flatMap((kind) => judgeKind(name, kind, bounds, found, disturbances)),
     model,
     acknowledged: writes.filter(({ outcome }) => outcome === "ok").length,
     unknown: writes.filter(({ outcome }) => outcome === "unknown").length,
@@ -46,6 +58,28 @@ export function judgeClient(client: ClientRecord, bounds: Bounds, found: Finding
     consistency,
     lostWrites: lostOf(anomalies).map(({ key, value }) => ({ key, value })),
   };
+}
+
+/** A store that serves reads and refuses writes is not available. */
+function judgeKind(
+  client: string,
+  { name, calls: all }: Series,
+  bounds: Bounds,
+  found: Findings,
+  { spans, firstMs }: Disturbances,
+): KindFigures[] {
+  const calls = all.filter(({ atMs }) => atMs >= 0);
+  if (calls.length === 0) return [];
+  const [whole, about] = [`client ${client}`, `${name} operations of client ${client}`];
+  const early = all.filter(({ atMs, tookMs }) => atMs + tookMs < firstMs);
+  const isJudged = early.length === 0 || !early.every(isFailure);
+  const outage = longestOf([longestStall(calls), longestLingering(calls, spans, firstMs)]);
+  judgeAvailability({ subject: `${whole} (${name})`, about, calls, outage, whole }, isJudged ? bounds : {}, found);
+  if (all.every(isFailure)) found.inconclusive.push(`no ${name} operation of ${whole} succeeded`);
+  else if (!isJudged) found.inconclusive.push(`all ${about} failed before the first fault, so their recovery was not judged`);
+  else if (calls.slice(-1).every((last) => isFailure(last) && spans.some(({ untilMs }) => last.atMs < untilMs)))
+    found.inconclusive.push(`the last ${name} operation of ${whole} failed, and it tried no other after the last fault`);
+  return [{ name, requests: calls.length, failed: calls.filter(isFailure).length, longestOutageMs: outage.tookMs }];
 }
 
 const lostOf = (anomalies: readonly Anomaly[]): Operation[] =>
@@ -87,11 +121,11 @@ function findingOf(anomalies: readonly Anomaly[], all: readonly Operation[], cli
   return { atMs: timeOf(operation.completed, client), text: `client ${client.name}: ${summarize(anomalies)}${detail}`, operations };
 }
 
-const timeOf = (line: number, { timesMs }: ClientRecord): number => timesMs[line - 1] ?? timesMs.at(-1) ?? 0;
+const timeOf = (line: number, { timesMs }: Pick<ClientRecord, "timesMs">): number => timesMs[line - 1] ?? timesMs.at(-1) ?? 0;
 
-/** The operations since the load began. A compare-and-swap that fails without an error is a response like any other. */
-export function seriesOf(client: ClientRecord, operations = parseHistory(client.lines, client.model).operations): Series {
-  const calls = operations.map(({ f, outcome, error, invoked, completed }) => {
+/** A compare-and-swap that fails without an error is a response like any other. */
+const callsOf = (client: Pick<ClientRecord, "timesMs">, operations: readonly Operation[]): RequestRecord[] =>
+  operations.map(({ f, outcome, error, invoked, completed }) => {
     const atMs = timeOf(invoked, client);
     const isServed = outcome === "ok" || (outcome === "fail" && f === "cas" && error === undefined);
     return {
@@ -100,5 +134,12 @@ export function seriesOf(client: ClientRecord, operations = parseHistory(client.
       ...(!isServed && { error: error ?? outcome, isTimeout: outcome === "unknown" }),
     };
   });
-  return { name: client.name, calls: calls.filter(({ atMs }) => atMs >= 0) };
+
+/** The operations since the load began. */
+function seriesOf(client: ClientRecord, operations: readonly Operation[]): Series {
+  return { name: client.name, calls: callsOf(client, operations).filter(({ atMs }) => atMs >= 0) };
 }
+
+/** One series for each kind of operation, including those before the load began. */
+export const kindsOf = (client: Pick<ClientRecord, "timesMs">, operations: readonly Operation[]): Series[] =>
+  [...groupBy(operations, ({ f }) => f)].map(([name, some]) => ({ name, calls: callsOf(client, some) }));

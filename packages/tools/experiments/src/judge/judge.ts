@@ -1,9 +1,11 @@
 // The verdict on an experiment: figures, what was broken, and what had happened just before. Pure.
 
+import { defined } from "@lenj/base";
 import type { Bounds, Expectations } from "../experiment.js";
-import type { CounterWrite, ExperimentRecord, History, TimelineEntry, WriteOutcome } from "../record.js";
+import type { CounterWrite, ExperimentRecord, FaultRecord, History, Span, TimelineEntry, WriteOutcome } from "../record.js";
 import { checkHistory } from "./check-history.js";
 import { type ClientFigures, judgeClient } from "./clients.js";
+import { judgeFaults } from "./faults.js";
 import { abridge, type Finding, Findings, type Measurement, seconds } from "./findings.js";
 import { judgeSeries, type RequestFigures } from "./series.js";
 
@@ -39,6 +41,8 @@ export interface Verdict {
   /** What the file did not ask for, and so the verdict does not cover. */
   readonly notChecked: readonly string[];
   readonly faultsInjected: number;
+  /** As the lab observed them. */
+  readonly faults: readonly (Span & Pick<FaultRecord, "earlyEnd"> & { readonly hits?: number })[];
   readonly workloadsChecked: number;
   readonly measurements: readonly Measurement[];
   readonly requests: readonly RequestFigures[];
@@ -50,16 +54,24 @@ export interface Verdict {
 }
 
 /** `isTimeUp` ends the search for a linearization. */
-export function judge(record: ExperimentRecord, expect: Expectations, isTimeUp: () => boolean = () => false): Verdict {
+export function judge(record: ExperimentRecord, given: Expectations, isTimeUp: () => boolean = () => false): Verdict {
   const found = new Findings();
+  const expect = record.isInterrupted ? withoutBounds(given) : given;
+  const disturbances = { spans: [...(record.faults ?? []), ...(record.steps ?? [])], firstMs: firstDisturbanceMs(record.timeline) };
+  if (record.isInterrupted)
+    found.inconclusive.push(`the run was interrupted at ${seconds(record.endedMs)}, so bounds and recovery were not judged`);
+  found.inconclusive.push(...abridge(record.workloadsNeverReady ?? []).map((name) => `${name} never became ready, so it was not tested`));
+  judgeFaults(record, found);
   found.inconclusive.push(...abridge([...record.faultsMissed, ...(record.deviations ?? [])], breachesShownMax));
   const unused = new Map(Object.entries(expect.named ?? {}));
   const boundsOf = (subject: string): Bounds => (unused.delete(subject) && expect.named?.[subject]) || {};
-  const requests = record.requests.map((series) => judgeSeries(series, "requests", expect, found));
-  const probes = (record.probes ?? []).map((series) => judgeSeries(series, "probe", boundsOf(`probe ${series.name}`), found));
-  const clients = (record.clients ?? []).map((client) => judgeClient(client, boundsOf(`client ${client.name}`), found, isTimeUp));
+  const requests = record.requests.map((series) => judgeSeries(series, "requests", expect, found, disturbances));
+  const probes = (record.probes ?? []).map((series) => judgeSeries(series, "probe", boundsOf(`probe ${series.name}`), found, disturbances));
+  const clients = (record.clients ?? []).map((client) =>
+    judgeClient(client, boundsOf(`client ${client.name}`), found, disturbances, isTimeUp),
+  );
   const writes = record.history && judgeWrites(record.history, expect, found);
-  const healedAfterMs = judgeRecovery(record, expect, found);
+  const healedAfterMs = record.isInterrupted ? undefined : judgeRecovery(record, expect, found);
   // Possible when a saved run is judged by another file.
   const absent = [
     ...[...unused].flatMap(([subject, bounds]) => (Object.keys(bounds).length > 0 || subject.startsWith("client ") ? [subject] : [])),
@@ -78,6 +90,16 @@ export function judge(record: ExperimentRecord, expect: Expectations, isTimeUp: 
     inconclusive,
     notChecked: [...notCheckedOf(record, expect), ...found.notChecked],
     faultsInjected: record.faultsInjected,
+    faults: (record.faults ?? []).map(({ name, fromMs, untilMs, observed, earlyEnd, detail }) => ({
+      name,
+      fromMs,
+      untilMs,
+      ...defined({
+        hits: observed?.every(({ hits }) => hits !== undefined) ? observed.reduce((sum, { hits = 0 }) => sum + hits, 0) : undefined,
+        earlyEnd,
+        detail,
+      }),
+    })),
     workloadsChecked: record.workloadsChecked,
     measurements: found.measurements,
     requests,
@@ -87,6 +109,21 @@ export function judge(record: ExperimentRecord, expect: Expectations, isTimeUp: 
     healedAfterMs,
   };
 }
+
+/** A run that was cut short can still show an inconsistency. */
+function withoutBounds({ healedWithinMs, named = {} }: Expectations): Expectations {
+  const kept = Object.entries(named).flatMap(([subject, { allowsStaleReads }]) =>
+    allowsStaleReads ? [[subject, { allowsStaleReads }]] : [],
+  );
+  return { healedWithinMs, named: Object.fromEntries(kept) };
+}
+
+/** Infinity if there was no fault or step. */
+export const firstDisturbanceMs = (timeline: readonly TimelineEntry[]): number =>
+  timeline.reduce(
+    (firstMs, { atMs, isFault, isStep }) => (isFault || isStep ? Math.min(firstMs, atMs) : firstMs),
+    Number.POSITIVE_INFINITY,
+  );
 
 function judgeWrites(history: History, { writeGapMsMax }: Expectations, found: Findings): WriteFigures {
   const { gapStartMs, ...figures } = writeFigures(history);
@@ -155,16 +192,13 @@ function blindSpotsOf({ calls, watches, final }: History): string[] {
   return Object.entries(seen).flatMap(([text, isSeen]) => (isSeen ? [] : [text]));
 }
 
-function notCheckedOf({ history, requests, workloadsSkipped, faults = [], limits = [] }: ExperimentRecord, expect: Expectations): string[] {
+function notCheckedOf({ history, requests, workloadsSkipped, limits = [] }: ExperimentRecord, expect: Expectations): string[] {
   return [
     ...(history === undefined ? ["API consistency (no load.writes)"] : []),
     ...(history !== undefined && expect.writeGapMsMax === undefined ? ["the gap between writes (no expect.writeGap)"] : []),
     ...(requests.length > 0 && !hasRequestBound(expect) ? ["the number of failed requests (no expect.failedRequests)"] : []),
     ...(workloadsSkipped.length > 0 ? [`recovery of ${abridge(workloadsSkipped).join(", ")} (unhealthy before the run)`] : []),
     ...limits,
-    ...(faults.some(({ key }) => key === "power-off" || key === "powerOff")
-      ? ["loss of unsynced writes (a power-off kills processes, but the host keeps what they wrote)"]
-      : []),
   ];
 }
 
@@ -191,11 +225,15 @@ function writeFigures({ calls, watches, stoppedMs }: History): WriteFigures & { 
   };
 }
 
-/** The fault that lies nearest before `atMs`, or the first between it and `untilMs`, and what followed until then: its last entries. */
+/**
+ * The fault or step that lies nearest before `atMs`, or the first between it and `untilMs`, and what followed until then: its last
+ * entries. A step is preceded by the last fault before it.
+ */
 export function causesOf(atMs: number, timeline: readonly TimelineEntry[], untilMs: number = atMs): TimelineEntry[] {
   const before = timeline.filter((entry) => entry.atMs <= untilMs);
   const within = before.findIndex((entry) => (entry.isFault || entry.isStep) && entry.atMs >= atMs);
   const fault = within < 0 ? before.findLastIndex(({ isFault, isStep }) => isFault || isStep) : within;
   const [first, ...rest] = fault < 0 ? [] : before.slice(fault);
-  return first === undefined ? [] : [first, ...rest.slice(-(causesMax - 1))];
+  const injection = first?.isFault === false ? before.slice(0, fault).findLast(({ isFault }) => isFault) : undefined;
+  return first === undefined ? [] : [...(injection === undefined ? [] : [injection]), first, ...rest.slice(-(causesMax - 1))];
 }

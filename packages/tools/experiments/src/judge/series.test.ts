@@ -1,6 +1,7 @@
 import type { Bounds } from "../experiment.js";
 import type { RequestRecord } from "../record.js";
 import { Findings } from "./findings.js";
+import { hasSettled, longestStall } from "./outages.js";
 import { isBeyondBounds, judgeSeries } from "./series.js";
 
 /** One call each second: "." succeeds, "x" fails at once, "t" times out. */
@@ -20,10 +21,38 @@ it.each<[string, Bounds, string[]]>([
   ["...x", { latencyMsMax: { p99: 10 } }, []],
 ])("judges series %#", (text, bounds, violated) => {
   const found = new Findings();
-  judgeSeries({ name: "p", calls: callsOf(text) }, "probe", bounds, found);
+  judgeSeries({ name: "p", calls: callsOf(text) }, "probe", bounds, found, { spans: [], firstMs: Number.POSITIVE_INFINITY });
   expect(found.violations.map(({ check }) => check)).toEqual(violated);
 });
 
 it("aborts only when the rest of the run cannot make up for the failures", () => {
   expect([20, 19].map((planned) => isBeyondBounds(callsOf("xx"), { availabilityPercentMin: 90 }, planned))).toEqual([false, true]);
+});
+
+it.each([
+  ["..xx..........", 2_000],
+  ["..xx.x.x.x.x.x.....", 9_000],
+  ["..xx.x.....x.....x.", 2_000],
+  // Its failures are not the fault's.
+  ["x.xx.x.x.x.x.x.....", 2_000],
+])("counts the failures that linger after a fault from 2 s to 4 s: %s", (text, outageMs) => {
+  const disturbances = { spans: [{ name: "f", fromMs: 2_000, untilMs: 4_000 }], firstMs: 2_000 };
+  expect(judgeSeries({ name: "p", calls: callsOf(text) }, "probe", {}, new Findings(), disturbances).longestOutageMs).toBe(outageMs);
+});
+
+it("counts a client's blocked calls as an outage, but not its own pauses", () => {
+  expect(longestStall(callsOf(".xxt.")).tookMs).toBe(2_900);
+  expect(longestStall([...callsOf(".x"), { atMs: 60_000, tookMs: 5 }]).tookMs).toBe(10);
+  expect(longestStall([{ atMs: 0, tookMs: 7_000 }])).toMatchObject({ tookMs: 7_000, error: "no response" });
+  expect(longestStall([{ atMs: 0, tookMs: 7_000 }, ...callsOf("........")]).tookMs).toBe(10);
+});
+
+it("takes successes for a recovery only when they cannot be chance", () => {
+  const oneOfThree = "..x".repeat(10);
+  expect(["xxxx.", "x..x..", oneOfThree + ".".repeat(10), oneOfThree + ".".repeat(30)].map((text) => hasSettled(callsOf(text)))).toEqual([
+    true,
+    true,
+    false,
+    true,
+  ]);
 });

@@ -1,7 +1,8 @@
 // Judges availability, latency and outages of a series of requests, probe results or operations. Pure.
 import { type Bounds, type Expectations, type Percentile, percentiles } from "../experiment.js";
-import type { RequestRecord, Series } from "../record.js";
-import { contextCount, type Findings, type OperationRow, seconds } from "./findings.js";
+import type { RequestRecord, Series, Span } from "../record.js";
+import { contextCount, type Finding, type Findings, type OperationRow, seconds } from "./findings.js";
+import { isFailure, longestLingering, longestOf, longestOutage } from "./outages.js";
 
 export interface RequestFigures {
   readonly name: string;
@@ -19,15 +20,46 @@ const wording = {
   probe: { subject: "probe", one: "check of probe", many: "checks of probe" },
   client: { subject: "client", one: "operation of client", many: "operations of client" },
 };
-const isFailure = ({ error }: RequestRecord): boolean => error !== undefined;
 
-export function judgeSeries({ name, calls }: Series, kind: keyof typeof wording, bounds: SeriesBounds, found: Findings): RequestFigures {
+/** What disturbed the run. */
+export interface Disturbances {
+  readonly spans: readonly Span[];
+  /** When the first fault or step was requested. */
+  readonly firstMs: number;
+}
+
+export function judgeSeries(
+  series: Series,
+  kind: keyof typeof wording,
+  bounds: SeriesBounds,
+  found: Findings,
+  { spans, firstMs }: Disturbances,
+): RequestFigures {
+  const { name, calls } = series;
   const subject = `${wording[kind].subject} ${name}`;
-  const about = `${wording[kind].many} ${name}`;
+  const failed = calls.filter(isFailure).length;
+  if (failed === calls.length) found.inconclusive.push(`no ${wording[kind].one} ${name} succeeded`);
+  // A client's lingering failures are reported for their kind of operation.
+  const outage = longestOf([longestOutage(calls), ...(kind === "client" ? [] : [longestLingering(calls, spans, firstMs)])]);
+  judgeAvailability({ subject, about: `${wording[kind].many} ${name}`, calls, outage }, bounds, found);
+  return { name, requests: calls.length, failed, longestOutageMs: outage.tookMs, ...judgeLatency(subject, calls, bounds, found) };
+}
+
+export interface Availability {
+  readonly subject: string;
+  /** The calls in words: "requests to web". */
+  readonly about: string;
+  readonly calls: readonly RequestRecord[];
+  readonly outage: RequestRecord;
+  /** The subject that these calls are a part of. What that has violated is not reported twice. */
+  readonly whole?: string;
+}
+
+export function judgeAvailability({ subject, about, calls, outage, whole }: Availability, bounds: SeriesBounds, found: Findings): void {
+  const report = (name: string, atMs: number, text: string): Omit<Finding, "check">[] =>
+    found.violations.some(({ check }) => check === `${whole}: ${name}`) ? [] : [{ atMs, text, operations: callsAround(calls, atMs) }];
   const failures = calls.filter(isFailure);
   const failed = failures.length;
-  if (failed === calls.length) found.inconclusive.push(`no ${wording[kind].one} ${name} succeeded`);
-
   const { atMs = 0, error } = failures[0] ?? {};
   const limit = failureLimitOf(bounds, calls.length);
   // Rounded down, so that one failure never reads as 100%.
@@ -39,18 +71,15 @@ export function judgeSeries({ name, calls }: Series, kind: keyof typeof wording,
     limit !== undefined && {
       expected: limit.expected,
       isMet: failed <= limit.count,
-      findings: [
-        {
-          atMs,
-          text: `${failed} of ${calls.length} ${about} failed, first with ${JSON.stringify(error)}; ${limit.rule}`,
-          operations: callsAround(calls, atMs),
-        },
-      ],
+      findings: report(
+        "availability",
+        atMs,
+        `${failed} of ${calls.length} ${about} failed, first with ${JSON.stringify(error)}; ${limit.rule}`,
+      ),
     },
   );
-
-  const outage = longestOutage(calls);
   const { recoveryMsMax } = bounds;
+  const summary = `${about} failed for ${seconds(outage.tookMs)}, first with ${JSON.stringify(outage.error)}`;
   found.measure(
     subject,
     "longest outage",
@@ -58,16 +87,9 @@ export function judgeSeries({ name, calls }: Series, kind: keyof typeof wording,
     recoveryMsMax !== undefined && {
       expected: `at most ${seconds(recoveryMsMax)}`,
       isMet: outage.tookMs <= recoveryMsMax,
-      findings: [
-        {
-          atMs: outage.atMs,
-          text: `${about} failed for ${seconds(outage.tookMs)}, first with ${JSON.stringify(outage.error)}; recovery may take ${seconds(recoveryMsMax)}`,
-          operations: callsAround(calls, outage.atMs),
-        },
-      ],
+      findings: report("longest outage", outage.atMs, `${summary}; recovery may take ${seconds(recoveryMsMax)}`),
     },
   );
-  return { name, requests: calls.length, failed, longestOutageMs: outage.tookMs, ...judgeLatency(subject, calls, bounds, found) };
 }
 
 /** Timeouts count with the time that they waited, or a stall would improve the figures. Other failures are left out. */
@@ -130,20 +152,6 @@ function failureLimitOf(bounds: SeriesBounds, total: number): { count: number; e
     available !== undefined && { count: share(100 - available), expected: `at least ${available}%`, rule: `${available}% must succeed` },
   ];
   return limits.filter((limit) => limit !== false).sort((a, b) => a.count - b.count)[0];
-}
-
-/** An outage lasts from the start of a failed call to the start of the next successful one, or to the end of its last failed call. */
-function longestOutage(calls: readonly RequestRecord[]): RequestRecord {
-  let longest: RequestRecord = { atMs: 0, tookMs: 0 };
-  let first: RequestRecord | undefined;
-  for (const call of calls) {
-    if (isFailure(call)) first ??= call;
-    if (first === undefined) continue;
-    const tookMs = call.atMs + (isFailure(call) ? call.tookMs : 0) - first.atMs;
-    if (tookMs > longest.tookMs) longest = { ...first, tookMs };
-    if (!isFailure(call)) first = undefined;
-  }
-  return longest;
 }
 
 /** Whether `calls` already violate a bound, even if the rest of the `planned` calls succeed. */

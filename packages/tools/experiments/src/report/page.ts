@@ -19,8 +19,8 @@ export function formatPage(outcome: Outcome, readAssets: () => PageAssets): stri
   const { experiment, record, verdict } = outcome;
   const { style, library, script } = readAssets();
   const data = plotDataOf(record, verdict.violations[0]?.atMs);
-  const spans = spansOf(record).map(({ kind, name, fromMs, untilMs }, index) =>
-    row(kind, `#${index + 1}`, seconds(fromMs), seconds(untilMs), name),
+  const spans = spansOf(record).map(({ kind, name, fromMs, untilMs, detail = "" }, index) =>
+    row(kind, `#${index + 1}`, seconds(fromMs), seconds(untilMs), name, detail),
   );
   const measurements = verdict.measurements.map(({ subject, name, expected = "", measured, isMet }) =>
     row(isMet === false ? "failed" : "", subject, name, expected, measured, isMet === undefined ? "" : isMet ? "met" : "violated"),
@@ -52,7 +52,7 @@ ${verdict.violations.length === 0 ? "" : "<h2>Violations</h2>"}
 ${[...verdict.violations.map(formatViolation), ...lost].join("\n")}
 <h2>Over time</h2>
 <p class="note">The plots mark <span class="fault">faults</span>, <span class="step">steps</span> and the <span class="marker">first violation</span>. Drag to zoom, double-click to reset.<noscript> They need JavaScript.</noscript></p>
-${spans.length === 0 ? "" : details("Faults and steps", table(["Band", "From", "Until", "What"], spans), spans.length <= openRowsMax)}
+${spans.length === 0 ? "" : details("Faults and steps", table(["Band", "From", "Until", "What", "Observed"], spans), spans.length <= openRowsMax)}
 ${data.lanes.map(({ name }, index) => `<h3>${escapeXML(name)}</h3><div id="lane-${index}"></div>`).join("\n")}
 <h2>Details</h2>
 ${details("Timeline", formatTimeline(record.timeline), record.timeline.length <= openRowsMax)}

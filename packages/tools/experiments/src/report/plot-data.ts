@@ -1,7 +1,8 @@
 // What the report and the dashboard plot: latency and rates in intervals of time, and when faults and steps were in effect.
 // Times are seconds. Pure.
 import { groupBy } from "@lenj/base";
-import { seriesOf } from "../judge/clients.js";
+import { parseHistory } from "@lenj/consistency";
+import { kindsOf } from "../judge/clients.js";
 import type { History, Progress, RequestRecord, Series, Span } from "../record.js";
 
 const intervalsMax = 200;
@@ -36,7 +37,12 @@ export const spansOf = ({ faults = [], steps = [] }: Progress): (Span & { kind: 
 export function plotDataOf(record: Progress, violationAtMs?: number): PlotData {
   const { requests, probes = [], clients = [], history, endedMs } = record;
   const all: Series[] = [
-    ...clients.map((client) => ({ ...seriesOf(client), name: `Client ${client.name}` })),
+    ...clients.flatMap((client) =>
+      kindsOf(client, parseHistory(client.lines, client.model).operations).map(({ name, calls }) => ({
+        name: `Client ${client.name}: ${name}`,
+        calls: calls.filter(({ atMs }) => atMs >= 0),
+      })),
+    ),
     ...requests.map(({ name, calls }) => ({ name: `Requests to ${name}`, calls })),
     ...probes.map(({ name, calls }) => ({ name: `Probe ${name}`, calls })),
     ...(history === undefined ? [] : [{ name: "API writes", calls: writesOf(history) }]),

@@ -1,17 +1,19 @@
 // An experiment's outcome for people (text) and for programs (JSON, JUnit). Pure.
 import { plural } from "@lenj/base";
 import type { Experiment } from "../experiment.js";
-import type { ClientFigures } from "../judge/clients.js";
-import { type OperationRow, seconds } from "../judge/findings.js";
+import type { ClientFigures, KindFigures } from "../judge/clients.js";
+import { abridge, type OperationRow, seconds } from "../judge/findings.js";
 import type { Verdict, Violation } from "../judge/judge.js";
 import type { RequestFigures } from "../judge/series.js";
-import type { ExperimentRecord, TimelineEntry } from "../record.js";
+import type { ExperimentRecord, Span, TimelineEntry } from "../record.js";
 
 export interface Outcome {
   readonly experiment: Experiment;
   readonly record: ExperimentRecord;
   readonly verdict: Verdict;
 }
+
+const faultsShownMax = 20;
 
 export const formatMoment = (atMs: number): string => `${(atMs / 1_000).toFixed(1).padStart(6)} s`;
 
@@ -23,10 +25,12 @@ export function formatEntry({ atMs, subject, text }: TimelineEntry): string {
 export function formatFigures(verdict: Verdict): string[] {
   return [
     `faults injected: ${verdict.faultsInjected}`,
+    ...abridge(verdict.faults.flatMap(formatFault), faultsShownMax).map((line) => `  ${line}`),
     ...verdict.requests.map((figures) => `requests to ${figures.name}: ${formatSeries(figures)}`),
     ...verdict.probes.map((figures) => `checks of probe ${figures.name}: ${formatSeries(figures)}`),
     ...verdict.clients.flatMap((figures) => [
       `operations of client ${figures.name}: ${formatSeries(figures)}`,
+      ...figures.kinds.map((kind) => `  ${kind.name}: ${formatFailures(kind)}`),
       `checked as a ${figures.model}: ${formatConsistency(figures)}`,
     ]),
     ...(verdict.writes === undefined
@@ -42,9 +46,15 @@ export function formatFigures(verdict: Verdict): string[] {
   ];
 }
 
-function formatSeries({ requests, failed, longestOutageMs, medianMs, p99Ms }: RequestFigures): string {
-  const outage = failed === 0 ? "" : `, longest outage ${seconds(longestOutageMs)}`;
-  return `${requests}, ${failed} failed${outage}${failed === requests ? "" : `; p50 ${Math.round(medianMs)} ms, p99 ${Math.round(p99Ms)} ms`}`;
+const formatFault = ({ name, fromMs, untilMs, detail }: Span): string[] =>
+  detail === undefined ? [] : [`${seconds(fromMs)} to ${seconds(untilMs)}: ${name}: ${detail}`];
+
+const formatFailures = ({ requests, failed, longestOutageMs }: KindFigures): string =>
+  `${requests}, ${failed} failed${failed === 0 ? "" : `, longest outage ${seconds(longestOutageMs)}`}`;
+
+function formatSeries(figures: RequestFigures): string {
+  const { requests, failed, medianMs, p99Ms } = figures;
+  return formatFailures(figures) + (failed === requests ? "" : `; p50 ${Math.round(medianMs)} ms, p99 ${Math.round(p99Ms)} ms`);
 }
 
 const formatConsistency = ({ acknowledged, unknown, reads, consistency }: ClientFigures): string =>

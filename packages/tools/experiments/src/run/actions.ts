@@ -1,5 +1,7 @@
 // Performs the user's steps with kubectl, so that each does what it would do when typed.
+import { resources } from "@lenj/client";
 import type { LabSession } from "@lenj/lab";
+import type { corev1 } from "@lenj/proto/k8s";
 import type { Action } from "../experiment.js";
 import { applyManifests } from "./manifests.js";
 import type { RunPorts } from "./ports.js";
@@ -29,6 +31,16 @@ export class Actions {
     this.#cordoned.clear();
   }
 
+  /** The lab uncordons the node if this process dies. */
+  async #ownCordon(name: string, signal: AbortSignal): Promise<void> {
+    const { metadata, spec } = await this.ports.client.get<corev1.Node>(resources.nodes, { name }, { signal });
+    if (spec?.unschedulable === true) return;
+    this.#cordoned.add(name);
+    const { group, version, resource } = resources.nodes;
+    const undoPatch = JSON.stringify({ spec: { unschedulable: null } });
+    await this.objects.own({ group, version, resource, namespace: "", name, uid: metadata?.uid ?? "", undoPatch });
+  }
+
   async #perform(action: Action, signal: AbortSignal): Promise<unknown> {
     const { ports, objects } = this;
     const { namespace } = action;
@@ -46,8 +58,7 @@ export class Actions {
       case "scale":
         return await kubectl("scale", action.workload, `--replicas=${action.replicas}`);
       case "drain":
-        if ((await kubectl("get", "node", action.node, "--output=jsonpath={.spec.unschedulable}")) !== "true")
-          this.#cordoned.add(action.node);
+        await this.#ownCordon(action.node, signal);
         return await kubectl("drain", action.node, "--ignore-daemonsets", "--delete-emptydir-data");
       case "run":
         return await ports.run(action, signal);

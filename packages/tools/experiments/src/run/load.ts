@@ -7,12 +7,13 @@ import { resources } from "@lenj/client";
 import type { LabSession } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Bounds, Experiment, Probe, WriteLoad } from "../experiment.js";
+import { hasSettled, isFailure, wasSound } from "../judge/outages.js";
 import { isBeyondBounds } from "../judge/series.js";
-import type { ExperimentRecord, Progress } from "../record.js";
+import type { ExperimentRecord, Progress, Series } from "../record.js";
 import type { Checks } from "./checks.js";
 import { deleteWithSession } from "./manifests.js";
 import type { RunningClient } from "./ports.js";
-import { startMsMax } from "./recovery.js";
+import { stalledKinds, startMsMax } from "./recovery.js";
 import { openRequestsMax, prepareRequests } from "./request-load.js";
 import { Sampler } from "./sampler.js";
 import { retry } from "./waiting.js";
@@ -38,6 +39,9 @@ export class Load {
   readonly #probes: Sampler[];
   readonly #clients: RunningClient[] = [];
   #writers: Writers | undefined;
+  /** The series that must stop failing after the run, and how many of their calls have failed since. */
+  #watched: readonly Series[] = [];
+  readonly #lateFailures = new Map<string, number>();
   readonly #clock: Clock;
   #startMs: number;
   /** Since `start`. */
@@ -107,17 +111,33 @@ export class Load {
     return gapMs > (expect.writeGapMsMax ?? Number.POSITIVE_INFINITY) ? "API writes" : undefined;
   }
 
-  /** What has not recovered since `endedMs`. A load that never succeeded is left to the judge. */
-  async observeProblems(endedMs: number): Promise<string[]> {
+  /** What has not recovered since `endedMs`. A load that never succeeded is left to the judge. `disturbedMs` is when the first fault began. */
+  async observeProblems(endedMs: number, disturbedMs: number): Promise<string[]> {
     const { checks, signal } = this.options;
     const isStalled = (succeededMs: number | undefined): boolean => succeededMs !== undefined && succeededMs < endedMs;
+    const clients = this.#clients.map((client) => ({ name: client.load.name, kinds: client.observe(this.#startMs) }));
     const stalled = [
       ...this.#requests.filter(({ succeededMs }) => isStalled(succeededMs)).map(({ options }) => `request to ${options.name}`),
-      ...this.#clients.filter((client) => client.isStalled(this.#startMs + endedMs)).map(({ load }) => `operation of client ${load.name}`),
+      ...clients.flatMap(({ name, kinds }) =>
+        stalledKinds(kinds, endedMs, this.nowMs()).map((kind) => `${kind}operation of client ${name}`),
+      ),
       ...this.#probes
         .filter((probe) => isStalled(probe.succeededMs) && this.#mayStillRecover(probe))
         .map(({ options }) => `check of probe ${options.name}`),
     ];
+    const mustRecover = ({ options: { name } }: Sampler): boolean =>
+      this.#probesOf("after").some((probe) => probe.name === name) || this.#recoveryOf(name) !== undefined;
+    this.#watched = [
+      ...this.#requests.map((sampler) => ({ ...sampler.observe(), name: `requests to ${sampler.options.name}` })),
+      ...this.#probes.filter(mustRecover).map((sampler) => ({ ...sampler.observe(), name: `checks of probe ${sampler.options.name}` })),
+      ...clients.flatMap(({ name, kinds }) => kinds.map((kind) => ({ ...kind, name: `${kind.name} operations of client ${name}` }))),
+    ].filter(({ calls }) => wasSound(calls, disturbedMs));
+    const intermittent = this.#watched.flatMap(({ name, calls }) => {
+      const late = calls.filter(({ atMs }) => atMs >= endedMs);
+      const [failed, before] = [late.filter(isFailure).length, this.#lateFailures.get(name) ?? 0];
+      this.#lateFailures.set(name, failed);
+      return failed > before && failed < late.length ? [`${failed} of ${late.length} ${name} have failed since the end`] : [];
+    });
     const failing = this.#probesOf("after").map(({ name, check }) =>
       checks.perform(check, signal).then(
         () => [],
@@ -127,8 +147,14 @@ export class Load {
     return [
       ...(isStalled(this.#writers?.acknowledgedMs) ? ["no write has been acknowledged since the end"] : []),
       ...stalled.map((what) => `no ${what} has succeeded since the end`),
+      ...intermittent,
       ...(await Promise.all(failing)).flat(),
     ];
+  }
+
+  /** Whether the successes that `observeProblems` last saw are more than chance. */
+  get hasSettled(): boolean {
+    return this.#watched.every(({ calls }) => hasSettled(calls));
   }
 
   async finish(isHealed: boolean): Promise<Measured> {
@@ -156,8 +182,12 @@ export class Load {
 
   /** An outage that has not ended would be measured too short, unless it is already too long. */
   #mayStillRecover({ options, calls }: Sampler): boolean {
-    const recoveryMsMax = this.options.experiment.expect.named?.[`probe ${options.name}`]?.recoveryMsMax;
+    const recoveryMsMax = this.#recoveryOf(options.name);
     return recoveryMsMax !== undefined && !isBeyondBounds(calls, { recoveryMsMax }, 0);
+  }
+
+  #recoveryOf(probe: string): number | undefined {
+    return this.options.experiment.expect.named?.[`probe ${probe}`]?.recoveryMsMax;
   }
 
   #probesOf(phase: Probe["phases"][number]): Probe[] {

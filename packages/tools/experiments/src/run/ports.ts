@@ -3,7 +3,7 @@ import type { Clock } from "@lenj/base";
 import type { ApiClient, ServedResource } from "@lenj/client";
 import type { LabClient } from "@lenj/lab";
 import type { Check, ClientLoad, Command } from "../experiment.js";
-import type { ClientRecord } from "../record.js";
+import type { ClientRecord, Series } from "../record.js";
 import type { HTTPRequest, HTTPResponse } from "./requests.js";
 
 export interface RunPorts {
@@ -36,10 +36,16 @@ export interface Network {
   close(): Promise<void>;
 }
 
+export interface ClientCalls extends Series {
+  /** When the oldest operation that has not completed began. */
+  readonly openSinceMs: number | undefined;
+}
+
 /** Times are those of `clock.monotonicMs`. */
 export interface RunningClient {
   readonly load: ClientLoad;
   log(): string;
-  isStalled(sinceMs: number): boolean;
+  /** Its operations by kind, with times since `startMs`. None once the client has failed, which says nothing about the data store. */
+  observe(startMs: number): readonly ClientCalls[];
   finish(startMs: number, signal: AbortSignal): Promise<{ record: ClientRecord; failures: string[] }>;
 }

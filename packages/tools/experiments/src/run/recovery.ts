@@ -2,12 +2,18 @@
 
 import { type Clock, delay } from "@lenj/base";
 import { type KubeObject, resources, type TypedResource } from "@lenj/client";
-import { observeWorkloads, type WorkloadObjects, workloadProblems } from "../workloads.js";
-import type { RunPorts } from "./ports.js";
+import { isFailure } from "../judge/outages.js";
+import type { RequestRecord } from "../record.js";
+import { isHealthy, observeWorkloads, type Workload, type WorkloadObjects } from "../workloads.js";
+import type { ClientCalls, RunPorts } from "./ports.js";
 import { pollMs, retry, withDeadline } from "./waiting.js";
 
 /** Everything must stay healthy for this long to count as recovered. */
 const calmMs = 2_000;
+/** The same after failures that alternated with successes. */
+const settleMsMax = 20_000;
+/** How long a client gets to try again a kind of operation whose last attempt failed. */
+const retryMsMax = 10_000;
 /** How long workloads, probes and clients may take to become ready before a run. */
 export const startMsMax = 120_000;
 export const listTimeoutMs = 10_000;
@@ -25,24 +31,47 @@ export async function listWorkloads({ client, clock }: RunPorts, namespace?: str
   return { deployments, statefulSets, daemonSets, namespaces, pods };
 }
 
-/** Waits until the workloads with the given UIDs are healthy or have had their time. The verdict names those that are not. */
+/** Whether a workload has not run yet. A DaemonSet that matches no node has nothing to run. */
+export const isStarting = (workload: Workload): boolean =>
+  !isHealthy(workload) || (workload.name.startsWith("daemonset ") && workload.desired === 0);
+
+/** Waits until the selected workloads are healthy or have had their time. Returns the names of those that are not. */
 export async function awaitWorkloads(
   ports: RunPorts,
-  uids: ReadonlySet<string>,
+  isOwn: (workload: Workload) => boolean,
   signal: AbortSignal,
   onWait: (reason: string) => void,
-): Promise<void> {
+): Promise<string[]> {
+  let starting: Workload[] = [];
   const check = async (): Promise<void> => {
-    const workloads = observeWorkloads(await listWorkloads(ports)).filter(({ uid }) => uids.has(uid));
-    const problems = workloadProblems(workloads, workloads);
-    if (problems.length > 0) throw new Error(problems.join("; "));
+    starting = observeWorkloads(await listWorkloads(ports)).filter((workload) => isOwn(workload) && isStarting(workload));
+    if (starting.length > 0)
+      throw new Error(starting.map(({ name, ready, desired }) => `${name} has ${ready} of ${desired} pods Ready`).join("; "));
   };
   await retry(ports.clock, startMsMax, signal, check, onWait).catch(() => signal.throwIfAborted());
+  return starting.map(({ name }) => name);
+}
+
+/** The kinds of a client's operations that have not recovered, each with a space after it. [""] if no operation at all has. */
+export function stalledKinds(kinds: readonly ClientCalls[], endedMs: number, nowMs: number): string[] {
+  const lastSuccessOf = ({ calls }: ClientCalls): RequestRecord | undefined => calls.findLast((call) => !isFailure(call));
+  const hasSucceededSince = ({ calls }: ClientCalls): boolean =>
+    calls.some((call) => !isFailure(call) && call.atMs + call.tookMs >= endedMs);
+  if (kinds.length > 0 && !kinds.some(hasSucceededSince)) return [""];
+  const isStalled = (kind: ClientCalls): boolean => {
+    const [success, failure] = [lastSuccessOf(kind), kind.calls.findLast(isFailure)];
+    if (success === undefined || hasSucceededSince(kind)) return false;
+    if (kind.openSinceMs !== undefined && nowMs - kind.openSinceMs > calmMs / 2) return true;
+    return failure !== undefined && failure.atMs > success.atMs && (failure.atMs >= endedMs || nowMs < endedMs + retryMsMax);
+  };
+  return kinds.filter(isStalled).map(({ name }) => `${name} `);
 }
 
 export interface RecoveryOptions {
   /** What is unhealthy now. A rejection counts as a problem. */
   readonly observeProblems: () => Promise<string[]>;
+  /** False asks for a longer calm. */
+  readonly hasSettled?: () => boolean;
   readonly clock: Clock;
   readonly deadlineMs: number;
   readonly nowMs: () => number;
@@ -57,7 +86,8 @@ export async function awaitRecovery(options: RecoveryOptions): Promise<{ healedM
     const atMs = nowMs();
     const problems = await observeProblems().catch((error: Error) => [`cannot check health: ${error.message}`]);
     healedMs = problems.length > 0 ? undefined : (healedMs ?? atMs);
-    if (healedMs === undefined ? nowMs() > deadlineMs : atMs - healedMs >= calmMs) return { healedMs, problems };
+    if (healedMs === undefined ? nowMs() > deadlineMs : atMs - healedMs >= (options.hasSettled?.() === false ? settleMsMax : calmMs))
+      return { healedMs, problems };
     await delay(clock, pollMs, signal);
   }
 }

@@ -2,25 +2,29 @@
 //
 // Owns:  the load, and two sessions with the lab: one for the faults and one for the objects that the run creates.
 // X1. No fault and no object outlives its session, and a session does not outlive this process.
+import type { Timer } from "@lenj/base";
 import { allowListeners } from "@lenj/base/listeners";
 import { lastingProblems, problemsOf } from "@lenj/lab";
 import { checkTargets, readLabFacts, rehearseFaults } from "../check-targets.js";
 import type { Experiment } from "../experiment.js";
 import { type ExperimentFile, refuseProblems } from "../file/file-problems.js";
 import { seconds } from "../judge/findings.js";
+import { firstDisturbanceMs } from "../judge/judge.js";
 import type { ExperimentRecord, Progress, TimelineEntry } from "../record.js";
-import { isHealthy, observeWorkloads, type WorkloadObjects, withoutDeadContainers, workloadProblems } from "../workloads.js";
+import { isHealthy, observeWorkloads, type Workload, type WorkloadObjects, withoutDeadContainers, workloadProblems } from "../workloads.js";
 import { Actions } from "./actions.js";
 import { Checks } from "./checks.js";
 import { Load } from "./load.js";
 import { applyManifests, ensureNamespace } from "./manifests.js";
 import type { RunPorts } from "./ports.js";
-import { awaitRecovery, awaitWorkloads, listWorkloads } from "./recovery.js";
+import { awaitRecovery, awaitWorkloads, isStarting, listWorkloads } from "./recovery.js";
 import { ScheduleRunner } from "./schedule-runner.js";
 import { inNamespace, labEntries, readPodLogs, watchLab } from "./timeline.js";
 import { repeat } from "./waiting.js";
 
 const abortCheckMs = 500;
+/** How long calls in flight and clients get to finish after an interruption. */
+const interruptionGraceMs = 3_000;
 /** How long a lab may take to recover from what happened before the experiment. */
 const recoveryMsMax = 60_000;
 
@@ -34,6 +38,8 @@ export interface RunOptions {
   readonly onWait: (reason: string) => void;
   /** Called when the load begins. `observe` has no side effects, and may be called at any time. */
   readonly onStart?: (observe: () => Progress) => void;
+  /** Called with what was seen, if `signal` aborts after the load has begun. */
+  readonly onInterrupted?: (record: ExperimentRecord) => void;
   readonly signal: AbortSignal;
 }
 
@@ -65,6 +71,7 @@ interface Prepared {
   readonly load: Load;
   /** As they were just before the load began. */
   readonly before: WorkloadObjects;
+  readonly workloadsNeverReady: readonly string[];
 }
 
 class Run {
@@ -73,9 +80,13 @@ class Run {
   /** The first ends the faults and steps, the second everything. */
   readonly #stopped = new AbortController();
   readonly #ended = new AbortController();
+  #hasBegun = false;
+  #grace: Timer | undefined;
   readonly #abort = (): void => {
+    const { ports, onInterrupted } = this.options;
     this.#stopped.abort();
-    this.#ended.abort();
+    if (this.#hasBegun && onInterrupted) this.#grace = ports.clock.after(interruptionGraceMs, () => this.#ended.abort());
+    else this.#ended.abort();
   };
 
   constructor(readonly options: RunOptions) {
@@ -89,52 +100,74 @@ class Run {
     const { lab, clock, limits } = ports;
     signal.throwIfAborted();
     const prepared = await this.#prepare();
-    const { load, before, actions } = prepared;
+    const { load, before, actions, workloadsNeverReady } = prepared;
     const { nowMs } = load;
     const workloads = observeWorkloads(before);
     const startedAt = new Date(clock.wallMs());
     load.start();
+    this.#hasBegun = true;
     void watchLab(ports, (change) => this.#note({ atMs: nowMs(), ...change, isFault: false }), this.#ended.signal);
     const schedule = await this.#runSchedule(prepared);
     const endedMs = nowMs();
     const recoveryWaitMs = experiment.expect.healedWithinMs;
+    const disturbedMs = firstDisturbanceMs(this.#timeline);
     const observeProblems = async (): Promise<string[]> => {
       const uncordoned = await actions.close().then(
         () => [],
         (error: Error) => [`cannot uncordon: ${error.message}`],
       );
-      return [...uncordoned, ...(await this.#observeCluster(before, schedule.killed)), ...(await load.observeProblems(endedMs))];
+      return [
+        ...uncordoned,
+        ...(await this.#observeCluster(before, schedule.killed)),
+        ...(await load.observeProblems(endedMs, disturbedMs)),
+      ];
     };
-    const recovery = await awaitRecovery({ observeProblems, clock, deadlineMs: endedMs + recoveryWaitMs, nowMs, signal });
+    const waiting = { observeProblems, hasSettled: () => load.hasSettled, clock, deadlineMs: endedMs + recoveryWaitMs, nowMs, signal };
+    const unknown = { healedMs: undefined, problems: [] };
+    const recovery = signal.aborted
+      ? unknown
+      : await awaitRecovery(waiting).catch((error) => (signal.aborted ? unknown : Promise.reject(error)));
+    if (this.options.onInterrupted === undefined) signal.throwIfAborted();
     const { deviations, logs, ...measured } = await load.finish(recovery.healedMs !== undefined);
+    // The lab may have needed several attempts to clear a fault.
+    await schedule.faults.update();
     const hasOwnPods = limits.length === 0 && (experiment.manifests.length > 0 || experiment.namespace !== undefined);
-    const podLogs = hasOwnPods ? [await readPodLogs(experiment.namespace ?? "default", ports)] : [];
-    signal.throwIfAborted();
-    return {
+    const podLogs = hasOwnPods && !signal.aborted ? [await readPodLogs(experiment.namespace ?? "default", ports)] : [];
+    const faults = schedule.faults.records;
+    const record: ExperimentRecord = {
       seed,
       startedAt: startedAt.toISOString(),
       endedMs,
       recoveryWaitMs,
       ...recovery,
       ...measured,
-      faults: schedule.faults.sort((a, b) => a.fromMs - b.fromMs),
-      faultsInjected: schedule.faults.length,
+      faults,
+      faultsInjected: faults.length,
       faultsMissed: schedule.faultsMissed,
       steps: schedule.steps,
-      deviations: [...schedule.deviations, ...deviations],
+      deviations: [...schedule.deviations, ...(signal.aborted ? [] : deviations)],
       workloadsChecked: workloads.filter(isHealthy).length,
       workloadsSkipped: workloads.filter((workload) => !isHealthy(workload)).map(({ name }) => name),
-      limits: experiment.namespace === undefined ? limits : [...limits, "recovery of workloads in other namespaces"],
+      workloadsNeverReady,
+      limits: [
+        ...limits,
+        ...schedule.undrawn,
+        ...(experiment.namespace === undefined ? [] : ["recovery of workloads in other namespaces"]),
+      ],
       logs: [...logs, ...podLogs].filter(({ text }) => text !== ""),
       timeline: [...this.#timeline, ...(await labEntries(lab, startedAt.getTime(), this.#timeline, experiment.namespace))].sort(
         (a, b) => a.atMs - b.atMs,
       ),
     };
+    if (signal.aborted) this.options.onInterrupted?.({ ...record, isInterrupted: true });
+    signal.throwIfAborted();
+    return record;
   }
 
   /** X1. Faults end first, and the objects go last. */
   async close(): Promise<void> {
-    this.#abort();
+    this.#grace?.cancel();
+    for (const controller of [this.#stopped, this.#ended]) controller.abort();
     this.options.signal.removeEventListener("abort", this.#abort);
     // A closer fails only if the lab has stopped, which has ended its faults as well.
     for (const close of this.#closers.reverse()) await close().catch(() => {});
@@ -149,17 +182,25 @@ class Run {
     const actions = this.#own(new Actions(ports, session));
     const where = { namespace: experiment.namespace ?? "default", ports, session, signal };
     await ensureNamespace(where);
+    const earlier = new Set(observeWorkloads(await listWorkloads(ports)).map(({ uid }) => uid));
     const applied = await applyManifests(experiment.manifests, where).catch((cause: Error) => {
       throw new Error(`Cannot apply the experiment's manifests: ${cause.message}`, { cause });
     });
     const load = this.#own(new Load({ experiment, checks, session, seed, onWait, signal }));
-    await Promise.all([load.prepareNetwork(), awaitWorkloads(ports, applied, signal, onWait)]);
+    const [, late] = await Promise.all([load.prepareNetwork(), awaitWorkloads(ports, ({ uid }) => applied.has(uid), signal, onWait)]);
     for (const action of experiment.setup)
       await actions.perform(action, signal).catch((cause: Error) => {
         throw new Error(`The setup step "${action.name}" failed: ${cause.message}`, { cause });
       });
+    // An operator or a setup step may have created more. Those that have had their time are not waited for again.
+    const isNew = ({ uid, name }: Workload): boolean =>
+      !earlier.has(uid) && !applied.has(uid) && name.includes(experiment.namespace === undefined ? "" : ` ${experiment.namespace}/`);
+    const createsObjects = experiment.manifests.length + experiment.setup.length > 0;
+    const unready = new Set([...late, ...(createsObjects ? await awaitWorkloads(ports, isNew, signal, onWait) : [])]);
     await load.prepare();
-    return { checks, actions, load, before: await listWorkloads(ports, experiment.namespace) };
+    const now = unready.size === 0 ? [] : observeWorkloads(await listWorkloads(ports));
+    const workloadsNeverReady = now.filter((workload) => unready.has(workload.name) && isStarting(workload)).map(({ name }) => name);
+    return { checks, actions, load, workloadsNeverReady, before: await listWorkloads(ports, experiment.namespace) };
   }
 
   async #runSchedule({ load, checks, actions }: Prepared): Promise<ScheduleRunner> {
@@ -178,8 +219,8 @@ class Run {
       this.#stopped.abort();
     });
     await schedule.run().finally(() => timer.cancel());
-    this.options.signal.throwIfAborted();
     await session.close();
+    await schedule.faults.update();
     return schedule;
   }
 

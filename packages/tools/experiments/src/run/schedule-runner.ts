@@ -1,19 +1,22 @@
-// Starts an experiment's faults and steps at their times or on their conditions. The lab times and undoes the faults.
-import { pause, SeededRandom } from "@lenj/base";
+// Starts an experiment's faults and steps at their times or on their conditions. The lab times, observes and undoes the faults.
+import { pause, SeededRandom, singleFlight } from "@lenj/base";
 import { type Fault, faultDescriptors, isLasting } from "@lenj/faults";
 import type { LabSession } from "@lenj/lab";
 import type { Check, Experiment, Step, Trigger } from "../experiment.js";
 import { abridge, seconds } from "../judge/findings.js";
-import type { FaultRecord, Progress, Span, TimelineEntry } from "../record.js";
+import type { Progress, Span, TimelineEntry } from "../record.js";
 import { type PlannedFault, planEndMs, planFaults } from "../schedule.js";
 import type { Actions } from "./actions.js";
+import { findBypass } from "./bypass.js";
 import type { Checks } from "./checks.js";
+import { FaultLog, type Injection, type LoggedFault } from "./fault-log.js";
 import type { RunPorts } from "./ports.js";
 import { chosenTarget, resolveFaults } from "./resolve-faults.js";
-import { retry } from "./waiting.js";
+import { repeat, retry } from "./waiting.js";
 
 /** How long a fault waits for its target, which may be restarting or in an election. */
 const targetWaitMsMax = 10_000;
+const updateEveryMs = 1_000;
 
 export interface ScheduleOptions {
   readonly experiment: Experiment;
@@ -29,13 +32,14 @@ export interface ScheduleOptions {
 }
 
 export class ScheduleRunner {
-  readonly faults: FaultRecord[] = [];
+  readonly faults: FaultLog;
   readonly steps: Span[] = [];
   readonly faultsMissed: string[] = [];
   readonly deviations: string[] = [];
   /** The nodes, processes and pods that a fault has killed. */
   readonly killed = new Set<string>();
-  readonly #activeFaults = new Map<PlannedFault, Omit<Span, "untilMs">>();
+  /** The random choices that the seed never drew. */
+  readonly undrawn: readonly string[];
   readonly #activeSteps = new Map<Step, Omit<Span, "untilMs">>();
   readonly #planned: readonly PlannedFault[];
   readonly #endMs: number;
@@ -45,6 +49,11 @@ export class ScheduleRunner {
     for (const { schedule, chaos, target } of options.experiment.faults)
       if (schedule !== undefined && !this.#planned.some((one) => one.chaos === chaos))
         this.faultsMissed.push(`${target} is not due within the run`);
+    this.faults = new FaultLog(options.ports, options.nowMs, options.onEntry);
+    const drawn = new Set(this.#planned.map(({ path }) => path.join()));
+    this.undrawn = (options.experiment.random?.choices ?? []).flatMap(({ key }, index) =>
+      drawn.has(`random,choose,${index}`) ? [] : [`${key} (random.choose[${index}] was never drawn)`],
+    );
     this.#endMs = planEndMs(options.experiment.durationMs, this.#planned);
   }
 
@@ -55,18 +64,23 @@ export class ScheduleRunner {
       ...this.options.experiment.steps.map((step) => ({ atMs: step.atMs, run: () => this.#runStep(step) })),
     ];
     const running: Promise<void>[] = [];
+    const timer = repeat(
+      this.options.ports.clock,
+      updateEveryMs,
+      singleFlight(() => this.faults.update()),
+    );
     for (const { atMs, run } of tasks.sort((a, b) => a.atMs - b.atMs)) {
       await this.#sleepUntil(atMs);
       if (!this.options.signal.aborted) running.push(run());
     }
-    await Promise.all([...running, this.#sleepUntil(this.#endMs)]);
+    await Promise.all([...running, this.#sleepUntil(this.#endMs)]).finally(() => timer.cancel());
   }
 
   /** The faults and steps that are still in effect last until now. */
   observeSpans(): Pick<Progress, "faults" | "steps"> {
     const untilNow = (span: Omit<Span, "untilMs">): Span => ({ ...span, untilMs: this.options.nowMs() });
     return {
-      faults: [...this.faults, ...Array.from(this.#activeFaults.values(), untilNow)],
+      faults: this.faults.records,
       steps: [...this.steps, ...Array.from(this.#activeSteps.values(), untilNow)],
     };
   }
@@ -92,64 +106,76 @@ export class ScheduleRunner {
   }
 
   async #runFault(planned: PlannedFault): Promise<void> {
-    const { nowMs, signal } = this.options;
-    const { key, path, atMs, seed, forMs, until, pods } = planned;
+    const { key, atMs, pods } = planned;
     const subject = pods === undefined ? planned.target : `pods ${pods.selector}`;
+    const injections: Injection[] = [];
     try {
       await this.#awaitTrigger(planned);
-      const { faults, ids, fromMs } = await this.#inject(planned);
-      const targets = [...new Set(faults.map(({ target }) => target))];
-      const name = `${planned.chaos?.kind ?? key} ${abridge(targets, 3).join(", ")}`.replaceAll(
-        `pod/${this.options.experiment.namespace ?? "default"}/`,
-        "pod/",
-      );
-      this.#activeFaults.set(planned, { name, fromMs });
-      if (ids.length > 0 && until !== undefined) await this.#clearWhen(until, forMs ?? 0, name, ids);
-      else if (ids.length > 0) await this.#sleepUntil(forMs === undefined ? this.#endMs : nowMs() + forMs);
-      this.#activeFaults.delete(planned);
-      this.faults.push({ name, fromMs, untilMs: nowMs(), key, path, atMs, seed, ...chosenTarget(planned, targets) });
+      await this.#inject(planned, injections);
     } catch (error) {
-      if (signal.aborted) return;
-      const reason = (error as Error).message;
-      this.#note(subject, `${key} not injected: ${reason}`);
-      this.faultsMissed.push(`the fault "${key}: ${subject}" at ${seconds(atMs)} was not injected: ${reason}`);
+      if (!this.options.signal.aborted) {
+        const reason = (error as Error).message;
+        this.#note(subject, `${key} not injected: ${reason}`);
+        this.faultsMissed.push(`the fault "${key}: ${subject}" at ${seconds(atMs)} was not injected: ${reason}`);
+      }
     }
+    if (injections.length > 0) await this.#follow(planned, injections);
+  }
+
+  /** Resolves when the fault is due to end. */
+  async #follow(planned: PlannedFault, injections: readonly Injection[]): Promise<void> {
+    const { experiment, ports, nowMs } = this.options;
+    const { key, path, atMs, seed, forMs, until, allow } = planned;
+    const faults = injections.map(({ fault }) => fault);
+    const targets = [...new Set(faults.map(({ target }) => target))];
+    const name = `${planned.chaos?.kind ?? key} ${abridge(targets, 3).join(", ")}`.replaceAll(
+      `pod/${experiment.namespace ?? "default"}/`,
+      "pod/",
+    );
+    const logged: LoggedFault = { name, key, path, atMs, seed, injections, ...(allow && { allow }), ...chosenTarget(planned, targets) };
+    this.faults.add(logged);
+    const ids = injections.flatMap(({ id }) => id ?? []);
+    const bypass = findBypass(faults, experiment, ports);
+    if (ids.length > 0 && until !== undefined) await this.#clearWhen(until, forMs ?? 0, logged, ids);
+    else if (ids.length > 0) await this.#sleepUntil(forMs === undefined ? this.#endMs : nowMs() + forMs);
+    logged.bypass = (await bypass) && (await findBypass(faults, experiment, ports));
   }
 
   /** The targets are chosen again until the first injection succeeds. */
-  async #inject(planned: PlannedFault): Promise<{ faults: readonly Fault[]; ids: string[]; fromMs: number }> {
+  async #inject(planned: PlannedFault, injections: Injection[]): Promise<void> {
     const { ports, session, nowMs, signal } = this.options;
     let faults: readonly Fault[] = [];
-    let fromMs = 0;
-    const injected = new Map<Fault, string | undefined>();
     const inject = async (fault: Fault): Promise<void> => {
       // A fault without `for` gets a duration too, in case this process is suspended.
       const durationMs = planned.forMs ?? Math.max(1, Math.ceil((this.#endMs - nowMs()) / 1_000)) * 1_000;
       // It takes effect before the lab confirms it, and must precede its consequences in the timeline.
-      const atMs = nowMs();
+      const requestedMs = nowMs();
       const { id, text } = await session.inject(fault, isLasting(fault) ? { durationMs } : {});
-      if (injected.size === 0) fromMs = atMs;
-      injected.set(fault, id);
-      this.#note(fault.target, text, { atMs, isFault: true });
+      injections.push({ fault, id, requestedMs, confirmedMs: nowMs() });
+      this.#note(fault.target, text, { atMs: requestedMs, isFault: true });
       if (faultDescriptors[fault.type].terminates) this.killed.add(fault.target);
     };
     const isConditional = planned.when !== undefined || planned.until !== undefined;
     await retry(ports.clock, isConditional ? targetWaitMsMax : Math.min(targetWaitMsMax, this.#endMs - nowMs()), signal, async () => {
-      if (injected.size === 0) faults = await resolveFaults(planned, ports);
-      const results = await Promise.allSettled(faults.filter((fault) => !injected.has(fault)).map(inject));
+      if (injections.length === 0) faults = await resolveFaults(planned, ports);
+      if (faults.length === 0) throw new Error("it selects no target");
+      const results = await Promise.allSettled(faults.filter((fault) => !injections.some((one) => one.fault === fault)).map(inject));
       for (const result of results) if (result.status === "rejected") throw result.reason;
     });
-    return { faults, ids: [...injected.values()].filter((id) => id !== undefined), fromMs };
+    // Their order must not depend on the lab's speed.
+    injections.sort((one, other) => faults.indexOf(one.fault) - faults.indexOf(other.fault));
   }
 
-  async #clearWhen(until: Check, withinMs: number, name: string, ids: readonly string[]): Promise<void> {
+  async #clearWhen(until: Check, withinMs: number, logged: LoggedFault, ids: readonly string[]): Promise<void> {
     const { lab } = this.options.ports;
     try {
       await this.#awaitCheck("until", until, withinMs);
-      await lab.clear({ ids: (await lab.faults()).map(({ id }) => id).filter((id) => ids.includes(id)) });
-      this.#note(name, "ended: its `until` condition holds");
+      logged.isReleased = true;
+      await lab.clear({ ids: (await lab.faults({ ids })).map(({ id }) => id).filter((id) => ids.includes(id)) });
+      this.#note(logged.name, "ended: its `until` condition holds");
     } catch (error) {
-      if (!this.options.signal.aborted) this.deviations.push(`the fault "${name}" did not end as planned: ${(error as Error).message}`);
+      if (!this.options.signal.aborted)
+        this.deviations.push(`the fault "${logged.name}" did not end as planned: ${(error as Error).message}`);
     }
   }
 

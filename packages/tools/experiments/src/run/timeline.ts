@@ -41,7 +41,9 @@ export async function labEntries(
   namespace?: string,
 ): Promise<TimelineEntry[]> {
   const entries: TimelineEntry[] = [];
-  const faults = new Set(known.filter(({ isFault }) => isFault).map(({ subject, text }) => `${subject} ${text}`));
+  const faults = new Set(
+    known.filter(({ isFault, text }) => isFault || text.startsWith("lost its ")).map(({ subject, text }) => `${subject} ${text}`),
+  );
   try {
     for await (const { timeMs, subject, text } of lab.events({ sinceMs }))
       if (/^(started|ended)/.test(text) || isClusterObject(subject))

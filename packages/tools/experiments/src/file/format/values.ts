@@ -74,6 +74,17 @@ export const oneOf = <T extends string>(choices: readonly T[]): ValueType<T> =>
     choices.find((choice) => typeof value !== "object" && choice === String(value)),
   );
 
+/** One of `choices`, or a list of them. */
+export const someOf = <T extends string>(choices: readonly T[]): ValueType<T[]> =>
+  new ValueType(
+    { anyOf: [{ enum: choices }, { type: "array", items: { enum: choices } }] },
+    `one or a list of ${choices.join(", ")}`,
+    (value) => {
+      const found = choices.filter((choice) => [value].flat().includes(choice));
+      return found.length > 0 && found.length === [value].flat().length ? found : undefined;
+    },
+  );
+
 /** YAML reads `0` and `1e9` as numbers. */
 const quantity = (schema: Schema, expected: string, parse: (text: string) => number | undefined): ValueType<number> =>
   new ValueType({ type: ["string", "number"], ...schema }, expected, (value) =>

@@ -1,0 +1,55 @@
+// Judges whether an experiment's faults happened, from what the lab observed. Pure.
+import { groupBy } from "@lenj/base";
+import { explainMiss, gapOf, hitUnitOf } from "@lenj/faults";
+import type { ExperimentRecord, FaultRecord, ObservedFault } from "../record.js";
+import { abridge, type Findings, seconds } from "./findings.js";
+
+const shownMax = 20;
+
+export function judgeFaults({ faults = [] }: ExperimentRecord, found: Findings): void {
+  // The draws of one random choice, or the runs of a Schedule, count together.
+  const entries = [...groupBy(faults, ({ path }) => path.join()).values()];
+  found.inconclusive.push(
+    ...abridge(
+      entries.flatMap((draws) => [...missesOf(draws), ...earlyEndOf(draws)]),
+      shownMax,
+    ),
+  );
+  const observed = faults.flatMap((record) => record.observed ?? []);
+  const uncounted = new Set(observed.flatMap(({ fault, hits }) => (hits === undefined && hitUnitOf(fault.type) ? [fault.type] : [])));
+  const earlier = faults.filter((record) => record.observed === undefined);
+  const gaps = [
+    ...observed.map(({ fault }) => gapOf(fault)),
+    ...earlier.map(({ key }) => (/^power-?off$/i.test(key) ? gapOf({ type: "power-off", target: "" }) : undefined)),
+    ...(uncounted.size > 0 ? [`whether ${[...uncounted].join(", ")} hit anything (this lab does not count that)`] : []),
+    ...(earlier.length > 0 ? ["whether the faults hit anything and lasted (the run is from an earlier release)"] : []),
+  ];
+  found.notChecked.push(...new Set(gaps.filter((gap) => gap !== undefined)));
+}
+
+function labelOf([first, ...others]: readonly FaultRecord[]): string {
+  const label = `the fault "${first?.name}" at ${seconds(first?.fromMs ?? 0)}`;
+  return others.length === 0 ? label : `${label}, like the ${others.length} later of its kind,`;
+}
+
+function missesOf(draws: readonly FaultRecord[]): string[] {
+  if (draws[0]?.allow?.includes("no-hits")) return [];
+  const remedy = "If that is expected, add `allow: no-hits`.";
+  if (draws.every(({ bypass }) => bypass !== undefined))
+    return [`${labelOf(draws)} was not in the load's path: ${draws[0]?.bypass}. ${remedy}`];
+  return [
+    ...groupBy(
+      draws.flatMap(({ observed = [] }) => observed),
+      ({ fault }) => fault.type,
+    ).values(),
+  ]
+    .filter((some) => some.every(({ hits }) => hits === 0))
+    .map((some) => (some[0] as ObservedFault).fault)
+    .map((fault) => `${labelOf(draws)} hit no ${hitUnitOf(fault.type)}. Most likely ${explainMiss(fault)}. ${remedy}`);
+}
+
+function earlyEndOf(draws: readonly FaultRecord[]): string[] {
+  const [first] = draws;
+  if (first === undefined || first.allow?.includes("early-end") || draws.some(({ earlyEnd }) => earlyEnd === undefined)) return [];
+  return [`${labelOf(draws)} ended early: ${first.earlyEnd}. If that is expected, add \`allow: early-end\`.`];
+}

@@ -1,0 +1,79 @@
+// Finds the outages in a series of calls, which are in the order of their start. An outage has the form of a failed call. Pure.
+import { countBefore } from "@lenj/base";
+import type { RequestRecord, Span } from "../record.js";
+
+/** Failures that are further apart, or fewer, are not one outage. */
+const [lingeringGapMsMax, lingeringFailuresMin] = [2_000, 3];
+
+export const isFailure = ({ error }: RequestRecord): boolean => error !== undefined;
+export const longestOf = (outages: readonly RequestRecord[]): RequestRecord =>
+  outages.reduce((longest, one) => (one.tookMs > longest.tookMs ? one : longest), { atMs: 0, tookMs: 0 });
+
+/** Of calls at a fixed rate: from the start of a failed call to the start of the next successful one, or to the end of its last failed call. */
+export function longestOutage(calls: readonly RequestRecord[]): RequestRecord {
+  let longest = longestOf([]);
+  let first: RequestRecord | undefined;
+  for (const call of calls) {
+    if (isFailure(call)) first ??= call;
+    if (first === undefined) continue;
+    const tookMs = call.atMs + (isFailure(call) ? call.tookMs : 0) - first.atMs;
+    if (tookMs > longest.tookMs) longest = { ...first, tookMs };
+    if (!isFailure(call)) first = undefined;
+  }
+  return longest;
+}
+
+/**
+ * Of a client's calls: the longest time in which it tried and none succeeded. A call that blocks counts even if it succeeds in the end.
+ * The client's own pause before the successful call does not count.
+ */
+export function longestStall(calls: readonly RequestRecord[]): RequestRecord {
+  const successesMs = calls.flatMap((call) => (isFailure(call) ? [] : [call.atMs + call.tookMs])).sort((a, b) => a - b);
+  let longest = longestOf([]);
+  let first: { readonly call: RequestRecord; readonly successes: number } | undefined;
+  for (const call of calls) {
+    const successes = countBefore(successesMs, (endMs) => endMs < call.atMs);
+    if (isFailure(call) && first?.successes !== successes) first = { call, successes };
+    const start = isFailure(call) ? (first?.call ?? call) : { ...call, error: "no response" };
+    const tookMs = Math.min(call.atMs + call.tookMs, successesMs[successes] ?? Number.POSITIVE_INFINITY) - start.atMs;
+    if (tookMs > longest.tookMs) longest = { ...start, tookMs };
+  }
+  return longest;
+}
+
+/** Whether nothing failed before the first fault or step, so that later failures are theirs. */
+export const wasSound = (calls: readonly RequestRecord[], disturbedMs: number): boolean =>
+  (calls.find(isFailure)?.atMs ?? disturbedMs) >= disturbedMs;
+
+/** The longest time for which some calls kept failing while no fault or step was in effect, as with one dead endpoint of three. */
+export function longestLingering(calls: readonly RequestRecord[], spans: readonly Span[], disturbedMs: number): RequestRecord {
+  if (!wasSound(calls, disturbedMs)) return longestOf([]);
+  const failures = calls.filter(isFailure);
+  const sorted = spans.toSorted((one, other) => one.fromMs - other.fromMs);
+  let calmMs = 0;
+  const outages = sorted.flatMap(({ untilMs }, index) => {
+    calmMs = Math.max(calmMs, untilMs);
+    const nextMs = sorted[index + 1]?.fromMs ?? Number.POSITIVE_INFINITY;
+    const from = countBefore(failures, ({ atMs }) => atMs < calmMs);
+    let [to, lastMs] = [from, calmMs];
+    for (
+      let next = failures[to];
+      next !== undefined && next.atMs < nextMs && next.atMs - lastMs <= lingeringGapMsMax;
+      next = failures[++to]
+    )
+      lastMs = next.atMs;
+    return to - from < lingeringFailuresMin ? [] : [{ ...failures[from], atMs: calmMs, tookMs: lastMs - calmMs }];
+  });
+  return longestOf(outages);
+}
+
+const [recentFailures, separateOutagesMin, chanceOfError] = [10, 3, 1e-5];
+
+/** False while the successes since the last failure could be chance, because the latest failures alternated with successes. */
+export function hasSettled(calls: readonly RequestRecord[]): boolean {
+  const positions = calls.flatMap((call, position) => (isFailure(call) ? [position] : [])).slice(-recentFailures);
+  const [first = 0, last = 0] = [positions[0], positions.at(-1)];
+  if (positions.filter((position) => !positions.includes(position - 1)).length < separateOutagesMin) return true;
+  const share = (positions.length - 1) / (last - first);
+  return share < 0.05 || (1 - share) ** (calls.length - 1 - last) < chanceOfError;
+}

@@ -1,0 +1,36 @@
+// Notices a fault on a node that the load cannot pass through, because the node has no pods.
+import { resources } from "@lenj/client";
+import { type Fault, scopeOf } from "@lenj/faults";
+import type { Experiment } from "../experiment.js";
+import type { RunPorts } from "./ports.js";
+import { addressOfCheck, isLoopback } from "./requests.js";
+import { withDeadline } from "./waiting.js";
+
+const listTimeoutMs = 2_000;
+
+/** Whether everything that the experiment measures depends on pods. */
+const loadsOnlyPods = ({ requests, clients, probes, writes }: Experiment): boolean =>
+  writes === undefined &&
+  requests.length + clients.length + probes.length > 0 &&
+  probes.every(({ check }) => !isLoopback(addressOfCheck(check) ?? "localhost:"));
+
+/** Why the faults are off the load's path now. Undefined if they may be on it, or the API server does not respond. */
+export async function findBypass(
+  faults: readonly Fault[],
+  experiment: Experiment,
+  { client, clock }: RunPorts,
+): Promise<string | undefined> {
+  if (!loadsOnlyPods(experiment) || faults.some(({ target }) => scopeOf(target) !== "lab")) return undefined;
+  const hosts = new Set(
+    faults.flatMap((fault) => [fault.target, ...("from" in fault ? [fault.from] : [])]).map((name) => name.split("/")[0] ?? ""),
+  );
+  const isEmptyNode = async (name: string, signal: AbortSignal): Promise<boolean> => {
+    await client.get(resources.nodes, { name }, { signal });
+    const fieldSelector = `spec.nodeName=${name},metadata.namespace!=kube-system`;
+    return (await client.list(resources.pods, { fieldSelector, limit: 1, signal })).items.length === 0;
+  };
+  const found = await withDeadline(clock, listTimeoutMs, (signal) =>
+    Promise.all([...hosts].map((name) => isEmptyNode(name, signal))),
+  ).catch(() => [false]);
+  return found.every(Boolean) ? `no pod ran on ${[...hosts].join(" or ")}` : undefined;
+}

@@ -1,0 +1,96 @@
+// What the lab reports about a run's faults. The record has their spans and hits from there alone.
+import { defined, groupBy } from "@lenj/base";
+import { describeFault, type Fault, faultDescriptors, formatHits } from "@lenj/faults";
+import type { ActiveFault } from "@lenj/lab";
+import { seconds } from "../judge/findings.js";
+import type { FaultRecord, ObservedFault, TimelineEntry } from "../record.js";
+import type { RunPorts } from "./ports.js";
+
+/** One fault on one target, which the lab has accepted. */
+export interface Injection {
+  readonly fault: Fault;
+  /** Absent for a fault that ends by itself. */
+  readonly id: string | undefined;
+  readonly requestedMs: number;
+  readonly confirmedMs: number;
+}
+
+/** The injections of one planned fault. */
+export interface LoggedFault extends Omit<FaultRecord, "fromMs" | "untilMs" | "observed" | "earlyEnd" | "bypass"> {
+  readonly injections: readonly Injection[];
+  /** The run itself has cleared it. */
+  isReleased?: true;
+  bypass?: string | undefined;
+}
+
+export class FaultLog {
+  readonly #logged: LoggedFault[] = [];
+  /** By ID: the latest report, with its times on the run's clock. */
+  readonly #reports = new Map<string, ActiveFault>();
+
+  constructor(
+    readonly ports: Pick<RunPorts, "lab" | "clock">,
+    readonly nowMs: () => number,
+    readonly onEntry: (entry: TimelineEntry) => void,
+  ) {}
+
+  add(logged: LoggedFault): void {
+    this.#logged.push(logged);
+  }
+
+  /** Asks the lab about the faults that have not ended. If the lab has stopped, the verdict reports that. */
+  async update(): Promise<void> {
+    const { lab, clock } = this.ports;
+    const isOpen = (id: string): boolean => this.#reports.get(id)?.endedAtMs === undefined;
+    const owners = new Map(
+      this.#logged.flatMap((logged) => logged.injections.flatMap(({ id }) => (id && isOpen(id) ? [[id, logged] as const] : []))),
+    );
+    const reports = owners.size === 0 ? [] : await lab.faults({ ids: [...owners.keys()], includeEnded: true }).catch(() => []);
+    const startWallMs = clock.wallMs() - this.nowMs();
+    for (const report of reports.filter(({ id }) => isOpen(id))) {
+      const { id, fault, injectedAtMs, endedAtMs, endMessage } = report;
+      const times = defined({ injectedAtMs: injectedAtMs - startWallMs, endedAtMs: endedAtMs && endedAtMs - startWallMs });
+      this.#reports.set(id, { ...report, ...times });
+      if (isEarly(report, owners.get(id)))
+        this.onEntry({
+          atMs: times.endedAtMs ?? 0,
+          subject: fault.target,
+          text: `lost its ${fault.type} fault early: ${endMessage}`,
+          isFault: false,
+        });
+    }
+  }
+
+  /** A fault that is still in effect lasts until now. */
+  get records(): FaultRecord[] {
+    return this.#logged.map((logged) => this.#recordOf(logged)).sort((one, other) => one.fromMs - other.fromMs);
+  }
+
+  #recordOf(logged: LoggedFault): FaultRecord {
+    const { injections, isReleased, bypass, ...planned } = logged;
+    const reportOf = ({ id = "" }: Injection): ActiveFault | undefined => this.#reports.get(id);
+    // Processes begin to die before the lab has confirmed that all are gone.
+    const startOf = (one: Injection): number =>
+      faultDescriptors[one.fault.type].terminates ? one.requestedMs : (reportOf(one)?.injectedAtMs ?? one.confirmedMs);
+    const endOf = (one: Injection): number => (one.id === undefined ? one.confirmedMs : (reportOf(one)?.endedAtMs ?? this.nowMs()));
+    const observed = [...groupBy(injections, ({ fault }) => fault.type).values()].map((some): ObservedFault => {
+      const counts = some.flatMap((one) => reportOf(one)?.hits ?? []);
+      return { fault: (some[0] as Injection).fault, ...(counts.length > 0 && { hits: counts.reduce((sum, hits) => sum + hits) }) };
+    });
+    const early = injections.flatMap((one) => reportOf(one) ?? []).find((report) => isEarly(report, logged));
+    const where = injections.length > 1 ? ` on ${early?.fault.target}` : "";
+    const earlyEnd = early && `after ${seconds((early.endedAtMs ?? 0) - early.injectedAtMs)}${where}, ${early.endMessage}`;
+    const effects = observed.map(
+      ({ fault, hits }) => effectOf(fault) + (hits === undefined ? "" : `; hit ${formatHits(fault.type, hits)}`),
+    );
+    const detail = [...effects, ...(earlyEnd ? [`ended early ${earlyEnd}`] : [])].join("; ");
+    const span = { fromMs: Math.min(...injections.map(startOf)), untilMs: Math.max(...injections.map(endOf)) };
+    return { ...planned, ...span, observed, detail, ...defined({ earlyEnd, bypass }) };
+  }
+}
+
+const isEarly = ({ endReason }: ActiveFault, logged: LoggedFault | undefined): boolean =>
+  endReason === "Interrupted" || (endReason === "Cleared" && logged?.isReleased !== true);
+
+/** Without the command that would end it. */
+const effectOf = (fault: Fault): string => describeFault(fault).replace(/ until `lenj [^`]*`/, "");
