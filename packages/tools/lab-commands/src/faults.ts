@@ -6,12 +6,13 @@ import {
   type FieldParameter,
   faultDescriptors,
   faultTypes,
+  formatHits,
   isLasting,
   parametersOf,
   qualifyTarget,
   scopesOf,
 } from "@lenj/faults";
-import { readParameter } from "@lenj/lab";
+import { type ActiveFault, readParameter } from "@lenj/lab";
 import { changeLab, type LabContext } from "./context.js";
 import { injectFault, injectInto } from "./inject.js";
 import { parseCommand, parseMilliseconds, parseWholeNumber } from "./parsers.js";
@@ -30,7 +31,12 @@ const selectionOptions: readonly OptionSyntax[] = [
 
 export const faultCommands: readonly Runnable<LabContext>[] = [
   ...faultTypes.map(faultCommand),
-  { name: "faults", description: "list the faults that are in effect", run: listFaults },
+  {
+    name: "faults",
+    description: "list the faults that are in effect, and what they have hit",
+    options: [{ usage: "--all", help: "also list those that have ended, with the reason", default: false }],
+    run: listFaults,
+  },
   {
     name: "clear",
     description: "end faults by the IDs that `lenj faults` shows",
@@ -145,12 +151,20 @@ function parserOf(parameter: FieldParameter): Parser {
   };
 }
 
-async function listFaults(context: LabContext): Promise<void> {
-  const faults = await context.withLab((lab) => lab.faults());
-  const rows = faults.map(({ id, fault, injectedAtMs, durationMs, session, clearError }) => {
-    const untimed = session === undefined ? "when cleared" : "with its session";
-    const end = durationMs === undefined ? untimed : new Date(injectedAtMs + durationMs).toISOString();
-    return [id, fault.type, fault.target, clearError === undefined ? end : `retrying: ${clearError}`, describeFault(fault)];
+async function listFaults(context: LabContext, _: unknown, { all }: { all: boolean }): Promise<void> {
+  const faults = await context.withLab((lab) => lab.faults({ includeEnded: all }));
+  const rows = faults.map((one) => {
+    const { id, fault, hits, injectedAtMs } = one;
+    const times = all ? [new Date(injectedAtMs).toISOString(), endOf(one)] : [endOf(one)];
+    return [id || "-", fault.type, fault.target, ...times, hits === undefined ? "-" : formatHits(fault.type, hits), describeFault(fault)];
   });
-  context.stdout(rows.length === 0 ? "No faults\n" : formatTable(["ID", "TYPE", "TARGET", "ENDS", "EFFECT"], rows));
+  const titles = ["ID", "TYPE", "TARGET", ...(all ? ["BEGAN", "END"] : ["ENDS"]), "HITS", "EFFECT"];
+  context.stdout(rows.length === 0 ? "No faults\n" : formatTable(titles, rows));
+}
+
+function endOf({ injectedAtMs, durationMs, session, clearError, endedAtMs, endMessage }: ActiveFault): string {
+  if (endedAtMs !== undefined) return `after ${((endedAtMs - injectedAtMs) / 1_000).toFixed(1)} s: ${endMessage}`;
+  if (clearError !== undefined) return `retrying: ${clearError}`;
+  if (durationMs !== undefined) return new Date(injectedAtMs + durationMs).toISOString();
+  return session === undefined ? "when cleared" : "with its session";
 }

@@ -35,6 +35,27 @@ export interface Lab {
   inject(type: FaultType | (string & {}), targets: string | readonly string[], parameters?: FaultParameters): Promise<InjectedFault>;
 }
 
+/** A fault as the lab has observed it. */
+export interface FaultStatus {
+  readonly type: string;
+  readonly target: string;
+  /** The packets, requests, lookups or calls that it has affected. Absent if the fault has none, or the backend cannot count them. */
+  readonly hits?: number | undefined;
+  /** Milliseconds since 1970. */
+  readonly injectedAtMs: number;
+  /** These three are absent while it is in effect. */
+  readonly endedAtMs?: number | undefined;
+  /** "Completed" after its duration, "Cleared", or "Interrupted" by something else, such as the deletion of its pod. */
+  readonly endReason?: string | undefined;
+  readonly endMessage?: string | undefined;
+}
+
+/** A `Lab` that also reports what its faults did. */
+export interface TestLab extends Lab {
+  /** The faults that this test has injected, oldest first. */
+  faults(): Promise<FaultStatus[]>;
+}
+
 /** The hooks of jest or vitest. */
 export type TestHooks = Record<
   "beforeAll" | "afterAll" | "beforeEach" | "afterEach",
@@ -54,17 +75,17 @@ interface LabProcess extends Closable {
  * Starts a lab for the tests of a file or `describe`, which must not be concurrent. Each test gets its own namespace, and its faults are
  * cleared when it ends. `flags` are those of `lenj up`. Pass `hooks` unless they are globals.
  */
-export function useLab(flags: readonly string[] = [], hooks = globalThis as unknown as TestHooks): Lab {
+export function useLab(flags: readonly string[] = [], hooks = globalThis as unknown as TestHooks): TestLab {
   if (hooks.beforeAll === undefined)
     throw new Error('useLab found no global hooks: pass them, as in useLab(flags, await import("vitest"))');
   let started: LabProcess | undefined;
-  let session: (Lab & Closable) | undefined;
+  let session: (TestLab & Closable) | undefined;
   hooks.beforeAll(async () => void (started = await startProcess(flags)), hookTimeoutMs);
   hooks.beforeEach(async () => void (session = started && (await openSession(started))), hookTimeoutMs);
   hooks.afterEach(async () => session?.close().finally(() => (session = undefined)), hookTimeoutMs);
   hooks.afterAll(async () => started?.close(), hookTimeoutMs);
-  return new Proxy({} as Lab, {
-    get: (_, key: keyof Lab) => {
+  return new Proxy({} as TestLab, {
+    get: (_, key: keyof TestLab) => {
       if (session === undefined) throw new Error("The lab of useLab is available only during a test");
       return session[key];
     },
@@ -75,7 +96,7 @@ export function useLab(flags: readonly string[] = [], hooks = globalThis as unkn
  * Starts a temporary lab without a test framework. It runs $LENJ_BIN, or `lenj` from the PATH. If $LENJ_TEST_STATE names the state
  * directory of a running lab, it uses that lab and leaves it running.
  */
-export async function startLab(flags: readonly string[] = []): Promise<Lab & Closable & AsyncDisposable> {
+export async function startLab(flags: readonly string[] = []): Promise<TestLab & Closable & AsyncDisposable> {
   const started = await startProcess(flags);
   const session = await openSession(started).catch((error: Error) => started.close().then(() => Promise.reject(error)));
   const close = (): Promise<void> =>
@@ -101,7 +122,7 @@ async function startProcess(flags: readonly string[]): Promise<LabProcess> {
   throw new Error(`Cannot start a lab:\n${await stderr}`);
 }
 
-async function openSession({ kubeconfig, labApi }: LabProcess): Promise<Lab & Closable> {
+async function openSession({ kubeconfig, labApi }: LabProcess): Promise<TestLab & Closable> {
   const client = await connect({ kubeconfig });
   const channel = new ServiceChannel({ ...client.config, grpcServer: labApi });
   const stream = channel.stream(methods.openSession, [{}]);
@@ -134,8 +155,17 @@ async function openSession({ kubeconfig, labApi }: LabProcess): Promise<Lab & Cl
   }
 }
 
-function faultMethods(channel: ServiceChannel, session: string, namespace: string): Pick<Lab, "selectPods" | "inject"> {
+function faultMethods(channel: ServiceChannel, session: string, namespace: string): Pick<TestLab, "selectPods" | "inject" | "faults"> {
   return {
+    faults: async () => {
+      const { faults } = await channel.unary(methods.listFaults, { includeEnded: true, ids: [] });
+      return faults
+        .filter((one) => one.session === session)
+        .map(({ fault, hits, injectedAtMs, endedAtMs, endReason, endMessage }) => {
+          const type = fault?.type?.$case.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`) ?? "";
+          return { type, target: fault?.target ?? "", hits, injectedAtMs, endedAtMs, endReason, endMessage };
+        });
+    },
     selectPods: async ({ where = [], namedBy = [], ...rest }) => {
       const { targets } = await channel.unary(methods.selectPods, { namespace, ...rest, where: [...where], namedBy: [...namedBy] });
       return targets as [string, ...string[]];

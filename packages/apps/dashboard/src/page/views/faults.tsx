@@ -5,6 +5,7 @@ import {
   type FaultType,
   faultDescriptors,
   faultTypes,
+  formatHits,
   type Parameter,
   parametersIn,
   podTarget,
@@ -12,7 +13,7 @@ import {
   serviceAccountTarget,
   type TargetScope,
 } from "@lenj/faults";
-import type { Capabilities } from "@lenj/lab";
+import type { ActiveFault, Capabilities } from "@lenj/lab";
 import { useState } from "preact/hooks";
 import { clearAction } from "../../model/actions.js";
 import { formAction, kebabCase, supportedScopes } from "../../model/fault-form.js";
@@ -33,6 +34,7 @@ export function Faults() {
   return (
     <Page title="Faults" description="Break a process, a node, the network or a pod, and watch the cluster react.">
       <ActiveFaults />
+      <EndedFaults />
       <div class="card fault-picker">
         <nav aria-label="Types of fault">
           {faultTypes.map((type) => (
@@ -64,6 +66,7 @@ function ActiveFaults() {
               <span>
                 <strong>{active.fault.target}</strong> <Marked text={describeFault(active.fault)} />
                 {active.durationMs !== undefined && <span class="muted"> · for {formatDistance(active.durationMs)}</span>}
+                <Hits of={active} />
                 {active.clearError && `. Cannot clear it: ${active.clearError}`}
               </span>
               <button
@@ -82,6 +85,31 @@ function ActiveFaults() {
       <Notice tone="bad">{error}</Notice>
     </section>
   );
+}
+
+function EndedFaults() {
+  const faults = useCluster().status.value?.endedFaults ?? [];
+  if (faults.length === 0) return null;
+  return (
+    <details class="card stack">
+      <summary>Faults that have ended</summary>
+      <ul class="entries findings">
+        {faults.toReversed().map((ended) => (
+          <li key={`${ended.id} ${ended.injectedAtMs}`}>
+            <Badge tone={ended.endReason === "Interrupted" ? "warn" : "muted"}>{ended.fault.type}</Badge>
+            <span>
+              <strong>{ended.fault.target}</strong> for {formatDistance((ended.endedAtMs ?? 0) - ended.injectedAtMs)}: {ended.endMessage}
+              <Hits of={ended} />
+            </span>
+          </li>
+        ))}
+      </ul>
+    </details>
+  );
+}
+
+function Hits({ of: { fault, hits } }: { of: ActiveFault }) {
+  return hits === undefined ? null : <span class="muted"> · hit {formatHits(fault.type, hits)}</span>;
 }
 
 function FaultForm({ type, capabilities }: { type: FaultType; capabilities: Capabilities }) {

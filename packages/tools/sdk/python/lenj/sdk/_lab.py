@@ -13,7 +13,7 @@ from pathlib import Path
 
 import grpc
 
-from lenj.lab.v1 import lab_pb2, lab_pb2_grpc
+from lenj.lab.v1 import faults_pb2, lab_pb2, lab_pb2_grpc
 
 from ._client import Client
 from ._config import Config
@@ -130,6 +130,11 @@ class Lab:
                 call(self.api.InjectFault, lab_pb2.InjectFaultRequest(spec=spec, session=self._session.id), None).id
             )
         return Fault(self, [one for one in ids if one])
+
+    def faults(self) -> list[faults_pb2.ActiveFault]:
+        """Return the faults that this test has injected, oldest first, with their hits and why they ended."""
+        listed = call(self.api.ListFaults, lab_pb2.ListFaultsRequest(include_ended=True))
+        return [fault for fault in listed.faults if fault.session == self._session.id]
 
     def close(self) -> None:
         """Clear the faults and delete the namespace."""
