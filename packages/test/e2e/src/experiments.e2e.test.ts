@@ -1,6 +1,6 @@
 // `lenj experiment run` on a real lab: faults are made and taken back, and the verdict says whether what was promised held.
 import { spawn } from "node:child_process";
-import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { describeLab, directoryForLab, eventually, Lab, lenjProgram, repository, stop } from "./lab.js";
 import { readPage } from "./page.js";
 import { Reader } from "./reader.js";
@@ -124,10 +124,10 @@ describeLab("experiments", () => {
   }, 300_000);
 
   it("are inconclusive when a fault cannot be injected", async () => {
-    // Whichever of the two comes second finds the node off until the run is over.
-    const faults = "[{ at: 0, powerOff: node-3, for: 2s }, { at: 0, powerOff: node-3, for: 2s }]";
+    // Whichever of the two comes second contradicts the other until the run is over.
+    const faults = `[${[403, 409].map((code) => `{ at: 0, api-error: serviceaccount/default, code: ${code}, allow: no-hits }`).join()}]`;
     const { code, stdout } = await run("missed", `name: Missed\nduration: 2s\nfaults: ${faults}\nexpect: { healedWithin: 120s }`);
-    expect(stdout).toContain('UNPROVEN: the fault "powerOff: node-3" at 0.0 s was not injected: node-3 is already powered off');
+    expect(stdout).toMatch(/UNPROVEN: the fault "api-error: .*" at 0.0 s was not injected: The code of this api-error contradicts fault/);
     expect(readFileSync(`${folder}/missed.xml`, "utf8")).toContain('errors="1"');
     expect(stdout).toContain("INCONCLUSIVE: Missed");
     expect(code).toBe(2);
@@ -157,7 +157,7 @@ describeLab("experiments", () => {
     const outcome = await run("wrong", text);
     expect(outcome).toMatchObject({ code: 1, stdout: "" });
     expect(outcome.stderr).toContain('wrong.yaml:2: unknown target "stor-1". Did you mean "store-1"?');
-    expect(existsSync(`${folder}/wrong.xml`)).toBe(false);
+    expect(readFileSync(`${folder}/wrong.xml`, "utf8")).toMatch(/failures="0" errors="1".*<error type="ERROR" message=".*unknown target/s);
     const file = `${folder}/own.json`;
     writeFileSync(file, text);
     expect((await lab.lenj("experiment", "run", file, "--report", file)).stderr).toContain("the file exists and is not a Lenj report");

@@ -40,7 +40,7 @@ export function addDeprecatedFaults(program: Command, context: ProgramContext): 
         if (targets === undefined) throw new Error(`This lab does not support the ${types.join(", ")} fault`);
         if (!targets.includes(target)) throw unknownName("target", target, targets);
       }
-      await lab.clear({ target, types: types.filter((type) => !faults.some((fault) => fault.type === type)) });
+      await lab.clear({ target, types });
       const [first, ...rest] = await injectAll(context, lab, faults, forMs);
       if (first === undefined) return { subject: target, text: clearedText };
       const duration = forMs ? ` (for ${forMs / 1_000} s)` : "";
