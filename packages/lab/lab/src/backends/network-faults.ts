@@ -32,7 +32,8 @@ export function linkHandlers({ targets, check, countHits, get, set }: Links): Fa
         throw new PartialChangeError(error);
       }),
     clear: ({ target }) => update(target, field, undefined),
-    isActive: ({ target }) => get(target)?.[field] !== undefined,
+    // A link has no quality while another of its faults changes it.
+    isActive: ({ target }) => lock.run(target, async () => get(target)?.[field] !== undefined),
   });
   return { delay: handler("delayMs"), loss: handler("lossPercent"), bandwidth: handler("rateBits") };
 }

@@ -1,0 +1,16 @@
+import type { LinkQuality } from "@lenj/faults";
+import { linkHandlers } from "./network-faults.js";
+
+it("does not take a delay for ended while a loss rebuilds its link", async () => {
+  let link: LinkQuality | undefined = { delayMs: 5 };
+  const set = async (_: string, quality: LinkQuality | undefined): Promise<void> => {
+    link = undefined;
+    await new Promise(setImmediate);
+    link = quality;
+  };
+  const { delay, loss } = linkHandlers({ targets: () => ["a"], get: () => link, set });
+  const injected = loss?.inject({ type: "loss", target: "a", lossPercent: 1 });
+  await new Promise(process.nextTick);
+  expect([link, await delay?.isActive?.({ type: "delay", target: "a", delayMs: 5 })]).toEqual([undefined, true]);
+  await injected;
+});
