@@ -72,7 +72,7 @@ export function gapOf(fault: Fault): string | undefined {
     return fault.type === "io-fault" ? "reads and unsynced writes (an io-fault on a component affects only fsync)" : undefined;
   const gaps: Readonly<Partial<Record<FaultType, string>>> = {
     "io-fault": "I/O through mmap or io_uring (an io-fault affects only file system calls)",
-    "http-fault": "requests over TLS, within the pod, or on connections that were already open (an http-fault does not see them)",
+    "http-fault": "requests over TLS or within the pod (an http-fault does not see them)",
     "dns-fault": "cached lookups, and DNS over TLS or HTTPS (a dns-fault affects only port 53)",
     "clock-skew": "file timestamps, and programs that read the clock without the vDSO (a clock-skew does not shift them)",
   };

@@ -16,8 +16,10 @@ import { serveDNS } from "../backends/faults/http-and-dns/drivers/dns-proxy.js";
 import { serveHTTP } from "../backends/faults/http-and-dns/drivers/http-proxy.js";
 import type { Counted } from "../backends/faults/http-and-dns/drivers/message-faults.js";
 import { ProxySockets } from "../backends/faults/http-and-dns/drivers/sockets.js";
+import { takeOverConnections } from "../backends/faults/http-and-dns/drivers/take-over.js";
 import { redirectRules, sourcePortsOutside, stopRedirecting } from "../backends/faults/http-and-dns/redirect-rules.js";
-import { run } from "../host/drivers/run.js";
+import { runNft } from "../backends/faults/pods/drivers/nft.js";
+import { Undo } from "../backends/faults/pods/drivers/undo.js";
 import { addressPlan } from "../topology/addresses.js";
 
 type ListedFault = DNSFaultParameters & HTTPFaultParameters & { readonly id: number };
@@ -31,7 +33,7 @@ const [first = 0, last = 0] = readFileSync("/proc/sys/net/ipv4/ip_local_port_ran
 const sockets = new ProxySockets(Number(port), sourcePortsOutside([first, last]));
 
 async function applyRules(input: string): Promise<void> {
-  await run("nft", ["-f", "-"], { input });
+  await runNft([], input);
   if (type !== "dns-fault") return;
   // A resolver that keeps its UDP socket would otherwise keep its old route.
   for (const family of ["IPv4", "IPv6"] as const) {
@@ -58,15 +60,20 @@ async function main(): Promise<void> {
   let faults: Counted<ListedFault>[] = [];
   const hits: Record<number, number> = {};
   const acknowledge = (): boolean => process.stdout.write(`${JSON.stringify(hits)}\n`);
-  const ports = await (type === "dns-fault" ? serveDNS : serveHTTP)(sockets, () => faults);
+  const http = type === "dns-fault" ? undefined : await serveHTTP(sockets, () => faults);
+  const ports = http ?? (await serveDNS(sockets, () => faults));
+  const undo = new Undo();
   for await (const line of createInterface(process.stdin)) {
     const isFirst = faults.length === 0;
     faults = (JSON.parse(line) as ListedFault[]).map((fault) => ({ ...fault, onHit: () => (hits[fault.id] = (hits[fault.id] ?? 0) + 1) }));
     if (faults.length === 0) break;
     if (isFirst) await applyRules(redirectRules(table, sockets.port, ports, sockets.sourcePorts)).then(confirm);
+    // Without NFQUEUE, the fault still affects new connections.
+    if (isFirst && http !== undefined) await takeOverConnections(table, http, sockets, undo).catch(() => undo.run());
     acknowledge();
   }
   faults = [];
+  await undo.run();
   await applyRules(stopRedirecting(table));
   acknowledge();
   const deadlineMs = performance.now() + drainMsMax;

@@ -38,6 +38,18 @@ export function encodeForget(family: IPFamily, { tuple }: Pick<Flow, "tuple">): 
   return message(deleteMessage, requestFlag | replyFlag, family, tuple);
 }
 
+/** The `tuple` of a TCP connection. Either direction finds its entry. */
+export function tcpTupleOf(...ends: readonly { readonly address: Uint8Array; readonly port: number }[]): Uint8Array {
+  const attribute = (type: number, content: readonly number[]): number[] => [
+    ...attributeHeader(content.length, type),
+    ...content,
+    ...new Uint8Array(aligned(content.length) - content.length),
+  ];
+  const addresses = ends.flatMap(({ address }, at) => attribute((address.length === 4 ? 1 : 3) + at, [...address]));
+  const ports = [...attribute(1, [6]), ...ends.flatMap(({ port }, at) => attribute(2 + at, [port >> 8, port & 255]))];
+  return Uint8Array.from(attribute(1 | nestedFlag, [...attribute(1 | nestedFlag, addresses), ...attribute(2 | nestedFlag, ports)]));
+}
+
 export interface FlowReply {
   /** Those that may be dead ends: established TCP connections end by themselves and may still be drained. */
   readonly flows: Flow[];

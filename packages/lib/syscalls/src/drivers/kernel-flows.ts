@@ -5,6 +5,8 @@ import { assembleListing, assembleRequests } from "../conntrack/programs.js";
 import { type AssembledProgram, formatErrno } from "../index.js";
 import { architecture, spawnProgram } from "./spawn.js";
 
+export { tcpTupleOf } from "../conntrack/messages.js";
+
 /** Entries deleted per program, well below the limit on a program's size. */
 const forgottenAtOnce = 1_000;
 const responseMs = 10_000;
@@ -21,7 +23,7 @@ export function listFlows(family: IPFamily): Promise<Flow[]> {
 }
 
 /** Those that are gone meanwhile are forgotten, too. */
-export async function forgetFlows(family: IPFamily, flows: readonly Flow[]): Promise<void> {
+export async function forgetFlows(family: IPFamily, flows: readonly Pick<Flow, "tuple">[]): Promise<void> {
   for (let at = 0; at < flows.length; at += forgottenAtOnce) {
     const requests = flows.slice(at, at + forgottenAtOnce).map((flow) => encodeForget(family, flow));
     await runProgram(assembleRequests(architecture(), requests), () => 0);

@@ -14,7 +14,11 @@ export interface SpawnOptions {
   readonly timeoutMs?: number;
   /** Its standard input is a pipe, too. */
   readonly hasInput?: boolean;
+  /** It gets an IPC channel as `channelDescriptor`. */
+  readonly hasChannel?: boolean;
 }
+
+export const channelDescriptor = 5;
 
 /** The host's architecture. Throws if there is no launcher for it. */
 export function architecture(): Architecture {
@@ -23,11 +27,15 @@ export function architecture(): Architecture {
 }
 
 /** Its standard output is a pipe. */
-export function spawnProgram(program: AssembledProgram, { through = [], timeoutMs, hasInput = false }: SpawnOptions = {}): ChildProcess {
+export function spawnProgram(program: AssembledProgram, options: SpawnOptions = {}): ChildProcess {
+  const { through = [], timeoutMs, hasInput = false, hasChannel = false } = options;
   const files = openNameless([encodeLauncher(architecture()), program.image]);
   const [command = "", ...args] = [...through, "/proc/self/fd/3", "/proc/self/fd/4"];
   try {
-    return spawn(command, args, { stdio: [hasInput ? "pipe" : "ignore", "pipe", "ignore", ...files], timeout: timeoutMs });
+    return spawn(command, args, {
+      stdio: [hasInput ? "pipe" : "ignore", "pipe", "ignore", ...files, ...(hasChannel ? ["ipc" as const] : [])],
+      timeout: timeoutMs,
+    });
   } finally {
     for (const file of files) closeSync(file);
   }

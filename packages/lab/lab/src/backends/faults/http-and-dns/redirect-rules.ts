@@ -3,7 +3,7 @@
 // Node.js has neither SO_ORIGINAL_DST nor SO_MARK, so the rules do without them:
 // R1. An outgoing connection reaches the proxy with its original destination as its source address.
 // R2. The proxy's own connections have source ports outside the ephemeral range, and are not redirected.
-// R3. Connections that are already open, and traffic within the pod, are left alone.
+// R3. Traffic within the pod is left alone. So are the connections that were already open, until take-over.ts has found a request in one.
 
 export type PortRange = readonly [first: number, last: number];
 
@@ -39,6 +39,35 @@ export function redirectRules(table: string, port: number, { outgoing, incoming,
     }
   }\n`;
 }
+
+/** For the packets that the pod receives and sends. */
+export const openConnectionChains = ["open-input", "open-output"] as const;
+/** The lower half of a mark identifies one socket that has taken over an end of a connection. */
+export const takeOverMark = 0x4c4a_0000;
+
+/** The packets of the connections that were already open reach the end of these chains. */
+export function openConnectionRules(table: string, port: number, own: PortRange): string {
+  const chain = (name: string, hook: string, device: string, localPort: string): string => `chain ${name} {
+      ${device} lo return
+      ct status & (snat | dnat) != 0 return
+      meta mark & 0xffff0000 == ${takeOverMark} return
+      tcp ${localPort} ${own.join("-")} tcp ${localPort} != ${port} return
+    }
+    chain ${hook}-port {
+      type filter hook ${hook} priority 0
+      tcp sport ${port} goto ${name}
+      tcp dport ${port} goto ${name}
+    }`;
+  const [input, output] = openConnectionChains;
+  return `table inet ${table} {
+    ${chain(input, "input", "iifname", "dport")}
+    ${chain(output, "output", "oifname", "sport")}
+  }\n`;
+}
+
+/** The socket with this mark appears to be `endpoint`, an IP address with a port. */
+export const impersonate = (table: string, mark: number, endpoint: string): string =>
+  `insert rule inet ${table} source meta l4proto tcp meta mark ${mark} snat ${endpoint.startsWith("[") ? "ip6" : "ip"} to ${endpoint}\n`;
 
 /** The table stays, because the open connections need its address translation. */
 export const stopRedirecting = (table: string): string => `flush chain inet ${table} incoming\nflush chain inet ${table} outgoing\n`;

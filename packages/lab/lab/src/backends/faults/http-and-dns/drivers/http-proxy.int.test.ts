@@ -24,7 +24,7 @@ describeNeeding(["curl"], "the HTTP fault proxy", () => {
 
   beforeAll(async () => {
     await once(server.listen(0, "127.0.0.1"), "listening");
-    port = (await serveHTTP(new ProxySockets((server.address() as AddressInfo).port, [61_000, 65_535]), () => faults)).incoming ?? 0;
+    port = (await serveHTTP(new ProxySockets((server.address() as AddressInfo).port, [61_000, 65_535]), () => faults)).incoming;
   });
   afterAll(() => void server.close());
 

@@ -11,12 +11,17 @@ import { type Message, matchesRequest, matchesResponse, withoutHeaders } from "@
 import type { ProxyPorts } from "../redirect-rules.js";
 import { serveHTTP2 } from "./http2-proxy.js";
 import { applyFaults, type Faults, headersToDrop } from "./message-faults.js";
-import type { ProxySockets } from "./sockets.js";
+import type { ProxySockets, Serve } from "./sockets.js";
 
 const maxHeaderSize = 2 ** 20;
 const connectionHeaders = ["Connection", "Keep-Alive"];
 
-export async function serveHTTP(sockets: ProxySockets, faults: () => Faults): Promise<ProxyPorts> {
+export interface HTTPProxy extends ProxyPorts {
+  readonly incoming: number;
+  readonly serve: Serve;
+}
+
+export async function serveHTTP(sockets: ProxySockets, faults: () => Faults): Promise<HTTPProxy> {
   const destinations = new WeakMap<Socket, string>();
   const connect = (client: Socket): Promise<Socket> => sockets.connect(client, destinations.get(client) ?? "");
   const orReset = (client: Socket, work: Promise<unknown>): void => void work.catch(() => client.destroyed || client.resetAndDestroy());
@@ -67,7 +72,7 @@ export async function serveHTTP(sockets: ProxySockets, faults: () => Faults): Pr
   for (const event of ["upgrade", "connect"])
     http.on(event, (incoming: IncomingMessage, client: Socket, rest: Buffer) => orReset(client, upgrade(incoming, rest)));
 
-  const serve = (client: Socket, destination: string): void => {
+  const serve: Serve = (client, destination) => {
     destinations.set(client, destination);
     client.once("data", (first: Buffer) => {
       client.pause();
@@ -86,7 +91,7 @@ export async function serveHTTP(sockets: ProxySockets, faults: () => Faults): Pr
     });
   };
   Object.assign(http, { httpAllowHalfOpen: true });
-  return { outgoing: await sockets.listen("outgoing", serve), incoming: await sockets.listen("incoming", serve) };
+  return { outgoing: await sockets.listen("outgoing", serve), incoming: await sockets.listen("incoming", serve), serve };
 }
 
 function messageOf({ method, url, statusCode, rawHeaders }: IncomingMessage): Message {

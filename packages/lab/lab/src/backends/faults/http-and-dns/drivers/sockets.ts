@@ -9,6 +9,9 @@ const bindAttemptsMax = 64;
 /** A dual-stack socket shows IPv4 addresses in their mapped form. */
 const unmapped = (address = ""): string => address.replace(/^::ffff:(?=\d+\.)/, "");
 
+/** `destination` is the address that the connection was meant for. */
+export type Serve = (client: Socket, destination: string) => void;
+
 export class ProxySockets {
   /** The connections that were accepted and are still open. */
   readonly clients = new Set<Socket>();
@@ -19,11 +22,15 @@ export class ProxySockets {
     readonly sourcePorts: PortRange,
   ) {}
 
-  /** Returns the port. `serve` gets each connection with the address that it was meant for. */
-  async listen(direction: "incoming" | "outgoing", serve: (client: Socket, destination: string) => void): Promise<number> {
+  adopt(client: Socket): void {
+    this.clients.add(client);
+    client.on("error", () => client.destroy()).once("close", () => this.clients.delete(client));
+  }
+
+  /** Returns the port. */
+  async listen(direction: "incoming" | "outgoing", serve: Serve): Promise<number> {
     const server = createServer({ noDelay: true }, (client) => {
-      this.clients.add(client);
-      client.on("error", () => client.destroy()).once("close", () => this.clients.delete(client));
+      this.adopt(client);
       serve(client, unmapped(direction === "incoming" ? client.localAddress : client.remoteAddress));
     });
     await once(server.listen(0).unref(), "listening");

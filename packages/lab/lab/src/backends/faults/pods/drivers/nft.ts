@@ -4,9 +4,11 @@ import type { Undo } from "./undo.js";
 
 let tableCount = 0;
 
-/** `enter` comes from `RunningPod.enterNetwork`. */
-export const runNft = ([program = "", ...args]: readonly string[], input: string): Promise<string> =>
-  run(program, [...args, "nft", "-f", "-"], { input });
+/** `enter` comes from `RunningPod.enterNetwork`, or is empty for this process's network. */
+export function runNft(enter: readonly string[], input: string): Promise<string> {
+  const [program = "", ...args] = [...enter, "nft", "-f", "-"];
+  return run(program, args, { input });
+}
 
 /** Resolves with the table's name once the kernel has committed it. */
 export async function addTable(enter: readonly string[], family: "inet" | "ip" | "ip6", body: string, undo: Undo): Promise<string> {

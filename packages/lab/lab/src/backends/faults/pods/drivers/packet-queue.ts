@@ -1,25 +1,14 @@
 // Holds packets in the kernel's NFQUEUE until a shaper releases them. Unlike netem, this works after Service addresses are translated.
-import {
-  assembleNetfilterRelay,
-  decodeQueueMessage,
-  encodeQueueBind,
-  encodeQueueRule,
-  encodeVerdict,
-  type QueueDetail,
-  type QueuedPacket,
-} from "@lenj/syscalls/faults";
-import { architecture, spawnProgram } from "@lenj/syscalls/spawn";
+import { encodeVerdict, type QueueDetail, type QueuedPacket } from "@lenj/syscalls/faults";
 import type { Shaper } from "../shapers.js";
 import { trafficChains } from "../traffic-rules.js";
-import { runNft } from "./nft.js";
-import { confirm } from "./processes.js";
+import { type NetfilterSocket, openNetfilterSocket } from "./netfilter-socket.js";
 import type { RunningPod } from "./running-pod.js";
 import type { Undo } from "./undo.js";
 
 /** Other software tends to use low numbers. */
 const firstQueue = 20_000;
 const usedQueues = new Set<number>();
-const lengthBytes = 8;
 
 /** Passes the packets that reach the end of the table's traffic chains through one shaper for each direction. */
 export async function shapePackets(
@@ -34,7 +23,7 @@ export async function shapePackets(
   undo.add(() => {
     for (const queue of lines.keys()) usedQueues.delete(queue);
   });
-  const { send, request } = openSocket(enter, (packet) => lines.get(packet.queue)?.onPacket(packet), undo);
+  const { send, bind } = openNetfilterSocket(enter, (packet) => lines.get(packet.queue)?.onPacket(packet), undo);
   for (const chain of trafficChains) {
     let queue = firstQueue;
     while (usedQueues.has(queue)) queue++;
@@ -43,47 +32,8 @@ export async function shapePackets(
     lines.set(queue, line);
     undo.count(() => line.hits);
     undo.add(() => line.release(Number.POSITIVE_INFINITY));
-    if (!(await request(encodeQueueBind(queue, detail)))) throw new Error("the kernel lacks the module nfnetlink_queue");
-    // Kernels have xt_NFQUEUE, nft_queue or both.
-    if (!(await request(encodeQueueRule(table, chain, queue))))
-      await runNft(enter, `add rule inet ${table} ${chain} queue num ${queue} bypass\n`);
+    await bind(queue, detail, table, chain);
   }
-}
-
-interface NetfilterSocket {
-  readonly send: (message: Buffer) => void;
-  /** Whether the kernel accepted the message. One at a time. */
-  readonly request: (message: Buffer) => Promise<boolean>;
-}
-
-function openSocket(through: readonly string[], onPacket: (packet: QueuedPacket) => void, undo: Undo): NetfilterSocket {
-  const relay = spawnProgram(assembleNetfilterRelay(architecture()), { through, hasInput: true });
-  undo.watch(relay, () => relay.stdin?.end());
-  const results: number[] = [];
-  let unread: Buffer = Buffer.alloc(0);
-  relay.stdout?.on("data", (chunk: Buffer) => {
-    unread = Buffer.concat([unread, chunk]);
-    while (unread.length >= lengthBytes && unread.length >= lengthBytes + unread.readUInt32LE(0)) {
-      const end = lengthBytes + unread.readUInt32LE(0);
-      const message = decodeQueueMessage(unread.subarray(lengthBytes, end));
-      unread = unread.subarray(end);
-      if (typeof message === "number") results.push(message);
-      else if (message !== undefined && relay.stdin?.writable) onPacket(message);
-    }
-  });
-  const send = (message: Buffer): void => {
-    if (relay.stdin?.writableCorked === 0) {
-      relay.stdin.cork();
-      process.nextTick(() => relay.stdin?.uncork());
-    }
-    relay.stdin?.write(Buffer.concat([Buffer.from(Uint32Array.of(message.length, 0).buffer), message]));
-  };
-  const request = async (message: Buffer): Promise<boolean> => {
-    send(message);
-    await confirm("the kernel's response", () => results.length > 0 || relay.exitCode !== null);
-    return results.shift() === 0;
-  };
-  return { send, request };
 }
 
 /** The packets of one direction. Those that are due at the same time keep their order. */

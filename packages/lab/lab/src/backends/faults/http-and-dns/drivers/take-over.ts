@@ -1,0 +1,150 @@
+// Brings the connections that were open before an HTTP fault into its proxy, without closing them.
+//
+// T1. Their packets pass through a queue. At the start of a request, two new sockets take over: one appears to be the server, one the client.
+// T2. That happens only when the client has all that the server has sent. Until then, and for other protocols, the packets pass unchanged.
+// T3. HTTP/1 continues in the proxy, and the server sees an idle connection close.
+// T4. HTTP/2 cannot continue there, because its header compression has state. Open streams are relayed, and the client gets a GOAWAY.
+import { on } from "node:events";
+import type { Socket } from "node:net";
+import { pipeline } from "node:stream/promises";
+import { formatIP, getOrInsert } from "@lenj/base";
+import { assembleRepair, encodeVerdict, type QueuedPacket, type RepairedSocket } from "@lenj/syscalls/faults";
+import { forgetFlows, tcpTupleOf } from "@lenj/syscalls/flows";
+import { architecture, channelDescriptor, spawnProgram } from "@lenj/syscalls/spawn";
+import { run } from "../../../../host/drivers/run.js";
+import { openNetfilterSocket } from "../../pods/drivers/netfilter-socket.js";
+import { runNft } from "../../pods/drivers/nft.js";
+import type { Undo } from "../../pods/drivers/undo.js";
+import {
+  type Endpoint,
+  endOf,
+  framesBefore,
+  goAwayBefore,
+  isHTTP1Request,
+  openedStream,
+  parseSegment,
+  type Segment,
+} from "../open-connections.js";
+import { impersonate, openConnectionChains, openConnectionRules, takeOverMark } from "../redirect-rules.js";
+import type { HTTPProxy } from "./http-proxy.js";
+import type { ProxySockets, Serve } from "./sockets.js";
+
+const repairMsMax = 10_000;
+
+interface Connection {
+  /** The latest with a payload from each side. */
+  fromClient?: Segment;
+  fromServer?: Segment;
+  /** While it is being taken over: the client's segments in order, from the start of its request. */
+  held?: Segment[];
+  hasFailed?: boolean;
+}
+
+const familyOf = ({ address }: Endpoint): "IPv4" | "IPv6" => (address.length === 4 ? "IPv4" : "IPv6");
+const hostOf = (endpoint: Endpoint): string => formatIP(BigInt(`0x${endpoint.address.toString("hex")}`), familyOf(endpoint));
+const format = (endpoint: Endpoint): string =>
+  `${familyOf(endpoint) === "IPv4" ? hostOf(endpoint) : `[${hostOf(endpoint)}]`}:${endpoint.port}`;
+
+/** T2 */
+const startsRequest = (segment: Segment, { fromClient, fromServer }: Connection): boolean =>
+  !segment.isControl &&
+  (fromClient === undefined || (fromClient.isPushed && endOf(fromClient) === segment.sequence)) &&
+  (fromServer === undefined || (fromServer.isPushed && endOf(fromServer) === segment.acknowledged)) &&
+  (isHTTP1Request(segment.payload) || openedStream(segment.payload) !== undefined);
+
+export async function takeOverConnections(
+  table: string,
+  { incoming, outgoing, serve }: HTTPProxy,
+  sockets: ProxySockets,
+  undo: Undo,
+): Promise<void> {
+  const connections = new Map<string, Connection>();
+  const running = new Set<Promise<unknown>>();
+
+  const onPacket = (packet: QueuedPacket): "accept" | "drop" => {
+    const segment = parseSegment(Buffer.from(packet.content));
+    if (segment === undefined) return "accept";
+    const isFromClient = segment.to.port === sockets.port;
+    const key = (isFromClient ? [segment.from, segment.to] : [segment.to, segment.from]).map(format).join(" ");
+    const connection = getOrInsert(connections, key, (): Connection => ({}));
+    const last = connection.held?.at(-1);
+    if (last !== undefined) {
+      if (isFromClient && segment.sequence === endOf(last)) connection.held?.push(segment);
+      return "drop";
+    }
+    if (isFromClient && connection.hasFailed !== true && startsRequest(segment, connection)) {
+      connection.held = [segment];
+      // After a failure, TCP sends the dropped packets again.
+      const done: Promise<unknown> = takeOver(table, connection.held, packet.queue === incoming, sockets, serve)
+        .catch(() => connections.set(key, { hasFailed: true }))
+        .finally(() => running.delete(done));
+      running.add(done);
+      return "drop";
+    }
+    if (segment.isControl) connections.delete(key);
+    else if (segment.payload.length > 0) connection[isFromClient ? "fromClient" : "fromServer"] = segment;
+    return "accept";
+  };
+
+  const { send, bind } = openNetfilterSocket([], (packet) => send(encodeVerdict(packet, onPacket(packet))), undo);
+  await runNft([], openConnectionRules(table, sockets.port, sockets.sourcePorts));
+  undo.add(async () => {
+    await Promise.all(running);
+    await runNft([], openConnectionChains.map((chain) => `flush chain inet ${table} ${chain}\n`).join(""));
+  });
+  // No other proxy in the pod has these ports, so they serve as queue numbers.
+  await bind(incoming, "contents", table, openConnectionChains[0]);
+  await bind(outgoing, "contents", table, openConnectionChains[1]);
+}
+
+let socketCount = 0;
+
+/** `held` may grow meanwhile. */
+async function takeOver(table: string, held: readonly Segment[], isIncoming: boolean, sockets: ProxySockets, serve: Serve): Promise<void> {
+  const { from: client, to: server, sequence, acknowledged, payload } = held[0] as Segment;
+  const { segmentBytesMax, scales } = await (isIncoming ? optionsOf(server, client) : optionsOf(client, server));
+  const swapped = scales && ([scales[1], scales[0]] as const);
+  const [asServer, asClient] = [server, client].map(() => takeOverMark + (++socketCount % 2 ** 16)) as [number, number];
+  await runNft([], impersonate(table, asServer, format(server)) + impersonate(table, asClient, format(client)));
+  await forgetFlows(familyOf(client), [{ tuple: tcpTupleOf(client, server) }]);
+  const start = Buffer.concat(held.map((segment) => segment.payload));
+  const receiveNext = (sequence + start.length) >>> 0;
+  const [toClient, toServer] = (await repair([
+    { ...client, mark: asServer, sendNext: acknowledged, receiveNext, segmentBytesMax, scales: isIncoming ? scales : swapped },
+    { ...server, mark: asClient, sendNext: sequence, receiveNext: acknowledged, segmentBytesMax, scales: isIncoming ? swapped : scales },
+  ])) as [Socket, Socket];
+  sockets.adopt(toClient);
+  toClient.unshift(start);
+  const stream = isHTTP1Request(payload) ? undefined : openedStream(payload);
+  if (stream === undefined) {
+    toServer.resume().end();
+    serve(toClient, hostOf(server));
+    return;
+  }
+  toClient.write(goAwayBefore(stream));
+  const relays = [pipeline(toServer, toClient), pipeline(toClient, (chunks) => framesBefore(stream, chunks), toServer)];
+  void Promise.allSettled(relays);
+}
+
+/** Of the pod's own end of the connection. */
+async function optionsOf(own: Endpoint, other: Endpoint): Promise<Pick<RepairedSocket, "segmentBytesMax" | "scales">> {
+  const text = await run("ss", ["-Htni", "src", format(own), "dst", format(other)]);
+  const [, segmentBytesMax] = /\smss:(\d+)/.exec(text) ?? [];
+  const [, theirs, mine] = /\swscale:(\d+),(\d+)/.exec(text) ?? [];
+  if (segmentBytesMax === undefined) throw new Error("The connection has closed");
+  return { segmentBytesMax: Number(segmentBytesMax), scales: theirs === undefined ? undefined : [Number(theirs), Number(mine)] };
+}
+
+async function repair(ends: readonly RepairedSocket[]): Promise<Socket[]> {
+  const program = assembleRepair(architecture(), ends, channelDescriptor);
+  const child = spawnProgram(program, { hasInput: true, hasChannel: true, timeoutMs: repairMsMax });
+  const sockets: Socket[] = [];
+  const closed = new AbortController();
+  child.once("close", () => closed.abort());
+  child.stdin?.on("error", () => {}).write("\n"); // It has exited.
+  for await (const [, socket] of on(child, "message", closed) as AsyncIterable<[string, Socket]>) {
+    if (sockets.push(socket.setNoDelay().on("error", () => socket.destroy())) === ends.length) break;
+    child.stdin?.write("\n");
+  }
+  return sockets;
+}
