@@ -60,7 +60,9 @@ describeLab("the chaos examples", () => {
       await eventually("both plots", async () => /median.*succeeded/.test(await browser.text(".u-legend")));
       const painted =
         "[...document.querySelectorAll('canvas')].filter((c) => c.getContext('2d').getImageData(0, 0, c.width, c.height).data.some(Boolean))";
-      await eventually("the drawing", async () => (await browser.evaluate(`${painted}.length`)) === 2);
+      const lanes = (await browser.text("h3")).match(/Client etcd: \w+/g) ?? [];
+      expect(lanes).toEqual(expect.arrayContaining(["Client etcd: read", "Client etcd: write"]));
+      await eventually("two plots for each kind", async () => (await browser.evaluate(`${painted}.length`)) === 2 * lanes.length);
       expect(await browser.text("tr.violation")).toMatch(/reader-\dread/);
       expect([browser.errors, await browser.evaluate("performance.getEntriesByType('resource').length")]).toEqual([[], 0]);
     } finally {

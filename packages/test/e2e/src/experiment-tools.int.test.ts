@@ -99,7 +99,7 @@ steps:
   - { at: 0, name: slow, run: "sleep 600 & echo $! > pid; wait", timeout: 2s }
   - { name: never, when: { run: "false" }, run: "true" }`,
     );
-    expect(stdout).toMatch(/client whole.*\nchecked as a counter: [1-9].*; linearizable/);
+    expect(stdout).toMatch(/client whole.*\n {2}add: [1-9].*\n {2}read: [1-9].*\nchecked as a counter: [1-9].*; linearizable/);
     expect(stdout.match(/UNPROVEN.*/g)?.sort()).toEqual([
       "UNPROVEN: client broken failed: exit code 4",
       'UNPROVEN: the step "never" failed: its `when` condition did not hold within 1.0 s: exit code 1',

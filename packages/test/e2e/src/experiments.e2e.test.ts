@@ -1,6 +1,7 @@
 // `lenj experiment run` on a real lab: faults are made and taken back, and the verdict says whether what was promised held.
 import { spawn } from "node:child_process";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { attempt } from "@lenj/base";
 import { describeLab, directoryForLab, eventually, Lab, lenjProgram, repository, stop } from "./lab.js";
 import { readPage } from "./page.js";
 import { Reader } from "./reader.js";
@@ -150,6 +151,48 @@ describeLab("experiments", () => {
     await eventually("the undo to succeed", async () => (await activeFaults()) === 0 && (await namespacesAreEnding()));
     const again = await run("again", "name: Again\nduration: 1s\nload: { writes: { timeout: 20s } }\nexpect: { healedWithin: 120s }");
     expect(again).toMatchObject({ code: 0, stdout: expect.stringContaining("PASSED: Again") });
+  }, 300_000);
+
+  it.each(["SIGTERM", "SIGKILL"] as const)(
+    "leave no host command and no cordon after %s, and report if they can",
+    async (signal) => {
+      const steps = `[{ at: 0, drain: node-3 }, { at: 0, run: "sleep 600 & echo $! > ${signal}.pid; wait", timeout: 10m }]`;
+      const args = argsOf(signal, `name: Ended\nduration: 10m\nsteps: ${steps}`);
+      const isCordoned = async (): Promise<boolean> => (await lab.must(["get", "node", "node-3"])).includes("SchedulingDisabled");
+      const [program = "", ...rest] = [...lab.prefix, process.execPath, lenjProgram, "--state", lab.state, ...args];
+      const command = spawn(program, rest, { stdio: "ignore" });
+      try {
+        const pid = await eventually("the command", () => Number(readFileSync(`${folder}/${signal}.pid`, "utf8")) || undefined);
+        await eventually("the cordon", isCordoned);
+        await stop(command, signal);
+        await eventually("the command's child to exit", () => !attempt(() => readFileSync(`/proc/${pid}/cmdline`, "utf8")));
+        await eventually("the cordon to end", async () => !(await isCordoned()));
+      } finally {
+        await stop(command, "SIGKILL");
+      }
+      if (signal === "SIGTERM") expect(readFileSync(`${folder}/${signal}.xml`, "utf8")).toMatch(/<error .*interrupted/s);
+    },
+    300_000,
+  );
+
+  it("are inconclusive when a fault hits nothing or ends early, unless the file expects that", async () => {
+    const pod = "apiVersion: v1\nkind: Pod\nmetadata: { name: a }\nspec: { containers: [{ name: a, image: lenj.local/web:1 }] }";
+    writeFileSync(`${folder}/pod.yaml`, pod);
+    const text = (namespace: string, allow: string): string => `name: x
+namespace: ${namespace}
+duration: 2s
+manifests: [pod.yaml]
+faults:
+  - { at: 0, dns-fault: pod/a, names: db${allow} }
+  - { at: 0, pause: pod/a, for: 8s${allow} }
+  - { at: 1s, kill: pod/a }
+  - { at: 0, http-fault: pod/a, port: 8080, path: /none, abort: true, for: 500ms${allow} }`;
+    const { code, stdout } = await run("idle", text("idle", ""));
+    expect(stdout).toMatch(/UNPROVEN: the fault "dns-fault pod\/a" at .* hit no lookup/);
+    expect(stdout).toMatch(/UNPROVEN: the fault "pause .* ended early: /);
+    expect(stdout).toContain("not checked: requests over TLS");
+    expect(code).toBe(2);
+    expect(await run("allowed", text("allowed", ", allow: [no-hits, early-end]"))).toMatchObject({ code: 0 });
   }, 300_000);
 
   it("are refused before the load begins if a target is unknown, or a report would overwrite another file", async () => {

@@ -51,6 +51,7 @@ const requirements = () =>
     etcd: programs("etcd", "etcd-server"),
     etcdctl: programs("etcdctl", "etcd-client"),
     firefox: programs("firefox-esr", "firefox-esr"),
+    gcc: programs("gcc /usr/include/pthread.h", "gcc", "libc6-dev"),
     git: programs("git", "git"),
     go: programs("go", "golang-go"),
     grpcio: { what: "Python's grpcio", isMet: () => succeeds("/usr/bin/python3", "-c", "import grpc"), debianPackages: ["python3-grpcio"] },

@@ -1,0 +1,28 @@
+import type { Fault } from "@lenj/faults";
+import type { Host } from "../../topology/spec.js";
+import { Partitions } from "./partitions.js";
+
+const hosts = ["a", "b", "c"].map((name) => ({ name, kind: "control-plane", address: "" }) as Host);
+const isolated: Fault<"partition"> = { type: "partition", target: "a" };
+const between: Fault<"partition"> = { type: "partition", target: "b", from: "a", oneWay: true };
+
+it.each([
+  [isolated, "ba"],
+  [between, "ab ac ba ca"],
+])("a link stays blocked while any partition has it: without %j", async (ended, remaining) => {
+  let blocked = "";
+  const block = (links: readonly (readonly string[])[]): void => void (blocked = `${links.map((link) => link.join("")).sort()}`);
+  const partitions = new Partitions(() => hosts, block);
+  await Promise.all([partitions.set(isolated), partitions.set(between)]);
+  await partitions.delete(ended);
+  expect(blocked).toBe(remaining.replaceAll(" ", ","));
+});
+
+it("forgets a partition that could not be applied", async () => {
+  const partitions = new Partitions(
+    () => hosts,
+    () => Promise.reject(new Error("nft failed")),
+  );
+  await expect(partitions.set(isolated)).rejects.toThrow("nft failed");
+  expect([partitions.has(isolated), partitions.cuts]).toEqual([false, []]);
+});

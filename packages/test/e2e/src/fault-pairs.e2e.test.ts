@@ -1,0 +1,92 @@
+// Every pair of lasting faults on one pod, in both orders of ending, as a program in the pod observes them.
+import { readFileSync } from "node:fs";
+import type { Fault } from "@lenj/faults";
+import type { LabClient } from "@lenj/lab";
+import { connectLab, readLab } from "@lenj/lab/drivers";
+import type { corev1 } from "@lenj/proto/k8s";
+import { describeLab, eventually, Lab, repository } from "./lab.js";
+
+jest.setTimeout(240_000);
+
+const observer = {
+  name: "main",
+  image: "lenj.local/web:1",
+  command: ["node", "--input-type=module", "-e", readFileSync(`${repository}packages/test/e2e/testdata/faults/observer.mjs`, "utf8")],
+  volumeMounts: [{ name: "data", mountPath: "/data" }],
+};
+const server = (name: string, port: number): object => ({
+  name,
+  image: "lenj.local/web:1",
+  command: ["/busybox", "httpd", "-f", "-p", `${port}`],
+  volumeMounts: [{ name: "tools", mountPath: "/busybox" }],
+});
+const volumes = [
+  { name: "data", emptyDir: {} },
+  { name: "tools", hostPath: { path: "/bin/busybox" } },
+];
+
+// Each network fault has a port of its own, so that none hides another from the observer.
+const parameters: Record<string, (peer: string) => object> = {
+  partition: (peer) => ({ from: `${peer}:1001` }),
+  loss: (peer) => ({ from: `${peer}:1002`, lossPercent: 100 }),
+  delay: (peer) => ({ from: `${peer}:1003`, delayMs: 80 }),
+  bandwidth: (peer) => ({ from: `${peer}:1004`, rateBits: 1e6, burstBytes: 2_000 }),
+  "http-fault": () => ({ port: 1005, setCode: 503 }),
+  "dns-fault": () => ({}),
+  pause: () => ({ container: "paused" }),
+  kill: () => ({ container: "killed", hold: true }),
+  stress: () => ({ memoryBytes: 128 * 2 ** 20 }),
+  "io-fault": () => ({ container: "main", error: "full" }),
+  "clock-skew": () => ({ container: "main", skewMs: 3_600_000 }),
+};
+const types = Object.keys(parameters);
+
+describeLab("two faults on a pod", () => {
+  let lab: Lab;
+  let client: LabClient;
+  let peer = "";
+
+  const inject = async (type: string): Promise<string> =>
+    (await client.inject({ type, target: "pod/default/victim", ...parameters[type]?.(peer) } as Fault)).id as string;
+  const expectOnly = (...active: string[]): Promise<unknown> =>
+    eventually(`only ${active.join(" and ")}`, async () => {
+      const seen = await lab.must(["get", "--raw", `/api/v1/namespaces/default/pods/victim:9000/proxy/${peer}/${Date.now()}`]);
+      expect(seen).toBe([...new Set(active)].sort().join());
+      return true;
+    });
+
+  beforeAll(async () => {
+    lab = await Lab.own("--compact", "--nodes", "1");
+    client = await connectLab(readLab(lab.state));
+    const pods = { victim: [observer, server("paused", 9001), server("killed", 9002)], peer: [observer] };
+    for (const [name, containers] of Object.entries(pods))
+      await lab.apply(JSON.stringify({ apiVersion: "v1", kind: "Pod", metadata: { name }, spec: { containers, volumes } }));
+    await lab.must(["wait", "--for=condition=Ready", "--timeout=200s", "pods", "--all"]);
+    peer = (await lab.get<corev1.Pod>("pod", "peer")).status?.podIP ?? "";
+    await expectOnly();
+  }, 300_000);
+
+  afterEach(() => client.clear({}));
+
+  afterAll(async () => {
+    client?.close();
+    await lab?.down();
+  }, 120_000);
+
+  // The walk a, a, b, a, c, a overlaps a with each later type twice. Each time, the older fault ends first.
+  it.each(types)("%s and each later type begin and end by themselves", async (first) => {
+    const walk = types.slice(types.indexOf(first) + 1).flatMap((other) => [other, first]);
+    let [older, olderID] = [first, await inject(first)];
+    await client.clear({ ids: [await inject(first)] });
+    await expectOnly(first);
+    for (const type of [first, ...walk]) {
+      const id = await inject(type);
+      await expectOnly(older, type);
+      await client.clear({ ids: [olderID] });
+      await expectOnly(type);
+      [older, olderID] = [type, id];
+    }
+    await client.clear({ ids: [olderID] });
+    await expectOnly();
+  });
+}, ["busybox"]);

@@ -1,0 +1,138 @@
+// Faults against real programs: open HTTP and gRPC connections, timed waits in five languages, symbolic links, and replaced peers.
+import { chmodSync, cpSync, realpathSync, rmSync } from "node:fs";
+import { findProgram } from "@lenj/base/programs";
+import type { LabClient } from "@lenj/lab";
+import { connectLab, readLab } from "@lenj/lab/drivers";
+import { describeLab, directoryForLab, eventually, Lab, repository, run } from "./lab.js";
+import { Reader } from "./reader.js";
+
+jest.setTimeout(240_000);
+
+const x64 = { what: "an x86-64 host", isMet: () => process.arch === "x64" };
+
+describeLab("faults on real programs", () => {
+  let lab: Lab;
+  let client: LabClient;
+  let programs = "";
+
+  /** A pod with the test's programs in /test, and these paths of the host. */
+  const specOf = (commands: Record<string, string[]>, hostPaths: Record<string, string>): object => {
+    const paths = Object.entries({ "/test": programs, "/busybox": "/bin/busybox", ...hostPaths });
+    const volumeMounts = [...paths.map(([mountPath], at) => ({ name: `v${at}`, mountPath })), { name: "data", mountPath: "/data" }];
+    return {
+      terminationGracePeriodSeconds: 0,
+      containers: Object.entries(commands).map(([name, command]) => ({ name, image: "lenj.local/web:1", command, volumeMounts })),
+      volumes: [...paths.map(([, path], at) => ({ name: `v${at}`, hostPath: { path } })), { name: "data", emptyDir: {} }],
+    };
+  };
+  const start = async (name: string, spec: object): Promise<void> => {
+    await lab.apply(JSON.stringify({ apiVersion: "v1", kind: "Pod", metadata: { name, labels: { name } }, spec }));
+    await lab.must(["wait", "--for=condition=Ready", "--timeout=200s", `pod/${name}`]);
+  };
+  const talker = (): object => specOf({ main: ["node", "/test/talker.cjs"] }, { "/node_modules": `${repository}node_modules` });
+  const ask = (name: string, argument = ""): Promise<string> =>
+    lab.must(["get", "--raw", `/api/v1/namespaces/default/pods/client:9000/proxy/${name}/server/${argument}`]);
+  const open = (): Promise<unknown> => eventually("connections", async () => (await ask("open")) === "200 1 new,chatting");
+  const inClient = async (script: string): Promise<string> =>
+    (await lab.kubectl(["exec", "client", "--", "/busybox", "sh", "-c", `exec 2>&1; ${script}`])).stdout.trim();
+  const hits = async (): Promise<unknown[]> => (await client.faults()).map((fault) => fault.hits);
+
+  beforeAll(async () => {
+    programs = directoryForLab("programs");
+    cpSync(`${repository}packages/test/e2e/testdata/faults`, programs, { recursive: true });
+    chmodSync(programs, 0o755);
+    lab = await Lab.own("--compact", "--nodes", "1");
+    client = await connectLab(readLab(lab.state));
+    await Promise.all([start("server", talker()), start("client", talker())]);
+    await lab.must(["create", "service", "clusterip", "server", "--tcp=8080,8081"]);
+    await lab.must(["set", "selector", "service/server", "name=server"]);
+  }, 300_000);
+
+  afterEach(() => client.clear({}));
+
+  afterAll(async () => {
+    client?.close();
+    await lab?.down();
+    rmSync(programs, { recursive: true, force: true });
+  }, 120_000);
+
+  describe.each(["pod/server", "pod/client"])("an http-fault on %s", (target) => {
+    beforeEach(open);
+
+    it("changes the matching requests on an open connection, which stays open", async () => {
+      await client.inject({ type: "http-fault", target, port: 8080, path: "/2*", setCode: 503 });
+      expect(await ask("post", "2000000")).toBe("503 2000000 reused");
+      expect(await ask("post", "1")).toBe("200 1 reused");
+      expect(await ask("post", "2")).toBe("503 2 reused");
+      expect(await hits()).toEqual([2]);
+      await client.clear({});
+      expect(await ask("post", "2")).toBe("200 2 reused");
+    });
+
+    it("aborts the matching calls on an open gRPC channel, whose stream continues", async () => {
+      await client.inject({ type: "http-fault", target, port: 8081, path: "/shop.Cart/Add", grpcStatus: "INTERNAL" });
+      expect([await ask("call", "add"), await ask("call", "list"), await ask("chat")]).toEqual(["INTERNAL", "OK", "chatting"]);
+      expect(await hits()).toEqual([1]);
+      await client.clear({});
+      expect(await ask("call", "add")).toBe("OK");
+    });
+  });
+
+  it("an io-fault matches a path through symbolic links, and counts its calls", async () => {
+    await inClient("mkdir /data/real; ln -s /data/real /link; ln -s /tmp /data/out");
+    await client.inject({ type: "io-fault", target: "pod/client", error: "broken", path: "/link/*" });
+    expect(await hits()).toEqual([0]);
+    expect(await inClient("echo > /data/other; echo > /data/out/file")).toBe("");
+    for (const path of ["/link/a", "/data/real/b", "/data/real/../real/c"])
+      expect(await inClient(`echo > ${path}`)).toMatch(/Input\/output/);
+    expect(await hits()).toEqual([3]);
+  });
+
+  it("a partition follows a replaced peer, and its record says why it ended", async () => {
+    const reach = (): Promise<string> => inClient("timeout 1 nc server 8080 < /dev/null && echo reached");
+    await start("lonely", talker());
+    await client.inject({ type: "partition", target: "pod/client", from: "pod/server" });
+    await client.inject({ type: "partition", target: "pod/lonely" });
+    await lab.must(["delete", "pods", "server", "lonely"]);
+    await start("server", talker());
+    await eventually("a packet to the new peer", async () => !(await reach()).includes("reached") && Number((await hits())[0]) > 0);
+    expect(await reach()).not.toContain("reached");
+    const reader = new Reader(lab);
+    try {
+      expect(await reader.type("lenj faults --all")).toMatch(/partition +pod\/default\/lonely .* after [\d.]+ s: .*pod.* 0 packets/);
+    } finally {
+      await reader.close();
+    }
+    await client.clear({});
+    await eventually("the new peer", async () => (await reach()) === "reached");
+  });
+
+  it("a clock-skew leaves the waits of C, Go, Java, Python and Node.js at their length", async () => {
+    const cwd = `${programs}/waits`;
+    const build = "gcc -static -pthread -o c waits.c && go build -o go waits.go && javac Waits.java";
+    expect(await run("sh", ["-c", build], { cwd })).toMatchObject({ code: 0 });
+    const commands = {
+      c: ["/test/waits/c"],
+      go: ["/test/waits/go"],
+      java: [realpathSync(findProgram("java") as string), "-cp", "/test/waits", "Waits"],
+      python: ["/usr/bin/python3", "/test/waits/waits.py"],
+      node: [process.execPath, "/test/waits/waits.mjs"],
+    };
+    const system = ["/usr", "/lib", "/lib64", "/etc", process.execPath];
+    await start("waits", specOf(commands, Object.fromEntries(system.map((path) => [path, path]))));
+    for (const hours of [1, -1, 0]) {
+      if (hours !== 0) await client.inject({ type: "clock-skew", target: "pod/waits", skewMs: hours * 3_600_000 });
+      for (const name of Object.keys(commands)) {
+        // The log's timestamps are from the true clock.
+        const roundsMs = await eventually(`four rounds of ${name} at ${hours} h`, async () => {
+          const lines = (await lab.must(["logs", "waits", "-c", name, "--timestamps", "--tail=5"])).trim().split("\n");
+          const rounds = lines.map((line) => line.split(" ")).map(([at = "", own]) => [Date.parse(at), Number(own) * 1_000] as const);
+          const isShifted = rounds.every(([trueMs, ownMs]) => Math.abs(ownMs - trueMs - hours * 3_600_000) < 60_000);
+          return rounds.length === 5 && isShifted && { tookMs: Number(rounds[4]?.[0]) - Number(rounds[0]?.[0]) };
+        });
+        expect([name, hours, roundsMs.tookMs > 1_000]).toEqual([name, hours, true]);
+      }
+      await client.clear({});
+    }
+  });
+}, ["busybox", "go", "java", "python", "gcc", x64]);

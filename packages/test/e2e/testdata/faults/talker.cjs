@@ -1,0 +1,55 @@
+// Serves HTTP/1 on port 8080 and gRPC on 8081. On port 9000, it calls another such pod over connections that it keeps open.
+const { once } = require("node:events");
+const http = require("node:http");
+const { text } = require("node:stream/consumers");
+const grpc = require("@grpc/grpc-js");
+
+const codec = [Buffer.from, String];
+const method = (path, isStream) => ({
+  path,
+  requestStream: isStream,
+  responseStream: isStream,
+  requestSerialize: codec[0],
+  responseSerialize: codec[0],
+  requestDeserialize: codec[1],
+  responseDeserialize: codec[1],
+});
+const service = { add: method("/shop.Cart/Add", false), list: method("/shop.Cart/List", false), chat: method("/shop.Cart/Chat", true) };
+
+const echo = (call, respond) => respond(null, call.request);
+const server = new grpc.Server();
+server.addService(service, { add: echo, list: echo, chat: (call) => call.pipe(call) });
+server.bindAsync("[::]:8081", grpc.ServerCredentials.createInsecure(), () => {});
+http.createServer({ keepAliveTimeout: 0 }, (request, response) => void text(request).then((body) => response.end(body))).listen(8080);
+
+let agent, client, chat;
+const calls = {
+  async open(host) {
+    agent?.destroy();
+    client?.close();
+    agent = new http.Agent({ keepAlive: true });
+    client = new (grpc.makeGenericClientConstructor(service, "Cart"))(`${host}:8081`, grpc.credentials.createInsecure(), {
+      "grpc.use_local_subchannel_pool": 1,
+    });
+    chat = client.chat().on("error", () => {});
+    return [await calls.post(host, "1"), await calls.chat()].join();
+  },
+  async post(host, bytes) {
+    const request = http.request({ host, port: 8080, method: "POST", path: `/${bytes}`, agent }).end("x".repeat(bytes));
+    const [response] = await once(request, "response");
+    return `${response.statusCode} ${(await text(response)).length} ${request.reusedSocket ? "reused" : "new"}`;
+  },
+  call: (_, name) => new Promise((resolve) => client[name]("OK", (error, reply) => resolve(reply ?? grpc.status[error.code]))),
+  async chat() {
+    chat.write("chatting");
+    return (await once(chat, "data"))[0];
+  },
+};
+http
+  .createServer(({ url }, response) => {
+    const [, name, ...args] = url.split("/");
+    calls[name](...args).then(
+(result) => response.end(result),
+(error) => response.end(`${error.code}`));
+  })
+  .listen(9000);

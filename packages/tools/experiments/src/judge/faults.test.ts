@@ -1,0 +1,71 @@
+import type { ClientRecord, ExperimentRecord, FaultRecord } from "../record.js";
+import { judgeClient } from "./clients.js";
+import { judgeFaults } from "./faults.js";
+import { Findings } from "./findings.js";
+
+const fault = { type: "dns-fault", target: "pod/a/b", names: "db" } as const;
+const draw = (hits: number | undefined, more: Partial<FaultRecord> = {}): FaultRecord => ({
+  name: "f",
+  fromMs: 1_000,
+  untilMs: 2_000,
+  path: ["faults", 0],
+  key: "dns-fault",
+  atMs: 1_000,
+  seed: 1,
+  observed: [{ fault, ...(hits !== undefined && { hits }) }],
+  ...more,
+});
+function findingsOf(faults: FaultRecord[]): Findings {
+  const found = new Findings();
+  judgeFaults({ faults } as unknown as ExperimentRecord, found);
+  return found;
+}
+
+it.each<[string, FaultRecord[], RegExp[]]>([
+  ["a hit", [draw(1)], []],
+  ["no hit", [draw(0)], [/at 1.0 s hit no lookup. Most likely .* matches db;.*`allow: no-hits`/]],
+  ["an expected miss", [draw(0, { allow: ["no-hits"] })], []],
+  ["a hit by one draw of two", [draw(0), draw(3)], []],
+  ["a hit by only one entry of two", [draw(0), draw(3, { path: ["faults", 1] })], [/hit no lookup/]],
+  ["hits that were not the load's", [draw(9, { bypass: "no pod ran on node-1" })], [/not in the load's path: no pod ran on node-1/]],
+  ["an early end", [draw(1, { earlyEnd: "its pod is gone", allow: ["no-hits"] })], [/ended early: its pod is gone/]],
+  ["an expected early end", [draw(1, { earlyEnd: "its pod is gone", allow: ["early-end"] })], []],
+])("judges %s", (_, faults, expected) =>
+  expect(findingsOf(faults).inconclusive).toEqual(expected.map((one) => expect.stringMatching(one))),
+);
+
+it("lists what a fault does not model, and hits that the lab cannot count, as not checked", () =>
+  expect(findingsOf([draw(undefined)]).notChecked).toEqual([
+    expect.stringContaining("DNS over TLS"),
+    expect.stringContaining("whether dns-fault hit anything"),
+  ]));
+
+describe("a client whose reads always succeed", () => {
+  /** An add and a read each second. The fault lasts from 2 s to 3 s. */
+  function judgeAdds(outcomes: string): Findings {
+    let count = 0;
+    const lines = [...outcomes].flatMap((letter) => [
+      { type: "invoke", f: "add", value: 1 },
+      letter === "." ? { type: "ok", value: ++count && 1 } : { type: "fail", error: "read-only" },
+      { type: "invoke", f: "read" },
+      { type: "ok", value: count },
+    ]);
+    const timesMs = lines.map((_, at) => at * 250);
+    const client: ClientRecord = { name: "db", model: "counter", lines: lines.map((line) => JSON.stringify(line)), timesMs };
+    const found = new Findings();
+    const disturbances = { spans: [{ name: "f", fromMs: 2_000, untilMs: 3_000 }], firstMs: 2_000 };
+    judgeClient(client, { recoveryMsMax: 2_000 }, found, disturbances, () => false);
+    return found;
+  }
+
+  it("passes if its adds recover", () => expect(judgeAdds("..x.....")).toMatchObject({ violations: [], inconclusive: [] }));
+
+  it("fails if they never do", () =>
+    expect(judgeAdds("..xxxxxx").violations.map(({ text }) => text)).toEqual([expect.stringContaining("add operations of client db")]));
+
+  it("is inconclusive if they never worked", () =>
+    expect(judgeAdds("xxxxxxxx")).toMatchObject({
+      violations: [],
+      inconclusive: expect.arrayContaining([expect.stringContaining("no add")]),
+    }));
+});
