@@ -49,7 +49,8 @@ http
   .createServer(({ url }, response) => {
     const [, name, ...args] = url.split("/");
     calls[name](...args).then(
-(result) => response.end(result),
-(error) => response.end(`${error.code}`));
+      (result) => response.end(result),
+      (error) => response.end(`${error.code}`),
+    );
   })
   .listen(9000);

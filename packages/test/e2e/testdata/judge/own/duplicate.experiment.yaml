@@ -1,0 +1,9 @@
+name: A retry after a lost response writes twice
+duration: 4s
+manifests: [code.yaml, db.yaml]
+setup: [{ scale: statefulset/db, replicas: 2 }]
+load:
+  clients:
+    - { name: db, model: counter, run: [node, client.mjs, counter], forward: { WRITE: "first:80" } }
+faults: [{ at: 1s, http-fault: pod/db-1, port: 8080, path: /add/*, response: true, abort: true, for: 1s }]
+expect: { healedWithin: 15s }
