@@ -266,7 +266,8 @@ describeLab("the dashboard", () => {
         await inject();
         await browser.see(".findings", "talker has 20 ms of network delay (outgoing packets only) · for 10 min");
         await browser.choose(".findings button", "Clear");
-        await gone(".findings", "talker");
+        await gone(".findings:not(.ended)", "talker");
+        await browser.see(".ended", /talker for [^:]+: it was cleared · hit \d+ packet/);
       }
       expect(await lab.mustLenj("faults")).not.toContain("talker");
       const types = (await browser.text(".fault-picker nav a")).split(" ");

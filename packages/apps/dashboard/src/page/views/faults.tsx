@@ -93,7 +93,7 @@ function EndedFaults() {
   return (
     <details class="card stack">
       <summary>Faults that have ended</summary>
-      <ul class="entries findings">
+      <ul class="entries findings ended">
         {faults.toReversed().map((ended) => (
           <li key={`${ended.id} ${ended.injectedAtMs}`}>
             <Badge tone={ended.endReason === "Interrupted" ? "warn" : "muted"}>{ended.fault.type}</Badge>
