@@ -89,6 +89,65 @@ describeLab("the lab API", () => {
 
   it.each(contract)("$name", ({ run }) => run({ lab: client, process: kubelet, node, probes }), 180_000);
 
+  const stateOf = async (name: string): Promise<unknown> => (await client.status()).processes.find((one) => one.name === name)?.state;
+  const isOff = async (): Promise<boolean> => (await client.status()).nodes[0]?.power === "off";
+  const lasting: Probe[] = [
+    ...probes,
+    { fault: { type: "kill", target: kubelet, hold: true }, isInEffect: async () => (await stateOf(kubelet)) !== "running" },
+    {
+      fault: { type: "pause", target: kubelet },
+      isInEffect: async () => procFile(await pidOf(kubelet), "status").includes("State:\tT"),
+    },
+    { fault: { type: "power-off", target: node }, isInEffect: isOff },
+  ];
+  // All pairs take ten minutes, so by default each type meets only the next one.
+  const pairs = lasting.flatMap((older, at) =>
+    (process.env["LENJ_E2E_ALL_PAIRS"] === "1" ? lasting : [lasting[(at + 1) % lasting.length] as Probe]).map(
+      (newer) => [older.fault.type, newer.fault.type, older, newer] as const,
+    ),
+  );
+
+  it.each(pairs)(
+    "when %s ends, a newer %s is in effect unless its record says otherwise",
+    async (_, __, older, newer) => {
+      const untilEffect = ({ fault, isInEffect }: Probe, expected: boolean): Promise<unknown> =>
+        eventually(`the effect of ${fault.type} to be ${expected}`, async () => (await isInEffect()) === expected);
+      const activeIDs = async (): Promise<string[]> => (await client.faults()).map(({ id }) => id);
+      await eventually("the kubelet", async () => (await stateOf(kubelet)) === "running");
+      try {
+        const { id: olderID = "" } = await client.inject(older.fault);
+        // A process that is down cannot have every fault.
+        const { id = "" } = await client.inject(newer.fault).catch((error: Error) => {
+          expect([older.fault.type, error.message]).toEqual([
+            expect.stringMatching(/kill|power-off/),
+            expect.stringMatching(/not running|off/),
+          ]);
+          return { id: "" };
+        });
+        await client.clear({ ids: (await activeIDs()).filter((one) => one === olderID) });
+        await eventually("the record to match the effect", async () => (await activeIDs()).includes(id) === (await newer.isInEffect()));
+        // The end of a skew restarts the process.
+        const isInterrupted = older.fault.type === "clock-skew" && newer.fault.type === "pause";
+        expect(await activeIDs()).toEqual(id === "" || isInterrupted ? [] : [id]);
+      } finally {
+        await client.clear({});
+      }
+      for (const probe of [older, newer]) await untilEffect(probe, false);
+    },
+    240_000,
+  );
+
+  it("a held process stays down through a power cycle, and starts with its node if its hold has ended meanwhile", async () => {
+    await client.inject({ type: "kill", target: kubelet, hold: true });
+    await client.inject({ type: "power-off", target: node });
+    await client.clear({ types: ["power-off"] });
+    expect([await isOff(), (await lab.process(kubelet)).pid]).toEqual([false, null]);
+    await client.inject({ type: "power-off", target: node });
+    expect(await client.clear({ types: ["kill"] })).toHaveLength(1);
+    await client.clear({});
+    await pidOf(kubelet);
+  }, 240_000);
+
   it("has commands that inject, list and clear faults, and streams their events", async () => {
     const events = client.events({ follow: true });
     expect(await lab.mustLenj("delay", node, "5ms", "--for", "1h")).toBe("node-1 has 5 ms of network delay (for 3600 s)\n");
@@ -109,6 +168,7 @@ describeLab("the lab API", () => {
 
   it("keeps the commands of earlier releases, each of which replaces what it set before", async () => {
     expect(await lab.mustLenj("link", node, "--delay", "5ms", "--loss", "1%")).toBe("node-1 has a link 5 ms slower, losing 1 %\n");
+    await lab.mustLenj("link", node, "--rate", "1mbit");
     await lab.mustLenj("link", node, "--rate", "10mbit");
     expect((await client.status()).links).toEqual([{ host: node, rateBits: 1e7 }]);
     expect(await lab.mustLenj("link", node)).toBe("node-1 has its whole link again\n");

@@ -121,3 +121,45 @@ it("refuses a fault that would have no effect", async () => {
   await cluster.inject({ type: "throttle", target: "serviceaccount/nobody" }, { dryRun: true });
   expect(cluster.faults()).toEqual([]);
 });
+
+describe("two faults", () => {
+  const failsWith = (code: number, request: () => Promise<unknown>) => (): Promise<boolean> =>
+    request().then(
+      () => false,
+      (error: { code: number }) => error.code === code,
+    );
+  let count = 0;
+  // Each selects other requests, so that none hides another.
+  const probes: [Fault, () => Promise<boolean>][] = [
+    [{ type: "throttle", target, resources: "nodes" }, failsWith(429, () => account.list(resources.nodes))],
+    [{ type: "api-error", target, resources: "pods" }, failsWith(500, () => account.list(resources.pods))],
+    [{ type: "lost-response", target }, failsWith(0, () => create(`lost-${++count}`, account))],
+    [
+      { type: "stale-read", target, verbs: "list" },
+      () => create(`new-${++count}`).then(async ({ metadata }) => !(await names(account)).includes(metadata?.name)),
+    ],
+    [
+      { type: "broken-watch", target, mode: "expire" },
+      async () => {
+        const events = watch({ timeoutSeconds: 3 });
+        await cluster.advance("3s");
+        return (await events()).includes("ERROR 410");
+      },
+    ],
+  ];
+  const observed = async (): Promise<string[]> => {
+    const types: string[] = [];
+    for (const [{ type }, isInEffect] of probes) if (await isInEffect()) types.push(type);
+    return types;
+  };
+  const pairs = probes.flatMap(([older]) => probes.flatMap(([newer]) => (older === newer ? [] : [[older, newer]])));
+
+  it.each(pairs as [Fault, Fault][])("begin and end by themselves: %j, then %j", async (older, newer) => {
+    for (const fault of [older, newer]) await cluster.inject(fault);
+    expect((await observed()).sort()).toEqual([older.type, newer.type].sort());
+    await cluster.clear(older);
+    expect(await observed()).toEqual([newer.type]);
+    await cluster.clear(newer);
+    expect(await observed()).toEqual([]);
+  });
+});

@@ -157,7 +157,8 @@ export class SupervisedProcess {
 
   async pause(hold: boolean): Promise<void> {
     const pid = await this.#appeared();
-    if (pid === undefined) throw this.#notRunning();
+    // One that is held down may not have exited yet.
+    if (pid === undefined || this.isKeptDown) throw this.#notRunning();
     this.#signals.send(pid, "SIGSTOP");
     this.#isPaused = true;
     this.#record = { ...this.#record, held: hold };
@@ -171,10 +172,17 @@ export class SupervisedProcess {
     this.#record = { ...this.#record, held: false };
   }
 
+  /** Ends a hold without starting the process. */
+  release(): void {
+    this.#record = { ...this.#record, held: false };
+  }
+
   /** Ends the process in order, and by force after `graceMs`. It is not started again. */
   async stop(graceMs: number, signal: NodeJS.Signals = "SIGTERM"): Promise<void> {
     this.#stopping = true;
     clearTimeout(this.#restart);
+    // The hold of a pause ends with the process.
+    if (this.#isPaused) this.release();
     if (!this.#isAlive()) {
       this.#record = { ...this.#record, phase: "stopped" };
       return;
@@ -206,7 +214,7 @@ export class SupervisedProcess {
     return new Error(
       phase === "backoff"
         ? `${name} is not running: it ended (${this.#record.lastExit}) and starts again in a moment`
-        : `${name} is not running (${phase}): start it with \`lenj start ${name}\``,
+        : `${name} is not running (${this.isKeptDown ? "held" : phase}): start it with \`lenj start ${name}\``,
     );
   }
 

@@ -14,7 +14,10 @@ type Network = "hosts" | "partitions" | "linkOf" | "setLink";
 export interface FaultTargets
   extends Pick<LabSupervisor, Power | Network | "processNames" | "restart" | "checkHasClock" | "skewsMs">,
     Partial<Pick<LabSupervisor, "packets">> {
-  process(name: string): Pick<SupervisedProcess, "kill" | "start" | "pause" | "resume" | "isRunning" | "isPaused" | "isKeptDown">;
+  process(
+    name: string,
+  ): Pick<SupervisedProcess, "kill" | "start" | "pause" | "resume" | "isRunning" | "isPaused" | "isKeptDown"> &
+    Partial<Pick<SupervisedProcess, "release">>;
 }
 
 /** Pauses all processes of a node. */
@@ -48,17 +51,18 @@ export function commonFaultHandlers(
   const nodes = (): string[] => supervisor.hosts.flatMap(({ name, kind }) => (kind === "node" ? [name] : []));
   const exists = (name: string): boolean => processes().includes(name);
   const isOff = (node: string): boolean => nodes().includes(node) && !supervisor.isPoweredOn(node);
+  const lacksPower = (name: string): boolean => isOff(name.split("/")[0] ?? "");
   const { partitions } = supervisor;
   const counts = "packets" in supervisor;
   /** A process that another fault keeps down gets its clock when it starts. */
   const restartUnlessDown = async (name: string): Promise<void> => {
-    if (!supervisor.process(name).isKeptDown && !isOff(name.split("/")[0] ?? "")) await supervisor.restart(name);
+    if (!supervisor.process(name).isKeptDown && !lacksPower(name)) await supervisor.restart(name);
   };
   return {
     kill: {
       targets: processes,
       inject: ({ target, signal = "SIGKILL", hold = false }) => supervisor.process(target).kill(signal, hold),
-      clear: ({ target }) => unlessGone(() => supervisor.process(target).start()),
+      clear: ({ target }) => unlessGone(() => supervisor.process(target)[lacksPower(target) ? "release" : "start"]?.()),
       isActive: ({ target }) => exists(target) && supervisor.process(target).isKeptDown,
     },
     pause: {

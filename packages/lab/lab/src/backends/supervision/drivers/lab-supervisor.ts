@@ -205,7 +205,7 @@ export abstract class LabSupervisor {
     const host = this.node(node);
     if (this.isPoweredOn(node)) throw new Error(`${node} is already powered on`);
     await this.startNode(host);
-    for (const process of this.processesOf(node)) process.start();
+    for (const process of this.processesOf(node)) if (!process.isKeptDown) process.start();
   }
 
   async heal(host: string | undefined, other: string | undefined): Promise<void> {
