@@ -10,7 +10,7 @@ faults:
   - { at: 1s, kill: scheduler-1, for: 2s }
   - { at: 3s, pause: apiserver-1, for: 2s }
   - { at: 6s, restart: controller-manager-1 }
-  - { at: 7s, partition: node/random, for: 3s }
+  - { at: 7s, partition: node/random, for: 3s, allow: no-hits } # an idle node may be silent for that long
 expect:
   writeGap: 15s
   healedWithin: 60s

@@ -10,7 +10,7 @@ import { addressOf, type Container, lasting, nameOf } from "../status.js";
 import { type ContainerEngine, firstLine } from "./engine.js";
 import type { FaultFile } from "./fault-file.js";
 
-/** Reading the counters starts a container. */
+/** Reading the counters starts a container, and changes wait for it. So it takes at most a tenth of the time. */
 const countEveryMs = 5_000;
 
 type Counters = ReturnType<typeof parseCounters>;
@@ -18,6 +18,7 @@ type Counters = ReturnType<typeof parseCounters>;
 export class ContainerNetwork {
   /** By host: the packets that its former rules and its current rules have counted. */
   readonly #counters = new Map<string, { former: Counters; current: Counters; readMs: number }>();
+  #lastRunMs = 0;
   #changing: Promise<unknown> = Promise.resolve();
 
   constructor(
@@ -44,7 +45,7 @@ export class ContainerNetwork {
   async countPackets(host: string, comment: string): Promise<number> {
     const counters = this.#counters.get(host);
     if (counters === undefined) return 0;
-    if (performance.now() - counters.readMs > countEveryMs) {
+    if (performance.now() - counters.readMs > Math.max(countEveryMs, 9 * this.#lastRunMs)) {
       counters.readMs = performance.now();
       await this.inTurn(async () => {
         const container = lasting(await this.engine.containers()).find((one) => nameOf(one) === host && one.State.Status === "running");
@@ -71,8 +72,10 @@ export class ContainerNetwork {
       const name = nameOf(container);
       if (leavingDelayMs(name, before) !== leavingDelayMs(name, faults)) await this.#delay(container, faults);
       const rulesOf = (some: NetworkFaults): string => networkRules(name, some, (other) => addresses.get(other) || undefined);
-      if (rulesOf(before) !== rulesOf(faults))
-        this.#retire(name, parseCounters(await this.#inNetworkOf(container, "nft", `${listRules}; ${rulesOf(faults)}`)));
+      if (rulesOf(before) === rulesOf(faults)) continue;
+      // nft 1.0.6 crashes if one command lists a table and deletes it.
+      const listing = await this.#inNetworkOf(container, "sh", "-c", 'nft "$0" && nft "$1"', listRules, rulesOf(faults));
+      this.#retire(name, parseCounters(listing));
     }
     this.file.update(faults);
   }
@@ -96,7 +99,8 @@ export class ContainerNetwork {
   /** The container itself has no right to change its network: one that ends at once, in the same network, has it. */
   #inNetworkOf({ Id, Config }: Container, program: string, ...args: readonly string[]): Promise<string> {
     const once = ["run", "--rm", `--network=container:${Id}`, "--cap-add=NET_ADMIN", `--entrypoint=${program}`];
-    return this.engine.docker(...once, Config.Image, ...args);
+    const sinceMs = performance.now();
+    return this.engine.docker(...once, Config.Image, ...args).finally(() => (this.#lastRunMs = performance.now() - sinceMs));
   }
 }
 
