@@ -14,6 +14,7 @@ import {
   qualifyTarget,
   scopeOf,
   scopesOf,
+  settingOf,
   type TargetScope,
   toFault,
   withDuration,
@@ -113,6 +114,11 @@ export class LabService implements LabClient {
     }
     // Before, too: a fault that has ended unnoticed must not count as overlapping with this one.
     await this.#keeper.prune();
+    // Scripts for earlier releases end a loss by setting it to 0%.
+    if (fault.type === "loss" && !(fault.lossPercent || fault.duplicatePercent || fault.corruptPercent) && lifetime.session === undefined) {
+      const earlier = this.#keeper.faults.filter((one) => one.session === undefined && settingOf(one.fault) === settingOf(fault));
+      await this.#keeper.clear(earlier.map(({ id }) => id));
+    }
     return { id: await this.#keeper.apply(fault, handler, lifetime), ...this.#record(change) };
   }
 
