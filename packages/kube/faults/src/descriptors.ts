@@ -72,8 +72,10 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
       deletePod: { name: "delete", unit: "flag", ...podOption, help: "delete the pod with no grace period" },
       container,
     },
-    describe: ({ target, signal = "SIGKILL", hold, deletePod, ...rest }) =>
-      `killed with ${signal}${containerNote(rest)}; ${hold ? `it stays down until \`lenj start ${target}\`` : `it is ${deletePod ? "deleted" : "started again"}`}`,
+    describe: ({ target, signal = "SIGKILL", hold, deletePod, ...rest }) => {
+      const next = deletePod ? "deleted" : `started again${signal === "SIGKILL" ? "" : " if it exits"}`;
+      return `killed with ${signal}${containerNote(rest)}; ${hold ? `it stays down until \`lenj start ${target}\`` : `it is ${next}`}`;
+    },
     describeCleared: () => "started by the user",
   },
   pause: {

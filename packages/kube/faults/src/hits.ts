@@ -70,6 +70,8 @@ export function gapOf(fault: Fault): string | undefined {
     return "loss of unsynced writes (a power-off kills processes, but disks keep their cache)";
   if (scopeOf(fault.target) === "lab")
     return fault.type === "io-fault" ? "reads and unsynced writes (an io-fault on a component affects only fsync)" : undefined;
+  if (fault.type === "kill" && (fault.signal ?? "SIGKILL") !== "SIGKILL" && !fault.hold && !fault.deletePod)
+    return `whether ${fault.signal} ended the container (a program can ignore it; with \`for\`, the lab waits for the exit)`;
   const gaps: Readonly<Partial<Record<FaultType, string>>> = {
     "io-fault": "I/O through mmap or io_uring (an io-fault affects only file system calls)",
     "http-fault": "requests over TLS or within the pod (an http-fault does not see them)",

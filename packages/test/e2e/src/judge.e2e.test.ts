@@ -22,7 +22,7 @@ describeLab("the verdict", () => {
     async (name, finding) => {
       const [broken, sound] = await Promise.all([runCase(lab, scratch, name, "broken"), runCase(lab, scratch, name, "sound")]);
       expect(broken).toEqual({ result: "FAILED", output: expect.stringMatching(finding) });
-      expect(sound).toMatchObject({ result: "PASSED", output: expect.stringContaining("PASSED") });
+      expect(sound).toMatchObject({ result: "PASSED", output: expect.stringContaining("the lab and 1 workload") });
     },
     300_000,
   );

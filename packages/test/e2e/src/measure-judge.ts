@@ -25,8 +25,12 @@ async function work(): Promise<void> {
   }
 }
 
-await Promise.all(Array.from({ length: Number(values.jobs) }, work)).finally(() => lab.down());
-rmSync(scratch, { recursive: true, force: true });
+try {
+  await Promise.all(Array.from({ length: Number(values.jobs) }, work));
+} finally {
+  await lab.down();
+  rmSync(scratch, { recursive: true, force: true });
+}
 
 function cellOf(name: string, variant: string): string {
   const own = runs.filter((run) => run.name === name && run.variant === variant);

@@ -40,6 +40,12 @@ it("lists what a fault does not model, and hits that the lab cannot count, as no
     expect.stringContaining("whether dns-fault hit anything"),
   ]));
 
+it("does not claim that a signal which can be ignored has ended a container", () => {
+  const killed = (signal: "SIGTERM" | "SIGKILL"): FaultRecord =>
+    draw(0, { observed: [{ fault: { type: "kill", target: "pod/a/b", signal } }] });
+  expect(findingsOf([killed("SIGTERM"), killed("SIGKILL")]).notChecked).toEqual([expect.stringContaining("whether SIGTERM ended")]);
+});
+
 describe("a client whose reads always succeed", () => {
   /** An add and a read each second. The fault lasts from 2 s to 3 s. */
   function judgeAdds(outcomes: string): Findings {

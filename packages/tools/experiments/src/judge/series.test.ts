@@ -56,3 +56,15 @@ it("takes successes for a recovery only when they cannot be chance", () => {
     true,
   ]);
 });
+
+it.each([
+  ["..", [expect.stringContaining("the last check of probe p was before the first fault")]],
+  ["...", []],
+])("does not pass a probe that ended before a fault at 2 s: %s", (text, inconclusive) => {
+  const found = new Findings();
+  judgeSeries({ name: "p", calls: callsOf(text) }, "probe", {}, found, {
+    spans: [{ name: "f", fromMs: 2_000, untilMs: 4_000 }],
+    firstMs: 2_000,
+  });
+  expect(found.inconclusive).toEqual(inconclusive);
+});

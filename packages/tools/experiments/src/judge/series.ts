@@ -39,6 +39,8 @@ export function judgeSeries(
   const subject = `${wording[kind].subject} ${name}`;
   const failed = calls.filter(isFailure).length;
   if (failed === calls.length) found.inconclusive.push(`no ${wording[kind].one} ${name} succeeded`);
+  else if (kind !== "client" && spans.length > 0 && calls.every(({ atMs, tookMs }) => atMs + tookMs < firstMs))
+    found.inconclusive.push(`the last ${wording[kind].one} ${name} was before the first fault or step, so it saw none of them`);
   // A client's lingering failures are reported for their kind of operation.
   const outage = longestOf([longestOutage(calls), ...(kind === "client" ? [] : [longestLingering(calls, spans, firstMs)])]);
   judgeAvailability({ subject, about: `${wording[kind].many} ${name}`, calls, outage }, bounds, found);

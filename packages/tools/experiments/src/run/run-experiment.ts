@@ -192,11 +192,13 @@ class Run {
       await actions.perform(action, signal).catch((cause: Error) => {
         throw new Error(`The setup step "${action.name}" failed: ${cause.message}`, { cause });
       });
-    // An operator or a setup step may have created more. Those that have had their time are not waited for again.
-    const isNew = ({ uid, name }: Workload): boolean =>
-      !earlier.has(uid) && !applied.has(uid) && name.includes(experiment.namespace === undefined ? "" : ` ${experiment.namespace}/`);
+    // An operator or a setup step may have created or scaled some. Those that have had their time are not waited for again.
+    const isOwn = ({ uid, name }: Workload): boolean =>
+      applied.has(uid)
+        ? !late.includes(name)
+        : !earlier.has(uid) && name.includes(experiment.namespace === undefined ? "" : ` ${experiment.namespace}/`);
     const createsObjects = experiment.manifests.length + experiment.setup.length > 0;
-    const unready = new Set([...late, ...(createsObjects ? await awaitWorkloads(ports, isNew, signal, onWait) : [])]);
+    const unready = new Set([...late, ...(createsObjects ? await awaitWorkloads(ports, isOwn, signal, onWait) : [])]);
     await load.prepare();
     const now = unready.size === 0 ? [] : observeWorkloads(await listWorkloads(ports));
     const workloadsNeverReady = now.filter((workload) => unready.has(workload.name) && isStarting(workload)).map(({ name }) => name);
