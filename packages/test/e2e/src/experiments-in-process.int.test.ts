@@ -40,6 +40,13 @@ describe("an experiment on the in-process backend", () => {
     expect(code).toBe(1);
   }, 120_000);
 
+  it("is inconclusive when the condition that ends a fault already holds", async () => {
+    const { code, stdout } = await runText(
+      `faults: [{ at: 0, pause: scheduler-1, for: 30s, until: { object: node/node-1, cel: "true" } }]`,
+    );
+    expect([code, stdout]).toEqual([2, expect.stringContaining("ended at once, because its `until` condition already held")]);
+  }, 120_000);
+
   it("is inconclusive when a check's selector matches nothing, unless it expects that", async () => {
     const probe = (cel: string) => runText(`probes: [{ name: a, objects: pods, selector: app=wbe, cel: "${cel}" }]`);
     expect(await probe("objects.all(pod, pod.status.phase == 'Running')")).toMatchObject({

@@ -16,6 +16,7 @@ import { repeat, retry } from "./waiting.js";
 
 /** How long a fault waits for its target, which may be restarting or in an election. */
 const targetWaitMsMax = 10_000;
+const atOnceMsMax = 1_000;
 const updateEveryMs = 1_000;
 
 export interface ScheduleOptions {
@@ -169,7 +170,12 @@ export class ScheduleRunner {
   async #clearWhen(until: Check, withinMs: number, logged: LoggedFault, ids: readonly string[]): Promise<void> {
     const { lab } = this.options.ports;
     try {
-      await this.#awaitCheck("until", until, withinMs);
+      const sinceMs = this.options.nowMs();
+      const attempts = await this.#awaitCheck("until", until, withinMs);
+      if (attempts === 1 && this.options.nowMs() - sinceMs < atOnceMsMax && !logged.allow?.includes("early-end"))
+        this.deviations.push(
+          `the fault "${logged.name}" ended at once, because its \`until\` condition already held. If that is expected, add \`allow: early-end\`.`,
+        );
       logged.isReleased = true;
       await lab.clear({ ids: (await lab.faults({ ids })).map(({ id }) => id).filter((id) => ids.includes(id)) });
       this.#note(logged.name, "ended: its `until` condition holds");
@@ -183,11 +189,18 @@ export class ScheduleRunner {
     if (when !== undefined) await this.#awaitCheck("when", when, withinMs);
   }
 
-  async #awaitCheck(key: string, check: Check, withinMs: number): Promise<void> {
+  /** Returns the number of attempts. */
+  async #awaitCheck(key: string, check: Check, withinMs: number): Promise<number> {
     const { checks, signal } = this.options;
-    await retry(checks.ports.clock, withinMs, signal, () => checks.perform(check, signal)).catch((cause: Error) => {
+    let attempts = 0;
+    const attempt = (): Promise<unknown> => {
+      attempts++;
+      return checks.perform(check, signal);
+    };
+    await retry(checks.ports.clock, withinMs, signal, attempt).catch((cause: Error) => {
       throw new Error(`its \`${key}\` condition did not hold within ${seconds(withinMs)}: ${cause.message}`, { cause });
     });
+    return attempts;
   }
 
   async #sleepUntil(atMs: number): Promise<void> {
