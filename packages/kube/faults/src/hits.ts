@@ -74,7 +74,7 @@ export function gapOf(fault: Fault): string | undefined {
     return `whether ${fault.signal} ended the container (a program can ignore it; with \`for\`, the lab waits for the exit)`;
   const gaps: Readonly<Partial<Record<FaultType, string>>> = {
     "io-fault": "I/O through mmap or io_uring (an io-fault affects only file system calls)",
-    "http-fault": "requests over TLS or within the pod (an http-fault does not see them)",
+    "http-fault": "requests over TLS or within the pod (an http-fault does not see them), and refused connections (its proxy accepts all)",
     "dns-fault": "cached lookups, and DNS over TLS or HTTPS (a dns-fault affects only port 53)",
     "clock-skew": "file timestamps, and programs that read the clock without the vDSO (a clock-skew does not shift them)",
   };

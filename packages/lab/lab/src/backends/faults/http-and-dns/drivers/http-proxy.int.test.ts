@@ -69,6 +69,11 @@ describeNeeding(["curl"], "the HTTP fault proxy", () => {
     expect(JSON.parse(await curl("/", [...args, "--data-binary", "@-"], "x".repeat(3e6))).body).toHaveLength(3e6);
   });
 
+  it("changes the responses to a client that offers an upgrade to h2c", async () => {
+    inject({ setCode: 503 });
+    expect(await curl("/{a,b}", ["--http2", "-d", "sent", "-w", " %{http_code}\n"])).toMatch(/^(.*"body":"sent"} 503\n){2}$/);
+  });
+
   it("keeps connections alive only while it has faults", async () => {
     const connections = (): Promise<string> => curl("/{a,b}", ["-o", "/dev/null", "-w", "%{num_connects}"]);
     inject({ delayMs: 1 });
@@ -81,6 +86,7 @@ describeNeeding(["curl"], "the HTTP fault proxy", () => {
     ["GET / HTTP/1.1\r\nHost: a\r\n\r\n", '"url":"/"'],
     ["GET / HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: echo\r\n\r\n", "upgraded"],
     ["\x16\x03\x01", "not HTTP"],
+    ["BAN / HTTP/1.1\r\nHost: a\r\n\r\n", "not HTTP"],
   ])("passes %j from a client that closes its side early", async (sent, expected) => {
     inject({ delayMs: 20 });
     expect(await text(connect(port, "127.0.0.1").end(sent))).toContain(expected);

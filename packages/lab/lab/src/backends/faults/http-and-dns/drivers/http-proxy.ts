@@ -3,7 +3,7 @@
 // H1. Any failure resets the client's connection; the proxy never invents a response.
 
 import { once } from "node:events";
-import { createServer, type IncomingMessage, type OutgoingMessage, request, type ServerResponse } from "node:http";
+import { createServer, type IncomingMessage, METHODS, type OutgoingMessage, request, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { pipeline } from "node:stream/promises";
 import { actsOnResponse, type Header } from "@lenj/faults";
@@ -13,7 +13,8 @@ import { serveHTTP2 } from "./http2-proxy.js";
 import { applyFaults, type Faults, headersToDrop } from "./message-faults.js";
 import type { ProxySockets, Serve } from "./sockets.js";
 
-const maxHeaderSize = 2 ** 20;
+/** What is valid is for the real client and server to decide. */
+const parsing = { maxHeaderSize: 2 ** 20, insecureHTTPParser: true };
 const connectionHeaders = ["Connection", "Keep-Alive"];
 
 export interface HTTPProxy extends ProxyPorts {
@@ -45,7 +46,7 @@ export async function serveHTTP(sockets: ProxySockets, faults: () => Faults): Pr
     const server = await connect(client);
     const dropped = ["Expect", ...headersToDrop(pending)];
     const headers = [...withoutHeaders(headersOf(sent), dropped).flat(), "Connection", "close"];
-    const forwarded = request({ createConnection: () => server, method: sent.method, path: sent.url, headers, maxHeaderSize });
+    const forwarded = request({ createConnection: () => server, method: sent.method, path: sent.url, headers, ...parsing });
     // A server may respond and disconnect before it has read the request. Earlier errors reject the wait below.
     forwarded.on("error", () => incoming.resume());
     send(sent, incoming, forwarded);
@@ -62,12 +63,23 @@ export async function serveHTTP(sockets: ProxySockets, faults: () => Faults): Pr
   };
 
   const upgrade = async (incoming: IncomingMessage, rest: Buffer): Promise<void> => {
-    const [{ method, url, headers }] = await editRequest(incoming);
-    const head = [`${method} ${url} HTTP/${incoming.httpVersion}`, ...headers.map((header) => header.join(": ")), "", ""].join("\r\n");
-    await tunnel(incoming.socket, Buffer.concat([Buffer.from(head, "latin1"), rest]));
+    const { socket: client } = incoming;
+    const bytesOf = ({ method, url }: Message, headers: readonly Header[]): Buffer => {
+      const head = [`${method} ${url} HTTP/${incoming.httpVersion}`, ...headers.map((header) => header.join(": ")), "", ""].join("\r\n");
+      return Buffer.concat([Buffer.from(head, "latin1"), rest]);
+    };
+    // Java's client offers this with every request. Declining it keeps the responses visible.
+    if (incoming.headers.upgrade === "h2c") {
+      const message = messageOf(incoming);
+      client.unshift(bytesOf(message, withoutHeaders(message.headers, ["Upgrade", "HTTP2-Settings", "Connection"])));
+      http.emit("connection", client);
+      return;
+    }
+    const [sent] = await editRequest(incoming);
+    await tunnel(client, bytesOf(sent, sent.headers));
   };
 
-  const http = createServer({ keepAliveTimeout: 0, requireHostHeader: false, maxHeaderSize });
+  const http = createServer({ keepAliveTimeout: 0, requireHostHeader: false, ...parsing });
   http.on("request", (incoming, outgoing) => orReset(incoming.socket, exchange(incoming, outgoing)));
   for (const event of ["upgrade", "connect"])
     http.on(event, (incoming: IncomingMessage, client: Socket, rest: Buffer) => orReset(client, upgrade(incoming, rest)));
@@ -79,7 +91,7 @@ export async function serveHTTP(sockets: ProxySockets, faults: () => Faults): Pr
       // Clients such as BusyBox wget close their side of the connection after the request.
       client.allowHalfOpen = true;
       const start = first.toString("latin1", 0, 32);
-      if (!/^[A-Z-]+( |$)/.test(start)) return orReset(client, tunnel(client, first));
+      if (!isParsable(first)) return orReset(client, tunnel(client, first));
       client.unshift(first);
       if (start.startsWith("PRI "))
         return orReset(
@@ -92,6 +104,12 @@ export async function serveHTTP(sockets: ProxySockets, faults: () => Faults): Pr
   };
   Object.assign(http, { httpAllowHalfOpen: true });
   return { outgoing: await sockets.listen("outgoing", serve), incoming: await sockets.listen("incoming", serve), serve };
+}
+
+/** Node.js refuses other methods, and a target that is not ASCII. The server may not. */
+function isParsable(first: Buffer): boolean {
+  const [, method = "", end] = /^([A-Z-]+)(?: [!-~]*( |$)|$)/.exec(first.toString("latin1")) ?? [];
+  return method !== "" && (end === undefined || method === "PRI" || METHODS.includes(method));
 }
 
 function messageOf({ method, url, statusCode, rawHeaders }: IncomingMessage): Message {

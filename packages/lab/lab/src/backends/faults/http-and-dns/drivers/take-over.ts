@@ -7,6 +7,7 @@
 import { on } from "node:events";
 import type { Socket } from "node:net";
 import { pipeline } from "node:stream/promises";
+import { setTimeout } from "node:timers/promises";
 import { formatIP, getOrInsert } from "@lenj/base";
 import { assembleRepair, encodeVerdict, type QueuedPacket, type RepairedSocket } from "@lenj/syscalls/faults";
 import { forgetFlows, tcpTupleOf } from "@lenj/syscalls/flows";
@@ -30,6 +31,7 @@ import type { HTTPProxy } from "./http-proxy.js";
 import type { ProxySockets, Serve } from "./sockets.js";
 
 const repairMsMax = 10_000;
+const watchMs = 200;
 
 interface Connection {
   /** The latest with a payload from each side. */
@@ -37,6 +39,8 @@ interface Connection {
   fromServer?: Segment;
   /** While it is being taken over: the client's segments in order, from the start of its request. */
   held?: Segment[];
+  /** The latest payload came from the client, so an HTTP/1 request may be incomplete. */
+  isClientsTurn?: boolean;
   hasFailed?: boolean;
 }
 
@@ -46,11 +50,11 @@ const format = (endpoint: Endpoint): string =>
   `${familyOf(endpoint) === "IPv4" ? hostOf(endpoint) : `[${hostOf(endpoint)}]`}:${endpoint.port}`;
 
 /** T2 */
-const startsRequest = (segment: Segment, { fromClient, fromServer }: Connection): boolean =>
+const startsRequest = (segment: Segment, { fromClient, fromServer, isClientsTurn }: Connection): boolean =>
   !segment.isControl &&
   (fromClient === undefined || (fromClient.isPushed && endOf(fromClient) === segment.sequence)) &&
   (fromServer === undefined || (fromServer.isPushed && endOf(fromServer) === segment.acknowledged)) &&
-  (isHTTP1Request(segment.payload) || openedStream(segment.payload) !== undefined);
+  ((isClientsTurn !== true && isHTTP1Request(segment.payload)) || openedStream(segment.payload) !== undefined);
 
 export async function takeOverConnections(
   table: string,
@@ -59,6 +63,7 @@ export async function takeOverConnections(
   undo: Undo,
 ): Promise<void> {
   const connections = new Map<string, Connection>();
+  let isWatching = false;
   const running = new Set<Promise<unknown>>();
 
   const onPacket = (packet: QueuedPacket): "accept" | "drop" => {
@@ -72,7 +77,7 @@ export async function takeOverConnections(
       if (isFromClient && segment.sequence === endOf(last)) connection.held?.push(segment);
       return "drop";
     }
-    if (isFromClient && connection.hasFailed !== true && startsRequest(segment, connection)) {
+    if (isWatching && isFromClient && connection.hasFailed !== true && startsRequest(segment, connection)) {
       connection.held = [segment];
       // After a failure, TCP sends the dropped packets again.
       const done: Promise<unknown> = takeOver(table, connection.held, packet.queue === incoming, sockets, serve)
@@ -82,7 +87,10 @@ export async function takeOverConnections(
       return "drop";
     }
     if (segment.isControl) connections.delete(key);
-    else if (segment.payload.length > 0) connection[isFromClient ? "fromClient" : "fromServer"] = segment;
+    else if (segment.payload.length > 0) {
+      connection[isFromClient ? "fromClient" : "fromServer"] = segment;
+      connection.isClientsTurn = isFromClient;
+    }
     return "accept";
   };
 
@@ -95,6 +103,9 @@ export async function takeOverConnections(
   // No other proxy in the pod has these ports, so they serve as queue numbers.
   await bind(incoming, "contents", table, openConnectionChains[0]);
   await bind(outgoing, "contents", table, openConnectionChains[1]);
+  // T2 needs the packets of both directions, and an upload that is under way must show itself first.
+  await setTimeout(watchMs);
+  isWatching = true;
 }
 
 let socketCount = 0;
