@@ -1,5 +1,13 @@
 import type { corev1 } from "@lenj/proto/k8s";
-import { isHealthy, observeWorkloads, type Workload, withoutDeadContainers, workloadProblems } from "./workloads.js";
+import {
+  hasCrashedSince,
+  isHealthy,
+  observeWorkloads,
+  type Workload,
+  type WorkloadObjects,
+  withoutDeadContainers,
+  workloadProblems,
+} from "./workloads.js";
 
 const pod = (name: string, isReady: boolean, ownerKind?: string, namespace = "shop"): corev1.Pod => ({
   metadata: {
@@ -59,4 +67,16 @@ describe("workloads", () => {
       "pod shop/bare is gone",
     ]);
   });
+});
+
+it.each([
+  [1, 2, true],
+  [1, 1, false],
+  [137, 2, false],
+])("a Ready container with the last exit code %i and %i restarts has crashed since it had one: %s", (exitCode, restarts, expected) => {
+  const objects = (restartCount: number): WorkloadObjects => {
+    const containerStatuses = [{ name: "a", ready: true, restartCount, lastState: { terminated: { exitCode } } }];
+    return { pods: [{ metadata: { uid: "1" }, status: { containerStatuses } }] } as unknown as WorkloadObjects;
+  };
+  expect(hasCrashedSince(objects(1), objects(restarts))).toBe(expected);
 });

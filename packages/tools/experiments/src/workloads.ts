@@ -71,6 +71,21 @@ export function withoutDeadContainers(now: WorkloadObjects, before: WorkloadObje
   return { ...now, pods };
 }
 
+/** 0, SIGKILL and SIGTERM. */
+const orderlyExitCodes = [0, 137, 143];
+
+/** Whether a container has crashed by itself since `before`. If it is Ready now, it may be between two crashes. */
+export function hasCrashedSince(before: WorkloadObjects, now: WorkloadObjects): boolean {
+  const crashesOf = ({ pods }: WorkloadObjects): string[] =>
+    pods.flatMap(({ metadata, status }) =>
+      (status?.containerStatuses ?? [])
+        .filter(({ ready, lastState }) => ready && !orderlyExitCodes.includes(lastState?.terminated?.exitCode ?? 0))
+        .map(({ name, restartCount }) => `${metadata?.uid} ${name} ${restartCount}`),
+    );
+  const known = new Set(crashesOf(before));
+  return crashesOf(now).some((crash) => !known.has(crash));
+}
+
 /** One sentence for each workload of `before` that has not recovered. */
 export function workloadProblems(before: readonly Workload[], now: readonly Workload[]): string[] {
   const byUID = new Map(now.map((workload) => [workload.uid, workload]));

@@ -10,7 +10,7 @@ import { pollMs, retry, withDeadline } from "./waiting.js";
 
 /** Everything must stay healthy for this long to count as recovered. */
 const calmMs = 2_000;
-/** The same after failures that alternated with successes. */
+/** The same after failures that alternated with successes, or after a crash. */
 const settleMsMax = 20_000;
 /** How long a client gets to try again a kind of operation whose last attempt failed. */
 const retryMsMax = 10_000;

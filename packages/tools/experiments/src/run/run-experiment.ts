@@ -11,7 +11,15 @@ import { type ExperimentFile, refuseProblems } from "../file/file-problems.js";
 import { seconds } from "../judge/findings.js";
 import { firstDisturbanceMs } from "../judge/judge.js";
 import type { ExperimentRecord, Progress, TimelineEntry } from "../record.js";
-import { isHealthy, observeWorkloads, type Workload, type WorkloadObjects, withoutDeadContainers, workloadProblems } from "../workloads.js";
+import {
+  hasCrashedSince,
+  isHealthy,
+  observeWorkloads,
+  type Workload,
+  type WorkloadObjects,
+  withoutDeadContainers,
+  workloadProblems,
+} from "../workloads.js";
 import { Actions } from "./actions.js";
 import { Checks } from "./checks.js";
 import { Load } from "./load.js";
@@ -81,6 +89,7 @@ class Run {
   readonly #stopped = new AbortController();
   readonly #ended = new AbortController();
   #hasBegun = false;
+  #hasCrashed = false;
   #grace: Timer | undefined;
   readonly #abort = (): void => {
     const { ports, onInterrupted } = this.options;
@@ -122,7 +131,14 @@ class Run {
         ...(await load.observeProblems(endedMs, disturbedMs)),
       ];
     };
-    const waiting = { observeProblems, hasSettled: () => load.hasSettled, clock, deadlineMs: endedMs + recoveryWaitMs, nowMs, signal };
+    const waiting = {
+      observeProblems,
+      hasSettled: () => load.hasSettled && !this.#hasCrashed,
+      clock,
+      deadlineMs: endedMs + recoveryWaitMs,
+      nowMs,
+      signal,
+    };
     const unknown = { healedMs: undefined, problems: [] };
     const recovery = signal.aborted
       ? unknown
@@ -231,7 +247,10 @@ class Run {
     const ofLab = await ports.lab.status().then(problemsOf, (error: Error) => [`cannot check health: ${error.message}`]);
     const healthy = observeWorkloads(before).filter(isHealthy);
     const ofWorkloads = await listWorkloads(ports, this.options.experiment.namespace).then(
-      (now) => workloadProblems(healthy, observeWorkloads(withoutDeadContainers(now, before, killed))),
+      (now) => {
+        this.#hasCrashed = hasCrashedSince(before, now);
+        return workloadProblems(healthy, observeWorkloads(withoutDeadContainers(now, before, killed)));
+      },
       (error: Error) => [`cannot list the workloads: ${error.message}`],
     );
     return [...ofLab, ...ofWorkloads];
