@@ -69,6 +69,12 @@ describeLab("faults on real programs", () => {
       expect(await ask("post", "2")).toBe("200 2 reused");
     });
 
+    it("takes over its connections beside a fault on another port", async () => {
+      await client.inject({ type: "http-fault", target, port: 8080, setCode: 503 });
+      await client.inject({ type: "http-fault", target, port: 8081, path: "/shop.Cart/Add", grpcStatus: "INTERNAL" });
+      expect([await ask("call", "add"), await ask("post", "1"), await ask("chat")]).toEqual(["INTERNAL", "503 1 reused", "chatting"]);
+    });
+
     it("aborts the matching calls on an open gRPC channel, whose stream continues", async () => {
       await client.inject({ type: "http-fault", target, port: 8081, path: "/shop.Cart/Add", grpcStatus: "INTERNAL" });
       expect([await ask("call", "add"), await ask("call", "list"), await ask("chat")]).toEqual(["INTERNAL", "OK", "chatting"]);

@@ -42,15 +42,15 @@ export function redirectRules(table: string, port: number, { outgoing, incoming,
 
 /** For the packets that the pod receives and sends. */
 export const openConnectionChains = ["open-input", "open-output"] as const;
-/** The lower half of a mark identifies one socket that has taken over an end of a connection. */
-export const takeOverMark = 0x4c4a_0000;
+/** The lower 24 bits of a mark identify one socket that has taken over an end of a connection, among those of all proxies in the pod. */
+export const takeOverMark = 0x4c00_0000;
 
 /** The packets of the connections that were already open reach the end of these chains. */
 export function openConnectionRules(table: string, port: number, own: PortRange): string {
   const chain = (name: string, hook: string, device: string, localPort: string): string => `chain ${name} {
       ${device} lo return
       ct status & (snat | dnat) != 0 return
-      meta mark & 0xffff0000 == ${takeOverMark} return
+      meta mark & 0xff000000 == ${takeOverMark} return
       tcp ${localPort} ${own.join("-")} tcp ${localPort} != ${port} return
     }
     chain ${hook}-port {

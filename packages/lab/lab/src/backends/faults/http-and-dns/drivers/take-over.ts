@@ -4,6 +4,7 @@
 // T2. That happens only when the client has all that the server has sent. Until then, and for other protocols, the packets pass unchanged.
 // T3. HTTP/1 continues in the proxy, and the server sees an idle connection close.
 // T4. HTTP/2 cannot continue there, because its header compression has state. Open streams are relayed, and the client gets a GOAWAY.
+import { randomInt } from "node:crypto";
 import { on } from "node:events";
 import type { Socket } from "node:net";
 import { pipeline } from "node:stream/promises";
@@ -108,14 +109,12 @@ export async function takeOverConnections(
   isWatching = true;
 }
 
-let socketCount = 0;
-
 /** `held` may grow meanwhile. */
 async function takeOver(table: string, held: readonly Segment[], isIncoming: boolean, sockets: ProxySockets, serve: Serve): Promise<void> {
   const { from: client, to: server, sequence, acknowledged, payload } = held[0] as Segment;
   const { segmentBytesMax, scales } = await (isIncoming ? optionsOf(server, client) : optionsOf(client, server));
   const swapped = scales && ([scales[1], scales[0]] as const);
-  const [asServer, asClient] = [server, client].map(() => takeOverMark + (++socketCount % 2 ** 16)) as [number, number];
+  const [asServer, asClient] = [server, client].map(() => takeOverMark + randomInt(2 ** 24)) as [number, number];
   await runNft([], impersonate(table, asServer, format(server)) + impersonate(table, asClient, format(client)));
   await forgetFlows(familyOf(client), [{ tuple: tcpTupleOf(client, server) }]);
   const start = Buffer.concat(held.map((segment) => segment.payload));
