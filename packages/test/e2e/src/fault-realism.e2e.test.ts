@@ -129,14 +129,13 @@ describeLab("faults on real programs", () => {
     for (const hours of [1, -1, 0]) {
       if (hours !== 0) await client.inject({ type: "clock-skew", target: "pod/waits", skewMs: hours * 3_600_000 });
       for (const name of Object.keys(commands)) {
-        // The log's timestamps are from the true clock.
-        const roundsMs = await eventually(`four rounds of ${name} at ${hours} h`, async () => {
+        // The log's timestamps are from the true clock. A program that hangs prints no rounds, and one that spins prints them too quickly.
+        await eventually(`four rounds of ${name} at ${hours} h`, async () => {
           const lines = (await lab.must(["logs", "waits", "-c", name, "--timestamps", "--tail=5"])).trim().split("\n");
           const rounds = lines.map((line) => line.split(" ")).map(([at = "", own]) => [Date.parse(at), Number(own) * 1_000] as const);
           const isShifted = rounds.every(([trueMs, ownMs]) => Math.abs(ownMs - trueMs - hours * 3_600_000) < 60_000);
-          return rounds.length === 5 && isShifted && { tookMs: Number(rounds[4]?.[0]) - Number(rounds[0]?.[0]) };
+          return rounds.length === 5 && isShifted && Number(rounds[4]?.[0]) - Number(rounds[0]?.[0]) > 1_000;
         });
-        expect([name, hours, roundsMs.tookMs > 1_000]).toEqual([name, hours, true]);
       }
       await client.clear({});
     }
