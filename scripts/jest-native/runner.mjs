@@ -102,6 +102,7 @@ function fileOf(test) {
     test,
     path: relative(root, test.path),
     isIsolated: text.slice(0, 400).includes("@jest-isolate"),
+    needsQuiet: text.slice(0, 400).includes("@jest-quiet"),
     usesSharedLab: text.includes("Lab.shared("),
   };
 }

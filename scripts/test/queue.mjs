@@ -16,6 +16,8 @@ const usualTimes = {
 const loadPerCPU = 1.1;
 /** A lab works in bursts, and must not wait for a CPU then. */
 const e2eWeightMin = 0.85;
+/** What may run beside a file that needs a quiet host: one test that mostly waits. */
+const weightMin = 0.3;
 /** An idle lab also takes CPU time, so only these workers have a shared one. */
 const sharedLabWorkers = 2;
 
@@ -34,10 +36,13 @@ export function recordTimes(results) {
 /** How many CPUs a file would keep busy by itself. Its record is from a run beside others, in which it also waited for one. */
 function weightOf(path) {
   const { cpu, wall } = timesOf(path);
-  return Math.min(1.1, Math.max(suiteOf(path) === "e2e" ? e2eWeightMin : 0.3, (1.5 * cpu) / wall));
+  return Math.min(1.1, Math.max(suiteOf(path) === "e2e" ? e2eWeightMin : weightMin, (1.5 * cpu) / wall));
 }
 
-/** Hands out files, longest first, while the weights of the running ones fit the CPUs. A file is { path, usesSharedLab }. */
+/**
+ * Hands out files, longest first, while the weights of the running ones fit the CPUs. Those that need a quiet host go first, and each has two
+ * CPUs to itself. A file is { path, usesSharedLab, needsQuiet }.
+ */
 export class Queue {
   #waiting;
   #running = new Set();
@@ -59,10 +64,16 @@ export class Queue {
 
   /** Undefined if the worker must wait for another file to end. */
   take(worker) {
-    const load = [...this.#running].reduce((sum, { path }) => sum + weightOf(path), 0);
-    const fitting = this.#waiting.filter(({ path }) => load === 0 || load + weightOf(path) <= this.#loadMax);
+    const weigh = ({ path, needsQuiet }) => (needsQuiet ? 2 * loadPerCPU - weightMin : weightOf(path));
+    const sumOf = (files) => files.reduce((sum, file) => sum + weigh(file), 0);
+    const running = [...this.#running];
+    const quiet = this.#waiting.find(({ needsQuiet }) => needsQuiet);
+    const fitsBeside = (file, others) => others.length === 0 || sumOf([file, ...others]) <= this.#loadMax + Number.EPSILON * 4;
+    // Other files must leave room for the next that needs a quiet host.
+    const reserved = quiet === undefined || running.some(({ needsQuiet }) => needsQuiet) ? [] : [quiet];
+    const fitting = this.#waiting.filter((file) => fitsBeside(file, file.needsQuiet ? running : [...running, ...reserved]));
     const isShared = worker <= sharedLabWorkers && this.needsSharedLab;
-    const file = fitting.find(({ usesSharedLab }) => usesSharedLab === isShared);
+    const file = fitting.find(({ usesSharedLab, needsQuiet }) => usesSharedLab === isShared || (needsQuiet && !usesSharedLab));
     if (file === undefined) return undefined;
     this.#waiting.splice(this.#waiting.indexOf(file), 1);
     this.#running.add(file);

@@ -1,4 +1,5 @@
 // examples/chaos on Debian's Redis, PostgreSQL, etcd and nginx; then the way from a failure to its cause.
+// @jest-quiet: the examples' verdicts depend on their timeouts.
 import { readFileSync, writeFileSync } from "node:fs";
 import { Browser } from "./browser.js";
 import { describeLab, eventually, type Lab, repository } from "./lab.js";

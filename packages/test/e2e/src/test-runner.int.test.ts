@@ -62,3 +62,14 @@ it.each([1, 2, 3, 7])("puts each file into one of %i shards", (count) => {
   expect(shards[0]).toEqual(expect.arrayContaining(paths.filter((path) => path.startsWith("1"))));
   expect(shardsOf(paths.toReversed(), count, (path: string) => path.startsWith("1"), 0)).toEqual(shards);
 });
+
+it("starts the files that need a quiet host first, and no other lab beside them", () => {
+  const fileOf = (name: string, usesSharedLab: boolean, needsQuiet = false) => ({ path: `${name}.e2e.test.ts`, usesSharedLab, needsQuiet });
+  const files = [fileOf("a", true), fileOf("b", false), fileOf("c", true, true), fileOf("d", false, true)];
+  const queue = new Queue(files, 2);
+  const takeAll = () => [3, 2, 1].flatMap((worker) => queue.take(worker) ?? []);
+  for (const expected of [[files[3]], [files[2]], [files[1], files[0]]]) {
+    expect(takeAll()).toEqual(expected);
+    for (const file of expected) queue.finish(file);
+  }
+});
