@@ -84,6 +84,12 @@ describeLab("faults on real programs", () => {
     });
   });
 
+  it("an http-fault accepts no connection for a port on which nothing listens", async () => {
+    await client.inject({ type: "http-fault", target: "pod/server", port: 8099, setCode: 503 });
+    const address = await lab.must(["get", "pod/server", "-o", "jsonpath={.status.podIP}"]);
+    expect(await inClient(`nc ${address} 8099 < /dev/null`)).toContain("Connection refused");
+  });
+
   it("an io-fault matches a path through symbolic links, and counts its calls", async () => {
     await inClient("mkdir /data/real; ln -s /data/real /link; ln -s /tmp /data/out");
     await client.inject({ type: "io-fault", target: "pod/client", error: "broken", path: "/link/*" });

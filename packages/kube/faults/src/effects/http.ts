@@ -1,5 +1,5 @@
 // Which messages an HTTP fault selects, and how it changes them: first replacements, then additions. Pure.
-import { applyMergePatch } from "@lenj/apimachinery";
+import { applyMergePatch, type JSONValue } from "@lenj/apimachinery";
 import { decodeUTF8, encodeUTF8 } from "@lenj/base/bytes";
 import { actsOnResponse, type Header, type HTTPFaultParameters, parseHeaders } from "../traffic.js";
 import { matchesWildcard } from "./wildcard.js";
@@ -62,10 +62,15 @@ function editURL(url: string, { setPath, setQuery, addQuery }: HTTPFaultParamete
   return `${setPath ?? path}?${query}`;
 }
 
+/** Numbers pass as marked strings, because JavaScript would round long ones. */
+const parseExactly = (json: string): JSONValue =>
+  JSON.parse(json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g, (token) => (token.startsWith('"') ? token : `"\\u0000#${token}"`)));
+
 /** A body that is not JSON stays as it is. */
 function patchJSON(body: Uint8Array, patch: string): Uint8Array {
   try {
-    return encodeUTF8(JSON.stringify(applyMergePatch(JSON.parse(decodeUTF8(body)), JSON.parse(patch))));
+    const patched = JSON.stringify(applyMergePatch(parseExactly(decodeUTF8(body)), parseExactly(patch)));
+    return encodeUTF8(patched.replace(/"\\u0000#([\d.eE+-]+)"/g, "$1"));
   } catch {
     return body;
   }

@@ -17,7 +17,12 @@ import { serveHTTP } from "../backends/faults/http-and-dns/drivers/http-proxy.js
 import type { Counted } from "../backends/faults/http-and-dns/drivers/message-faults.js";
 import { ProxySockets } from "../backends/faults/http-and-dns/drivers/sockets.js";
 import { takeOverConnections } from "../backends/faults/http-and-dns/drivers/take-over.js";
-import { redirectRules, sourcePortsOutside, stopRedirecting } from "../backends/faults/http-and-dns/redirect-rules.js";
+import {
+  redirectOnlyToListeners,
+  redirectRules,
+  sourcePortsOutside,
+  stopRedirecting,
+} from "../backends/faults/http-and-dns/redirect-rules.js";
 import { runNft } from "../backends/faults/pods/drivers/nft.js";
 import { Undo } from "../backends/faults/pods/drivers/undo.js";
 import { addressPlan } from "../topology/addresses.js";
@@ -68,8 +73,11 @@ async function main(): Promise<void> {
     faults = (JSON.parse(line) as ListedFault[]).map((fault) => ({ ...fault, onHit: () => (hits[fault.id] = (hits[fault.id] ?? 0) + 1) }));
     if (faults.length === 0) break;
     if (isFirst) await applyRules(redirectRules(table, sockets.port, ports, sockets.sourcePorts)).then(confirm);
-    // Without NFQUEUE, the fault still affects new connections.
-    if (isFirst && http !== undefined) await takeOverConnections(table, http, sockets, undo).catch(() => undo.run());
+    if (isFirst && http !== undefined) {
+      // Without these kernel modules, the fault still affects new connections.
+      await runNft([], redirectOnlyToListeners(table, sockets.port, http.incoming)).catch(() => {});
+      await takeOverConnections(table, http, sockets, undo).catch(() => undo.run());
+    }
     acknowledge();
   }
   faults = [];

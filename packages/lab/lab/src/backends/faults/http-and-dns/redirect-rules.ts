@@ -4,6 +4,7 @@
 // R1. An outgoing connection reaches the proxy with its original destination as its source address.
 // R2. The proxy's own connections have source ports outside the ephemeral range, and are not redirected.
 // R3. Traffic within the pod is left alone. So are the connections that were already open, until take-over.ts has found a request in one.
+// R4. While nothing listens on the port, the kernel refuses incoming connections as usual. That needs the module nft_socket.
 
 export type PortRange = readonly [first: number, last: number];
 
@@ -18,8 +19,10 @@ export interface ProxyPorts {
 export const sourcePortsOutside = ([first, last]: PortRange): PortRange =>
   65_535 - last >= Math.min(first / 2, 1_000) ? [last + 1, 65_535] : [Math.ceil(first / 2), first - 1];
 
+const openingOf = (port: number): string => `tcp dport ${port} tcp flags & (syn | ack) == syn`;
+
 export function redirectRules(table: string, port: number, { outgoing, incoming, datagrams }: ProxyPorts, own: PortRange): string {
-  const opening = `tcp dport ${port} tcp flags & (syn | ack) == syn`;
+  const opening = openingOf(port);
   const redirects = [[opening, outgoing], ...(datagrams === undefined ? [] : [[`udp dport ${port}`, datagrams]])];
   const forFamilies = (rule: (family: string) => string): string => `meta nfproto ipv4 ${rule("ip")}\nmeta nfproto ipv6 ${rule("ip6")}`;
   return `table inet ${table} {
@@ -39,6 +42,10 @@ export function redirectRules(table: string, port: number, { outgoing, incoming,
     }
   }\n`;
 }
+
+/** R4. The match fails if no socket would receive the packet. */
+export const redirectOnlyToListeners = (table: string, port: number, incoming: number): string => `flush chain inet ${table} incoming
+  add rule inet ${table} incoming ${openingOf(port)} socket transparent 0 redirect to :${incoming}\n`;
 
 /** For the packets that the pod receives and sends. */
 export const openConnectionChains = ["open-input", "open-output"] as const;

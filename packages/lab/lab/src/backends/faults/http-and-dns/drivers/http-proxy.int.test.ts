@@ -1,7 +1,7 @@
 // curl and Node.js's server as peers. The redirect into the proxy needs a pod, and is tested in e2e/src/chaos-mesh.e2e.test.ts.
 import { once } from "node:events";
 import { createServer } from "node:http";
-import { type AddressInfo, connect } from "node:net";
+import { type AddressInfo, connect, createServer as createTCPServer } from "node:net";
 import { text } from "node:stream/consumers";
 import { describeNeeding } from "@lenj/base/testing";
 import type { HTTPFaultParameters } from "@lenj/faults";
@@ -15,6 +15,8 @@ describeNeeding(["curl"], "the HTTP fault proxy", () => {
   const server = createServer((request, response) => {
     const { method, url, headers } = request;
     handled++;
+    if (url === "/hints") response.writeEarlyHints({ link: "</a.css>; rel=preload" });
+    if (url === "/exact") return void response.setHeader("Content-Length", 37).end('{"id":9007199254740993,"s":"\\" 1.10"}');
     void text(request).then((body) =>
       response.setHeader("X-Tag", "server").end(JSON.stringify({ method, url, tag: headers["x-tag"], body })),
     );
@@ -72,6 +74,33 @@ describeNeeding(["curl"], "the HTTP fault proxy", () => {
   it("changes the responses to a client that offers an upgrade to h2c", async () => {
     inject({ setCode: 503 });
     expect(await curl("/{a,b}", ["--http2", "-d", "sent", "-w", " %{http_code}\n"])).toMatch(/^(.*"body":"sent"} 503\n){2}$/);
+  });
+
+  it("patches a body without changing its numbers, or the length in a response to HEAD", async () => {
+    inject({ response: true, patchBody: '{"n":1.0}' });
+    expect(await curl("/exact")).toBe('{"id":9007199254740993,"s":"\\" 1.10","n":1.0}');
+    expect(await curl("/exact", ["-I"])).toContain("Content-Length: 37");
+  });
+
+  it("passes interim responses, and an unknown method on a reused connection", async () => {
+    inject({ delayMs: 1 });
+    expect(await curl("/hints", ["-i"])).toMatch(/103 Early Hints\r\nLink: <\/a.css>.*200 OK/s);
+    const client = connect(port, "127.0.0.1");
+    client.write("GET / HTTP/1.1\r\nHost: a\r\n\r\n");
+    let received = "";
+    for await (const chunk of client) {
+      received += chunk;
+      if (received.endsWith("}") || received.endsWith("0\r\n\r\n")) client.write("BAN / HTTP/1.1\r\nHost: a\r\n\r\n");
+    }
+    expect(received).toMatch(/200 OK.*not HTTP$/s);
+  });
+
+  it("lets a silent client hear a server that speaks first, and resets it if there is none", async () => {
+    const greeter = createTCPServer((socket) => socket.end("220 hello"));
+    await once(greeter.listen(0, "127.0.0.1"), "listening");
+    const { incoming } = await serveHTTP(new ProxySockets((greeter.address() as AddressInfo).port, [61_000, 65_535]), () => faults);
+    expect(await text(connect(incoming, "127.0.0.1")).finally(() => greeter.close())).toBe("220 hello");
+    await expect(text(connect(incoming, "127.0.0.1"))).rejects.toThrow("ECONNRESET");
   });
 
   it("keeps connections alive only while it has faults", async () => {

@@ -23,7 +23,7 @@ export class ProxySockets {
   ) {}
 
   adopt(client: Socket): void {
-    this.clients.add(client);
+    this.clients.add(client.setMaxListeners(0));
     client.on("error", () => client.destroy()).once("close", () => this.clients.delete(client));
   }
 
