@@ -32,15 +32,15 @@ beforeAll(async () => {
 
 describe("selection", () => {
   it.each([
-    [{}, "db-0,web-0,web-1,web-2"],
+    [{}, "db-0,job-0,web-0,web-1,web-2"],
     [{ namespaces: ["shop", "other"], labelSelectors: { app: "db" } }, "db-0,db-1"],
-    [{ expressionSelectors: [{ key: "app", operator: "NotIn", values: ["web"] }] }, "db-0"],
+    [{ expressionSelectors: [{ key: "app", operator: "NotIn", values: ["web"] }] }, "db-0,job-0"],
     [{ annotationSelectors: { ordinal: "1" } }, "web-1"],
     [{ fieldSelectors: { "metadata.name": "web-2" } }, "web-2"],
     [{ podPhaseSelectors: ["Succeeded"] }, "job-0"],
     [{ nodes: ["n1", "n2"] }, "web-1,web-2"],
-    [{ nodeSelectors: { zone: "n0" } }, "db-0,web-0"],
-    [{ nodes: ["n1"], nodeSelectors: { zone: "n0" } }, "db-0,web-0,web-1"],
+    [{ nodeSelectors: { zone: "n0" } }, "db-0,job-0,web-0"],
+    [{ nodes: ["n1"], nodeSelectors: { zone: "n0" } }, "db-0,job-0,web-0,web-1"],
     [{ pods: { other: ["db-1"] }, labelSelectors: { app: "web" } }, "db-1"],
   ])("%j selects %s", async (selector, names) => expect((await select({ selector })).join()).toBe(names));
 
@@ -51,14 +51,16 @@ describe("selection", () => {
     ["fixed-percent", "30", [2]],
     ["random-max-percent", "75", [1, 2, 3]],
   ])("the mode %s %s picks %j of four pods, and any of them", async (mode, value, counts) => {
-    const picks = await Promise.all(Array.from({ length: 40 }, (_, seed) => select({ selector: {}, mode, value }, seed)));
+    const picks = await Promise.all(
+      Array.from({ length: 40 }, (_, seed) => select({ selector: { podPhaseSelectors: ["Running"] }, mode, value }, seed)),
+    );
     expect(new Set(picks.map(({ length }) => length))).toEqual(new Set(counts));
     expect(new Set(picks.flat()).size).toBe(4);
   });
 
   it("rejects if nothing matches", async () => {
     await expect(select({ selector: { nodes: ["n9"] } })).rejects.toThrow("spec.selector matches no pod in the namespace shop");
-    await expect(select({ action: "container-kill", containerNames: ["db"] })).rejects.toThrow("no pod with the container db");
+    await expect(select({ action: "container-kill", containerNames: ["db"] })).rejects.toThrow("no selected pod has the container db");
     await expect(resolve("NetworkChaos", { action: "partition", target: web0 })).rejects.toThrow("matches no other pod");
   });
 });

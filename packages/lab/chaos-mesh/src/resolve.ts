@@ -38,8 +38,8 @@ export async function selectTargets(chaos: Chaos, { client, random, signal }: Re
       : (pod.spec?.containers ?? [])
           .filter(({ name = "" }, position) => (containerNames.length === 0 ? position === 0 : containerNames.includes(name)))
           .map(({ name }) => `${objectName(pod)}/${name}`);
-  const wanted = containerNames?.length ? `pod with the container ${containerNames.join(" or ")}` : "pod";
-  const ids = (await select(chaos.selection, `spec.selector matches no ${wanted}`, (pod) => idsOf(pod).length > 0)).flatMap(idsOf);
+  const ids = (await select(chaos.selection, "spec.selector matches no pod", () => true)).flatMap(idsOf);
+  if (ids.length === 0) throw new Error(`no selected pod has the container ${containerNames?.join(" or ")}`);
   const isOther = (pod: Pod): boolean => ids.some((id) => id !== objectName(pod));
   const peers = chaos.peers === undefined ? [] : await select(chaos.peers, "spec.target.selector matches no other pod", isOther);
   return [

@@ -143,6 +143,31 @@ describeLab("lenj up --chaos-mesh", () => {
   );
 
   it(
+    "delays the kubelet's probes, and kills a pod that has completed",
+    async () => {
+      const readinessProbe = { httpGet: { port: 8080 }, periodSeconds: 1, failureThreshold: 1 };
+      const containers = [{ name: "probed", image: "lenj.local/web:1", readinessProbe }];
+      await lab.must([
+        "run",
+        "probed",
+        "--image=lenj.local/web:1",
+        "--labels=app=probed",
+        `--overrides=${JSON.stringify({ spec: { containers } })}`,
+      ]);
+      await lab.must(["run", "done", "--image=lenj.local/web:1", "--labels=app=done", "--restart=Never", "--command", "--", "node", "-v"]);
+      await waitFor("condition=Ready", "pod/probed");
+      await start("NetworkChaos", "slow", { ...on("probed"), action: "delay", delay: { latency: "2s" } });
+      await waitFor("condition=Ready=False", "pod/probed");
+      await lab.must(["delete", "networkchaos/slow"]);
+      await waitFor("condition=Ready", "pod/probed");
+      await waitFor("jsonpath={.status.phase}=Succeeded", "pod/done");
+      await start("PodChaos", "done", { ...on("done"), action: "pod-kill" });
+      await expect(lab.get("pod/done")).rejects.toThrow("NotFound");
+    },
+    testMsMax,
+  );
+
+  it(
     "waits for a matching pod, and kills it only once",
     async () => {
       await lab.apply(manifest("PodChaos", "kill", { ...on("victim"), action: "pod-kill" }));

@@ -62,12 +62,11 @@ export function queriesOf({ pods = {}, namespaces = [], labelSelector, fieldSele
 const includesAll = (actual: Labels | undefined, wanted: Labels = {}): boolean =>
   Object.entries(wanted).every(([key, value]) => actual?.[key] === value);
 
-/** Applies what `queriesOf` cannot express. A pod that is terminating or has completed cannot take a fault, and is left out. */
+/** Applies what `queriesOf` cannot express. As upstream, that includes pods that are terminating or have completed. */
 export function isSelected({ metadata, spec, status }: Pod, given: Selector, allNodes: readonly corev1.Node[]): boolean {
   const { pods = {}, podPhaseSelectors = [], nodes = [], nodeSelectors = {} } = given;
-  if (metadata.deletionTimestamp !== undefined) return false;
   if (Object.keys(pods).length > 0) return pods[metadata.namespace]?.includes(metadata.name) === true;
-  const phases: readonly string[] = podPhaseSelectors.length > 0 ? podPhaseSelectors : ["Pending", "Running", "Unknown"];
+  const isInPhase = podPhaseSelectors.length === 0 || podPhaseSelectors.some((phase) => phase === status?.phase);
   const node = allNodes.find((one) => one.metadata?.name === spec?.nodeName);
   const byLabels = Object.keys(nodeSelectors).length > 0;
   // As upstream, a node counts if it is named or if its labels match.
@@ -75,7 +74,7 @@ export function isSelected({ metadata, spec, status }: Pod, given: Selector, all
     (nodes.length === 0 && !byLabels) ||
     nodes.includes(spec?.nodeName ?? "") ||
     (byLabels && includesAll(node?.metadata?.labels, nodeSelectors));
-  return phases.includes(status?.phase ?? "Pending") && includesAll(metadata.annotations, given.annotationSelectors) && isOnNode;
+  return isInPhase && includesAll(metadata.annotations, given.annotationSelectors) && isOnNode;
 }
 
 /** Percentages round up. The candidates keep their order. */

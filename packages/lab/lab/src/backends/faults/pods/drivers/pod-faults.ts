@@ -6,6 +6,7 @@
 // P3. Faults are independent of each other. Each is identified by its object.
 import { KeyedLock, messageOf } from "@lenj/base";
 import { type Fault, type FaultType, isLasting } from "@lenj/faults";
+import type { corev1 } from "@lenj/proto/k8s";
 import { LabError } from "../../../../api/errors.js";
 import type { ObjectFaultHandler } from "../../../backend.js";
 import { type PodHost, RunningPod, readPod } from "./running-pod.js";
@@ -16,6 +17,8 @@ const sweepMs = 250;
 export interface PodInjector<T extends FaultType> {
   /** Throws if the fault is invalid for any pod. */
   check?(fault: Fault<T>): void;
+  /** Takes the place of `start` for a pod that is not scheduled or has completed, if it resolves with true. */
+  startOnIdle?(fault: Fault<T>, object: corev1.Pod, host: PodHost): Promise<boolean>;
   /** Resolves when the effect is confirmed. Adds a step to `undo` for each change that it makes. */
   start(fault: Fault<T>, pod: RunningPod, undo: Undo): Promise<void>;
 }
@@ -60,7 +63,10 @@ export class PodFaults {
   }
 
   async #inject(fault: Fault, injector: PodInjector<FaultType>): Promise<void> {
-    const pod = await RunningPod.find(this.host, await readPod(this.host, fault.target));
+    const object = await readPod(this.host, fault.target);
+    const isIdle = !object.spec?.nodeName || ["Succeeded", "Failed"].includes(object.status?.phase ?? "");
+    if (isIdle && (await injector.startOnIdle?.(fault, object, this.host))) return;
+    const pod = await RunningPod.find(this.host, object);
     const injection: Injection = { undo: new Undo(), lock: new KeyedLock(), hits: 0 };
     const { undo, lock } = injection;
     undo.endsWhen(() => !pod.sandbox.isAlive, "its pod has stopped, or was deleted");

@@ -13,6 +13,10 @@ import type { Undo } from "./undo.js";
 const haveExited = (containers: readonly RunningContainer[]): boolean => containers.every(({ main }) => !main.isAlive);
 
 export const kill: PodInjector<"kill"> = {
+  async startOnIdle({ deletePod = false }, object, host) {
+    if (deletePod) await forceDelete({ host, object });
+    return deletePod;
+  },
   async start({ signal = "SIGKILL", hold = false, deletePod = false, container }, pod, undo) {
     const send = (containers: readonly RunningContainer[]): void => {
       // A signal that can be handled goes only to the main process, as with `docker kill`.
@@ -51,7 +55,7 @@ function preventRestarts(pod: RunningPod, container: string | undefined, undo: U
   for (const file of files) writeFileSync(file, "");
 }
 
-async function forceDelete({ host, object }: RunningPod): Promise<void> {
+async function forceDelete({ host, object }: Pick<RunningPod, "host" | "object">): Promise<void> {
   const { namespace = "", name = "", uid = "" } = object.metadata ?? {};
   const options = { gracePeriodSeconds: 0, preconditions: { uid }, signal: AbortSignal.timeout(callMsMax) };
   await host.client.delete(resources.pods, { namespace, name }, options).catch(ignoring(isNotFound, isConflict));
