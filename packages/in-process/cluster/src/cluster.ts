@@ -56,11 +56,13 @@ export class Cluster implements AsyncDisposable {
     this.#parts = parts;
     this.#startMs = parts.pace.clock.monotonicMs();
     this.client = parts.plane.clientOf("admin");
+    const { network } = parts.plane;
     this.#faults = new FaultInjector({
       clock: parts.pace.clock,
       components: parts.plane.components,
       nodes: parts.nodes.hosts,
-      partition: (partitions) => parts.plane.network.partition(partitions),
+      partition: (partitions) => network.partition(partitions),
+      countHits: (of) => ("fault" in of ? (network.server.running?.faults.hitsOf(of) ?? 0) : network.hitsOf(of)),
       setApiFaults: (rules) => parts.plane.setApiFaults(rules),
     });
     for (const part of [parts.plane, parts.classProvider])
@@ -194,6 +196,14 @@ export class Cluster implements AsyncDisposable {
   /** Lists the active faults, oldest first. */
   faults(): Fault[] {
     return this.#faults.list();
+  }
+
+  /**
+   * A counter of the messages or requests that an active fault has affected: compare two readings. It begins again when the api-server
+   * restarts. Undefined for a fault that is not active or has nothing to count, such as a pause.
+   */
+  countHits(fault: Fault): number | undefined {
+    return this.#faults.countHits(fault);
   }
 
   /** Clears one fault, or all of them. Does nothing for a fault that is not active. */

@@ -173,6 +173,7 @@ describeLab("the manual", () => {
     await eventually("it to be refused", async () =>
       (await lab.shell(`${asScheduler} https://127.0.0.1:${ports.apiserver}/api/v1/nodes`)).stdout.includes("Too many requests"),
     );
+    expect(await reader.type("lenj faults")).toMatch(/throttle +scheduler-1 .* [1-9]\d* request/);
     expect(await reader.type("lenj clear --all")).toBe("scheduler-1 is no longer throttled\n");
     await wellAgain();
     expect(await reader.type("lenj events")).toMatch(/node-2 +powered off\n/);

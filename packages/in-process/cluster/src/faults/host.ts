@@ -11,6 +11,8 @@ export class Host {
   /** Added to each message that the host sends or receives. */
   delayMs = 0;
   isThrottled = false;
+  /** The messages and requests that those two have affected. */
+  readonly hits = { delay: 0, throttle: 0 };
 
   constructor(
     readonly name: string,

@@ -32,6 +32,7 @@ export interface InjectorPorts {
   /** The autoscaler changes this list. */
   readonly nodes: readonly NodeHost[];
   readonly partition: (partitions: readonly Partition[]) => void;
+  readonly countHits: (of: ApiFaultRule | Partition) => number;
   readonly setApiFaults: (rules: readonly ApiFaultRule[]) => void;
 }
 
@@ -121,6 +122,17 @@ export class FaultInjector {
   list(): Fault[] {
     const hosts = new Set<Host>([...this.ports.components, ...this.ports.nodes]);
     return [...this.#active.values()].flatMap(({ fault, host }) => (hosts.has(host) ? [fault] : []));
+  }
+
+  /** A counter that grows with the hits of an active fault. It may start above zero, and begin again. */
+  countHits(given: Fault): number | undefined {
+    const active = this.#active.get(settingOf(qualified(given)));
+    if (active === undefined) return undefined;
+    const { fault, host, revision } = active;
+    const { type } = fault;
+    if (isApiFault(fault)) return this.ports.countHits(ruleOf(fault, revision));
+    if (fault.type === "partition") return this.ports.countHits(fault);
+    return type === "delay" || type === "throttle" ? host.hits[type] : undefined;
   }
 
   /** Throws Error if the fault is invalid or not supported. */

@@ -17,10 +17,14 @@ export interface Partition {
   readonly oneWay?: boolean;
 }
 
+const drops = ({ target, from, oneWay }: Partition, sender: string, receiver: string): boolean =>
+  (target === sender && (from ?? receiver) === receiver) || (oneWay !== true && target === receiver && (from ?? sender) === sender);
+
 export class Network<Server> {
   /** By the other host. A paused wire holds back its messages. */
   readonly #wires = new Map<Host, { readonly up: VirtualProcess; readonly down: VirtualProcess }>();
   #partitions: readonly Partition[] = [];
+  readonly #heldBack = new WeakMap<Partition, number>();
 
   constructor(readonly server: Host & { readonly running: Server | undefined }) {}
 
@@ -28,6 +32,11 @@ export class Network<Server> {
   partition(partitions: readonly Partition[]): void {
     this.#partitions = partitions;
     for (const host of this.#wires.keys()) this.#updateWires(host);
+  }
+
+  /** The messages that one of the objects given to `partition` has held back. */
+  hitsOf(partition: Partition): number {
+    return this.#heldBack.get(partition) ?? 0;
   }
 
   /** Breaks the open requests and watches of an api-server that was killed. */
@@ -55,13 +64,13 @@ export class Network<Server> {
       return server instanceof Error ? Promise.reject(server) : act(server);
     };
     if (!this.#isImpaired(host) || killed?.aborted === true) return serve();
-    const { connection, close } = this.#connect(host, killed, () => this.#delayMs(host));
+    const { connection, close } = this.#connect(host, killed, () => this.#delay(host, this.server));
     return connection.call("", undefined, serve, signal).finally(close);
   }
 
   /** Runs each action on `host` when a watch event would get there: for what a host learns from a watch that it shares with others. */
   relayTo(host: Host): (action: () => void) => void {
-    const wire = new DelayWire(this.#inbound(host), () => host.delayMs || undefined);
+    const wire = new DelayWire(this.#inbound(host), () => this.#delay(host) || undefined);
     return (action) => wire.send("", undefined, action);
   }
 
@@ -76,7 +85,7 @@ export class Network<Server> {
     clientOf: (server: Server) => ApiClient,
     killed: AbortSignal | undefined,
   ): AsyncIterable<T> {
-    const { connection, timeout, close } = this.#connect(host, killed, () => this.#delayMs(host) || undefined);
+    const { connection, timeout, close } = this.#connect(host, killed, () => this.#delay(host, this.server) || undefined);
     const accept = (): Server | Error => this.#accept(host, killed);
     /** The first message stands for the response's headers. */
     async function* serve(signal: AbortSignal): AsyncIterable<T | undefined> {
@@ -103,7 +112,8 @@ export class Network<Server> {
     killed: AbortSignal | undefined,
     delayMs: () => number | undefined,
   ): { connection: Connection; timeout: Timer; close: () => void } {
-    const outbound = new DelayWire(this.#wiresOf(host).up, delayMs);
+    const { up } = this.#wiresOf(host);
+    const outbound = new DelayWire({ loop: up.loop, run: (action) => this.#pass(up, host, this.server, action) }, delayMs);
     // What has reached a paused server is executed later, even if the connection closes.
     const upWire: Wire = {
       send: (label, message, arrive) =>
@@ -126,23 +136,32 @@ export class Network<Server> {
   #accept(host: Host, killed: AbortSignal | undefined): Server | Error {
     if (killed?.aborted === true) return unavailableError(killedReason);
     if (this.server.running === undefined) return unavailableError("connect: connection refused");
-    return host.isThrottled ? new ApiError(tooManyRequests) : this.server.running;
+    if (!host.isThrottled) return this.server.running;
+    host.hits.throttle++;
+    return new ApiError(tooManyRequests);
   }
 
   #isImpaired(host: Host): boolean {
     const { up, down } = this.#wiresOf(host);
-    return up.isPaused || down.isPaused || host.process.isPaused || this.server.process.isPaused || this.#delayMs(host) > 0;
+    return up.isPaused || down.isPaused || host.process.isPaused || this.server.process.isPaused || host.delayMs + this.server.delayMs > 0;
   }
 
-  #delayMs(host: Host): number {
-    return host.delayMs + this.server.delayMs;
+  /** The delay of one message between these hosts, which counts as their hit. */
+  #delay(...hosts: readonly Host[]): number {
+    for (const { delayMs, hits } of hosts) if (delayMs > 0) hits.delay++;
+    return hosts.reduce((sum, { delayMs }) => sum + delayMs, 0);
+  }
+
+  #pass(wire: VirtualProcess, sender: Host, receiver: Host, action: () => void): void {
+    for (const one of this.#partitions) if (drops(one, sender.name, receiver.name)) this.#heldBack.set(one, this.hitsOf(one) + 1);
+    wire.run(action);
   }
 
   /** What the server sends passes the wire, and then waits for the host's process. */
   #inbound(host: Host): DelayWire["receiver"] {
     const { loop } = host.process;
     const { down } = this.#wiresOf(host);
-    return { loop, run: (action) => down.run(() => host.process.run(action)) };
+    return { loop, run: (action) => this.#pass(down, this.server, host, () => host.process.run(action)) };
   }
 
   #wiresOf(host: Host): { readonly up: VirtualProcess; readonly down: VirtualProcess } {
@@ -158,9 +177,7 @@ export class Network<Server> {
   #updateWires(host: Host): void {
     const { up, down } = this.#wiresOf(host);
     const update = (wire: VirtualProcess, sender: string, receiver: string): void => {
-      const drops = ({ target, from, oneWay }: Partition): boolean =>
-        (target === sender && (from ?? receiver) === receiver) || (oneWay !== true && target === receiver && (from ?? sender) === sender);
-      if (this.#partitions.some(drops)) wire.pause();
+      if (this.#partitions.some((one) => drops(one, sender, receiver))) wire.pause();
       else wire.resume();
     };
     update(up, host.name, this.server.name);

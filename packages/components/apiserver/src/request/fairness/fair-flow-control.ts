@@ -7,10 +7,10 @@ import type { Clock } from "@lenj/base";
 import type { flowcontrolv1 } from "@lenj/proto/k8s";
 import type { Registry } from "prom-client";
 import type { KubeObject, ObjectReader } from "../../auth/ports.js";
-import type { FlowControl } from "../flow-control.js";
+import { type FlowControl, Overloaded } from "../flow-control.js";
 import type { Seat } from "../record.js";
 import { bySchemaPrecedence, type FlowSchema, flowOf, matchesSchema } from "./classify.js";
-import { showLevels } from "./level-metrics.js";
+import { countRejections, showLevels } from "./level-metrics.js";
 import { type LevelLimits, PriorityLevel } from "./priority-level.js";
 import { SeatPool } from "./seat-pool.js";
 
@@ -35,6 +35,7 @@ export function fairFlowControl(options: FairFlowControlOptions): FlowControl {
   const open = (limits: LevelLimits): PriorityLevel => new PriorityLevel(limits, { ...options, pool });
   const levels = new Map<string, PriorityLevel>([[lastResort, open({ seats: seatsMax, queuing: undefined })]]);
   if (options.metrics !== undefined) showLevels(options.metrics, levels);
+  const rejections = options.metrics && countRejections(options.metrics);
   const known = new Map<string, FlowSchema>();
   let schemas: readonly FlowSchema[] = [];
   const share = (): void => {
@@ -78,8 +79,17 @@ export function fairFlowControl(options: FairFlowControlOptions): FlowControl {
       };
       if (record.isLongRunning) return { headers, release: () => {} };
       const seat = (release: () => void): Seat => ({ headers, release });
-      const taken = (levels.get(name) as PriorityLevel).take(schema === undefined ? "" : flowOf(schema, attributes), signal);
-      return taken instanceof Promise ? taken.then(seat) : seat(taken);
+      const reject = (error: unknown, reason: string): never => {
+        if (error instanceof Overloaded)
+          rejections?.inc({ flow_schema: schema?.metadata?.name ?? lastResort, priority_level: name, reason });
+        throw error;
+      };
+      try {
+        const taken = (levels.get(name) as PriorityLevel).take(schema === undefined ? "" : flowOf(schema, attributes), signal);
+        return taken instanceof Promise ? taken.then(seat, (error) => reject(error, "time-out")) : seat(taken);
+      } catch (error) {
+        return reject(error, configurations.get(name)?.spec?.limited?.limitResponse?.type === "Queue" ? "queue-full" : "concurrency-limit");
+      }
     },
   };
 }

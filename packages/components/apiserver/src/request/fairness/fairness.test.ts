@@ -126,6 +126,9 @@ describe("fairFlowControl()", () => {
     expect(() => control.admit(request("ann"), signal)).toThrow("Too many requests");
     for (const name of ["nominal_limit_seats", "current_executing_requests"])
       expect(await metrics.metrics()).toContain(`apiserver_flowcontrol_${name}{priority_level="high"} 3`);
+    expect(await metrics.metrics()).toContain(
+      'rejected_requests_total{flow_schema="vip",priority_level="high",reason="concurrency-limit"} 1',
+    );
     seat.release();
     await control.admit(request("eve"), signal);
   });

@@ -1,5 +1,5 @@
 // How the priority levels are doing, under upstream's names; read off them at each scrape.
-import { Gauge, type Registry } from "@lenj/component-base/metrics";
+import { Counter, Gauge, type Registry } from "@lenj/component-base/metrics";
 import type { PriorityLevel } from "./priority-level.js";
 
 const series: readonly (readonly [name: string, help: string, read: (level: PriorityLevel) => number])[] = [
@@ -21,3 +21,11 @@ export function showLevels(registry: Registry, levels: ReadonlyMap<string, Prior
       },
     });
 }
+
+export const countRejections = (registry: Registry): Counter<"flow_schema" | "priority_level" | "reason"> =>
+  new Counter({
+    name: "apiserver_flowcontrol_rejected_requests_total",
+    help: "Requests that priority and fairness has rejected.",
+    labelNames: ["flow_schema", "priority_level", "reason"],
+    registers: [registry],
+  });

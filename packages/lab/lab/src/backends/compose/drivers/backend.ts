@@ -12,11 +12,11 @@ import { storePorts } from "../../../topology/addresses.js";
 import type { FaultHandlers, LabBackend, ObjectFaultHandler, ObjectFaultHandlers } from "../../backend.js";
 import { deleteObject } from "../../drivers/delete-object.js";
 import { readJournal } from "../../drivers/read-journal.js";
-import { Throttles } from "../../faults/nodes-and-components/drivers/throttle.js";
+import { Throttles, throttleNameOf } from "../../faults/nodes-and-components/drivers/throttle.js";
 import { withSkew } from "../../faults/nodes-and-components/skewed-clock.js";
 import { canThrottle } from "../../faults/nodes-and-components/throttled-users.js";
 import { describeHeal, linkHandlers } from "../../network-faults.js";
-import { type ApiServer, apiFaultHandlers } from "../../supervision/drivers/api-faults.js";
+import { type ApiServers, apiFaultHandlers, countRejections } from "../../supervision/drivers/api-faults.js";
 import { everybody, healed } from "../network-rules.js";
 import { addressOf, type Container, isNode, lasting, nameOf, statusOfContainers } from "../status.js";
 import { ContainerEngine } from "./engine.js";
@@ -149,14 +149,14 @@ export class ComposeBackend implements LabBackend {
           inject: ({ target }) => throttles.add(target),
           clear: ({ target }) => throttles.remove(target),
         }),
+        countHits: ({ target }) => countRejections(this.#apiServers(), throttleNameOf(target)),
       },
     };
   }
 
-  /** A server that restarts gets them again when their hits are next counted. */
-  #apiFaults(): ObjectFaultHandlers {
+  #apiServers(): Omit<ApiServers, "apiFaults"> {
     const { paths, config } = this.lab;
-    const observeApiServers = async (): Promise<ApiServer[]> =>
+    const observeApiServers: ApiServers["observeApiServers"] = async () =>
       lasting(await this.#engine.containers())
         .filter((container) => componentOf(nameOf(container)) === "apiserver")
         .map((container) => {
@@ -164,8 +164,13 @@ export class ComposeBackend implements LabBackend {
           const state = Status === "running" || Status === "paused" ? Status : "down";
           return { name: nameOf(container), address: `127.0.0.1:${config.ports.apiserver}`, state };
         });
+    return { paths, observeApiServers };
+  }
+
+  /** A server that restarts gets them again when their hits are next counted. */
+  #apiFaults(): ObjectFaultHandlers {
     // The generation must exceed those of this process's predecessors.
-    const handlers = apiFaultHandlers({ paths, observeApiServers, apiFaults: { generation: Date.now(), rules: [] } }, this.client);
+    const handlers = apiFaultHandlers({ ...this.#apiServers(), apiFaults: { generation: Date.now(), rules: [] } }, this.client);
     return Object.fromEntries(
       apiFaultTypes.map((type) => [type, this.network.file.recording(handlers[type] as ObjectFaultHandler<FaultType>)]),
     );

@@ -1,5 +1,5 @@
 // A lab in this process: @lenj/cluster in real time, with fake nodes. It needs no root, and has no store processes and no Service network.
-import { messageOf, SystemClock } from "@lenj/base";
+import { defined, messageOf, SystemClock } from "@lenj/base";
 import { isNotFound, resources } from "@lenj/client";
 import { type Cluster, type ClusterOptions, startCluster } from "@lenj/cluster";
 import { apiFaultTypes, describeCleared, type Fault, type FaultType, settingOf } from "@lenj/faults";
@@ -85,6 +85,7 @@ class InProcessBackend implements LabBackend {
         }),
       clear: (fault) => this.cluster.clear(fault),
       isActive: (fault) => this.#isActive(fault),
+      countHits: (fault) => defined({ hits: this.cluster.countHits(fault) }),
     };
   }
 

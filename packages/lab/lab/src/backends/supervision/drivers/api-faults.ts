@@ -23,7 +23,7 @@ import {
 } from "@lenj/faults";
 import { LabError } from "../../../api/errors.js";
 import type { LabPaths } from "../../../topology/config.js";
-import { type ObjectFaultHandler, type ObjectFaultHandlers, PartialChangeError } from "../../backend.js";
+import { type HitCounters, type ObjectFaultHandler, type ObjectFaultHandlers, PartialChangeError } from "../../backend.js";
 
 /** Long enough for an api-server to start. */
 const confirmTimeoutMs = 30_000;
@@ -92,13 +92,11 @@ export function apiFaultHandlers(servers: ApiServers, client: ApiClient): Object
     countHits: async (fault) => {
       const { apiFaults, paths } = servers;
       const position = apiFaults.rules.findIndex((rule) => settingOf(rule.fault) === settingOf(fault));
-      const running = position < 0 ? [] : (await servers.observeApiServers()).filter(({ state }) => state === "running");
       const count = async (server: ApiServer): Promise<[string, number]> => {
         const { hits = [] } = await send(paths, apiFaults, server, AbortSignal.timeout(countTimeoutMs));
         return [`${server.name} ${JSON.stringify(apiFaults.rules[position])}`, hits[position] ?? 0];
       };
-      const results = await Promise.allSettled(running.map(count));
-      return Object.fromEntries(results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : [])));
+      return position < 0 ? {} : await countOnEach(await servers.observeApiServers(), count);
     },
   };
   return Object.fromEntries(apiFaultTypes.map((type) => [type, handler]));
@@ -124,13 +122,41 @@ async function confirm(servers: ApiServers, first: ApiServer): Promise<string | 
   return undefined;
 }
 
-async function send({ pki }: LabPaths, faults: ApiFaultSet, { address }: ApiServer, signal: AbortSignal): Promise<Response> {
+/** What a priority level has rejected, for each api-server. */
+export async function countRejections(servers: Omit<ApiServers, "apiFaults">, level: string): Promise<HitCounters> {
+  const count = async (server: ApiServer): Promise<[string, number]> => {
+    const lines = (await call(servers.paths, server, "/metrics", undefined, AbortSignal.timeout(countTimeoutMs))).split("\n");
+    const own = lines.filter((line) => line.startsWith("apiserver_flowcontrol_rejected_requests_total{") && line.includes(`"${level}"`));
+    return [server.name, own.reduce((sum, line) => sum + Number(line.split(" ").at(-1)), 0)];
+  };
+  return await countOnEach(await servers.observeApiServers(), count);
+}
+
+/** Leaves out the servers that do not respond. */
+async function countOnEach(servers: readonly ApiServer[], count: (server: ApiServer) => Promise<[string, number]>): Promise<HitCounters> {
+  const results = await Promise.allSettled(servers.filter(({ state }) => state === "running").map(count));
+  return Object.fromEntries(results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : [])));
+}
+
+/** A PUT if there is a body, and otherwise a GET. */
+async function call(
+  { pki }: LabPaths,
+  { address }: ApiServer,
+  path: string,
+  body: string | undefined,
+  signal: AbortSignal,
+): Promise<string> {
   const [ca, cert, key] = ["ca.crt", "admin.crt", "admin.key"].map((file) => readFileSync(`${pki}/${file}`));
-  const sent = request(`https://${address}${apiFaultsPath}`, { method: "PUT", agent: false, ca, cert, key, signal });
+  const sent = request(`https://${address}${path}`, { method: body === undefined ? "GET" : "PUT", agent: false, ca, cert, key, signal });
   // `once` and `text` report errors.
-  sent.on("error", () => {}).end(JSON.stringify(faults));
+  sent.on("error", () => {}).end(body);
   const [response] = (await once(sent, "response")) as [IncomingMessage];
-  const body = await text(response);
+  if (response.statusCode !== 200) throw new Error(await text(response));
+  return await text(response);
+}
+
+async function send(paths: LabPaths, faults: ApiFaultSet, server: ApiServer, signal: AbortSignal): Promise<Response> {
+  const body = await call(paths, server, apiFaultsPath, JSON.stringify(faults), signal);
   const { generation, ...rest } = JSON.parse(body) as Response & { generation?: number };
   if (generation !== faults.generation) throw new Error(body);
   return rest;

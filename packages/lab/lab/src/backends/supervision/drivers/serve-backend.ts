@@ -3,16 +3,17 @@
 import type { Server as Listener } from "node:net";
 import type { Clock } from "@lenj/base";
 import type { ApiClient } from "@lenj/client";
+import type { Fault } from "@lenj/faults";
 import { untilAborted } from "../../../api/drivers/grpc-serving.js";
 import { type SupervisorHandlers, serveLab, serveLabWithTLS } from "../../../api/drivers/lab-server.js";
 import type { Change, LabOperations } from "../../../api/lab-client.js";
 import { LabService } from "../../../api/lab-service.js";
-import type { BackendStatus, LabBackend } from "../../backend.js";
+import type { BackendStatus, HitCounters, LabBackend } from "../../backend.js";
 import { deleteObject } from "../../drivers/delete-object.js";
 import { readJournal } from "../../drivers/read-journal.js";
-import type { Throttles } from "../../faults/nodes-and-components/drivers/throttle.js";
+import { type Throttles, throttleNameOf } from "../../faults/nodes-and-components/drivers/throttle.js";
 import { describeHeal } from "../../network-faults.js";
-import { apiFaultHandlers } from "./api-faults.js";
+import { apiFaultHandlers, countRejections } from "./api-faults.js";
 import { commonFaultHandlers, type NodeFreezer } from "./fault-handlers.js";
 import type { LabSupervisor } from "./lab-supervisor.js";
 import type { Progress } from "./progress.js";
@@ -54,9 +55,11 @@ function backendOf({ name, freezer, faults, podFaults, supervisor, client, statu
   const { paths } = supervisor;
   const { labApi } = supervisor.config.ports;
   const change = (subject: string, text: string): Change => ({ subject, text });
+  const common = commonFaultHandlers(supervisor, freezer, throttles);
+  const countHits = ({ target }: Fault): Promise<HitCounters> => countRejections(supervisor, throttleNameOf(target));
   return {
     name,
-    faults: { ...commonFaultHandlers(supervisor, freezer, throttles), ...faults },
+    faults: { ...common, ...(common.throttle && { throttle: { ...common.throttle, countHits } }), ...faults },
     podFaults,
     serviceAccountFaults: throttles && apiFaultHandlers(supervisor, client),
     status: async () => ({

@@ -21,13 +21,13 @@ export class Throttles {
   /** Throws PartialChangeError if it failed after it may have created an object. */
   async add(process: string): Promise<void> {
     await this.remove(process);
-    await this.#create(nameOf(process), subjectsOf(process) ?? []).catch((error: unknown) => {
+    await this.#create(throttleNameOf(process), subjectsOf(process) ?? []).catch((error: unknown) => {
       throw new PartialChangeError(error);
     });
   }
 
   remove(process: string): Promise<void> {
-    return this.#remove(nameOf(process));
+    return this.#remove(throttleNameOf(process));
   }
 
   /** Retries until the api-server responds. It cannot wait for the lab to be ready: with a throttled kubelet, that never happens. */
@@ -74,4 +74,5 @@ export class Throttles {
   }
 }
 
-const nameOf = (process: string): string => `lenj-refuses-${process.replaceAll("/", "-")}`;
+/** Of the FlowSchema and its priority level. */
+export const throttleNameOf = (process: string): string => `lenj-refuses-${process.replaceAll("/", "-")}`;
