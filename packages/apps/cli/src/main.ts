@@ -2,10 +2,10 @@
 import { messageOf } from "@lenj/base";
 import { createProgram } from "./commands/program.js";
 
-// Exit quietly when the reader closes the pipe, as in `lenj events | head`.
+// Exit quietly when the reader closes the pipe, as in `lenj events | head`. A command that must finish something adds a listener.
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
   if (error.code !== "EPIPE") throw error;
-  process.exit();
+  if (process.stdout.listenerCount("error") === 1) process.exit();
 });
 
 async function main(): Promise<void> {

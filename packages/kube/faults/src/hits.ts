@@ -59,7 +59,14 @@ export function explainMiss(fault: Fault): string {
     default: {
       const verbs =
         "verbs" in fault ? fault.verbs : { "broken-watch": "watch", "lost-response": "write", "stale-read": "read" }[fault.type as string];
-      return words("the account made no", verbs, "request", "resources" in fault && `for ${fault.resources}`) + (byChance || "");
+      return (
+        words(
+          `the ${scopeOf(fault.target) === "lab" ? "component" : "account"} made no`,
+          verbs,
+          "request",
+          "resources" in fault && `for ${fault.resources}`,
+        ) + (byChance || "")
+      );
     }
   }
 }
@@ -70,11 +77,10 @@ export function gapOf(fault: Fault): string | undefined {
     return "loss of unsynced writes (a power-off kills processes, but disks keep their cache)";
   if (scopeOf(fault.target) === "lab")
     return fault.type === "io-fault" ? "reads and unsynced writes (an io-fault on a component affects only fsync)" : undefined;
-  if (fault.type === "kill" && (fault.signal ?? "SIGKILL") !== "SIGKILL" && !fault.hold && !fault.deletePod)
-    return `whether ${fault.signal} ended the container (a program can ignore it; with \`for\`, the lab waits for the exit)`;
   const gaps: Readonly<Partial<Record<FaultType, string>>> = {
     "io-fault": "I/O through mmap or io_uring (an io-fault affects only file system calls)",
-    "http-fault": "requests over TLS or within the pod (an http-fault does not see them), and refused connections (its proxy accepts all)",
+    "http-fault":
+      "requests over TLS or within the pod (an http-fault does not see them), and refused outgoing connections (its proxy accepts them first)",
     "dns-fault": "cached lookups, and DNS over TLS or HTTPS (a dns-fault affects only port 53)",
     "clock-skew": "file timestamps, and programs that read the clock without the vDSO (a clock-skew does not shift them)",
   };

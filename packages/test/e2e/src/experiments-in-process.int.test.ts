@@ -1,6 +1,6 @@
 // `lenj experiment run --backend in-process` needs no lab and no root.
 import { execFile } from "node:child_process";
-import { readdirSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { temporaryDirectory } from "@lenj/base/testing";
 import { lenjProgram, repository } from "./lab.js";
 
@@ -54,6 +54,25 @@ describe("an experiment on the in-process backend", () => {
       stdout: expect.stringContaining("UNPROVEN: a check saw no pods with app=wbe in the namespace default"),
     });
     expect((await probe("size(objects) == 0")).code).toBe(0);
+  }, 120_000);
+
+  it("writes its report when the reader of its output has gone", async () => {
+    writeFileSync(`${files}/piped.yaml`, "name: x\nduration: 10m\nrandom: { every: 1s, choose: [{ pause: scheduler-1, for: 100ms }] }");
+    const script = '"$0" "$1" experiment run piped.yaml --backend in-process --report piped.json | head -n 1';
+    await new Promise((resolve) => execFile("sh", ["-c", script, process.execPath, lenjProgram], { cwd: `${files}` }, resolve));
+    expect(JSON.parse(readFileSync(`${files}/piped.json`, "utf8"))).toMatchObject({ result: "INCONCLUSIVE" });
+  }, 120_000);
+
+  it("counts what its faults hit", async () => {
+    const { code, stdout } = await runText(`load: { writes: { clients: 1 } }
+faults:
+  - { at: 0, delay: apiserver-1, latency: 1ms }
+  - { at: 0, api-error: serviceaccount/default }
+  - { at: 0, partition: controller-manager-1, for: 3s }`);
+    expect(stdout).toMatch(/delay apiserver-1: .*hit [1-9]\d* packets/);
+    expect(stdout).toMatch(/partition controller-manager-1: .*hit [1-9]\d* packet/);
+    expect(stdout).toMatch(/UNPROVEN: the fault "api-error .* hit no request/);
+    expect(code).toBe(2);
   }, 120_000);
 
   it.each([

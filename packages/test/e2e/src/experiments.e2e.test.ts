@@ -1,4 +1,5 @@
 // `lenj experiment run` on a real lab: faults are made and taken back, and the verdict says whether what was promised held.
+// @jest-quiet: the examples' verdicts depend on their timeouts.
 import { spawn } from "node:child_process";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { attempt } from "@lenj/base";
@@ -193,6 +194,22 @@ faults:
     expect(stdout).toContain("not checked: requests over TLS");
     expect(code).toBe(2);
     expect(await run("allowed", text("allowed", ", allow: [no-hits, early-end]"))).toMatchObject({ code: 0 });
+  }, 300_000);
+
+  it("are inconclusive when a container ignores its signal", async () => {
+    const podOf = (name: string, handler: string): string => {
+      const command = ["node", "-e", `process.on("SIGTERM", ${handler}); http.createServer().listen(80)`];
+      const containers = [{ name, image: "lenj.local/web:1", command, readinessProbe: { tcpSocket: { port: 80 }, periodSeconds: 1 } }];
+      return JSON.stringify({ apiVersion: "v1", kind: "Pod", metadata: { name }, spec: { terminationGracePeriodSeconds: 3, containers } });
+    };
+    writeFileSync(`${folder}/signalled.yaml`, `${podOf("deaf", "() => {}")}\n---\n${podOf("obedient", "() => process.exit()")}`);
+    const faults = "[{ at: 0, kill: pod/deaf, signal: SIGTERM }, { at: 0, kill: pod/obedient, signal: SIGTERM }]";
+    const { code, stdout } = await run(
+      "signals",
+      `name: x\nnamespace: signals\nduration: 1s\nmanifests: [signalled.yaml]\nfaults: ${faults}`,
+    );
+    expect(stdout.match(/UNPROVEN.*/g)).toEqual([expect.stringMatching(/kill pod\/deaf.* no container exited within 8.0 s of SIGTERM/)]);
+    expect(code).toBe(2);
   }, 300_000);
 
   it("are refused before the load begins if a target is unknown, or a report would overwrite another file", async () => {

@@ -52,6 +52,8 @@ export interface FaultRecord extends Span {
   readonly earlyEnd?: string;
   /** Why the load cannot have passed through it. */
   readonly bypass?: string;
+  /** Why a fault without a count of hits had no effect. */
+  readonly miss?: string;
   readonly allow?: readonly Allowance[];
   /** Its entry in the file, its planned time and its seed, with which it can be repeated. */
   readonly path: FieldPath;
@@ -157,6 +159,8 @@ export interface ExperimentRecord {
   readonly workloadsNeverReady?: readonly string[];
   /** The run was cut short, so its figures prove nothing. */
   readonly isInterrupted?: boolean;
+  /** How busy the host's CPUs were until `endedMs`. */
+  readonly hostBusyPercent?: number;
   /** What the backend cannot check. */
   readonly limits?: readonly string[];
   readonly timeline: readonly TimelineEntry[];

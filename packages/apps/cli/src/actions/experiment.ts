@@ -66,7 +66,8 @@ export async function interruptibly<T>(work: (signal: AbortSignal) => Promise<T>
   const interrupted = new AbortController();
   const onSignal = (): void => interrupted.abort(new Error("Interrupted. The lab undoes the experiment's faults."));
   for (const signal of interruptions) process.once(signal, onSignal);
-  // A closed pipe ends the command at any moment, and that must not look like PASSED.
+  // A closed pipe is an interruption, too, so the reports are still written.
+  process.stdout.on("error", onSignal);
   process.exitCode = exitCodes.INCONCLUSIVE;
   process.once("exit", onSignal);
   try {

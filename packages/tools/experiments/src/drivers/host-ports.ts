@@ -1,4 +1,5 @@
 // The ports of a run that may use the user's host: its files, commands and network.
+import { cpus } from "node:os";
 import { resolve } from "node:path";
 import { SystemClock } from "@lenj/base";
 import { loadKubeconfig } from "@lenj/client";
@@ -21,6 +22,7 @@ export function createHostPorts(environment: Environment, directory: string): Ru
     clock,
     limits,
     network,
+    readCPUTimes,
     discover: async () => discoverResources(await loadKubeconfig(await environment.kubeconfig())),
     kubectl: (args, signal) => commands.kubectl(args, signal),
     run: (command, signal) => commands.run(command, signal),
@@ -29,4 +31,10 @@ export function createHostPorts(environment: Environment, directory: string): Ru
     applyDirectly: applyDirectly && ((files) => applyDirectly(files.map((file) => resolve(directory, file)))),
     startClient: (load, signal) => HistoryClient.start(load, commands, network, signal),
   };
+}
+
+function readCPUTimes(): { idle: number; total: number } {
+  const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
+  const all = cpus().map(({ times }) => times);
+  return { idle: sum(all.map(({ idle }) => idle)), total: sum(all.flatMap((times) => Object.values(times))) };
 }

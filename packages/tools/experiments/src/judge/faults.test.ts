@@ -27,6 +27,7 @@ it.each<[string, FaultRecord[], RegExp[]]>([
   ["an expected miss", [draw(0, { allow: ["no-hits"] })], []],
   ["a hit by one draw of two", [draw(0), draw(3)], []],
   ["a hit by only one entry of two", [draw(0), draw(3, { path: ["faults", 1] })], [/hit no lookup/]],
+  ["a signal that was ignored", [draw(undefined, { miss: "no container exited" })], [/had no effect: no container exited/]],
   ["hits that were not the load's", [draw(9, { bypass: "no pod ran on node-1" })], [/not in the load's path: no pod ran on node-1/]],
   ["an early end", [draw(1, { earlyEnd: "its pod is gone", allow: ["no-hits"] })], [/ended early: its pod is gone/]],
   ["an expected early end", [draw(1, { earlyEnd: "its pod is gone", allow: ["early-end"] })], []],
@@ -39,12 +40,6 @@ it("lists what a fault does not model, and hits that the lab cannot count, as no
     expect.stringContaining("DNS over TLS"),
     expect.stringContaining("whether dns-fault hit anything"),
   ]));
-
-it("does not claim that a signal which can be ignored has ended a container", () => {
-  const killed = (signal: "SIGTERM" | "SIGKILL"): FaultRecord =>
-    draw(0, { observed: [{ fault: { type: "kill", target: "pod/a/b", signal } }] });
-  expect(findingsOf([killed("SIGTERM"), killed("SIGKILL")]).notChecked).toEqual([expect.stringContaining("whether SIGTERM ended")]);
-});
 
 describe("a client whose reads always succeed", () => {
   /** An add and a read each second. The fault lasts from 2 s to 3 s. */

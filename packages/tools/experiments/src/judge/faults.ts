@@ -35,6 +35,7 @@ function labelOf([first, ...others]: readonly FaultRecord[]): string {
 function missesOf(draws: readonly FaultRecord[]): string[] {
   if (draws[0]?.allow?.includes("no-hits")) return [];
   const remedy = "If that is expected, add `allow: no-hits`.";
+  if (draws.every(({ miss }) => miss !== undefined)) return [`${labelOf(draws)} had no effect: ${draws[0]?.miss}. ${remedy}`];
   if (draws.every(({ bypass }) => bypass !== undefined))
     return [`${labelOf(draws)} was not in the load's path: ${draws[0]?.bypass}. ${remedy}`];
   return [

@@ -143,6 +143,13 @@ describe("the verdict", () => {
     });
   });
 
+  test("doubts a violated bound if the host was saturated", () => {
+    const doubts = (hostBusyPercent: number, more = {}) =>
+      judge(record({ hostBusyPercent }), { ...bounds, ...more }).notChecked.filter((text) => text.includes("host"));
+    expect(doubts(99, { failedRequestsMax: 0 })).toEqual([expect.stringContaining("99% busy")]);
+    expect([...doubts(99), ...doubts(80, { failedRequestsMax: 0 })]).toEqual([]);
+  });
+
   test("counts a write gap in full when it outlasts the run", () => {
     const late = record({ endedMs: 13_000, healedMs: 13_000, history: { ...history(calls, 2), stoppedMs: 29_000 } });
     expect(judge(late, bounds).writes?.longestGapMs).toBe(17_000);

@@ -13,6 +13,7 @@ import { judgeSeries, type RequestFigures } from "./series.js";
 const breachesShownMax = 20;
 /** Entries of a chain of causes. */
 const causesMax = 12;
+const saturatedPercentMin = 95;
 
 export interface Violation extends Omit<Finding, "untilMs"> {
   /** From the last fault or step before it to it, in order. */
@@ -88,7 +89,7 @@ export function judge(record: ExperimentRecord, given: Expectations, isTimeUp: (
     passed: result === "PASSED",
     violations,
     inconclusive,
-    notChecked: [...notCheckedOf(record, expect), ...found.notChecked],
+    notChecked: [...notCheckedOf(record, expect), ...found.notChecked, ...doubtsAboutHost(record, violations)],
     faultsInjected: record.faultsInjected,
     faults: (record.faults ?? []).map(({ name, fromMs, untilMs, observed, earlyEnd, detail }) => ({
       name,
@@ -200,6 +201,13 @@ function notCheckedOf({ history, requests, workloadsSkipped, limits = [] }: Expe
     ...(workloadsSkipped.length > 0 ? [`recovery of ${abridge(workloadsSkipped).join(", ")} (unhealthy before the run)`] : []),
     ...limits,
   ];
+}
+
+/** A starved host can break a bound, but it excuses no inconsistency. */
+function doubtsAboutHost({ hostBusyPercent = 0 }: ExperimentRecord, violations: readonly Violation[]): string[] {
+  return hostBusyPercent >= saturatedPercentMin && violations.some(({ check }) => !check.includes(": consistency"))
+    ? [`whether the host caused timeouts and delays (its CPUs were ${hostBusyPercent}% busy)`]
+    : [];
 }
 
 function writeFigures({ calls, watches, stoppedMs }: History): WriteFigures & { readonly gapStartMs: number } {

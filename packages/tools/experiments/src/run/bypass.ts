@@ -1,6 +1,7 @@
 // Notices a fault on a node that the load cannot pass through, because the node has no pods.
 import { resources } from "@lenj/client";
 import { type Fault, scopeOf } from "@lenj/faults";
+import type { corev1 } from "@lenj/proto/k8s";
 import type { Experiment } from "../experiment.js";
 import type { RunPorts } from "./ports.js";
 import { addressOfCheck, isLoopback } from "./requests.js";
@@ -24,13 +25,16 @@ export async function findBypass(
   const hosts = new Set(
     faults.flatMap((fault) => [fault.target, ...("from" in fault ? [fault.from] : [])]).map((name) => name.split("/")[0] ?? ""),
   );
+  // A loss spares the traffic between the lab's own address and that of a node, which `lenj` commands need.
+  const isLoss = faults.every(({ type }) => type === "loss");
   const isEmptyNode = async (name: string, signal: AbortSignal): Promise<boolean> => {
     await client.get(resources.nodes, { name }, { signal });
     const fieldSelector = `spec.nodeName=${name},metadata.namespace!=kube-system`;
-    return (await client.list(resources.pods, { fieldSelector, limit: 1, signal })).items.length === 0;
+    const { items } = await client.list<corev1.Pod>(resources.pods, { fieldSelector, signal });
+    return items.every(({ spec }) => isLoss && spec?.hostNetwork === true);
   };
   const found = await withDeadline(clock, listTimeoutMs, (signal) =>
     Promise.all([...hosts].map((name) => isEmptyNode(name, signal))),
   ).catch(() => [false]);
-  return found.every(Boolean) ? `no pod ran on ${[...hosts].join(" or ")}` : undefined;
+  return found.every(Boolean) ? `no pod${isLoss ? " with a network of its own" : ""} ran on ${[...hosts].join(" or ")}` : undefined;
 }

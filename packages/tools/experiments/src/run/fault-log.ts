@@ -16,11 +16,12 @@ export interface Injection {
 }
 
 /** The injections of one planned fault. */
-export interface LoggedFault extends Omit<FaultRecord, "fromMs" | "untilMs" | "observed" | "earlyEnd" | "bypass"> {
+export interface LoggedFault extends Omit<FaultRecord, "fromMs" | "untilMs" | "observed" | "earlyEnd" | "bypass" | "miss"> {
   readonly injections: readonly Injection[];
   /** The run itself has cleared it. */
   isReleased?: true;
   bypass?: string | undefined;
+  miss?: string | undefined;
 }
 
 export class FaultLog {
@@ -67,7 +68,7 @@ export class FaultLog {
   }
 
   #recordOf(logged: LoggedFault): FaultRecord {
-    const { injections, isReleased, bypass, ...planned } = logged;
+    const { injections, isReleased, bypass, miss, ...planned } = logged;
     const reportOf = ({ id = "" }: Injection): ActiveFault | undefined => this.#reports.get(id);
     // Processes begin to die before the lab has confirmed that all are gone.
     const startOf = (one: Injection): number =>
@@ -83,9 +84,9 @@ export class FaultLog {
     const effects = observed.map(
       ({ fault, hits }) => effectOf(fault) + (hits === undefined ? "" : `; hit ${formatHits(fault.type, hits)}`),
     );
-    const detail = [...effects, ...(earlyEnd ? [`ended early ${earlyEnd}`] : [])].join("; ");
+    const detail = [...effects, ...(miss ? [miss] : []), ...(earlyEnd ? [`ended early ${earlyEnd}`] : [])].join("; ");
     const span = { fromMs: Math.min(...injections.map(startOf)), untilMs: Math.max(...injections.map(endOf)) };
-    return { ...planned, ...span, observed, detail, ...defined({ earlyEnd, bypass }) };
+    return { ...planned, ...span, observed, detail, ...defined({ earlyEnd, bypass, miss }) };
   }
 }
 

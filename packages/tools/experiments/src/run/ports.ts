@@ -12,6 +12,8 @@ export interface RunPorts {
   readonly clock: Clock;
   /** What no run here can check. */
   readonly limits: readonly string[];
+  /** The CPU time of the host so far, in any unit. */
+  readonly readCPUTimes?: () => { readonly idle: number; readonly total: number };
   /** The run closes it. */
   readonly network: Network;
   discover(): Promise<readonly ServedResource[]>;

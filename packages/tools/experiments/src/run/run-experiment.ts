@@ -113,11 +113,14 @@ class Run {
     const { nowMs } = load;
     const workloads = observeWorkloads(before);
     const startedAt = new Date(clock.wallMs());
+    const cpuBefore = ports.readCPUTimes?.();
     load.start();
     this.#hasBegun = true;
     void watchLab(ports, (change) => this.#note({ atMs: nowMs(), ...change, isFault: false }), this.#ended.signal);
     const schedule = await this.#runSchedule(prepared);
     const endedMs = nowMs();
+    const cpu = ports.readCPUTimes?.();
+    const idleShare = cpu && cpuBefore && (cpu.idle - cpuBefore.idle) / (cpu.total - cpuBefore.total);
     const recoveryWaitMs = experiment.expect.healedWithinMs;
     const disturbedMs = firstDisturbanceMs(this.#timeline);
     const observeProblems = async (): Promise<string[]> => {
@@ -155,6 +158,7 @@ class Run {
       startedAt: startedAt.toISOString(),
       endedMs,
       recoveryWaitMs,
+      ...(Number.isFinite(idleShare) && { hostBusyPercent: Math.round(100 * (1 - Number(idleShare))) }),
       ...recovery,
       ...measured,
       faults,

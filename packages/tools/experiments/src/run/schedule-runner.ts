@@ -12,12 +12,15 @@ import type { Checks } from "./checks.js";
 import { FaultLog, type Injection, type LoggedFault } from "./fault-log.js";
 import type { RunPorts } from "./ports.js";
 import { chosenTarget, resolveFaults } from "./resolve-faults.js";
+import { watchExits } from "./signalled.js";
 import { repeat, retry } from "./waiting.js";
 
 /** How long a fault waits for its target, which may be restarting or in an election. */
 const targetWaitMsMax = 10_000;
 const atOnceMsMax = 1_000;
 const updateEveryMs = 1_000;
+
+type FindMiss = Awaited<ReturnType<typeof watchExits>>;
 
 export interface ScheduleOptions {
   readonly experiment: Experiment;
@@ -110,9 +113,10 @@ export class ScheduleRunner {
     const { key, atMs, pods } = planned;
     const subject = pods === undefined ? planned.target : `pods ${pods.selector}`;
     const injections: Injection[] = [];
+    let findMiss: FindMiss | undefined;
     try {
       await this.#awaitTrigger(planned);
-      await this.#inject(planned, injections);
+      findMiss = await this.#inject(planned, injections);
     } catch (error) {
       if (!this.options.signal.aborted) {
         const reason = (error as Error).message;
@@ -120,11 +124,11 @@ export class ScheduleRunner {
         this.faultsMissed.push(`the fault "${key}: ${subject}" at ${seconds(atMs)} was not injected: ${reason}`);
       }
     }
-    if (injections.length > 0) await this.#follow(planned, injections);
+    if (injections.length > 0) await this.#follow(planned, injections, findMiss);
   }
 
   /** Resolves when the fault is due to end. */
-  async #follow(planned: PlannedFault, injections: readonly Injection[]): Promise<void> {
+  async #follow(planned: PlannedFault, injections: readonly Injection[], findMiss: FindMiss | undefined): Promise<void> {
     const { experiment, ports, nowMs } = this.options;
     const { key, path, atMs, seed, forMs, until, allow } = planned;
     const faults = injections.map(({ fault }) => fault);
@@ -139,13 +143,15 @@ export class ScheduleRunner {
     const bypass = findBypass(faults, experiment, ports);
     if (ids.length > 0 && until !== undefined) await this.#clearWhen(until, forMs ?? 0, logged, ids);
     else if (ids.length > 0) await this.#sleepUntil(forMs === undefined ? this.#endMs : nowMs() + forMs);
+    logged.miss = allow?.includes("no-hits") ? undefined : await findMiss?.();
     logged.bypass = (await bypass) && (await findBypass(faults, experiment, ports));
   }
 
   /** The targets are chosen again until the first injection succeeds. */
-  async #inject(planned: PlannedFault, injections: Injection[]): Promise<void> {
+  async #inject(planned: PlannedFault, injections: Injection[]): Promise<FindMiss | undefined> {
     const { ports, session, nowMs, signal } = this.options;
     let faults: readonly Fault[] = [];
+    let findMiss: FindMiss | undefined;
     const inject = async (fault: Fault): Promise<void> => {
       // A fault without `for` gets a duration too, in case this process is suspended.
       const durationMs = planned.forMs ?? Math.max(1, Math.ceil((this.#endMs - nowMs()) / 1_000)) * 1_000;
@@ -158,13 +164,17 @@ export class ScheduleRunner {
     };
     const isConditional = planned.when !== undefined || planned.until !== undefined;
     await retry(ports.clock, isConditional ? targetWaitMsMax : Math.min(targetWaitMsMax, this.#endMs - nowMs()), signal, async () => {
-      if (injections.length === 0) faults = await resolveFaults(planned, ports);
+      if (injections.length === 0) {
+        faults = await resolveFaults(planned, ports);
+        findMiss = await watchExits(faults, ports, signal);
+      }
       if (faults.length === 0) throw new Error("it selects no target");
       const results = await Promise.allSettled(faults.filter((fault) => !injections.some((one) => one.fault === fault)).map(inject));
       for (const result of results) if (result.status === "rejected") throw result.reason;
     });
     // Their order must not depend on the lab's speed.
     injections.sort((one, other) => faults.indexOf(one.fault) - faults.indexOf(other.fault));
+    return findMiss;
   }
 
   async #clearWhen(until: Check, withinMs: number, logged: LoggedFault, ids: readonly string[]): Promise<void> {
