@@ -39,6 +39,7 @@ const parameters: Record<string, (peer: string) => object> = {
   "io-fault": () => ({ container: "main", error: "full" }),
   "clock-skew": () => ({ container: "main", skewMs: 3_600_000 }),
 };
+const observerPath = "/api/v1/namespaces/default/pods/victim:9000/proxy";
 const types = Object.keys(parameters);
 
 describeLab("two faults on a pod", () => {
@@ -50,7 +51,7 @@ describeLab("two faults on a pod", () => {
     (await client.inject({ type, target: "pod/default/victim", ...parameters[type]?.(peer) } as Fault)).id as string;
   const expectOnly = (...active: string[]): Promise<unknown> =>
     eventually(`only ${active.join(" and ")}`, async () => {
-      const seen = await lab.must(["get", "--raw", `/api/v1/namespaces/default/pods/victim:9000/proxy/${peer}/${Date.now()}`]);
+      const seen = await lab.must(["get", "--raw", `${observerPath}/${peer}/${Date.now()}`]);
       expect(seen).toBe([...new Set(active)].sort().join());
       return true;
     });
@@ -89,4 +90,22 @@ describeLab("two faults on a pod", () => {
     await client.clear({ ids: [olderID] });
     await expectOnly();
   });
+
+  // Each of these keeps the pod from responding within a second.
+  it.each([{ type: "pause" }, { type: "partition" }, { type: "loss", lossPercent: 100 }, { type: "delay", delayMs: 600 }])(
+    "all types and a $type of the pod's node begin and end by themselves",
+    async (given) => {
+      const injectOnNode = async (): Promise<string> => (await client.inject({ ...given, target: "node-1" } as Fault)).id as string;
+      const ids: string[] = [];
+      for (const type of types) ids.push(await inject(type));
+      await client.clear({ ids: [await injectOnNode()] });
+      await expectOnly(...types);
+      const id = await injectOnNode();
+      await client.clear({ ids });
+      const { code } = await lab.kubectl(["get", "--request-timeout=1s", "--raw", `${observerPath}/${peer}/${Date.now()}`]);
+      expect(code).toBe(1);
+      await client.clear({ ids: [id] });
+      await expectOnly();
+    },
+  );
 }, ["busybox"]);
