@@ -80,7 +80,7 @@ describe("FaultKeeper", () => {
     const failing = (): Promise<void> => pause("a").then(() => Promise.reject(new PartialChangeError(new Error("refused"))));
     await expect(apply("a", {}, failing)).rejects.toThrow("refused");
     await advance(0);
-    expect([...active]).toEqual([]);
+    expect([[...active], keeper.ended]).toEqual([[], []]);
   });
 
   it("records when and why each fault ended", async () => {

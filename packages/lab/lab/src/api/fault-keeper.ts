@@ -46,6 +46,8 @@ interface Kept extends Change {
   readonly effect: { readonly fault: Fault; readonly handler: Handler; readonly tally: HitTally | undefined } | OwnedObject;
   readonly lifetime: Lifetime;
   readonly injectedAtMs: number;
+  /** Its injection failed, and it is kept only to undo what that may have changed. It leaves no record. */
+  readonly isRefused?: true;
   timer?: Timer;
   /** The latest attempt to clear it. Absent while it is meant to last. */
   attempt?: Promise<Change>;
@@ -114,7 +116,8 @@ export class FaultKeeper {
       const others = this.#othersOf(fault);
       await Promise.all([tally?.start(), this.countHits(others.map(({ id }) => id))]);
       await this.#settings.add(fault, faultsOf(others), handler).catch((error: unknown) => {
-        if (error instanceof PartialChangeError) this.#endLater(this.#keep(draft, String(++this.#faultCount)), "Interrupted");
+        if (error instanceof PartialChangeError)
+          this.#endLater(this.#keep({ ...draft, isRefused: true }, String(++this.#faultCount)), "Interrupted");
         throw error instanceof PartialChangeError && error.cause instanceof LabError ? error.cause : error;
       });
       return this.#keep(draft, String(++this.#faultCount)).id;
@@ -286,7 +289,7 @@ export class FaultKeeper {
     kept.timer?.cancel();
     delete kept.failure;
     const record = recordOf(kept);
-    if (!this.#kept.delete(kept) || record === undefined || !("fault" in effect)) return;
+    if (!this.#kept.delete(kept) || record === undefined || kept.isRefused || !("fault" in effect)) return;
     const message = (reason === "Interrupted" && effect.handler.explainEnd?.(effect.fault)) || endMessages[reason];
     this.#record(record, reason, message);
     if (reason === "Interrupted") this.log({ subject, text: `lost its ${effect.fault.type} fault early: ${message}` });
