@@ -16,9 +16,9 @@ describe("an experiment on the in-process backend", () => {
         resolve({ code: error === null ? 0 : error.code, stdout, stderr }),
       );
     });
-  const runText = (text: string): ReturnType<typeof run> => {
+  const runText = (text: string, duration = "1s"): ReturnType<typeof run> => {
     const file = `${files}/${++count}.yaml`;
-    writeFileSync(file, `name: x\nduration: 1s\n${text}`);
+    writeFileSync(file, `name: x\nduration: ${duration}\n${text}`);
     return run(file);
   };
 
@@ -62,6 +62,33 @@ describe("an experiment on the in-process backend", () => {
     await new Promise((resolve) => execFile("sh", ["-c", script, process.execPath, lenjProgram], { cwd: `${files}` }, resolve));
     expect(JSON.parse(readFileSync(`${files}/piped.json`, "utf8"))).toMatchObject({ result: "INCONCLUSIVE" });
   }, 120_000);
+
+  it("checks a sparse probe at the end, and is inconclusive if it missed a fault", async () => {
+    const probes = `probes: [{ name: a, object: node/node-1, cel: "true", every: 1m, expect: { recovery: 2m } }]\nexpect: { healedWithin: 30s }`;
+    const killed = await runText(`${probes}\nfaults: [{ at: 500ms, kill: scheduler-1 }]`);
+    expect(killed).toMatchObject({ code: 0, stdout: expect.stringContaining("not checked: outages shorter than 60.0 s") });
+    const paused = await runText(`${probes}\nfaults: [{ at: 3s, pause: scheduler-1, for: 2s }]`, "7s");
+    expect(paused).toMatchObject({ code: 2, stdout: expect.stringContaining('no check of probe a ran during the fault "pause') });
+  }, 120_000);
+
+  it("is inconclusive if a release never runs, or a drain evicts nothing", async () => {
+    const text = readFileSync(`${examples}/deployment.yaml`, "utf8").replace("      containers:", "      nodeSelector: { disk: none }\n$&");
+    writeFileSync(`${files}/stuck.yaml`, text);
+    writeFileSync(`${files}/new.yaml`, text.replace("name: web", "name: new").replaceAll("app: web", "app: new"));
+    const steps = "steps: [{ at: 0, apply: stuck.yaml }, { at: 0, apply: new.yaml }]";
+    const released = await runText(`namespace: a\nmanifests: [${examples}/deployment.yaml]\n${steps}\nexpect: { healedWithin: 5s }`);
+    expect(released.stdout.match(/(UNPROVEN|BROKEN).*/g)).toEqual([
+      expect.stringMatching(/deployment a\/new was created during the run, but its pod new-\S+ did not become/),
+      expect.stringMatching(/deployment a\/web was changed during the run, but its pod web-\S+ did not become/),
+    ]);
+    expect(await runText("steps: [{ at: 0, drain: node-1 }]")).toMatchObject({
+      code: 2,
+      stdout: expect.stringContaining("no drain evicted"),
+    });
+    expect(
+      (await runText(`manifests: [${examples}/deployment.yaml]\nsteps: [{ at: 0, drain: node-1 }, { at: 0, drain: node-2 }]`)).code,
+    ).toBe(0);
+  }, 180_000);
 
   it("counts what its faults hit", async () => {
     const { code, stdout } = await runText(`load: { writes: { clients: 1 } }

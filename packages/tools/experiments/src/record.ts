@@ -16,6 +16,8 @@ export interface RequestRecord {
 
 export interface Series {
   readonly name: string;
+  /** The interval of its schedule. Absent for a client, and in the runs of earlier releases. */
+  readonly everyMs?: number;
   /** In the order of their start. */
   readonly calls: readonly RequestRecord[];
 }

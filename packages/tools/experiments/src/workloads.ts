@@ -19,6 +19,9 @@ export interface Workload {
   readonly desired: number;
   /** False for a bare pod or the pods of an operator: `desired` is then only the number of pods that exist. */
   readonly hasSpec: boolean;
+  /** These two only with a spec. Its pods include those of other revisions. */
+  readonly generation?: unknown;
+  readonly pods?: readonly corev1.Pod[];
 }
 
 export const isHealthy = ({ ready, desired }: Workload): boolean => ready >= desired;
@@ -40,7 +43,8 @@ export function observeWorkloads({ deployments, statefulSets, daemonSets, namesp
     );
     for (const pod of own) selected.add(pod);
     const name = `${kind.toLowerCase()} ${objectName(owner)}`;
-    return { name, uid: owner.metadata?.uid ?? "", ready: own.filter(isReady).length, desired, hasSpec: true };
+    const { uid = "", generation } = owner.metadata ?? {};
+    return { name, uid, ready: own.filter(isReady).length, desired, hasSpec: true, generation, pods: own };
   };
   const declared = [
     ...deployments.filter(isKept).map((one) => withSpec("Deployment", one, one.spec?.replicas ?? 1)),
@@ -95,6 +99,33 @@ export function workloadProblems(before: readonly Workload[], now: readonly Work
     // An autoscaler may have changed a spec meanwhile.
     const needed = hasSpec ? current.desired : desired;
     return current.ready >= needed ? [] : [`${name} has ${current.ready} of ${needed} pods Ready`];
+  });
+}
+
+/** A container that has crashed must have run for this long. */
+const stableMs = 10_000;
+
+/** One sentence for each workload that was changed since `before`, or is new and `isOwn`, and has a pod that does not run properly. */
+export function unfinishedReleases(
+  before: readonly Workload[],
+  now: readonly Workload[],
+  isOwn: (uid: string) => boolean,
+  wallMs: number,
+): string[] {
+  const generations = new Map(before.map(({ uid, generation }) => [uid, generation]));
+  const hasJustCrashed = ({ state, lastState }: corev1.ContainerStatus): boolean =>
+    !orderlyExitCodes.includes(lastState?.terminated?.exitCode ?? 0) && wallMs - Date.parse(String(state?.running?.startedAt)) < stableMs;
+  const isFailing = (pod: corev1.Pod): boolean =>
+    pod.status?.phase !== "Failed" &&
+    pod.status?.phase !== "Succeeded" &&
+    (!isReady(pod) || (pod.status?.containerStatuses ?? []).some(hasJustCrashed));
+  return now.flatMap(({ name, uid, generation, pods, ready, desired }) => {
+    if (pods === undefined || (generations.has(uid) ? generations.get(uid) === generation : !isOwn(uid))) return [];
+    const failing = pods.find(isFailing)?.metadata?.name;
+    if (failing === undefined && ready >= desired) return [];
+    const reason =
+      failing === undefined ? `only ${ready} of its ${desired} pods exist` : `its pod ${failing} did not become and stay Ready`;
+    return [`${name} was ${generations.has(uid) ? "changed" : "created"} during the run, but ${reason}`];
   });
 }
 

@@ -27,7 +27,11 @@ export async function requestHTTP(socket: Socket, given: HTTPRequest): Promise<H
   call.on("error", () => {}); // After the response has begun, its stream fails as well.
   const [response] = (await once(call.end(send), "response")) as [IncomingMessage];
   let body = "";
-  for await (const text of response.setEncoding("utf8")) if (body.length < bodyLengthMax) body += text;
+  try {
+    for await (const text of response.setEncoding("utf8")) if (body.length < bodyLengthMax) body += text;
+  } catch (cause) {
+    throw new Error("the connection closed before the end of the response", { cause });
+  }
   return { status: response.statusCode ?? 0, body };
 }
 

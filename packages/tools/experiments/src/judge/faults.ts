@@ -1,17 +1,23 @@
 // Judges whether an experiment's faults happened, from what the lab observed. Pure.
 import { groupBy } from "@lenj/base";
 import { explainMiss, gapOf, hitUnitOf } from "@lenj/faults";
-import type { ExperimentRecord, FaultRecord, ObservedFault } from "../record.js";
+import type { ExperimentRecord, FaultRecord, ObservedFault, Series } from "../record.js";
 import { abridge, type Findings, seconds } from "./findings.js";
+import { denseMsMax, remedies } from "./series.js";
 
 const shownMax = 20;
 
-export function judgeFaults({ faults = [] }: ExperimentRecord, found: Findings): void {
+export function judgeFaults({ faults = [], requests = [], probes = [] }: ExperimentRecord, found: Findings): void {
   // The draws of one random choice, or the runs of a Schedule, count together.
   const entries = [...groupBy(faults, ({ path }) => path.join()).values()];
   found.inconclusive.push(
     ...abridge(
-      entries.flatMap((draws) => [...missesOf(draws), ...earlyEndOf(draws)]),
+      entries.flatMap((draws) => [
+        ...missesOf(draws),
+        ...earlyEndOf(draws),
+        ...requests.flatMap((series) => unseenBy(series, draws, `request to ${series.name}`, remedies.requests)),
+        ...probes.flatMap((series) => unseenBy(series, draws, `check of probe ${series.name}`, remedies.probe)),
+      ]),
       shownMax,
     ),
   );
@@ -53,4 +59,12 @@ function earlyEndOf(draws: readonly FaultRecord[]): string[] {
   const [first] = draws;
   if (first === undefined || first.allow?.includes("early-end") || draws.some(({ earlyEnd }) => earlyEnd === undefined)) return [];
   return [`${labelOf(draws)} ended early: ${first.earlyEnd}. If that is expected, add \`allow: early-end\`.`];
+}
+
+/** A fault as short as a kill has its effects after its span. */
+function unseenBy({ calls, everyMs = 0 }: Series, draws: readonly FaultRecord[], call: string, remedy: string): string[] {
+  const isSeen = ({ fromMs, untilMs }: FaultRecord): boolean =>
+    untilMs - fromMs < denseMsMax || calls.some(({ atMs, tookMs }) => atMs <= untilMs && atMs + tookMs >= fromMs);
+  if (everyMs <= denseMsMax || draws[0]?.allow?.includes("no-hits") || draws.some(isSeen)) return [];
+  return [`no ${call} ran during ${labelOf(draws).replace(/,$/, "")}. ${remedy}`];
 }

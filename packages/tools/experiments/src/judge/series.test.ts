@@ -25,6 +25,17 @@ it.each<[string, Bounds, string[]]>([
   expect(found.violations.map(({ check }) => check)).toEqual(violated);
 });
 
+it.each([
+  ["....", "inconclusive"],
+  [".x..", "inconclusive"],
+  [".xx.", "violations"],
+  [".t..", "violations"],
+] as const)("with checks a second apart, %s and a recovery bound of 500 ms has %s", (text, kind) => {
+  const found = new Findings();
+  judgeSeries({ name: "p", everyMs: 1_000, calls: callsOf(text) }, "probe", { recoveryMsMax: 500 }, found, { spans: [], firstMs: 0 });
+  expect([found[kind].length, found.inconclusive.length + found.violations.length]).toEqual([1, 1]);
+});
+
 it("aborts only when the rest of the run cannot make up for the failures", () => {
   expect([20, 19].map((planned) => isBeyondBounds(callsOf("xx"), { availabilityPercentMin: 90 }, planned))).toEqual([false, true]);
 });

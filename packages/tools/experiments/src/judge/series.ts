@@ -15,11 +15,16 @@ export interface RequestFigures {
 
 type SeriesBounds = Bounds & Pick<Expectations, "failedRequestsMax" | "failedRequestsPercentMax">;
 
+/** A series with a longer interval can miss a whole fault. */
+export const denseMsMax = 1_000;
+
 const wording = {
   requests: { subject: "requests to", one: "request to", many: "requests to" },
   probe: { subject: "probe", one: "check of probe", many: "checks of probe" },
   client: { subject: "client", one: "operation of client", many: "operations of client" },
 };
+
+export const remedies = { requests: "Raise `perSecond`.", probe: "Lower `every`.", client: "" };
 
 /** What disturbed the run. */
 export interface Disturbances {
@@ -35,7 +40,7 @@ export function judgeSeries(
   found: Findings,
   { spans, firstMs }: Disturbances,
 ): RequestFigures {
-  const { name, calls } = series;
+  const { name, calls, everyMs = 0 } = series;
   const subject = `${wording[kind].subject} ${name}`;
   const failed = calls.filter(isFailure).length;
   if (failed === calls.length) found.inconclusive.push(`no ${wording[kind].one} ${name} succeeded`);
@@ -43,9 +48,21 @@ export function judgeSeries(
     found.inconclusive.push(`the last ${wording[kind].one} ${name} was before the first fault or step, so it saw none of them`);
   // A client's lingering failures are reported for their kind of operation.
   const outage = longestOf([longestOutage(calls), ...(kind === "client" ? [] : [longestLingering(calls, spans, firstMs)])]);
-  judgeAvailability({ subject, about: `${wording[kind].many} ${name}`, calls, outage }, bounds, found);
+  const about = `${wording[kind].many} ${name}`;
+  const { recoveryMsMax = 0, ...others } = bounds;
+  // A measured outage is off by up to one interval.
+  const isTooSparse = recoveryMsMax > 0 && everyMs > recoveryMsMax && !(outage.tookMs > 1.5 * everyMs || isOneLong(calls, recoveryMsMax));
+  if (isTooSparse)
+    found.inconclusive.push(
+      `the ${about} are ${seconds(everyMs)} apart, so they cannot show a recovery within ${seconds(recoveryMsMax)}. ${remedies[kind]}`,
+    );
+  else if (everyMs > denseMsMax) found.notChecked.push(`outages shorter than ${seconds(everyMs)} (the interval of the ${about})`);
+  judgeAvailability({ subject, about, calls, outage }, isTooSparse ? others : bounds, found);
   return { name, requests: calls.length, failed, longestOutageMs: outage.tookMs, ...judgeLatency(subject, calls, bounds, found) };
 }
+
+const isOneLong = (calls: readonly RequestRecord[], limitMs: number): boolean =>
+  calls.some((call) => isFailure(call) && call.tookMs > limitMs);
 
 export interface Availability {
   readonly subject: string;

@@ -10,6 +10,10 @@ import { TimeoutError, withDeadline, withTimeout } from "./waiting.js";
 const uncordonMsMax = 30_000;
 
 export class Actions {
+  /** The UIDs of the objects in the files that were applied. */
+  readonly applied = new Set<string>();
+  /** Whether a drain has evicted a pod. */
+  hasEvicted = false;
   readonly #cordoned = new Set<string>();
 
   /** `objects` owns what the steps apply. */
@@ -47,7 +51,8 @@ export class Actions {
     const kubectl = (...args: string[]): Promise<string> => ports.kubectl([...args, `--namespace=${namespace}`], signal);
     switch (action.type) {
       case "apply":
-        return await applyManifests([action.file], { namespace, ports, session: objects, signal });
+        for (const uid of await applyManifests([action.file], { namespace, ports, session: objects, signal })) this.applied.add(uid);
+        return;
       case "rollout": {
         const { workload, image } = action;
         if (image === undefined) await kubectl("rollout", "restart", workload);
@@ -57,9 +62,12 @@ export class Actions {
       }
       case "scale":
         return await kubectl("scale", action.workload, `--replicas=${action.replicas}`);
-      case "drain":
+      case "drain": {
         await this.#ownCordon(action.node, signal);
-        return await kubectl("drain", action.node, "--ignore-daemonsets", "--delete-emptydir-data");
+        const output = await kubectl("drain", action.node, "--ignore-daemonsets", "--delete-emptydir-data");
+        if (/^pod\/\S+ (evicted|deleted)/m.test(output)) this.hasEvicted = true;
+        return;
+      }
       case "run":
         return await ports.run(action, signal);
     }

@@ -8,7 +8,7 @@ import type { LabSession } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Bounds, Experiment, Probe, WriteLoad } from "../experiment.js";
 import { hasSettled, isFailure, wasSound } from "../judge/outages.js";
-import { isBeyondBounds } from "../judge/series.js";
+import { denseMsMax, isBeyondBounds } from "../judge/series.js";
 import type { ExperimentRecord, Progress, Series } from "../record.js";
 import type { Checks } from "./checks.js";
 import { deleteWithSession } from "./manifests.js";
@@ -80,7 +80,7 @@ export class Load {
       ).catch((cause: Error) => {
         throw new Error(`Probe ${name} fails before any fault: ${cause.message}`, { cause });
       });
-    for (const load of experiment.requests) this.#requests.push(await prepareRequests(load, checks.ports, signal));
+    for (const load of experiment.requests) this.#requests.push(await prepareRequests(load, checks.ports, signal, this.options.onWait));
     if (experiment.writes !== undefined) await this.#prepareWriters(experiment.writes);
     for (const load of experiment.clients) this.#clients.push(await checks.ports.startClient(load, signal));
   }
@@ -115,6 +115,7 @@ export class Load {
   async observeProblems(endedMs: number, disturbedMs: number): Promise<string[]> {
     const { checks, signal } = this.options;
     const isStalled = (succeededMs: number | undefined): boolean => succeededMs !== undefined && succeededMs < endedMs;
+    await this.#catchUp(endedMs);
     const clients = this.#clients.map((client) => ({ name: client.load.name, kinds: client.observe(this.#startMs) }));
     const stalled = [
       ...this.#requests.filter(({ succeededMs }) => isStalled(succeededMs)).map(({ options }) => `request to ${options.name}`),
@@ -178,6 +179,12 @@ export class Load {
 
   async close(): Promise<void> {
     await Promise.all([...this.#requests, ...this.#probes, this.#writers].map(async (one) => one?.close()));
+  }
+
+  /** A sparse load or probe must not wait for its next turn: that would count as time to recover. */
+  async #catchUp(endedMs: number): Promise<void> {
+    const isBehind = ({ options, succeededMs = -1 }: Sampler): boolean => options.everyMs > denseMsMax && succeededMs < endedMs;
+    await Promise.all([...this.#requests, ...this.#probes].filter(isBehind).map((sampler) => sampler.catchUp()));
   }
 
   /** An outage that has not ended would be measured too short, unless it is already too long. */

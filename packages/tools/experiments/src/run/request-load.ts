@@ -11,7 +11,12 @@ import { retry, withTimeout } from "./waiting.js";
 export const openRequestsMax = 500;
 
 /** Waits until the Service responds. A status of 500 or above that is not expected means that it is still starting. Throws Error. */
-export async function prepareRequests(load: RequestLoad, { client, clock, network }: RunPorts, signal: AbortSignal): Promise<Sampler> {
+export async function prepareRequests(
+  load: RequestLoad,
+  { client, clock, network }: RunPorts,
+  signal: AbortSignal,
+  onWait: (reason: string) => void,
+): Promise<Sampler> {
   const { namespace, service, statuses } = load;
   const name = `${namespace}/${service}`;
   const { spec } = await client.get<corev1.Service>(resources.services, { namespace, name: service });
@@ -25,7 +30,13 @@ export async function prepareRequests(load: RequestLoad, { client, clock, networ
       if (status >= toleratedBelow && !isExpectedStatus(status, statuses)) throw new Error(`status ${status}`);
     });
   await network.prepare(address);
-  await retry(clock, startMsMax, signal, () => request(500)).catch((cause: Error) => {
+  await retry(
+    clock,
+    startMsMax,
+    signal,
+    () => request(500),
+    (reason) => onWait(`requests to ${name} fail: ${reason}`),
+  ).catch((cause: Error) => {
     throw new Error(`Service ${name} does not respond before any fault: ${cause.message}`, { cause });
   });
   return new Sampler({ name, everyMs: 1_000 / load.perSecond, openMax: openRequestsMax, attempt: () => request(0) });

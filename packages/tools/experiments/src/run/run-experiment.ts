@@ -15,6 +15,7 @@ import {
   hasCrashedSince,
   isHealthy,
   observeWorkloads,
+  unfinishedReleases,
   type Workload,
   type WorkloadObjects,
   withoutDeadContainers,
@@ -28,7 +29,7 @@ import type { RunPorts } from "./ports.js";
 import { awaitRecovery, awaitWorkloads, isStarting, listWorkloads } from "./recovery.js";
 import { ScheduleRunner } from "./schedule-runner.js";
 import { inNamespace, labEntries, readPodLogs, watchLab } from "./timeline.js";
-import { repeat } from "./waiting.js";
+import { repeat, retry } from "./waiting.js";
 
 const abortCheckMs = 500;
 /** How long calls in flight and clients get to finish after an interruption. */
@@ -146,6 +147,7 @@ class Run {
     const recovery = signal.aborted
       ? unknown
       : await awaitRecovery(waiting).catch((error) => (signal.aborted ? unknown : Promise.reject(error)));
+    const unfinished = recovery.healedMs === undefined ? [] : await this.#awaitReleases(prepared, waiting.deadlineMs - nowMs());
     if (this.options.onInterrupted === undefined) signal.throwIfAborted();
     const { deviations, logs, ...measured } = await load.finish(recovery.healedMs !== undefined);
     // The lab may have needed several attempts to clear a fault.
@@ -165,7 +167,7 @@ class Run {
       faultsInjected: faults.length,
       faultsMissed: schedule.faultsMissed,
       steps: schedule.steps,
-      deviations: [...schedule.deviations, ...(signal.aborted ? [] : deviations)],
+      deviations: [...schedule.deviations, ...(signal.aborted ? [] : [...deviations, ...unfinished])],
       workloadsChecked: workloads.filter(isHealthy).length,
       workloadsSkipped: workloads.filter((workload) => !isHealthy(workload)).map(({ name }) => name),
       workloadsNeverReady,
@@ -244,6 +246,20 @@ class Run {
     await session.close();
     await schedule.faults.update();
     return schedule;
+  }
+
+  /** Waits for the workloads that were changed or created during the run. Returns one sentence for each that never ran properly. */
+  async #awaitReleases({ before, actions }: Prepared, withinMs: number): Promise<string[]> {
+    const { ports, experiment } = this.options;
+    const isOwn = (uid: string): boolean => experiment.namespace !== undefined || actions.applied.has(uid);
+    let unfinished: string[] = [];
+    const check = async (): Promise<void> => {
+      const now = observeWorkloads(await listWorkloads(ports, experiment.namespace));
+      unfinished = unfinishedReleases(observeWorkloads(before), now, isOwn, ports.clock.wallMs());
+      if (unfinished.length > 0) throw new Error();
+    };
+    await retry(ports.clock, withinMs, this.options.signal, check).catch(() => {});
+    return unfinished;
   }
 
   async #observeCluster(before: WorkloadObjects, killed: ReadonlySet<string>): Promise<string[]> {

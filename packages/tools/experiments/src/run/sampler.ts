@@ -12,11 +12,18 @@ export interface SamplerOptions {
   readonly attempt: () => Promise<void>;
 }
 
+interface Entry {
+  /** Absent while it is in flight. */
+  call?: RequestRecord;
+}
+
 export class Sampler {
-  /** In the order of their start; undefined while in flight. */
-  readonly #calls: (RequestRecord | undefined)[] = [];
+  /** In the order of their start. */
+  readonly #entries: Entry[] = [];
   readonly #open = new Set<Promise<void>>();
   #timer: Timer | undefined;
+  #nowMs = (): number => 0;
+  #hasCaughtUp = false;
   /** When the latest successful attempt ended. */
   succeededMs: number | undefined;
 
@@ -24,33 +31,26 @@ export class Sampler {
 
   /** Up to the first that is in flight. */
   get calls(): RequestRecord[] {
-    const open = this.#calls.indexOf(undefined);
-    return this.#calls.slice(0, open < 0 ? undefined : open) as RequestRecord[];
+    const open = this.#entries.findIndex(({ call }) => call === undefined);
+    return this.#entries.slice(0, open < 0 ? undefined : open).map(({ call }) => call as RequestRecord);
   }
 
   /** All attempts that have ended. */
   observe(): Series {
-    return { name: this.options.name, calls: this.#calls.filter((call) => call !== undefined) };
+    return { name: this.options.name, everyMs: this.options.everyMs, calls: this.#entries.flatMap(({ call }) => call ?? []) };
   }
 
   start(clock: Clock, nowMs: () => number): void {
-    const { everyMs, openMax, attempt } = this.options;
-    const send = (): void => {
-      const atMs = nowMs();
-      const index = this.#calls.push(undefined) - 1;
-      const record = (error?: Error & { readonly code?: string }): void => {
-        const failure = error && { error: error.message || String(error.code), ...(error instanceof TimeoutError && { isTimeout: true }) };
-        this.#calls[index] = { atMs, tookMs: nowMs() - atMs, ...failure };
-        if (error === undefined) this.succeededMs = nowMs();
-      };
-      if (this.#open.size >= openMax) return record(new Error(`not sent: ${openMax} earlier requests have no response yet`));
-      const call = attempt()
-        .then(() => record(), record)
-        .finally(() => this.#open.delete(call));
-      this.#open.add(call);
-    };
-    this.#timer = repeat(clock, everyMs, send);
-    send();
+    this.#nowMs = nowMs;
+    this.#timer = repeat(clock, this.options.everyMs, () => void this.#send(true));
+    void this.#send(true);
+  }
+
+  /** An attempt outside the schedule. Of those that fail only the first is recorded, so that they do not outweigh the scheduled ones. */
+  async catchUp(): Promise<void> {
+    const isFirst = !this.#hasCaughtUp;
+    this.#hasCaughtUp = true;
+    await this.#send(isFirst);
   }
 
   /** Resolves when the last attempt has ended. */
@@ -58,5 +58,24 @@ export class Sampler {
     this.#timer?.cancel();
     await Promise.all(this.#open);
     return this.observe();
+  }
+
+  async #send(recordsFailure: boolean): Promise<void> {
+    const { openMax, attempt } = this.options;
+    const atMs = this.#nowMs();
+    const entry: Entry = {};
+    this.#entries.push(entry);
+    const record = (error?: Error & { readonly code?: string }): void => {
+      const failure = error && { error: error.message || String(error.code), ...(error instanceof TimeoutError && { isTimeout: true }) };
+      entry.call = { atMs, tookMs: this.#nowMs() - atMs, ...failure };
+      if (error === undefined) this.succeededMs = this.#nowMs();
+      else if (!recordsFailure) this.#entries.splice(this.#entries.lastIndexOf(entry), 1);
+    };
+    if (this.#open.size >= openMax) return record(new Error(`not sent: ${openMax} earlier requests have no response yet`));
+    const call = attempt()
+      .then(() => record(), record)
+      .finally(() => this.#open.delete(call));
+    this.#open.add(call);
+    await call;
   }
 }

@@ -18,6 +18,7 @@ import { repeat, retry } from "./waiting.js";
 /** How long a fault waits for its target, which may be restarting or in an election. */
 const targetWaitMsMax = 10_000;
 const atOnceMsMax = 1_000;
+const lateMsMin = 500;
 const updateEveryMs = 1_000;
 
 type FindMiss = Awaited<ReturnType<typeof watchExits>>;
@@ -78,6 +79,9 @@ export class ScheduleRunner {
       if (!this.options.signal.aborted) running.push(run());
     }
     await Promise.all([...running, this.#sleepUntil(this.#endMs)]).finally(() => timer.cancel());
+    const { experiment, actions, signal } = this.options;
+    if (!signal.aborted && !actions.hasEvicted && experiment.steps.some(({ type }) => type === "drain"))
+      this.deviations.push("no drain evicted a pod. Most likely the pods were on other nodes.");
   }
 
   /** The faults and steps that are still in effect last until now. */
@@ -159,7 +163,8 @@ export class ScheduleRunner {
       const requestedMs = nowMs();
       const { id, text } = await session.inject(fault, isLasting(fault) ? { durationMs } : {});
       injections.push({ fault, id, requestedMs, confirmedMs: nowMs() });
-      this.#note(fault.target, text, { atMs: requestedMs, isFault: true });
+      const isLate = !faultDescriptors[fault.type].terminates && nowMs() - requestedMs > lateMsMin;
+      this.#note(fault.target, isLate ? `${text}; in effect from ${seconds(nowMs())}` : text, { atMs: requestedMs, isFault: true });
       if (faultDescriptors[fault.type].terminates) this.killed.add(fault.target);
     };
     const isConditional = planned.when !== undefined || planned.until !== undefined;
