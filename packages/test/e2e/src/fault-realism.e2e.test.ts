@@ -90,6 +90,31 @@ describeLab("faults on real programs", () => {
     expect(await inClient(`nc ${address} 8099 < /dev/null`)).toContain("Connection refused");
   });
 
+  it("a delay loses no packet when it ends, or when another fault or a Service changes the node's rules", async () => {
+    const address = await lab.must(["get", "pod/server", "-o", "jsonpath={.status.podIP}"]);
+    const script = `const socket = dgram.createSocket("udp4");
+      let [sent, received] = [0, 0];
+      socket.on("message", () => ++received === 1 && fs.writeFileSync("/data/echoed", ""));
+      const timer = setInterval(() => (fs.existsSync("/data/stop") ? clearInterval(timer) : socket.send(String(sent++), 7777, "${address}")), 20);
+      setInterval(() => fs.writeFileSync("/data/missing", fs.existsSync("/data/stop") ? String(sent - received) : ""), 100);
+      setInterval(() => fs.existsSync("/data/exit") && process.exit(), 100);`;
+    const { id = "" } = await client.inject({ type: "delay", target: "pod/server", delayMs: 300 });
+    const sender = lab.kubectl(["exec", "client", "--", "node", "-e", script]);
+    try {
+      await eventually("an echo", async () => (await inClient("ls /data")).includes("echoed"));
+      await client.clear({ ids: [(await client.inject({ type: "partition", target: "pod/server", from: "192.0.2.1" })).id ?? ""] });
+      await lab.must(["create", "service", "clusterip", "other", "--tcp=80"]);
+      const other = await lab.must(["get", "service/other", "-o", "jsonpath={.spec.clusterIP}"]);
+      await eventually("its rules", async () => (await inClient(`timeout 1 nc ${other} 80 < /dev/null`)).includes("refused"));
+      await client.clear({ ids: [id] });
+      await inClient("touch /data/stop");
+      await eventually("every echo", async () => expect(await inClient("cat /data/missing")).toBe("0") ?? true);
+    } finally {
+      await inClient("touch /data/exit");
+      await sender;
+    }
+  });
+
   it("an io-fault matches a path through symbolic links, and counts its calls", async () => {
     await inClient("mkdir /data/real; ln -s /data/real /link; ln -s /tmp /data/out");
     await client.inject({ type: "io-fault", target: "pod/client", error: "broken", path: "/link/*" });

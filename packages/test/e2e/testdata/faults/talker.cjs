@@ -1,8 +1,11 @@
-// Serves HTTP/1 on port 8080 and gRPC on 8081. On port 9000, it calls another such pod over connections that it keeps open.
+// Serves HTTP/1 on port 8080, gRPC on 8081 and a UDP echo on 7777. On port 9000, it calls another such pod over connections that it keeps open.
+const { createSocket } = require("node:dgram");
 const { once } = require("node:events");
 const http = require("node:http");
 const { text } = require("node:stream/consumers");
 const grpc = require("@grpc/grpc-js");
+
+const datagrams = createSocket("udp4", (message, { port, address }) => datagrams.send(message, port, address)).bind(7777);
 
 const codec = [Buffer.from, String];
 const method = (path, isStream) => ({

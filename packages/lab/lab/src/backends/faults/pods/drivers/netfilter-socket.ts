@@ -18,6 +18,8 @@ export interface NetfilterSocket {
   readonly send: (message: Buffer) => void;
   /** Receives the packets that reach the end of the chain of an inet table. One call at a time. */
   readonly bind: (queue: number, detail: QueueDetail, table: string, chain: string) => Promise<void>;
+  /** Resolves when the packets that have been queued so far are received. */
+  readonly drain: () => Promise<void>;
 }
 
 export function openNetfilterSocket(through: readonly string[], onPacket: (packet: QueuedPacket) => void, undo: Undo): NetfilterSocket {
@@ -44,14 +46,17 @@ export function openNetfilterSocket(through: readonly string[], onPacket: (packe
   };
   const request = async (message: Buffer): Promise<boolean> => {
     send(message);
-    await confirm("the kernel's response", () => results.length > 0 || relay.exitCode !== null);
+    await confirm("the kernel's response", () => results.length > 0 || relay.exitCode !== null || relay.signalCode !== null);
     return results.shift() === 0;
   };
+  let bound = 0;
   const bind: NetfilterSocket["bind"] = async (queue, detail, table, chain) => {
+    bound = queue;
     if (!(await request(encodeQueueBind(queue, detail)))) throw new Error("the kernel lacks the module nfnetlink_queue");
     // Kernels have xt_NFQUEUE, nft_queue or both.
     if (!(await request(encodeQueueRule(table, chain, queue))))
       await runNft(through, `add rule inet ${table} ${chain} queue num ${queue} bypass\n`);
   };
-  return { send, bind };
+  // The kernel refuses to bind a queue again, and that response follows the packets.
+  return { send, bind, drain: async () => void (await request(encodeQueueBind(bound, "sizes"))) };
 }

@@ -3,11 +3,12 @@ import { isDeepStrictEqual } from "node:util";
 import { SystemRandom, singleFlight } from "@lenj/base";
 import { type Fault, parsePodTarget } from "@lenj/faults";
 import { parsePeer } from "@lenj/faults/effects/peer";
+import type { QueueDetail } from "@lenj/syscalls/faults";
 import { LabError } from "../../../../api/errors.js";
 import { lossMatch } from "../../network/link-plan.js";
-import { bandwidthShaper, delayShaper, lossShaper } from "../shapers.js";
+import { bandwidthShaper, delayShaper, lossShaper, type Shaper } from "../shapers.js";
 import { formatDuplication, formatPeerChange, formatTrafficRules, markForDuplication, type Traffic } from "../traffic-rules.js";
-import { addTable, countPackets, runNft } from "./nft.js";
+import { addTable, countPackets, protectQueues, runNft } from "./nft.js";
 import { shapePackets } from "./packet-queue.js";
 import { Peers } from "./peers.js";
 import type { PodInjector } from "./pod-faults.js";
@@ -25,6 +26,17 @@ function check({ type, from }: NetworkFault): void {
       "INVALID_ARGUMENT",
       `Invalid ${type} fault: peer ${JSON.stringify(invalid)} must be pod/[NAMESPACE/]NAME, an IP address or a CIDR`,
     );
+}
+
+/** `actions` come before the queue. */
+async function addQueue(
+  fault: NetworkFault,
+  pod: RunningPod,
+  { actions = [], detail, createShaper }: { actions?: readonly string[]; detail: QueueDetail; createShaper: () => Shaper },
+  undo: Undo,
+): Promise<void> {
+  protectQueues(pod.enterNetwork("node"), undo);
+  await shapePackets(pod, await addRules(fault, pod, actions, undo), detail, createShaper, undo);
 }
 
 /** Returns the name of the table. */
@@ -57,13 +69,12 @@ export const partition: PodInjector<"partition"> = {
 
 export const delay: PodInjector<"delay"> = {
   check,
-  start: async (fault, pod, undo) =>
-    shapePackets(pod, await addRules(fault, pod, [], undo), "aggregates", () => delayShaper(fault, random), undo),
+  start: (fault, pod, undo) => addQueue(fault, pod, { detail: "aggregates", createShaper: () => delayShaper(fault, random) }, undo),
 };
 
 export const bandwidth: PodInjector<"bandwidth"> = {
   check,
-  start: async (fault, pod, undo) => shapePackets(pod, await addRules(fault, pod, [], undo), "sizes", () => bandwidthShaper(fault), undo),
+  start: (fault, pod, undo) => addQueue(fault, pod, { detail: "sizes", createShaper: () => bandwidthShaper(fault) }, undo),
 };
 
 export const loss: PodInjector<"loss"> = {
@@ -77,7 +88,8 @@ export const loss: PodInjector<"loss"> = {
         await addTable(pod.enterNetwork("node"), family, formatDuplication(family), undo);
       actions.push(`${lossMatch(duplicatePercent)} counter ${markForDuplication}`);
     }
-    const table = await addRules(fault, pod, actions, undo);
-    if (needsQueue) await shapePackets(pod, table, corruptPercent > 0 ? "contents" : "sizes", () => lossShaper(fault, random), undo);
+    if (!needsQueue) return void (await addRules(fault, pod, actions, undo));
+    const detail = corruptPercent > 0 ? "contents" : "sizes";
+    await addQueue(fault, pod, { actions, detail, createShaper: () => lossShaper(fault, random) }, undo);
   },
 };

@@ -3,6 +3,7 @@ import { encodeVerdict, type QueueDetail, type QueuedPacket } from "@lenj/syscal
 import type { Shaper } from "../shapers.js";
 import { trafficChains } from "../traffic-rules.js";
 import { type NetfilterSocket, openNetfilterSocket } from "./netfilter-socket.js";
+import { changeUnlessGone } from "./nft.js";
 import type { RunningPod } from "./running-pod.js";
 import type { Undo } from "./undo.js";
 
@@ -23,7 +24,7 @@ export async function shapePackets(
   undo.add(() => {
     for (const queue of lines.keys()) usedQueues.delete(queue);
   });
-  const { send, bind } = openNetfilterSocket(enter, (packet) => lines.get(packet.queue)?.onPacket(packet), undo);
+  const { send, bind, drain } = openNetfilterSocket(enter, (packet) => lines.get(packet.queue)?.onPacket(packet), undo);
   for (const chain of trafficChains) {
     let queue = firstQueue;
     while (usedQueues.has(queue)) queue++;
@@ -31,15 +32,21 @@ export async function shapePackets(
     const line = new Line(createShaper(), send);
     lines.set(queue, line);
     undo.count(() => line.hits);
-    undo.add(() => line.release(Number.POSITIVE_INFINITY));
     await bind(queue, detail, table, chain);
   }
+  // The kernel drops what is still queued when the socket closes, and the released packets cause replies.
+  undo.add(async () => {
+    for (const line of lines.values()) line.open();
+    await changeUnlessGone(enter, `add table inet ${table}\nflush table inet ${table}\n`);
+    await drain();
+  });
 }
 
 /** The packets of one direction. Those that are due at the same time keep their order. */
 class Line {
   readonly #waiting: { readonly dueMs: number; readonly verdict: Buffer }[] = [];
   #timer: NodeJS.Timeout | undefined;
+  #isOpen = false;
   hits = 0;
 
   constructor(
@@ -48,6 +55,7 @@ class Line {
   ) {}
 
   onPacket(packet: QueuedPacket): void {
+    if (this.#isOpen) return this.send(encodeVerdict(packet, "accept"));
     const nowMs = performance.now();
     const fate = this.shaper(packet.bytes, nowMs);
     if (fate === "drop" || fate.isSpared !== true) this.hits++;
@@ -62,6 +70,12 @@ class Line {
     const index = this.#waiting.findLastIndex((other) => other.dueMs <= dueMs) + 1;
     this.#waiting.splice(index, 0, { dueMs, verdict: encodeVerdict(packet, "accept", changed) });
     if (index === 0) this.release(nowMs);
+  }
+
+  /** From now on, packets pass unchanged. */
+  open(): void {
+    this.#isOpen = true;
+    this.release(Number.POSITIVE_INFINITY);
   }
 
   release(nowMs: number): void {
