@@ -62,6 +62,8 @@ it.each<[Model, string, string[]]>([
   ["set", "add 1; add 2; add 3; add 4 unknown; read [2]", ["lost write", "lost write"]],
   ["set", "add 1; read null; read [1]", ["stale read"]],
   ["set", "add 1; add 2 fail; read [1,2]", ["unexpected value"]],
+  ["set", "add 1; read [1,1]", ["unexpected value"]],
+  ["set", "add 1 unknown; add 1; read [1,1]", []],
   ["counter", "add 2; add 3; read 3", ["lost write"]],
   ["counter", "add 1; add 1 unknown; read 2; read 1", ["stale read"]],
   ["counter", "add 1; read 2", ["unexpected value"]],

@@ -28,6 +28,13 @@ export function checkSet(operations: readonly Operation[]): Findings {
         anomalies.push({ kind: "unexpected value", text, operation: read, witnesses: [] });
       }
     }
+    const listed = read.value as unknown[];
+    for (const [element, { length }] of listed.length > elements.size ? groupBy(listed, identityOf) : []) {
+      if (length === 1 || length <= (adds.get(element)?.length ?? 0) || reported.has(element)) continue;
+      reported.add(element);
+      const text = `a read returned ${formatValue(JSON.parse(element))} ${length} times, which is more often than it was added`;
+      anomalies.push({ kind: "unexpected value", text, operation: read, witnesses: [] });
+    }
     const position = known.findIndex(([element]) => !elements.has(element));
     const [element, witness] = known[position] ?? [];
     if (element !== undefined && witness !== undefined && position < countBefore(known, ([, { completed }]) => completed < earliest)) {
