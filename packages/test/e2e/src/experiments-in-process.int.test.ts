@@ -90,6 +90,15 @@ describe("an experiment on the in-process backend", () => {
     ).toBe(0);
   }, 180_000);
 
+  it("is inconclusive if a step changes nothing", async () => {
+    const steps = `steps: [{ at: 0, apply: ${examples}/deployment.yaml }, { at: 0, scale: deployment/web, replicas: 3 }]`;
+    const { stdout } = await runText(`namespace: a\nmanifests: [${examples}/deployment.yaml]\n${steps}`);
+    expect(stdout.match(/(?<=UNPROVEN.* changed nothing: ).*/g)?.sort()).toEqual([
+      "deployment/web already had that many replicas",
+      "its objects were already as in the file",
+    ]);
+  }, 120_000);
+
   it("counts what its faults hit", async () => {
     const { code, stdout } = await runText(`load: { writes: { clients: 1 } }
 faults:

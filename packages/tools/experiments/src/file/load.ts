@@ -56,7 +56,7 @@ const bounds = shape(
       availability: percent.optional("The share of attempts that must succeed."),
       latency: mappingOf(latency, "A timeout counts with the time that it waited; other failures are left out."),
       recovery: duration.optional(
-        "The longest outage: the time from a failed attempt to the next successful one, or for which attempts keep failing after a fault.",
+        "The longest outage: the time from a failed or hanging attempt to the next success, or for which attempts keep failing after a fault.",
       ),
     },
   },

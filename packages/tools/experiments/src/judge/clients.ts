@@ -3,9 +3,9 @@ import { groupBy, plural } from "@lenj/base";
 import { type Anomaly, checkConsistency, formatOperation, formatValue, type Model, type Operation, parseHistory } from "@lenj/consistency";
 import type { Bounds } from "../experiment.js";
 import type { ClientRecord, RequestRecord, Series } from "../record.js";
-import { abridge, contextCount, type Finding, type Findings, type OperationRow } from "./findings.js";
-import { isFailure, longestLingering, longestOf, longestStall } from "./outages.js";
-import { type Disturbances, judgeAvailability, judgeSeries, type RequestFigures } from "./series.js";
+import { abridge, contextCount, type Finding, type Findings, type OperationRow, seconds } from "./findings.js";
+import { isFailure, longestLingering, longestOf, longestStall, pausesOf } from "./outages.js";
+import { type Disturbances, denseMsMax, judgeAvailability, judgeSeries, type RequestFigures } from "./series.js";
 
 export const historyBytesMax = 128 * 2 ** 20;
 const lostShownMax = 10;
@@ -41,12 +41,13 @@ export function judgeClient(
   const isPartial = model === "counter" && writes.some(({ value }) => Number(value) > 1);
   const consistency = summarize(anomalies) || (inconclusive.length > 0 ? "undecided" : isPartial ? "no anomaly" : "linearizable");
   const findings = groups.flatMap(([kind, some]) =>
-    bounds.allowsStaleReads && kind === "stale read" ? [] : findingOf(some, operations, client),
+    bounds.allowsStaleReads && kind === "stale read" ? [] : findingOf(some, operations, client, disturbances.firstMs),
   );
   const isDecided = findings.length > 0 || inconclusive.length === 0;
   const expected = bounds.allowsStaleReads ? "no lost write" : "linearizable";
   found.measure(`client ${name}`, "consistency", consistency, isDecided && { expected, isMet: findings.length === 0, findings });
   found.inconclusive.push(...abridge(inconclusive).map((text) => `client ${name}: ${text}`));
+  found.inconclusive.push(...silenceOf(name, callsOf(client, operations), bounds, disturbances));
   if (isPartial) found.notChecked.push(`whether adds above 1 are atomic (client ${name})`);
   return {
     ...judgeSeries(seriesOf(client, operations), "client", bounds, found, disturbances),
@@ -58,6 +59,25 @@ export function judgeClient(
     consistency,
     lostWrites: lostOf(anomalies).map(({ key, value }) => ({ key, value })),
   };
+}
+
+/** A client that waits for its store without printing an operation hides the outage from its bounds. */
+function silenceOf(client: string, calls: readonly RequestRecord[], bounds: Bounds, { spans }: Disturbances): string[] {
+  const { recoveryMsMax = Number.POSITIVE_INFINITY, availabilityPercentMin } = bounds;
+  for (const { fromMs, untilMs } of pausesOf(calls)) {
+    const hidden = spans.find((span) => {
+      const overlapMs = Math.min(untilMs, span.untilMs) - Math.max(fromMs, span.fromMs);
+      const isMostOfIt = span.untilMs - span.fromMs > denseMsMax && overlapMs > 0.8 * (span.untilMs - span.fromMs);
+      return (
+        overlapMs >= 0 && (untilMs - Math.max(fromMs, span.fromMs) > recoveryMsMax || (availabilityPercentMin !== undefined && isMostOfIt))
+      );
+    });
+    if (hidden !== undefined)
+      return [
+        `client ${client} had no operation in flight from ${seconds(fromMs)} to ${seconds(untilMs)}, around "${hidden.name}", so its bounds are unproven. Print \`invoke\` before connecting or retrying.`,
+      ];
+  }
+  return [];
 }
 
 /** A store that serves reads and refuses writes is not available. */
@@ -96,8 +116,13 @@ export function summarize(anomalies: readonly Anomaly[]): string {
 }
 
 /** One finding for all anomalies of a kind. */
-function findingOf(anomalies: readonly Anomaly[], all: readonly Operation[], client: ClientRecord): Omit<Finding, "check"> {
-  const { operation, witnesses, text } = anomalies[0] as Anomaly;
+function findingOf(
+  anomalies: readonly Anomaly[],
+  all: readonly Operation[],
+  client: ClientRecord,
+  disturbedMs: number,
+): Omit<Finding, "check"> {
+  const { kind, operation, witnesses, text } = anomalies[0] as Anomaly;
   const lost = lostOf(anomalies).map(({ value }) => formatValue(value));
   const detail =
     lost.length > 1
@@ -118,7 +143,10 @@ function findingOf(anomalies: readonly Anomaly[], all: readonly Operation[], cli
         ...(one === operation ? { role: "violation" } : witnesses.includes(one) && { role: "witness" }),
       }),
     );
-  return { atMs: timeOf(operation.completed, client), text: `client ${client.name}: ${summarize(anomalies)}${detail}`, operations };
+  const atMs = timeOf(operation.completed, client);
+  const isEarly = kind === "unexpected value" && atMs < disturbedMs && Number.isFinite(disturbedMs);
+  const hint = isEarly ? ". That was before any fault: does a volume hold data of an earlier run?" : "";
+  return { atMs, text: `client ${client.name}: ${summarize(anomalies)}${detail}${hint}`, operations };
 }
 
 const timeOf = (line: number, { timesMs }: Pick<ClientRecord, "timesMs">): number => timesMs[line - 1] ?? timesMs.at(-1) ?? 0;

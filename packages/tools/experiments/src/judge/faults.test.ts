@@ -43,7 +43,7 @@ it("lists what a fault does not model, and hits that the lab cannot count, as no
 
 describe("a client whose reads always succeed", () => {
   /** An add and a read each second. The fault lasts from 2 s to 3 s. */
-  function judgeAdds(outcomes: string): Findings {
+  function judgeAdds(outcomes: string, pauseMs = 0): Findings {
     let count = 0;
     const lines = [...outcomes].flatMap((letter) => [
       { type: "invoke", f: "add", value: 1 },
@@ -51,7 +51,7 @@ describe("a client whose reads always succeed", () => {
       { type: "invoke", f: "read" },
       { type: "ok", value: count },
     ]);
-    const timesMs = lines.map((_, at) => at * 250);
+    const timesMs = lines.map((_, at) => at * 250 + (at >= 10 ? pauseMs : 0));
     const client: ClientRecord = { name: "db", model: "counter", lines: lines.map((line) => JSON.stringify(line)), timesMs };
     const found = new Findings();
     const disturbances = { spans: [{ name: "f", fromMs: 2_000, untilMs: 3_000 }], firstMs: 2_000 };
@@ -63,6 +63,11 @@ describe("a client whose reads always succeed", () => {
 
   it("fails if they never do", () =>
     expect(judgeAdds("..xxxxxx").violations.map(({ text }) => text)).toEqual([expect.stringContaining("add operations of client db")]));
+
+  it("is inconclusive if it is silent during the fault for longer than the recovery may take", () => {
+    expect(judgeAdds("........", 1_500).inconclusive).toEqual([]);
+    expect(judgeAdds("........", 8_000).inconclusive).toEqual([expect.stringContaining("no operation in flight from 2.3 s to 10.5 s")]);
+  });
 
   it("is inconclusive if they never worked", () =>
     expect(judgeAdds("xxxxxxxx")).toMatchObject({

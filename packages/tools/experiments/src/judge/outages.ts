@@ -41,6 +41,26 @@ export function longestStall(calls: readonly RequestRecord[]): RequestRecord {
   return longest;
 }
 
+const hangMsMin = 1_000;
+
+/** Of calls at a fixed rate: the longest time after `disturbedMs` in which none was answered, although they succeeded in the end. */
+export function longestHang(calls: readonly RequestRecord[], disturbedMs: number): RequestRecord {
+  const isEarly = ({ atMs, tookMs }: RequestRecord): boolean => atMs + tookMs < disturbedMs;
+  const usualMs = longestOf(calls.filter(isEarly)).tookMs;
+  const hang = longestStall(calls.filter((call) => !isFailure(call) && call.atMs >= disturbedMs));
+  return calls.some(isEarly) && hang.tookMs > Math.max(hangMsMin, 2 * usualMs) ? hang : longestOf([]);
+}
+
+/** The times in which a client had no call in flight, between two of its calls. */
+export function pausesOf(calls: readonly RequestRecord[]): Omit<Span, "name">[] {
+  let busyUntilMs = calls[0]?.atMs ?? 0;
+  return calls.flatMap(({ atMs, tookMs }) => {
+    const fromMs = busyUntilMs;
+    busyUntilMs = Math.max(busyUntilMs, atMs + tookMs);
+    return atMs - fromMs > hangMsMin ? [{ fromMs, untilMs: atMs }] : [];
+  });
+}
+
 /** Whether nothing failed before the first fault or step, so that later failures are theirs. */
 export const wasSound = (calls: readonly RequestRecord[], disturbedMs: number): boolean =>
   (calls.find(isFailure)?.atMs ?? disturbedMs) >= disturbedMs;

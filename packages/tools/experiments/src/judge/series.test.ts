@@ -36,6 +36,14 @@ it.each([
   expect([found[kind].length, found.inconclusive.length + found.violations.length]).toEqual([1, 1]);
 });
 
+it("counts a hang as an outage, unless calls are always that slow", () => {
+  const outageOf = (tookMs: (atMs: number) => number): number => {
+    const calls = Array.from({ length: 20 }, (_, index) => ({ atMs: index * 1_000, tookMs: tookMs(index * 1_000) }));
+    return judgeSeries({ name: "p", calls }, "probe", {}, new Findings(), { spans: [], firstMs: 5_000 }).longestOutageMs;
+  };
+  expect([outageOf((atMs) => (atMs >= 5_000 && atMs < 13_000 ? 13_000 - atMs : 10)), outageOf(() => 3_000)]).toEqual([8_000, 0]);
+});
+
 it("aborts only when the rest of the run cannot make up for the failures", () => {
   expect([20, 19].map((planned) => isBeyondBounds(callsOf("xx"), { availabilityPercentMin: 90 }, planned))).toEqual([false, true]);
 });

@@ -22,8 +22,9 @@ export class Actions {
     readonly objects: LabSession,
   ) {}
 
-  async perform(action: Action, signal: AbortSignal): Promise<void> {
-    await withTimeout(this.ports.clock, action.timeoutMs, signal, (own) => this.#perform(action, own)).catch((cause: Error) => {
+  /** Resolves with a reason if the action changed nothing. */
+  async perform(action: Action, signal: AbortSignal): Promise<string | undefined> {
+    return await withTimeout(this.ports.clock, action.timeoutMs, signal, (own) => this.#perform(action, own)).catch((cause: Error) => {
       throw cause instanceof TimeoutError ? new Error(`it did not finish within ${action.timeoutMs / 1_000} s`, { cause }) : cause;
     });
   }
@@ -45,23 +46,30 @@ export class Actions {
     await this.objects.own({ group, version, resource, namespace: "", name, uid: metadata?.uid ?? "", undoPatch });
   }
 
-  async #perform(action: Action, signal: AbortSignal): Promise<unknown> {
+  async #perform(action: Action, signal: AbortSignal): Promise<string | undefined> {
     const { ports, objects } = this;
     const { namespace } = action;
     const kubectl = (...args: string[]): Promise<string> => ports.kubectl([...args, `--namespace=${namespace}`], signal);
     switch (action.type) {
-      case "apply":
-        for (const uid of await applyManifests([action.file], { namespace, ports, session: objects, signal })) this.applied.add(uid);
-        return;
+      case "apply": {
+        const { uids, isUnchanged } = await applyManifests([action.file], { namespace, ports, session: objects, signal });
+        for (const uid of uids) this.applied.add(uid);
+        return isUnchanged ? "its objects were already as in the file" : undefined;
+      }
       case "rollout": {
         const { workload, image } = action;
         if (image === undefined) await kubectl("rollout", "restart", workload);
         else if ((await kubectl("set", "image", workload, image.includes("=") ? image : `*=${image}`)) === "")
           throw new Error(`${workload} already has the image ${image}`);
-        return await kubectl("rollout", "status", workload);
+        const output = await kubectl("rollout", "status", workload);
+        return /complete: 0 new pods/.test(output) ? `the partition of ${workload} lets no pod be replaced` : undefined;
       }
-      case "scale":
-        return await kubectl("scale", action.workload, `--replicas=${action.replicas}`);
+      case "scale": {
+        const { workload, replicas } = action;
+        const before = await kubectl("get", workload, "--output=jsonpath={.spec.replicas}");
+        await kubectl("scale", workload, `--replicas=${replicas}`);
+        return before.trim() === String(replicas) ? `${workload} already had that many replicas` : undefined;
+      }
       case "drain": {
         await this.#ownCordon(action.node, signal);
         const output = await kubectl("drain", action.node, "--ignore-daemonsets", "--delete-emptydir-data");
@@ -69,7 +77,7 @@ export class Actions {
         return;
       }
       case "run":
-        return await ports.run(action, signal);
+        return void (await ports.run(action, signal));
     }
   }
 }

@@ -41,10 +41,16 @@ export async function ensureNamespace({ ports: { client, clock }, namespace: nam
   await retry(clock, startMsMax, signal, () => client.get(resources.serviceAccounts, { namespace: name, name: "default" }));
 }
 
-/** Returns the UIDs of all objects in the files. Those that it creates are deleted with `session`, even if others are refused. */
-export async function applyManifests(files: readonly string[], { namespace, ports, session }: ApplyOptions): Promise<ReadonlySet<string>> {
-  if (files.length === 0) return new Set();
-  if (namespace === "default" && ports.applyDirectly !== undefined) return await ports.applyDirectly(files);
+export interface Applied {
+  /** Of all objects in the files. */
+  readonly uids: ReadonlySet<string>;
+  readonly isUnchanged?: boolean;
+}
+
+/** The objects that it creates are deleted with `session`, even if others are refused. */
+export async function applyManifests(files: readonly string[], { namespace, ports, session }: ApplyOptions): Promise<Applied> {
+  if (files.length === 0) return { uids: new Set() };
+  if (namespace === "default" && ports.applyDirectly !== undefined) return { uids: await ports.applyDirectly(files) };
   const flags = files.map((file) => `--filename=${ports.filenameOf(file)}`);
   if (namespace !== "default") flags.push(`--namespace=${namespace}`);
   // An interruption must not come between creating an object and handing it to the session.
@@ -65,5 +71,5 @@ export async function applyManifests(files: readonly string[], { namespace, port
     if (!before.has(uid) && resource !== undefined) await deleteWithSession(session, resource, object);
   }
   if (applied.status === "rejected") throw applied.reason;
-  return new Set(after.keys());
+  return { uids: new Set(after.keys()), isUnchanged: /^(.* unchanged\n)+$/.test(applied.value) };
 }

@@ -35,6 +35,16 @@ export async function listWorkloads({ client, clock }: RunPorts, namespace?: str
 export const isStarting = (workload: Workload): boolean =>
   !isHealthy(workload) || (workload.name.startsWith("daemonset ") && workload.desired === 0);
 
+function describeStarting({ name, ready, desired, pods = [] }: Workload): string {
+  const reasons = pods.flatMap(({ status }) => [
+    ...(status?.conditions ?? []).flatMap(({ type, reason }) => (type === "PodScheduled" && reason ? [reason] : [])),
+    ...[...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].flatMap(
+      ({ state }) => (state?.waiting ?? state?.terminated)?.reason ?? [],
+    ),
+  ]);
+  return `${name} has ${ready} of ${desired} pods Ready${reasons.length === 0 ? "" : ` (${[...new Set(reasons)].join(", ")})`}`;
+}
+
 /** Waits until the selected workloads are healthy or have had their time. Returns the names of those that are not. */
 export async function awaitWorkloads(
   ports: RunPorts,
@@ -45,8 +55,7 @@ export async function awaitWorkloads(
   let starting: Workload[] = [];
   const check = async (): Promise<void> => {
     starting = observeWorkloads(await listWorkloads(ports)).filter((workload) => isOwn(workload) && isStarting(workload));
-    if (starting.length > 0)
-      throw new Error(starting.map(({ name, ready, desired }) => `${name} has ${ready} of ${desired} pods Ready`).join("; "));
+    if (starting.length > 0) throw new Error(starting.map(describeStarting).join("; "));
   };
   await retry(ports.clock, startMsMax, signal, check, onWait).catch(() => signal.throwIfAborted());
   return starting.map(({ name }) => name);

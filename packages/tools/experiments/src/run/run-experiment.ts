@@ -205,7 +205,7 @@ class Run {
     const where = { namespace: experiment.namespace ?? "default", ports, session, signal };
     await ensureNamespace(where);
     const earlier = new Set(observeWorkloads(await listWorkloads(ports)).map(({ uid }) => uid));
-    const applied = await applyManifests(experiment.manifests, where).catch((cause: Error) => {
+    const { uids: applied } = await applyManifests(experiment.manifests, where).catch((cause: Error) => {
       throw new Error(`Cannot apply the experiment's manifests: ${cause.message}`, { cause });
     });
     const load = this.#own(new Load({ experiment, checks, session, seed, onWait, signal }));

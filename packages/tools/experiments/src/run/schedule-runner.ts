@@ -101,11 +101,12 @@ export class ScheduleRunner {
       const fromMs = nowMs();
       this.#note(name, "started", { isStep: true });
       this.#activeSteps.set(step, { name, fromMs });
-      await actions.perform(step, signal).finally(() => {
+      const unchanged = await actions.perform(step, signal).finally(() => {
         this.#activeSteps.delete(step);
         this.steps.push({ name, fromMs, untilMs: nowMs() });
       });
       this.#note(name, "finished");
+      if (unchanged !== undefined) this.deviations.push(`the step "${name}" changed nothing: ${unchanged}`);
     } catch (error) {
       if (signal.aborted) return;
       this.#note(name, `failed: ${(error as Error).message}`);

@@ -42,7 +42,9 @@ export async function labEntries(
 ): Promise<TimelineEntry[]> {
   const entries: TimelineEntry[] = [];
   const faults = new Set(
-    known.filter(({ isFault, text }) => isFault || text.startsWith("lost its ")).map(({ subject, text }) => `${subject} ${text}`),
+    known
+      .filter(({ isFault, text }) => isFault || text.startsWith("lost its "))
+      .map(({ subject, text }) => `${subject} ${text.replace(/; in effect from .*/, "")}`),
   );
   try {
     for await (const { timeMs, subject, text } of lab.events({ sinceMs }))
