@@ -41,6 +41,9 @@ export const tapOf = (device: string): string => `lenj-d-${device}`;
 
 export const formatDetourRemoval = (device: string): string => `add table netdev ${tapOf(device)}\ndelete table netdev ${tapOf(device)}\n`;
 
+/** The way back stays, for the packets that are still waiting. */
+export const formatBypass = (device: string): string => `flush chain netdev ${tapOf(device)} there\n`;
+
 /** The tap takes each packet for another host's, which a loopback device would believe. */
 export function formatDetour(device: string): string {
   const tap = tapOf(device);

@@ -3,9 +3,11 @@
 // Owns:  the program that does it, and the rules that lead there. They go with it, however it ends: the link is whole again then.
 import { architecture, spawnProgram } from "@lenj/syscalls/spawn";
 import { run, tryRun } from "../../../../host/drivers/run.js";
-import { assembleDelayLine, formatDetour, formatDetourRemoval, tapOf } from "../delay-line.js";
+import { assembleDelayLine, formatBypass, formatDetour, formatDetourRemoval, tapOf } from "../delay-line.js";
 
 export interface DelayLine {
+  /** New packets bypass the line. Those in it are still delivered. */
+  bypass(): Promise<unknown>;
   close(): Promise<void>;
 }
 
@@ -33,5 +35,5 @@ export async function startDelayLine(device: string, delayMs: number, namespace?
     await close();
     throw new Error(`A delay takes a kernel with sch_netem, or else Linux 5.16 and nft 1.0.1: ${(cause as Error).message}`, { cause });
   }
-  return { close };
+  return { bypass: () => tryRun("nsenter", nft, { input: formatBypass(device) }), close };
 }

@@ -7,6 +7,7 @@
 // F2. Every host hangs on the bridge by an interface of its own, so a cut between two hosts is one rule on a pair of interfaces.
 // F3. A slow link belongs to its host: it is as slow after the host was off and on again.
 import { readFileSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
 import type { LinkQuality } from "@lenj/faults";
 import { run, tryRun } from "../../../../host/drivers/run.js";
 import { addressIPv6Of, addressPlan } from "../../../../topology/addresses.js";
@@ -21,6 +22,7 @@ import { PacketFilter } from "./packet-filter.js";
 
 /** Pairs of hosts beyond these are not counted. */
 const flowsMax = 65_535;
+const [drainMarginMs, drainMsMax] = [50, 3_000];
 
 export interface BridgeNetworkOptions {
   readonly partAddress?: string | undefined;
@@ -181,13 +183,17 @@ export class BridgeNetwork {
 
   /** Makes a host's link slow, lossy or narrow, both ways; undefined: as good as it was. */
   async setLink(name: string, quality: LinkQuality | undefined): Promise<void> {
-    for (const end of this.#ends(name)) await tryRun("tc", at(end, ["qdisc", "del", "dev", end.device, "root"]));
-    await this.#closeDelayLines(name);
-    this.#links.delete(name);
-    if (quality !== undefined) {
-      if (this.#attached.has(name)) await this.#shape(name, quality);
-      this.#links.set(name, quality);
+    const before = this.#links.get(name);
+    // Shaping the link again drops the packets that it holds.
+    if (before === undefined || before.delayMs !== quality?.delayMs || before.rateBits !== quality?.rateBits) {
+      if (before?.delayMs !== undefined && quality?.delayMs === undefined) await this.#drain(name, before.delayMs);
+      for (const end of this.#ends(name)) await tryRun("tc", at(end, ["qdisc", "del", "dev", end.device, "root"]));
+      await this.#closeDelayLines(name);
+      this.#links.delete(name);
+      if (quality !== undefined && this.#attached.has(name)) await this.#shape(name, quality);
     }
+    if (quality === undefined) this.#links.delete(name);
+    else this.#links.set(name, quality);
     const losses = [...this.#links].flatMap(([host, { lossPercent }]) =>
       lossPercent === undefined ? [] : [[this.#interface(host), lossPercent] as const],
     );
@@ -216,6 +222,15 @@ export class BridgeNetwork {
       const line = await startDelayLine(end.device, delayMs, end.namespace);
       this.#delayLines.set(name, [...(this.#delayLines.get(name) ?? []), line]);
     }
+  }
+
+  /** Stops delaying new packets, and waits for those that are under way. */
+  async #drain(name: string, delayMs: number): Promise<void> {
+    const lines = this.#delayLines.get(name);
+    const withoutDelay = (end: LinkEnd): Promise<unknown> =>
+      tryRun("tc", at(end, ["qdisc", "change", "dev", end.device, "root", "netem", "delay", "0ms"]));
+    await Promise.all(lines?.map((line) => line.bypass()) ?? this.#ends(name).map(withoutDelay));
+    await setTimeout(Math.min(delayMs + drainMarginMs, drainMsMax));
   }
 
   async #closeDelayLines(name: string): Promise<void> {
