@@ -86,7 +86,7 @@ function judgeKind(
   { name, calls: all }: Series,
   bounds: Bounds,
   found: Findings,
-  { spans, firstMs }: Disturbances,
+  { spans, firstMs, countedUntilMs }: Disturbances,
 ): KindFigures[] {
   const calls = all.filter(({ atMs }) => atMs >= 0);
   if (calls.length === 0) return [];
@@ -94,7 +94,7 @@ function judgeKind(
   const early = all.filter(({ atMs, tookMs }) => atMs + tookMs < firstMs);
   const isJudged = early.length === 0 || !early.every(isFailure);
   const outage = longestOf([longestStall(calls), longestLingering(calls, spans, firstMs)]);
-  judgeAvailability({ subject: `${whole} (${name})`, about, calls, outage, whole }, isJudged ? bounds : {}, found);
+  judgeAvailability({ subject: `${whole} (${name})`, about, calls, outage, whole, countedUntilMs }, isJudged ? bounds : {}, found);
   if (all.every(isFailure)) found.inconclusive.push(`no ${name} operation of ${whole} succeeded`);
   else if (!isJudged) found.inconclusive.push(`all ${about} failed before the first fault, so their recovery was not judged`);
   else if (calls.slice(-1).every((last) => isFailure(last) && spans.some(({ untilMs }) => last.atMs < untilMs)))

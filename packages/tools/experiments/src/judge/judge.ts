@@ -7,6 +7,7 @@ import { checkHistory } from "./check-history.js";
 import { type ClientFigures, judgeClient } from "./clients.js";
 import { judgeFaults } from "./faults.js";
 import { abridge, type Finding, Findings, type Measurement, seconds } from "./findings.js";
+import { calmMs } from "./outages.js";
 import { judgeSeries, type RequestFigures } from "./series.js";
 
 /** Violations of one kind. */
@@ -58,7 +59,11 @@ export interface Verdict {
 export function judge(record: ExperimentRecord, given: Expectations, isTimeUp: () => boolean = () => false): Verdict {
   const found = new Findings();
   const expect = record.isInterrupted ? withoutBounds(given) : given;
-  const disturbances = { spans: [...(record.faults ?? []), ...(record.steps ?? [])], firstMs: firstDisturbanceMs(record.timeline) };
+  const disturbances = {
+    spans: [...(record.faults ?? []), ...(record.steps ?? [])],
+    firstMs: firstDisturbanceMs(record.timeline),
+    countedUntilMs: record.endedMs + calmMs,
+  };
   if (record.isInterrupted)
     found.inconclusive.push(`the run was interrupted at ${seconds(record.endedMs)}, so bounds and recovery were not judged`);
   found.inconclusive.push(...abridge(record.workloadsNeverReady ?? []).map((name) => `${name} never became ready, so it was not tested`));

@@ -5,6 +5,9 @@ import type { RequestRecord, Span } from "../record.js";
 /** Failures that are further apart, or fewer, are not one outage. */
 const [lingeringGapMsMax, lingeringFailuresMin] = [2_000, 3];
 
+/** After a run, everything must stay healthy for this long to count as recovered. */
+export const calmMs = 2_000;
+
 export const isFailure = ({ error }: RequestRecord): boolean => error !== undefined;
 export const longestOf = (outages: readonly RequestRecord[]): RequestRecord =>
   outages.reduce((longest, one) => (one.tookMs > longest.tookMs ? one : longest), { atMs: 0, tookMs: 0 });
@@ -70,19 +73,19 @@ export function longestLingering(calls: readonly RequestRecord[], spans: readonl
   if (!wasSound(calls, disturbedMs)) return longestOf([]);
   const failures = calls.filter(isFailure);
   const sorted = spans.toSorted((one, other) => one.fromMs - other.fromMs);
-  let calmMs = 0;
+  let quietMs = 0;
   const outages = sorted.flatMap(({ untilMs }, index) => {
-    calmMs = Math.max(calmMs, untilMs);
+    quietMs = Math.max(quietMs, untilMs);
     const nextMs = sorted[index + 1]?.fromMs ?? Number.POSITIVE_INFINITY;
-    const from = countBefore(failures, ({ atMs }) => atMs < calmMs);
-    let [to, lastMs] = [from, calmMs];
+    const from = countBefore(failures, ({ atMs }) => atMs < quietMs);
+    let [to, lastMs] = [from, quietMs];
     for (
       let next = failures[to];
       next !== undefined && next.atMs < nextMs && next.atMs - lastMs <= lingeringGapMsMax;
       next = failures[++to]
     )
       lastMs = next.atMs;
-    return to - from < lingeringFailuresMin ? [] : [{ ...failures[from], atMs: calmMs, tookMs: lastMs - calmMs }];
+    return to - from < lingeringFailuresMin ? [] : [{ ...failures[from], atMs: quietMs, tookMs: lastMs - quietMs }];
   });
   return longestOf(outages);
 }

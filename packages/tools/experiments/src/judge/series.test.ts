@@ -44,6 +44,13 @@ it("counts a hang as an outage, unless calls are always that slow", () => {
   expect([outageOf((atMs) => (atMs >= 5_000 && atMs < 13_000 ? 13_000 - atMs : 10)), outageOf(() => 3_000)]).toEqual([8_000, 0]);
 });
 
+it("does not let the successes during a long recovery dilute the failures", () => {
+  const found = new Findings();
+  const disturbances = { spans: [], firstMs: 0, countedUntilMs: 3_000 };
+  judgeSeries({ name: "p", calls: callsOf("..xxxx".padEnd(30, ".")) }, "probe", { availabilityPercentMin: 50 }, found, disturbances);
+  expect(found.violations.map(({ text }) => text)).toEqual([expect.stringMatching(/^4 of 6 .*after 3.0 s do not count/)]);
+});
+
 it("aborts only when the rest of the run cannot make up for the failures", () => {
   expect([20, 19].map((planned) => isBeyondBounds(callsOf("xx"), { availabilityPercentMin: 90 }, planned))).toEqual([false, true]);
 });

@@ -31,14 +31,19 @@ export interface Disturbances {
   readonly spans: readonly Span[];
   /** When the first fault or step was requested. */
   readonly firstMs: number;
+  /** Later successes do not count towards a share or a percentile, or a slow recovery would improve them. */
+  readonly countedUntilMs?: number | undefined;
 }
+
+const countedOf = (calls: readonly RequestRecord[], untilMs = Number.POSITIVE_INFINITY): RequestRecord[] =>
+  calls.filter((call) => call.atMs <= untilMs || isFailure(call));
 
 export function judgeSeries(
   series: Series,
   kind: keyof typeof wording,
   bounds: SeriesBounds,
   found: Findings,
-  { spans, firstMs }: Disturbances,
+  { spans, firstMs, countedUntilMs }: Disturbances,
 ): RequestFigures {
   const { name, calls, everyMs = 0 } = series;
   const subject = `${wording[kind].subject} ${name}`;
@@ -60,14 +65,20 @@ export function judgeSeries(
       `the ${about} are ${seconds(everyMs)} apart, so they cannot show a recovery within ${seconds(recoveryMsMax)}. ${remedies[kind]}`,
     );
   else if (everyMs > denseMsMax) found.notChecked.push(`outages shorter than ${seconds(everyMs)} (the interval of the ${about})`);
-  judgeAvailability({ subject, about, calls, outage }, isTooSparse ? others : bounds, found);
-  return { name, requests: calls.length, failed, longestOutageMs: outage.tookMs, ...judgeLatency(subject, calls, bounds, found) };
+  judgeAvailability({ subject, about, calls, outage, countedUntilMs }, isTooSparse ? others : bounds, found);
+  return {
+    name,
+    requests: calls.length,
+    failed,
+    longestOutageMs: outage.tookMs,
+    ...judgeLatency(subject, countedOf(calls, countedUntilMs), bounds, found),
+  };
 }
 
 const isOneLong = (calls: readonly RequestRecord[], limitMs: number): boolean =>
   calls.some((call) => isFailure(call) && call.tookMs > limitMs);
 
-export interface Availability {
+export interface Availability extends Pick<Disturbances, "countedUntilMs"> {
   readonly subject: string;
   /** The calls in words: "requests to web". */
   readonly about: string;
@@ -77,26 +88,29 @@ export interface Availability {
   readonly whole?: string;
 }
 
-export function judgeAvailability({ subject, about, calls, outage, whole }: Availability, bounds: SeriesBounds, found: Findings): void {
+export function judgeAvailability(availability: Availability, bounds: SeriesBounds, found: Findings): void {
+  const { subject, about, calls, outage, whole, countedUntilMs } = availability;
+  const total = countedOf(calls, countedUntilMs).length;
+  const uncounted = total < calls.length ? ` (successes after ${seconds(countedUntilMs ?? 0)} do not count)` : "";
   const report = (name: string, atMs: number, text: string): Omit<Finding, "check">[] =>
     found.violations.some(({ check }) => check === `${whole}: ${name}`) ? [] : [{ atMs, text, operations: callsAround(calls, atMs) }];
   const failures = calls.filter(isFailure);
   const failed = failures.length;
   const { atMs = 0, error } = failures[0] ?? {};
-  const limit = failureLimitOf(bounds, calls.length);
+  const limit = failureLimitOf(bounds, total);
   // Rounded down, so that one failure never reads as 100%.
-  const percent = Math.floor(((calls.length - failed) * 10_000) / Math.max(1, calls.length)) / 100;
+  const percent = Math.floor(((total - failed) * 10_000) / Math.max(1, total)) / 100;
   found.measure(
     subject,
     "availability",
-    `${percent}% (${failed} of ${calls.length} failed)`,
+    `${percent}% (${failed} of ${total} failed)`,
     limit !== undefined && {
       expected: limit.expected,
       isMet: failed <= limit.count,
       findings: report(
         "availability",
         atMs,
-        `${failed} of ${calls.length} ${about} failed, first with ${JSON.stringify(error)}; ${limit.rule}`,
+        `${failed} of ${total} ${about} failed, first with ${JSON.stringify(error)}; ${limit.rule}${limit.count > 0 ? uncounted : ""}`,
       ),
     },
   );

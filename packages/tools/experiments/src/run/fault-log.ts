@@ -78,9 +78,10 @@ export class FaultLog {
       const counts = some.flatMap((one) => reportOf(one)?.hits ?? []);
       return { fault: (some[0] as Injection).fault, ...(counts.length > 0 && { hits: counts.reduce((sum, hits) => sum + hits) }) };
     });
-    const early = injections.flatMap((one) => reportOf(one) ?? []).find((report) => isEarly(report, logged));
+    const first = injections.find((one) => [reportOf(one)].some((report) => report !== undefined && isEarly(report, logged)));
+    const early = first && reportOf(first);
     const where = injections.length > 1 ? ` on ${early?.fault.target}` : "";
-    const earlyEnd = early && `after ${seconds((early.endedAtMs ?? 0) - early.injectedAtMs)}${where}, ${early.endMessage}`;
+    const earlyEnd = first && early && `after ${seconds(endOf(first) - startOf(first))}${where}, ${early.endMessage}`;
     const effects = observed.map(
       ({ fault, hits }) => effectOf(fault) + (hits === undefined ? "" : `; hit ${formatHits(fault.type, hits)}`),
     );

@@ -15,6 +15,7 @@ import { deleteWithSession } from "./manifests.js";
 import type { RunningClient } from "./ports.js";
 import { stalledKinds, startMsMax } from "./recovery.js";
 import { openRequestsMax, prepareRequests } from "./request-load.js";
+import { methodOf } from "./requests.js";
 import { Sampler } from "./sampler.js";
 import { retry } from "./waiting.js";
 import { Writers } from "./write-load.js";
@@ -41,6 +42,8 @@ export class Load {
   #writers: Writers | undefined;
   /** The series that must stop failing after the run, and how many of their calls have failed since. */
   #watched: readonly Series[] = [];
+  /** Whether the latest observation found the load healthy. */
+  #wasHealthy = false;
   readonly #lateFailures = new Map<string, number>();
   readonly #clock: Clock;
   #startMs: number;
@@ -52,7 +55,8 @@ export class Load {
     this.#startMs = this.#clock.monotonicMs();
     this.#probes = this.#probesOf("during").map(({ name, check, everyMs }) => {
       const openMax = check.type === "run" ? openCommandsMax : openRequestsMax;
-      return new Sampler({ name, everyMs, openMax, attempt: () => options.checks.perform(check, options.signal) });
+      const isBalanced = check.type === "http" ? methodOf(check) === "GET" : check.type === "tcp" || check.type === "grpc";
+      return new Sampler({ name, everyMs, openMax, isBalanced, attempt: () => options.checks.perform(check, options.signal) });
     });
   }
 
@@ -145,12 +149,22 @@ export class Load {
         (error: Error) => [`probe ${name} fails: ${error.message}`],
       ),
     );
-    return [
+    const problems = [
       ...(isStalled(this.#writers?.acknowledgedMs) ? ["no write has been acknowledged since the end"] : []),
       ...stalled.map((what) => `no ${what} has succeeded since the end`),
       ...intermittent,
       ...(await Promise.all(failing)).flat(),
     ];
+    const confirm = async (sampler: Sampler): Promise<string[]> => {
+      const failure = wasSound(sampler.observe().calls, disturbedMs) ? await sampler.findFailure(this.#clock, signal) : undefined;
+      return failure === undefined
+        ? []
+        : [`${this.#requests.includes(sampler) ? "requests to" : "probe"} ${sampler.options.name}: ${failure}`];
+    };
+    if (problems.length === 0 && !this.#wasHealthy)
+      problems.push(...(await Promise.all([...this.#requests, ...this.#probes.filter(mustRecover)].map(confirm))).flat());
+    this.#wasHealthy = problems.length === 0;
+    return problems;
   }
 
   /** Whether the successes that `observeProblems` last saw are more than chance. */

@@ -2,15 +2,13 @@
 
 import { type Clock, delay } from "@lenj/base";
 import { type KubeObject, resources, type TypedResource } from "@lenj/client";
-import { isFailure } from "../judge/outages.js";
+import { calmMs, isFailure } from "../judge/outages.js";
 import type { RequestRecord } from "../record.js";
 import { isHealthy, observeWorkloads, type Workload, type WorkloadObjects } from "../workloads.js";
 import type { ClientCalls, RunPorts } from "./ports.js";
 import { pollMs, retry, withDeadline } from "./waiting.js";
 
-/** Everything must stay healthy for this long to count as recovered. */
-const calmMs = 2_000;
-/** The same after failures that alternated with successes, or after a crash. */
+/** How long everything must stay healthy after failures that alternated with successes, or after a crash. */
 const settleMsMax = 20_000;
 /** How long a client gets to try again a kind of operation whose last attempt failed. */
 const retryMsMax = 10_000;

@@ -39,5 +39,5 @@ export async function prepareRequests(
   ).catch((cause: Error) => {
     throw new Error(`Service ${name} does not respond before any fault: ${cause.message}`, { cause });
   });
-  return new Sampler({ name, everyMs: 1_000 / load.perSecond, openMax: openRequestsMax, attempt: () => request(0) });
+  return new Sampler({ name, everyMs: 1_000 / load.perSecond, openMax: openRequestsMax, isBalanced: true, attempt: () => request(0) });
 }

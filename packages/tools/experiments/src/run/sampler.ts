@@ -1,6 +1,6 @@
 // Repeats a request or check at a fixed rate, whether or not earlier ones have ended, so that a stall counts for as long as it lasts.
 
-import type { Clock, Timer } from "@lenj/base";
+import { type Clock, delay, type Timer } from "@lenj/base";
 import type { RequestRecord, Series } from "../record.js";
 import { repeat, TimeoutError } from "./waiting.js";
 
@@ -10,7 +10,12 @@ export interface SamplerOptions {
   /** Attempts in flight. Further ones are not made, and count as failed. */
   readonly openMax: number;
   readonly attempt: () => Promise<void>;
+  /** Attempts change nothing, and a Service spreads them over its endpoints. */
+  readonly isBalanced?: boolean;
 }
+
+/** These miss one dead endpoint of three in 5 of a million runs. */
+const [burstCount, burstEveryMs] = [30, 60];
 
 interface Entry {
   /** Absent while it is in flight. */
@@ -51,6 +56,27 @@ export class Sampler {
     const isFirst = !this.#hasCaughtUp;
     this.#hasCaughtUp = true;
     await this.#send(isFirst);
+  }
+
+  /** After a failure, a few successes may be chance. This makes many attempts, and records none. Resolves with why one failed. */
+  async findFailure(clock: Clock, signal: AbortSignal): Promise<string | undefined> {
+    const { attempt, everyMs, isBalanced } = this.options;
+    if (!isBalanced || everyMs <= burstEveryMs || !this.#entries.some(({ call }) => call?.error !== undefined)) return undefined;
+    const errors = await Promise.all(
+      Array.from({ length: burstCount }, (_, index) =>
+        delay(clock, index * burstEveryMs, signal)
+          .then(attempt)
+          .then(
+            () => [],
+            // The user's own rate may be below a limit.
+            ({ message }: Error) => (message === "status 429" ? [] : [message]),
+          ),
+      ),
+    );
+    const [first, ...more] = errors.flat();
+    return first === undefined
+      ? undefined
+      : `${1 + more.length} of ${burstCount} further attempts failed, first with ${JSON.stringify(first)}`;
   }
 
   /** Resolves when the last attempt has ended. */
