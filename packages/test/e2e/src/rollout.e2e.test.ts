@@ -114,11 +114,9 @@ describeLab("a rolling update", () => {
       const found = await report();
       return Number(found[1]) > before + 100 && found[3]?.includes("2") === true ? found : undefined;
     });
-    outside.stop();
-    expect({ answers: new Set(outside.answers), areMany: outside.answers.length > 50 }).toEqual({
-      answers: new Set(["200"]),
-      areMany: true,
-    });
+    // Each request follows the last, so they cover the whole rollout at any speed.
+    await eventually("many requests from outside", () => outside.answers.length > 50).finally(() => outside.stop());
+    expect(new Set(outside.answers)).toEqual(new Set(["200"]));
     const failures = (await lab.must(["-n", namespace, "logs", "client"])).split("\n").filter((line) => line.startsWith("FAILED"));
     expect({ failed: Number(after[2]) - Number(start[2]), failures: failures.slice(Number(start[2])) }).toEqual({
       failed: 0,

@@ -188,7 +188,9 @@ export class ScheduleRunner {
     try {
       const sinceMs = this.options.nowMs();
       const attempts = await this.#awaitCheck("until", until, withinMs);
-      if (attempts === 1 && this.options.nowMs() - sinceMs < atOnceMsMax && !logged.allow?.includes("early-end"))
+      // A command or request may block until the condition holds. Reading an object does not, but may be slow.
+      const isAtOnce = attempts === 1 && this.options.nowMs() - sinceMs < Math.max(atOnceMsMax, until.type === "cel" ? withinMs / 2 : 0);
+      if (isAtOnce && !logged.allow?.includes("early-end"))
         this.deviations.push(
           `the fault "${logged.name}" ended at once, because its \`until\` condition already held. If that is expected, add \`allow: early-end\`.`,
         );
