@@ -252,7 +252,7 @@ class Run {
   async #awaitReleases({ before, actions }: Prepared, withinMs: number): Promise<string[]> {
     const { ports, experiment } = this.options;
     const isOwn = (uid: string): boolean => experiment.namespace !== undefined || actions.applied.has(uid);
-    let unfinished: string[] = [];
+    let unfinished = ["the workloads could not be listed, so their releases were not checked"];
     const check = async (): Promise<void> => {
       const now = observeWorkloads(await listWorkloads(ports, experiment.namespace));
       unfinished = unfinishedReleases(observeWorkloads(before), now, isOwn, ports.clock.wallMs());
