@@ -75,8 +75,6 @@ export function explainMiss(fault: Fault): string {
 export function gapOf(fault: Fault): string | undefined {
   if (fault.type === "power-off" && fault.graceful !== true)
     return "loss of unsynced writes (a power-off kills processes, but disks keep their cache)";
-  if (/^dns-\d+$/.test(fault.target))
-    return "name lookups of the load and probes (Lenj finds their Services without cluster DNS; use a `run` probe in a pod)";
   if (scopeOf(fault.target) === "lab")
     return fault.type === "io-fault" ? "reads and unsynced writes (an io-fault on a component affects only fsync)" : undefined;
   const gaps: Readonly<Partial<Record<FaultType, string>>> = {

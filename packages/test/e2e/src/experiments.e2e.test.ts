@@ -125,6 +125,24 @@ describeLab("experiments", () => {
     }
   }, 300_000);
 
+  it("see requests and probes fail while cluster DNS is down", async () => {
+    const namespace = await lab.namespace("no-dns");
+    try {
+      await lab.must(["-n", namespace, "run", "web", "--image=lenj.local/web:1"]);
+      await lab.must(["-n", namespace, "expose", "pod", "web", "--port=80", "--target-port=8080"]);
+      const file = [
+        `name: x\nduration: 1s\nnamespace: ${namespace}\nload: { requests: [{ service: web, perSecond: 5 }] }`,
+        `probes: [{ name: full name, http: "http://web.${namespace}.svc.cluster.local/", every: 200ms }]`,
+        "faults: [{ at: 0, kill: dns-1, for: 2s }]\nexpect: { failedRequests: 0 }",
+      ];
+      const { stdout } = await run("dns", file.join("\n"));
+      expect(stdout).toMatch(/^healthy .*BROKEN: \d+ of \d+ requests to no-dns\/web failed/ms);
+      expect(stdout).toMatch(/BROKEN: .*full name.*cluster DNS does not respond/);
+    } finally {
+      await lab.must(["delete", "namespace", namespace, "--wait=false"]);
+    }
+  }, 300_000);
+
   it("are inconclusive when a fault cannot be injected", async () => {
     // Whichever of the two comes second contradicts the other until the run is over.
     const faults = `[${[403, 409].map((code) => `{ at: 0, api-error: serviceaccount/default, code: ${code}, allow: no-hits }`).join()}]`;

@@ -4,6 +4,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { pipeline } from "node:stream";
+import { parseIP } from "@lenj/base";
 import type { ServiceProxy } from "@lenj/lab";
 import { connectInside } from "@lenj/lab/drivers";
 import type { Check } from "../experiment.js";
@@ -11,15 +12,21 @@ import type { Network, RunPorts } from "../run/ports.js";
 import { type HTTPRequest, type HTTPResponse, isLoopback } from "../run/requests.js";
 import { ServiceNames } from "../run/service-names.js";
 import { PermanentError } from "../run/waiting.js";
+import { ClusterDNS } from "./cluster-dns.js";
 import { checkGRPCHealth, requestHTTP } from "./protocols.js";
 
 export class ClusterNetwork implements Network {
   readonly #names: ServiceNames;
   readonly #closers = new Set<() => void>();
+  #dns: ClusterDNS | undefined;
   #proxy: Promise<ServiceProxy> | undefined;
 
   constructor(readonly ports: Pick<RunPorts, "lab" | "client" | "clock">) {
     this.#names = new ServiceNames(ports);
+  }
+
+  useClusterDNS(): void {
+    this.#dns = new ClusterDNS((address, signal) => this.connect(address, "", signal));
   }
 
   async prepare(address: string): Promise<void> {
@@ -40,7 +47,7 @@ export class ClusterNetwork implements Network {
     const [host = "", port] = address.split(":");
     const socket = isLoopback(address)
       ? connect({ host, port: Number(port), noDelay: true })
-      : await connectInside((await this.#openProxy()).server, `${await this.#names.resolve(host, namespace)}:${port}`, signal);
+      : await connectInside((await this.#openProxy()).server, `${await this.#resolve(host, namespace, signal)}:${port}`, signal);
     socket.on("error", () => {}); // Whoever uses the socket sees it as well.
     signal.addEventListener("abort", () => socket.destroy());
     if (signal.aborted) socket.destroy();
@@ -73,6 +80,10 @@ export class ClusterNetwork implements Network {
   async close(): Promise<void> {
     for (const close of this.#closers) close();
     await (await this.#proxy)?.close();
+  }
+
+  async #resolve(host: string, namespace: string, signal: AbortSignal): Promise<string> {
+    return parseIP(host) === undefined ? await (this.#dns ?? this.#names).resolve(host, namespace, signal) : host;
   }
 
   #openProxy(): Promise<ServiceProxy> {

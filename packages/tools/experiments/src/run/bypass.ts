@@ -1,4 +1,4 @@
-// Notices a fault on a node that the load cannot pass through, because the node has no pods.
+// Whether faults are on the path of the load.
 import { resources } from "@lenj/client";
 import { type Fault, scopeOf } from "@lenj/faults";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -8,6 +8,13 @@ import { addressOfCheck, isLoopback } from "./requests.js";
 import { withDeadline } from "./waiting.js";
 
 const listTimeoutMs = 2_000;
+
+const hostsOf = (faults: readonly Fault[]): string[] =>
+  faults.flatMap((fault) => [fault.target, ...("from" in fault ? [fault.from] : [])]).map((name) => name?.split("/")[0] ?? "");
+
+/** Otherwise the load does without cluster DNS, which shares a process with other components in a compact lab. */
+export const disturbsDNS = ({ faults, random }: Experiment): boolean =>
+  hostsOf([...faults, ...(random?.choices ?? [])].flatMap((entry) => entry.faults)).some((name) => /^dns-\d+$/.test(name));
 
 /** Whether everything that the experiment measures depends on pods. */
 const loadsOnlyPods = ({ requests, clients, probes, writes }: Experiment): boolean =>
@@ -22,9 +29,7 @@ export async function findBypass(
   { client, clock }: RunPorts,
 ): Promise<string | undefined> {
   if (!loadsOnlyPods(experiment) || faults.some(({ target }) => scopeOf(target) !== "lab")) return undefined;
-  const hosts = new Set(
-    faults.flatMap((fault) => [fault.target, ...("from" in fault ? [fault.from] : [])]).map((name) => name.split("/")[0] ?? ""),
-  );
+  const hosts = new Set(hostsOf(faults));
   // A loss spares the traffic between the lab's own address and that of a node, which `lenj` commands need.
   const isLoss = faults.every(({ type }) => type === "loss");
   const isEmptyNode = async (name: string, signal: AbortSignal): Promise<boolean> => {

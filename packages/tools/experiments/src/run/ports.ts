@@ -30,6 +30,8 @@ export interface RunPorts {
 
 /** An address is HOST:PORT, as a pod in `namespace` would write it. */
 export interface Network {
+  /** From now on, each connection looks up its host in cluster DNS, and not through the API. Absent in a simulation. */
+  useClusterDNS?(): void;
   /** Starts what a connection to `address` needs, so that the first one does not take longer. */
   prepare(address: string): Promise<void>;
   /** Each request has its own connection. */

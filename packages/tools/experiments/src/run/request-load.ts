@@ -23,7 +23,7 @@ export async function prepareRequests(
   const ports = (spec?.ports ?? []).map(({ port }) => port);
   if ((spec?.clusterIP || "None") === "None") throw new Error(`Service ${name} has no cluster IP to send requests to`);
   if (!ports.includes(load.port)) throw new Error(`Service ${name} has no port ${load.port}. Set \`port\` to one of ${ports.join(", ")}.`);
-  const address = `${spec?.clusterIP}:${load.port}`;
+  const address = `${service}:${load.port}`;
   const request = (toleratedBelow: number): Promise<void> =>
     withTimeout(clock, load.timeoutMs, signal, async (own) => {
       const { status } = await network.request(address, namespace, { url: `http://${service}`, path: load.path }, own);

@@ -22,6 +22,7 @@ import {
   workloadProblems,
 } from "../workloads.js";
 import { Actions } from "./actions.js";
+import { disturbsDNS } from "./bypass.js";
 import { Checks } from "./checks.js";
 import { Load } from "./load.js";
 import { applyManifests, ensureNamespace } from "./manifests.js";
@@ -173,6 +174,7 @@ class Run {
       workloadsNeverReady,
       limits: [
         ...limits,
+        ...(disturbsDNS(experiment) && !ports.network.useClusterDNS ? ["name lookups of the load and probes"] : []),
         ...schedule.undrawn,
         ...(experiment.namespace === undefined ? [] : ["recovery of workloads in other namespaces"]),
       ],
@@ -200,6 +202,7 @@ class Run {
     const { signal } = this.#ended;
     const session = this.#own(await ports.lab.openSession());
     this.#own(ports.network);
+    if (disturbsDNS(experiment)) ports.network.useClusterDNS?.();
     const checks = new Checks(ports);
     const actions = this.#own(new Actions(ports, session));
     const where = { namespace: experiment.namespace ?? "default", ports, session, signal };
