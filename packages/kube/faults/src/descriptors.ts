@@ -73,7 +73,8 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
       container,
     },
     describe: ({ target, signal = "SIGKILL", hold, deletePod, ...rest }) => {
-      const next = deletePod ? "deleted" : `started again${signal === "SIGKILL" ? "" : " if it exits"}`;
+      if (deletePod) return `deleted with no grace period; what ran in it was killed with ${signal}${containerNote(rest)}`;
+      const next = `started again${signal === "SIGKILL" ? "" : " if it exits"}`;
       return `killed with ${signal}${containerNote(rest)}; ${hold ? `it stays down until \`lenj start ${target}\`` : `it is ${next}`}`;
     },
     describeCleared: () => "started by the user",

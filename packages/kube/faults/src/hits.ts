@@ -47,7 +47,14 @@ export function explainMiss(fault: Fault): string {
         (requestHeaders ?? responseHeaders) && "with those headers",
         code !== undefined && `with status ${code}`,
       );
-      return words("the pod saw no cleartext", grpcStatus === undefined ? "HTTP" : "gRPC", method, "request", filters, `on port ${port}`);
+      return words(
+        "the pod saw no cleartext",
+        grpcStatus === undefined ? "HTTP" : "gRPC",
+        method,
+        "request",
+        filters,
+        `on port ${port} (the container's port, not a Service's)`,
+      );
     }
     case "partition":
     case "delay":

@@ -1,5 +1,5 @@
 // Checks before a run that the lab supports the experiment's faults and load, and has every target that it names.
-import { parametersOf, scopeOf } from "@lenj/faults";
+import { faultDescriptors, parametersOf, scopeOf } from "@lenj/faults";
 import { type Capabilities, type LabClient, LabError, type LabStatus, suggest } from "@lenj/lab";
 import type { Experiment, FaultEntry } from "./experiment.js";
 import type { FieldPath, FileProblem } from "./file/file-problems.js";
@@ -64,7 +64,8 @@ function checkStep({ key, target, faults }: FaultEntry, path: FieldPath, lab: La
     const valid = [...names, ...[...roles].flatMap(([role, members]) => (members.every((name) => names.includes(name)) ? [role] : []))];
     if (!valid.includes(target)) {
       const exists = roles.has(target) || namesOf(lab).has(target);
-      const text = exists ? `${key} does not apply to ${JSON.stringify(target)}.` : `unknown target ${JSON.stringify(target)}.`;
+      const hint = faultDescriptors[fault.type].terminates && lab.nodes.some(({ name }) => name === target) ? " A node has power-off." : "";
+      const text = exists ? `${key} does not apply to ${JSON.stringify(target)}.${hint}` : `unknown target ${JSON.stringify(target)}.`;
       return problem(key, `${text}${(!exists && suggest(target, valid)) || listed(valid)}`);
     }
     for (const { field, name, unit } of parametersOf(fault.type)) {

@@ -286,6 +286,9 @@ function validate(given: Fault, durationMs: number | undefined): Fault {
 function checkTargets(fault: Fault, targets: readonly string[]): void {
   const hostFields = parametersOf(fault.type).flatMap(({ field, unit }) => (unit === "host" ? [field] : []));
   for (const [field, name] of Object.entries(fault))
-    if ((field === "target" || hostFields.includes(field)) && !targets.includes(String(name)))
-      throw unknownName(faultDescriptors[fault.type].target, String(name), targets);
+    if ((field === "target" || hostFields.includes(field)) && !targets.includes(String(name))) {
+      const { target, alsoTargets } = faultDescriptors[fault.type];
+      const { message } = unknownName(target, String(name), targets);
+      throw new LabError("NOT_FOUND", alsoTargets === "pod" && !String(name).includes("/") ? `${message}. A pod is pod/NAME.` : message);
+    }
 }

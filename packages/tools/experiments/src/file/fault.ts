@@ -106,7 +106,8 @@ function targetField({ types, needsParameter }: Spelling): Field<unknown> {
   const scopes = [...new Set(types.flatMap(scopesOf))];
   const help =
     sentence(types.map((type) => faultDescriptors[type].summary).join()) + (needsParameter ? " It needs a key that says how." : "");
-  const field = { ...text.optional(help), expected: scopes.map((scope) => targetForms[scope]).join(", or ") };
+  const lab = `a ${[...new Set(types.map((type) => faultDescriptors[type].target))].join(" or ")} of the lab`;
+  const field = { ...text.optional(help), expected: scopes.map((scope) => (scope === "lab" ? lab : targetForms[scope])).join(", or ") };
   return scopes.includes("pod") ? orMappingOf(field, selection) : field;
 }
 
