@@ -3,11 +3,18 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { type AddressInfo, connect, createServer as createTCPServer } from "node:net";
 import { text } from "node:stream/consumers";
+import { gzipSync } from "node:zlib";
 import { describeNeeding } from "@lenj/base/testing";
 import type { HTTPFaultParameters } from "@lenj/faults";
 import { tryRun } from "../../../../host/drivers/run.js";
 import { serveHTTP } from "./http-proxy.js";
+import type { Counted } from "./message-faults.js";
 import { ProxySockets } from "./sockets.js";
+
+const rawResponses = [
+  (tag) => `HTTP/1.1 200 Fine\r\nContent-Length: 1\r\nX-Tag: ${tag}\r\nContent-Disposition: ${tag}\r\n\r\na`,
+  (tag) => `HTTP/1.1 200 Fine\r\nTransfer-Encoding: chunked\r\nTrailer: X-Tag\r\n\r\n1\r\na\r\n0\r\nX-Tag: ${tag}\r\n\r\n`,
+] satisfies ((tag: unknown) => string)[];
 
 describeNeeding(["curl"], "the HTTP fault proxy", () => {
   let [port, handled] = [0, 0];
@@ -16,6 +23,9 @@ describeNeeding(["curl"], "the HTTP fault proxy", () => {
     const { method, url, headers } = request;
     handled++;
     if (url === "/hints") response.writeEarlyHints({ link: "</a.css>; rel=preload" });
+    if (url === "/gzip") return void response.setHeader("Content-Encoding", "gzip").end(gzipSync('{"ok":true}'));
+    if (url === "/text") return void response.end("text");
+    if (url === "/raw") return void request.socket.end(rawResponses[Number(headers["x-which"])]?.(headers["x-tag"]) ?? "", "latin1");
     if (url === "/exact") return void response.setHeader("Content-Length", 37).end('{"id":9007199254740993,"s":"\\" 1.10"}');
     void text(request).then((body) =>
       response.setHeader("X-Tag", "server").end(JSON.stringify({ method, url, tag: headers["x-tag"], body })),
@@ -30,7 +40,7 @@ describeNeeding(["curl"], "the HTTP fault proxy", () => {
   });
   afterAll(() => void server.close());
 
-  const inject = (...given: Omit<HTTPFaultParameters, "port">[]): void => {
+  const inject = (...given: Counted<Omit<HTTPFaultParameters, "port">>[]): void => {
     [faults, handled] = [given.map((fault) => ({ ...fault, port })), 0];
   };
   const curl = async (path: string, args: string[] = [], input = ""): Promise<string> => {
@@ -80,6 +90,20 @@ describeNeeding(["curl"], "the HTTP fault proxy", () => {
     inject({ response: true, patchBody: '{"n":1.0}' });
     expect(await curl("/exact")).toBe('{"id":9007199254740993,"s":"\\" 1.10","n":1.0}');
     expect(await curl("/exact", ["-I"])).toContain("Content-Length: 37");
+  });
+
+  it("patches a compressed body, and has no hit where the body is not JSON", async () => {
+    let hits = 0;
+    inject({ response: true, patchBody: '{"ok":false}', onHit: () => hits++ });
+    expect([await curl("/text"), hits]).toEqual(["text", 0]);
+    expect([await curl("/gzip", ["--compressed"]), hits]).toEqual(['{"ok":false}', 1]);
+  });
+
+  it("leaves the reason phrase, header bytes and trailers of other requests as they are", async () => {
+    inject({ abort: true, path: "/never" });
+    const get = (which: number): Promise<string> => curl("/raw", ["-i", "-H", `X-Which: ${which}`, "-H", "X-Tag: café"]);
+    expect(await get(0)).toMatch(/200 Fine.*X-Tag: café\r\nContent-Disposition: café\r\n/s);
+    expect(await get(1)).toMatch(/\r\n\r\naX-Tag: café\r\n/);
   });
 
   it("passes interim responses, and an unknown method on a reused connection", async () => {

@@ -66,6 +66,7 @@ export async function serveHTTP(sockets: ProxySockets, faults: () => Faults): Pr
     // After the last fault has ended, clients must reconnect to get past the proxy.
     if (faults().length === 0) outgoing.shouldKeepAlive = false;
     outgoing.sendDate = false;
+    if (received.code === response.statusCode) outgoing.statusMessage = response.statusMessage ?? "";
     const isLengthWrong = sent.method === "HEAD" && incoming.method !== "HEAD";
     const framing = ["Transfer-Encoding", ...(isLengthWrong ? ["Content-Length"] : [])];
     send(received, response, outgoing.writeHead(received.code, withoutHeaders(headersOf(received), framing).flat()));
@@ -154,14 +155,22 @@ function messageOf({ method, url, statusCode, rawHeaders }: IncomingMessage): Me
   return { method: method ?? "", url: url ?? "", code: statusCode ?? 0, headers: pairsOf(rawHeaders) };
 }
 
+/** Content-Length comes last, because Node.js re-encodes a Content-Disposition that follows it. */
 function headersOf({ headers, body }: Message): Header[] {
-  if (body === undefined) return withoutHeaders(headers, connectionHeaders);
-  return [...withoutHeaders(headers, [...connectionHeaders, "Content-Length", "Transfer-Encoding"]), ["Content-Length", `${body.length}`]];
+  const others = withoutHeaders(headers, [...connectionHeaders, "Content-Length"]);
+  if (body === undefined) return [...others, ...headers.filter(([name]) => name.toLowerCase() === "content-length")];
+  return [...withoutHeaders(others, ["Transfer-Encoding", "Trailer"]), ["Content-Length", `${body.length}`]];
 }
 
 function send({ body }: Message, source: IncomingMessage, destination: OutgoingMessage): void {
-  destination.flushHeaders();
-  if (body === undefined) source.pipe(destination);
-  else destination.end(body);
+  // Sends the head. flushHeaders would encode its bytes as UTF-8 once more.
+  destination.write("", "latin1");
+  const end = (): void => {
+    destination.addTrailers(pairsOf(source.rawTrailers) as [string, string][]);
+    destination.end();
+  };
+  if (body !== undefined) destination.end(body);
+  else if (source.readableEnded) end();
+  else source.once("end", end).pipe(destination, { end: false });
   source.resume();
 }

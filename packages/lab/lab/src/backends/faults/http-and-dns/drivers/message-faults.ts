@@ -1,10 +1,12 @@
 // Applies HTTP faults to one request or response, whatever its protocol version.
 //
 // M1. Every matching fault applies: first the delays and edits, oldest first, and then an abort.
+// M2. A fault that only patches has no hit where the body is not JSON.
 import { setTimeout } from "node:timers/promises";
-import { readWhole } from "@lenj/base";
+import { brotliDecompressSync, unzipSync } from "node:zlib";
+import { attempt, readWhole } from "@lenj/base";
 import { aborts, type HTTPFaultParameters } from "@lenj/faults";
-import { editMessage, type Message } from "@lenj/faults/effects/http";
+import { editMessage, type Message, withoutHeaders } from "@lenj/faults/effects/http";
 
 /** A larger body that a fault would patch aborts the exchange. */
 const patchedBodyBytesMax = 16 * 2 ** 20;
@@ -22,17 +24,35 @@ export class AbortError extends Error {
 /** `body` is read only for a patch. Rejects with AbortError. */
 export async function applyFaults(given: Message, body: AsyncIterable<Buffer>, faults: Faults): Promise<Message> {
   let message = given;
-  for (const fault of faults) fault.onHit?.();
+  for (const fault of faults) if (!onlyPatches(fault)) fault.onHit?.();
   for (const fault of faults.filter((one) => !aborts(one))) {
     if (fault.delayMs !== undefined) await setTimeout(fault.delayMs);
     if (fault.patchBody !== undefined && message.body === undefined)
       message = { ...message, body: await readWhole(body, patchedBodyBytesMax, () => new Error("The body is too large to patch")) };
-    message = editMessage(message, fault);
+    const plain = fault.patchBody === undefined ? message : decompressed(message);
+    const edited = editMessage(plain, fault);
+    if (onlyPatches(fault) && edited.body === plain.body) continue; // M2
+    if (onlyPatches(fault)) fault.onHit?.();
+    message = edited;
   }
   if (faults.some(aborts)) throw new AbortError(faults.find(({ grpcStatus }) => grpcStatus)?.grpcStatus ?? "UNAVAILABLE");
   return message;
 }
 
-/** A compressed response could not be patched. */
+const onlyPatches = (fault: HTTPFaultParameters): boolean =>
+  fault.patchBody !== undefined &&
+  !aborts(fault) &&
+  !Object.entries(fault).some(([field, value]) => value !== undefined && /^(set|add|delayMs)/.test(field));
+
+/** Some servers compress even if the request does not allow it. */
+function decompressed(message: Message): Message {
+  const { headers, body = new Uint8Array() } = message;
+  const encoding = headers.find(([name]) => name.toLowerCase() === "content-encoding")?.[1].toLowerCase();
+  if (encoding === undefined) return message;
+  const plain = attempt(() => (encoding === "br" ? brotliDecompressSync : unzipSync)(body, { maxOutputLength: patchedBodyBytesMax }));
+  return plain === undefined ? message : { ...message, headers: withoutHeaders(headers, ["Content-Encoding"]), body: plain };
+}
+
+/** The server could choose an encoding that Node.js does not have. */
 export const headersToDrop = (forResponse: Faults): string[] =>
   forResponse.some(({ patchBody }) => patchBody !== undefined) ? ["Accept-Encoding"] : [];
