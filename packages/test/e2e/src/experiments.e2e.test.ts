@@ -143,6 +143,29 @@ describeLab("experiments", () => {
     }
   }, 300_000);
 
+  it("probe every pod of a headless Service, also through an alias", async () => {
+    const namespace = await lab.namespace("headless");
+    const inNamespace = (...args: string[]) => lab.must(["-n", namespace, ...args]);
+    try {
+      for (const name of ["a", "b"]) await inNamespace("run", name, "--image=lenj.local/web:1", "--labels=app=db");
+      await inNamespace("create", "service", "clusterip", "db", "--clusterip=None", "--tcp=8080");
+      await inNamespace("create", "service", "externalname", "alias", `--external-name=db.${namespace}.svc.cluster.local`);
+      const readiness = "--output=jsonpath={.items[*].endpoints[*].conditions.ready}";
+      await eventually("two ready endpoints", async () => (await inNamespace("get", "endpointslices", readiness)).trim() === "true true");
+      const probes = '[{ name: db, http: "http://alias:8080/", every: 50ms }]';
+      const faults = ["a", "b"].map(
+        (name, index) => `{ at: ${1 + 4 * index}s, http-fault: pod/${name}, port: 8080, abort: true, for: 2s }`,
+      );
+      const { stdout, stderr } = await run(
+        "headless",
+        `name: x\nduration: 7s\nnamespace: ${namespace}\nprobes: ${probes}\nfaults: [${faults}]`,
+      );
+      expect(stdout + stderr).toMatch(/http-fault pod\/a: [^\n]*hit [1-9].*http-fault pod\/b: [^\n]*hit [1-9]/s);
+    } finally {
+      await lab.must(["delete", "namespace", namespace, "--wait=false"]);
+    }
+  }, 300_000);
+
   it("are inconclusive when a fault cannot be injected", async () => {
     // Whichever of the two comes second contradicts the other until the run is over.
     const faults = `[${[403, 409].map((code) => `{ at: 0, api-error: serviceaccount/default, code: ${code}, allow: no-hits }`).join()}]`;

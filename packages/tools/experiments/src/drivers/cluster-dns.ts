@@ -11,13 +11,15 @@ export class ClusterDNS {
   /** The connection ends when `signal` aborts. */
   constructor(readonly connect: (address: string, signal: AbortSignal) => Promise<Duplex>) {}
 
-  /** An IPv4 address of `host`, by the search path of a pod in `namespace`. */
-  async resolve(host: string, namespace: string, signal: AbortSignal): Promise<string> {
+  /** The IPv4 addresses of `host`, by the search path of a pod in `namespace`. */
+  async resolve(host: string, namespace: string, signal: AbortSignal): Promise<readonly string[]> {
     try {
       this.#domain ??= await this.#findDomain(signal);
       const searched = [`${namespace}.svc.${this.#domain}`, `svc.${this.#domain}`, this.#domain].map((suffix) => `${host}.${suffix}`);
-      for (const name of host.endsWith(".") ? [host] : [...searched, host])
-        for (const answer of await this.#ask({ name, type: "A" }, signal)) if (answer.type === "A") return answer.data;
+      for (const name of host.endsWith(".") ? [host] : [...searched, host]) {
+        const addresses = (await this.#ask({ name, type: "A" }, signal)).flatMap((answer) => (answer.type === "A" ? [answer.data] : []));
+        if (addresses.length > 0) return addresses;
+      }
     } catch (cause) {
       throw new Error(`cannot resolve ${host}: cluster DNS does not respond (${(cause as Error).message})`, { cause });
     }

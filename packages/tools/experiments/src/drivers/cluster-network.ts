@@ -1,6 +1,7 @@
 // Connections from this process to the names that a pod would use.
 //
 // Owns:  the lab's Service proxy, from its first use, and the forwarded ports.
+import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { pipeline } from "node:stream";
@@ -47,7 +48,7 @@ export class ClusterNetwork implements Network {
     const [host = "", port] = address.split(":");
     const socket = isLoopback(address)
       ? connect({ host, port: Number(port), noDelay: true })
-      : await connectInside((await this.#openProxy()).server, `${await this.#resolve(host, namespace, signal)}:${port}`, signal);
+      : await this.#connectToAny(await this.#resolve(host, namespace, signal), Number(port), signal);
     socket.on("error", () => {}); // Whoever uses the socket sees it as well.
     signal.addEventListener("abort", () => socket.destroy());
     if (signal.aborted) socket.destroy();
@@ -82,8 +83,16 @@ export class ClusterNetwork implements Network {
     await (await this.#proxy)?.close();
   }
 
-  async #resolve(host: string, namespace: string, signal: AbortSignal): Promise<string> {
-    return parseIP(host) === undefined ? await (this.#dns ?? this.#names).resolve(host, namespace, signal) : host;
+  async #resolve(host: string, namespace: string, signal: AbortSignal): Promise<readonly string[]> {
+    return parseIP(host) === undefined ? await (this.#dns ?? this.#names).resolve(host, namespace, signal) : [host];
+  }
+
+  /** As in a pod: cluster DNS shuffles the addresses, and a client tries the next when one refuses. */
+  async #connectToAny(addresses: readonly string[], port: number, signal: AbortSignal): Promise<Socket> {
+    const chosen = randomInt(addresses.length);
+    return await connectInside((await this.#openProxy()).server, `${addresses[chosen]}:${port}`, signal).catch((error: unknown) =>
+      addresses.length === 1 || signal.aborted ? Promise.reject(error) : this.#connectToAny(addresses.toSpliced(chosen, 1), port, signal),
+    );
   }
 
   #openProxy(): Promise<ServiceProxy> {

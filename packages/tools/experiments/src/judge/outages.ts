@@ -12,15 +12,24 @@ export const isFailure = ({ error }: RequestRecord): boolean => error !== undefi
 export const longestOf = (outages: readonly RequestRecord[]): RequestRecord =>
   outages.reduce((longest, one) => (one.tookMs > longest.tookMs ? one : longest), { atMs: 0, tookMs: 0 });
 
-/** Of calls at a fixed rate: from the start of a failed call to the start of the next successful one, or to the end of its last failed call. */
+/**
+ * Of calls at a fixed rate: from the start of a failed call to the start of the next successful one, or to the end of its last failed call.
+ * A call that is still waiting for its timeout does not prolong the outage once a later one has been answered.
+ */
 export function longestOutage(calls: readonly RequestRecord[]): RequestRecord {
+  let answeredMs = Number.POSITIVE_INFINITY;
+  const endsMs = calls.toReversed().map((call) => {
+    if (isFailure(call)) return Math.min(call.atMs + call.tookMs, answeredMs);
+    answeredMs = Math.min(answeredMs, call.atMs + call.tookMs);
+    return call.atMs;
+  });
   let longest = longestOf([]);
   let first: RequestRecord | undefined;
   for (const call of calls) {
+    const endMs = endsMs.pop() ?? 0;
     if (isFailure(call)) first ??= call;
     if (first === undefined) continue;
-    const tookMs = call.atMs + (isFailure(call) ? call.tookMs : 0) - first.atMs;
-    if (tookMs > longest.tookMs) longest = { ...first, tookMs };
+    if (endMs - first.atMs > longest.tookMs) longest = { ...first, tookMs: endMs - first.atMs };
     if (!isFailure(call)) first = undefined;
   }
   return longest;

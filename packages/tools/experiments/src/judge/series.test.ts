@@ -1,7 +1,7 @@
 import type { Bounds } from "../experiment.js";
 import type { RequestRecord } from "../record.js";
 import { Findings } from "./findings.js";
-import { hasSettled, longestStall } from "./outages.js";
+import { hasSettled, longestOutage, longestStall } from "./outages.js";
 import { isBeyondBounds, judgeSeries } from "./series.js";
 
 /** One call each second: "." succeeds, "x" fails at once, "t" times out. */
@@ -42,6 +42,15 @@ it("counts a hang as an outage, unless calls are always that slow", () => {
     return judgeSeries({ name: "p", calls }, "probe", {}, new Findings(), { spans: [], firstMs: 5_000 }).longestOutageMs;
   };
   expect([outageOf((atMs) => (atMs >= 5_000 && atMs < 13_000 ? 13_000 - atMs : 10)), outageOf(() => 3_000)]).toEqual([8_000, 0]);
+});
+
+it("ends an outage with the first answer, whatever the timeout", () => {
+  const outageOf = (callAt: (atMs: number) => Omit<RequestRecord, "atMs">): number =>
+    longestOutage(Array.from({ length: 100 }, (_, index) => ({ atMs: index * 100, ...callAt(index * 100) }))).tookMs;
+  const timedOut = { tookMs: 5_000, error: "timeout" };
+  // Requests are lost for 2 s; a server is paused for 7 s, and then answers those that still wait.
+  expect(outageOf((atMs) => (atMs < 2_000 ? timedOut : { tookMs: 10 }))).toBe(2_010);
+  expect(outageOf((atMs) => (atMs <= 2_000 ? timedOut : { tookMs: Math.max(10, 7_000 - atMs) }))).toBe(7_000);
 });
 
 it("does not let the successes during a long recovery dilute the failures", () => {

@@ -193,5 +193,7 @@ function failureLimitOf(bounds: SeriesBounds, total: number): { count: number; e
 /** Whether `calls` already violate a bound, even if the rest of the `planned` calls succeed. */
 export function isBeyondBounds(calls: readonly RequestRecord[], bounds: SeriesBounds, planned: number): boolean {
   const { count = Number.POSITIVE_INFINITY } = failureLimitOf(bounds, Math.max(planned, calls.length)) ?? {};
-  return calls.filter(isFailure).length > count || longestOutage(calls).tookMs > (bounds.recoveryMsMax ?? Number.POSITIVE_INFINITY);
+  // Later calls may have been answered while the last ones here waited for their timeout.
+  const known = calls.map((call) => (call.isTimeout ? { ...call, tookMs: 0 } : call));
+  return calls.filter(isFailure).length > count || longestOutage(known).tookMs > (bounds.recoveryMsMax ?? Number.POSITIVE_INFINITY);
 }

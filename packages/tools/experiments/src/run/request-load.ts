@@ -23,6 +23,8 @@ export async function prepareRequests(
   const ports = (spec?.ports ?? []).map(({ port }) => port);
   if ((spec?.clusterIP || "None") === "None") throw new Error(`Service ${name} has no cluster IP to send requests to`);
   if (!ports.includes(load.port)) throw new Error(`Service ${name} has no port ${load.port}. Set \`port\` to one of ${ports.join(", ")}.`);
+  if (spec?.internalTrafficPolicy === "Local")
+    throw new Error(`Service ${name} has internalTrafficPolicy Local, and the load comes from no node. Use a \`run\` probe in a pod.`);
   const address = `${service}:${load.port}`;
   const request = (toleratedBelow: number): Promise<void> =>
     withTimeout(clock, load.timeoutMs, signal, async (own) => {

@@ -121,6 +121,8 @@ export class ScheduleRunner {
     let findMiss: FindMiss | undefined;
     try {
       await this.#awaitTrigger(planned);
+      if (planned.when && planned.forMs === undefined && planned.faults.some(isLasting) && this.options.nowMs() >= this.#endMs)
+        throw new Error("its `when` condition held only after the end of the duration, which is also its own end. Give it a `for`.");
       findMiss = await this.#inject(planned, injections);
     } catch (error) {
       if (!this.options.signal.aborted) {

@@ -9,20 +9,22 @@ import { withDeadline } from "./waiting.js";
 
 const cacheMs = 1_000;
 const lookupTimeoutMs = 10_000;
+const aliasesMax = 8;
 
 export class ServiceNames {
-  readonly #addresses = new Map<string, { address: string; atMs: number }>();
+  readonly #addresses = new Map<string, { addresses: readonly string[]; atMs: number }>();
 
   constructor(readonly ports: Pick<RunPorts, "client" | "clock">) {}
 
-  async resolve(host: string, namespace: string): Promise<string> {
-    if (parseIP(host) !== undefined) return host;
+  /** At least one address. A headless Service has one for each ready pod. */
+  async resolve(host: string, namespace: string): Promise<readonly string[]> {
+    if (parseIP(host) !== undefined) return [host];
     const { clock } = this.ports;
     const key = `${namespace}/${host}`;
-    const refresh = async (): Promise<string> => {
-      const address = await withDeadline(clock, lookupTimeoutMs, (signal) => this.#lookUp(host, namespace, signal));
-      this.#addresses.set(key, { address, atMs: clock.monotonicMs() });
-      return address;
+    const refresh = async (): Promise<readonly string[]> => {
+      const addresses = await withDeadline(clock, lookupTimeoutMs, (signal) => this.#lookUp(host, namespace, signal));
+      this.#addresses.set(key, { addresses, atMs: clock.monotonicMs() });
+      return addresses;
     };
     const cached = this.#addresses.get(key);
     if (cached === undefined) return await refresh();
@@ -30,11 +32,11 @@ export class ServiceNames {
       cached.atMs = clock.monotonicMs();
       refresh().catch(() => {}); // N1
     }
-    return cached.address;
+    return cached.addresses;
   }
 
   /** [POD.]SERVICE[.NAMESPACE[.svc[.cluster.local]]], in the order of a pod's search path. */
-  async #lookUp(host: string, defaultNamespace: string, signal: AbortSignal): Promise<string> {
+  async #lookUp(host: string, defaultNamespace: string, signal: AbortSignal, aliases = 0): Promise<readonly string[]> {
     const { client } = this.ports;
     for (const name of [`${host}.${defaultNamespace}`, host.replace(/\.svc(\.cluster\.local\.?)?$/, "")]) {
       const [namespace = "", service, pod, ...more] = name.split(".").reverse();
@@ -44,14 +46,17 @@ export class ServiceNames {
         fieldSelector: `metadata.name=${service}`,
         signal,
       });
-      const clusterIP = services.items[0]?.spec?.clusterIP ?? "";
-      if (pod === undefined && parseIP(clusterIP) !== undefined) return clusterIP;
+      const { clusterIP = "", externalName, type } = services.items[0]?.spec ?? {};
+      if (pod === undefined && parseIP(clusterIP) !== undefined) return [clusterIP];
+      if (pod === undefined && type === "ExternalName" && externalName && aliases < aliasesMax)
+        return await this.#lookUp(externalName, namespace, signal, aliases + 1);
       const labelSelector = `kubernetes.io/service-name=${service}`;
       const slices = await client.list<discoveryv1.EndpointSlice>(resources.endpointSlices, { namespace, labelSelector, signal });
-      const address = slices.items
+      const addresses = slices.items
         .flatMap(({ endpoints, addressType }) => (addressType === "IPv4" ? (endpoints ?? []) : []))
-        .find(({ hostname, conditions }) => (pod === undefined ? conditions?.ready !== false : hostname === pod))?.addresses?.[0];
-      if (address !== undefined) return address;
+        .filter(({ hostname, conditions }) => (pod === undefined ? conditions?.ready !== false : hostname === pod))
+        .flatMap((endpoint) => endpoint.addresses?.[0] ?? []);
+      if (addresses.length > 0) return addresses;
     }
     throw new Error(`cannot resolve ${host} in namespace ${defaultNamespace}: no such Service or endpoint`);
   }

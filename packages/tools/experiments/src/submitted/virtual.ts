@@ -26,12 +26,16 @@ export function createVirtualRuns(simulation: Simulation, examples: ExampleFiles
 
 function networkOf(simulation: Simulation): Network {
   const names = new ServiceNames({ client: simulation.user.client, clock: simulation.clock });
+  const turns = new Map<string, number>();
   return {
     prepare: async () => {},
     request: async (address, namespace, request, signal) => {
       const [name = "", port] = address.split(":");
       const { protocol, host, pathname, search } = new URL(request.url);
-      const url = `${protocol}//${await names.resolve(name, namespace)}:${port}${request.path ?? pathname + search}`;
+      const addresses = await names.resolve(name, namespace);
+      const turn = turns.get(request.url) ?? 0;
+      turns.set(request.url, turn + 1);
+      const url = `${protocol}//${addresses[turn % addresses.length]}:${port}${request.path ?? pathname + search}`;
       return await simulation.fetch(url, {
         method: methodOf(request),
         headers: { host, ...request.headers },
