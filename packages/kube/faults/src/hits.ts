@@ -53,7 +53,7 @@ export function explainMiss(fault: Fault): string {
         method,
         "request",
         filters,
-        `on port ${port} (the container's port, not a Service's)`,
+        `on port ${port} (on a server, give the container's port; on a client, the Service's)`,
       );
     }
     case "partition":
