@@ -66,7 +66,7 @@ describeLab("experiments", () => {
     );
     expect(outcome.code).toBe(1);
     expect(outcome.stdout).toMatch(
-      /BROKEN: no write was acknowledged for .* s; at most 1.0 s are allowed\n {2}before it:\n.*apiserver-1 paused/,
+      /BROKEN: no write was acknowledged for .* s; at most 1.0 s are allowed\n {2}before it:\n(.*store-1 has .*\n){2}.*apiserver-1 paused/,
     );
   }, 300_000);
 
@@ -130,6 +130,7 @@ describeLab("experiments", () => {
     try {
       await lab.must(["-n", namespace, "run", "web", "--image=lenj.local/web:1"]);
       await lab.must(["-n", namespace, "expose", "pod", "web", "--port=80", "--target-port=8080"]);
+      await lab.must(["-n", namespace, "patch", "service", "web", '--patch={"spec":{"sessionAffinity":"ClientIP"}}']);
       const file = [
         `name: x\nduration: 1s\nnamespace: ${namespace}\nload: { requests: [{ service: web, perSecond: 5 }] }`,
         `probes: [{ name: full name, http: "http://web.${namespace}.svc.cluster.local/", every: 200ms }]`,
@@ -138,6 +139,7 @@ describeLab("experiments", () => {
       const { stdout } = await run("dns", file.join("\n"));
       expect(stdout).toMatch(/^healthy .*BROKEN: \d+ of \d+ requests to no-dns\/web failed/ms);
       expect(stdout).toMatch(/BROKEN: .*full name.*cluster DNS does not respond/);
+      expect(stdout).toContain("the other pods of Service no-dns/web (its sessionAffinity kept all load on one)");
     } finally {
       await lab.must(["delete", "namespace", namespace, "--wait=false"]);
     }

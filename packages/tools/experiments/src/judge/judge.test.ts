@@ -134,6 +134,23 @@ describe("the verdict", () => {
     expect(verdict.requests[0]).toMatchObject({ failed: 1, longestOutageMs: 3_000 });
   });
 
+  test("also names the faults that began together with the last one, or were still in effect", () => {
+    const entry = (atMs: number, subject: string) => ({ atMs, subject, text: "paused", isFault: true });
+    const span = (name: string, fromMs: number, untilMs: number) => ({
+      name: `pause ${name}`,
+      fromMs,
+      untilMs,
+      path: [name],
+      key: "pause",
+      atMs: 0,
+      seed: 1,
+    });
+    const timeline = [entry(1_000, "ended"), entry(2_000, "active"), entry(9_900, "one"), entry(10_000, "other")];
+    const faults = [span("ended", 1_010, 3_000), span("active", 2_010, 20_000)];
+    const { violations } = judge(record({ timeline, faults }), { ...bounds, failedRequestsMax: 0 });
+    expect(violations.map(({ causes }) => causes.map(({ subject }) => subject))).toEqual([["active", "one", "other"]]);
+  });
+
   test("is PASSED without bounds, and says what it did not check", () => {
     expect(judge(record({ workloadsSkipped: ["pod a/b"] }), bounds)).toMatchObject({
       result: "PASSED",

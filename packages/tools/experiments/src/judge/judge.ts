@@ -14,6 +14,7 @@ import { judgeSeries, type RequestFigures } from "./series.js";
 const breachesShownMax = 20;
 /** Entries of a chain of causes. */
 const causesMax = 12;
+const simultaneousMsMax = 1_000;
 const saturatedPercentMin = 95;
 
 export interface Violation extends Omit<Finding, "untilMs"> {
@@ -87,7 +88,10 @@ export function judge(record: ExperimentRecord, given: Expectations, isTimeUp: (
   const inconclusive = [...found.inconclusive, ...absent.map((subject) => `the run has no ${subject} to judge`)];
   const violations = found.violations
     .sort((a, b) => a.atMs - b.atMs)
-    .map(({ untilMs, ...finding }) => ({ ...finding, causes: causesOf(finding.atMs, record.timeline, untilMs) }));
+    .map(({ untilMs, ...finding }) => ({
+      ...finding,
+      causes: withConcurrent(causesOf(finding.atMs, record.timeline, untilMs), finding.atMs, record),
+    }));
   const result = violations.length > 0 ? "FAILED" : inconclusive.length > 0 ? "INCONCLUSIVE" : "PASSED";
   return {
     result,
@@ -249,4 +253,16 @@ export function causesOf(atMs: number, timeline: readonly TimelineEntry[], until
   const [first, ...rest] = fault < 0 ? [] : before.slice(fault);
   const injection = first?.isFault === false ? before.slice(0, fault).findLast(({ isFault }) => isFault) : undefined;
   return first === undefined ? [] : [...(injection === undefined ? [] : [injection]), first, ...rest.slice(-(causesMax - 1))];
+}
+
+/** Adds the faults that began together with the first cause, or earlier and were still in effect at `atMs`. Any of them may be to blame. */
+function withConcurrent(causes: readonly TimelineEntry[], atMs: number, { timeline, faults = [] }: ExperimentRecord): TimelineEntry[] {
+  const [first] = causes;
+  if (first === undefined) return [];
+  const earlier = timeline.slice(0, timeline.indexOf(first)).filter(({ isFault }) => isFault);
+  const active = faults
+    .filter(({ fromMs, untilMs }) => fromMs < first.atMs && untilMs >= atMs)
+    .map(({ name, fromMs }) => earlier.findLast((entry) => entry.atMs <= fromMs && name.split(/,? /).includes(entry.subject)));
+  const concurrent = earlier.filter((entry) => first.atMs - entry.atMs < simultaneousMsMax || active.includes(entry));
+  return [...concurrent.slice(-causesMax), ...causes];
 }

@@ -23,6 +23,7 @@ import {
 } from "../workloads.js";
 import { Actions } from "./actions.js";
 import { disturbsDNS } from "./bypass.js";
+import { sharedProcesses, stickyServices } from "./caveats.js";
 import { Checks } from "./checks.js";
 import { Load } from "./load.js";
 import { applyManifests, ensureNamespace } from "./manifests.js";
@@ -82,6 +83,7 @@ interface Prepared {
   /** As they were just before the load began. */
   readonly before: WorkloadObjects;
   readonly workloadsNeverReady: readonly string[];
+  readonly sticky: readonly string[];
 }
 
 class Run {
@@ -110,8 +112,9 @@ class Run {
     const { experiment, ports, signal, seed } = this.options;
     const { lab, clock, limits } = ports;
     signal.throwIfAborted();
+    const { processes } = await lab.status();
     const prepared = await this.#prepare();
-    const { load, before, actions, workloadsNeverReady } = prepared;
+    const { load, before, actions, workloadsNeverReady, sticky } = prepared;
     const { nowMs } = load;
     const workloads = observeWorkloads(before);
     const startedAt = new Date(clock.wallMs());
@@ -156,6 +159,7 @@ class Run {
     const hasOwnPods = limits.length === 0 && (experiment.manifests.length > 0 || experiment.namespace !== undefined);
     const podLogs = hasOwnPods && !signal.aborted ? [await readPodLogs(experiment.namespace ?? "default", ports)] : [];
     const faults = schedule.faults.records;
+    const injected = faults.flatMap(({ observed = [] }) => observed.map(({ fault }) => fault));
     const record: ExperimentRecord = {
       seed,
       startedAt: startedAt.toISOString(),
@@ -175,6 +179,8 @@ class Run {
       limits: [
         ...limits,
         ...(disturbsDNS(experiment) && !ports.network.useClusterDNS ? ["name lookups of the load and probes"] : []),
+        ...sticky,
+        ...sharedProcesses(injected, processes),
         ...schedule.undrawn,
         ...(experiment.namespace === undefined ? [] : ["recovery of workloads in other namespaces"]),
       ],
@@ -227,7 +233,8 @@ class Run {
     await load.prepare();
     const now = unready.size === 0 ? [] : observeWorkloads(await listWorkloads(ports));
     const workloadsNeverReady = now.filter((workload) => unready.has(workload.name) && isStarting(workload)).map(({ name }) => name);
-    return { checks, actions, load, workloadsNeverReady, before: await listWorkloads(ports, experiment.namespace) };
+    const sticky = await stickyServices(experiment, ports);
+    return { checks, actions, load, workloadsNeverReady, sticky, before: await listWorkloads(ports, experiment.namespace) };
   }
 
   async #runSchedule({ load, checks, actions }: Prepared): Promise<ScheduleRunner> {
