@@ -65,22 +65,32 @@ async function main(): Promise<void> {
   let faults: Counted<ListedFault>[] = [];
   const hits: Record<number, number> = {};
   const acknowledge = (): boolean => process.stdout.write(`${JSON.stringify(hits)}\n`);
-  const http = type === "dns-fault" ? undefined : await serveHTTP(sockets, () => faults);
+  let hasEnded = false;
+  const http =
+    type === "dns-fault"
+      ? undefined
+      : await serveHTTP(
+          sockets,
+          () => faults,
+          () => hasEnded,
+        );
   const ports = http ?? (await serveDNS(sockets, () => faults));
   const undo = new Undo();
   for await (const line of createInterface(process.stdin)) {
     const isFirst = faults.length === 0;
-    faults = (JSON.parse(line) as ListedFault[]).map((fault) => ({ ...fault, onHit: () => (hits[fault.id] = (hits[fault.id] ?? 0) + 1) }));
-    if (faults.length === 0) break;
+    const listed = JSON.parse(line) as ListedFault[];
+    if (listed.length === 0) break;
     if (isFirst) await applyRules(redirectRules(table, sockets.port, ports, sockets.sourcePorts)).then(confirm);
     if (isFirst && http !== undefined) {
       // Without these kernel modules, the fault still affects new connections.
       await runNft([], redirectOnlyToListeners(table, sockets.port, http.incoming)).catch(() => {});
       await takeOverConnections(table, http, sockets, undo).catch(() => undo.run());
     }
+    // Not earlier: a fault's span and duration count from its acknowledgement.
+    faults = listed.map((fault) => ({ ...fault, onHit: () => (hits[fault.id] = (hits[fault.id] ?? 0) + 1) }));
     acknowledge();
   }
-  faults = [];
+  [faults, hasEnded] = [[], true];
   await undo.run();
   await applyRules(stopRedirecting(table));
   acknowledge();

@@ -25,7 +25,11 @@ export interface HTTPProxy extends ProxyPorts {
   readonly serve: Serve;
 }
 
-export async function serveHTTP(sockets: ProxySockets, faults: () => Faults): Promise<HTTPProxy> {
+export async function serveHTTP(
+  sockets: ProxySockets,
+  faults: () => Faults,
+  hasEnded = (): boolean => faults().length === 0,
+): Promise<HTTPProxy> {
   const destinations = new WeakMap<Socket, string>();
   const connect = (client: Socket): Promise<Socket> => sockets.connect(client, destinations.get(client) ?? "");
   const orReset = (client: Socket, work: Promise<unknown>): void => void work.catch(() => client.destroyed || client.resetAndDestroy());
@@ -64,7 +68,7 @@ export async function serveHTTP(sockets: ProxySockets, faults: () => Faults): Pr
     const { body, ...head } = await applyFaults(messageOf(response), response, matching);
     const received = incoming.method === "HEAD" && !body?.length ? head : { ...head, ...(body && { body }) };
     // After the last fault has ended, clients must reconnect to get past the proxy.
-    if (faults().length === 0) outgoing.shouldKeepAlive = false;
+    if (hasEnded()) outgoing.shouldKeepAlive = false;
     outgoing.sendDate = false;
     if (received.code === response.statusCode) outgoing.statusMessage = response.statusMessage ?? "";
     const isLengthWrong = sent.method === "HEAD" && incoming.method !== "HEAD";
@@ -122,7 +126,7 @@ export async function serveHTTP(sockets: ProxySockets, faults: () => Faults): Pr
       if (start.startsWith("PRI "))
         return orReset(
           client,
-          connect(client).then((server) => serveHTTP2(client, server, faults)),
+          connect(client).then((server) => serveHTTP2(client, server, faults, hasEnded)),
         );
       http.emit("connection", client);
       client.resume();

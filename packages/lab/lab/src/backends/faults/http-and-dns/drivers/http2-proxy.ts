@@ -23,7 +23,7 @@ const { NGHTTP2_CANCEL, NGHTTP2_FLAG_END_STREAM } = constants;
 const limits = { maxSessionMemory: 1_024, maxHeaderListPairs: 10_000, maxSendHeaderBlockLength: 2 ** 20 };
 const ignore = (): void => {}; // The stream or session closes after its error.
 
-export function serveHTTP2(client: Socket, server: Socket, faults: () => Faults): void {
+export function serveHTTP2(client: Socket, server: Socket, faults: () => Faults, hasEnded: () => boolean): void {
   const upstream = connect("http://pod", { ...limits, createConnection: () => server, settings: { enablePush: false } }).on(
     "error",
     ignore,
@@ -33,7 +33,7 @@ export function serveHTTP2(client: Socket, server: Socket, faults: () => Faults)
     upstream.once("goaway", () => session.close()).once("close", () => session.close());
     session.on("stream", (stream, headers) => {
       // After the last fault has ended, clients must reconnect to get past the proxy.
-      if (faults().length === 0) session.close();
+      if (hasEnded()) session.close();
       stream.on("error", ignore);
       exchange(stream, headers, upstream, faults()).catch((error: unknown) => fail(stream, messageOf(headers), error));
     });
