@@ -1,7 +1,7 @@
 // The lab API on any backend: validates requests, refuses what the backend does not declare, keeps faults and records events.
 
 import { isJSONObject } from "@lenj/apimachinery";
-import { attempt, type Clock, messageOf } from "@lenj/base";
+import { attempt, type Clock, getOrInsert, messageOf } from "@lenj/base";
 import {
   describeFault,
   durationMsMax,
@@ -45,12 +45,16 @@ const endedFaultsShown = 10;
 export class LabService implements LabClient {
   readonly #keeper: FaultKeeper;
   readonly #events: EventFeed;
+  readonly #clock: Clock;
+  /** By session: the objects that are deleted with it. */
+  readonly #created = new Map<string, { readonly objects: ObjectReference[]; finalized?: Promise<void> }>();
 
   constructor(
     readonly backend: LabBackend,
     { clock, events }: { readonly clock: Clock; readonly events: EventFeed },
   ) {
     this.#events = events;
+    this.#clock = clock;
     // A virtual lab reads its own status regularly.
     this.#keeper = new FaultKeeper(clock, (change) => this.#record(change), backend.name !== "virtual");
   }
@@ -163,7 +167,21 @@ export class LabService implements LabClient {
       throw new LabError("INVALID_ARGUMENT", "The patch must be a JSON object");
     const [done, undone] = undoPatch === undefined ? ["created", "deleted"] : ["changed", "restored"];
     const change = this.#record({ subject: "experiment", text: `${done} ${name}` });
-    this.#keeper.own({ ...change, uid, clearedText: `${undone} ${name}`, clear: () => this.backend.deleteObject(object) }, session);
+    const created = undoPatch === undefined ? getOrInsert(this.#created, session, () => ({ objects: [] })) : undefined;
+    created?.objects.push(object);
+    const clear = async (): Promise<void> => {
+      if (created !== undefined && this.backend.finalizeObjects) await (created.finalized ??= this.#finalize(created.objects));
+      this.#created.delete(session);
+      await this.backend.deleteObject(object);
+    };
+    this.#keeper.own({ ...change, uid, clearedText: `${undone} ${name}`, clear }, session);
+  }
+
+  async #finalize(objects: readonly ObjectReference[]): Promise<void> {
+    const texts = await this.backend
+      .finalizeObjects?.(objects, this.#clock)
+      .catch((error: unknown) => [`cannot remove finalizers: ${messageOf(error)}`]);
+    for (const text of texts ?? []) this.#record({ subject: "experiment", text });
   }
 
   readonly resume: LabOperations["resume"] = (target) =>

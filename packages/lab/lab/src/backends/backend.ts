@@ -1,5 +1,6 @@
 // What runs a lab: namespaces, Compose or one process. A backend only injects and clears. LabService (api/lab-service.ts) adds
 // validation, IDs, durations, sessions and events, and refuses whatever the backend does not declare. testing/contract.ts tests every backend.
+import type { Clock } from "@lenj/base";
 import { messageOf } from "@lenj/base";
 import type { Fault, FaultType } from "@lenj/faults";
 import type { BackendName, LabStatus } from "../api/control.js";
@@ -17,6 +18,8 @@ export interface LabBackend {
   status(): Promise<BackendStatus>;
   /** Deletes or patches an API object if it still has that UID. Succeeds if the object is gone. */
   deleteObject(object: ObjectReference): Promise<void>;
+  /** Runs before these objects are deleted. Returns a sentence for each finalizer that had to be removed. */
+  finalizeObjects?(objects: readonly ObjectReference[], clock: Clock): Promise<string[]>;
 }
 
 /** The rest of the status is derived from the active faults. */

@@ -15,6 +15,7 @@ import { readJournal } from "../../drivers/read-journal.js";
 import { Throttles, throttleNameOf } from "../../faults/nodes-and-components/drivers/throttle.js";
 import { withSkew } from "../../faults/nodes-and-components/skewed-clock.js";
 import { canThrottle } from "../../faults/nodes-and-components/throttled-users.js";
+import { finalizeObjects } from "../../finalize-objects.js";
 import { describeHeal, linkHandlers } from "../../network-faults.js";
 import { type ApiServers, apiFaultHandlers, countRejections } from "../../supervision/drivers/api-faults.js";
 import { everybody, healed } from "../network-rules.js";
@@ -78,6 +79,7 @@ export class ComposeBackend implements LabBackend {
   };
 
   readonly deleteObject: LabBackend["deleteObject"] = (object) => deleteObject(this.client, object);
+  readonly finalizeObjects: NonNullable<LabBackend["finalizeObjects"]> = (objects, clock) => finalizeObjects(this.client, objects, clock);
 
   async hasContainers(): Promise<boolean> {
     return (await this.#engine.ids()).length > 0;

@@ -9,6 +9,7 @@ import { LabService } from "../../../api/lab-service.js";
 import { EventFeed } from "../../../events/event-feed.js";
 import type { BackendStatus, FaultHandler, FaultHandlers, LabBackend } from "../../backend.js";
 import { deleteObject } from "../../drivers/delete-object.js";
+import { finalizeObjects } from "../../finalize-objects.js";
 
 const apiServer = "apiserver-1";
 const statusTimeoutMs = 2_000;
@@ -70,6 +71,9 @@ class InProcessBackend implements LabBackend {
       hosts,
     };
   }
+
+  readonly finalizeObjects: NonNullable<LabBackend["finalizeObjects"]> = (objects, clock) =>
+    finalizeObjects(this.cluster.client, objects, clock);
 
   deleteObject(object: ObjectReference): Promise<void> {
     return deleteObject(this.cluster.client, object);

@@ -12,6 +12,7 @@ import type { BackendStatus, HitCounters, LabBackend } from "../../backend.js";
 import { deleteObject } from "../../drivers/delete-object.js";
 import { readJournal } from "../../drivers/read-journal.js";
 import { type Throttles, throttleNameOf } from "../../faults/nodes-and-components/drivers/throttle.js";
+import { finalizeObjects } from "../../finalize-objects.js";
 import { describeHeal } from "../../network-faults.js";
 import { apiFaultHandlers, countRejections } from "./api-faults.js";
 import { commonFaultHandlers, type NodeFreezer } from "./fault-handlers.js";
@@ -68,6 +69,7 @@ function backendOf({ name, freezer, faults, podFaults, supervisor, client, statu
       ...(labApi !== undefined && { labApi: `127.0.0.1:${labApi}` }),
     }),
     deleteObject: (object) => deleteObject(client, object),
+    finalizeObjects: (objects, clock) => finalizeObjects(client, objects, clock),
     operations: {
       resume: async (target) => {
         if (supervisor.hosts.some(({ name, kind }) => name === target && kind === "node")) await freezer.thaw(target);
