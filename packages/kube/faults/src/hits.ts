@@ -54,6 +54,7 @@ export function explainMiss(fault: Fault): string {
         "request",
         filters,
         `on port ${port} (on a server, give the container's port; on a client, the Service's)`,
+        fault.patchBody !== undefined && "with a JSON body to patch",
       );
     }
     case "partition":

@@ -168,6 +168,50 @@ describeLab("experiments", () => {
     }
   }, 300_000);
 
+  it("apply a CRD with its objects, and delete those while their controller still runs", async () => {
+    const versions = "[{ name: v1, served: true, storage: true, schema: { openAPIV3Schema: { type: object } } }]";
+    const item = (name: string) =>
+      `{ apiVersion: finalized.test/v1, kind: Item, metadata: { name: ${name}, finalizers: [finalized.test/${name}] } }`;
+    const objects = [
+      `{ apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: { name: items.finalized.test }, spec: { group: finalized.test, scope: Namespaced, names: { plural: items, kind: Item }, versions: ${versions} } }`,
+      "{ apiVersion: v1, kind: ConfigMap, metadata: { name: controller } }",
+      item("served"),
+      item("forgotten"),
+    ];
+    writeFileSync(`${folder}/items.yaml`, objects.join("\n---\n"));
+    const probes = '[{ name: item, object: item/served, cel: "has(object.metadata.uid)" }]';
+    const running = run("finalizers", `name: x\nduration: 1s\nnamespace: finalized\nmanifests: [items.yaml]\nprobes: ${probes}`);
+    const inNamespace = (...args: string[]) => lab.must(["-n", "finalized", ...args]);
+    const deletedAt = (...args: string[]) => inNamespace("get", ...args, "--output=jsonpath={.metadata.deletionTimestamp}");
+    await eventually("its deletion", async () => (await deletedAt("items.finalized.test/served").catch(() => "")) !== "");
+    expect([await deletedAt("configmap/controller"), await deletedAt("namespace/finalized")]).toEqual(["", ""]);
+    await inNamespace("patch", "items.finalized.test/served", "--type=merge", '--patch={"metadata":{"finalizers":null}}');
+    expect((await running).stdout).toContain("PASSED: x");
+    expect((await events()).match(/removed the finalizer \S+/g)).toEqual(["removed the finalizer finalized.test/forgotten"]);
+    await eventually("nothing to remain", async () => !(await lab.must(["get", "namespaces,crds"])).includes("finalized"));
+  }, 300_000);
+
+  it("see no failure outside the span of an HTTP fault", async () => {
+    const namespace = await lab.namespace("span");
+    try {
+      await lab.must(["-n", namespace, "run", "web", "--image=lenj.local/web:1"]);
+      await lab.must(["-n", namespace, "expose", "pod", "web", "--port=80", "--target-port=8080"]);
+      const load = "load: { requests: [{ service: web, perSecond: 50, timeout: 10s }] }\nexpect: { failedRequests: 0 }";
+      const faults = "[{ at: 1s, http-fault: pod/web, port: 8080, abort: true, for: 300ms }]";
+      await lab.lenj(
+        ...argsOf("span", `name: x\nduration: 3s\nnamespace: ${namespace}\n${load}\nfaults: ${faults}`),
+        "--report",
+        `${folder}/span.json`,
+      );
+      const [{ fromMs, untilMs, hits }] = JSON.parse(readFileSync(`${folder}/span.json`, "utf8")).faults;
+      expect(hits).toBeGreaterThan(0);
+      // A few requests may be on their way when it begins.
+      expect(hits).toBeLessThanOrEqual((untilMs - fromMs) / 20 + 6);
+    } finally {
+      await lab.must(["delete", "namespace", namespace, "--wait=false"]);
+    }
+  }, 300_000);
+
   it("are inconclusive when a fault cannot be injected", async () => {
     // Whichever of the two comes second contradicts the other until the run is over.
     const faults = `[${[403, 409].map((code) => `{ at: 0, api-error: serviceaccount/default, code: ${code}, allow: no-hits }`).join()}]`;

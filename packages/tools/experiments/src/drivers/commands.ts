@@ -126,6 +126,6 @@ async function outputOf({ child, ended }: Started): Promise<string> {
     if (output.length < outputLengthMax) output += text;
   });
   const failure = await ended;
-  if (failure !== undefined) throw new Error(failure);
+  if (failure !== undefined) throw Object.assign(new Error(failure), { output });
   return output;
 }

@@ -9,6 +9,8 @@ import { retry, withDeadline } from "./waiting.js";
 
 const applyMsMax = 600_000;
 
+const lacksKind = ({ message }: Error): boolean => /no matches for kind|ensure CRDs are installed first/.test(message);
+
 /** Has the lab delete the object when the session ends. */
 export function deleteWithSession(
   session: LabSession,
@@ -48,7 +50,8 @@ export interface Applied {
 }
 
 /** The objects that it creates are deleted with `session`, even if others are refused. */
-export async function applyManifests(files: readonly string[], { namespace, ports, session }: ApplyOptions): Promise<Applied> {
+export async function applyManifests(files: readonly string[], options: ApplyOptions): Promise<Applied> {
+  const { namespace, ports, session, signal } = options;
   if (files.length === 0) return { uids: new Set() };
   if (namespace === "default" && ports.applyDirectly !== undefined) return { uids: await ports.applyDirectly(files) };
   const flags = files.map((file) => `--filename=${ports.filenameOf(file)}`);
@@ -57,7 +60,10 @@ export async function applyManifests(files: readonly string[], { namespace, port
   const kubectl = (...args: string[]): Promise<string> =>
     withDeadline(ports.clock, applyMsMax, (signal) => ports.kubectl([...args, ...flags], signal));
   const existing = async (): Promise<Map<string, KubeObject>> => {
-    const output = JSON.parse((await kubectl("get", "--ignore-not-found", "--output=json")).trim() || '{"kind":"List"}') as KubeObject;
+    const text = await kubectl("get", "--ignore-not-found", "--output=json").catch((error: Error & { output?: string }) =>
+      lacksKind(error) ? (error.output ?? "") : Promise.reject(error),
+    );
+    const output = JSON.parse(text.trim() || '{"kind":"List"}') as KubeObject;
     const objects = output.kind === "List" ? ((output as { items?: KubeObject[] }).items ?? []) : [output];
     return new Map(objects.map((object) => [object.metadata?.uid ?? "", object]));
   };
@@ -70,6 +76,14 @@ export async function applyManifests(files: readonly string[], { namespace, port
     const resource = served.find((one) => one.group === group && one.kind === object.kind);
     if (!before.has(uid) && resource !== undefined) await deleteWithSession(session, resource, object);
   }
-  if (applied.status === "rejected") throw applied.reason;
+  if (applied.status === "rejected") {
+    // kubectl does not know the kinds of the CRDs that it has just created.
+    const defined = [...after].flatMap(([uid, { kind, metadata }]) =>
+      kind === "CustomResourceDefinition" && !before.has(uid) ? `crd/${metadata?.name}` : [],
+    );
+    if (defined.length === 0 || !lacksKind(applied.reason)) throw applied.reason;
+    await ports.kubectl(["wait", "--for=condition=Established", ...defined], signal);
+    return { uids: (await applyManifests(files, options)).uids };
+  }
   return { uids: new Set(after.keys()), isUnchanged: /^(.* unchanged\n)+$/.test(applied.value) };
 }

@@ -40,7 +40,7 @@ export function createSubmissionPorts(access: SubmissionAccess, cwd: string): Ru
       errors = (errors + text).slice(-quotedLengthMax);
     };
     const code = await command({ args, env: {}, cwd, files, stdin: inputOf(""), stdout, stderr, clock, signal, commands: {} });
-    if (code !== 0) throw new Error(`exit code ${code}: ${errors.trim()}`);
+    if (code !== 0) throw Object.assign(new Error(`exit code ${code}: ${errors.trim()}`), { output });
     return output;
   };
   const readGroups = async (path: string): Promise<GroupDiscoveryList> => {
