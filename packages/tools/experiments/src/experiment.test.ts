@@ -268,3 +268,16 @@ describe("faults", () => {
     expect(() => resolveTarget("node/random", status, chance)).toThrow(NoTargetError);
   });
 });
+
+test.each([
+  "partition: { pods: a=b }",
+  "delay: { pods: a=b }, latency: 1s",
+  "loss: { pods: a=b }, percent: 5%",
+  "bandwidth: { pods: a=b }, rate: 1mbit",
+])("the peers of { %s } can be a selection", (fault) => {
+  const { faults } = parseExperiment({
+    name: "x.yaml",
+    text: `name: x\nduration: 5s\nfaults: [{ at: 0, ${fault}, from: { pods: app=db } }]`,
+  });
+  expect(faults[0]?.peers).toMatchObject({ selector: "app=db" });
+});

@@ -80,7 +80,7 @@ function fieldOf(parameter: Parameter): Field<ParameterValue | undefined> {
   const limit = scope === undefined ? "" : ` Only for ${targetForms[scope].split(",")[0]}.`;
   const field = { ...(typeOfUnit[unit] ?? asText)(parameter).optional(sentence(help) + limit), isRequired };
   // readFault reads the selection.
-  return unit === "host"
+  return parameter.name === "from"
     ? { ...field, shape: selection, read: (reader, name) => (reader.isMapping(name) ? undefined : field.read(reader, name)) }
     : field;
 }

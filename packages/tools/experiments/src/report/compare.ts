@@ -2,13 +2,16 @@
 import { type Measurement, seconds } from "../judge/findings.js";
 import type { Outcome } from "./report.js";
 
+/** Of a pod that has another name in each run. */
+const generatedSuffix = /-[bcdfghjklmnpqrstvwxz24-9]{5}(?=,|$)/g;
+
 /** Rows of a label and a cell for each run: the verdict, every measurement, and the faults and steps that differ. */
 export function compareRuns(outcomes: readonly Outcome[]): string[][] {
   const measurements = outcomes.map(({ verdict }) =>
     verdict.measurements.map((one) => [`${one.subject}: ${one.name}`, cellOf(one)] as const),
   );
   const events = outcomes.map(({ record: { faults = [], steps = [] } }) => [
-    ...faults.map(({ atMs, name }) => [`fault at ${seconds(atMs)}`, name] as const),
+    ...faults.map(({ atMs, name }) => [`fault at ${seconds(atMs)}`, name.replace(generatedSuffix, "-*")] as const),
     ...steps.map(({ name, fromMs, untilMs }) => [`step ${name}`, `took ${seconds(untilMs - fromMs)}`] as const),
   ]);
   return [

@@ -14,7 +14,7 @@ import type { Checks } from "./checks.js";
 import { deleteWithSession } from "./manifests.js";
 import type { RunningClient } from "./ports.js";
 import { stalledKinds, startMsMax } from "./recovery.js";
-import { openRequestsMax, prepareRequests } from "./request-load.js";
+import { nameOfLoad, openRequestsMax, prepareRequests } from "./request-load.js";
 import { methodOf } from "./requests.js";
 import { Sampler } from "./sampler.js";
 import { retry } from "./waiting.js";
@@ -84,7 +84,8 @@ export class Load {
       ).catch((cause: Error) => {
         throw new Error(`Probe ${name} fails before any fault: ${cause.message}`, { cause });
       });
-    for (const load of experiment.requests) this.#requests.push(await prepareRequests(load, checks.ports, signal, this.options.onWait));
+    for (const load of experiment.requests)
+      this.#requests.push(await prepareRequests(load, nameOfLoad(load, experiment.requests), checks.ports, signal, this.options.onWait));
     if (experiment.writes !== undefined) await this.#prepareWriters(experiment.writes);
     for (const load of experiment.clients) this.#clients.push(await checks.ports.startClient(load, signal));
   }

@@ -10,9 +10,18 @@ import { retry, withTimeout } from "./waiting.js";
 
 export const openRequestsMax = 500;
 
+/** A load's name identifies its series, so loads on one Service also have their port and path, and then their position. */
+export function nameOfLoad(load: RequestLoad, all: readonly RequestLoad[]): string {
+  const short = ({ namespace, service }: RequestLoad): string => `${namespace}/${service}`;
+  const long = (one: RequestLoad): string => `${short(one)}:${one.port}${one.path}`;
+  const unique = [short, long].find((nameOf) => all.every((other) => other === load || nameOf(other) !== nameOf(load)));
+  return unique?.(load) ?? `${long(load)} (${all.indexOf(load) + 1})`;
+}
+
 /** Waits until the Service responds. A status of 500 or above that is not expected means that it is still starting. Throws Error. */
 export async function prepareRequests(
   load: RequestLoad,
+  seriesName: string,
   { client, clock, network }: RunPorts,
   signal: AbortSignal,
   onWait: (reason: string) => void,
@@ -41,5 +50,11 @@ export async function prepareRequests(
   ).catch((cause: Error) => {
     throw new Error(`Service ${name} does not respond before any fault: ${cause.message}`, { cause });
   });
-  return new Sampler({ name, everyMs: 1_000 / load.perSecond, openMax: openRequestsMax, isBalanced: true, attempt: () => request(0) });
+  return new Sampler({
+    name: seriesName,
+    everyMs: 1_000 / load.perSecond,
+    openMax: openRequestsMax,
+    isBalanced: true,
+    attempt: () => request(0),
+  });
 }

@@ -46,11 +46,12 @@ export async function labEntries(
       .filter(({ isFault, text }) => isFault || text.startsWith("lost its "))
       .map(({ subject, text }) => `${subject} ${text.replace(/; in effect from .*/, "")}`),
   );
-  const isElsewhere = (text: string): boolean =>
-    namespace !== undefined && (/ \(namespace (\S+)\)$/.exec(text)?.[1] ?? namespace) !== namespace;
+  const isElsewhere = (subject: string, text: string): boolean =>
+    namespace !== undefined &&
+    ((/ \(namespace (\S+)\)$/.exec(text) ?? /^(?:pod|serviceaccount)\/([^/]+)\//.exec(subject))?.[1] ?? namespace) !== namespace;
   try {
     for await (const { timeMs, subject, text } of lab.events({ sinceMs }))
-      if (/^(started|ended)/.test(text) || (isClusterObject(subject) && !isElsewhere(text)))
+      if ((/^(started|ended)/.test(text) || isClusterObject(subject)) && !isElsewhere(subject, text))
         entries.push(inNamespace({ atMs: timeMs - sinceMs, subject, text, isFault: false }, namespace));
   } catch {
     // The lab has stopped, which the verdict reports.
