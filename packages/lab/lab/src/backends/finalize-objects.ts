@@ -1,5 +1,6 @@
 // Lets controllers finalize a session's objects before the session's controllers, permissions and namespaces are deleted.
 import { type Clock, delay } from "@lenj/base";
+import { allowListeners } from "@lenj/base/listeners";
 import { type ApiClient, type GroupVersionResource, isNotFound, type KubeObject, resources } from "@lenj/client";
 import type { ObjectReference } from "../api/lab-client.js";
 
@@ -69,6 +70,7 @@ async function refresh(client: ApiClient, { resource, object }: Found, signal: A
 export async function finalizeObjects(client: ApiClient, owned: readonly ObjectReference[], clock: Clock): Promise<string[]> {
   const controller = new AbortController();
   const { signal } = controller;
+  allowListeners(signal);
   const deadlineMs = clock.monotonicMs() + waitMsMax;
   const timer = clock.after(2 * waitMsMax, () => controller.abort());
   try {

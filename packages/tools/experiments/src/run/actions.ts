@@ -24,7 +24,7 @@ export class Actions {
 
   /** Resolves with a reason if the action changed nothing. */
   async perform(action: Action, signal: AbortSignal): Promise<string | undefined> {
-    const isBackground = action.type === "run" && action.argv.some((word) => /(?<![&>])&(?![&>])/.test(word));
+    const isBackground = action.type === "run" && action.argv.some((word) => /(?<![&>])&(?![&>])(?!.*\bwait\b)/s.test(word));
     const hint = isBackground ? ". A process in the background must redirect its output, as with `>/dev/null 2>&1 &`." : "";
     return await withTimeout(this.ports.clock, action.timeoutMs, signal, (own) => this.#perform(action, own)).catch((cause: Error) => {
       throw cause instanceof TimeoutError ? new Error(`it did not finish within ${action.timeoutMs / 1_000} s${hint}`, { cause }) : cause;
