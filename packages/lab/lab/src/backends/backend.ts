@@ -1,7 +1,6 @@
 // What runs a lab: namespaces, Compose or one process. A backend only injects and clears. LabService (api/lab-service.ts) adds
 // validation, IDs, durations, sessions and events, and refuses whatever the backend does not declare. testing/contract.ts tests every backend.
-import type { Clock } from "@lenj/base";
-import { messageOf } from "@lenj/base";
+import { type Clock, messageOf } from "@lenj/base";
 import type { Fault, FaultType } from "@lenj/faults";
 import type { BackendName, LabStatus } from "../api/control.js";
 import type { LabOperations, ObjectReference } from "../api/lab-client.js";

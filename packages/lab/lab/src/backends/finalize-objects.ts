@@ -89,8 +89,10 @@ export async function finalizeObjects(client: ApiClient, owned: readonly ObjectR
       await delay(clock, pollMs, signal);
       waiting = (await Promise.all(waiting.map((one) => refresh(client, one, signal)))).flatMap((one) => one ?? []);
     }
+    // No controller was asked to finalize an object whose deletion failed.
+    const stuck = waiting.filter(({ object }) => object.metadata?.deletionTimestamp);
     return await Promise.all(
-      waiting.map(async ({ resource, object }) => {
+      stuck.map(async ({ resource, object }) => {
         const { uid, name, finalizers = [] } = object.metadata ?? {};
         const body = { metadata: { uid, finalizers: finalizers.filter(isBuiltIn) } };
         await client.patch(resource, keyOf(object), { type: "merge", body }, { signal });
