@@ -82,7 +82,7 @@ describeLab("experiments", () => {
         "not-found",
         `name: Not found\nduration: 1s\nmanifests: ["web,app.yaml"]\nload: { requests: [{ ${requests} }, { ${requests}, status: 404 }] }\nexpect: { failedRequests: 0 }`,
       );
-      expect(stdout).toMatch(/requests to judged\/web: (\d+), \1 failed.*\nrequests to judged\/web: \d+, 0 failed/);
+      expect(stdout).toMatch(/requests to judged\/web:80\/file\/none \(1\): (\d+), \1 failed.*\nrequests to \S+ \(2\): \d+, 0 failed/);
       expect(stdout).toContain('failed, first with "status 404"');
       expect(code).toBe(1);
       expect(await lab.must(["-n", namespace, "get", "deployments,services", "-o", "name"])).toBe("service/web\n");
