@@ -1,6 +1,7 @@
 // Repeats a request or check at a fixed rate, whether or not earlier ones have ended, so that a stall counts for as long as it lasts.
 
 import { type Clock, delay, type Timer } from "@lenj/base";
+import { isFailure } from "../judge/outages.js";
 import type { RequestRecord, Series } from "../record.js";
 import { repeat, TimeoutError } from "./waiting.js";
 
@@ -14,8 +15,10 @@ export interface SamplerOptions {
   readonly isBalanced?: boolean;
 }
 
-/** These miss one dead endpoint of three in 5 of a million runs. */
-const [burstCount, burstEveryMs] = [30, 60];
+/** So many successes in a row miss one dead endpoint of three in 5 of a million runs. */
+const successesMin = 30;
+/** The pause before an extra attempt: at first, and after one has failed, which a rate limit may have caused. */
+const [shortGapMs, longGapMs] = [60, 1_000];
 
 interface Entry {
   /** Absent while it is in flight. */
@@ -29,6 +32,9 @@ export class Sampler {
   #timer: Timer | undefined;
   #nowMs = (): number => 0;
   #hasCaughtUp = false;
+  #gapMs = shortGapMs;
+  /** When the latest scheduled attempt began. */
+  #tickMs = 0;
   /** When the latest successful attempt ended. */
   succeededMs: number | undefined;
 
@@ -47,8 +53,12 @@ export class Sampler {
 
   start(clock: Clock, nowMs: () => number): void {
     this.#nowMs = nowMs;
-    this.#timer = repeat(clock, this.options.everyMs, () => void this.#send(true));
-    void this.#send(true);
+    const tick = (): void => {
+      this.#tickMs = nowMs();
+      void this.#send(true);
+    };
+    this.#timer = repeat(clock, this.options.everyMs, tick);
+    tick();
   }
 
   /** An attempt outside the schedule. Of those that fail only the first is recorded, so that they do not outweigh the scheduled ones. */
@@ -58,25 +68,26 @@ export class Sampler {
     await this.#send(isFirst);
   }
 
-  /** After a failure, a few successes may be chance. This makes many attempts, and records none. Resolves with why one failed. */
+  /**
+   * After a failure, a few successes may be chance. This waits for many in a row, and resolves with why one failed instead.
+   * Extra attempts shorten the wait. They are not recorded, and overlap no other, so that they cannot overload the service.
+   */
   async findFailure(clock: Clock, signal: AbortSignal): Promise<string | undefined> {
     const { attempt, everyMs, isBalanced } = this.options;
-    if (!isBalanced || everyMs <= burstEveryMs || !this.#entries.some(({ call }) => call?.error !== undefined)) return undefined;
-    const errors = await Promise.all(
-      Array.from({ length: burstCount }, (_, index) =>
-        delay(clock, index * burstEveryMs, signal)
-          .then(attempt)
-          .then(
-            () => [],
-            // The user's own rate may be below a limit.
-            ({ message }: Error) => (message === "status 429" ? [] : [message]),
-          ),
-      ),
-    );
-    const [first, ...more] = errors.flat();
-    return first === undefined
-      ? undefined
-      : `${1 + more.length} of ${burstCount} further attempts failed, first with ${JSON.stringify(first)}`;
+    if (!isBalanced || everyMs <= shortGapMs || !this.#entries.some(({ call }) => call?.error !== undefined)) return undefined;
+    const from = this.#entries.length;
+    for (let extras = 0; ; ) {
+      const scheduled = this.calls.slice(from);
+      const failed = scheduled.find(isFailure);
+      if (failed !== undefined) return `failed again, with ${JSON.stringify(failed.error)}`;
+      if (scheduled.length + extras >= successesMin) return undefined;
+      await delay(clock, this.#gapMs, signal);
+      if (!this.#hasRoom()) continue;
+      const error = await attempt().catch(({ message }: Error) => message);
+      if (error === undefined) extras++;
+      else if (this.#gapMs === shortGapMs) [this.#gapMs, extras] = [longGapMs, 0];
+      else if (error !== "status 429") return `failed again, with ${JSON.stringify(error)}`;
+    }
   }
 
   /** Resolves when the last attempt has ended. */
@@ -84,6 +95,14 @@ export class Sampler {
     this.#timer?.cancel();
     await Promise.all(this.#open);
     return this.observe();
+  }
+
+  /** Whether an extra attempt would keep its distance from the scheduled ones. */
+  #hasRoom(): boolean {
+    const sinceMs = this.#nowMs() - this.#tickMs;
+    const last = this.#entries.at(-1)?.call;
+    if (this.#open.size > 0 || last === undefined || isFailure(last)) return false;
+    return sinceMs >= this.#gapMs && sinceMs + Math.max(this.#gapMs, 2 * last.tookMs) <= this.options.everyMs;
   }
 
   async #send(recordsFailure: boolean): Promise<void> {
