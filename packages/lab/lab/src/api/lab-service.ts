@@ -170,7 +170,11 @@ export class LabService implements LabClient {
     const created = undoPatch === undefined ? getOrInsert(this.#created, session, () => ({ objects: [] })) : undefined;
     created?.objects.push(object);
     const clear = async (): Promise<void> => {
-      if (created !== undefined && this.backend.finalizeObjects) await (created.finalized ??= this.#finalize(created.objects));
+      if (created !== undefined && this.backend.finalizeObjects)
+        await (created.finalized ??= this.#finalize(created.objects).catch((error: unknown) => {
+          delete created.finalized;
+          throw error;
+        }));
       this.#created.delete(session);
       await this.backend.deleteObject(object);
     };
@@ -178,10 +182,7 @@ export class LabService implements LabClient {
   }
 
   async #finalize(objects: readonly ObjectReference[]): Promise<void> {
-    const texts = await this.backend
-      .finalizeObjects?.(objects, this.#clock)
-      .catch((error: unknown) => [`cannot remove finalizers: ${messageOf(error)}`]);
-    for (const text of texts ?? []) this.#record({ subject: "experiment", text });
+    for (const text of (await this.backend.finalizeObjects?.(objects, this.#clock)) ?? []) this.#record({ subject: "experiment", text });
   }
 
   readonly resume: LabOperations["resume"] = (target) =>

@@ -1,5 +1,5 @@
 // Lets controllers finalize a session's objects before the session's controllers, permissions and namespaces are deleted.
-import { type Clock, delay } from "@lenj/base";
+import { type Clock, delay, messageOf } from "@lenj/base";
 import { allowListeners } from "@lenj/base/listeners";
 import { type ApiClient, type GroupVersionResource, isNotFound, type KubeObject, resources } from "@lenj/client";
 import type { ObjectReference } from "../api/lab-client.js";
@@ -40,7 +40,9 @@ async function findDependents(client: ApiClient, owned: readonly ObjectReference
       ({ items }) => items,
       () => [],
     );
-  const namespaces = (await list(resources.namespaces)).flatMap(({ metadata }) => (uids.has(metadata?.uid ?? "") ? [metadata?.name] : []));
+  const namespaces = (await client.list(resources.namespaces, { signal })).items.flatMap(({ metadata }) =>
+    uids.has(metadata?.uid ?? "") ? [metadata?.name] : [],
+  );
   const isDoomed = ({ metadata }: KubeObject): boolean => uids.has(metadata?.uid ?? "") || namespaces.includes(metadata?.namespace);
   const search = async (resource: GroupVersionResource, isWanted: (object: KubeObject) => boolean): Promise<Found[]> =>
     (await list(resource)).filter(isWanted).map((object) => ({ resource, object }));
@@ -66,7 +68,7 @@ async function refresh(client: ApiClient, { resource, object }: Found, signal: A
     : undefined;
 }
 
-/** Removes the finalizers that remain after 30 seconds, and returns a sentence for each such object. */
+/** Removes the finalizers that remain after 30 seconds, and returns a sentence for each such object. Rejects if the API is down. */
 export async function finalizeObjects(client: ApiClient, owned: readonly ObjectReference[], clock: Clock): Promise<string[]> {
   const controller = new AbortController();
   const { signal } = controller;
@@ -95,8 +97,11 @@ export async function finalizeObjects(client: ApiClient, owned: readonly ObjectR
       stuck.map(async ({ resource, object }) => {
         const { uid, name, finalizers = [] } = object.metadata ?? {};
         const body = { metadata: { uid, finalizers: finalizers.filter(isBuiltIn) } };
-        await client.patch(resource, keyOf(object), { type: "merge", body }, { signal });
-        return `removed the finalizer ${awaitedBy(object).join(", ")} of ${resource.resource}/${name}, which no controller did within ${waitMsMax / 1_000} s`;
+        const what = `the finalizer ${awaitedBy(object).join(", ")} of ${resource.resource}/${name}`;
+        return await client.patch(resource, keyOf(object), { type: "merge", body }, { signal }).then(
+          () => `removed ${what}, which no controller did within ${waitMsMax / 1_000} s`,
+          (error: unknown) => `cannot remove ${what}: ${messageOf(error)}`,
+        );
       }),
     );
   } finally {
