@@ -77,7 +77,7 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
       const next = `started again${signal === "SIGKILL" ? "" : " if it exits"}`;
       return `killed with ${signal}${containerNote(rest)}; ${hold ? `it stays down until \`lenj start ${target}\`` : `it is ${next}`}`;
     },
-    describeCleared: () => "started by the user",
+    describeCleared: () => "started by the lab",
   },
   pause: {
     summary: "pause a process (SIGSTOP), or all processes of a node or pod",
