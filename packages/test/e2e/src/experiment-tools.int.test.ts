@@ -46,6 +46,18 @@ expect: { abort: true }`;
     });
   }, 180_000);
 
+  it("says why a rollout did not finish", async () => {
+    const spec = "{ nodeSelector: { zone: none }, containers: [{ name: web, image: web }] }";
+    const template = `{ metadata: { labels: { app: web } }, spec: ${spec} }`;
+    writeFileSync(
+      `${cwd}/nowhere.yaml`,
+      `{ apiVersion: apps/v1, kind: Deployment, metadata: { name: web }, spec: { selector: { matchLabels: { app: web } }, template: ${template} } }`,
+    );
+    const steps = "[{ at: 0, apply: nowhere.yaml }, { when: { object: deployment/web, cel: 'true' }, rollout: deploy/web, timeout: 5s }]";
+    const { stdout } = await runText("stuck", `duration: 8s\nsteps: ${steps}\nexpect: { healedWithin: 1s }`);
+    expect(stdout).toContain("it did not finish within 5 s: deployment default/web has 0 of 1 pods Ready (Unschedulable)");
+  }, 180_000);
+
   it("passes and fails each kind of probe against Prometheus", async () => {
     const free = createServer().listen(0, "127.0.0.1");
     await once(free, "listening");

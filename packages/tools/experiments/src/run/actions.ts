@@ -5,6 +5,7 @@ import type { corev1 } from "@lenj/proto/k8s";
 import type { Action } from "../experiment.js";
 import { applyManifests } from "./manifests.js";
 import type { RunPorts } from "./ports.js";
+import { describeRollout } from "./recovery.js";
 import { TimeoutError, withDeadline, withTimeout } from "./waiting.js";
 
 const uncordonMsMax = 30_000;
@@ -26,9 +27,13 @@ export class Actions {
   async perform(action: Action, signal: AbortSignal): Promise<string | undefined> {
     const isBackground = action.type === "run" && action.argv.some((word) => /(?<![&>])&(?![&>])(?!.*\bwait\b)/s.test(word));
     const hint = isBackground ? ". A process in the background must redirect its output, as with `>/dev/null 2>&1 &`." : "";
-    return await withTimeout(this.ports.clock, action.timeoutMs, signal, (own) => this.#perform(action, own)).catch((cause: Error) => {
-      throw cause instanceof TimeoutError ? new Error(`it did not finish within ${action.timeoutMs / 1_000} s${hint}`, { cause }) : cause;
-    });
+    try {
+      return await withTimeout(this.ports.clock, action.timeoutMs, signal, (own) => this.#perform(action, own));
+    } catch (cause) {
+      if (!(cause instanceof TimeoutError)) throw cause;
+      const reason = action.type === "rollout" ? await describeRollout(this.ports, action.namespace, action.workload) : "";
+      throw new Error(`it did not finish within ${action.timeoutMs / 1_000} s${reason}${hint}`, { cause });
+    }
   }
 
   /** Uncordons the nodes that a step cordoned. */

@@ -43,6 +43,13 @@ function describeStarting({ name, ready, desired, pods = [] }: Workload): string
   return `${name} has ${ready} of ${desired} pods Ready${reasons.length === 0 ? "" : ` (${[...new Set(reasons)].join(", ")})`}`;
 }
 
+/** The state of a workload ("deploy/web") after a colon, or nothing if it cannot be read. */
+export async function describeRollout(ports: RunPorts, namespace: string, reference: string): Promise<string> {
+  const workloads = await listWorkloads(ports, namespace).then(observeWorkloads, () => []);
+  const named = workloads.filter(({ name, hasSpec }) => hasSpec && name.endsWith(` ${namespace}/${reference.split("/").at(-1)}`));
+  return named.map((workload) => `: ${describeStarting(workload)}`).join("");
+}
+
 /** Waits until the selected workloads are healthy or have had their time. Returns the names of those that are not. */
 export async function awaitWorkloads(
   ports: RunPorts,
