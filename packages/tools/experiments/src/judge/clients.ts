@@ -16,6 +16,8 @@ export interface ClientFigures extends RequestFigures {
   readonly model: Model;
   /** For each kind of operation, named as in the history. */
   readonly kinds: readonly KindFigures[];
+  /** Operations before the load began. They count only in the figures below. */
+  readonly beforeLoad: number;
   readonly acknowledged: number;
   readonly unknown: number;
   readonly reads: number;
@@ -49,9 +51,13 @@ export function judgeClient(
   found.inconclusive.push(...abridge(inconclusive).map((text) => `client ${name}: ${text}`));
   found.inconclusive.push(...silenceOf(name, callsOf(client, operations), bounds, disturbances));
   if (isPartial) found.notChecked.push(`whether adds above 1 are atomic (client ${name})`);
+  const figures = judgeSeries(seriesOf(client, operations), "client", bounds, found, disturbances);
+  const kinds = kindsOf(client, operations).flatMap((kind) => judgeKind(name, kind, bounds, found, disturbances));
   return {
-    ...judgeSeries(seriesOf(client, operations), "client", bounds, found, disturbances),
-    kinds: kindsOf(client, operations).flatMap((kind) => judgeKind(name, kind, bounds, found, disturbances)),
+    ...figures,
+    longestOutageMs: Math.max(...[figures, ...kinds].map(({ longestOutageMs }) => longestOutageMs)),
+    kinds,
+    beforeLoad: operations.length - figures.requests,
     model,
     acknowledged: writes.filter(({ outcome }) => outcome === "ok").length,
     unknown: writes.filter(({ outcome }) => outcome === "unknown").length,

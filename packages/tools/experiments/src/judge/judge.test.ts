@@ -1,6 +1,7 @@
 import { readPageAssets } from "../drivers/report-files.js";
 import { parseExperiment } from "../file/parse-experiment.js";
 import type { CounterCall, ExperimentRecord, History, WatchedChange, WatchRecord, WriteOutcome } from "../record.js";
+import { compareRuns } from "../report/compare.js";
 import type { Outcome } from "../report/report.js";
 import { reportForms } from "../report/report-forms.js";
 import { checkHistory } from "./check-history.js";
@@ -149,6 +150,27 @@ describe("the verdict", () => {
     const faults = [span("ended", 1_010, 3_000), span("active", 2_010, 20_000)];
     const { violations } = judge(record({ timeline, faults }), { ...bounds, failedRequestsMax: 0 });
     expect(violations.map(({ causes }) => causes.map(({ subject }) => subject))).toEqual([["active", "one", "other"]]);
+  });
+
+  test("shows a client's hang although no operation failed, and counts the operations before the load apart", () => {
+    const add = ['{"type":"invoke","f":"add","value":1}', '{"type":"ok"}'];
+    const lines = [...add, ...add, '{"type":"invoke","f":"read"}', '{"type":"ok","value":2}'];
+    const hung = record({ clients: [{ name: "db", model: "counter", lines, timesMs: [-20, -10, 2_000, 7_000, 7_010, 7_020] }] });
+    const text = reports({ record: hung, verdict: judge(hung, bounds) })[".txt"];
+    expect(text).toMatch(
+      /client db: 2, 0 failed, longest outage 5.0 s.*\n {2}add: 1, 0 failed, longest outage 5.0 s\n {2}read: 1, 0 failed\n/,
+    );
+    expect(text).toContain("2 acknowledged writes, 0 with unknown outcome, 1 read (with 1 operation before the load began)");
+  });
+
+  test("is compared with another by its faults, whatever names their pods were given", () => {
+    const outcomeOf = (name: string): Outcome => {
+      const one = record({ faults: [{ name, fromMs: 1_000, untilMs: 2_000, path: ["a"], key: "kill", atMs: 1_000, seed: 1 }] });
+      return { experiment, record: one, verdict: judge(one, bounds) };
+    };
+    const differences = (...names: string[]) => compareRuns(names.map(outcomeOf)).filter(([label]) => label?.startsWith("fault at"));
+    expect(differences("kill pod/web-8g46l", "kill pod/web-x4dks")).toEqual([]);
+    expect(differences("kill pod/db-0", "kill pod/db-1")).toEqual([["fault at 1.0 s", "kill pod/db-0", "kill pod/db-1"]]);
   });
 
   test("is PASSED without bounds, and says what it did not check", () => {

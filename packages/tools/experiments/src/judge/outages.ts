@@ -53,7 +53,8 @@ export function longestStall(calls: readonly RequestRecord[]): RequestRecord {
   return longest;
 }
 
-const hangMsMin = 1_000;
+/** A longer wait for a response is an outage, even if it ends in success. */
+export const hangMsMin = 1_000;
 
 /** Of calls at a fixed rate: the longest time after `disturbedMs` in which none was answered, although they succeeded in the end. */
 export function longestHang(calls: readonly RequestRecord[], disturbedMs: number): RequestRecord {

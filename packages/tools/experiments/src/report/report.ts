@@ -1,9 +1,11 @@
 // An experiment's outcome for people (text) and for programs (JSON, JUnit). Pure.
+
 import { plural } from "@lenj/base";
 import type { Experiment } from "../experiment.js";
 import type { ClientFigures, KindFigures } from "../judge/clients.js";
 import { abridge, type OperationRow, seconds } from "../judge/findings.js";
 import type { Verdict, Violation } from "../judge/judge.js";
+import { hangMsMin } from "../judge/outages.js";
 import type { RequestFigures } from "../judge/series.js";
 import type { ExperimentRecord, Span, TimelineEntry } from "../record.js";
 
@@ -50,15 +52,15 @@ const formatFault = ({ name, fromMs, untilMs, detail }: Span): string[] =>
   detail === undefined ? [] : [`${seconds(fromMs)} to ${seconds(untilMs)}: ${name}: ${detail}`];
 
 const formatFailures = ({ requests, failed, longestOutageMs }: KindFigures): string =>
-  `${requests}, ${failed} failed${failed === 0 ? "" : `, longest outage ${seconds(longestOutageMs)}`}`;
+  `${requests}, ${failed} failed${failed === 0 && longestOutageMs <= hangMsMin ? "" : `, longest outage ${seconds(longestOutageMs)}`}`;
 
 function formatSeries(figures: RequestFigures): string {
   const { requests, failed, medianMs, p99Ms } = figures;
   return formatFailures(figures) + (failed === requests ? "" : `; p50 ${Math.round(medianMs)} ms, p99 ${Math.round(p99Ms)} ms`);
 }
 
-const formatConsistency = ({ acknowledged, unknown, reads, consistency }: ClientFigures): string =>
-  `${acknowledged} acknowledged writes, ${unknown} with unknown outcome, ${plural(reads, "read")}; ${consistency}`;
+const formatConsistency = ({ acknowledged, unknown, reads, beforeLoad, consistency }: ClientFigures): string =>
+  `${acknowledged} acknowledged writes, ${unknown} with unknown outcome, ${plural(reads, "read")}${beforeLoad > 0 ? ` (with ${plural(beforeLoad, "operation")} before the load began)` : ""}; ${consistency}`;
 
 const formatRow = ({ atMs, process, text, outcome, line }: OperationRow): string =>
   `  ${formatMoment(atMs)}  process ${process}: ${text}, ${outcome} (line ${line})`;
