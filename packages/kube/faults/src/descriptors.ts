@@ -73,7 +73,7 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
       container,
     },
     describe: ({ target, signal = "SIGKILL", hold, deletePod, ...rest }) => {
-      if (deletePod) return `deleted with no grace period; what ran in it was killed with ${signal}${containerNote(rest)}`;
+      if (deletePod) return `deleted with no grace period; what ran in it was ${signal === "SIGKILL" ? "killed with" : "sent"} ${signal}`;
       const next = `started again${signal === "SIGKILL" ? "" : " if it exits"}`;
       return `killed with ${signal}${containerNote(rest)}; ${hold ? `it stays down until \`lenj start ${target}\`` : `it is ${next}`}`;
     },
