@@ -15,13 +15,14 @@ export const longestOf = (outages: readonly RequestRecord[]): RequestRecord =>
 /**
  * Of calls at a fixed rate: from the start of a failed call to the start of the next successful one, or to the end of its last failed call.
  * A call that is still waiting for its timeout does not prolong the outage once a later one has been answered.
+ * If the successful call took longer than `hangMs`, the outage lasts until the first answer.
  */
-export function longestOutage(calls: readonly RequestRecord[]): RequestRecord {
+export function longestOutage(calls: readonly RequestRecord[], hangMs = Number.POSITIVE_INFINITY): RequestRecord {
   let answeredMs = Number.POSITIVE_INFINITY;
   const endsMs = calls.toReversed().map((call) => {
     if (isFailure(call)) return Math.min(call.atMs + call.tookMs, answeredMs);
     answeredMs = Math.min(answeredMs, call.atMs + call.tookMs);
-    return call.atMs;
+    return call.tookMs > hangMs ? answeredMs : call.atMs;
   });
   let longest = longestOf([]);
   let first: RequestRecord | undefined;
@@ -42,12 +43,15 @@ export function longestOutage(calls: readonly RequestRecord[]): RequestRecord {
 export function longestStall(calls: readonly RequestRecord[]): RequestRecord {
   const successesMs = calls.flatMap((call) => (isFailure(call) ? [] : [call.atMs + call.tookMs])).sort((a, b) => a - b);
   let longest = longestOf([]);
-  let first: { readonly call: RequestRecord; readonly successes: number } | undefined;
+  /** The first of the failed calls since the latest success, and when the last of them ended. */
+  let failing: { readonly first: RequestRecord; readonly successes: number; endMs: number } | undefined;
   for (const call of calls) {
     const successes = countBefore(successesMs, (endMs) => endMs < call.atMs);
-    if (isFailure(call) && first?.successes !== successes) first = { call, successes };
-    const start = isFailure(call) ? (first?.call ?? call) : { ...call, error: "no response" };
-    const tookMs = Math.min(call.atMs + call.tookMs, successesMs[successes] ?? Number.POSITIVE_INFINITY) - start.atMs;
+    const endMs = Math.min(call.atMs + call.tookMs, successesMs[successes] ?? Number.POSITIVE_INFINITY);
+    if (failing?.successes !== successes) failing = isFailure(call) ? { first: call, successes, endMs } : undefined;
+    if (failing !== undefined && isFailure(call)) failing.endMs = Math.max(failing.endMs, endMs);
+    const start = failing?.first ?? { ...call, error: "no response" };
+    const tookMs = endMs - start.atMs - Math.max(0, call.atMs - (failing?.endMs ?? call.atMs));
     if (tookMs > longest.tookMs) longest = { ...start, tookMs };
   }
   return longest;
@@ -56,12 +60,16 @@ export function longestStall(calls: readonly RequestRecord[]): RequestRecord {
 /** A longer wait for a response is an outage, even if it ends in success. */
 export const hangMsMin = 1_000;
 
+/** Of calls at a fixed rate: a call that takes longer has hung. Infinite if none ended before `disturbedMs`, to compare with. */
+export function hangLimitOf(calls: readonly RequestRecord[], disturbedMs: number): number {
+  const early = calls.filter(({ atMs, tookMs }) => atMs + tookMs < disturbedMs);
+  return early.length === 0 ? Number.POSITIVE_INFINITY : Math.max(hangMsMin, 2 * longestOf(early).tookMs);
+}
+
 /** Of calls at a fixed rate: the longest time after `disturbedMs` in which none was answered, although they succeeded in the end. */
 export function longestHang(calls: readonly RequestRecord[], disturbedMs: number): RequestRecord {
-  const isEarly = ({ atMs, tookMs }: RequestRecord): boolean => atMs + tookMs < disturbedMs;
-  const usualMs = longestOf(calls.filter(isEarly)).tookMs;
   const hang = longestStall(calls.filter((call) => !isFailure(call) && call.atMs >= disturbedMs));
-  return calls.some(isEarly) && hang.tookMs > Math.max(hangMsMin, 2 * usualMs) ? hang : longestOf([]);
+  return hang.tookMs > hangLimitOf(calls, disturbedMs) ? hang : longestOf([]);
 }
 
 /** The times in which a client had no call in flight, between two of its calls. */

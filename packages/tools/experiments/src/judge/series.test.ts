@@ -76,10 +76,29 @@ it.each([
 });
 
 it("counts a client's blocked calls as an outage, but not its own pauses", () => {
-  expect(longestStall(callsOf(".xxt.")).tookMs).toBe(2_900);
-  expect(longestStall([...callsOf(".x"), { atMs: 60_000, tookMs: 5 }]).tookMs).toBe(10);
+  expect(longestStall(callsOf(".xxt.")).tookMs).toBe(2_910);
+  expect(longestStall([...callsOf(".x"), { atMs: 60_000, tookMs: 5 }]).tookMs).toBe(15);
   expect(longestStall([{ atMs: 0, tookMs: 7_000 }])).toMatchObject({ tookMs: 7_000, error: "no response" });
   expect(longestStall([{ atMs: 0, tookMs: 7_000 }, ...callsOf("........")]).tookMs).toBe(10);
+});
+
+describe("an outage from 1 s to 10 s", () => {
+  const disturbances = { spans: [{ name: "f", fromMs: 1_000, untilMs: 10_000 }], firstMs: 1_000 };
+  const outageOf = (calls: RequestRecord[], kind: "client" | "requests") =>
+    judgeSeries({ name: "a", calls }, kind, {}, new Findings(), disturbances).longestOutageMs;
+
+  it.each([300, 1_000, 4_000, 5_000, 8_000, 30_000])("lasts 9 s for a client with a timeout of %d ms", (timeoutMs) => {
+    const calls: RequestRecord[] = [{ atMs: 0, tookMs: 10 }];
+    let atMs = 1_000;
+    for (; atMs + timeoutMs < 10_000; atMs += timeoutMs) calls.push({ atMs, tookMs: timeoutMs, error: "timeout", isTimeout: true });
+    calls.push({ atMs, tookMs: 10_000 - atMs });
+    expect([outageOf(calls, "client"), longestStall(calls).tookMs]).toEqual([9_000, 9_000]);
+  });
+
+  it("lasts 9 s for requests that are refused at first, and then wait", () => {
+    const waiting = [5, 6, 7, 8, 9, 10].map((at) => ({ atMs: at * 1_000, tookMs: 10_000 - at * 1_000 }));
+    expect(outageOf([...callsOf(".xxxx"), ...waiting], "requests")).toBe(9_000);
+  });
 });
 
 it("takes successes for a recovery only when they cannot be chance", () => {

@@ -2,7 +2,7 @@
 import { type Bounds, type Expectations, type Percentile, percentiles } from "../experiment.js";
 import type { RequestRecord, Series, Span } from "../record.js";
 import { contextCount, type Finding, type Findings, type OperationRow, seconds } from "./findings.js";
-import { isFailure, longestHang, longestLingering, longestOf, longestOutage } from "./outages.js";
+import { hangLimitOf, isFailure, longestHang, longestLingering, longestOf, longestOutage, longestStall } from "./outages.js";
 
 export interface RequestFigures {
   readonly name: string;
@@ -52,10 +52,11 @@ export function judgeSeries(
   else if (kind !== "client" && spans.length > 0 && calls.every(({ atMs, tookMs }) => atMs + tookMs < firstMs))
     found.inconclusive.push(`the last ${wording[kind].one} ${name} was before the first fault or step, so it saw none of them`);
   // A client's lingering failures are reported for their kind of operation.
-  const outage = longestOf([
-    longestOutage(calls),
-    ...(kind === "client" ? [] : [longestLingering(calls, spans, firstMs), longestHang(calls, firstMs)]),
-  ]);
+  const outage = longestOf(
+    kind === "client"
+      ? [longestOutage(calls, 0), longestStall(calls)]
+      : [longestOutage(calls, hangLimitOf(calls, firstMs)), longestLingering(calls, spans, firstMs), longestHang(calls, firstMs)],
+  );
   const about = `${wording[kind].many} ${name}`;
   const { recoveryMsMax = 0, ...others } = bounds;
   // A measured outage is off by up to one interval.
