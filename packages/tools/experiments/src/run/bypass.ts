@@ -33,9 +33,11 @@ export async function findBypass(
   // A loss spares the traffic between the lab's own address and that of a node, which `lenj` commands need.
   const isLoss = faults.every(({ type }) => type === "loss");
   const isEmptyNode = async (name: string, signal: AbortSignal): Promise<boolean> => {
-    await client.get(resources.nodes, { name }, { signal });
     const fieldSelector = `spec.nodeName=${name},metadata.namespace!=kube-system`;
-    const { items } = await client.list<corev1.Pod>(resources.pods, { fieldSelector, signal });
+    const [{ items }] = await Promise.all([
+      client.list<corev1.Pod>(resources.pods, { fieldSelector, signal }),
+      client.get(resources.nodes, { name }, { signal }),
+    ]);
     return items.every(({ spec }) => isLoss && spec?.hostNetwork === true);
   };
   const found = await withDeadline(clock, listTimeoutMs, (signal) =>

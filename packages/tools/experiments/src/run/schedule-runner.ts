@@ -21,7 +21,11 @@ const atOnceMsMax = 1_000;
 const lateMsMin = 500;
 const updateEveryMs = 1_000;
 
-type FindMiss = Awaited<ReturnType<typeof watchExits>>;
+/** What was set up or asked before a fault, which may remove the pods that it hits. */
+interface Before {
+  readonly findMiss?: Awaited<ReturnType<typeof watchExits>>;
+  readonly bypass?: Promise<string | undefined>;
+}
 
 export interface ScheduleOptions {
   readonly experiment: Experiment;
@@ -118,12 +122,12 @@ export class ScheduleRunner {
     const { key, atMs, pods } = planned;
     const subject = pods === undefined ? planned.target : `pods ${pods.selector}`;
     const injections: Injection[] = [];
-    let findMiss: FindMiss | undefined;
+    let before: Before = {};
     try {
       await this.#awaitTrigger(planned);
       if (planned.when && planned.forMs === undefined && planned.faults.some(isLasting) && this.options.nowMs() >= this.#endMs)
         throw new Error("its `when` condition held only after the end of the duration, which is also its own end. Give it a `for`.");
-      findMiss = await this.#inject(planned, injections);
+      before = await this.#inject(planned, injections);
     } catch (error) {
       if (!this.options.signal.aborted) {
         const reason = (error as Error).message;
@@ -131,11 +135,11 @@ export class ScheduleRunner {
         this.faultsMissed.push(`the fault "${key}: ${subject}" at ${seconds(atMs)} was not injected: ${reason}`);
       }
     }
-    if (injections.length > 0) await this.#follow(planned, injections, findMiss);
+    if (injections.length > 0) await this.#follow(planned, injections, before);
   }
 
   /** Resolves when the fault is due to end. */
-  async #follow(planned: PlannedFault, injections: readonly Injection[], findMiss: FindMiss | undefined): Promise<void> {
+  async #follow(planned: PlannedFault, injections: readonly Injection[], { findMiss, bypass }: Before): Promise<void> {
     const { experiment, ports, nowMs } = this.options;
     const { key, path, atMs, seed, forMs, until, allow } = planned;
     const faults = injections.map(({ fault }) => fault);
@@ -147,7 +151,6 @@ export class ScheduleRunner {
     const logged: LoggedFault = { name, key, path, atMs, seed, injections, ...(allow && { allow }), ...chosenTarget(planned, targets) };
     this.faults.add(logged);
     const ids = injections.flatMap(({ id }) => id ?? []);
-    const bypass = findBypass(faults, experiment, ports);
     if (ids.length > 0 && until !== undefined) await this.#clearWhen(until, forMs ?? 0, logged, ids);
     else if (ids.length > 0) await this.#sleepUntil(forMs === undefined ? this.#endMs : nowMs() + forMs);
     logged.miss = allow?.includes("no-hits") ? undefined : await findMiss?.();
@@ -155,10 +158,10 @@ export class ScheduleRunner {
   }
 
   /** The targets are chosen again until the first injection succeeds. */
-  async #inject(planned: PlannedFault, injections: Injection[]): Promise<FindMiss | undefined> {
-    const { ports, session, nowMs, signal } = this.options;
+  async #inject(planned: PlannedFault, injections: Injection[]): Promise<Before> {
+    const { experiment, ports, session, nowMs, signal } = this.options;
     let faults: readonly Fault[] = [];
-    let findMiss: FindMiss | undefined;
+    let before: Before = {};
     const inject = async (fault: Fault): Promise<void> => {
       // A fault without `for` gets a duration too, in case this process is suspended.
       const durationMs = planned.forMs ?? Math.max(1, Math.ceil((this.#endMs - nowMs()) / 1_000)) * 1_000;
@@ -174,7 +177,7 @@ export class ScheduleRunner {
     await retry(ports.clock, isConditional ? targetWaitMsMax : Math.min(targetWaitMsMax, this.#endMs - nowMs()), signal, async () => {
       if (injections.length === 0) {
         faults = await resolveFaults(planned, ports);
-        findMiss = await watchExits(faults, ports, signal);
+        before = { bypass: findBypass(faults, experiment, ports), findMiss: await watchExits(faults, ports, signal) };
       }
       if (faults.length === 0) throw new Error("it selects no target");
       const results = await Promise.allSettled(faults.filter((fault) => !injections.some((one) => one.fault === fault)).map(inject));
@@ -182,7 +185,7 @@ export class ScheduleRunner {
     });
     // Their order must not depend on the lab's speed.
     injections.sort((one, other) => faults.indexOf(one.fault) - faults.indexOf(other.fault));
-    return findMiss;
+    return before;
   }
 
   async #clearWhen(until: Check, withinMs: number, logged: LoggedFault, ids: readonly string[]): Promise<void> {
