@@ -35,6 +35,22 @@ it.each<[string, FaultRecord[], RegExp[]]>([
   expect(findingsOf(faults).inconclusive).toEqual(expected.map((one) => expect.stringMatching(one))),
 );
 
+it.each([
+  ["node-1", 9_000, [expect.stringContaining('had no effect: its target did not run meanwhile, because of the fault "off"')]],
+  ["node-1", 1_500, []],
+  ["node-10", 9_000, []],
+])("judges a clock skew of node-1/kubelet from 1 s to 2 s, while %s is off until %d ms", (target, untilMs, expected) => {
+  const skew = draw(undefined, { observed: [{ fault: { type: "clock-skew", target: "node-1/kubelet", skewMs: 1 } }] });
+  const off = draw(undefined, {
+    name: "off",
+    path: ["faults", 1],
+    fromMs: 0,
+    untilMs,
+    observed: [{ fault: { type: "power-off", target } }],
+  });
+  expect(findingsOf([skew, off]).inconclusive).toEqual(expected);
+});
+
 it("lists what a fault does not model, and hits that the lab cannot count, as not checked", () =>
   expect(findingsOf([draw(undefined)]).notChecked).toEqual([
     expect.stringContaining("DNS over TLS"),

@@ -1,15 +1,21 @@
 // Judges whether an experiment's faults happened, from what the lab observed. Pure.
 import { groupBy } from "@lenj/base";
-import { explainMiss, gapOf, hitUnitOf } from "@lenj/faults";
+import { explainMiss, type Fault, gapOf, hitUnitOf, scopeOf } from "@lenj/faults";
 import type { ExperimentRecord, FaultRecord, ObservedFault, Series } from "../record.js";
 import { abridge, type Findings, seconds } from "./findings.js";
 import { denseMsMax, remedies } from "./series.js";
 
 const shownMax = 20;
+const shadowSlackMs = 250;
 
 export function judgeFaults({ faults = [], requests = [], probes = [] }: ExperimentRecord, found: Findings): void {
   // The draws of one random choice, or the runs of a Schedule, count together.
-  const entries = [...groupBy(faults, ({ path }) => path.join()).values()];
+  const entries = [
+    ...groupBy(
+      faults.map((record) => withShadow(record, faults)),
+      ({ path }) => path.join(),
+    ).values(),
+  ];
   found.inconclusive.push(
     ...abridge(
       entries.flatMap((draws) => [
@@ -31,6 +37,23 @@ export function judgeFaults({ faults = [], requests = [], probes = [] }: Experim
     ...(earlier.length > 0 ? ["whether the faults hit anything and lasted (the run is from an earlier release)"] : []),
   ];
   found.notChecked.push(...new Set(gaps.filter((gap) => gap !== undefined)));
+}
+
+/** A fault without a count of hits has missed if another kept its target from running all the while. */
+function withShadow(record: FaultRecord, all: readonly FaultRecord[]): FaultRecord {
+  const { observed = [], fromMs, untilMs } = record;
+  const covers = (other: FaultRecord): boolean =>
+    other.fromMs <= fromMs + shadowSlackMs &&
+    other.untilMs >= untilMs - shadowSlackMs &&
+    observed.every((one) => other.observed?.some(({ fault }) => stopsTargetOf(fault, one.fault)));
+  const shadow = observed.length > 0 && untilMs - fromMs > 2 * shadowSlackMs && !record.name.includes(", ") && all.find(covers);
+  return shadow ? { ...record, miss: `its target did not run meanwhile, because of the fault "${shadow.name}"` } : record;
+}
+
+function stopsTargetOf(one: Fault, other: Fault): boolean {
+  const isStopping = ["power-off", "pause", "kill"].includes(one.type) && !("container" in one);
+  const needsRunning = other.type === "clock-skew" || (other.type === "stress" && scopeOf(other.target) === "lab");
+  return isStopping && needsRunning && `${other.target}/`.startsWith(`${one.target}/`);
 }
 
 function labelOf([first, ...others]: readonly FaultRecord[]): string {
