@@ -1,4 +1,4 @@
-// Every pair of lasting faults on one pod, in both orders of ending, as a program in the pod observes them.
+// Every pair of lasting faults on one pod, in both orders of ending, as a program in the pod observes them; and faults of its node.
 import { readFileSync } from "node:fs";
 import type { Fault } from "@lenj/faults";
 import type { LabClient } from "@lenj/lab";
@@ -108,4 +108,49 @@ describeLab("two faults on a pod", () => {
       await expectOnly();
     },
   );
+
+  const injectInLab = async (fault: object): Promise<string> => (await client.inject(fault as Fault)).id as string;
+  const onNode = (script: string): Promise<string> => lab.mustLenj("shell", "node-1", "--", "sh", "-c", script);
+  /** The first letter of the state of each such process on the node. */
+  const statesOf = (pattern: string): Promise<string> =>
+    onNode(`ps -eo stat,args | grep -v grep | grep -E '${pattern}' | cut -c1 | tr -d '\\n'`);
+  const [kubelet, stress] = [{ target: "node-1/kubelet" }, { type: "stress", target: "node-1", memoryBytes: 2 ** 20 }];
+
+  it.each([
+    { type: "restart", ...kubelet },
+    { type: "kill", ...kubelet },
+    { type: "clock-skew", ...kubelet, skewMs: 1_000 },
+    { type: "pause", ...kubelet },
+    stress,
+  ])("a paused node stays paused through a $type of its own processes", async (fault) => {
+    const pause = await injectInLab({ type: "pause", target: "node-1" });
+    const expectPaused = async (count: number): Promise<void> => {
+      await eventually("all to be stopped", async () => (await statesOf("lab-(combined|stress)[.]js")) === "T".repeat(count));
+      expect((await client.faults({ ids: [pause] })).length).toBe(1);
+    };
+    const id = await injectInLab(fault);
+    await expectPaused(fault === stress ? 2 : 1);
+    if (id !== undefined) await client.clear({ ids: [id] });
+    await expectPaused(1);
+    await client.clear({ ids: [pause] });
+    await expectOnly();
+  });
+
+  it("a node has its MAC address, its stress and its partition again after a power-off", async () => {
+    const readAddress = (): Promise<string> => onNode("ip -o link show eth0 | grep -o 'ether [^ ]*'");
+    const address = await readAddress();
+    const [first] = [await injectInLab(stress), await injectInLab(stress)];
+    const partition = await injectInLab({ type: "partition", target: "node-1" });
+    const powerOff = await injectInLab({ type: "power-off", target: "node-1" });
+    await client.clear({ ids: [first] });
+    await client.clear({ ids: [powerOff] });
+    expect(await readAddress()).toBe(address);
+    await eventually("the stress", async () => (await statesOf(`stress[.]js 0 ${2 ** 20} `)).length === 1);
+    const hits = async (): Promise<number> => (await client.faults({ ids: [partition] }))[0]?.hits ?? 0;
+    const before = await hits();
+    await eventually("more dropped packets", async () => (await hits()) > before);
+    await client.clear({});
+    expect(await statesOf("stress[.]js")).toBe("");
+    await lab.must(["wait", "--for=condition=Ready", "--timeout=200s", "node/node-1"]);
+  });
 }, ["busybox"]);

@@ -51,6 +51,7 @@ export class Supervisor extends LabSupervisor {
     this.hardships = new Hardships({
       pidOf: (name) => this.process(name).pid(),
       initPidOf: (node) => this.initPidOf(node),
+      pidsOf: (node) => this.processesOf(node).flatMap((process) => process.pid() ?? []),
       pausedPidsOf: (node) => this.processesOf(node).flatMap((process) => (process.isPaused && process.pid()) || []),
       commandOn: (node, program, args) => ({
         ...this.#sandboxOf(node).command(program, args),
@@ -140,6 +141,7 @@ export class Supervisor extends LabSupervisor {
     await this.#network?.detach(host.name);
     await this.#network?.attach(host);
     await this.#powerOnSandbox(host);
+    this.hardships.onPoweredOn(host.name);
   }
 
   protected override onStarted(name: string): void {

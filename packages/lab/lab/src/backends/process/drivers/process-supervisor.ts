@@ -17,6 +17,7 @@ export class ProcessSupervisor extends LabSupervisor implements NodeFreezer {
   protected readonly network: RelayNetwork = new RelayNetwork(() => this.hosts);
   readonly #agents: Agents;
   readonly #poweredOn = new Set(this.hosts.map(({ name }) => name));
+  readonly #frozen = new Set<string>();
 
   constructor({ config, paths }: Lab, events: EventLog) {
     const agents = new Agents(paths);
@@ -42,14 +43,30 @@ export class ProcessSupervisor extends LabSupervisor implements NodeFreezer {
 
   async freeze(node: string): Promise<void> {
     for (const process of this.processesOf(node)) await process.pause(false);
+    this.#frozen.add(node);
   }
 
   async thaw(node: string): Promise<void> {
+    this.#frozen.delete(node);
     for (const process of this.processesOf(node)) if (process.isPaused) process.resume();
   }
 
   isFrozen(node: string): boolean {
-    return this.processesOf(node).some(({ isPaused }) => isPaused);
+    return this.#frozen.has(node) || this.processesOf(node).some(({ isPaused }) => isPaused);
+  }
+
+  keepFrozen(node: string): void {
+    if (!this.#frozen.has(node)) return;
+    // One that is down is paused when it starts.
+    for (const process of this.processesOf(node)) if (!process.isPaused) process.pause(false).catch(() => {});
+  }
+
+  onPoweredOff(node: string): void {
+    this.#frozen.delete(node);
+  }
+
+  protected override onStarted(name: string): void {
+    this.keepFrozen(this.hostOfProcess(name));
   }
 
   protected async startNode({ name }: Host): Promise<void> {

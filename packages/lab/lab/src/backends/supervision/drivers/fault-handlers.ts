@@ -27,7 +27,7 @@ export interface NodeFreezer {
   thaw(node: string): Promise<void>;
   isFrozen(node: string): boolean;
   /** A process of the node has been resumed. It stays stopped if the node is frozen. */
-  keepFrozen?(node: string, process: string): void;
+  keepFrozen?(node: string): void;
   onPoweredOff?(node: string): void;
 }
 
@@ -51,33 +51,47 @@ export function commonFaultHandlers(
   const nodes = (): string[] => supervisor.hosts.flatMap(({ name, kind }) => (kind === "node" ? [name] : []));
   const exists = (name: string): boolean => processes().includes(name);
   const isOff = (node: string): boolean => nodes().includes(node) && !supervisor.isPoweredOn(node);
-  const lacksPower = (name: string): boolean => isOff(name.split("/")[0] ?? "");
+  const hostOf = (name: string): string => name.split("/")[0] ?? "";
+  const lacksPower = (name: string): boolean => isOff(hostOf(name));
+  const requirePower = (name: string): void => {
+    if (lacksPower(name)) throw new Error(`${name} is not running: ${hostOf(name)} is powered off`);
+  };
+  /** A process of a paused node cannot stop gracefully. */
+  const restart = (name: string): Promise<void> =>
+    supervisor.restart(name, nodes().includes(hostOf(name)) && freezer.isFrozen(hostOf(name)) ? 0 : undefined);
   const { partitions } = supervisor;
   const counts = "packets" in supervisor;
   /** A process that another fault keeps down gets its clock when it starts. */
   const restartUnlessDown = async (name: string): Promise<void> => {
-    if (!supervisor.process(name).isKeptDown && !lacksPower(name)) await supervisor.restart(name);
+    if (!supervisor.process(name).isKeptDown && !lacksPower(name)) await restart(name);
   };
   return {
     kill: {
       targets: processes,
-      inject: ({ target, signal = "SIGKILL", hold = false }) => supervisor.process(target).kill(signal, hold),
+      inject: ({ target, signal = "SIGKILL", hold = false }) => {
+        requirePower(target);
+        return supervisor.process(target).kill(signal, hold);
+      },
       clear: ({ target }) => unlessGone(() => supervisor.process(target)[lacksPower(target) ? "release" : "start"]?.()),
       isActive: ({ target }) => exists(target) && supervisor.process(target).isKeptDown,
     },
     pause: {
       targets: () => [...processes(), ...nodes()],
-      inject: ({ target, hold = false }) => (exists(target) ? supervisor.process(target).pause(hold) : freezer.freeze(target)),
+      inject: ({ target, hold = false }) => {
+        if (!exists(target)) return freezer.freeze(target);
+        requirePower(target);
+        return supervisor.process(target).pause(hold);
+      },
       clear: ({ target }) =>
         unlessGone(() => {
           if (!exists(target)) return freezer.thaw(target);
           const process = supervisor.process(target);
           if (process.isRunning) process.resume();
-          return freezer.keepFrozen?.(target.split("/")[0] ?? "", target);
+          return freezer.keepFrozen?.(hostOf(target));
         }),
       isActive: ({ target }) => (exists(target) ? supervisor.process(target).isPaused : freezer.isFrozen(target)),
     },
-    restart: { targets: processes, inject: ({ target }) => supervisor.restart(target), clear: async () => {} },
+    restart: { targets: processes, inject: ({ target }) => restart(target), clear: async () => {} },
     "power-off": {
       targets: nodes,
       check: ({ target }) => void supervisor.node(target),

@@ -147,9 +147,9 @@ export abstract class LabSupervisor {
     return process;
   }
 
-  async restart(name: string): Promise<void> {
+  async restart(name: string, graceMs = stopGraceMs): Promise<void> {
     const process = this.process(name);
-    await process.stop(stopGraceMs);
+    await process.stop(graceMs);
     process.start();
   }
 

@@ -72,7 +72,9 @@ function backendOf({ name, freezer, faults, podFaults, supervisor, client, statu
     finalizeObjects: (objects, clock) => finalizeObjects(client, objects, clock),
     operations: {
       resume: async (target) => {
-        if (supervisor.hosts.some(({ name, kind }) => name === target && kind === "node")) await freezer.thaw(target);
+        const isNode = supervisor.hosts.some(({ name, kind }) => name === target && kind === "node");
+        if (isNode && !freezer.isFrozen(target)) return change(target, "is not paused");
+        if (isNode) await freezer.thaw(target);
         else supervisor.process(target).resume();
         return change(target, "resumed");
       },

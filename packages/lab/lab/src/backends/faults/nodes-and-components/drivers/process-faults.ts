@@ -9,6 +9,7 @@ import { attempt, getOrInsert } from "@lenj/base";
 import { findProgram, programFile } from "@lenj/base/programs";
 import type { FaultParameters } from "@lenj/faults";
 import { type ProcessOptions, SupervisedProcess } from "../../../namespaces/drivers/supervised-process.js";
+import { observeProcess } from "../../../namespaces/nodes/drivers/node-sandbox.js";
 import { pidsOfNode, sendSignal, stopProcesses } from "../../pods/drivers/processes.js";
 import { Undo } from "../../pods/drivers/undo.js";
 import { isHit, planDiskFault } from "../disk-plan.js";
@@ -22,6 +23,8 @@ export interface HardshipPorts {
   readonly pidOf: (process: string) => number | undefined;
   /** Undefined while the node is powered off. */
   readonly initPidOf: (node: string) => number | undefined;
+  /** The components of a node that run. */
+  readonly pidsOf: (node: string) => readonly number[];
   /** The processes of a node that a fault has paused. */
   readonly pausedPidsOf: (node: string) => readonly number[];
   /** Runs a program on a node. */
@@ -29,10 +32,17 @@ export interface HardshipPorts {
   readonly logFileOf: (process: string) => string;
 }
 
+interface Freeze {
+  readonly undo: Undo;
+  readonly watchdog: NodeJS.Timeout;
+  /** What other faults have started or woken on the node meanwhile, and was stopped again. */
+  readonly late: Set<number>;
+}
+
 export class Hardships {
   readonly #disks = new Map<string, { readonly quality: FaultParameters<"io-fault">; tracer?: ChildProcess }>();
   readonly #presses = new Map<string, SupervisedProcess>();
-  readonly #frozen = new Map<string, Undo>();
+  readonly #frozen = new Map<string, Freeze>();
   /** The calls that strace has delayed or failed, by process. */
   readonly diskHits = new Map<string, number>();
 
@@ -89,8 +99,9 @@ export class Hardships {
   }
 
   async stress(node: string, pressure: FaultParameters<"stress"> | undefined): Promise<void> {
-    await this.#presses.get(node)?.stop(0);
+    const former = this.#presses.get(node);
     this.#presses.delete(node);
+    await former?.stop(0);
     if (pressure === undefined) return;
     const { cpus = 0, memoryBytes = 0, diskBytes = 0 } = pressure;
     const name = `${node}/pressure`;
@@ -101,35 +112,53 @@ export class Hardships {
       onEvent: () => {},
       command: () => this.ports.commandOn(node, process.execPath, args),
     });
-    program.start();
+    if (former === undefined || this.ports.initPidOf(node) !== undefined) program.start();
     this.#presses.set(node, program);
+  }
+
+  onPoweredOn(node: string): void {
+    this.#presses.get(node)?.start();
   }
 
   /** Its kernel goes on: connections are accepted and packets forwarded, and nobody reads them. */
   async freeze(node: string): Promise<void> {
     const initPid = this.ports.initPidOf(node);
     if (initPid === undefined) throw new Error(`Cannot pause ${node}: it is powered off`);
-    await stopProcesses(
-      () => pidsOfNode(initPid),
-      getOrInsert(this.#frozen, node, () => new Undo()),
-    );
+    const { undo } = getOrInsert(this.#frozen, node, () => ({
+      undo: new Undo(),
+      watchdog: setInterval(() => this.keepFrozen(node), pollMs),
+      late: new Set<number>(),
+    }));
+    await stopProcesses(() => pidsOfNode(initPid), undo);
   }
 
   /** Does nothing to a node that is not frozen. A process or pod that has a pause of its own stays paused. */
   async thaw(node: string): Promise<void> {
-    await this.#frozen.get(node)?.run();
-    if (this.#frozen.delete(node)) for (const pid of this.ports.pausedPidsOf(node)) sendSignal(pid, "SIGSTOP");
+    const freeze = this.#frozen.get(node);
+    if (freeze === undefined) return;
+    clearInterval(freeze.watchdog);
+    await freeze.undo.run();
+    this.#frozen.delete(node);
+    for (const pid of freeze.late) sendSignal(pid, "SIGCONT");
+    for (const pid of this.ports.pausedPidsOf(node)) sendSignal(pid, "SIGSTOP");
   }
 
-  keepFrozen(node: string, process: string): void {
-    const pid = this.ports.pidOf(process);
-    if (this.isFrozen(node) && pid !== undefined) sendSignal(pid, "SIGSTOP");
+  keepFrozen(node: string): void {
+    const late = this.#frozen.get(node)?.late;
+    if (late === undefined) return;
+    for (const pid of [...this.ports.pidsOf(node), this.#presses.get(node)?.pid()]) {
+      if (pid === undefined || observeProcess(pid) !== "runs") continue;
+      sendSignal(pid, "SIGSTOP");
+      late.add(pid);
+    }
   }
 
   /** What was frozen has ended with the node. */
   onPoweredOff(node: string): void {
-    void this.#frozen.get(node)?.run();
+    const freeze = this.#frozen.get(node);
     this.#frozen.delete(node);
+    clearInterval(freeze?.watchdog);
+    void freeze?.undo.run();
   }
 
   async close(): Promise<void> {

@@ -69,7 +69,7 @@ export class PodFaults {
     const pod = await RunningPod.find(this.host, object);
     const injection: Injection = { undo: new Undo(), lock: new KeyedLock(), hits: 0 };
     const { undo, lock } = injection;
-    undo.endsWhen(() => !pod.sandbox.isAlive, "its pod has stopped, or was deleted");
+    undo.endsWhen(() => !pod.sandbox.isAlive, "its pod has stopped, was deleted, or lost its node's power");
     await injector.start(fault, pod, undo).catch(async (error: unknown) => {
       await undo.run();
       throw error;

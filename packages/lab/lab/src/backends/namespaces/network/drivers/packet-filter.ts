@@ -28,9 +28,8 @@ export class PacketFilter {
     return new PacketFilter((await tryRun("nft", ["-f", "-"], { input: bridgeTable })).code === 0);
   }
 
-  /** The option of `ip link add` for the interface behind a port, if the rules depend on its MAC address. */
+  /** The option of `ip link add` for the interface behind a port, which keeps its MAC address through a reboot, as its peers expect. */
   addressOption(port: string): string {
-    if (this.hasBridgeFamily) return "";
     if (!this.#macs.has(port)) this.#macs.set(port, `02${randomBytes(5).toString("hex").replace(/../g, ":$&")}`);
     return `address ${this.#macs.get(port)}`;
   }
