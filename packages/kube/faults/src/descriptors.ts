@@ -74,8 +74,8 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
     },
     describe: ({ target, signal = "SIGKILL", hold, deletePod, ...rest }) => {
       if (deletePod) return `deleted with no grace period; what ran in it was ${signal === "SIGKILL" ? "killed with" : "sent"} ${signal}`;
-      const next = `started again${signal === "SIGKILL" ? "" : " if it exits"}`;
-      return `killed with ${signal}${containerNote(rest)}; ${hold ? `it stays down until \`lenj start ${target}\`` : `it is ${next}`}`;
+      const proviso = signal === "SIGKILL" ? "" : " if it exits";
+      return `killed with ${signal}${containerNote(rest)}; ${hold ? `it stays down${proviso} until \`lenj start ${target}\`` : `it is started again${proviso}`}`;
     },
     describeCleared: () => "started by the lab",
   },

@@ -2,7 +2,7 @@
 
 import { randomUUID } from "node:crypto";
 import { mkdirSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
-import { attempt, ignoring } from "@lenj/base";
+import { attempt, ignoring, messageOf } from "@lenj/base";
 import { isConflict, isNotFound, resources } from "@lenj/client";
 import { holdDirectoryOf } from "@lenj/kubelet/holds";
 import type { PodInjector } from "./pod-faults.js";
@@ -26,12 +26,22 @@ export const kill: PodInjector<"kill"> = {
     if (hold || deletePod) preventRestarts(pod, container, undo);
     const containers = await (hold || deletePod ? pod.containers(container) : pod.requireContainers(container));
     send(containers);
-    if (signal === "SIGKILL" || hold) await confirm(`its containers to exit after ${signal}`, () => haveExited(containers));
-    if (deletePod) await forceDelete(pod);
+    // A program may ignore another signal, or take long to exit. The fault's time runs meanwhile.
+    if (signal === "SIGKILL") await confirm("its containers to exit after SIGKILL", () => haveExited(containers));
+    if (deletePod)
+      await forceDelete(pod).catch((cause: unknown) => {
+        throw new Error(`its containers got ${signal}, but its deletion failed: ${messageOf(cause)}`, { cause });
+      });
     if (hold && containers.length < pod.specsOf(container).length) {
       // The kubelet may have been starting one of the others.
       const untilMs = performance.now() + callMsMax;
-      undo.repeat(async () => send(performance.now() < untilMs ? await pod.containers(container) : []));
+      const signalled = new Set(containers.map(({ main }) => main.nodePid));
+      undo.repeat(async () => {
+        const late =
+          performance.now() < untilMs ? (await pod.containers(container)).filter(({ main }) => !signalled.has(main.nodePid)) : [];
+        send(late);
+        for (const { main } of late) signalled.add(main.nodePid);
+      });
     }
   },
 };
