@@ -299,6 +299,44 @@ faults:
     expect(code).toBe(2);
   }, 300_000);
 
+  it("hold a signalled container only for the fault's time, and fail if a signal ends a pod for good", async () => {
+    const container = (name: string, handler: string) => ({
+      name,
+      image: "lenj.local/web:1",
+      command: ["node", "-e", `process.on("SIGTERM", ${handler}); setInterval(() => {}, 1e6)`],
+    });
+    const [obedient, deaf] = [container("obedient", "() => process.exit()"), container("deaf", "() => {}")];
+    const podOf = (name: string, spec: object): string =>
+      JSON.stringify({ apiVersion: "v1", kind: "Pod", metadata: { name }, spec: { terminationGracePeriodSeconds: 3, ...spec } });
+    const pods = [podOf("pair", { containers: [obedient, deaf] }), podOf("once", { containers: [obedient], restartPolicy: "OnFailure" })];
+    writeFileSync(`${folder}/held.yaml`, pods.join("\n---\n"));
+    const caught = (pod: string): string => `when: { run: "grep -qE '^SigCgt:.*[4-7c-f]...$' /proc/1/status", in: pod/${pod} }`;
+    const faults = ["pair", "once"].map(
+      (pod) => `{ ${caught(pod)}, kill: pod/${pod}, signal: SIGTERM${pod === "pair" ? ", for: 2s" : ""} }`,
+    );
+    const { code, stdout } = await run(
+      "held-signals",
+      `name: x\nnamespace: held\nduration: 10s\nmanifests: [held.yaml]\nfaults: [${faults}]\nexpect: { healedWithin: 10s }`,
+    );
+    expect(stdout).toContain("faults injected: 2");
+    expect(stdout.match(/(BROKEN|UNPROVEN).*/g)).toEqual([expect.stringMatching(/after the end: pod held\/once has 0 of 1 pods Ready$/)]);
+    expect(code).toBe(1);
+  }, 300_000);
+
+  it("need a target for one draw of a random choice, not for each", async () => {
+    const spec = "{ containers: [{ name: web, image: lenj.local/web:1 }] }";
+    writeFileSync(
+      `${folder}/single.yaml`,
+      `{ apiVersion: v1, kind: Pod, metadata: { name: single, labels: { app: single } }, spec: ${spec} }`,
+    );
+    const choose = "[{ kill: { pods: app=single }, delete: true }]";
+    const text = `name: x\nnamespace: draws\nduration: 8s\nmanifests: [single.yaml]\nrandom: { from: 0, every: 3s, until: 7s, choose: ${choose} }`;
+    const { code, stdout } = await run("draws", `${text}\nexpect: { healedWithin: 1s }`);
+    expect(stdout).toMatch(/not checked: a draw \(the fault "kill: pods app=single" at 6.0 s was not injected/);
+    expect(stdout).not.toContain("UNPROVEN");
+    expect(code).toBe(1);
+  }, 300_000);
+
   it("are refused before the load begins if a target is unknown, or a report would overwrite another file", async () => {
     const text = '{ "name": "x", "duration": "4s",\n  "faults": [{ "at": "1s", "kill": "stor-1" }] }';
     const outcome = await run("wrong", text);

@@ -26,7 +26,11 @@ export class Actions {
   /** Resolves with a reason if the action changed nothing. */
   async perform(action: Action, signal: AbortSignal): Promise<string | undefined> {
     const isBackground = action.type === "run" && action.argv.some((word) => /(?<![&>])&(?![&>])(?!.*\bwait\b)/s.test(word));
-    const hint = isBackground ? ". A process in the background must redirect its output, as with `>/dev/null 2>&1 &`." : "";
+    const hint = isBackground
+      ? ". A process in the background must redirect its output, as with `>/dev/null 2>&1 &`."
+      : action.type === "drain"
+        ? ". A PodDisruptionBudget or a long grace period may hold up an eviction."
+        : "";
     try {
       return await withTimeout(this.ports.clock, action.timeoutMs, signal, (own) => this.#perform(action, own));
     } catch (cause) {

@@ -12,6 +12,7 @@ import { seconds } from "../judge/findings.js";
 import { firstDisturbanceMs } from "../judge/judge.js";
 import type { ExperimentRecord, Progress, TimelineEntry } from "../record.js";
 import {
+  completedSince,
   hasCrashedSince,
   isHealthy,
   observeWorkloads,
@@ -19,6 +20,7 @@ import {
   type Workload,
   type WorkloadObjects,
   withoutDeadContainers,
+  withoutFalseCompletions,
   workloadProblems,
 } from "../workloads.js";
 import { Actions } from "./actions.js";
@@ -94,6 +96,7 @@ class Run {
   readonly #ended = new AbortController();
   #hasBegun = false;
   #hasCrashed = false;
+  #completed: readonly string[] = [];
   #grace: Timer | undefined;
   readonly #abort = (): void => {
     const { ports, onInterrupted } = this.options;
@@ -133,11 +136,7 @@ class Run {
         () => [],
         (error: Error) => [`cannot uncordon: ${error.message}`],
       );
-      return [
-        ...uncordoned,
-        ...(await this.#observeCluster(before, schedule.killed)),
-        ...(await load.observeProblems(endedMs, disturbedMs)),
-      ];
+      return [...uncordoned, ...(await this.#observeCluster(before, schedule)), ...(await load.observeProblems(endedMs, disturbedMs))];
     };
     const waiting = {
       observeProblems,
@@ -181,7 +180,8 @@ class Run {
         ...(disturbsDNS(experiment) && !ports.network.useClusterDNS ? ["name lookups of the load and probes"] : []),
         ...sticky,
         ...sharedProcesses(injected, processes),
-        ...schedule.undrawn,
+        ...schedule.untried,
+        ...this.#completed.map((name) => `recovery of ${name}, which ran to completion`),
         ...(experiment.namespace === undefined ? [] : ["recovery of workloads in other namespaces"]),
       ],
       logs: [...logs, ...podLogs].filter(({ text }) => text !== ""),
@@ -272,13 +272,15 @@ class Run {
     return unfinished;
   }
 
-  async #observeCluster(before: WorkloadObjects, killed: ReadonlySet<string>): Promise<string[]> {
+  async #observeCluster(before: WorkloadObjects, { killed, signalled }: ScheduleRunner): Promise<string[]> {
     const { ports } = this.options;
     const ofLab = await ports.lab.status().then(problemsOf, (error: Error) => [`cannot check health: ${error.message}`]);
     const healthy = observeWorkloads(before).filter(isHealthy);
     const ofWorkloads = await listWorkloads(ports, this.options.experiment.namespace).then(
-      (now) => {
+      (listed) => {
+        const now = withoutFalseCompletions(listed, signalled);
         this.#hasCrashed = hasCrashedSince(before, now);
+        this.#completed = completedSince(before, now);
         return workloadProblems(healthy, observeWorkloads(withoutDeadContainers(now, before, killed)));
       },
       (error: Error) => [`cannot list the workloads: ${error.message}`],

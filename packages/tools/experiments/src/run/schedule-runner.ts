@@ -47,8 +47,12 @@ export class ScheduleRunner {
   readonly deviations: string[] = [];
   /** The nodes, processes and pods that a fault has killed. */
   readonly killed = new Set<string>();
-  /** The random choices that the seed never drew. */
-  readonly undrawn: readonly string[];
+  /** The IDs of the containers that got a signal which they can handle. */
+  readonly signalled = new Set<string>();
+  /** The random choices that the seed never drew, and the draws that were not injected although another of their choice was. */
+  readonly untried: string[];
+  readonly #missedDraws: { readonly path: string; readonly text: string }[] = [];
+  #hasFailedDrain = false;
   readonly #activeSteps = new Map<Step, Omit<Span, "untilMs">>();
   readonly #planned: readonly PlannedFault[];
   readonly #endMs: number;
@@ -60,7 +64,7 @@ export class ScheduleRunner {
         this.faultsMissed.push(`${target} is not due within the run`);
     this.faults = new FaultLog(options.ports, options.nowMs, options.onEntry);
     const drawn = new Set(this.#planned.map(({ path }) => path.join()));
-    this.undrawn = (options.experiment.random?.choices ?? []).flatMap(({ key }, index) =>
+    this.untried = (options.experiment.random?.choices ?? []).flatMap(({ key }, index) =>
       drawn.has(`random,choose,${index}`) ? [] : [`${key} (random.choose[${index}] was never drawn)`],
     );
     this.#endMs = planEndMs(options.experiment.durationMs, this.#planned);
@@ -84,7 +88,11 @@ export class ScheduleRunner {
     }
     await Promise.all([...running, this.#sleepUntil(this.#endMs)]).finally(() => timer.cancel());
     const { experiment, actions, signal } = this.options;
-    if (!signal.aborted && !actions.hasEvicted && experiment.steps.some(({ type }) => type === "drain"))
+    const injected = new Set(this.faults.records.map(({ path }) => path.join()));
+    const excused = this.#missedDraws.filter(({ path }) => injected.has(path)).map(({ text }) => `a draw (${text})`);
+    this.untried.push(...abridge(excused));
+    this.faultsMissed.push(...this.#missedDraws.filter(({ path }) => !injected.has(path)).map(({ text }) => text));
+    if (!signal.aborted && !actions.hasEvicted && !this.#hasFailedDrain && experiment.steps.some(({ type }) => type === "drain"))
       this.deviations.push("no drain evicted a pod. Most likely the pods were on other nodes.");
   }
 
@@ -113,6 +121,7 @@ export class ScheduleRunner {
       if (unchanged !== undefined) this.deviations.push(`the step "${name}" changed nothing: ${unchanged}`);
     } catch (error) {
       if (signal.aborted) return;
+      if (step.type === "drain") this.#hasFailedDrain = true;
       this.#note(name, `failed: ${(error as Error).message}`);
       this.deviations.push(`the step "${name}" failed: ${(error as Error).message}`);
     }
@@ -131,8 +140,11 @@ export class ScheduleRunner {
     } catch (error) {
       if (!this.options.signal.aborted) {
         const reason = (error as Error).message;
-        this.#note(subject, `${key} not injected: ${reason}`);
-        this.faultsMissed.push(`the fault "${key}: ${subject}" at ${seconds(atMs)} was not injected: ${reason}`);
+        const outcome = `not injected${injections.length > 0 ? " into all of its targets" : ""}: ${reason}`;
+        const text = `the fault "${key}: ${subject}" at ${seconds(atMs)} was ${outcome}`;
+        this.#note(subject, `${key} ${outcome}`);
+        if (planned.path[0] === "random") this.#missedDraws.push({ path: planned.path.join(), text });
+        else this.faultsMissed.push(text);
       }
     }
     if (injections.length > 0) await this.#follow(planned, injections, before);
@@ -177,7 +189,7 @@ export class ScheduleRunner {
     await retry(ports.clock, isConditional ? targetWaitMsMax : Math.min(targetWaitMsMax, this.#endMs - nowMs()), signal, async () => {
       if (injections.length === 0) {
         faults = await resolveFaults(planned, ports);
-        before = { bypass: findBypass(faults, experiment, ports), findMiss: await watchExits(faults, ports, signal) };
+        before = { bypass: findBypass(faults, experiment, ports), findMiss: await watchExits(faults, ports, this.signalled, signal) };
       }
       if (faults.length === 0) throw new Error("it selects no target");
       const results = await Promise.allSettled(faults.filter((fault) => !injections.some((one) => one.fault === fault)).map(inject));

@@ -10,10 +10,14 @@ const readTimeoutMs = 2_000;
 /** For the kubelet to report an exit. */
 const reportMsMax = 5_000;
 
-/** Call it before the injection, and its result afterwards. That resolves with why the fault hit nothing, if it did not. */
+/**
+ * Call it before the injection, and its result afterwards. That resolves with why the fault hit nothing, if it did not.
+ * The IDs of the containers are added to `signalled`.
+ */
 export async function watchExits(
   faults: readonly Fault[],
   { client, clock }: RunPorts,
+  signalled: Set<string>,
   signal: AbortSignal,
 ): Promise<() => Promise<string | undefined>> {
   const read = ({ target }: Fault): Promise<corev1.Pod | undefined> =>
@@ -21,12 +25,12 @@ export async function watchExits(
       client.get<corev1.Pod>(resources.pods, parsePodTarget(target) ?? { name: "" }, { signal: own }),
     ).catch((error: unknown) => (isNotFound(error) ? undefined : Promise.reject(error)));
   const watched = await Promise.all(faults.filter(mayBeIgnored).map(async (fault) => ({ fault, before: await read(fault) })));
+  for (const { fault, before } of watched) for (const id of runningContainers(before, fault)) signalled.add(id);
   const explain = ({ fault, before }: (typeof watched)[number]): Promise<string | undefined> => {
     const graceMs = 1_000 * Number(before?.spec?.terminationGracePeriodSeconds ?? 30);
     return retry(clock, graceMs + reportMsMax, signal, async () => {
       const running = runningContainers(await read(fault), fault);
-      const signalled = runningContainers(before, fault);
-      if (signalled.every((id) => running.includes(id)))
+      if (runningContainers(before, fault).every((id) => running.includes(id)))
         throw new Error(`no container exited within ${seconds(graceMs + reportMsMax)} of ${fault.signal}`);
     }).then(
       () => undefined,
@@ -41,11 +45,7 @@ export async function watchExits(
 
 /** The lab confirms the exit of the other kills. */
 const mayBeIgnored = (fault: Fault): fault is Fault<"kill"> =>
-  fault.type === "kill" &&
-  parsePodTarget(fault.target) !== undefined &&
-  (fault.signal ?? "SIGKILL") !== "SIGKILL" &&
-  !fault.hold &&
-  !fault.deletePod;
+  fault.type === "kill" && parsePodTarget(fault.target) !== undefined && (fault.signal ?? "SIGKILL") !== "SIGKILL" && !fault.deletePod;
 
 const runningContainers = (pod: corev1.Pod | undefined, { container }: Fault<"kill">): string[] =>
   [...(pod?.status?.containerStatuses ?? []), ...(pod?.status?.initContainerStatuses ?? [])]
