@@ -5,7 +5,7 @@ import type { Bounds } from "../experiment.js";
 import type { ClientRecord, RequestRecord, Series } from "../record.js";
 import { abridge, contextCount, type Finding, type Findings, type OperationRow, seconds } from "./findings.js";
 import { isFailure, longestLingering, longestOf, longestStall, pausesOf } from "./outages.js";
-import { type Disturbances, denseMsMax, judgeAvailability, judgeSeries, type RequestFigures } from "./series.js";
+import { type Disturbances, denseMsMax, doubtRecovery, judgeAvailability, judgeSeries, type RequestFigures } from "./series.js";
 
 export const historyBytesMax = 128 * 2 ** 20;
 const lostShownMax = 10;
@@ -101,6 +101,7 @@ function judgeKind(
   const isJudged = early.length === 0 || !early.every(isFailure);
   const outage = longestOf([longestStall(calls), longestLingering(calls, spans, firstMs)]);
   judgeAvailability({ subject: `${whole} (${name})`, about, calls, outage, whole, countedUntilMs }, isJudged ? bounds : {}, found);
+  if (isJudged) doubtRecovery(about, calls, bounds, found, { spans, firstMs });
   if (all.every(isFailure)) found.inconclusive.push(`no ${name} operation of ${whole} succeeded`);
   else if (!isJudged) found.inconclusive.push(`all ${about} failed before the first fault, so their recovery was not judged`);
   else if (calls.slice(-1).every((last) => isFailure(last) && spans.some(({ untilMs }) => last.atMs < untilMs)))

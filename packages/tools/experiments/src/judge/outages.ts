@@ -82,9 +82,16 @@ export function pausesOf(calls: readonly RequestRecord[]): Omit<Span, "name">[] 
   });
 }
 
-/** Whether nothing failed before the first fault or step, so that later failures are theirs. */
+/** So many successes in a row miss one dead endpoint of three in 5 of a million runs. */
+export const successesMin = 30;
+
+/** The calls of the load that had ended before the first fault or step. */
+export const earlyCallsOf = (calls: readonly RequestRecord[], disturbedMs: number): RequestRecord[] =>
+  calls.filter(({ atMs, tookMs }) => atMs >= 0 && atMs + tookMs < disturbedMs);
+
+/** Whether nothing failed before the first fault or step, or had long stopped failing, so that later failures are theirs. */
 export const wasSound = (calls: readonly RequestRecord[], disturbedMs: number): boolean =>
-  (calls.find(isFailure)?.atMs ?? disturbedMs) >= disturbedMs;
+  !earlyCallsOf(calls, disturbedMs).slice(-successesMin).some(isFailure);
 
 /** The longest time for which some calls kept failing while no fault or step was in effect, as with one dead endpoint of three. */
 export function longestLingering(calls: readonly RequestRecord[], spans: readonly Span[], disturbedMs: number): RequestRecord {

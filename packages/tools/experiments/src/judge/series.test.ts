@@ -75,6 +75,41 @@ it.each([
   expect(judgeSeries({ name: "p", calls: callsOf(text) }, "probe", {}, new Findings(), disturbances).longestOutageMs).toBe(outageMs);
 });
 
+describe("one dead endpoint of three since a step at 40 s", () => {
+  const judge = (early: string, bounds: Bounds, last?: Partial<RequestRecord>) => {
+    const calls = callsOf(early.padEnd(40, ".") + "x..".repeat(5) + "x.".repeat(5)).map((call, at) => ({
+      ...call,
+      ...(at === 39 && last),
+    }));
+    const found = new Findings();
+    const spans = [{ name: "s", fromMs: 40_000, untilMs: 54_500 }];
+    judgeSeries({ name: "p", calls }, "requests", bounds, found, { spans, firstMs: 40_000 });
+    return found;
+  };
+  const recovery = { recoveryMsMax: 5_000 };
+
+  it.each(["", "xx.x"])("fails if the early failures %j had long stopped", (early) =>
+    expect(judge(early, recovery).violations).toHaveLength(1),
+  );
+
+  it("fails if a call that was in flight at the step failed", () =>
+    expect(judge("", recovery, { tookMs: 1_500, error: "reset" }).violations).toHaveLength(1));
+
+  it.each([recovery, {}])("is inconclusive with %j if calls were failing before", (bounds) =>
+    expect(judge("x...".repeat(10), bounds)).toMatchObject({
+      violations: [],
+      inconclusive: [expect.stringContaining("but 10 of 40 had failed before")],
+    }),
+  );
+
+  it("is not checked if calls were failing before, and only their share is bounded", () =>
+    expect(judge("x...".repeat(10), { availabilityPercentMin: 50 })).toMatchObject({
+      violations: [],
+      inconclusive: [],
+      notChecked: [expect.stringContaining("intermittent failures")],
+    }));
+});
+
 it("counts a client's blocked calls as an outage, but not its own pauses", () => {
   expect(longestStall(callsOf(".xxt.")).tookMs).toBe(2_910);
   expect(longestStall([...callsOf(".x"), { atMs: 60_000, tookMs: 5 }]).tookMs).toBe(15);

@@ -2,7 +2,19 @@
 import { type Bounds, type Expectations, type Percentile, percentiles } from "../experiment.js";
 import type { RequestRecord, Series, Span } from "../record.js";
 import { contextCount, type Finding, type Findings, type OperationRow, seconds } from "./findings.js";
-import { hangLimitOf, isFailure, longestHang, longestLingering, longestOf, longestOutage, longestStall } from "./outages.js";
+import {
+  calmMs,
+  earlyCallsOf,
+  hangLimitOf,
+  isFailure,
+  longestHang,
+  longestLingering,
+  longestOf,
+  longestOutage,
+  longestStall,
+  successesMin,
+  wasSound,
+} from "./outages.js";
 
 export interface RequestFigures {
   readonly name: string;
@@ -66,6 +78,7 @@ export function judgeSeries(
       `the ${about} are ${seconds(everyMs)} apart, so they cannot show a recovery within ${seconds(recoveryMsMax)}. ${remedies[kind]}`,
     );
   else if (everyMs > denseMsMax) found.notChecked.push(`outages shorter than ${seconds(everyMs)} (the interval of the ${about})`);
+  if (kind !== "client") doubtRecovery(about, calls, bounds, found, { spans, firstMs });
   judgeAvailability({ subject, about, calls, outage, countedUntilMs }, isTooSparse ? others : bounds, found);
   return {
     name,
@@ -74,6 +87,31 @@ export function judgeSeries(
     longestOutageMs: outage.tookMs,
     ...judgeLatency(subject, countedOf(calls, countedUntilMs), bounds, found),
   };
+}
+
+/** If calls were failing before the first fault, intermittent failures after it prove neither a recovery nor the lack of one. */
+export function doubtRecovery(
+  about: string,
+  calls: readonly RequestRecord[],
+  bounds: SeriesBounds,
+  found: Findings,
+  { spans, firstMs }: Disturbances,
+): void {
+  if (spans.length === 0 || wasSound(calls, firstMs) || calls.every(isFailure)) return;
+  const early = earlyCallsOf(calls, firstMs);
+  const reason = `${early.filter(isFailure).length} of ${early.length} had failed before the first fault or step`;
+  const sinceMs = Math.max((calls.at(-1)?.atMs ?? 0) - calmMs, ...spans.map(({ untilMs }) => untilMs));
+  const isStillFailing = calls.some((call) => isFailure(call) && call.atMs >= sinceMs);
+  const { recoveryMsMax } = bounds;
+  const isUnproven =
+    recoveryMsMax === undefined
+      ? isStillFailing && failureLimitOf(bounds, 0) === undefined
+      : isStillFailing || longestLingering(calls, spans, 0).tookMs > recoveryMsMax;
+  if (isUnproven)
+    found.inconclusive.push(
+      `some ${about} kept failing after the faults, but ${reason}. Begin those after ${successesMin} successes in a row, or bound only \`availability\`.`,
+    );
+  else found.notChecked.push(`intermittent failures of the ${about} (${reason})`);
 }
 
 const isOneLong = (calls: readonly RequestRecord[], limitMs: number): boolean =>

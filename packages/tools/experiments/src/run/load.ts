@@ -2,12 +2,12 @@
 //
 // Owns:  the run's clock, the samplers and the writers. `signal` kills the clients.
 
-import type { Clock } from "@lenj/base";
+import { type Clock, plural } from "@lenj/base";
 import { resources } from "@lenj/client";
 import type { LabSession } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Bounds, Experiment, Probe, WriteLoad } from "../experiment.js";
-import { hasSettled, isFailure, wasSound } from "../judge/outages.js";
+import { hasSettled, isFailure, successesMin, wasSound } from "../judge/outages.js";
 import { denseMsMax, isBeyondBounds } from "../judge/series.js";
 import type { ExperimentRecord, Progress, Series } from "../record.js";
 import type { Checks } from "./checks.js";
@@ -171,6 +171,18 @@ export class Load {
   /** Whether the successes that `observeProblems` last saw are more than chance. */
   get hasSettled(): boolean {
     return this.#watched.every(({ calls }) => hasSettled(calls));
+  }
+
+  /** The commands that have failed, and have succeeded too few times since to rule out one dead endpoint. They get no extra attempts. */
+  describeUnconfirmed(): string[] {
+    const commands = this.#probesOf("during").flatMap(({ name, check }) => (check.type === "run" ? [name] : []));
+    return this.#probes.flatMap(({ options: { name }, calls }) => {
+      const last = calls.findLastIndex(isFailure);
+      const count = calls.length - 1 - last;
+      return commands.includes(name) && last >= 0 && count > 0 && count < successesMin
+        ? [`whether probe ${name} still fails at times (it passed its last ${plural(count, "check")})`]
+        : [];
+    });
   }
 
   async finish(isHealed: boolean): Promise<Measured> {

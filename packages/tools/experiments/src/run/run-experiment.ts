@@ -179,6 +179,7 @@ class Run {
         ...limits,
         ...(disturbsDNS(experiment) && !ports.network.useClusterDNS ? ["name lookups of the load and probes"] : []),
         ...sticky,
+        ...load.describeUnconfirmed(),
         ...sharedProcesses(injected, processes),
         ...schedule.untried,
         ...this.#completed.map((name) => `recovery of ${name}, which ran to completion`),
@@ -215,7 +216,8 @@ class Run {
     await ensureNamespace(where);
     const earlier = new Set(observeWorkloads(await listWorkloads(ports)).map(({ uid }) => uid));
     const { uids: applied } = await applyManifests(experiment.manifests, where).catch((cause: Error) => {
-      throw new Error(`Cannot apply the experiment's manifests: ${cause.message}`, { cause });
+      const text = cause.message.replace(/You must pass '--namespace=.*/, "Remove `namespace` from the experiment, or from that object.");
+      throw new Error(`Cannot apply the experiment's manifests: ${text}`, { cause });
     });
     const load = this.#own(new Load({ experiment, checks, session, seed, onWait, signal }));
     const [, late] = await Promise.all([load.prepareNetwork(), awaitWorkloads(ports, ({ uid }) => applied.has(uid), signal, onWait)]);

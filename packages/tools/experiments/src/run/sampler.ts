@@ -1,7 +1,7 @@
 // Repeats a request or check at a fixed rate, whether or not earlier ones have ended, so that a stall counts for as long as it lasts.
 
 import { type Clock, delay, type Timer } from "@lenj/base";
-import { isFailure } from "../judge/outages.js";
+import { isFailure, successesMin } from "../judge/outages.js";
 import type { RequestRecord, Series } from "../record.js";
 import { repeat, TimeoutError } from "./waiting.js";
 
@@ -15,8 +15,6 @@ export interface SamplerOptions {
   readonly isBalanced?: boolean;
 }
 
-/** So many successes in a row miss one dead endpoint of three in 5 of a million runs. */
-const successesMin = 30;
 /** The pause before an extra attempt: at first, and after one has failed, which a rate limit may have caused. */
 const [shortGapMs, longGapMs] = [60, 1_000];
 
