@@ -161,7 +161,7 @@ export interface ExperimentRecord {
   readonly workloadsNeverReady?: readonly string[];
   /** The run was cut short, so its figures prove nothing. */
   readonly isInterrupted?: boolean;
-  /** How busy the host's CPUs were until `endedMs`. */
+  /** How busy the host's CPUs were until `endedMs`, or during the recovery if they were busier then. */
   readonly hostBusyPercent?: number;
   /** What the backend cannot check. */
   readonly limits?: readonly string[];

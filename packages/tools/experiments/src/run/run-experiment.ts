@@ -88,6 +88,11 @@ interface Prepared {
   readonly sticky: readonly string[];
 }
 
+type CPUTimes = ReturnType<NonNullable<RunPorts["readCPUTimes"]>>;
+
+const busyPercentOf = (from: CPUTimes | undefined, to: CPUTimes | undefined): number[] =>
+  from && to && to.total > from.total ? [Math.round(100 * (1 - (to.idle - from.idle) / (to.total - from.total)))] : [];
+
 class Run {
   readonly #timeline: TimelineEntry[] = [];
   readonly #closers: (() => Promise<unknown>)[] = [];
@@ -128,7 +133,6 @@ class Run {
     const schedule = await this.#runSchedule(prepared);
     const endedMs = nowMs();
     const cpu = ports.readCPUTimes?.();
-    const idleShare = cpu && cpuBefore && (cpu.idle - cpuBefore.idle) / (cpu.total - cpuBefore.total);
     const recoveryWaitMs = experiment.expect.healedWithinMs;
     const disturbedMs = firstDisturbanceMs(this.#timeline);
     const observeProblems = async (): Promise<string[]> => {
@@ -150,6 +154,7 @@ class Run {
     const recovery = signal.aborted
       ? unknown
       : await awaitRecovery(waiting).catch((error) => (signal.aborted ? unknown : Promise.reject(error)));
+    const busyPercents = [...busyPercentOf(cpuBefore, cpu), ...busyPercentOf(cpu, ports.readCPUTimes?.())];
     const unfinished = recovery.healedMs === undefined ? [] : await this.#awaitReleases(prepared, waiting.deadlineMs - nowMs());
     if (this.options.onInterrupted === undefined) signal.throwIfAborted();
     const { deviations, logs, ...measured } = await load.finish(recovery.healedMs !== undefined);
@@ -164,7 +169,7 @@ class Run {
       startedAt: startedAt.toISOString(),
       endedMs,
       recoveryWaitMs,
-      ...(Number.isFinite(idleShare) && { hostBusyPercent: Math.round(100 * (1 - Number(idleShare))) }),
+      ...(busyPercents.length > 0 && { hostBusyPercent: Math.max(...busyPercents) }),
       ...recovery,
       ...measured,
       faults,
