@@ -51,6 +51,16 @@ it.each([
   expect(findingsOf([skew, off]).inconclusive).toEqual(expected);
 });
 
+it.each([
+  ["SIGKILL", 1],
+  ["SIGTERM", 0],
+] as const)("takes a held kill with %s as proof that its target did not run: %d", (signal, count) => {
+  const { target } = fault;
+  const skew = draw(undefined, { observed: [{ fault: { type: "clock-skew", target, skewMs: 1 } }] });
+  const kill = draw(undefined, { path: ["faults", 1], observed: [{ fault: { type: "kill", target, signal, hold: true } }] });
+  expect(findingsOf([skew, kill]).inconclusive).toHaveLength(count);
+});
+
 it("lists what a fault does not model, and hits that the lab cannot count, as not checked", () =>
   expect(findingsOf([draw(undefined)]).notChecked).toEqual([
     expect.stringContaining("DNS over TLS"),

@@ -51,7 +51,9 @@ function withShadow(record: FaultRecord, all: readonly FaultRecord[]): FaultReco
 }
 
 function stopsTargetOf(one: Fault, other: Fault): boolean {
-  const isStopping = ["power-off", "pause", "kill"].includes(one.type) && !("container" in one);
+  // A program may ignore another signal.
+  const isKilling = one.type === "kill" && (one.signal ?? "SIGKILL") === "SIGKILL";
+  const isStopping = (isKilling || one.type === "power-off" || one.type === "pause") && !("container" in one);
   const needsRunning = other.type === "clock-skew" || (other.type === "stress" && scopeOf(other.target) === "lab");
   return isStopping && needsRunning && `${other.target}/`.startsWith(`${one.target}/`);
 }
