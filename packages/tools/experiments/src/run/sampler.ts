@@ -68,7 +68,7 @@ export class Sampler {
 
   /**
    * After a failure, a few successes may be chance. This waits for many in a row, and resolves with why one failed instead.
-   * Extra attempts shorten the wait. They are not recorded, and overlap no other, so that they cannot overload the service.
+   * Extra attempts shorten the wait. They are not recorded, and begin only while no other is in flight, to spare the service.
    */
   async findFailure(clock: Clock, signal: AbortSignal): Promise<string | undefined> {
     const { attempt, everyMs, isBalanced } = this.options;

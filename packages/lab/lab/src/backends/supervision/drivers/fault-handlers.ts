@@ -26,7 +26,7 @@ export interface NodeFreezer {
   /** Does nothing to a node that is not frozen. */
   thaw(node: string): Promise<void>;
   isFrozen(node: string): boolean;
-  /** A process of the node has been resumed. It stays stopped if the node is frozen. */
+  /** If the node is frozen, stops its processes that were started or resumed meanwhile. */
   keepFrozen?(node: string): void;
   onPoweredOff?(node: string): void;
 }
