@@ -115,6 +115,21 @@ export function longestLingering(calls: readonly RequestRecord[], spans: readonl
   return longestOf(outages);
 }
 
+/** A recovery check cannot tell a lower share of failures from a service's usual errors. Only a bound on availability judges those. */
+const rareShareMax = 0.05;
+
+/** How many calls failed after the first `successesMin` successes in a row, if those failures are rare. Otherwise 0. */
+export function countRareFailures(calls: readonly RequestRecord[]): number {
+  let successes = 0;
+  const recovered = calls.findIndex((call) => {
+    successes = isFailure(call) ? 0 : successes + 1;
+    return successes === successesMin;
+  });
+  const since = recovered < 0 ? [] : calls.slice(recovered + 1 - successesMin);
+  const failed = since.filter(isFailure).length;
+  return failed < rareShareMax * since.length ? failed : 0;
+}
+
 const [recentFailures, separateOutagesMin, chanceOfError] = [10, 3, 1e-5];
 
 /** False while the successes since the last failure could be chance, because the latest failures alternated with successes. */
@@ -123,5 +138,5 @@ export function hasSettled(calls: readonly RequestRecord[]): boolean {
   const [first = 0, last = 0] = [positions[0], positions.at(-1)];
   if (positions.filter((position) => !positions.includes(position - 1)).length < separateOutagesMin) return true;
   const share = (positions.length - 1) / (last - first);
-  return share < 0.05 || (1 - share) ** (calls.length - 1 - last) < chanceOfError;
+  return share < rareShareMax || (1 - share) ** (calls.length - 1 - last) < chanceOfError;
 }

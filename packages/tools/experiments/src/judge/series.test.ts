@@ -1,7 +1,7 @@
 import type { Bounds } from "../experiment.js";
 import type { RequestRecord } from "../record.js";
 import { Findings } from "./findings.js";
-import { hasSettled, longestOutage, longestStall } from "./outages.js";
+import { countRareFailures, hasSettled, longestOutage, longestStall } from "./outages.js";
 import { isBeyondBounds, judgeSeries } from "./series.js";
 
 /** One call each second: "." succeeds, "x" fails at once, "t" times out. */
@@ -144,6 +144,16 @@ it("takes successes for a recovery only when they cannot be chance", () => {
     false,
     true,
   ]);
+});
+
+it.each([
+  [`x.x${".".repeat(30)}x`, 1],
+  [`${".".repeat(30)}x${".".repeat(80)}x`, 2],
+  [`${".".repeat(29)}x${".".repeat(29)}x`, 0],
+  [`${".".repeat(30)}xx`, 0],
+  [`${".".repeat(30)}${"x.........".repeat(10)}`, 0],
+])("counts failures as rare only after a recovery, and below 5%%: %s", (text, count) => {
+  expect(countRareFailures(callsOf(text))).toBe(count);
 });
 
 it.each([

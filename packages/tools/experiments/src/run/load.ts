@@ -7,7 +7,7 @@ import { resources } from "@lenj/client";
 import type { LabSession } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Bounds, Experiment, Probe, WriteLoad } from "../experiment.js";
-import { hasSettled, isFailure, successesMin, wasSound } from "../judge/outages.js";
+import { countRareFailures, hasSettled, isFailure, successesMin, wasSound } from "../judge/outages.js";
 import { denseMsMax, isBeyondBounds } from "../judge/series.js";
 import type { ExperimentRecord, Progress, Series } from "../record.js";
 import type { Checks } from "./checks.js";
@@ -142,7 +142,8 @@ export class Load {
       const late = calls.filter(({ atMs }) => atMs >= endedMs);
       const [failed, before] = [late.filter(isFailure).length, this.#lateFailures.get(name) ?? 0];
       this.#lateFailures.set(name, failed);
-      return failed > before && failed < late.length ? [`${failed} of ${late.length} ${name} have failed since the end`] : [];
+      const isUnstable = failed > before && failed < late.length && countRareFailures(late) === 0;
+      return isUnstable ? [`${failed} of ${late.length} ${name} have failed since the end`] : [];
     });
     const failing = this.#probesOf("after").map(({ name, check }) =>
       checks.perform(check, signal).then(
@@ -182,6 +183,14 @@ export class Load {
       return commands.includes(name) && last >= 0 && count > 0 && count < successesMin
         ? [`whether probe ${name} still fails at times (it passed its last ${plural(count, "check")})`]
         : [];
+    });
+  }
+
+  /** The failures that `observeProblems` did not count against the recovery. */
+  describeRareFailures(endedMs: number): string[] {
+    return this.#watched.flatMap(({ name, calls }) => {
+      const count = countRareFailures(calls.filter(({ atMs }) => atMs >= endedMs));
+      return count === 0 ? [] : [`why ${count} of the ${name} failed after ${successesMin} successes in a row since the end`];
     });
   }
 

@@ -185,6 +185,7 @@ class Run {
         ...(disturbsDNS(experiment) && !ports.network.useClusterDNS ? ["name lookups of the load and probes"] : []),
         ...sticky,
         ...load.describeUnconfirmed(),
+        ...load.describeRareFailures(endedMs),
         ...sharedProcesses(injected, processes),
         ...schedule.untried,
         ...this.#completed.map((name) => `recovery of ${name}, which ran to completion`),
