@@ -1,4 +1,4 @@
-// `npm run test:faults`: measures the magnitude of each fault from inside a pod, with busybox and the host's curl. It needs a quiet host.
+// `npm run test:faults [TEXT]`: measures the magnitude of each fault from inside a pod, with busybox and the host's curl. It needs a quiet host.
 import { existsSync } from "node:fs";
 import type { corev1 } from "@lenj/proto/k8s";
 import { eventually, Lab } from "./lab.js";
@@ -7,7 +7,7 @@ interface Row {
   readonly fault: string;
   readonly unit: string;
   readonly expected: number;
-  /** Prints one number. `$PEER` is a pod on the other node. */
+  /** Prints one number. `$PEER` is a pod on the other node, and `$NODE` is that node. */
   readonly script: string;
   /** Default: 15% of the expected value. */
   readonly tolerance?: number;
@@ -22,7 +22,12 @@ const rate = { unit: "Mbit/s (curl)", script: `${curl("big", "%{speed_download}"
 const failures = (count: number, command: string): string =>
   `for i in $(seq ${count}); do ${command} > /dev/null 2>&1 || echo; done | awk 'END { print 100 * NR / ${count} }'`;
 const account = "/var/run/secrets/kubernetes.io/serviceaccount";
-const apiCall = `curl -f --cacert ${account}/ca.crt --oauth2-bearer $(cat ${account}/token) https://$KUBERNETES_SERVICE_HOST/api/v1/namespaces/default/pods/a`;
+const api = (path: string): string =>
+  `curl -sf --cacert ${account}/ca.crt --oauth2-bearer $(cat ${account}/token) "https://$KUBERNETES_SERVICE_HOST/api/v1/namespaces/default/${path}"`;
+const apiRead = api("configmaps/data");
+const apiWrite = `${apiRead} -X PATCH -H content-type:application/merge-patch+json -d '{"data":{"n":"'$$-$i'"}}'`;
+const timed = "-o /dev/null -w '%{time_total}'";
+const secondsUntil = (command: string): string => `time -f %e sh -c "until ${command} > /dev/null 2>&1; do sleep 0.1; done" 2>&1`;
 const inCgroup = (script: string): string => `cd /sys/fs/cgroup; exec 2>&-; ${script}`;
 const cpuSeconds = "$(awk '/^usage_usec/ { print $2 / 1e6 }' cpu.stat; awk '{ print $1 / 1e9 }' cpuacct/cpuacct.usage)";
 
@@ -80,7 +85,30 @@ const rows: readonly Row[] = [
     script: `echo $(( $(date -u -D '%a, %d %b %Y %T' -d "$(${curl("small", "%header{date}")})" +%s) - $(date +%s) ))`,
     tolerance: 1,
   },
-  { fault: "api-error serviceaccount/default --percent 50%", expected: 50, unit: "% failed (curl)", script: failures(400, apiCall) },
+  { fault: "api-error serviceaccount/default --percent 50%", expected: 50, unit: "% failed (curl)", script: failures(400, apiRead) },
+  { fault: "throttle serviceaccount/default --percent 50%", expected: 50, unit: "% failed (curl)", script: failures(400, apiRead) },
+  { fault: "lost-response serviceaccount/default --percent 50%", expected: 50, unit: "% failed (curl)", script: failures(400, apiWrite) },
+  {
+    fault: "stale-read serviceaccount/default",
+    expected: 100,
+    unit: "% stale (curl)",
+    script: failures(10, `{ ${apiWrite} && ${apiRead} | grep -F $$-$i; }`),
+    tolerance: 0,
+  },
+  {
+    fault: "broken-watch serviceaccount/default",
+    expected: 2,
+    unit: "s of a watch (curl)",
+    script: `${api("configmaps?watch=true&timeoutSeconds=4")} ${timed}`,
+  },
+  {
+    fault: "io-fault store-1 --latency 500ms",
+    expected: 0.5,
+    unit: "s for the fastest of 5 writes (curl)",
+    script: `for i in $(seq 5); do ${apiWrite} ${timed}; echo; done | sort -n`,
+  },
+  { fault: "kill pod/b --for 10s", expected: 10, unit: "s down (curl)", script: secondsUntil(curl("small", "")) },
+  { fault: "power-off node-2 --for 10s", expected: 10, unit: "s down (ping)", script: secondsUntil("ping -c 1 -W 1 $NODE") },
 ];
 
 function podOf(name: string, nodeName: string): string {
@@ -97,14 +125,17 @@ const say = (text: string): boolean => process.stdout.write(`${text}\n`);
 Object.assign(process.env, { LENJ_EGRESS: "off", LENJ_PULL_THROUGH: "off" });
 const lab = await Lab.own("--compact", "--nodes", "2");
 try {
-  await lab.must(["create", "rolebinding", "view", "--clusterrole=view", "--serviceaccount=default:default"]);
+  await lab.must(["create", "rolebinding", "edit", "--clusterrole=edit", "--serviceaccount=default:default"]);
+  await lab.must(["create", "configmap", "data"]);
   await eventually("the pods", () => Promise.all([lab.apply(podOf("a", "node-1")), lab.apply(podOf("b", "node-2"))]));
   await lab.must(["wait", "--for=condition=Ready", "--timeout=100s", "pods", "--all"]);
-  const peer = (await lab.get<corev1.Pod>("pod", "b")).status?.podIP;
+  const { podIP, hostIP } = (await lab.get<corev1.Pod>("pod", "b")).status ?? {};
   const measure = async (script: string): Promise<number> =>
-    Number.parseFloat((await lab.kubectl(["exec", "a", "--", "/busybox", "sh", "-c", `PEER=${peer}; ${script}`])).stdout);
+    Number.parseFloat((await lab.kubectl(["exec", "a", "--", "/busybox", "sh", "-c", `PEER=${podIP} NODE=${hostIP}; ${script}`])).stdout);
   say("| Fault | Unit | Without | Expected | Measured |\n| --- | --- | --- | --- | --- |");
-  for (const { fault, unit, expected, script, tolerance = 0.15 * expected } of rows) {
+  for (const { fault, unit, expected, script, tolerance = 0.15 * expected } of rows.filter((row) =>
+    row.fault.includes(process.argv[2] ?? ""),
+  )) {
     const without = await measure(script);
     await lab.mustLenj(...fault.split(" "));
     const measured = await measure(script);
