@@ -75,9 +75,10 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
     describe: ({ target, signal = "SIGKILL", hold, deletePod, ...rest }) => {
       if (deletePod) return `deleted with no grace period; what ran in it was ${signal === "SIGKILL" ? "killed with" : "sent"} ${signal}`;
       const proviso = signal === "SIGKILL" ? "" : " if it exits";
-      return `killed with ${signal}${containerNote(rest)}; ${hold ? `it stays down${proviso} until \`lenj start ${target}\`` : `it is started again${proviso}`}`;
+      const restart = parsePodTarget(target) === undefined ? `it is started again${proviso}` : `its restartPolicy applies${proviso}`;
+      return `killed with ${signal}${containerNote(rest)}; ${hold ? `it stays down${proviso} until \`lenj start ${target}\`` : restart}`;
     },
-    describeCleared: () => "started by the lab",
+    describeCleared: ({ target }) => (parsePodTarget(target) === undefined ? "started by the lab" : "is no longer held down"),
   },
   pause: {
     summary: "pause a process (SIGSTOP), or all processes of a node or pod",
@@ -210,8 +211,8 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
     describe: ({ cpus, memoryBytes, diskBytes, diskWriters }) =>
       `is under stress: ${listed(
         cpus !== undefined && `${cpus} busy CPU${cpus === 1 ? "" : "s"}`,
-        memoryBytes !== undefined && `${mebibytes(memoryBytes)} less memory`,
-        diskBytes !== undefined && `${mebibytes(diskBytes)} less disk`,
+        memoryBytes !== undefined && `${mebibytes(memoryBytes)} of memory in use`,
+        diskBytes !== undefined && `${mebibytes(diskBytes)} of disk space in use`,
         diskWriters !== undefined && plural(diskWriters, "disk writer"),
       )}`,
     describeCleared: () => "is no longer under stress",

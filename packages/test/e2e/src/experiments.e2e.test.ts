@@ -197,13 +197,14 @@ describeLab("experiments", () => {
       await lab.must(["-n", namespace, "run", "web", "--image=lenj.local/web:1"]);
       await lab.must(["-n", namespace, "expose", "pod", "web", "--port=80", "--target-port=8080"]);
       const load = "load: { requests: [{ service: web, perSecond: 50, timeout: 10s }] }\nexpect: { failedRequests: 0 }";
-      const faults = "[{ at: 1s, http-fault: pod/web, port: 8080, abort: true, for: 300ms }]";
-      await lab.lenj(
+      const faults = "[{ at: 1s, http-fault: { pods: run=web, pick: 2 }, port: 8080, abort: true, for: 300ms }]";
+      const { stdout } = await lab.lenj(
         ...argsOf("span", `name: x\nduration: 3s\nnamespace: ${namespace}\n${load}\nfaults: ${faults}`),
         "--report",
         `${folder}/span.json`,
       );
       const [{ fromMs, untilMs, hits }] = JSON.parse(readFileSync(`${folder}/span.json`, "utf8")).faults;
+      expect(stdout).toContain("http-fault of 2 pods at once (only 1 matched)");
       expect(hits).toBeGreaterThan(0);
       // A few requests may be on their way when it begins.
       expect(hits).toBeLessThanOrEqual((untilMs - fromMs) / 20 + 6);

@@ -157,7 +157,7 @@ describeLab("the manual", () => {
     await eventually("the store to feel it", async () => Number(/^store-1 .* ([\d.]+) ms +-$/m.exec(await lab.status())?.[1]) > 200);
     expect(await reader.type("lenj clear --all")).toBe("store-1 has no I/O fault any more\n");
     expect(await reader.type("lenj stress node-1 --cpu 2 --memory 512Mi")).toBe(
-      "node-1 is under stress: 2 busy CPUs and 512 MiB less memory\n",
+      "node-1 is under stress: 2 busy CPUs and 512 MiB of memory in use\n",
     );
     expect(await reader.type("lenj clear --all")).toBe("node-1 is no longer under stress\n");
     expect(await reader.type("lenj clock-skew scheduler-1 5m")).toBe("scheduler-1 has a clock that is 300 s ahead\n");

@@ -49,7 +49,7 @@ export class ScheduleRunner {
   readonly killed = new Set<string>();
   /** The IDs of the containers that got a signal which they can handle. */
   readonly signalled = new Set<string>();
-  /** The random choices that the seed never drew, and the draws that were not injected although another of their choice was. */
+  /** The random choices that the seed never drew, and the draws that were not injected although another of their choice was; a `pick` that found too few pods. */
   readonly untried: string[];
   readonly #missedDraws: { readonly path: string; readonly text: string }[] = [];
   #hasFailedDrain = false;
@@ -162,6 +162,8 @@ export class ScheduleRunner {
     );
     const logged: LoggedFault = { name, key, path, atMs, seed, injections, ...(allow && { allow }), ...chosenTarget(planned, targets) };
     this.faults.add(logged);
+    const shortfall = `${key} of ${planned.pods?.pick} pods at once (only ${targets.length} matched)`;
+    if (Number(planned.pods?.pick) > targets.length && !this.untried.includes(shortfall)) this.untried.push(shortfall);
     const ids = injections.flatMap(({ id }) => id ?? []);
     if (ids.length > 0 && until !== undefined) await this.#clearWhen(until, forMs ?? 0, logged, ids);
     else if (ids.length > 0) await this.#sleepUntil(forMs === undefined ? this.#endMs : nowMs() + forMs);
