@@ -1,6 +1,6 @@
 // grpc-js and curl as peers.
 import { once } from "node:events";
-import { createServer } from "node:http2";
+import { connect, constants, createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { Client, credentials, Server, ServerCredentials, type ServerDuplexStream, status } from "@grpc/grpc-js";
@@ -88,5 +88,38 @@ describeNeeding(["curl"], "the HTTP fault proxy with HTTP/2", () => {
     expect(await curl()).toMatch(/stream \d+ was not closed cleanly|reset/);
     inject({ grpcStatus: "INTERNAL" });
     expect(await curl()).toBe('{"url":"/a","body":""}');
+  });
+});
+
+describe("the HTTP fault proxy with the streams of HTTP/2", () => {
+  const server = createServer().on("stream", (stream, { ":path": path = "" }) => {
+    stream.on("error", () => {});
+    if (path === "/refused") return stream.close(constants.NGHTTP2_REFUSED_STREAM);
+    stream.additionalHeaders({ ":status": 103 });
+    stream.respond({}, { waitForTrailers: true });
+    if (path === "/cut") return void stream.write("half", () => setImmediate(() => stream.close(constants.NGHTTP2_ENHANCE_YOUR_CALM)));
+    stream.resume().once("trailers", (trailers) => stream.once("wantTrailers", () => stream.sendTrailers(trailers)).end("all"));
+  });
+  afterAll(() => void server.close());
+
+  it("passes reset codes, interim responses and trailers", async () => {
+    inject({ delayMs: 1 });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const session = connect(`http://127.0.0.1:${await proxyFor((server.address() as AddressInfo).port)}`);
+    const eventsOf = (path: string): Promise<unknown[]> =>
+      new Promise((resolve) => {
+        const seen: unknown[] = [];
+        const stream = session.request({ ":method": "POST", ":path": path }, { waitForTrailers: true }).on("error", () => {});
+        for (const event of ["headers", "response", "trailers"]) stream.on(event, (given) => seen.push(given[":status"] ?? given.sum));
+        stream.once("wantTrailers", () => stream.sendTrailers({ sum: "1" })).once("close", () => resolve([...seen, stream.rstCode]));
+        stream.resume().end("body");
+      });
+    try {
+      expect(await eventsOf("/refused")).toEqual([constants.NGHTTP2_REFUSED_STREAM]);
+      expect(await eventsOf("/cut")).toEqual([103, 200, constants.NGHTTP2_ENHANCE_YOUR_CALM]);
+      expect(await eventsOf("/")).toEqual([103, 200, "1", 0]);
+    } finally {
+      session.destroy();
+    }
   });
 });

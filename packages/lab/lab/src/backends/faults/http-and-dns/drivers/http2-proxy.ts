@@ -2,6 +2,7 @@
 //
 // G1. An abort or a failure ends one stream. The others on its connection continue.
 // G2. The client's connection and the one to the server end together.
+// G3. The server's resets keep their code, because clients retry a stream that was refused.
 import { once } from "node:events";
 import {
   type ClientHttp2Session,
@@ -19,7 +20,7 @@ import { actsOnResponse, grpcStatuses, type Header } from "@lenj/faults";
 import { isGRPC, type Message, matchesRequest, matchesResponse, withoutHeaders } from "@lenj/faults/effects/http";
 import { AbortError, applyFaults, type Faults, headersToDrop } from "./message-faults.js";
 
-const { NGHTTP2_CANCEL, NGHTTP2_FLAG_END_STREAM } = constants;
+const { NGHTTP2_CANCEL, NGHTTP2_FLAG_END_STREAM, NGHTTP2_REFUSED_STREAM } = constants;
 const limits = { maxSessionMemory: 1_024, maxHeaderListPairs: 10_000, maxSendHeaderBlockLength: 2 ** 20 };
 const ignore = (): void => {}; // The stream or session closes after its error.
 
@@ -51,28 +52,42 @@ async function exchange(
   const request = messageOf(headers);
   const matching = faults.filter((fault) => matchesRequest(fault, request));
   const pending = matching.filter(actsOnResponse);
+  const [requestTrailers, hasTrailers] = [trailersOf(stream), !stream.endAfterHeaders];
   const sent = await applyFaults(
     request,
     bodyOf(stream),
     matching.filter((fault) => !actsOnResponse(fault)),
   );
   if (stream.closed) return;
+  if (upstream.closed || upstream.destroyed) return stream.close(NGHTTP2_REFUSED_STREAM);
   const target = { ":scheme": headers[":scheme"], ":authority": headers[":authority"], ":method": sent.method, ":path": sent.url };
   const endStream = stream.endAfterHeaders && sent.body === undefined;
-  const forwarded = upstream.request({ ...target, ...headersOf(sent, headersToDrop(pending)) }, { endStream });
-  let trailers: IncomingHttpHeaders = {};
-  forwarded.on("error", ignore).once("trailers", (given: IncomingHttpHeaders) => (trailers = given));
+  const forwarded = upstream.request(
+    { ...target, ...headersOf(sent, headersToDrop(pending)) },
+    { endStream, waitForTrailers: hasTrailers },
+  );
+  const trailers = trailersOf(forwarded);
+  forwarded.on("error", ignore).once("wantTrailers", () => forwarded.sendTrailers(requestTrailers));
+  forwarded.on("headers", (interim) => stream.closed || stream.destroyed || stream.additionalHeaders(interim));
+  const passReset = (): void => {
+    if (!forwarded.rstCode || stream.closed || stream.destroyed) return;
+    // G3. Node.js gives a code of its own to the streams of a connection that it has lost.
+    if (upstream.destroyed || (upstream.closed && forwarded.rstCode !== NGHTTP2_REFUSED_STREAM)) fail(stream, request, undefined);
+    else stream.close(forwarded.rstCode);
+  };
+  forwarded.once("close", passReset);
   stream.once("close", () => forwarded.close(stream.rstCode || NGHTTP2_CANCEL));
   if (!endStream) send(sent, stream, forwarded);
   const closed = new AbortController();
   forwarded.once("close", () => closed.abort());
-  const [responseHeaders, flags] = (await once(forwarded, "response", closed)) as [IncomingHttpHeaders, number];
+  const [responseHeaders, flags] = (await once(forwarded, "response", closed).finally(passReset)) as [IncomingHttpHeaders, number];
   const response = messageOf(responseHeaders);
   const received = await applyFaults(
     response,
     bodyOf(forwarded),
     pending.filter((fault) => matchesResponse(fault, response)),
   );
+  if (stream.closed) return;
   const isEmpty = (flags & NGHTTP2_FLAG_END_STREAM) !== 0 && received.body === undefined;
   stream.respond({ ":status": received.code, ...headersOf(received) }, {
     endStream: isEmpty,
@@ -80,10 +95,14 @@ async function exchange(
     sendDate: false,
   } as object);
   stream.once("wantTrailers", () => stream.sendTrailers(trailers));
-  const passReset = (): void => void (forwarded.rstCode && fail(stream, request, undefined));
-  if (forwarded.closed) passReset();
-  forwarded.once("close", passReset);
   if (!isEmpty) send(received, forwarded, stream);
+}
+
+/** Filled in when they arrive. */
+function trailersOf(stream: Http2Stream): IncomingHttpHeaders {
+  const trailers: IncomingHttpHeaders = {};
+  stream.once("trailers", (given: IncomingHttpHeaders) => Object.assign(trailers, given));
+  return trailers;
 }
 
 /** A source that was reset must not look complete. */
