@@ -3,11 +3,11 @@
 // Owns:  the lab's Service proxy, from its first use, and the forwarded ports.
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
-import { type AddressInfo, connect, createServer, type Socket } from "node:net";
-import { pipeline } from "node:stream";
+import { type AddressInfo, connect, createServer } from "node:net";
+import type { Duplex } from "node:stream";
 import { parseIP } from "@lenj/base";
 import type { ServiceProxy } from "@lenj/lab";
-import { connectInside } from "@lenj/lab/drivers";
+import { connectStreamInside, relay, streamOf } from "@lenj/lab/drivers";
 import type { Check } from "../experiment.js";
 import type { Network, RunPorts } from "../run/ports.js";
 import { type HTTPRequest, type HTTPResponse, isLoopback } from "../run/requests.js";
@@ -15,6 +15,12 @@ import { ServiceNames } from "../run/service-names.js";
 import { PermanentError } from "../run/waiting.js";
 import { ClusterDNS } from "./cluster-dns.js";
 import { checkGRPCHealth, requestHTTP } from "./protocols.js";
+
+async function connectLocally(host: string, port: number, signal: AbortSignal): Promise<Duplex> {
+  const socket = connect({ host, port, noDelay: true, signal });
+  await once(socket, "connect");
+  return streamOf(socket);
+}
 
 export class ClusterNetwork implements Network {
   readonly #names: ServiceNames;
@@ -44,15 +50,14 @@ export class ClusterNetwork implements Network {
   }
 
   /** `address` is HOST:PORT, and localhost is the user's host. The socket is destroyed when `signal` aborts. */
-  async connect(address: string, namespace: string, signal: AbortSignal): Promise<Socket> {
+  async connect(address: string, namespace: string, signal: AbortSignal): Promise<Duplex> {
     const [host = "", port] = address.split(":");
     const socket = isLoopback(address)
-      ? connect({ host, port: Number(port), noDelay: true })
+      ? await connectLocally(host, Number(port), signal)
       : await this.#connectToAny(await this.#resolve(host, namespace, signal), Number(port), signal);
     socket.on("error", () => {}); // Whoever uses the socket sees it as well.
     signal.addEventListener("abort", () => socket.destroy());
     if (signal.aborted) socket.destroy();
-    if (socket.connecting) await once(socket, "connect", { signal });
     return socket;
   }
 
@@ -68,10 +73,8 @@ export class ClusterNetwork implements Network {
       };
       this.#closers.add(close);
       outside.on("error", close);
-      this.connect(address, namespace, closed.signal).then((inside) => {
-        outside.pipe(inside);
-        pipeline(inside, outside, close);
-      }, close);
+      outside.once("close", close);
+      this.connect(address, namespace, closed.signal).then((inside) => relay(outside, inside), close);
     });
     this.#closers.add(() => server.close());
     await once(server.listen(0, "127.0.0.1"), "listening");
@@ -88,9 +91,9 @@ export class ClusterNetwork implements Network {
   }
 
   /** As in a pod: cluster DNS shuffles the addresses, and a client tries the next when one refuses. */
-  async #connectToAny(addresses: readonly string[], port: number, signal: AbortSignal): Promise<Socket> {
+  async #connectToAny(addresses: readonly string[], port: number, signal: AbortSignal): Promise<Duplex> {
     const chosen = randomInt(addresses.length);
-    return await connectInside((await this.#openProxy()).server, `${addresses[chosen]}:${port}`, signal).catch((error: unknown) =>
+    return await connectStreamInside((await this.#openProxy()).server, `${addresses[chosen]}:${port}`, signal).catch((error: unknown) =>
       addresses.length === 1 || signal.aborted ? Promise.reject(error) : this.#connectToAny(addresses.toSpliced(chosen, 1), port, signal),
     );
   }

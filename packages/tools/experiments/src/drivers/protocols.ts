@@ -2,41 +2,66 @@
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import { connect as connectHTTP2, type IncomingHttpHeaders } from "node:http2";
-import { isIP, type Socket } from "node:net";
+import { isIP } from "node:net";
+import { unescape as unescapeURL } from "node:querystring";
+import type { Duplex } from "node:stream";
 import { connect as connectTLS } from "node:tls";
+import { brotliDecompressSync, unzipSync } from "node:zlib";
+import { attempt } from "@lenj/base";
 import { healthpb } from "@lenj/proto/etcd";
 import type { Check } from "../experiment.js";
 import { type HTTPRequest, type HTTPResponse, methodOf } from "../run/requests.js";
 
 /** The rest of a response is read and discarded. */
 const bodyLengthMax = 64 * 2 ** 20;
+const headerBytesMax = 2 ** 20;
+const decoders: Readonly<Record<string, typeof unzipSync>> = { gzip: unzipSync, deflate: unzipSync, br: brotliDecompressSync };
 const grpcPrefixBytes = 5;
 const servingStatuses = ["UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"];
 
 /** Like the kubelet's probes, it does not verify certificates. */
-export async function requestHTTP(socket: Socket, given: HTTPRequest): Promise<HTTPResponse> {
-  const { url, path, headers, send } = given;
-  const { protocol, host, hostname, pathname, search } = new URL(url);
+export async function requestHTTP(socket: Duplex, given: HTTPRequest): Promise<HTTPResponse> {
+  const { url, path, headers = {}, send } = given;
+  const { protocol, host, hostname, pathname, search, username, password } = new URL(url);
   const servername = isIP(hostname) === 0 ? hostname : "";
+  // Node.js would send the body of a GET or DELETE without a length.
+  const needsLength = send !== undefined && !Object.keys(headers).some((name) => name.toLowerCase() === "transfer-encoding");
   const call = request({
     createConnection: () => (protocol === "https:" ? connectTLS({ socket, servername, rejectUnauthorized: false }) : socket),
     method: methodOf(given),
     path: path ?? pathname + search,
-    headers: { host, connection: "close", ...headers },
+    headers: { host, connection: "close", ...(needsLength && { "content-length": Buffer.byteLength(send) }), ...headers },
+    auth: username + password === "" ? null : unescapeURL(`${username}:${password}`),
+    maxHeaderSize: headerBytesMax,
   });
-  call.on("error", () => {}); // After the response has begun, its stream fails as well.
-  const [response] = (await once(call.end(send), "response")) as [IncomingMessage];
-  let body = "";
+  let failure: Error | undefined;
+  call.on("error", (error) => (failure = error));
+  const responded = Promise.race(["response", "upgrade"].map((event) => once(call, event)));
+  call.end(send);
+  const [response] = (await responded) as [IncomingMessage];
+  const status = response.statusCode ?? 0;
+  return { status, body: status === 101 ? "" : await readBody(response, () => failure) };
+}
+
+async function readBody(response: IncomingMessage, failureOf: () => Error | undefined): Promise<string> {
+  const { "content-length": length, "transfer-encoding": coding, "content-encoding": encoding = "" } = response.headers;
+  const wasComplete = response.complete;
+  const chunks: Buffer[] = [];
+  let bytes = 0;
   try {
-    for await (const text of response.setEncoding("utf8")) if (body.length < bodyLengthMax) body += text;
+    for await (const chunk of response) if ((bytes += chunk.length) <= bodyLengthMax) chunks.push(chunk);
+    // Node.js takes a reset for the end of a body that has no length.
+    if (!wasComplete && (length ?? coding) === undefined && failureOf() !== undefined) throw failureOf();
   } catch (cause) {
     throw new Error("the connection closed before the end of the response", { cause });
   }
-  return { status: response.statusCode ?? 0, body };
+  const body = Buffer.concat(chunks);
+  const decode = Object.hasOwn(decoders, encoding) ? decoders[encoding] : undefined;
+  return `${attempt(() => decode?.(body, { maxOutputLength: bodyLengthMax })) ?? body}`;
 }
 
 /** Rejects unless grpc.health.v1.Health/Check says SERVING. */
-export async function checkGRPCHealth(socket: Socket, { address, service }: Check<"grpc">): Promise<void> {
+export async function checkGRPCHealth(socket: Duplex, { address, service }: Check<"grpc">): Promise<void> {
   const session = connectHTTP2(`http://${address}`, { createConnection: () => socket });
   session.on("error", () => {}); // Its stream fails as well.
   try {

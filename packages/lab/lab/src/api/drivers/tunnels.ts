@@ -1,46 +1,94 @@
 // Connections to addresses inside a lab for programs outside of it, by HTTP's CONNECT.
-import { request } from "node:http";
+//
+// Neither a Unix socket nor a container engine's published port carries a TCP reset. So if both ends send the header below, what the
+// server sends travels in frames: a 32-bit length, then the bytes. An empty frame is the server's FIN; an end without one is a reset.
+import { type IncomingMessage, request } from "node:http";
 import { connect, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
+import { receive, send, streamOf } from "../../host/drivers/connections.js";
 import type { ServiceProxy } from "../lab-client.js";
 
-/** Answers a CONNECT to `address`. `tunnels`: those that are open. */
-export function openTunnel(address: string, socket: Duplex, tunnels: Set<Socket>): void {
-  const [, host = "", port = ""] = /^(\d+\.\d+\.\d+\.\d+):(\d+)$/.exec(address) ?? [];
+const framedHeader = "lenj-framed";
+const lengthBytes = 4;
+
+/** Answers a CONNECT. `tunnels`: those that are open. */
+export function openTunnel({ url = "", headers }: IncomingMessage, socket: Duplex, tunnels: Set<Socket>): void {
+  const [, host = "", port = ""] = /^(\d+\.\d+\.\d+\.\d+):(\d+)$/.exec(url) ?? [];
   if (host === "") {
     socket.end("HTTP/1.1 400 Bad Request\r\n\r\n");
     return;
   }
+  const isFramed = framedHeader in headers;
   const inside = connect({ host, port: Number(port), noDelay: true });
   tunnels.add(inside);
-  inside.once("close", () => {
+  const close = (last = ""): void => {
     tunnels.delete(inside);
-    // What the server sent last may still be buffered.
-    socket.end(() => socket.destroy());
-  });
+    inside.destroySoon();
+    socket.end(last, () => socket.destroy());
+  };
+  const pass = async (): Promise<void> => {
+    socket.write(`HTTP/1.1 200 OK\r\n${isFramed ? `${framedHeader}: 1\r\n` : ""}\r\n`);
+    socket.pipe(inside);
+    for await (const chunk of receive(inside)) await send(socket, isFramed ? frameOf(chunk) : chunk);
+    if (isFramed) socket.write(frameOf(Buffer.alloc(0)));
+  };
   let isOpen = false;
   inside.once("connect", () => {
     isOpen = true;
-    socket.write("HTTP/1.1 200 OK\r\n\r\n");
-    inside.pipe(socket);
-    socket.pipe(inside);
+    pass().then(
+      () => close(),
+      () => close(),
+    );
   });
-  inside.once("error", (error: NodeJS.ErrnoException) => {
-    if (!isOpen) socket.end(`HTTP/1.1 502 ${error.code ?? "Failed"}\r\n\r\n`);
-  });
-  socket.once("error", () => inside.destroy());
+  inside.on("error", (error: NodeJS.ErrnoException) => isOpen || close(`HTTP/1.1 502 ${error.code ?? "Failed"}\r\n\r\n`));
+  inside.once("close", () => isOpen || tunnels.delete(inside));
+  socket.on("error", () => inside.destroy());
   socket.once("close", () => inside.destroy());
 }
 
-/** A connection to `address` inside the lab. Rejects with the code that connecting failed with. */
-export function connectInside(server: ServiceProxy["server"], address: string, signal: AbortSignal): Promise<Socket> {
+function frameOf(chunk: Buffer): Buffer {
+  const frame = Buffer.concat([Buffer.alloc(lengthBytes), chunk]);
+  frame.writeUInt32BE(chunk.length);
+  return frame;
+}
+
+async function* contentOf(frames: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  let unread = Buffer.alloc(0);
+  for await (const chunk of frames) {
+    unread = Buffer.concat([unread, chunk]);
+    while (unread.length >= lengthBytes && unread.length >= lengthBytes + unread.readUInt32BE()) {
+      const end = lengthBytes + unread.readUInt32BE();
+      if (end === lengthBytes) return;
+      yield unread.subarray(lengthBytes, end);
+      unread = unread.subarray(end);
+    }
+  }
+  throw Object.assign(new Error("read ECONNRESET"), { code: "ECONNRESET" });
+}
+
+/** A connection to `address` inside the lab. A reset looks like its end. Rejects with the code that connecting failed with. */
+export async function connectInside(server: ServiceProxy["server"], address: string, signal: AbortSignal): Promise<Socket> {
+  return (await requestTunnel(server, address, signal)).socket;
+}
+
+/** Like `connectInside`, but the stream fails if the server resets the connection. */
+export async function connectStreamInside(server: ServiceProxy["server"], address: string, signal: AbortSignal): Promise<Duplex> {
+  const { socket, isFramed } = await requestTunnel({ ...server, headers: { ...server.headers, [framedHeader]: "1" } }, address, signal);
+  return isFramed ? streamOf(socket, contentOf) : socket;
+}
+
+function requestTunnel(
+  server: ServiceProxy["server"],
+  address: string,
+  signal: AbortSignal,
+): Promise<{ socket: Socket; isFramed: boolean }> {
   return new Promise((resolve, reject) => {
     const call = request({ ...server, method: "CONNECT", path: address, signal });
     call.once("connect", (response, socket, head) => {
       if (response.statusCode === 200) {
         // Some servers speak first.
         if (head.length > 0) socket.unshift(head);
-        resolve(socket);
+        resolve({ socket, isFramed: framedHeader in response.headers });
         return;
       }
       socket.destroy();

@@ -40,8 +40,8 @@ export async function serveEntrance(paths: Pick<LabPaths, "kubeconfigs">): Promi
   });
   const tunnels = new Set<Socket>();
   const server = createServer();
-  server.on("connect", ({ headers, url = "" }, socket) => {
-    if (headers[secretHeader] === process.env[secretName]) openTunnel(url, socket, tunnels);
+  server.on("connect", (request, socket) => {
+    if (request.headers[secretHeader] === process.env[secretName]) openTunnel(request, socket, tunnels);
     else socket.end("HTTP/1.1 407 Proxy Authentication Required\r\n\r\n");
   });
   await new Promise<void>((resolve) => server.listen(0, address, resolve));

@@ -50,10 +50,10 @@ export async function serveGateway({ config, paths }: Lab, nodePorts: readonly n
 
   const tunnels = new Set<Socket>();
   createHTTPServer((_, response) => response.writeHead(405).end())
-    .on("connect", ({ headers, url = "" }, socket) => {
+    .on("connect", (request, socket) => {
       socket.on("error", () => socket.destroy());
-      const [given, secret] = [Buffer.from(headers[secretHeader] ?? ""), Buffer.from(tunnelSecretOf(paths))];
-      if (given.length === secret.length && timingSafeEqual(given, secret)) openTunnel(url, socket, tunnels);
+      const [given, secret] = [Buffer.from(request.headers[secretHeader] ?? ""), Buffer.from(tunnelSecretOf(paths))];
+      if (given.length === secret.length && timingSafeEqual(given, secret)) openTunnel(request, socket, tunnels);
       else socket.end("HTTP/1.1 407 Proxy Authentication Required\r\n\r\n");
     })
     .listen(gatewayPorts.tunnel, address);

@@ -24,7 +24,7 @@ export async function serveSupervisor(parts: SupervisorParts): Promise<() => voi
   const { paths, gateway } = supervisor;
   const empty = (): object => ({});
   const tunnels = new Set<Socket>();
-  const proxy = createServer().on("connect", (request, socket) => openTunnel(request.url ?? "", socket, tunnels));
+  const proxy = createServer().on("connect", (request, socket) => openTunnel(request, socket, tunnels));
   await listenPrivately(proxy, tunnelSocketOf(paths));
   const pods: PodHost = {
     client: parts.client,
