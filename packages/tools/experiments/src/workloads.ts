@@ -111,7 +111,8 @@ export function hasCrashedSince(before: WorkloadObjects, now: WorkloadObjects): 
 export function workloadProblems(before: readonly Workload[], now: readonly Workload[]): string[] {
   const byUID = new Map(now.map((workload) => [workload.uid, workload]));
   return before.flatMap(({ name, uid, desired, hasSpec }) => {
-    const current = byUID.get(uid);
+    // An operator or a step may have created it again.
+    const current = byUID.get(uid) ?? now.find((other) => hasSpec && other.name === name);
     if (current === undefined) return [`${name} is gone`];
     // An autoscaler may have changed a spec meanwhile.
     const needed = hasSpec ? current.desired : desired;

@@ -1,4 +1,5 @@
 // `lenj experiment run`: an experiment from its file to its verdict.
+import { resolve } from "node:path";
 import { messageOf, SystemRandom } from "@lenj/base";
 import { type Environment, openLabEnvironment, startInProcessEnvironment } from "@lenj/experiments/drivers/environment";
 import { type LoadedExperiment, loadExperiment } from "@lenj/experiments/drivers/experiment-file";
@@ -36,6 +37,8 @@ export async function runExperimentFile(name: string, options: ExperimentOptions
   let run: SavedRun;
   try {
     if (save !== undefined) checkRunFile(save);
+    if (report.some((name) => save !== undefined && resolve(name) === resolve(save)))
+      throw new Error(`--save and --report both name ${save}`);
     const file = loadExperiment(name);
     loaded = file;
     run = await interruptibly((signal) => recordRun(file, options, signal, say, (partial) => (interrupted = partial)));

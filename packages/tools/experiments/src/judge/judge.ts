@@ -88,10 +88,11 @@ export function judge(record: ExperimentRecord, given: Expectations, isTimeUp: (
   const inconclusive = [...found.inconclusive, ...absent.map((subject) => `the run has no ${subject} to judge`)];
   const violations = found.violations
     .sort((a, b) => a.atMs - b.atMs)
-    .map(({ untilMs, ...finding }) => ({
-      ...finding,
-      causes: withConcurrent(causesOf(finding.atMs, record.timeline, untilMs), finding.atMs, record),
-    }));
+    .map(({ untilMs, ...finding }) => {
+      // A call that began before the first fault may have met it.
+      const endMs = finding.atMs < disturbances.firstMs ? finding.operations?.find(({ role }) => role === "violation")?.endMs : undefined;
+      return { ...finding, causes: withConcurrent(causesOf(finding.atMs, record.timeline, untilMs ?? endMs), finding.atMs, record) };
+    });
   const result = violations.length > 0 ? "FAILED" : inconclusive.length > 0 ? "INCONCLUSIVE" : "PASSED";
   return {
     result,
