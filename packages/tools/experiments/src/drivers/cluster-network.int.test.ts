@@ -19,12 +19,12 @@ describe.each(["192.0.2.1", "127.0.0.1"])("a request to %s", (host) => {
     "/empty": (socket) => socket.write("HTTP/1.1 204 None\r\n\r\n", () => socket.resetAndDestroy()),
     "/upgrade": (socket) => socket.write("HTTP/1.1 101 Yes\r\nConnection: Upgrade\r\nUpgrade: echo\r\n\r\n"),
   };
-  const server = createServer(async (request, response) => {
+  const server = createServer((request, response) => {
     const { url = "", method, headers } = request;
     if (url in raw) return void raw[url]?.(request.socket);
     if (url === "/large") return void response.end("x".repeat(5e6));
-    const seen = `${method} ${await text(request)} ${headers.authorization}`;
-    response.setHeader("X-Long", "x".repeat(20_000)).setHeader("Content-Encoding", "gzip").end(gzipSync(seen));
+    response.setHeader("X-Long", "x".repeat(20_000)).setHeader("Content-Encoding", "gzip");
+    void text(request).then((body) => response.end(gzipSync(`${method} ${body} ${headers.authorization}`)));
   });
   // It leads every address to loopback.
   const tunnel = createServer().on("connect", (request, socket) =>
