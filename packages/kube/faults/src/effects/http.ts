@@ -22,6 +22,9 @@ export const withoutHeaders = (headers: readonly Header[], names: readonly strin
 const hasHeaders = ({ headers }: Message, lines: string | undefined): boolean =>
   parseHeaders(lines).every(([name, value]) => headers.some((header) => isSameName(header[0], name) && header[1] === value));
 
+/** A request to a proxy begins its target with this. */
+const origin = /^https?:\/\/[^/?]*/i;
+
 function splitURL(url: string): [path: string, query: string] {
   const at = url.indexOf("?");
   return at < 0 ? [url, ""] : [url.slice(0, at), url.slice(at)];
@@ -32,7 +35,7 @@ export const isGRPC = ({ headers }: Message): boolean =>
 
 export const matchesRequest = ({ path = "*", method, requestHeaders, grpcStatus }: HTTPFaultParameters, request: Message): boolean =>
   (grpcStatus === undefined || isGRPC(request)) &&
-  matchesWildcard(path, splitURL(request.url)[0]) &&
+  matchesWildcard(path, splitURL(request.url.replace(origin, ""))[0]) &&
   isSameName(method ?? request.method, request.method) &&
   hasHeaders(request, requestHeaders);
 

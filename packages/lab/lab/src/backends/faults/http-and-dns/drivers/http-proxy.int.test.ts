@@ -54,6 +54,7 @@ describeNeeding(["curl"], "the HTTP fault proxy", () => {
     await curl("/a/b/cd", ["-H", "X-Tag: 1"]);
     await curl("/a/b/c", ["-H", "X-Tag: 2"]);
     await curl("/a/b/c", ["-H", "X-Tag: 1", "-XPUT"]);
+    expect(await curl("/", ["-H", "X-Tag: 1", "--request-target", "http://a/a/b/c"])).toContain("reset");
     expect(handled).toBe(3);
   });
 
