@@ -168,6 +168,53 @@ describeLab("experiments", () => {
     }
   }, 300_000);
 
+  it("require a probe to recover in all its endpoints, whether it has the phase after or before", async () => {
+    const namespace = await lab.namespace("phases");
+    const inNamespace = (...args: string[]) => lab.must(["-n", namespace, ...args]);
+    // This pod takes a third of the connections from the step on, and refuses them.
+    const join = `steps: [{ at: 1s, run: "kubectl -n ${namespace} label --overwrite pod dead app=web" }]\nexpect: { healedWithin: 5s }`;
+    const probes = [
+      '{ name: late, phases: after, http: "http://web:8080/" }',
+      '{ name: early, phases: [before, during], http: "http://web:8080/", every: 100ms, expect: { availability: 10% } }',
+    ];
+    try {
+      for (const name of ["a", "b"]) await inNamespace("run", name, "--image=lenj.local/web:1", "--labels=app=web");
+      await inNamespace("run", "dead", "--image=lenj.local/pause:1");
+      await inNamespace("create", "service", "clusterip", "web", "--tcp=8080");
+      await inNamespace("wait", "--for=condition=Ready", "--timeout=100s", "pods", "--all");
+      for (const probe of probes.toReversed()) {
+        const { stdout } = await run("phases", `name: x\nduration: 3s\nnamespace: ${namespace}\nprobes: [${probe}]\n${join}`);
+        expect(stdout).toMatch(/BROKEN: not healthy 5.0 s after the end: .*probe (late|early)/);
+      }
+    } finally {
+      await lab.must(["delete", "namespace", namespace, "--wait=false"]);
+    }
+  }, 300_000);
+
+  it.each([
+    ["kill: node-2/kubelet", "INCONCLUSIVE"],
+    ["pause: node-2/kubelet", "INCONCLUSIVE"],
+    ["kill: pod/web", "FAILED"],
+    ["pause: pod/web", "FAILED"],
+  ])(
+    "count a command in a pod only if it could run: after %s they are %s",
+    async (fault, result) => {
+      const namespace = await lab.namespace(`exec-${fault.replace(/\W+/g, "-")}`);
+      try {
+        await lab.must(["-n", namespace, "run", "web", "--image=lenj.local/web:1", '--overrides={"spec":{"nodeName":"node-2"}}']);
+        const script = "require('http').get('http://localhost:8080/', () => process.exit())";
+        const probes = `[{ name: p, in: pod/web, run: [node, -e, "${script}"], timeout: 4s }]`;
+        const file = `name: x\nduration: 1s\nnamespace: ${namespace}\nprobes: ${probes}\nfaults: [{ at: 0, ${fault}, for: 6s }]`;
+        const { stdout } = await run("exec", file);
+        expect(stdout).toContain(`${result}: x`);
+        expect(stdout.includes("could not run in their pod")).toBe(result === "INCONCLUSIVE");
+      } finally {
+        await lab.must(["delete", "namespace", namespace, "--wait=false"]);
+      }
+    },
+    300_000,
+  );
+
   it("apply a CRD with its objects, and delete those while their controller still runs", async () => {
     const versions = "[{ name: v1, served: true, storage: true, schema: { openAPIV3Schema: { type: object } } }]";
     const item = (name: string) =>

@@ -12,6 +12,8 @@ export interface RequestRecord {
   /** Absent: it succeeded. */
   readonly error?: string;
   readonly isTimeout?: boolean;
+  /** Its command could not be run in a pod, or not to its end, so the error says nothing about the service. */
+  readonly isUnobserved?: boolean;
 }
 
 export interface Series {

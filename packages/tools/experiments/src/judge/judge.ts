@@ -8,7 +8,7 @@ import { type ClientFigures, judgeClient } from "./clients.js";
 import { judgeFaults } from "./faults.js";
 import { abridge, type Finding, Findings, type Measurement, seconds } from "./findings.js";
 import { calmMs } from "./outages.js";
-import { judgeSeries, type RequestFigures } from "./series.js";
+import { judgeProbe, judgeSeries, type RequestFigures } from "./series.js";
 
 /** Violations of one kind. */
 const breachesShownMax = 20;
@@ -73,7 +73,7 @@ export function judge(record: ExperimentRecord, given: Expectations, isTimeUp: (
   const unused = new Map(Object.entries(expect.named ?? {}));
   const boundsOf = (subject: string): Bounds => (unused.delete(subject) && expect.named?.[subject]) || {};
   const requests = record.requests.map((series) => judgeSeries(series, "requests", expect, found, disturbances));
-  const probes = (record.probes ?? []).map((series) => judgeSeries(series, "probe", boundsOf(`probe ${series.name}`), found, disturbances));
+  const probes = (record.probes ?? []).map((series) => judgeProbe(series, boundsOf(`probe ${series.name}`), found, disturbances));
   const clients = (record.clients ?? []).map((client) =>
     judgeClient(client, boundsOf(`client ${client.name}`), found, disturbances, isTimeUp),
   );

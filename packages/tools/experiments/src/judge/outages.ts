@@ -9,6 +9,9 @@ const [lingeringGapMsMax, lingeringFailuresMin] = [2_000, 3];
 export const calmMs = 2_000;
 
 export const isFailure = ({ error }: RequestRecord): boolean => error !== undefined;
+/** The best case for the calls that could not be made. */
+export const asIfPassed = (calls: readonly RequestRecord[]): RequestRecord[] =>
+  calls.map((call) => (call.isUnobserved ? { atMs: call.atMs, tookMs: 0 } : call));
 export const longestOf = (outages: readonly RequestRecord[]): RequestRecord =>
   outages.reduce((longest, one) => (one.tookMs > longest.tookMs ? one : longest), { atMs: 0, tookMs: 0 });
 

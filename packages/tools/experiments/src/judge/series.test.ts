@@ -2,7 +2,7 @@ import type { Bounds } from "../experiment.js";
 import type { RequestRecord } from "../record.js";
 import { Findings } from "./findings.js";
 import { countRareFailures, hasSettled, longestOutage, longestStall } from "./outages.js";
-import { isBeyondBounds, judgeSeries } from "./series.js";
+import { isBeyondBounds, judgeProbe, judgeSeries } from "./series.js";
 
 /** One call each second: "." succeeds, "x" fails at once, "t" times out. */
 const callsOf = (text: string): RequestRecord[] =>
@@ -166,4 +166,16 @@ it.each([
     firstMs: 2_000,
   });
   expect(found.inconclusive).toEqual(inconclusive);
+});
+
+it.each([
+  [".uu.......", 80, "PASSED"],
+  [".uuu......", 80, "INCONCLUSIVE"],
+  [".uuxx.....", 80, "INCONCLUSIVE"],
+  [".uuxxx....", 80, "FAILED"],
+])("fails a probe only for the checks that ran: %s at %d%% is %s", (text, availabilityPercentMin, result) => {
+  const found = new Findings();
+  const calls = callsOf(text).map((call) => ({ ...call, isUnobserved: call.error === "u" }));
+  judgeProbe({ name: "p", calls }, { availabilityPercentMin }, found, { spans: [], firstMs: 500 });
+  expect(found.violations.length > 0 ? "FAILED" : found.inconclusive.length > 0 ? "INCONCLUSIVE" : "PASSED").toBe(result);
 });

@@ -1,8 +1,9 @@
 // Judges availability, latency and outages of a series of requests, probe results or operations. Pure.
 import { type Bounds, type Expectations, type Percentile, percentiles } from "../experiment.js";
 import type { RequestRecord, Series, Span } from "../record.js";
-import { contextCount, type Finding, type Findings, type OperationRow, seconds } from "./findings.js";
+import { contextCount, type Finding, Findings, type OperationRow, seconds } from "./findings.js";
 import {
+  asIfPassed,
   calmMs,
   earlyCallsOf,
   hangLimitOf,
@@ -49,6 +50,24 @@ export interface Disturbances {
 
 const countedOf = (calls: readonly RequestRecord[], untilMs = Number.POSITIVE_INFINITY): RequestRecord[] =>
   calls.filter((call) => call.atMs <= untilMs || isFailure(call));
+
+/** Checks that could not run count as failures, unless a bound is violated. Then only the observed failures can make it a violation. */
+export function judgeProbe(series: Series, bounds: SeriesBounds, found: Findings, disturbances: Disturbances): RequestFigures {
+  const { name, calls } = series;
+  const unobserved = calls.filter(({ isUnobserved }) => isUnobserved);
+  if (unobserved.length === 0) return judgeSeries(series, "probe", bounds, found, disturbances);
+  const worstCase = new Findings();
+  judgeSeries(series, "probe", bounds, worstCase, disturbances);
+  const text = `${unobserved.length} of ${calls.length} checks of probe ${name} could not run in their pod`;
+  if (worstCase.violations.length === 0) {
+    found.notChecked.push(`the service while ${text} (they count as failed)`);
+    return judgeSeries(series, "probe", bounds, found, disturbances);
+  }
+  found.inconclusive.push(
+    `${text}, first with ${JSON.stringify(unobserved[0]?.error)}. They are not counted as failed. Use a network probe, or a pod that stays up and reachable.`,
+  );
+  return judgeSeries({ ...series, calls: asIfPassed(calls) }, "probe", bounds, found, disturbances);
+}
 
 export function judgeSeries(
   series: Series,
@@ -149,7 +168,7 @@ export function judgeAvailability(availability: Availability, bounds: SeriesBoun
       findings: report(
         "availability",
         atMs,
-        `${failed} of ${total} ${about} failed, first with ${JSON.stringify(error)}; ${limit.rule}${limit.count > 0 ? uncounted : ""}`,
+        `${failed} of ${total} ${about} failed, first with ${JSON.stringify(error)}; ${limit.rule}${uncounted}`,
       ),
     },
   );

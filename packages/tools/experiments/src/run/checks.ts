@@ -3,6 +3,7 @@ import type { ServedResource } from "@lenj/client";
 import { suggest } from "@lenj/lab";
 import { compileCondition, compileSeriesSelector, parseSampleValue } from "../conditions.js";
 import type { Check } from "../experiment.js";
+import { runInPod } from "./pod-checks.js";
 import type { RunPorts } from "./ports.js";
 import { addressOfCheck, addressOfURL, type HTTPRequest, isExpectedStatus } from "./requests.js";
 import { withTimeout } from "./waiting.js";
@@ -21,8 +22,9 @@ export class Checks {
   }
 
   /** Rejects with the reason unless the check passes. */
-  perform(check: Check, signal: AbortSignal): Promise<void> {
-    return withTimeout(this.ports.clock, check.timeoutMs, signal, (own) => this.#perform(check, own));
+  async perform(check: Check, signal: AbortSignal): Promise<void> {
+    if (check.type === "run" && check.in !== undefined) return checkText("output", await runInPod(check, this.ports, signal), check.output);
+    await withTimeout(this.ports.clock, check.timeoutMs, signal, (own) => this.#perform(check, own));
   }
 
   /** Of the checks whose list was always empty. An expression that takes its size may expect that. */

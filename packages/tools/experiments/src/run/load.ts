@@ -2,12 +2,12 @@
 //
 // Owns:  the run's clock, the samplers and the writers. `signal` kills the clients.
 
-import { type Clock, plural } from "@lenj/base";
+import { type Clock, getOrInsert, plural } from "@lenj/base";
 import { resources } from "@lenj/client";
 import type { LabSession } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Bounds, Experiment, Probe, WriteLoad } from "../experiment.js";
-import { countRareFailures, hasSettled, isFailure, successesMin, wasSound } from "../judge/outages.js";
+import { asIfPassed, countRareFailures, hasSettled, isFailure, successesMin, wasSound } from "../judge/outages.js";
 import { denseMsMax, isBeyondBounds } from "../judge/series.js";
 import type { ExperimentRecord, Progress, Series } from "../record.js";
 import type { Checks } from "./checks.js";
@@ -38,6 +38,10 @@ type Measured = Pick<ExperimentRecord, "history"> &
 export class Load {
   readonly #requests: Sampler[] = [];
   readonly #probes: Sampler[];
+  /** Those with the phase `after` but not `during`. They are never started. */
+  readonly #lateProbes: Sampler[];
+  /** The results of the phase `after`, by probe. */
+  readonly #passesAfter = new Map<string, boolean[]>();
   readonly #clients: RunningClient[] = [];
   #writers: Writers | undefined;
   /** The series that must stop failing after the run, and how many of their calls have failed since. */
@@ -53,11 +57,14 @@ export class Load {
   constructor(readonly options: LoadOptions) {
     this.#clock = options.checks.ports.clock;
     this.#startMs = this.#clock.monotonicMs();
-    this.#probes = this.#probesOf("during").map(({ name, check, everyMs }) => {
+    const samplerOf = ({ name, check, everyMs }: Probe): Sampler => {
       const openMax = check.type === "run" ? openCommandsMax : openRequestsMax;
-      const isBalanced = check.type === "http" ? methodOf(check) === "GET" : check.type === "tcp" || check.type === "grpc";
-      return new Sampler({ name, everyMs, openMax, isBalanced, attempt: () => options.checks.perform(check, options.signal) });
-    });
+      const isBalanced = check.type === "http" ? methodOf(check) === "GET" : ["tcp", "grpc", "metric"].includes(check.type);
+      const isInPod = check.type === "run" && check.in !== undefined;
+      return new Sampler({ name, everyMs, openMax, isBalanced, isInPod, attempt: () => options.checks.perform(check, options.signal) });
+    };
+    this.#probes = this.#probesOf("during").map(samplerOf);
+    this.#lateProbes = this.#probesOf("after").flatMap((probe) => (probe.phases.includes("during") ? [] : samplerOf(probe)));
   }
 
   /** Rejects if the lab cannot reach what a probe or condition names. */
@@ -109,7 +116,7 @@ export class Load {
   findBreach(): string | undefined {
     const { expect, durationMs } = this.options.experiment;
     const isBeyond = ({ calls, options }: Sampler, bounds: Bounds = {}): boolean =>
-      isBeyondBounds(calls, bounds, durationMs / options.everyMs);
+      isBeyondBounds(asIfPassed(calls), bounds, durationMs / options.everyMs);
     for (const one of this.#requests) if (isBeyond(one, expect)) return `requests to ${one.options.name}`;
     for (const one of this.#probes) if (isBeyond(one, expect.named?.[`probe ${one.options.name}`])) return `probe ${one.options.name}`;
     const gapMs = this.nowMs() - (this.#writers?.acknowledgedMs ?? 0);
@@ -131,11 +138,10 @@ export class Load {
         .filter((probe) => isStalled(probe.succeededMs) && this.#mayStillRecover(probe))
         .map(({ options }) => `check of probe ${options.name}`),
     ];
-    const mustRecover = ({ options: { name } }: Sampler): boolean =>
-      this.#probesOf("after").some((probe) => probe.name === name) || this.#recoveryOf(name) !== undefined;
+    const recovering = this.#probes.filter(({ options }) => this.#mustRecover(options.name));
     this.#watched = [
       ...this.#requests.map((sampler) => ({ ...sampler.observe(), name: `requests to ${sampler.options.name}` })),
-      ...this.#probes.filter(mustRecover).map((sampler) => ({ ...sampler.observe(), name: `checks of probe ${sampler.options.name}` })),
+      ...recovering.map((sampler) => ({ ...sampler.observe(), name: `checks of probe ${sampler.options.name}` })),
       ...clients.flatMap(({ name, kinds }) => kinds.map((kind) => ({ ...kind, name: `${kind.name} operations of client ${name}` }))),
     ].filter(({ calls }) => wasSound(calls, disturbedMs));
     const intermittent = this.#watched.flatMap(({ name, calls }) => {
@@ -145,12 +151,11 @@ export class Load {
       const isUnstable = failed > before && failed < late.length && countRareFailures(late) === 0;
       return isUnstable ? [`${failed} of ${late.length} ${name} have failed since the end`] : [];
     });
-    const failing = this.#probesOf("after").map(({ name, check }) =>
-      checks.perform(check, signal).then(
-        () => [],
-        (error: Error) => [`probe ${name} fails: ${error.message}`],
-      ),
-    );
+    const failing = this.#probesOf("after").map(async ({ name, check }) => {
+      const failure = await checks.perform(check, signal).catch((error: Error) => `probe ${name} fails: ${error.message}`);
+      getOrInsert(this.#passesAfter, name, () => []).push(failure === undefined);
+      return failure ?? [];
+    });
     const problems = [
       ...(isStalled(this.#writers?.acknowledgedMs) ? ["no write has been acknowledged since the end"] : []),
       ...stalled.map((what) => `no ${what} has succeeded since the end`),
@@ -164,25 +169,28 @@ export class Load {
         : [`${this.#requests.includes(sampler) ? "requests to" : "probe"} ${sampler.options.name}: ${failure}`];
     };
     if (problems.length === 0 && !this.#wasHealthy)
-      problems.push(...(await Promise.all([...this.#requests, ...this.#probes.filter(mustRecover)].map(confirm))).flat());
+      problems.push(...(await Promise.all([...this.#requests, ...recovering, ...this.#lateProbes].map(confirm))).flat());
     this.#wasHealthy = problems.length === 0;
     return problems;
   }
 
   /** Whether the successes that `observeProblems` last saw are more than chance. */
   get hasSettled(): boolean {
-    return this.#watched.every(({ calls }) => hasSettled(calls));
+    const isFlapping = (passes: readonly boolean[]): boolean =>
+      passes.indexOf(true) < passes.lastIndexOf(false) && passes.slice(-successesMin).includes(false);
+    return this.#watched.every(({ calls }) => hasSettled(calls)) && ![...this.#passesAfter.values()].some(isFlapping);
   }
 
-  /** The commands that have failed, and have succeeded too few times since to rule out one dead endpoint. They get no extra attempts. */
+  /** The probes that have failed, and whose recovery was not required or is not certain. Commands get no extra attempts. */
   describeUnconfirmed(): string[] {
-    const commands = this.#probesOf("during").flatMap(({ name, check }) => (check.type === "run" ? [name] : []));
-    return this.#probes.flatMap(({ options: { name }, calls }) => {
-      const last = calls.findLastIndex(isFailure);
-      const count = calls.length - 1 - last;
-      return commands.includes(name) && last >= 0 && count > 0 && count < successesMin
-        ? [`whether probe ${name} still fails at times (it passed its last ${plural(count, "check")})`]
-        : [];
+    return this.options.experiment.probes.flatMap(({ name, check }) => {
+      const calls = this.#probes.find(({ options }) => options.name === name)?.calls;
+      const passes = calls?.map((call) => !isFailure(call)) ?? this.#passesAfter.get(name) ?? [];
+      const count = passes.length - 1 - passes.lastIndexOf(false);
+      if (!passes.includes(false) || count >= successesMin) return [];
+      if (!this.#mustRecover(name)) return `recovery of probe ${name} (it has only the phase \`during\`)`;
+      const isOpen = check.type === "run" && count > 0;
+      return isOpen ? `whether probe ${name} still fails at times (it passed its last ${plural(count, "check")})` : [];
     });
   }
 
@@ -226,7 +234,16 @@ export class Load {
   /** An outage that has not ended would be measured too short, unless it is already too long. */
   #mayStillRecover({ options, calls }: Sampler): boolean {
     const recoveryMsMax = this.#recoveryOf(options.name);
-    return recoveryMsMax !== undefined && !isBeyondBounds(calls, { recoveryMsMax }, 0);
+    // The phase `after` reports its own failure.
+    if (recoveryMsMax === undefined)
+      return this.#mustRecover(options.name) && !this.#probesOf("after").some(({ name }) => name === options.name);
+    return !isBeyondBounds(calls, { recoveryMsMax }, 0);
+  }
+
+  /** What had to pass before the faults must pass again. */
+  #mustRecover(probe: string): boolean {
+    const phases = this.options.experiment.probes.find(({ name }) => name === probe)?.phases ?? [];
+    return phases.some((phase) => phase !== "during") || this.#recoveryOf(probe) !== undefined;
   }
 
   #recoveryOf(probe: string): number | undefined {

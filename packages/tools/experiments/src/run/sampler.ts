@@ -3,6 +3,7 @@
 import { type Clock, delay, type Timer } from "@lenj/base";
 import { isFailure, successesMin } from "../judge/outages.js";
 import type { RequestRecord, Series } from "../record.js";
+import { UnobservedError } from "./pod-checks.js";
 import { repeat, TimeoutError } from "./waiting.js";
 
 export interface SamplerOptions {
@@ -13,6 +14,8 @@ export interface SamplerOptions {
   readonly attempt: () => Promise<void>;
   /** Attempts change nothing, and a Service spreads them over its endpoints. */
   readonly isBalanced?: boolean;
+  /** Attempts are commands in a pod, which pile up while it cannot be reached. */
+  readonly isInPod?: boolean;
 }
 
 /** The pause before an extra attempt: at first, and after one has failed, which a rate limit may have caused. */
@@ -68,11 +71,14 @@ export class Sampler {
 
   /**
    * After a failure, a few successes may be chance. This waits for many in a row, and resolves with why one failed instead.
+   * A sampler that was never started has seen nothing, so it always does that.
    * Extra attempts shorten the wait. They are not recorded, and begin only while no other is in flight, to spare the service.
    */
   async findFailure(clock: Clock, signal: AbortSignal): Promise<string | undefined> {
     const { attempt, everyMs, isBalanced } = this.options;
-    if (!isBalanced || everyMs <= shortGapMs || !this.#entries.some(({ call }) => call?.error !== undefined)) return undefined;
+    const isStarted = this.#timer !== undefined;
+    const hasFailed = this.#entries.some(({ call }) => call?.error !== undefined);
+    if (!isBalanced || (isStarted && (everyMs <= shortGapMs || !hasFailed))) return undefined;
     const from = this.#entries.length;
     for (let extras = 0; ; ) {
       const scheduled = this.calls.slice(from);
@@ -80,7 +86,7 @@ export class Sampler {
       if (failed !== undefined) return `failed again, with ${JSON.stringify(failed.error)}`;
       if (scheduled.length + extras >= successesMin) return undefined;
       await delay(clock, this.#gapMs, signal);
-      if (!this.#hasRoom()) continue;
+      if (isStarted && !this.#hasRoom()) continue;
       const error = await attempt().catch(({ message }: Error) => message);
       if (error === undefined) extras++;
       else if (this.#gapMs === shortGapMs) [this.#gapMs, extras] = [longGapMs, 0];
@@ -104,17 +110,22 @@ export class Sampler {
   }
 
   async #send(recordsFailure: boolean): Promise<void> {
-    const { openMax, attempt } = this.options;
+    const { openMax, attempt, isInPod } = this.options;
     const atMs = this.#nowMs();
     const entry: Entry = {};
     this.#entries.push(entry);
     const record = (error?: Error & { readonly code?: string }): void => {
-      const failure = error && { error: error.message || String(error.code), ...(error instanceof TimeoutError && { isTimeout: true }) };
+      const failure = error && {
+        error: error.message || String(error.code),
+        ...(error instanceof TimeoutError && { isTimeout: true }),
+        ...(error instanceof UnobservedError && { isUnobserved: true }),
+      };
       entry.call = { atMs, tookMs: this.#nowMs() - atMs, ...failure };
       if (error === undefined) this.succeededMs = this.#nowMs();
       else if (!recordsFailure) this.#entries.splice(this.#entries.lastIndexOf(entry), 1);
     };
-    if (this.#open.size >= openMax) return record(new Error(`not sent: ${openMax} earlier requests have no response yet`));
+    if (this.#open.size >= openMax)
+      return record(new (isInPod ? UnobservedError : Error)(`not sent: ${openMax} earlier requests have no response yet`));
     const call = attempt()
       .then(() => record(), record)
       .finally(() => this.#open.delete(call));
