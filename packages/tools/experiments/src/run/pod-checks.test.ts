@@ -1,0 +1,11 @@
+import { isUnobserved } from "./pod-checks.js";
+
+it.each([
+  ["exit code 3: down command terminated with exit code 3", false, false],
+  ["exit code 137: command terminated with exit code 137", false, true],
+  ['exit code 1: Error from server (NotFound): pods "db-0" not found', false, true],
+  ["exit code 1: Error from server (ServiceUnavailable): connect ECONNREFUSED 10.200.1.2:10250", true, true],
+  ['exit code 1: error: exec: "psql": executable file not found in $PATH', false, false],
+])("takes %j for a check that did not run: %s in a named pod, %s in a workload", (message, inPod, inWorkload) => {
+  expect([isUnobserved(message, "pod/db-0"), isUnobserved(message, "deployment/db")]).toEqual([inPod, inWorkload]);
+});
