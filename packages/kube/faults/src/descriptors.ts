@@ -275,7 +275,8 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
       clocks: { name: "clocks", unit: "text", ...podOption, help: "clocks of clock_gettime(2), comma-separated (default CLOCK_REALTIME)" },
       container,
     },
-    describe: ({ skewMs }) => `has a clock that is ${Math.abs(skewMs) / 1_000} s ${skewMs > 0 ? "ahead" : "behind"}`,
+    describe: ({ skewMs, ...rest }) =>
+      `has a clock that is ${Math.abs(skewMs) / 1_000} s ${skewMs > 0 ? "ahead" : "behind"}${containerNote(rest)}`,
     describeCleared: () => "has no clock skew any more",
   },
   ...apiFaultDescriptors,
