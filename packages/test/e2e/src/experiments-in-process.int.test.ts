@@ -90,6 +90,26 @@ describe("an experiment on the in-process backend", () => {
     ).toBe(0);
   }, 180_000);
 
+  it("is inconclusive if a release cannot create its pods, while the older ones serve", async () => {
+    const text = readFileSync(`${examples}/deployment.yaml`, "utf8").replace("      containers:", "      serviceAccountName: none\n$&");
+    writeFileSync(`${files}/refused.yaml`, text);
+    const start = `namespace: a\nmanifests: [${examples}/deployment.yaml]\nexpect: { healedWithin: 5s }`;
+    const { code, stdout } = await runText(`${start}\nsteps: [{ at: 0, apply: refused.yaml }]`);
+    expect([code, stdout]).toEqual([
+      2,
+      expect.stringContaining("deployment a/web was changed during the run, but its rollout did not finish"),
+    ]);
+  }, 120_000);
+
+  it("is inconclusive if a client tries nothing after the end", async () => {
+    const lines = ["invoke", "ok"].map((type) => JSON.stringify({ process: 1, type, f: "read", value: 0 })).join("\n");
+    writeFileSync(`${files}/once.jsonl`, `${lines}\n`);
+    const { code, stdout } = await runText(
+      `load: { clients: [{ name: c, model: counter, run: "cat once.jsonl -" }] }\nexpect: { healedWithin: 1s }`,
+    );
+    expect([code, stdout]).toEqual([2, expect.stringContaining("UNPROVEN: client c has tried no operation since the end")]);
+  }, 120_000);
+
   it("is inconclusive if a step changes nothing", async () => {
     const steps = `steps: [{ at: 0, apply: ${examples}/deployment.yaml }, { at: 0, scale: deployment/web, replicas: 3 }]`;
     const { stdout } = await runText(`namespace: a\nmanifests: [${examples}/deployment.yaml]\n${steps}`);

@@ -19,7 +19,8 @@ export interface Workload {
   readonly desired: number;
   /** False for a bare pod or the pods of an operator: `desired` is then only the number of pods that exist. */
   readonly hasSpec: boolean;
-  /** These two only with a spec. Its pods include those of other revisions. */
+  /** These only with a spec. Its pods include those of other revisions. */
+  readonly isRollingOut?: boolean;
   readonly generation?: unknown;
   readonly pods?: readonly corev1.Pod[];
 }
@@ -44,7 +45,16 @@ export function observeWorkloads({ deployments, statefulSets, daemonSets, namesp
     for (const pod of own) selected.add(pod);
     const name = `${kind.toLowerCase()} ${objectName(owner)}`;
     const { uid = "", generation } = owner.metadata ?? {};
-    return { name, uid, ready: own.filter(isReady).length, desired, hasSpec: true, generation, pods: own };
+    return {
+      name,
+      uid,
+      ready: own.filter(isReady).length,
+      desired,
+      hasSpec: true,
+      generation,
+      pods: own,
+      isRollingOut: hasOpenRollout(owner, desired),
+    };
   };
   const declared = [
     ...deployments.filter(isKept).map((one) => withSpec("Deployment", one, one.spec?.replicas ?? 1)),
@@ -62,6 +72,16 @@ export function observeWorkloads({ deployments, statefulSets, daemonSets, namesp
     others.set(uid, { name: about, uid, ready: ready + Number(isFine), desired: desired + 1, hasSpec: false });
   }
   return [...declared, ...others.values()];
+}
+
+/** Whether pods of the newest revision are missing, or older ones remain. A rollout that the spec holds back does not count. */
+function hasOpenRollout({ metadata, spec, status }: appsv1.Deployment | appsv1.StatefulSet | appsv1.DaemonSet, desired: number): boolean {
+  const { paused, updateStrategy } = (spec ?? {}) as appsv1.DeploymentSpec & appsv1.StatefulSetSpec;
+  const counts = (status ?? {}) as appsv1.DeploymentStatus & appsv1.DaemonSetStatus;
+  const { observedGeneration = 0, updatedNumberScheduled = 0, updatedReplicas = updatedNumberScheduled, replicas = 0 } = counts;
+  if (paused || updateStrategy?.type === "OnDelete") return false;
+  const held = updateStrategy?.rollingUpdate?.partition ?? 0;
+  return Number(observedGeneration) < Number(metadata?.generation) || updatedReplicas + held < Math.max(desired, replicas);
 }
 
 /**
@@ -137,12 +157,13 @@ export function unfinishedReleases(
     pod.status?.phase !== "Failed" &&
     pod.status?.phase !== "Succeeded" &&
     (!isReady(pod) || (pod.status?.containerStatuses ?? []).some(hasJustCrashed));
-  return now.flatMap(({ name, uid, generation, pods, ready, desired }) => {
+  return now.flatMap(({ name, uid, generation, pods, ready, desired, isRollingOut }) => {
     if (pods === undefined || (generations.has(uid) ? generations.get(uid) === generation : !isOwn(uid))) return [];
     const failing = pods.find(isFailing)?.metadata?.name;
-    if (failing === undefined && ready >= desired) return [];
-    const reason =
-      failing === undefined ? `only ${ready} of its ${desired} pods exist` : `its pod ${failing} did not become and stay Ready`;
+    if (failing === undefined && ready >= desired && !isRollingOut) return [];
+    const missing =
+      ready < desired ? `only ${ready} of its ${desired} pods exist` : "its rollout did not finish, so older pods still serve";
+    const reason = failing === undefined ? missing : `its pod ${failing} did not become and stay Ready`;
     return [`${name} was ${generations.has(uid) ? "changed" : "created"} during the run, but ${reason}`];
   });
 }

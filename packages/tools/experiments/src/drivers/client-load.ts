@@ -1,9 +1,9 @@
 // Runs a client of the user's data store, and records its output. Closing its standard input tells it to read once more and exit.
 import { createInterface } from "node:readline";
-import { SystemClock } from "@lenj/base";
+import { groupBy, SystemClock } from "@lenj/base";
 import { createHistoryReader, type Operation } from "@lenj/consistency";
 import type { ClientLoad } from "../experiment.js";
-import { historyBytesMax, kindsOf } from "../judge/clients.js";
+import { callsOf, historyBytesMax } from "../judge/clients.js";
 import type { ClientRecord } from "../record.js";
 import type { ClientCalls, RunningClient } from "../run/ports.js";
 import { startMsMax } from "../run/recovery.js";
@@ -72,13 +72,13 @@ export class HistoryClient implements RunningClient {
     if ((this.#failure ?? problem) !== undefined) return [];
     const timesMs = this.#timesMs.map((atMs) => atMs - startMs);
     const isOpen = ({ completed }: Operation): boolean => completed > timesMs.length;
-    const completed = kindsOf(
-      { timesMs },
-      operations.filter((operation) => !isOpen(operation)),
-    );
-    return completed.map((kind) => ({
-      ...kind,
-      openSinceMs: timesMs[(operations.find((one) => one.f === kind.name && isOpen(one))?.invoked ?? 0) - 1],
+    return [...groupBy(operations, ({ f }) => f)].map(([name, some]) => ({
+      name,
+      calls: callsOf(
+        { timesMs },
+        some.filter((operation) => !isOpen(operation)),
+      ),
+      openSinceMs: timesMs[(some.find(isOpen)?.invoked ?? 0) - 1],
     }));
   }
 

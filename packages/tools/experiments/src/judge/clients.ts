@@ -4,6 +4,7 @@ import { type Anomaly, checkConsistency, formatOperation, formatValue, type Mode
 import type { Bounds } from "../experiment.js";
 import type { ClientRecord, RequestRecord, Series } from "../record.js";
 import { abridge, contextCount, type Finding, type Findings, type OperationRow, seconds } from "./findings.js";
+import { judgeKeys } from "./keys.js";
 import { isFailure, longestLingering, longestOf, longestStall, pausesOf } from "./outages.js";
 import { type Disturbances, denseMsMax, doubtRecovery, judgeAvailability, judgeSeries, type RequestFigures } from "./series.js";
 
@@ -53,6 +54,11 @@ export function judgeClient(
   if (isPartial) found.notChecked.push(`whether adds above 1 are atomic (client ${name})`);
   const figures = judgeSeries(seriesOf(client, operations), "client", bounds, found, disturbances);
   const kinds = kindsOf(client, operations).flatMap((kind) => judgeKind(name, kind, bounds, found, disturbances));
+  const keyed = callsOf(client, operations).map((call, at) => {
+    const { key, f, completed } = operations[at] as Operation;
+    return { ...call, key, f, isOpen: completed > client.timesMs.length };
+  });
+  judgeKeys(name, keyed, bounds, found, disturbances);
   return {
     ...figures,
     longestOutageMs: Math.max(...[figures, ...kinds].map(({ longestOutageMs }) => longestOutageMs)),
@@ -159,7 +165,7 @@ function findingOf(
 const timeOf = (line: number, { timesMs }: Pick<ClientRecord, "timesMs">): number => timesMs[line - 1] ?? timesMs.at(-1) ?? 0;
 
 /** A compare-and-swap that fails without an error is a response like any other. */
-const callsOf = (client: Pick<ClientRecord, "timesMs">, operations: readonly Operation[]): RequestRecord[] =>
+export const callsOf = (client: Pick<ClientRecord, "timesMs">, operations: readonly Operation[]): RequestRecord[] =>
   operations.map(({ f, outcome, error, invoked, completed }) => {
     const atMs = timeOf(invoked, client);
     const isServed = outcome === "ok" || (outcome === "fail" && f === "cas" && error === undefined);

@@ -7,7 +7,7 @@ import { checkHistory } from "./check-history.js";
 import { type ClientFigures, judgeClient } from "./clients.js";
 import { judgeFaults } from "./faults.js";
 import { abridge, type Finding, Findings, type Measurement, seconds } from "./findings.js";
-import { calmMs } from "./outages.js";
+import { calmMs, silence } from "./outages.js";
 import { judgeProbe, judgeSeries, type RequestFigures } from "./series.js";
 
 /** Violations of one kind. */
@@ -170,6 +170,12 @@ function judgeRecovery(record: ExperimentRecord, { healedWithinMs }: Expectation
   for (const name of probesAfter) {
     const isMet = !problems.some((text) => text.startsWith(`probe ${name} fails: `));
     found.measure(`probe ${name}`, "after the run", isMet ? "passes" : "fails", { expected: "passes", isMet });
+  }
+  if (healedMs === undefined && problems.length > 0 && problems.every((text) => text.endsWith(silence))) {
+    found.inconclusive.push(
+      ...problems.map((text) => `${text}, so recovery is unproven. Keep it working until its standard input closes.`),
+    );
+    return undefined;
   }
   const tookMs = healedMs === undefined ? undefined : healedMs - endedMs;
   const text =

@@ -8,6 +8,9 @@ const [lingeringGapMsMax, lingeringFailuresMin] = [2_000, 3];
 /** After a run, everything must stay healthy for this long to count as recovered. */
 export const calmMs = 2_000;
 
+/** Follows the name of a client that says nothing about its store's recovery. */
+export const silence = "has tried no operation since the end";
+
 export const isFailure = ({ error }: RequestRecord): boolean => error !== undefined;
 /** The best case for the calls that could not be made. */
 export const asIfPassed = (calls: readonly RequestRecord[]): RequestRecord[] =>

@@ -13,7 +13,7 @@ const uncordonMsMax = 30_000;
 export class Actions {
   /** The UIDs of the objects in the files that were applied. */
   readonly applied = new Set<string>();
-  /** Whether a drain has evicted a pod. */
+  /** Whether a drain has evicted a pod, of the experiment's namespace if it has one. */
   hasEvicted = false;
   readonly #cordoned = new Set<string>();
 
@@ -21,6 +21,7 @@ export class Actions {
   constructor(
     readonly ports: RunPorts,
     readonly objects: LabSession,
+    readonly namespace?: string,
   ) {}
 
   /** Resolves with a reason if the action changed nothing. */
@@ -84,7 +85,7 @@ export class Actions {
       case "drain": {
         await this.#ownCordon(action.node, signal);
         const output = await kubectl("drain", action.node, "--ignore-daemonsets", "--delete-emptydir-data");
-        if (/^pod\/\S+ (evicted|deleted)/m.test(output)) this.hasEvicted = true;
+        if (output.includes(`evicting pod ${this.namespace === undefined ? "" : `${this.namespace}/`}`)) this.hasEvicted = true;
         return;
       }
       case "run":

@@ -7,13 +7,13 @@ import { resources } from "@lenj/client";
 import type { LabSession } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Bounds, Experiment, Probe, WriteLoad } from "../experiment.js";
-import { asIfPassed, countRareFailures, hasSettled, isFailure, successesMin, wasSound } from "../judge/outages.js";
+import { asIfPassed, countRareFailures, hasSettled, isFailure, silence, successesMin, wasSound } from "../judge/outages.js";
 import { denseMsMax, isBeyondBounds } from "../judge/series.js";
 import type { ExperimentRecord, Progress, Series } from "../record.js";
 import type { Checks } from "./checks.js";
 import { deleteWithSession } from "./manifests.js";
 import type { RunningClient } from "./ports.js";
-import { stalledKinds, startMsMax } from "./recovery.js";
+import { isSilent, stalledKinds, startMsMax } from "./recovery.js";
 import { nameOfLoad, openRequestsMax, prepareRequests } from "./request-load.js";
 import { methodOf } from "./requests.js";
 import { Sampler } from "./sampler.js";
@@ -129,11 +129,12 @@ export class Load {
     const isStalled = (succeededMs: number | undefined): boolean => succeededMs !== undefined && succeededMs < endedMs;
     await this.#catchUp(endedMs);
     const clients = this.#clients.map((client) => ({ name: client.load.name, kinds: client.observe(this.#startMs) }));
+    const silent = clients.filter(({ kinds }) => isSilent(kinds, endedMs));
     const stalled = [
       ...this.#requests.filter(({ succeededMs }) => isStalled(succeededMs)).map(({ options }) => `request to ${options.name}`),
-      ...clients.flatMap(({ name, kinds }) =>
-        stalledKinds(kinds, endedMs, this.nowMs()).map((kind) => `${kind}operation of client ${name}`),
-      ),
+      ...clients
+        .filter((client) => !silent.includes(client))
+        .flatMap(({ name, kinds }) => stalledKinds(kinds, endedMs, this.nowMs()).map((kind) => `${kind}operation of client ${name}`)),
       ...this.#probes
         .filter((probe) => isStalled(probe.succeededMs) && this.#mayStillRecover(probe))
         .map(({ options }) => `check of probe ${options.name}`),
@@ -159,6 +160,7 @@ export class Load {
     const problems = [
       ...(isStalled(this.#writers?.acknowledgedMs) ? ["no write has been acknowledged since the end"] : []),
       ...stalled.map((what) => `no ${what} has succeeded since the end`),
+      ...silent.map(({ name }) => `client ${name} ${silence}`),
       ...intermittent,
       ...(await Promise.all(failing)).flat(),
     ];

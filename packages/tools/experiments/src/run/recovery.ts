@@ -29,18 +29,19 @@ export async function listWorkloads({ client, clock }: RunPorts, namespace?: str
   return { deployments, statefulSets, daemonSets, namespaces, pods };
 }
 
-/** Whether a workload has not run yet. A DaemonSet that matches no node has nothing to run. */
+/** Whether the newest revision of a workload has not run yet. A DaemonSet that matches no node has nothing to run. */
 export const isStarting = (workload: Workload): boolean =>
-  !isHealthy(workload) || (workload.name.startsWith("daemonset ") && workload.desired === 0);
+  !isHealthy(workload) || workload.isRollingOut === true || (workload.name.startsWith("daemonset ") && workload.desired === 0);
 
-function describeStarting({ name, ready, desired, pods = [] }: Workload): string {
+function describeStarting({ name, ready, desired, pods = [], isRollingOut }: Workload): string {
   const reasons = pods.flatMap(({ status }) => [
     ...(status?.conditions ?? []).flatMap(({ type, reason }) => (type === "PodScheduled" && reason ? [reason] : [])),
     ...[...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].flatMap(
       ({ state }) => (state?.waiting ?? state?.terminated)?.reason ?? [],
     ),
   ]);
-  return `${name} has ${ready} of ${desired} pods Ready${reasons.length === 0 ? "" : ` (${[...new Set(reasons)].join(", ")})`}`;
+  const state = isRollingOut && ready >= desired ? "has not finished its rollout" : `has ${ready} of ${desired} pods Ready`;
+  return `${name} ${state}${reasons.length === 0 ? "" : ` (${[...new Set(reasons)].join(", ")})`}`;
 }
 
 /** The state of a workload ("deploy/web") after a colon, or nothing if it cannot be read. */
@@ -65,6 +66,11 @@ export async function awaitWorkloads(
   await retry(ports.clock, startMsMax, signal, check, onWait).catch(() => signal.throwIfAborted());
   return starting.map(({ name }) => name);
 }
+
+/** Whether a client has had no operation in flight since `endedMs`. */
+export const isSilent = (kinds: readonly ClientCalls[], endedMs: number): boolean =>
+  kinds.length > 0 &&
+  kinds.every(({ calls, openSinceMs }) => openSinceMs === undefined && calls.every(({ atMs, tookMs }) => atMs + tookMs < endedMs));
 
 /** The kinds of a client's operations that have not recovered, each with a space after it. [""] if no operation at all has. */
 export function stalledKinds(kinds: readonly ClientCalls[], endedMs: number, nowMs: number): string[] {

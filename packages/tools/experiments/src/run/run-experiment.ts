@@ -217,10 +217,10 @@ class Run {
     this.#own(ports.network);
     if (disturbsDNS(experiment)) ports.network.useClusterDNS?.();
     const checks = new Checks(ports);
-    const actions = this.#own(new Actions(ports, session));
+    const actions = this.#own(new Actions(ports, session, experiment.namespace));
     const where = { namespace: experiment.namespace ?? "default", ports, session, signal };
     await ensureNamespace(where);
-    const earlier = new Set(observeWorkloads(await listWorkloads(ports)).map(({ uid }) => uid));
+    const earlier = new Map(observeWorkloads(await listWorkloads(ports)).map(({ uid, generation }) => [uid, generation]));
     const { uids: applied } = await applyManifests(experiment.manifests, where).catch((cause: Error) => {
       const text = cause.message.replace(/You must pass '--namespace=.*/, "Remove `namespace` from the experiment, or from that object.");
       throw new Error(`Cannot apply the experiment's manifests: ${text}`, { cause });
@@ -231,16 +231,19 @@ class Run {
       await actions.perform(action, signal).catch((cause: Error) => {
         throw new Error(`The setup step "${action.name}" failed: ${cause.message}`, { cause });
       });
-    // An operator or a setup step may have created or scaled some. Those that have had their time are not waited for again.
-    const isOwn = ({ uid, name }: Workload): boolean =>
+    // An operator or a setup step may have created or changed some. Those that have had their time are not waited for again.
+    const isOwn = ({ uid, name, generation }: Workload): boolean =>
       applied.has(uid)
         ? !late.includes(name)
-        : !earlier.has(uid) && name.includes(experiment.namespace === undefined ? "" : ` ${experiment.namespace}/`);
+        : (!earlier.has(uid) || earlier.get(uid) !== generation) &&
+          name.includes(experiment.namespace === undefined ? "" : ` ${experiment.namespace}/`);
     const createsObjects = experiment.manifests.length + experiment.setup.length > 0;
     const unready = new Set([...late, ...(createsObjects ? await awaitWorkloads(ports, isOwn, signal, onWait) : [])]);
     await load.prepare();
     const now = unready.size === 0 ? [] : observeWorkloads(await listWorkloads(ports));
-    const workloadsNeverReady = now.filter((workload) => unready.has(workload.name) && isStarting(workload)).map(({ name }) => name);
+    const workloadsNeverReady = now
+      .filter((workload) => unready.has(workload.name) && isStarting(workload))
+      .map((workload) => (workload.isRollingOut && isHealthy(workload) ? `the new revision of ${workload.name}` : workload.name));
     const sticky = await stickyServices(experiment, ports);
     return { checks, actions, load, workloadsNeverReady, sticky, before: await listWorkloads(ports, experiment.namespace) };
   }

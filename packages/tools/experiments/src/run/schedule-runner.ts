@@ -93,7 +93,9 @@ export class ScheduleRunner {
     this.untried.push(...abridge(excused));
     this.faultsMissed.push(...this.#missedDraws.filter(({ path }) => !injected.has(path)).map(({ text }) => text));
     if (!signal.aborted && !actions.hasEvicted && !this.#hasFailedDrain && experiment.steps.some(({ type }) => type === "drain"))
-      this.deviations.push("no drain evicted a pod. Most likely the pods were on other nodes.");
+      this.deviations.push(
+        `no drain evicted a pod${experiment.namespace ? " of this namespace" : ""}. Most likely the pods were on other nodes.`,
+      );
   }
 
   /** The faults and steps that are still in effect last until now. */
