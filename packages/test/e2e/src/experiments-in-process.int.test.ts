@@ -110,6 +110,13 @@ describe("an experiment on the in-process backend", () => {
     expect([code, stdout]).toEqual([2, expect.stringContaining("UNPROVEN: client c has tried no operation since the end")]);
   }, 120_000);
 
+  it("does not abort for a percentage while a step may prolong the run", async () => {
+    const probes = 'probes: [{ name: p, run: "test ! -e down", every: 200ms, expect: { availability: 30% } }]';
+    const steps = 'steps: [{ at: 0, run: "touch down; sleep 2; rm down; sleep 6" }]';
+    const { code, stdout } = await runText(`${probes}\n${steps}\nexpect: { abort: true }`);
+    expect([code, stdout]).toEqual([0, expect.stringMatching(/checks of probe p: \d+, [1-9]\d* failed/)]);
+  }, 120_000);
+
   it("is inconclusive if a step changes nothing", async () => {
     const steps = `steps: [{ at: 0, apply: ${examples}/deployment.yaml }, { at: 0, scale: deployment/web, replicas: 3 }]`;
     const { stdout } = await runText(`namespace: a\nmanifests: [${examples}/deployment.yaml]\n${steps}`);

@@ -12,7 +12,7 @@ export interface RequestRecord {
   /** Absent: it succeeded. */
   readonly error?: string;
   readonly isTimeout?: boolean;
-  /** Its command could not be run in a pod, or not to its end, so the error says nothing about the service. */
+  /** Its command could not be run in a pod, or was held up on its way, so it says nothing about the service. */
   readonly isUnobserved?: boolean;
 }
 
@@ -20,6 +20,8 @@ export interface Series {
   readonly name: string;
   /** The interval of its schedule. Absent for a client, and in the runs of earlier releases. */
   readonly everyMs?: number;
+  /** Its calls go through `kubectl exec`. */
+  readonly isInPod?: boolean;
   /** In the order of their start. */
   readonly calls: readonly RequestRecord[];
 }

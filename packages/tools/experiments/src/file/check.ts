@@ -53,7 +53,7 @@ const types = {
           "",
         ),
         status,
-        body: pattern.optional("A regular expression that the response must match."),
+        body: pattern.optional("A regular expression that the response must match. `^` and `$` match at each line."),
         method: matching("an HTTP method such as POST", /^[A-Z]+$/).optional("Default: GET, or POST with `send`."),
         headers: headers.optional("Request headers."),
         send: text.optional("The request body."),
@@ -77,7 +77,11 @@ const types = {
   run: shape(
     {
       includes: [command],
-      fields: { output: pattern.optional("A regular expression that standard output must match. The command must also exit with 0.") },
+      fields: {
+        output: pattern.optional(
+          "A regular expression that standard output must match. The command must also exit with 0. `^` and `$` match at each line.",
+        ),
+      },
     },
     (values, reader, inherited: string) => ({ type: "run", ...command.read(reader, inherited), ...defined(values) }),
   ),

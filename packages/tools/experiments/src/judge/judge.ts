@@ -2,12 +2,12 @@
 
 import { defined } from "@lenj/base";
 import type { Bounds, Expectations } from "../experiment.js";
-import type { CounterWrite, ExperimentRecord, FaultRecord, History, Span, TimelineEntry, WriteOutcome } from "../record.js";
+import type { CounterWrite, ExperimentRecord, FaultRecord, History, Series, Span, TimelineEntry, WriteOutcome } from "../record.js";
 import { checkHistory } from "./check-history.js";
 import { type ClientFigures, judgeClient } from "./clients.js";
 import { judgeFaults } from "./faults.js";
 import { abridge, type Finding, Findings, type Measurement, seconds } from "./findings.js";
-import { calmMs, silence } from "./outages.js";
+import { calmMs, hangMsMin, silence, unreachable } from "./outages.js";
 import { judgeProbe, judgeSeries, type RequestFigures } from "./series.js";
 
 /** Violations of one kind. */
@@ -73,7 +73,9 @@ export function judge(record: ExperimentRecord, given: Expectations, isTimeUp: (
   const unused = new Map(Object.entries(expect.named ?? {}));
   const boundsOf = (subject: string): Bounds => (unused.delete(subject) && expect.named?.[subject]) || {};
   const requests = record.requests.map((series) => judgeSeries(series, "requests", expect, found, disturbances));
-  const probes = (record.probes ?? []).map((series) => judgeProbe(series, boundsOf(`probe ${series.name}`), found, disturbances));
+  const probes = (record.probes ?? []).map((series) =>
+    judgeProbe(withHeldUpChecks(series, record), boundsOf(`probe ${series.name}`), found, disturbances),
+  );
   const clients = (record.clients ?? []).map((client) =>
     judgeClient(client, boundsOf(`client ${client.name}`), found, disturbances, isTimeUp),
   );
@@ -119,6 +121,19 @@ export function judge(record: ExperimentRecord, given: Expectations, isTimeUp: (
     writes,
     healedAfterMs,
   };
+}
+
+/** A slow `kubectl exec` during a fault on a node or component may have waited for the cluster, and not for its command. */
+function withHeldUpChecks(series: Series, { faults = [] }: ExperimentRecord): Series {
+  if (!series.isInPod) return series;
+  const spans = faults.filter(({ observed = [] }) => observed.some(({ fault }) => !/^(pod\/|serviceaccount\/|dns-)/.test(fault.target)));
+  const calls = series.calls.map((call) => {
+    const { atMs, tookMs, error } = call;
+    const isHeldUp =
+      error === undefined && tookMs > hangMsMin && spans.some(({ fromMs, untilMs }) => fromMs < atMs + tookMs && atMs < untilMs);
+    return isHeldUp ? { ...call, isUnobserved: true } : call;
+  });
+  return { ...series, calls };
 }
 
 /** A run that was cut short can still show an inconsistency. */
@@ -167,16 +182,13 @@ function judgeWrites(history: History, { writeGapMsMax }: Expectations, found: F
 function judgeRecovery(record: ExperimentRecord, { healedWithinMs }: Expectations, found: Findings): number | undefined {
   const { healedMs, endedMs, problems, probesBefore = [], probesAfter = [] } = record;
   for (const name of probesBefore) found.measure(`probe ${name}`, "before the run", "passes", { expected: "passes", isMet: true });
-  for (const name of probesAfter) {
+  for (const name of probesAfter.filter((one) => !problems.includes(`probe ${one} ${unreachable}`))) {
     const isMet = !problems.some((text) => text.startsWith(`probe ${name} fails: `));
     found.measure(`probe ${name}`, "after the run", isMet ? "passes" : "fails", { expected: "passes", isMet });
   }
-  if (healedMs === undefined && problems.length > 0 && problems.every((text) => text.endsWith(silence))) {
-    found.inconclusive.push(
-      ...problems.map((text) => `${text}, so recovery is unproven. Keep it working until its standard input closes.`),
-    );
-    return undefined;
-  }
+  const doubts = healedMs === undefined ? doubtsAboutRecovery(record, healedWithinMs) : [];
+  found.inconclusive.push(...doubts);
+  if (doubts.length > 0) return undefined;
   const tookMs = healedMs === undefined ? undefined : healedMs - endedMs;
   const text =
     tookMs === undefined
@@ -188,6 +200,19 @@ function judgeRecovery(record: ExperimentRecord, { healedWithinMs }: Expectation
     findings: [{ atMs: endedMs, text }],
   });
   return tookMs;
+}
+
+/** Why a run that ended unhealthy does not prove a failure to recover. */
+function doubtsAboutRecovery({ problems, recoveryWaitMs }: ExperimentRecord, healedWithinMs: number): string[] {
+  // Possible when a saved run is judged by another file.
+  if (recoveryWaitMs !== undefined && recoveryWaitMs < healedWithinMs)
+    return [
+      `the run waited only ${seconds(recoveryWaitMs)} of the ${seconds(healedWithinMs)} allowed for recovery: ${problems.join("; ")}`,
+    ];
+  if (!problems.every((text) => text.endsWith(silence) || text.endsWith(unreachable))) return [];
+  return [...new Set(problems)].map(
+    (text) => `${text}, so recovery is unproven.${text.endsWith(silence) ? " Keep it working until its standard input closes." : ""}`,
+  );
 }
 
 const hasRequestBound = (expect: Expectations): boolean =>

@@ -58,13 +58,13 @@ export function judgeProbe(series: Series, bounds: SeriesBounds, found: Findings
   if (unobserved.length === 0) return judgeSeries(series, "probe", bounds, found, disturbances);
   const worstCase = new Findings();
   judgeSeries(series, "probe", bounds, worstCase, disturbances);
-  const text = `${unobserved.length} of ${calls.length} checks of probe ${name} could not run in their pod`;
+  const text = `${unobserved.length} of ${calls.length} checks of probe ${name} could not run in their pod, or were held up on their way`;
   if (worstCase.violations.length === 0) {
-    found.notChecked.push(`the service while ${text} (they count as failed)`);
+    found.notChecked.push(`the service while ${text} (they count as failed or slow)`);
     return judgeSeries(series, "probe", bounds, found, disturbances);
   }
   found.inconclusive.push(
-    `${text}, first with ${JSON.stringify(unobserved[0]?.error)}. They are not counted as failed. Use a network probe, or a pod that stays up and reachable.`,
+    `${text}, first with ${JSON.stringify(unobserved[0]?.error ?? "a late response")}. They are not counted as failed. Use a network probe, a pod that stays up and reachable, or a longer \`every\`.`,
   );
   return judgeSeries({ ...series, calls: asIfPassed(calls) }, "probe", bounds, found, disturbances);
 }

@@ -7,11 +7,22 @@ import { resources } from "@lenj/client";
 import type { LabSession } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Bounds, Experiment, Probe, WriteLoad } from "../experiment.js";
-import { asIfPassed, countRareFailures, hasSettled, isFailure, silence, successesMin, wasSound } from "../judge/outages.js";
+import {
+  asIfPassed,
+  calmMs,
+  countRareFailures,
+  hasSettled,
+  isFailure,
+  silence,
+  successesMin,
+  unreachable,
+  wasSound,
+} from "../judge/outages.js";
 import { denseMsMax, isBeyondBounds } from "../judge/series.js";
 import type { ExperimentRecord, Progress, Series } from "../record.js";
 import type { Checks } from "./checks.js";
 import { deleteWithSession } from "./manifests.js";
+import { UnobservedError } from "./pod-checks.js";
 import type { RunningClient } from "./ports.js";
 import { isSilent, stalledKinds, startMsMax } from "./recovery.js";
 import { nameOfLoad, openRequestsMax, prepareRequests } from "./request-load.js";
@@ -112,11 +123,11 @@ export class Load {
     };
   }
 
-  /** Names a load or probe whose bounds can no longer be met. */
-  findBreach(): string | undefined {
-    const { expect, durationMs } = this.options.experiment;
+  /** Names a load or probe whose bounds can no longer be met, even if all succeeds until `endMs`. */
+  findBreach(endMs: number): string | undefined {
+    const { expect } = this.options.experiment;
     const isBeyond = ({ calls, options }: Sampler, bounds: Bounds = {}): boolean =>
-      isBeyondBounds(asIfPassed(calls), bounds, durationMs / options.everyMs);
+      isBeyondBounds(asIfPassed(calls), bounds, Math.ceil((endMs + calmMs) / options.everyMs) + 1);
     for (const one of this.#requests) if (isBeyond(one, expect)) return `requests to ${one.options.name}`;
     for (const one of this.#probes) if (isBeyond(one, expect.named?.[`probe ${one.options.name}`])) return `probe ${one.options.name}`;
     const gapMs = this.nowMs() - (this.#writers?.acknowledgedMs ?? 0);
@@ -130,21 +141,24 @@ export class Load {
     await this.#catchUp(endedMs);
     const clients = this.#clients.map((client) => ({ name: client.load.name, kinds: client.observe(this.#startMs) }));
     const silent = clients.filter(({ kinds }) => isSilent(kinds, endedMs));
+    const stalledProbes = this.#probes.filter((probe) => isStalled(probe.succeededMs) && this.#mayStillRecover(probe));
+    const isUnreachable = ({ calls }: Sampler): boolean =>
+      calls.at(-1)?.isUnobserved === true && calls.every(({ atMs, isUnobserved }) => isUnobserved || atMs < endedMs);
     const stalled = [
       ...this.#requests.filter(({ succeededMs }) => isStalled(succeededMs)).map(({ options }) => `request to ${options.name}`),
       ...clients
         .filter((client) => !silent.includes(client))
         .flatMap(({ name, kinds }) => stalledKinds(kinds, endedMs, this.nowMs()).map((kind) => `${kind}operation of client ${name}`)),
-      ...this.#probes
-        .filter((probe) => isStalled(probe.succeededMs) && this.#mayStillRecover(probe))
-        .map(({ options }) => `check of probe ${options.name}`),
+      ...stalledProbes.filter((probe) => !isUnreachable(probe)).map(({ options }) => `check of probe ${options.name}`),
     ];
     const recovering = this.#probes.filter(({ options }) => this.#mustRecover(options.name));
     this.#watched = [
       ...this.#requests.map((sampler) => ({ ...sampler.observe(), name: `requests to ${sampler.options.name}` })),
       ...recovering.map((sampler) => ({ ...sampler.observe(), name: `checks of probe ${sampler.options.name}` })),
       ...clients.flatMap(({ name, kinds }) => kinds.map((kind) => ({ ...kind, name: `${kind.name} operations of client ${name}` }))),
-    ].filter(({ calls }) => wasSound(calls, disturbedMs));
+    ]
+      .map((series) => ({ ...series, calls: asIfPassed(series.calls) }))
+      .filter(({ calls }) => wasSound(calls, disturbedMs));
     const intermittent = this.#watched.flatMap(({ name, calls }) => {
       const late = calls.filter(({ atMs }) => atMs >= endedMs);
       const [failed, before] = [late.filter(isFailure).length, this.#lateFailures.get(name) ?? 0];
@@ -153,7 +167,11 @@ export class Load {
       return isUnstable ? [`${failed} of ${late.length} ${name} have failed since the end`] : [];
     });
     const failing = this.#probesOf("after").map(async ({ name, check }) => {
-      const failure = await checks.perform(check, signal).catch((error: Error) => `probe ${name} fails: ${error.message}`);
+      const failure = await checks
+        .perform(check, signal)
+        .catch((error: Error) =>
+          error instanceof UnobservedError ? `probe ${name} ${unreachable}` : `probe ${name} fails: ${error.message}`,
+        );
       getOrInsert(this.#passesAfter, name, () => []).push(failure === undefined);
       return failure ?? [];
     });
@@ -161,6 +179,7 @@ export class Load {
       ...(isStalled(this.#writers?.acknowledgedMs) ? ["no write has been acknowledged since the end"] : []),
       ...stalled.map((what) => `no ${what} has succeeded since the end`),
       ...silent.map(({ name }) => `client ${name} ${silence}`),
+      ...stalledProbes.filter(isUnreachable).map(({ options }) => `probe ${options.name} ${unreachable}`),
       ...intermittent,
       ...(await Promise.all(failing)).flat(),
     ];

@@ -257,7 +257,7 @@ class Run {
     const schedule = new ScheduleRunner({ experiment, ports, session, checks, actions, seed, nowMs, onEntry, signal });
     this.options.onStart?.(() => ({ endedMs: nowMs(), ...load.observeCalls(), ...schedule.observeSpans() }));
     const timer = repeat(ports.clock, abortCheckMs, () => {
-      const subject = experiment.expect.abortsEarly && !signal.aborted ? load.findBreach() : undefined;
+      const subject = experiment.expect.abortsEarly && !signal.aborted ? load.findBreach(schedule.endMsMax) : undefined;
       if (subject === undefined) return;
       this.#note({ atMs: nowMs(), subject, text: "exceeded a bound, so the run is aborted", isFault: false });
       schedule.deviations.push(`the run was aborted at ${seconds(nowMs())}, so later faults and steps were not tried`);

@@ -49,7 +49,8 @@ export class Sampler {
 
   /** All attempts that have ended. */
   observe(): Series {
-    return { name: this.options.name, everyMs: this.options.everyMs, calls: this.#entries.flatMap(({ call }) => call ?? []) };
+    const { name, everyMs, isInPod } = this.options;
+    return { name, everyMs, ...(isInPod && { isInPod }), calls: this.#entries.flatMap(({ call }) => call ?? []) };
   }
 
   start(clock: Clock, nowMs: () => number): void {

@@ -53,6 +53,8 @@ export class ScheduleRunner {
   readonly untried: string[];
   readonly #missedDraws: { readonly path: string; readonly text: string }[] = [];
   #hasFailedDrain = false;
+  /** The steps and conditional faults that have not ended. Each may prolong the run. */
+  readonly #open: Set<Step | PlannedFault>;
   readonly #activeSteps = new Map<Step, Omit<Span, "untilMs">>();
   readonly #planned: readonly PlannedFault[];
   readonly #endMs: number;
@@ -68,13 +70,22 @@ export class ScheduleRunner {
       drawn.has(`random,choose,${index}`) ? [] : [`${key} (random.choose[${index}] was never drawn)`],
     );
     this.#endMs = planEndMs(options.experiment.durationMs, this.#planned);
+    this.#open = new Set([...options.experiment.steps, ...this.#planned.filter(({ when, until }) => (when ?? until) !== undefined)]);
+  }
+
+  /** The latest time at which the schedule may end, as far as is known now. */
+  get endMsMax(): number {
+    return this.#open.size > 0 ? Number.MAX_SAFE_INTEGER : Math.max(this.#endMs, this.options.nowMs());
   }
 
   /** Resolves when every step and timed fault is over, or `signal` aborts. A slow one does not delay the next. */
   async run(): Promise<void> {
     const tasks = [
-      ...this.#planned.map((fault) => ({ atMs: fault.atMs, run: () => this.#runFault(fault) })),
-      ...this.options.experiment.steps.map((step) => ({ atMs: step.atMs, run: () => this.#runStep(step) })),
+      ...this.#planned.map((fault) => ({ atMs: fault.atMs, run: () => this.#runFault(fault).finally(() => this.#open.delete(fault)) })),
+      ...this.options.experiment.steps.map((step) => ({
+        atMs: step.atMs,
+        run: () => this.#runStep(step).finally(() => this.#open.delete(step)),
+      })),
     ];
     const running: Promise<void>[] = [];
     const timer = repeat(

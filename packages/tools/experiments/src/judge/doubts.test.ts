@@ -1,0 +1,46 @@
+// What a run could not observe makes it INCONCLUSIVE, and never FAILED.
+import type { ExperimentRecord, FaultRecord } from "../record.js";
+import { judge } from "./judge.js";
+import { silence, unreachable } from "./outages.js";
+
+const healthy = {
+  endedMs: 10_000,
+  healedMs: 10_000,
+  recoveryWaitMs: 3_000,
+  problems: [],
+  timeline: [],
+  requests: [],
+  faultsMissed: [],
+  workloadsSkipped: [],
+} as unknown as ExperimentRecord;
+
+it.each([
+  [["pod a/b has 0 of 1 pods Ready"], 3_000, "FAILED"],
+  [["pod a/b has 0 of 1 pods Ready"], 60_000, "INCONCLUSIVE"],
+  [[`client c ${silence}`, `probe p ${unreachable}`], 3_000, "INCONCLUSIVE"],
+  [[`probe p ${unreachable}`, "pod a/b has 0 of 1 pods Ready"], 3_000, "FAILED"],
+])("judges the problems %j after 3 s, with %d ms allowed, as %s", (problems, healedWithinMs, result) => {
+  expect(judge({ ...healthy, healedMs: undefined, problems }, { healedWithinMs }).result).toBe(result);
+});
+
+it.each([
+  ["apiserver-1", true, "INCONCLUSIVE"],
+  ["apiserver-1", false, "FAILED"],
+  ["pod/a/b", true, "FAILED"],
+])("judges a slow check during a pause of %s, in a pod: %s, as %s", (target, isInPod, result) => {
+  const observed = [{ fault: { type: "pause", target } } as const];
+  const fault: FaultRecord = {
+    name: "f",
+    key: "pause",
+    path: ["faults", 0],
+    atMs: 1_000,
+    seed: 1,
+    fromMs: 1_000,
+    untilMs: 8_000,
+    observed,
+  };
+  const calls = Array.from({ length: 11 }, (_, at) => ({ atMs: at * 1_000, tookMs: at >= 1 && at < 8 ? 8_100 - at * 1_000 : 100 }));
+  const timeline = [{ atMs: 1_000, subject: target, text: "paused", isFault: true }];
+  const record = { ...healthy, timeline, faults: [fault], probes: [{ name: "p", everyMs: 1_000, isInPod, calls }] };
+  expect(judge(record, { healedWithinMs: 3_000, named: { "probe p": { recoveryMsMax: 5_000 } } }).result).toBe(result);
+});
