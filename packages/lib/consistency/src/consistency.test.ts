@@ -50,6 +50,23 @@ it.each(models)("judges a %s as an exhaustive search does", (model) => {
   expect(Math.min(violated, runs - violated)).toBeGreaterThan(runs / 10);
 });
 
+it("blames a stale read that follows an overlapping one, and not the next compare-and-swap", () => {
+  const events = [
+    ["a", "invoke", "write", 1],
+    ["a", "ok", "write", 1],
+    ["a", "invoke", "write", 2],
+    ["b", "invoke", "read"],
+    ["b", "ok", "read", 1],
+    ["a", "ok", "write", 2],
+    ["b", "invoke", "read"],
+    ["b", "ok", "read", 1],
+    ["a", "invoke", "cas", [2, 3]],
+    ["a", "ok", "cas", [2, 3]],
+  ];
+  const lines = events.map(([process, type, f, value]) => JSON.stringify({ process, type, f, value }));
+  expect(check(lines, "register").anomalies).toMatchObject([{ kind: "stale read", operation: { f: "read", invoked: 7 } }]);
+});
+
 it.each<[Model, string, string[]]>([
   ["register", "write 1; write 2; read 1; read 2", ["stale read"]],
   ["register", "write 1; write 2; read 1", ["lost write"]],

@@ -11,6 +11,8 @@ export function findOutdated(accesses: readonly Access[]): Anomaly[] {
   const writers = new Map([...groupBy(accesses, ({ writes }) => writes)].map(([value, all]) => [value, { all, ends: latest(all) }]));
   /** Operations with a possible result, each of which started and ended after the one before it. */
   const newest: Access[] = [];
+  /** Likewise of the writes. A read that overlapped a write may be newer, and still have the older value. */
+  const newestWrites: Access[] = [];
   const lastNeeded = new Map(byEnd.map(({ needs, end }) => [needs, end]));
   const lastWriteEnd = accesses.reduce((last, { writes, operation }) => (writes === none ? last : Math.max(last, operation.completed)), 0);
   const lost = new Set<Access>();
@@ -22,8 +24,10 @@ export function findOutdated(accesses: readonly Access[]): Anomaly[] {
       const text = `${formatOperation(operation)} found a value that was never written or whose write failed`;
       return [{ kind: "unexpected value", text, operation, witnesses: [] }];
     }
-    const newer = newest[countBefore(newest, (other) => other.end < start) - 1];
-    if (newer === undefined || valueAfter(newer) === needs || newer.start < (source?.end ?? 0)) return [];
+    const newer = [newest, newestWrites]
+      .flatMap((list) => list[countBefore(list, (other) => other.end < start) - 1] ?? [])
+      .find((other) => valueAfter(other) !== needs && other.start >= (source?.end ?? 0));
+    if (newer === undefined) return [];
     const text = `${formatOperation(operation)} succeeded after ${formatOperation(newer.operation)} had completed`;
     const origin = source === undefined ? [] : [source.operation];
     // A write is lost if its value never shows again although nothing replaced it, or if a compare-and-swap built on the older value.
@@ -35,6 +39,7 @@ export function findOutdated(accesses: readonly Access[]): Anomaly[] {
   return byEnd.flatMap((access) => {
     const anomalies = check(access);
     if ((anomalies.length === 0 || access.writes !== none) && access.start > (newest.at(-1)?.start ?? 0)) newest.push(access);
+    if (access.writes !== none && access.start > (newestWrites.at(-1)?.start ?? 0)) newestWrites.push(access);
     return anomalies;
   });
 }
