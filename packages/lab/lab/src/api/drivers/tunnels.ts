@@ -74,7 +74,8 @@ export async function connectInside(server: ServiceProxy["server"], address: str
 /** Like `connectInside`, but the stream fails if the server resets the connection. */
 export async function connectStreamInside(server: ServiceProxy["server"], address: string, signal: AbortSignal): Promise<Duplex> {
   const { socket, isFramed } = await requestTunnel({ ...server, headers: { ...server.headers, [framedHeader]: "1" } }, address, signal);
-  return isFramed ? streamOf(socket, contentOf) : socket;
+  // A lab of an earlier release sends no frames. Its Unix socket is wrapped too, because it cannot be reset.
+  return streamOf(socket, isFramed ? contentOf : undefined);
 }
 
 function requestTunnel(
