@@ -19,6 +19,8 @@ let reader: Reader;
 let operators: string;
 
 beforeAll(() => {
+  // Only pip and Go download here, and each of the hundreds of starts of an operator would parse these certificates.
+  delete process.env["NODE_EXTRA_CA_CERTS"];
   reader = new Reader();
   reader.timeoutMs = timeoutMs;
   operators = `${reader.folder}/examples/operators`;

@@ -40,7 +40,12 @@ describeLab("client libraries", () => {
     "%s: exec, port-forward and watch",
     async (language, script) => {
       const outcome = await run("sh", ["-c", `cd "$0" && ${script}`, `${folder}/${language}`, namespace, pod], {
-        env: { ...process.env, KUBECONFIG: lab.kubeconfig },
+        // Maven and the Java program end before optimized code would pay off.
+        env: {
+          ...process.env,
+          KUBECONFIG: lab.kubeconfig,
+          JAVA_TOOL_OPTIONS: `${process.env["JAVA_TOOL_OPTIONS"] ?? ""} -XX:TieredStopAtLevel=1`,
+        },
         timeoutMs: 9 * minutes,
       });
       // Maven writes sequences for the terminal before it.
