@@ -5,11 +5,14 @@ import { EventEmitter, once } from "node:events";
 import { appendFileSync, readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { delimiter, relative } from "node:path";
-import { CPUMeter } from "../test/cpu-time.mjs";
+import { CPUMeter, watchIdleCPUs } from "../test/cpu-time.mjs";
 import { kubectlDirectory } from "../test/kubectl.mjs";
 import { Queue } from "../test/queue.mjs";
 import { stopSharedLab } from "../test/shared-labs.mjs";
 import { root } from "../workspaces.mjs";
+
+/** From this many idle CPUs on, a short file fills the gap. */
+const idleCPUsMin = 0.35;
 
 const projectOf = (test) => test.context.config.displayName.name;
 
@@ -19,6 +22,7 @@ export default class NativeRunner {
   #coverageDirectory;
   #meter = new CPUMeter("LENJ_TEST_WORKER");
   #events = new EventEmitter().setMaxListeners(0);
+  #hasIdleCPU = false;
 
   constructor(globalConfig) {
     this.#globalConfig = globalConfig;
@@ -38,9 +42,14 @@ export default class NativeRunner {
     };
     const queue = new Queue(tests.map(fileOf), availableParallelism());
     const lanes = Math.min(this.#globalConfig.maxWorkers, tests.length);
+    const stopWatching = watchIdleCPUs((idle) => {
+      this.#hasIdleCPU = idle >= idleCPUsMin;
+      if (this.#hasIdleCPU) this.#events.emit("room");
+    });
     await Promise.all(
       Array.from({ length: lanes }, (_, lane) => this.#runLane(lane + 1, queue, watcher, { onStart, onResult: report, onFailure })),
     );
+    stopWatching();
     this.#meter.close();
 
     const v8Coverage = coverage?.collectCoverage(this.#coverageDirectory, this.#globalConfig, tests[0].context.config);
@@ -52,9 +61,9 @@ export default class NativeRunner {
     let worker;
     let reusableFor;
     while (queue.hasMoreFor(id) && !watcher.isInterrupted()) {
-      const file = queue.take(id);
+      const file = queue.take(id) ?? (this.#hasIdleCPU ? queue.takeFiller(id) : undefined);
       if (file === undefined) {
-        await once(this.#events, "finished");
+        await once(this.#events, "room");
         continue;
       }
       const { test } = file;
@@ -77,7 +86,7 @@ export default class NativeRunner {
       measure();
       queue.finish(file);
       // This worker chooses first, because it is warm.
-      queueMicrotask(() => this.#events.emit("finished"));
+      queueMicrotask(() => this.#events.emit("room"));
     }
     await worker?.stop();
   }
@@ -141,7 +150,9 @@ class Worker {
         GOFLAGS: `${process.env.GOFLAGS ?? ""} -ldflags=-w '-gcflags=all=-N -l -dwarf=false'`,
         // kubectl, and the compilers of Go and TypeScript, spend a third of a short run on collecting garbage.
         GOGC: "400",
+        // Python compiles only the modules that a test imports, and each of them once.
         PIP_COMPILE: "false",
+        PYTHONDONTWRITEBYTECODE: undefined,
         NODE_V8_COVERAGE: coverageDirectory,
         // Labs of tests never contact outside registries, and their pods reach nothing outside.
         LENJ_EGRESS: "off",

@@ -1,9 +1,25 @@
-// The CPU time of a test worker, with all that it started. A lab's processes leave their parent, so the kernel does not add them up.
+// The CPU time of a test worker, and the time that nobody uses.
 import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { availableParallelism, cpus } from "node:os";
 
 const ticksPerSecond = 100;
 const sampleMs = 2_000;
 
+/** Calls `onSample` with the number of CPUs that were idle since the last sample. Returns the function that stops it. */
+export function watchIdleCPUs(onSample) {
+  const read = () => ({ atMs: performance.now(), idleMs: cpus().reduce((sum, { times }) => sum + times.idle, 0) });
+  // CPUs that this process may not use are assumed to be idle.
+  const foreign = cpus().length - availableParallelism();
+  let before = read();
+  const timer = setInterval(() => {
+    const now = read();
+    onSample((now.idleMs - before.idleMs) / (now.atMs - before.atMs) - foreign);
+    before = now;
+  }, sampleMs);
+  return () => clearInterval(timer);
+}
+
+/** Counts all that a worker started. A lab's processes leave their parent, so the kernel does not add them up. */
 export class CPUMeter {
   /** By PID: the worker, the parent, and the time of the process and of the children that it has waited for. */
   #processes = new Map();

@@ -18,6 +18,8 @@ const loadPerCPU = 1.1;
 const e2eWeightMin = 0.85;
 /** What may run beside a file that needs a quiet host: one test that mostly waits. */
 const weightMin = 0.3;
+/** Labs often wait, as for a lease. A file that uses those gaps must end soon after the gap does. */
+const fillerSecondsMax = 40;
 /** An idle lab also takes CPU time, so only these workers have a shared one. */
 const sharedLabWorkers = 2;
 
@@ -46,6 +48,7 @@ function weightOf(path) {
 export class Queue {
   #waiting;
   #running = new Set();
+  #filler;
   #loadMax;
 
   constructor(files, cpus) {
@@ -80,7 +83,17 @@ export class Queue {
     return file;
   }
 
+  /** One short file more than the weights allow, for a caller that has seen an idle CPU. It is no lab, and does not count as load. */
+  takeFiller(worker) {
+    if (worker <= sharedLabWorkers && this.needsSharedLab) return undefined;
+    if (this.#filler !== undefined || [...this.#running, ...this.#waiting].some(({ needsQuiet }) => needsQuiet)) return undefined;
+    const index = this.#waiting.findIndex(({ path }) => suiteOf(path) !== "e2e" && timesOf(path).wall <= fillerSecondsMax);
+    if (index >= 0) [this.#filler] = this.#waiting.splice(index, 1);
+    return this.#filler;
+  }
+
   finish(file) {
+    if (file === this.#filler) this.#filler = undefined;
     this.#running.delete(file);
   }
 }

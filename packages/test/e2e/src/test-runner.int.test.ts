@@ -73,3 +73,21 @@ it("starts the files that need a quiet host first, and no other lab beside them"
     for (const file of expected) queue.finish(file);
   }
 });
+
+it("fills idle time with one short file at a time, but not beside a file that needs a quiet host", () => {
+  const [quiet, ...labs] = ["a", "b", "c", "d"].map((name) => ({
+    path: `${name}.e2e.test.ts`,
+    usesSharedLab: false,
+    needsQuiet: name === "a",
+  }));
+  const short = ["a", "b"].map((name) => ({ path: `${name}.int.test.ts`, usesSharedLab: false }));
+  const queue = new Queue([quiet, ...labs, ...short], 2);
+  expect([queue.take(1), queue.takeFiller(2)]).toEqual([quiet, undefined]);
+  queue.finish(quiet);
+  expect([queue.takeFiller(3), queue.takeFiller(4)]).toEqual([short[0], undefined]);
+  expect([1, 2, 4].map((worker) => queue.take(worker))).toEqual([labs[0], labs[1], undefined]);
+  queue.finish(short[0]);
+  expect(queue.takeFiller(3)).toBe(short[1]);
+  queue.finish(short[1]);
+  expect(queue.takeFiller(3)).toBeUndefined();
+});
