@@ -2,8 +2,8 @@
 // Jest's own runner links every module again for each file, which takes fifteen times as long. jest-circus runs the tests.
 import { fork, spawnSync } from "node:child_process";
 import { EventEmitter, once } from "node:events";
-import { appendFileSync, readFileSync } from "node:fs";
-import { availableParallelism } from "node:os";
+import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
+import { availableParallelism, constants, setPriority } from "node:os";
 import { delimiter, relative } from "node:path";
 import { CPUMeter, watchIdleCPUs } from "../test/cpu-time.mjs";
 import { kubectlDirectory } from "../test/kubectl.mjs";
@@ -11,8 +11,20 @@ import { Queue } from "../test/queue.mjs";
 import { stopSharedLab } from "../test/shared-labs.mjs";
 import { root } from "../workspaces.mjs";
 
+/**
+ * Simulations allocate so much that a small young generation takes a fifth of their time. Other workers keep the CPUs busy, so helper
+ * threads and early optimization only add work. Later versions of V8 have other flags for that.
+ */
+const workerFlags = [
+  "--min-semi-space-size=64",
+  "--max-semi-space-size=64",
+  "--single-threaded-gc",
+  ...(process.versions.v8.startsWith("11.") ? ["--interrupt-budget=270000"] : []),
+];
 /** From this many idle CPUs on, a short file fills the gap. */
 const idleCPUsMin = 0.35;
+/** A file in the background gets no CPU time while a lab wants all of it. */
+const backgroundSlowdownMax = 10;
 
 const projectOf = (test) => test.context.config.displayName.name;
 
@@ -67,17 +79,19 @@ export default class NativeRunner {
         continue;
       }
       const { test } = file;
-      const project = file.isIsolated ? undefined : projectOf(test);
+      const project = file.isIsolated || file.isBackground ? undefined : projectOf(test);
       const measure = this.#startMeasuring(id, file.path);
       if (project === undefined || project !== reusableFor) {
         await worker?.stop();
         // Mutation tests replace modules, whose coverage would not match the sources.
-        worker = new Worker(id, projectOf(test) === "mutation" ? undefined : this.#coverageDirectory);
+        worker = new Worker(id, projectOf(test) === "mutation" ? undefined : this.#coverageDirectory, file.isBackground);
       }
       reusableFor = project;
       await onStart(test);
+      const testTimeout = this.#globalConfig.testTimeout * (file.isBackground ? backgroundSlowdownMax : 1);
+      const globalConfig = { ...this.#globalConfig, testTimeout };
       try {
-        await onResult(test, await worker.run({ path: test.path, config: test.context.config, globalConfig: this.#globalConfig }));
+        await onResult(test, await worker.run({ path: test.path, config: test.context.config, globalConfig }));
       } catch ({ message, stack }) {
         reusableFor = undefined;
         await onFailure(test, { message, stack });
@@ -128,17 +142,29 @@ function build(tests) {
   if (status !== 0) throw Object.assign(new Error(), { stack: `The build failed, so no test ran:\n${stdout}` });
 }
 
+/** Linux may divide CPU time among sessions first, so a process needs a session of its own to yield to a lab. */
+const hasAutogroups = existsSync("/proc/self/autogroup");
+
+function lowerPriority(pid) {
+  setPriority(pid, constants.priority.PRIORITY_LOW);
+  try {
+    if (hasAutogroups) writeFileSync(`/proc/${pid}/autogroup`, String(constants.priority.PRIORITY_LOW));
+  } catch {
+    // The kernel limits how often ordinary users may do that.
+  }
+}
+
 class Worker {
   #child;
   #exited;
   #graceMs;
 
-  constructor(id, coverageDirectory) {
+  constructor(id, coverageDirectory, isBackground) {
     this.#graceMs = coverageDirectory === undefined ? 500 : 60_000;
     this.#child = fork(new URL("./worker.mjs", import.meta.url), {
-      // Simulations allocate so much that a small young generation takes a fifth of their time.
-      execArgv: ["--enable-source-maps", "--max-semi-space-size=64"],
+      execArgv: workerFlags,
       serialization: "advanced",
+      detached: isBackground && hasAutogroups,
       env: {
         NODE_ENV: "test",
         ...process.env,
@@ -160,6 +186,7 @@ class Worker {
       },
     });
     this.#exited = once(this.#child, "exit");
+    if (isBackground) lowerPriority(this.#child.pid);
   }
 
   /** Resolves with Jest's result for the file. */

@@ -1,11 +1,13 @@
 // Runs the test files that runner.mjs sends, one after another, with jest-circus.
 // `jest` has mock functions and `setTimeout`. There are no module mocks, fake timers, retries or snapshots.
+import asyncHooks from "node:async_hooks";
 import { pathToFileURL } from "node:url";
 import { jestExpect as expect } from "@jest/expect";
 import { createEmptyTestResult } from "@jest/test-result";
-import * as circus from "jest-circus";
 import { ModuleMocker } from "jest-mock";
+import { mapStack } from "./map-stack.mjs";
 
+const circus = await importCircus();
 const mocker = new ModuleMocker(globalThis);
 const jest = {
   fn: mocker.fn.bind(mocker),
@@ -44,7 +46,8 @@ async function run({ path, config, globalConfig, env }) {
   const start = Date.now();
   for (const file of config.setupFiles) await import(pathToFileURL(file));
   await import(`${pathToFileURL(compiledPath(path))}?run=${++runs}`);
-  const { testResults, unhandledErrors } = await circus.run();
+  const { testResults, unhandledErrors: strays } = await circus.run();
+  const unhandledErrors = strays.map(mapStack);
   process.emit("testFileEnd");
   jest.restoreAllMocks();
 
@@ -69,20 +72,33 @@ async function run({ path, config, globalConfig, env }) {
   };
 }
 
+/**
+ * jest-circus tracks the current test in an AsyncLocalStorage, which makes each promise of the code under test slower. It needs that only
+ * for snapshots and its own handler of stray errors, so it gets one that stores nothing.
+ */
+async function importCircus() {
+  const { AsyncLocalStorage } = asyncHooks;
+  asyncHooks.AsyncLocalStorage = class {
+    run = (_store, callback) => callback();
+    getStore = () => undefined;
+  };
+  return await import("jest-circus").finally(() => (asyncHooks.AsyncLocalStorage = AsyncLocalStorage));
+}
+
 const describeTest = ({ testPath, duration, errors, status }) => ({
   ancestorTitles: testPath.slice(1, -1),
   title: testPath.at(-1),
   fullName: testPath.slice(1).join(" "),
   duration,
   failureDetails: [],
-  failureMessages: errors,
+  failureMessages: errors.map(mapStack),
   status: { skip: "pending", todo: "todo" }[status] ?? (errors.length > 0 ? "failed" : "passed"),
 });
 
 process.on("message", (request) =>
   run(request).then(
     (result) => process.send({ result }),
-    (error) => process.send({ error: { message: error?.message ?? String(error), stack: error?.stack } }),
+    (error) => process.send({ error: { message: error?.message ?? String(error), stack: mapStack(error?.stack ?? "") } }),
   ),
 );
 process.on("disconnect", () => process.exit(0));

@@ -3,7 +3,9 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { availableParallelism, cpus } from "node:os";
 
 const ticksPerSecond = 100;
-const sampleMs = 2_000;
+const idleSampleMs = 2_000;
+/** Each sample reads a file for each process of the labs. */
+const sampleMs = 6_000;
 
 /** Calls `onSample` with the number of CPUs that were idle since the last sample. Returns the function that stops it. */
 export function watchIdleCPUs(onSample) {
@@ -15,7 +17,7 @@ export function watchIdleCPUs(onSample) {
     const now = read();
     onSample((now.idleMs - before.idleMs) / (now.atMs - before.atMs) - foreign);
     before = now;
-  }, sampleMs);
+  }, idleSampleMs);
   return () => clearInterval(timer);
 }
 
@@ -59,7 +61,7 @@ export class CPUMeter {
     if (known?.isSettled && known.worker === undefined) now.set(pid, known);
     if (now.has(pid)) return;
     try {
-      const fields = readFileSync(`/proc/${pid}/stat`, "latin1").split(") ").at(-1).split(" ");
+      const fields = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ").at(-1).split(" ");
       const [parent, ticks] = [fields[1], fields.slice(11, 15).reduce((sum, field) => sum + Number(field), 0)];
       // A lab's processes have no marker, and may be listed before their parent.
       this.#observe(parent, before, now);

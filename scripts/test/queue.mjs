@@ -1,6 +1,6 @@
 // In which order test files start, how many run at once, and how they are divided among machines. Paths are relative to the checkout.
 import { readFileSync, writeFileSync } from "node:fs";
-import { suiteOf } from "./plan.mjs";
+import { runsInVirtualTime, suiteOf } from "./plan.mjs";
 
 const timesFile = new URL("times.tsv", import.meta.url);
 const recordedSecondsMin = 5;
@@ -41,9 +41,11 @@ function weightOf(path) {
   return Math.min(1.1, Math.max(suiteOf(path) === "e2e" ? e2eWeightMin : weightMin, (1.5 * cpu) / wall));
 }
 
+const usesSharedLab = (file) => file.usesSharedLab;
+
 /**
  * Hands out files, longest first, while the weights of the running ones fit the CPUs. Those that need a quiet host go first, and each has two
- * CPUs to itself. A file is { path, usesSharedLab, needsQuiet }.
+ * CPUs to itself. Then come those of the shared labs, so that these can stop. A file is { path, usesSharedLab, needsQuiet }.
  */
 export class Queue {
   #waiting;
@@ -58,43 +60,59 @@ export class Queue {
 
   /** Whether a waiting file could still go to the worker. Workers count from 1. */
   hasMoreFor(worker) {
-    return this.#waiting.some(({ usesSharedLab }) => !usesSharedLab || worker <= sharedLabWorkers);
+    return this.#waiting.some((file) => !file.usesSharedLab || worker <= sharedLabWorkers);
   }
 
   get needsSharedLab() {
-    return this.#waiting.some(({ usesSharedLab }) => usesSharedLab);
+    return this.#waiting.some(usesSharedLab);
   }
 
   /** Undefined if the worker must wait for another file to end. */
   take(worker) {
     const weigh = ({ path, needsQuiet }) => (needsQuiet ? 2 * loadPerCPU - weightMin : weightOf(path));
     const sumOf = (files) => files.reduce((sum, file) => sum + weigh(file), 0);
-    const running = [...this.#running];
-    const quiet = this.#waiting.find(({ needsQuiet }) => needsQuiet);
+    const running = [...this.#running, ...(this.#filler?.isBackground && !this.#needsQuiet ? [this.#filler] : [])];
     const fitsBeside = (file, others) => others.length === 0 || sumOf([file, ...others]) <= this.#loadMax + Number.EPSILON * 4;
-    // Other files must leave room for the next that needs a quiet host.
-    const reserved = quiet === undefined || running.some(({ needsQuiet }) => needsQuiet) ? [] : [quiet];
-    const fitting = this.#waiting.filter((file) => fitsBeside(file, file.needsQuiet ? running : [...running, ...reserved]));
+    const quiet = this.#waiting.find(({ needsQuiet }) => needsQuiet);
+    const beforeQuiet = quiet === undefined || running.some(({ needsQuiet }) => needsQuiet) ? [] : [quiet];
+    const idleLabs = this.#needsQuiet ? 0 : sharedLabWorkers - running.filter(usesSharedLab).length;
+    const beforeShared = this.#waiting.filter(usesSharedLab).slice(0, Math.max(0, idleLabs));
+    // Other files must leave room for those that go first.
+    const othersOf = (file) => (file.needsQuiet ? running : [...running, ...beforeQuiet, ...(file.usesSharedLab ? [] : beforeShared)]);
     const isShared = worker <= sharedLabWorkers && this.needsSharedLab;
-    const file = fitting.find(({ usesSharedLab, needsQuiet }) => usesSharedLab === isShared || (needsQuiet && !usesSharedLab));
-    if (file === undefined) return undefined;
-    this.#waiting.splice(this.#waiting.indexOf(file), 1);
-    this.#running.add(file);
+    const isForWorker = (file) => file.usesSharedLab === isShared || (file.needsQuiet && !file.usesSharedLab);
+    const file = this.#remove((one) => isForWorker(one) && fitsBeside(one, othersOf(one)));
+    if (file !== undefined) this.#running.add(file);
     return file;
   }
 
-  /** One short file more than the weights allow, for a caller that has seen an idle CPU. It is no lab, and does not count as load. */
+  /**
+   * One file more than the weights allow, for a caller that has seen an idle CPU: a short one that starts no lab. Beside a file that needs
+   * a quiet host, it is a long one in virtual time, marked `isBackground`, which must get only the time that nothing else wants.
+   */
   takeFiller(worker) {
-    if (worker <= sharedLabWorkers && this.needsSharedLab) return undefined;
-    if (this.#filler !== undefined || [...this.#running, ...this.#waiting].some(({ needsQuiet }) => needsQuiet)) return undefined;
-    const index = this.#waiting.findIndex(({ path }) => suiteOf(path) !== "e2e" && timesOf(path).wall <= fillerSecondsMax);
-    if (index >= 0) [this.#filler] = this.#waiting.splice(index, 1);
-    return this.#filler;
+    if (this.#filler !== undefined || (worker <= sharedLabWorkers && this.needsSharedLab)) return undefined;
+    const isBackground = this.#needsQuiet;
+    const isShort = (path) => timesOf(path).wall <= fillerSecondsMax;
+    const file = this.#remove(({ path }) =>
+      isBackground ? runsInVirtualTime(path) && !isShort(path) : suiteOf(path) !== "e2e" && isShort(path),
+    );
+    this.#filler = file && Object.assign(file, { isBackground });
+    return file;
   }
 
   finish(file) {
     if (file === this.#filler) this.#filler = undefined;
     this.#running.delete(file);
+  }
+
+  get #needsQuiet() {
+    return [...this.#running, ...this.#waiting].some(({ needsQuiet }) => needsQuiet);
+  }
+
+  #remove(isWanted) {
+    const index = this.#waiting.findIndex(isWanted);
+    return index < 0 ? undefined : this.#waiting.splice(index, 1)[0];
   }
 }
 

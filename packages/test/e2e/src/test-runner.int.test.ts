@@ -40,6 +40,12 @@ it("reports every kind of failure, and the CPU time of a process that a test sta
   if (process.platform === "linux") expect(JSON.parse(times.find((line) => line.includes("passes")) ?? "").cpu).toBeGreaterThan(0.4);
 }, 120_000);
 
+it("points a failure's stack at the TypeScript source", async () => {
+  const { mapStack } = await import(`${repository}scripts/jest-native/map-stack.mjs`);
+  const [, file = "", line] = /\((\S+\.test\.ts):(\d+):\d+\)/.exec(mapStack(new Error("here").stack)) ?? [];
+  expect(readFileSync(file, "utf8").split("\n")[Number(line) - 1]).toContain('new Error("here")');
+});
+
 it("hands out every file once, and files of a shared lab only to the first two workers", () => {
   const files = Array.from({ length: 20 }, (_, index) => ({ path: `${index}.e2e.test.ts`, usesSharedLab: index % 2 === 0 }));
   const queue = new Queue(files, 2);
@@ -90,4 +96,24 @@ it("fills idle time with one short file at a time, but not beside a file that ne
   expect(queue.takeFiller(3)).toBe(short[1]);
   queue.finish(short[1]);
   expect(queue.takeFiller(3)).toBeUndefined();
+});
+
+it("runs a long simulation in the background of a file that needs a quiet host, and leaves it a CPU afterwards", () => {
+  const [quiet, ...labs] = ["a", "b", "c"].map((name) => ({ path: `${name}.e2e.test.ts`, usesSharedLab: false, needsQuiet: name === "a" }));
+  const path = "packages/components/controller-manager/src/every-fault.test.ts";
+  const queue = new Queue([quiet, ...labs, { path, usesSharedLab: false }], 2);
+  expect([queue.take(1), queue.takeFiller(2)]).toEqual([quiet, { path, usesSharedLab: false, isBackground: true }]);
+  queue.finish(quiet);
+  expect([1, 3].map((worker) => queue.take(worker))).toEqual([labs[0], undefined]);
+});
+
+it("finishes the files of the shared labs before longer ones, whichever worker asks first", () => {
+  const shared = ["a", "b", "c"].map((name) => ({ path: `${name}.e2e.test.ts`, usesSharedLab: true }));
+  const long = { path: "packages/test/e2e/src/compose.e2e.test.ts", usesSharedLab: false };
+  const queue = new Queue([...shared, long], 2);
+  expect([3, 2, 1].map((worker) => queue.take(worker))).toEqual([undefined, shared[0], shared[1]]);
+  queue.finish(shared[0]);
+  expect([3, 2].map((worker) => queue.take(worker))).toEqual([undefined, shared[2]]);
+  queue.finish(shared[1]);
+  expect(queue.take(3)).toBe(long);
 });

@@ -42,7 +42,7 @@ export class TestRuns {
     this.#worker = fork(`${root}scripts/jest-native/worker.mjs`, {
       env: { ...process.env, ...environmentFor(replacement, this.#folder) },
       cwd: root,
-      execArgv: [],
+      execArgv: process.execArgv,
       serialization: "advanced",
       stdio: ["ignore", "ignore", "ignore", "ipc"],
     });
