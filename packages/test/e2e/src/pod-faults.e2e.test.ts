@@ -145,6 +145,7 @@ describeLab("faults on pods", () => {
     await reader.type("lenj io-fault pod/web-0 --error full");
     await until("tail -n 1 /log", /No space left on device/);
     expect(await inPod("cd /data; mkdir new /new; cat index.html")).toMatch(/^mkdir: .*'new': No space left on device\nhello$/);
+    expect(await inPod("mkdir /data/index.html")).toContain("File exists");
     await client.clear({});
     await until("tail -n 1 /log", /written/);
     await client.inject({ type: "io-fault", target, error: "broken", volume: "data", path: "/data/b*" });

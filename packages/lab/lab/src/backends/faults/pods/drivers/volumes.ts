@@ -92,10 +92,10 @@ function observerOf(fault: Fault<"io-fault">, directories: readonly string[], on
   };
   return {
     onFileCall(tid, calls, args) {
+      const isHit = (call: FileCall, hostPath: string): boolean =>
+        methods.includes(methodOf(call, args, hostPath)) && !(error === "full" && isRefusedAsExisting(call, hostPath));
       const matches = calls.some((call) =>
-        filesOf(tid, call, args).some(
-          (file) => isAffected(tid, file) && methods.includes(methodOf(call, args, `/proc/${tid}/root${file}`)),
-        ),
+        filesOf(tid, call, args).some((file) => isAffected(tid, file) && isHit(call, `/proc/${tid}/root${file}`)),
       );
       if (!matches || Math.random() * 100 >= percent) return undefined;
       onHit();
@@ -103,6 +103,10 @@ function observerOf(fault: Fault<"io-fault">, directories: readonly string[], on
     },
   };
 }
+
+/** On a full disk too, the kernel answers EEXIST, which many programs expect at each start. */
+const isRefusedAsExisting = ({ method }: FileCall, hostPath: string): boolean =>
+  ["mkdir", "mknod", "symlink", "link"].includes(method) && attempt(() => lstatSync(hostPath)) !== undefined;
 
 const integerAt = (args: readonly bigint[], position: number | undefined): number | undefined =>
   position === undefined ? undefined : Number(BigInt.asIntN(32, args[position] ?? 0n));
