@@ -285,6 +285,9 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
 export const faultTypes = Object.keys(faultDescriptors) as readonly FaultType[];
 
 export const describeFault = <T extends FaultType>(fault: Fault<T>): string => faultDescriptors[fault.type].describe(fault);
+
+/** Removes from a description the command that ends the fault, for a fault that ends by itself. */
+export const withoutRemedy = (description: string): string => description.replace(/ until `lenj [^`]*`/, "");
 export const describeCleared = <T extends FaultType>(fault: Fault<T>): string => faultDescriptors[fault.type].describeCleared(fault);
 
 export function parametersOf(type: FaultType): FieldParameter[] {

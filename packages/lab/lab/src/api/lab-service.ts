@@ -18,6 +18,7 @@ import {
   type TargetScope,
   toFault,
   withDuration,
+  withoutRemedy,
 } from "@lenj/faults";
 import type { LabBackend, ObjectFaultHandler, ObjectFaultHandlers } from "../backends/backend.js";
 import type { EventFeed } from "../events/event-feed.js";
@@ -106,7 +107,7 @@ export class LabService implements LabClient {
     if (scopeOf(fault.target) === "lab") checkTargets(fault, await this.#targetsOf(fault.type));
     const change = {
       subject: fault.target,
-      text: describeFault(fault) + (durationMs === undefined ? "" : ` (for ${durationMs / 1_000} s)`),
+      text: durationMs === undefined ? describeFault(fault) : `${withoutRemedy(describeFault(fault))} (for ${durationMs / 1_000} s)`,
     };
     if (dryRun === true) return change;
     if (!isLasting(fault)) {

@@ -1,6 +1,6 @@
 // What the lab reports about a run's faults. The record has their spans and hits from there alone.
 import { defined, groupBy } from "@lenj/base";
-import { describeFault, type Fault, faultDescriptors, formatHits } from "@lenj/faults";
+import { describeFault, type Fault, faultDescriptors, formatHits, withoutRemedy } from "@lenj/faults";
 import type { ActiveFault } from "@lenj/lab";
 import { seconds } from "../judge/findings.js";
 import type { FaultRecord, ObservedFault, TimelineEntry } from "../record.js";
@@ -95,4 +95,4 @@ const isEarly = ({ endReason }: ActiveFault, logged: LoggedFault | undefined): b
   endReason === "Interrupted" || (endReason === "Cleared" && logged?.isReleased !== true);
 
 /** Without the command that would end it. */
-const effectOf = (fault: Fault): string => describeFault(fault).replace(/ until `lenj [^`]*`/, "");
+const effectOf = (fault: Fault): string => withoutRemedy(describeFault(fault));

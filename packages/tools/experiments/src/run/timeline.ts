@@ -1,6 +1,7 @@
 // What the lab itself did during a run, for the timeline, and what the pods logged.
 
 import { pause } from "@lenj/base";
+import { withoutRemedy } from "@lenj/faults";
 import { changesBetween, isClusterObject, type LabClient, type LabStatus } from "@lenj/lab";
 import type { TimelineEntry } from "../record.js";
 import type { RunPorts } from "./ports.js";
@@ -12,7 +13,7 @@ const logTimeoutMs = 10_000;
 
 /** Leaves out the experiment's own namespace, and how to end a fault by hand. */
 export function inNamespace(entry: TimelineEntry, namespace = "default"): TimelineEntry {
-  const shorten = (text: string): string => text.replaceAll(`pod/${namespace}/`, "pod/").replace(/ until `lenj [^`]*`/, "");
+  const shorten = (text: string): string => withoutRemedy(text.replaceAll(`pod/${namespace}/`, "pod/"));
   return { ...entry, subject: shorten(entry.subject), text: shorten(entry.text) };
 }
 
