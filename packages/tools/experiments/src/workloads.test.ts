@@ -70,13 +70,17 @@ describe("workloads", () => {
 });
 
 it.each([
-  [1, 2, true],
-  [1, 1, false],
-  [137, 2, false],
-])("a Ready container with the last exit code %i and %i restarts has crashed since it had one: %s", (exitCode, restarts, expected) => {
-  const objects = (restartCount: number): WorkloadObjects => {
-    const containerStatuses = [{ name: "a", ready: true, restartCount, lastState: { terminated: { exitCode } } }];
-    return { pods: [{ metadata: { uid: "1" }, status: { containerStatuses } }] } as unknown as WorkloadObjects;
-  };
-  expect(hasCrashedSince(objects(1), objects(restarts))).toBe(expected);
-});
+  [1, "Error", 2, true],
+  [1, "Error", 1, false],
+  [137, "Error", 2, false],
+  [137, "OOMKilled", 2, true],
+])(
+  "a Ready container that last ended with %i (%s) and has %i restarts has crashed since it had one: %s",
+  (exitCode, reason, restarts, expected) => {
+    const objects = (restartCount: number): WorkloadObjects => {
+      const containerStatuses = [{ name: "a", ready: true, restartCount, lastState: { terminated: { exitCode, reason } } }];
+      return { pods: [{ metadata: { uid: "1" }, status: { containerStatuses } }] } as unknown as WorkloadObjects;
+    };
+    expect(hasCrashedSince(objects(1), objects(restarts))).toBe(expected);
+  },
+);

@@ -114,13 +114,15 @@ export function completedSince(before: WorkloadObjects, now: WorkloadObjects): s
 
 /** 0, SIGKILL and SIGTERM. */
 const orderlyExitCodes = [0, 137, 143];
+const hasCrashed = ({ lastState }: corev1.ContainerStatus): boolean =>
+  lastState?.terminated?.reason === "OOMKilled" || !orderlyExitCodes.includes(lastState?.terminated?.exitCode ?? 0);
 
 /** Whether a container has crashed by itself since `before`. If it is Ready now, it may be between two crashes. */
 export function hasCrashedSince(before: WorkloadObjects, now: WorkloadObjects): boolean {
   const crashesOf = ({ pods }: WorkloadObjects): string[] =>
     pods.flatMap(({ metadata, status }) =>
       (status?.containerStatuses ?? [])
-        .filter(({ ready, lastState }) => ready && !orderlyExitCodes.includes(lastState?.terminated?.exitCode ?? 0))
+        .filter((container) => container.ready && hasCrashed(container))
         .map(({ name, restartCount }) => `${metadata?.uid} ${name} ${restartCount}`),
     );
   const known = new Set(crashesOf(before));
@@ -151,8 +153,8 @@ export function unfinishedReleases(
   wallMs: number,
 ): string[] {
   const generations = new Map(before.map(({ uid, generation }) => [uid, generation]));
-  const hasJustCrashed = ({ state, lastState }: corev1.ContainerStatus): boolean =>
-    !orderlyExitCodes.includes(lastState?.terminated?.exitCode ?? 0) && wallMs - Date.parse(String(state?.running?.startedAt)) < stableMs;
+  const hasJustCrashed = (container: corev1.ContainerStatus): boolean =>
+    hasCrashed(container) && wallMs - Date.parse(String(container.state?.running?.startedAt)) < stableMs;
   const isFailing = (pod: corev1.Pod): boolean =>
     pod.status?.phase !== "Failed" &&
     pod.status?.phase !== "Succeeded" &&

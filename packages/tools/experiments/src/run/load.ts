@@ -202,6 +202,11 @@ export class Load {
     return this.#watched.every(({ calls }) => hasSettled(calls)) && ![...this.#passesAfter.values()].some(isFlapping);
   }
 
+  /** Whether a request or check that began in this time is still in flight. */
+  isWaiting(fromMs: number, untilMs: number): boolean {
+    return [...this.#requests, ...this.#probes].some((sampler) => sampler.isWaiting(fromMs, untilMs));
+  }
+
   /** The probes that have failed, and whose recovery was not required or is not certain. Commands get no extra attempts. */
   describeUnconfirmed(): string[] {
     return this.options.experiment.probes.flatMap(({ name, check }) => {

@@ -92,6 +92,8 @@ export interface RecoveryOptions {
   readonly observeProblems: () => Promise<string[]>;
   /** False asks for a longer calm. */
   readonly hasSettled?: () => boolean;
+  /** Whether a call of that time is still in flight. An endpoint that hangs shows only when its calls time out. */
+  readonly isWaiting?: (fromMs: number, untilMs: number) => boolean;
   readonly clock: Clock;
   readonly deadlineMs: number;
   readonly nowMs: () => number;
@@ -104,10 +106,11 @@ export async function awaitRecovery(options: RecoveryOptions): Promise<{ healedM
   let healedMs: number | undefined;
   for (;;) {
     const atMs = nowMs();
+    const isWaiting = healedMs !== undefined && options.isWaiting?.(healedMs, healedMs + calmMs) === true;
     const problems = await observeProblems().catch((error: Error) => [`cannot check health: ${error.message}`]);
     healedMs = problems.length > 0 ? undefined : (healedMs ?? atMs);
-    if (healedMs === undefined ? nowMs() > deadlineMs : atMs - healedMs >= (options.hasSettled?.() === false ? settleMsMax : calmMs))
-      return { healedMs, problems };
+    const neededMs = options.hasSettled?.() === false ? settleMsMax : calmMs;
+    if (healedMs === undefined ? nowMs() > deadlineMs : atMs - healedMs >= neededMs && !isWaiting) return { healedMs, problems };
     await delay(clock, pollMs, signal);
   }
 }

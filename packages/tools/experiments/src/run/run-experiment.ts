@@ -145,6 +145,7 @@ class Run {
     const waiting = {
       observeProblems,
       hasSettled: () => load.hasSettled && !this.#hasCrashed,
+      isWaiting: (fromMs: number, untilMs: number) => load.isWaiting(fromMs, untilMs),
       clock,
       deadlineMs: endedMs + recoveryWaitMs,
       nowMs,

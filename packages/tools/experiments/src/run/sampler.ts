@@ -22,6 +22,7 @@ export interface SamplerOptions {
 const [shortGapMs, longGapMs] = [60, 1_000];
 
 interface Entry {
+  readonly atMs: number;
   /** Absent while it is in flight. */
   call?: RequestRecord;
 }
@@ -51,6 +52,11 @@ export class Sampler {
   observe(): Series {
     const { name, everyMs, isInPod } = this.options;
     return { name, everyMs, ...(isInPod && { isInPod }), calls: this.#entries.flatMap(({ call }) => call ?? []) };
+  }
+
+  /** Whether an attempt that began in this time has not ended yet. */
+  isWaiting(fromMs: number, untilMs: number): boolean {
+    return this.#entries.some(({ atMs, call }) => call === undefined && atMs >= fromMs && atMs < untilMs);
   }
 
   start(clock: Clock, nowMs: () => number): void {
@@ -113,7 +119,7 @@ export class Sampler {
   async #send(recordsFailure: boolean): Promise<void> {
     const { openMax, attempt, isInPod } = this.options;
     const atMs = this.#nowMs();
-    const entry: Entry = {};
+    const entry: Entry = { atMs };
     this.#entries.push(entry);
     const record = (error?: Error & { readonly code?: string }): void => {
       const failure = error && {
