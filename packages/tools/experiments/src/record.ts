@@ -29,6 +29,8 @@ export interface Series {
 export interface ClientRecord {
   readonly name: string;
   readonly model: Model;
+  /** Its output goes through `kubectl exec`. */
+  readonly isInPod?: boolean;
   /** Its standard output, and when each line arrived. */
   readonly lines: readonly string[];
   readonly timesMs: readonly number[];

@@ -83,7 +83,7 @@ export class HistoryClient implements RunningClient {
   }
 
   async finish(startMs: number, signal: AbortSignal): Promise<{ record: ClientRecord; failures: string[] }> {
-    const { name, model } = this.load;
+    const { name, model, in: pod } = this.load;
     this.#isFinishing = true;
     this.started.child.stdin.end();
     await withTimeout(clock, exitMsMax, signal, () => this.started.ended).catch(() => {
@@ -91,7 +91,7 @@ export class HistoryClient implements RunningClient {
     });
     const timesMs = this.#timesMs.map((atMs) => Math.round((atMs - startMs) * 100) / 100);
     return {
-      record: { name, model, lines: [...this.#lines], timesMs },
+      record: { name, model, ...(pod !== undefined && { isInPod: true }), lines: [...this.#lines], timesMs },
       failures: this.#failure === undefined ? [] : [`client ${name} ${this.#failure}`],
     };
   }

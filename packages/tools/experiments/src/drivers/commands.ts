@@ -95,10 +95,8 @@ export class Commands {
         resolve(`cannot run ${program}: ${error.code === "ENOENT" ? "not found" : error.message}`),
       );
       child.once("close", (code, name) => {
-        const words = log
-          .trim()
-          .slice(-quotedLengthMax)
-          .replace(/\p{Cc}+/gu, " ");
+        const all = log.trim().replace(/\p{Cc}+/gu, " ");
+        const words = all.length > quotedLengthMax ? `${all.slice(0, quotedLengthMax / 2)} ... ${all.slice(-quotedLengthMax / 2)}` : all;
         resolve(code === 0 && !signal.aborted ? undefined : `${name ?? `exit code ${code}`}${words && `: ${words}`}`);
       });
     });

@@ -44,3 +44,19 @@ it.each([
   const record = { ...healthy, timeline, faults: [fault], probes: [{ name: "p", everyMs: 1_000, isInPod, calls }] };
   expect(judge(record, { healedWithinMs: 3_000, named: { "probe p": { recoveryMsMax: 5_000 } } }).result).toBe(result);
 });
+
+it.each([
+  ["apiserver-1", true, "INCONCLUSIVE"],
+  ["node-1/kubelet", true, "INCONCLUSIVE"],
+  ["apiserver-1", false, "FAILED"],
+  ["node-1", true, "FAILED"],
+])("judges a client whose lines stop during a pause of %s, in a pod: %s, as %s", (target, isInPod, result) => {
+  const observed = [{ fault: { type: "pause", target } } as const];
+  const fault: FaultRecord = { name: "f", key: "pause", path: [], atMs: 1_000, seed: 1, fromMs: 1_000, untilMs: 8_000, observed };
+  const operations = [{ f: "add", value: 1 }, ...Array.from({ length: 3 }, () => ({ f: "read", value: 1 }))];
+  const lines = operations.flatMap((operation) => ["invoke", "ok"].map((type) => JSON.stringify({ type, ...operation })));
+  const client = { name: "c", model: "counter", isInPod, lines, timesMs: [0, 5, 10, 15, 990, 8_010, 8_020, 8_030] } as const;
+  const timeline = [{ atMs: 1_000, subject: target, text: "paused", isFault: true }];
+  const record = { ...healthy, timeline, faults: [fault], clients: [client] };
+  expect(judge(record, { healedWithinMs: 3_000, named: { "client c": { recoveryMsMax: 5_000 } } }).result).toBe(result);
+});

@@ -51,6 +51,15 @@ export class Findings {
     if (bound && !bound.isMet)
       for (const finding of bound.findings ?? []) this.violations.push({ check: `${subject}: ${name}`, ...finding });
   }
+
+  /** Adds what was found on the assumption that all unobserved calls went well. That can violate a bound, but cannot meet one. */
+  addBestCase({ measurements, violations, inconclusive, notChecked }: Findings): void {
+    for (const { subject, name, measured, expected, isMet } of measurements)
+      this.measure(subject, name, `at best ${measured}`, expected !== undefined && !isMet && { expected, isMet: false });
+    this.violations.push(...violations);
+    this.inconclusive.push(...inconclusive);
+    this.notChecked.push(...notChecked);
+  }
 }
 
 /** The first few entries, and a count of the rest. */

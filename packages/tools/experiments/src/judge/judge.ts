@@ -2,12 +2,13 @@
 
 import { defined } from "@lenj/base";
 import type { Bounds, Expectations } from "../experiment.js";
-import type { CounterWrite, ExperimentRecord, FaultRecord, History, Series, Span, TimelineEntry, WriteOutcome } from "../record.js";
+import type { CounterWrite, ExperimentRecord, FaultRecord, History, Span, TimelineEntry, WriteOutcome } from "../record.js";
 import { checkHistory } from "./check-history.js";
 import { type ClientFigures, judgeClient } from "./clients.js";
+import { withHeldUpChecks, withoutBlurredBounds } from "./exec-path.js";
 import { judgeFaults } from "./faults.js";
 import { abridge, type Finding, Findings, type Measurement, seconds } from "./findings.js";
-import { calmMs, hangMsMin, silence, unreachable } from "./outages.js";
+import { calmMs, silence, unreachable } from "./outages.js";
 import { judgeProbe, judgeSeries, type RequestFigures } from "./series.js";
 
 /** Violations of one kind. */
@@ -77,7 +78,7 @@ export function judge(record: ExperimentRecord, given: Expectations, isTimeUp: (
     judgeProbe(withHeldUpChecks(series, record), boundsOf(`probe ${series.name}`), found, disturbances),
   );
   const clients = (record.clients ?? []).map((client) =>
-    judgeClient(client, boundsOf(`client ${client.name}`), found, disturbances, isTimeUp),
+    judgeClient(client, withoutBlurredBounds(client, boundsOf(`client ${client.name}`), record, found), found, disturbances, isTimeUp),
   );
   const writes = record.history && judgeWrites(record.history, expect, found);
   const healedAfterMs = record.isInterrupted ? undefined : judgeRecovery(record, expect, found);
@@ -121,19 +122,6 @@ export function judge(record: ExperimentRecord, given: Expectations, isTimeUp: (
     writes,
     healedAfterMs,
   };
-}
-
-/** A slow `kubectl exec` during a fault on a node or component may have waited for the cluster, and not for its command. */
-function withHeldUpChecks(series: Series, { faults = [] }: ExperimentRecord): Series {
-  if (!series.isInPod) return series;
-  const spans = faults.filter(({ observed = [] }) => observed.some(({ fault }) => !/^(pod\/|serviceaccount\/|dns-)/.test(fault.target)));
-  const calls = series.calls.map((call) => {
-    const { atMs, tookMs, error } = call;
-    const isHeldUp =
-      error === undefined && tookMs > hangMsMin && spans.some(({ fromMs, untilMs }) => fromMs < atMs + tookMs && atMs < untilMs);
-    return isHeldUp ? { ...call, isUnobserved: true } : call;
-  });
-  return { ...series, calls };
 }
 
 /** A run that was cut short can still show an inconsistency. */

@@ -16,7 +16,7 @@ export const unreachable = "could not run in its pod after the end";
 export const isFailure = ({ error }: RequestRecord): boolean => error !== undefined;
 /** The best case for the calls that could not be made. */
 export const asIfPassed = (calls: readonly RequestRecord[]): RequestRecord[] =>
-  calls.map((call) => (call.isUnobserved ? { atMs: call.atMs, tookMs: 0 } : call));
+  calls.map((call) => (call.isUnobserved ? { atMs: call.atMs, tookMs: 0, isUnobserved: true } : call));
 export const longestOf = (outages: readonly RequestRecord[]): RequestRecord =>
   outages.reduce((longest, one) => (one.tookMs > longest.tookMs ? one : longest), { atMs: 0, tookMs: 0 });
 

@@ -176,6 +176,8 @@ it.each([
 ])("fails a probe only for the checks that ran: %s at %d%% is %s", (text, availabilityPercentMin, result) => {
   const found = new Findings();
   const calls = callsOf(text).map((call) => ({ ...call, isUnobserved: call.error === "u" }));
-  judgeProbe({ name: "p", calls }, { availabilityPercentMin }, found, { spans: [], firstMs: 500 });
+  const { unobserved } = judgeProbe({ name: "p", calls }, { availabilityPercentMin }, found, { spans: [], firstMs: 500 });
+  expect(unobserved).toBe(result === "PASSED" ? undefined : text.split("u").length - 1);
+  expect(found.measurements[0]?.isMet).toBe({ PASSED: true, FAILED: false }[result]);
   expect(found.violations.length > 0 ? "FAILED" : found.inconclusive.length > 0 ? "INCONCLUSIVE" : "PASSED").toBe(result);
 });

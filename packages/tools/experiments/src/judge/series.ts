@@ -21,6 +21,8 @@ export interface RequestFigures {
   readonly name: string;
   readonly requests: number;
   readonly failed: number;
+  /** Checks that could not run in their pod, if they do not count as failed. The other figures are then the best case. */
+  readonly unobserved?: number;
   readonly longestOutageMs: number;
   readonly medianMs: number;
   readonly p99Ms: number;
@@ -66,7 +68,10 @@ export function judgeProbe(series: Series, bounds: SeriesBounds, found: Findings
   found.inconclusive.push(
     `${text}, first with ${JSON.stringify(unobserved[0]?.error ?? "a late response")}. They are not counted as failed. Use a network probe, a pod that stays up and reachable, or a longer \`every\`.`,
   );
-  return judgeSeries({ ...series, calls: asIfPassed(calls) }, "probe", bounds, found, disturbances);
+  const bestCase = new Findings();
+  const figures = judgeSeries({ ...series, calls: asIfPassed(calls) }, "probe", bounds, bestCase, disturbances);
+  found.addBestCase(bestCase);
+  return { ...figures, unobserved: unobserved.length };
 }
 
 export function judgeSeries(
@@ -224,13 +229,13 @@ function judgeLatency(
 function callsAround(calls: readonly RequestRecord[], violationMs: number): OperationRow[] {
   const position = calls.findIndex(({ atMs }) => atMs >= violationMs);
   const first = Math.max(0, position - contextCount);
-  return calls.slice(first, position + contextCount + 1).map(({ atMs, tookMs, error }, index) => ({
+  return calls.slice(first, position + contextCount + 1).map(({ atMs, tookMs, error, isUnobserved }, index) => ({
     line: first + index + 1,
     atMs,
     endMs: atMs + tookMs,
     process: "",
     text: "call",
-    outcome: error ?? "ok",
+    outcome: error ?? (isUnobserved ? "not observed" : "ok"),
     ...(first + index === position && { role: "violation" }),
   }));
 }

@@ -55,7 +55,8 @@ const formatFailures = ({ requests, failed, longestOutageMs }: KindFigures): str
   `${requests}, ${failed} failed${failed === 0 && longestOutageMs <= hangMsMin ? "" : `, longest outage ${seconds(longestOutageMs)}`}`;
 
 function formatSeries(figures: RequestFigures): string {
-  const { requests, failed, medianMs, p99Ms } = figures;
+  const { requests, failed, unobserved, medianMs, p99Ms } = figures;
+  if (unobserved !== undefined) return `${formatFailures(figures)}; ${unobserved} not observed`;
   return formatFailures(figures) + (failed === requests ? "" : `; p50 ${Math.round(medianMs)} ms, p99 ${Math.round(p99Ms)} ms`);
 }
 
