@@ -7,6 +7,7 @@ import type { TimelineEntry } from "../record.js";
 import type { RunPorts } from "./ports.js";
 import { pollMs, withDeadline } from "./waiting.js";
 
+const [watchPauseFactor, watchPauseMsMax] = [10, 1_000];
 const logLines = 100;
 const logLengthMax = 2 ** 20;
 const logTimeoutMs = 10_000;
@@ -29,8 +30,9 @@ export async function watchLab(
     const status = await lab.status().catch(() => undefined);
     if (status !== undefined && last !== undefined) for (const change of changesBetween(last, status)) onChange(change);
     last = status ?? last;
-    // On a busy host, polling takes at most half of the time.
-    await pause(clock, Math.max(pollMs, clock.monotonicMs() - sinceMs), signal);
+    // A status makes dozens of requests to the lab under test. The longer they take, the less CPU time the host can spare for them.
+    const tookMs = clock.monotonicMs() - sinceMs;
+    await pause(clock, Math.max(pollMs, tookMs, Math.min(watchPauseMsMax, watchPauseFactor * tookMs)), signal);
   }
 }
 
