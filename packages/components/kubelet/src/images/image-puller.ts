@@ -237,7 +237,7 @@ export class ImagePuller implements PodImages {
       reference.name === undefined || reference.name === "" ? [] : [reference.name],
     );
     if (names.length === 0) return [];
-    const secrets = await this.options.objects.getAll<corev1.Secret>(resources.secrets, podNamespace(pod), names, signal);
+    const secrets = await this.options.objects.getAll<corev1.Secret>(resources.secrets, podNamespace(pod), names, signal, pod);
     const configs = [...secrets.values()].flatMap((secret) => {
       const data = secret.data?.[".dockerconfigjson"] ?? secret.data?.[".dockercfg"];
       return data === undefined ? [] : [{ text: decodeBase64Text(data), metadata: secret.metadata ?? {} }];

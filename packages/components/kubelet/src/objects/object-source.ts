@@ -2,17 +2,22 @@
 //
 // Many containers of many pods ask for the same ConfigMaps when they start together; a refresh asks again. Upstream
 // watches each object instead, which costs a stream an object; a pod's regular sync brings changes here within its period.
+// Like upstream's cache, it keeps serving a pod while the API server is unreachable.
 
 import type { Clock } from "@lenj/base";
 import { type ApiClient, type GroupVersionResource, isNotFound, type KubeObject } from "@lenj/client";
+import type { corev1 } from "@lenj/proto/k8s";
+import { parseTime } from "../pods/core/parse-time.js";
 import type { APIObjects } from "../pods/pod-ports.js";
+import { orLastKnown } from "./last-known.js";
 
 const freshMs = 3_000;
 const entriesMax = 1024;
 
 interface Entry {
-  readonly atMs: number;
-  readonly object: Promise<KubeObject | undefined>;
+  request?: { readonly atMs: number; readonly object: Promise<KubeObject | undefined> } | undefined;
+  /** The last response, and the wall-clock time at which it last counted as current. */
+  known?: { readonly object: KubeObject | undefined; readonly currentAtMs: number };
 }
 
 export class ObjectSource implements APIObjects {
@@ -23,28 +28,41 @@ export class ObjectSource implements APIObjects {
     readonly clock: Clock,
   ) {}
 
-  /** The object, at most three seconds old, or undefined when there is none. Other failures reject. */
+  /**
+   * The object, at most three seconds old, or undefined when there is none. Other failures reject, unless a version is known that was
+   * current during the life of `pod`.
+   */
   async get<T extends KubeObject>(
     gvr: GroupVersionResource,
     namespace: string | undefined,
     name: string,
     signal?: AbortSignal,
+    pod?: corev1.Pod,
   ): Promise<T | undefined> {
     signal?.throwIfAborted();
     const key = `${gvr.resource}.${gvr.group}/${namespace ?? ""}/${name}`;
-    const nowMs = this.clock.monotonicMs();
-    const known = this.#entries.get(key);
-    if (known !== undefined && nowMs - known.atMs < freshMs) return (await known.object) as T | undefined;
-    // Not bound to the caller's signal: others may wait for the same response.
-    const object = this.client.get<T>(gvr, namespace === undefined ? { name } : { namespace, name }).catch((error: unknown) => {
-      if (isNotFound(error)) return undefined;
-      this.#entries.delete(key);
-      throw error;
-    });
+    const atMs = this.clock.monotonicMs();
+    const entry = this.#entries.get(key) ?? {};
     this.#entries.delete(key);
-    this.#entries.set(key, { atMs: nowMs, object });
+    this.#entries.set(key, entry);
     if (this.#entries.size > entriesMax) this.#entries.delete(this.#entries.keys().next().value as string);
-    return object;
+    if (entry.request === undefined || atMs - entry.request.atMs >= freshMs) {
+      // Not bound to the caller's signal: others may wait for the same response.
+      const object = this.client.get<T>(gvr, namespace === undefined ? { name } : { namespace, name }).catch((error: unknown) => {
+        if (isNotFound(error)) return undefined;
+        entry.request = undefined;
+        throw error;
+      });
+      entry.request = { atMs, object };
+    }
+    const { request, known } = entry;
+    const current = request.object.then((object) => {
+      if (entry.request === request) entry.known = { object, currentAtMs: this.clock.wallMs() };
+      return object;
+    });
+    const createdAtMs = parseTime(pod?.metadata?.creationTimestamp ?? "") ?? Infinity;
+    const mayBeStale = known !== undefined && known.currentAtMs >= createdAtMs;
+    return (await (mayBeStale ? orLastKnown(this.clock, current, known.object) : current)) as T | undefined;
   }
 
   async getAll<T extends KubeObject>(
@@ -52,11 +70,12 @@ export class ObjectSource implements APIObjects {
     namespace: string,
     names: Iterable<string>,
     signal?: AbortSignal,
+    pod?: corev1.Pod,
   ): Promise<Map<string, T>> {
     const found = new Map<string, T>();
     await Promise.all(
       [...names].map(async (name) => {
-        const object = await this.get<T>(gvr, namespace, name, signal);
+        const object = await this.get<T>(gvr, namespace, name, signal, pod);
         if (object !== undefined) found.set(name, object);
       }),
     );

@@ -2,11 +2,12 @@
 
 import { formatTime } from "@lenj/apimachinery";
 import type { Clock, Random } from "@lenj/base";
-import { type ApiClient, isNotFound, type KubeObject, resources } from "@lenj/client";
+import { type ApiClient, type KubeObject, resources } from "@lenj/client";
 import type { authenticationv1, corev1 } from "@lenj/proto/k8s";
 import { podName, podNamespace, podUID } from "../pods/core/identity.js";
 import { parseTime } from "../pods/core/parse-time.js";
 import type { GrantedToken, PodTokens } from "../pods/pod-ports.js";
+import { orLastKnown } from "./last-known.js";
 
 interface Issued {
   readonly token: string;
@@ -48,21 +49,19 @@ export class TokenSource implements PodTokens {
         boundObjectRef: { apiVersion: "v1", kind: "Pod", name: podName(pod), uid: podUID(pod) },
       },
     };
-    try {
-      const options = { subresource: "token", namespace: podNamespace(pod), name, ...(signal === undefined ? {} : { signal }) };
-      const response = await client.create<typeof request>(resources.serviceAccounts, request, options);
-      const token = response.status?.token ?? "";
-      const expiresAtMs = parseTime(response.status?.expirationTimestamp ?? "") ?? nowMs + 3600_000;
+    const options = { subresource: "token", namespace: podNamespace(pod), name, ...(signal === undefined ? {} : { signal }) };
+    const renewal = client.create<typeof request>(resources.serviceAccounts, request, options).then(({ status }) => {
+      const expiresAtMs = parseTime(status?.expirationTimestamp ?? "") ?? nowMs + 3600_000;
       const renewAfterMs = Math.min((expiresAtMs - nowMs) * 0.8, maxAgeMs);
       const renewAtMs = nowMs + renewAfterMs - random.next() * Math.min(maxJitterMs, renewAfterMs / 10);
-      const issued = { token, expiresAtMs, renewAtMs };
-      this.#issued.set(key, issued);
+      const issued = { token: status?.token ?? "", expiresAtMs, renewAtMs };
+      if (this.#issued.get(key) === known) this.#issued.set(key, issued);
       return issued;
-    } catch (error) {
-      // One that is still valid serves on; the next refresh tries again.
-      if (known !== undefined && nowMs < known.expiresAtMs && !isNotFound(error)) return known;
-      throw new Error(`failed to fetch token: ${(error as Error).message}`, { cause: error });
-    }
+    });
+    // One that is still valid serves on; the next refresh tries again.
+    return await (known !== undefined && nowMs < known.expiresAtMs ? orLastKnown(clock, renewal, known) : renewal).catch((error: Error) => {
+      throw new Error(`failed to fetch token: ${error.message}`, { cause: error });
+    });
   }
 
   forget(uid: string): void {

@@ -174,8 +174,8 @@ async function readEnvironment(ports: PodPorts, input: StartInput): Promise<Map<
   const namespace = podNamespace(facts.pod);
   const references = environmentReferences(container);
   const [configMaps, secrets] = await Promise.all([
-    ports.objects.getAll<corev1.ConfigMap>(resources.configMaps, namespace, references.configMaps, signal),
-    ports.objects.getAll<corev1.Secret>(resources.secrets, namespace, references.secrets, signal),
+    ports.objects.getAll<corev1.ConfigMap>(resources.configMaps, namespace, references.configMaps, signal, facts.pod),
+    ports.objects.getAll<corev1.Secret>(resources.secrets, namespace, references.secrets, signal, facts.pod),
   ]);
   const files = new Map<string, string>();
   for (const { volumeName, path } of references.files) {

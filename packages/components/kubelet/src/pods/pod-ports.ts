@@ -186,12 +186,13 @@ export interface APIObjects {
     name: string,
     signal?: AbortSignal,
   ): Promise<T | undefined>;
-  /** Name → object; missing ones are absent. */
+  /** Name → object; missing ones are absent. While the API server fails, `pod` gets the last versions of its lifetime. */
   getAll<T extends KubeObject>(
     gvr: GroupVersionResource,
     namespace: string,
     names: Iterable<string>,
     signal?: AbortSignal,
+    pod?: corev1.Pod,
   ): Promise<Map<string, T>>;
 }
 

@@ -20,8 +20,8 @@ export async function payloadSources(
   const references = volumeReferences(volume);
   const namespace = podNamespace(facts.pod);
   const [configMaps, secrets] = await Promise.all([
-    objects.getAll<corev1.ConfigMap>(resources.configMaps, namespace, references.configMaps, signal),
-    objects.getAll<corev1.Secret>(resources.secrets, namespace, references.secrets, signal),
+    objects.getAll<corev1.ConfigMap>(resources.configMaps, namespace, references.configMaps, signal, facts.pod),
+    objects.getAll<corev1.Secret>(resources.secrets, namespace, references.secrets, signal, facts.pod),
   ]);
   const issued = new Map<string, string>();
   for (const projection of references.tokens) issued.set(tokenKey(projection), await tokens.token(facts.pod, projection, signal));
