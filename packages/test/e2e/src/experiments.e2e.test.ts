@@ -125,6 +125,33 @@ describeLab("experiments", () => {
     }
   }, 300_000);
 
+  it("fail for pods that the API still shows as Ready: dead behind a partition, hung, or about to crash again", async () => {
+    const podOf = (name: string, script: string, more: object = {}): string => {
+      const volumeMounts = [{ name: "d", mountPath: "/d" }];
+      const containers = [{ name, image: "lenj.local/web:1", command: ["node", "-e", script], volumeMounts, ...more }];
+      const spec = { nodeName: "node-2", terminationGracePeriodSeconds: 0, containers, volumes: [{ name: "d", emptyDir: {} }] };
+      return JSON.stringify({ apiVersion: "v1", kind: "Pod", metadata: { name }, spec });
+    };
+    const again = 'const again = fs.existsSync("/d/lock"); fs.writeFileSync("/d/lock", "");';
+    const whenCutOff = (what: string): string =>
+      `setInterval(() => net.connect({ host: process.env.KUBERNETES_SERVICE_HOST, port: 443, timeout: 2000 }, function () { this.destroy() })
+         .on("timeout", () => ${what}).on("error", () => {}), 300)`;
+    const readinessProbe = { tcpSocket: { port: 80 }, periodSeconds: 4, failureThreshold: 2 };
+    const pods = {
+      dead: podOf("dead", `${again} if (again) process.exit(1); ${whenCutOff("process.exit(1)")}`),
+      hung: podOf("hung", `const server = net.createServer().listen(80); ${whenCutOff("server.close()")}`, { readinessProbe }),
+      later: podOf("later", `${again} if (again) setTimeout(() => process.exit(1), 6000); ${whenCutOff("process.exit(0)")}`),
+    };
+    // One run each, because any of them keeps a run waiting.
+    for (const [name, pod] of Object.entries(pods)) {
+      writeFileSync(`${folder}/${name}-pod.yaml`, pod);
+      const rest = "duration: 1s\nfaults: [{ at: 1s, partition: node-2, for: 4s }]\nexpect: { healedWithin: 1s }";
+      const { code, stdout } = await run(name, `name: x\nnamespace: stale-${name}\nmanifests: [${name}-pod.yaml]\n${rest}`);
+      expect(stdout).toContain(`after the end: pod stale-${name}/${name} has 0 of 1 pods Ready`);
+      expect(code).toBe(1);
+    }
+  }, 300_000);
+
   it("see requests and probes fail while cluster DNS is down", async () => {
     const namespace = await lab.namespace("no-dns");
     try {

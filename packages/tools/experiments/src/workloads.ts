@@ -142,8 +142,8 @@ export function workloadProblems(before: readonly Workload[], now: readonly Work
   });
 }
 
-/** A container that has crashed must have run for this long. */
-const stableMs = 10_000;
+/** A container that has crashed, or is new, must have run for this long. */
+export const stableMs = 10_000;
 
 /** One sentence for each workload that was changed since `before`, or is new and `isOwn`, and has a pod that does not run properly. */
 export function unfinishedReleases(
@@ -169,6 +169,9 @@ export function unfinishedReleases(
     return [`${name} was ${generations.has(uid) ? "changed" : "created"} during the run, but ${reason}`];
   });
 }
+
+/** Whether a pod is Ready, and meant to stay so. */
+export const isServing = (pod: corev1.Pod): boolean => isReady(pod) && !isDeleted(pod) && controllerOf(pod)?.kind !== "Job";
 
 const isDeleted = ({ metadata }: KubeObject): boolean => metadata?.deletionTimestamp !== undefined;
 const controllerOf = ({ metadata }: KubeObject): metav1.OwnerReference | undefined =>

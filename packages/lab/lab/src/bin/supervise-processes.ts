@@ -15,6 +15,7 @@ import { StatusObserver } from "../backends/supervision/drivers/observe-status.j
 import { serveBackend } from "../backends/supervision/drivers/serve-backend.js";
 import { recordAnswers } from "../events/drivers/record-reactions.js";
 import { readLab } from "../state/drivers/lab-state.js";
+import { nodesOf } from "../topology/nodes.js";
 import { logger, Supervision } from "./supervision.js";
 
 /**
@@ -70,7 +71,8 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
       bringUp({ supervisor, observer, config, client, clock, logger, progress, signal: stop.signal }),
       throttles.clear(stop.signal),
     ]);
-    supervisor.addCloser(recordAnswers({ status: summary, client, clock, events }));
+    const isOwnNode = (node: string): boolean => nodesOf(supervisor.config).some(({ name }) => name === node);
+    supervisor.addCloser(recordAnswers({ readStores: observer.readStores, client, clock, events, isOwnNode }));
   });
 }
 

@@ -1,28 +1,33 @@
 // What changed in a lab between two looks at it, in words. Pure.
 import type { LabStatus } from "../api/control.js";
+import type { StoreStatus } from "../status/store-status.js";
 
 export interface Change {
   readonly subject: string;
   readonly text: string;
 }
 
+export const apiChange = (responds: boolean): Change => ({ subject: "api", text: responds ? "is responding again" : "stopped responding" });
+
+export const nodeChange = (subject: string, isReady: boolean): Change => ({
+  subject,
+  text: isReady ? "is Ready" : "is not Ready any more",
+});
+
+export function storeChanges(subject: string, before: StoreStatus | undefined, after: StoreStatus): Change[] {
+  if (after.role === "leader" && (before?.role !== "leader" || before.term !== after.term))
+    return [{ subject, text: `is the store leader in term ${after.term}` }];
+  return before?.hasLeader === true && !after.hasLeader ? [{ subject, text: "lost contact with the leader" }] : [];
+}
+
+/** Whether a text is one of `nodeChange` or `storeChanges`. */
+export const isReaction = (text: string): boolean => /^(is Ready$|is not Ready any more$|is the store leader|lost contact with)/.test(text);
+
 export function changesBetween(before: LabStatus, after: LabStatus): Change[] {
-  const changes: Change[] = [];
-  const processes = new Map(before.processes.map((process) => [process.name, process]));
-  for (const { name, store } of after.processes) {
-    const earlier = processes.get(name)?.store;
-    if (store === undefined) continue;
-    if (store.role === "leader" && (earlier?.role !== "leader" || earlier.term !== store.term))
-      changes.push({ subject: name, text: `is the store leader in term ${store.term}` });
-    if (earlier?.hasLeader === true && !store.hasLeader) changes.push({ subject: name, text: "lost contact with the leader" });
-  }
-  if (before.apiAnswers !== after.apiAnswers)
-    changes.push({ subject: "api", text: after.apiAnswers ? "is responding again" : "stopped responding" });
+  const stores = new Map(before.processes.map(({ name, store }) => [name, store]));
+  const changes = after.processes.flatMap(({ name, store }) => (store === undefined ? [] : storeChanges(name, stores.get(name), store)));
+  if (before.apiAnswers !== after.apiAnswers) changes.push(apiChange(after.apiAnswers));
   if (!before.apiAnswers || !after.apiAnswers) return changes;
-  const nodes = new Map(before.nodes.map((node) => [node.name, node]));
-  for (const { name, ready } of after.nodes) {
-    const earlier = nodes.get(name)?.ready;
-    if (earlier !== undefined && earlier !== ready) changes.push({ subject: name, text: ready ? "is Ready" : "is not Ready any more" });
-  }
-  return changes;
+  const nodes = new Map(before.nodes.map(({ name, ready }) => [name, ready]));
+  return [...changes, ...after.nodes.flatMap(({ name, ready }) => (nodes.get(name) === !ready ? [nodeChange(name, ready)] : []))];
 }

@@ -6,6 +6,9 @@ import { pathToFileURL } from "node:url";
 import { parseYAML } from "@lenj/apimachinery/yaml";
 import { SystemClock } from "@lenj/base";
 import { type ApiClient, createApiClient, loadKubeconfig } from "@lenj/client";
+import { getRaw } from "@lenj/client/raw/read";
+import { readBody } from "@lenj/client/raw/transport";
+import { NodeTransport } from "@lenj/kubectl/drivers/node-transport";
 import type { LabClient } from "@lenj/lab";
 import { type Lab, resolveKubectl } from "@lenj/lab/drivers";
 import type { RunPorts } from "../run/ports.js";
@@ -19,6 +22,7 @@ export interface Environment extends Tools {
   readonly client: ApiClient;
   /** What no run here can check. */
   readonly limits: readonly string[];
+  readonly readPath: RunPorts["readPath"];
   /** Takes absolute paths. */
   readonly applyDirectly?: RunPorts["applyDirectly"];
   close(): Promise<void>;
@@ -32,12 +36,15 @@ function lazily<T>(create: () => Promise<T>): () => Promise<T> {
 /** Takes over `lab`, the client of `stored`. */
 export async function openLabEnvironment(stored: Lab, lab: LabClient): Promise<Environment> {
   const state = resolve(stored.paths.state);
-  const client = await createApiClient(await loadKubeconfig(`${state}/kubeconfig`), { clock: new SystemClock() });
+  const config = await loadKubeconfig(`${state}/kubeconfig`);
+  const client = await createApiClient(config, { clock: new SystemClock() });
+  const transport = new NodeTransport(config);
   let directory: string | undefined;
   return {
     lab,
     client,
     limits: [],
+    readPath: async (path, signal) => readBody(await getRaw(transport, { path, signal })),
     variables: { LENJ_STATE: state },
     // The namespace that the user or a lesson has selected must not decide where the experiment's objects go.
     kubeconfig: lazily(async () => {
@@ -49,9 +56,9 @@ export async function openLabEnvironment(stored: Lab, lab: LabClient): Promise<E
       return `${directory}/kubeconfig`;
     }),
     kubectl: lazily(() => resolveKubectl(state)),
-    close: () => {
+    close: async () => {
       if (directory !== undefined) rmSync(directory, { recursive: true, force: true });
-      return client.close().finally(() => lab.close());
+      await Promise.all([client.close(), transport.close()]).finally(() => lab.close());
     },
   };
 }
@@ -65,6 +72,7 @@ export async function startInProcessEnvironment(seed: number): Promise<Environme
     lab,
     client: cluster.client,
     limits: ["containers and the replicated store (the in-process backend has fake nodes and keeps objects in memory)"],
+    readPath: () => Promise.reject(new Error("Fake nodes have no kubelet API")),
     variables: { LENJ_STATE: undefined },
     kubeconfig: lazily(async () => {
       writeFileSync(`${temporary()}/kubeconfig`, await cluster.kubeconfig(), { mode: 0o600 });

@@ -12,7 +12,7 @@ import type { Environment } from "./environment.js";
 
 /** Paths are relative to `directory`, and commands run in it. */
 export function createHostPorts(environment: Environment, directory: string): RunPorts {
-  const { lab, client, limits, applyDirectly } = environment;
+  const { lab, client, limits, applyDirectly, readPath } = environment;
   const clock = new SystemClock();
   const commands = new Commands(environment, directory);
   const network = new ClusterNetwork({ lab, client, clock });
@@ -23,6 +23,7 @@ export function createHostPorts(environment: Environment, directory: string): Ru
     limits,
     network,
     readCPUTimes,
+    readPath,
     discover: async () => discoverResources(await loadKubeconfig(await environment.kubeconfig())),
     kubectl: (args, signal) => commands.kubectl(args, signal),
     run: (command, signal) => commands.run(command, signal),

@@ -13,6 +13,8 @@ const uncordonMsMax = 30_000;
 export class Actions {
   /** The UIDs of the objects in the files that were applied. */
   readonly applied = new Set<string>();
+  /** The Chaos Mesh resources in those files, which the run does not follow. */
+  readonly chaos = new Set<string>();
   /** Whether a drain has evicted a pod, of the experiment's namespace if it has one. */
   hasEvicted = false;
   readonly #cordoned = new Set<string>();
@@ -64,8 +66,9 @@ export class Actions {
     const kubectl = (...args: string[]): Promise<string> => ports.kubectl([...args, `--namespace=${namespace}`], signal);
     switch (action.type) {
       case "apply": {
-        const { uids, isUnchanged } = await applyManifests([action.file], { namespace, ports, session: objects, signal });
+        const { uids, isUnchanged, chaos = [] } = await applyManifests([action.file], { namespace, ports, session: objects, signal });
         for (const uid of uids) this.applied.add(uid);
+        for (const name of chaos) this.chaos.add(name);
         return isUnchanged ? "its objects were already as in the file" : undefined;
       }
       case "rollout": {

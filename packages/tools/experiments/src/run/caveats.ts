@@ -1,9 +1,10 @@
 // What the shape of a lab or a Service keeps an experiment from showing. These are listed under "not checked".
 import { resources } from "@lenj/client";
-import type { Fault } from "@lenj/faults";
-import type { ProcessStatus } from "@lenj/lab";
+import { type Fault, scopeOf } from "@lenj/faults";
+import type { ActiveFault, ProcessStatus } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Experiment } from "../experiment.js";
+import { abridge } from "../judge/findings.js";
 import type { RunPorts } from "./ports.js";
 import { addressOfCheck } from "./requests.js";
 import { withDeadline } from "./waiting.js";
@@ -38,3 +39,16 @@ export function sharedProcesses(faults: readonly Fault[], processes: readonly Pi
       : [];
   });
 }
+
+/** The faults that a step's command, a Chaos Mesh resource or someone else had in effect since `sinceMs`, a wall-clock time. */
+export function foreignFaults(all: readonly ActiveFault[], ownSession: string, sinceMs: number, namespace?: string): string[] {
+  const isNear = (target: string): boolean => namespace === undefined || scopeOf(target) === "lab" || target.split("/")[1] === namespace;
+  const found = all.filter(
+    ({ fault, session, endedAtMs = sinceMs }) => session !== ownSession && endedAtMs >= sinceMs && isNear(fault.target),
+  );
+  const names = abridge([...new Set(found.map(({ fault }) => `${fault.type} ${fault.target}`))]);
+  return names.length === 0 ? [] : [`faults that were in effect but are not in the file's \`faults\`: ${names.join(", ")}`];
+}
+
+export const describePlainChaos = (name: string): string =>
+  `${name} was applied as a plain object, so the run cannot tell whether that fault happened. List its file under \`faults\`, as \`chaos: FILE\`.`;

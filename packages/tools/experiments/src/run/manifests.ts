@@ -47,6 +47,8 @@ export interface Applied {
   /** Of all objects in the files. */
   readonly uids: ReadonlySet<string>;
   readonly isUnchanged?: boolean;
+  /** The Chaos Mesh resources among them, such as "NetworkChaos slow". */
+  readonly chaos?: readonly string[];
 }
 
 /** The objects that it creates are deleted with `session`, even if others are refused. */
@@ -83,7 +85,10 @@ export async function applyManifests(files: readonly string[], options: ApplyOpt
     );
     if (defined.length === 0 || !lacksKind(applied.reason)) throw applied.reason;
     await ports.kubectl(["wait", "--for=condition=Established", ...defined], signal);
-    return { uids: (await applyManifests(files, options)).uids };
+    return { ...(await applyManifests(files, options)), isUnchanged: false };
   }
-  return { uids: new Set(after.keys()), isUnchanged: /^(.* unchanged\n)+$/.test(applied.value) };
+  const chaos = [...after.values()].flatMap(({ apiVersion, kind, metadata }) =>
+    apiVersion?.startsWith("chaos-mesh.org/") ? `${kind} ${metadata?.name}` : [],
+  );
+  return { uids: new Set(after.keys()), isUnchanged: /^(.* unchanged\n)+$/.test(applied.value), chaos };
 }

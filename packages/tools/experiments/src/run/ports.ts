@@ -17,6 +17,8 @@ export interface RunPorts {
   /** The run closes it. */
   readonly network: Network;
   discover(): Promise<readonly ServedResource[]>;
+  /** The body of a GET request to the API server. */
+  readonly readPath: (path: string, signal: AbortSignal) => Promise<string>;
   /** These two return standard output, and reject with the end of standard error. */
   kubectl(args: readonly string[], signal: AbortSignal): Promise<string>;
   run(command: Command & { readonly namespace: string }, signal: AbortSignal): Promise<string>;

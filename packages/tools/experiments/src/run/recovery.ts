@@ -10,6 +10,7 @@ import { pollMs, retry, withDeadline } from "./waiting.js";
 
 /** How long everything must stay healthy after failures that alternated with successes, or after a crash. */
 const settleMsMax = 20_000;
+const calmPollMs = 1_000;
 /** How long a client gets to try again a kind of operation whose last attempt failed. */
 const retryMsMax = 10_000;
 /** How long workloads, probes and clients may take to become ready before a run. */
@@ -92,7 +93,7 @@ export interface RecoveryOptions {
   readonly observeProblems: () => Promise<string[]>;
   /** False asks for a longer calm. */
   readonly hasSettled?: () => boolean;
-  /** Whether a call of that time is still in flight. An endpoint that hangs shows only when its calls time out. */
+  /** Whether evidence about that time is still to come. An endpoint that hangs shows only when its calls time out. */
   readonly isWaiting?: (fromMs: number, untilMs: number) => boolean;
   readonly clock: Clock;
   readonly deadlineMs: number;
@@ -111,6 +112,7 @@ export async function awaitRecovery(options: RecoveryOptions): Promise<{ healedM
     healedMs = problems.length > 0 ? undefined : (healedMs ?? atMs);
     const neededMs = options.hasSettled?.() === false ? settleMsMax : calmMs;
     if (healedMs === undefined ? nowMs() > deadlineMs : atMs - healedMs >= neededMs && !isWaiting) return { healedMs, problems };
-    await delay(clock, pollMs, signal);
+    // Each round makes dozens of requests to the lab under test.
+    await delay(clock, healedMs !== undefined && atMs - healedMs > calmMs ? calmPollMs : pollMs, signal);
   }
 }

@@ -8,7 +8,7 @@ import { lastingProblems, problemsOf } from "@lenj/lab";
 import { checkTargets, readLabFacts, rehearseFaults } from "../check-targets.js";
 import type { Experiment } from "../experiment.js";
 import { type ExperimentFile, refuseProblems } from "../file/file-problems.js";
-import { seconds } from "../judge/findings.js";
+import { abridge, seconds } from "../judge/findings.js";
 import { firstDisturbanceMs } from "../judge/judge.js";
 import type { ExperimentRecord, Progress, TimelineEntry } from "../record.js";
 import {
@@ -25,8 +25,9 @@ import {
 } from "../workloads.js";
 import { Actions } from "./actions.js";
 import { disturbsDNS } from "./bypass.js";
-import { sharedProcesses, stickyServices } from "./caveats.js";
+import { describePlainChaos, foreignFaults, sharedProcesses, stickyServices } from "./caveats.js";
 import { Checks } from "./checks.js";
+import { KubeletReports } from "./kubelet-reports.js";
 import { Load } from "./load.js";
 import { applyManifests, ensureNamespace } from "./manifests.js";
 import type { RunPorts } from "./ports.js";
@@ -40,6 +41,8 @@ const abortCheckMs = 500;
 const interruptionGraceMs = 3_000;
 /** How long a lab may take to recover from what happened before the experiment. */
 const recoveryMsMax = 60_000;
+/** How long a healthy cluster is watched for what only its kubelets can confirm. */
+const confirmationMsMax = 45_000;
 
 export interface RunOptions {
   readonly experiment: Experiment;
@@ -120,7 +123,7 @@ class Run {
     const { experiment, ports, signal, seed } = this.options;
     const { lab, clock, limits } = ports;
     signal.throwIfAborted();
-    const { processes } = await lab.status();
+    const status = await lab.status();
     const prepared = await this.#prepare();
     const { load, before, actions, workloadsNeverReady, sticky } = prepared;
     const { nowMs } = load;
@@ -129,23 +132,34 @@ class Run {
     const cpuBefore = ports.readCPUTimes?.();
     load.start();
     this.#hasBegun = true;
-    void watchLab(ports, (change) => this.#note({ atMs: nowMs(), ...change, isFault: false }), this.#ended.signal);
+    void watchLab(
+      ports,
+      (change, agoMs) => this.#note({ atMs: Math.max(0, nowMs() - agoMs), ...change, isFault: false }),
+      this.#ended.signal,
+    );
     const schedule = await this.#runSchedule(prepared);
     const endedMs = nowMs();
     const cpu = ports.readCPUTimes?.();
     const recoveryWaitMs = experiment.expect.healedWithinMs;
     const disturbedMs = firstDisturbanceMs(this.#timeline);
+    const calmSinceMs = [...schedule.faults.records, ...schedule.steps].reduce((last, { untilMs }) => Math.max(last, untilMs), -Infinity);
+    const kubelets = new KubeletReports(ports, status, before, startedAt.getTime() + calmSinceMs);
     const observeProblems = async (): Promise<string[]> => {
       const uncordoned = await actions.close().then(
         () => [],
         (error: Error) => [`cannot uncordon: ${error.message}`],
       );
-      return [...uncordoned, ...(await this.#observeCluster(before, schedule)), ...(await load.observeProblems(endedMs, disturbedMs))];
+      return [
+        ...uncordoned,
+        ...(await this.#observeCluster(before, schedule, kubelets)),
+        ...(await load.observeProblems(endedMs, disturbedMs)),
+      ];
     };
     const waiting = {
       observeProblems,
       hasSettled: () => load.hasSettled && !this.#hasCrashed,
-      isWaiting: (fromMs: number, untilMs: number) => load.isWaiting(fromMs, untilMs),
+      isWaiting: (fromMs: number, untilMs: number) =>
+        load.isWaiting(fromMs, untilMs) || (kubelets.unconfirmed.length > 0 && nowMs() < fromMs + confirmationMsMax),
       clock,
       deadlineMs: endedMs + recoveryWaitMs,
       nowMs,
@@ -177,7 +191,10 @@ class Run {
       faultsInjected: faults.length,
       faultsMissed: schedule.faultsMissed,
       steps: schedule.steps,
-      deviations: [...schedule.deviations, ...(signal.aborted ? [] : [...deviations, ...unfinished])],
+      deviations: [
+        ...schedule.deviations,
+        ...(signal.aborted ? [] : [...deviations, ...unfinished, ...[...actions.chaos].map(describePlainChaos)]),
+      ],
       workloadsChecked: workloads.filter(isHealthy).length,
       workloadsSkipped: workloads.filter((workload) => !isHealthy(workload)).map(({ name }) => name),
       workloadsNeverReady,
@@ -187,8 +204,15 @@ class Run {
         ...sticky,
         ...load.describeUnconfirmed(),
         ...load.describeRareFailures(endedMs),
-        ...sharedProcesses(injected, processes),
+        ...sharedProcesses(injected, status.processes),
+        ...foreignFaults(
+          await lab.faults({ includeEnded: true }).catch(() => []),
+          schedule.options.session.id,
+          startedAt.getTime(),
+          experiment.namespace,
+        ),
         ...schedule.untried,
+        ...(recovery.healedMs === undefined ? [] : abridge(kubelets.unconfirmed)),
         ...this.#completed.map((name) => `recovery of ${name}, which ran to completion`),
         ...(experiment.namespace === undefined ? [] : ["recovery of workloads in other namespaces"]),
       ],
@@ -222,10 +246,11 @@ class Run {
     const where = { namespace: experiment.namespace ?? "default", ports, session, signal };
     await ensureNamespace(where);
     const earlier = new Map(observeWorkloads(await listWorkloads(ports)).map(({ uid, generation }) => [uid, generation]));
-    const { uids: applied } = await applyManifests(experiment.manifests, where).catch((cause: Error) => {
+    const { uids: applied, chaos = [] } = await applyManifests(experiment.manifests, where).catch((cause: Error) => {
       const text = cause.message.replace(/You must pass '--namespace=.*/, "Remove `namespace` from the experiment, or from that object.");
       throw new Error(`Cannot apply the experiment's manifests: ${text}`, { cause });
     });
+    for (const name of chaos) actions.chaos.add(name);
     const load = this.#own(new Load({ experiment, checks, session, seed, onWait, signal }));
     const [, late] = await Promise.all([load.prepareNetwork(), awaitWorkloads(ports, ({ uid }) => applied.has(uid), signal, onWait)]);
     for (const action of experiment.setup)
@@ -284,13 +309,13 @@ class Run {
     return unfinished;
   }
 
-  async #observeCluster(before: WorkloadObjects, { killed, signalled }: ScheduleRunner): Promise<string[]> {
-    const { ports } = this.options;
+  async #observeCluster(before: WorkloadObjects, { killed, signalled }: ScheduleRunner, kubelets: KubeletReports): Promise<string[]> {
+    const { ports, experiment } = this.options;
     const ofLab = await ports.lab.status().then(problemsOf, (error: Error) => [`cannot check health: ${error.message}`]);
     const healthy = observeWorkloads(before).filter(isHealthy);
-    const ofWorkloads = await listWorkloads(ports, this.options.experiment.namespace).then(
-      (listed) => {
-        const now = withoutFalseCompletions(listed, signalled);
+    const ofWorkloads = await listWorkloads(ports, experiment.namespace).then(
+      async (listed) => {
+        const now = withoutFalseCompletions(await kubelets.observe(listed), signalled);
         this.#hasCrashed = hasCrashedSince(before, now);
         this.#completed = completedSince(before, now);
         return workloadProblems(healthy, observeWorkloads(withoutDeadContainers(now, before, killed)));

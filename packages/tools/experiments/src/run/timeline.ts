@@ -1,13 +1,13 @@
 // What the lab itself did during a run, for the timeline, and what the pods logged.
 
-import { pause } from "@lenj/base";
 import { withoutRemedy } from "@lenj/faults";
-import { changesBetween, isClusterObject, type LabClient, type LabStatus } from "@lenj/lab";
+import { isClusterObject, isReaction, type LabClient, watchAPI } from "@lenj/lab";
 import type { TimelineEntry } from "../record.js";
 import type { RunPorts } from "./ports.js";
-import { pollMs, withDeadline } from "./waiting.js";
+import { withDeadline } from "./waiting.js";
 
-const [watchPauseFactor, watchPauseMsMax] = [10, 1_000];
+const apiPauseMs = 200;
+const apiSlowMs = 1_000;
 const logLines = 100;
 const logLengthMax = 2 ** 20;
 const logTimeoutMs = 10_000;
@@ -18,21 +18,18 @@ export function inNamespace(entry: TimelineEntry, namespace = "default"): Timeli
   return { ...entry, subject: shorten(entry.subject), text: shorten(entry.text) };
 }
 
-/** Reports changes of the store's leader and of the nodes' readiness, until `signal` aborts. */
+/** Reports changes of the API's health, the store's leader and the nodes' readiness, until `signal` aborts. */
 export async function watchLab(
-  { lab, clock }: RunPorts,
-  onChange: (change: Pick<TimelineEntry, "subject" | "text">) => void,
+  { lab, client, clock }: RunPorts,
+  onChange: (change: Pick<TimelineEntry, "subject" | "text">, agoMs: number) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  let last: LabStatus | undefined;
-  while (!signal.aborted) {
-    const sinceMs = clock.monotonicMs();
-    const status = await lab.status().catch(() => undefined);
-    if (status !== undefined && last !== undefined) for (const change of changesBetween(last, status)) onChange(change);
-    last = status ?? last;
-    // A status makes dozens of requests to the lab under test. The longer they take, the less CPU time the host can spare for them.
-    const tookMs = clock.monotonicMs() - sinceMs;
-    await pause(clock, Math.max(pollMs, tookMs, Math.min(watchPauseMsMax, watchPauseFactor * tookMs)), signal);
+  void watchAPI({ client, clock, pauseMs: apiPauseMs, slowMs: apiSlowMs, onChange, signal });
+  try {
+    for await (const { timeMs, subject, text } of lab.events({ sinceMs: clock.wallMs(), follow: true, signal }))
+      if (isReaction(text)) onChange({ subject, text }, Math.max(0, clock.wallMs() - timeMs));
+  } catch {
+    // The lab has stopped, which the verdict reports.
   }
 }
 

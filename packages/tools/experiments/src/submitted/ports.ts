@@ -1,9 +1,8 @@
 // The ports of a submitted experiment. They have no way to start a process or to open a file: kubectl is Lenj's own, on files in memory.
 import type { Clock } from "@lenj/base";
 import type { ApiClient } from "@lenj/client";
-import { readError } from "@lenj/client/raw/response-error";
+import { getRaw, readDiscovery } from "@lenj/client/raw/read";
 import { type RawTransport, readBody } from "@lenj/client/raw/transport";
-import { type GroupDiscoveryList, parseDiscovery } from "@lenj/client/resource-service";
 import { createKubectl } from "@lenj/kubectl/kubectl";
 import type { LabClient } from "@lenj/lab";
 import { MemoryFiles, resolvePath } from "@lenj/shell/files";
@@ -25,7 +24,6 @@ export interface SubmissionAccess {
 
 const outputLengthMax = 16 * 2 ** 20;
 const quotedLengthMax = 500;
-const accept = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
 
 export function createSubmissionPorts(access: SubmissionAccess, cwd: string): RunPorts {
   const { client, transport, lab, clock, examples, limits = [] } = access;
@@ -43,19 +41,15 @@ export function createSubmissionPorts(access: SubmissionAccess, cwd: string): Ru
     if (code !== 0) throw Object.assign(new Error(`exit code ${code}: ${errors.trim()}`), { output });
     return output;
   };
-  const readGroups = async (path: string): Promise<GroupDiscoveryList> => {
-    const response = await transport.request({ method: "GET", path, headers: { accept } });
-    if (response.status !== 200) throw await readError(response);
-    return JSON.parse(await readBody(response)) as GroupDiscoveryList;
-  };
   return {
     lab,
     client,
     clock,
     limits,
     kubectl,
+    readPath: async (path, signal) => readBody(await getRaw(transport, { path, signal })),
     network: access.openNetwork(),
-    discover: async () => parseDiscovery([await readGroups("/api"), await readGroups("/apis")]).resources,
+    discover: async () => (await readDiscovery(transport, new AbortController().signal)).resources,
     run: async (inPod, signal) => kubectl(await execArguments(inPod, lab, false), signal),
     filenameOf: (file) => resolvePath(cwd, file),
     startClient: ({ name }) => Promise.reject(new Error(`Cannot start client ${name} from the dashboard`)),

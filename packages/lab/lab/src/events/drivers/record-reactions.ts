@@ -1,61 +1,56 @@
-// Puts into the record of a lab what the cluster answers to faults: who leads the store and the controllers now, which nodes are Ready,
-// steps of rollouts, evictions.
+// Records how the cluster reacts to faults: new leaders of the store and the controllers, outages of the API, node readiness, rollouts
+// and evictions.
 //
-// Stores say in their logs that they have another leader, and watches tell the rest. Where the logs are somebody else's, it looks each second.
+// A store member is read when it logs a change of leader, or each second if its log is not a file here. Watches tell the rest.
 import { statSync, watch } from "node:fs";
-import { type Clock, readFilePart, SystemRandom } from "@lenj/base";
+import { type Clock, readFilePart, SystemRandom, singleFlight } from "@lenj/base";
 import { type ApiClient, InformerFactory, type KubeObject, resources } from "@lenj/client";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
-import type { LabStatus } from "../../api/control.js";
 import { isNodeReady } from "../../status/node-ready.js";
+import type { StoreStatus } from "../../status/store-status.js";
+import { watchAPI } from "../api-watch.js";
 import { changeOf, toldReasons } from "../cluster-events.js";
-import { changesBetween } from "../status-changes.js";
-import type { EventLog } from "./event-log.js";
+import type { EventFeed } from "../event-feed.js";
+import { type Change, nodeChange, storeChanges } from "../status-changes.js";
 
 /** A replica says that it leads before its metrics do. */
 const settleMs = 150;
 const lookMs = 1_000;
+/** Lenj's, and etcd's. */
+const leaderLines = /Leader changed|(elected|changed|lost) leader/;
 /** As much of what a store wrote since the last look is searched. */
 const readBytesMax = 64 * 1024;
 
+/** Reads all members at once, and reports each as it responds: one that hangs must not delay the others. */
+export type ReadStores = (onRead: (name: string, status: StoreStatus) => void) => Promise<unknown>;
+
 export interface RecordOptions {
-  readonly status: () => Promise<LabStatus>;
+  readonly readStores?: ReadStores;
   readonly client: ApiClient;
   readonly clock: Clock;
-  readonly events: EventLog;
+  readonly events: EventFeed;
   /** Folder of the processes' logs, if they are files here. */
   readonly logs?: string;
+  /** For a lab whose own nodes are fake. Otherwise fake nodes are left out, because there may be a thousand. */
+  readonly isOwnNode?: (name: string) => boolean;
 }
 
 /** Returns the function that stops. */
-export function recordAnswers({ status, client, clock, events, logs }: RecordOptions): () => Promise<void> {
-  let last: LabStatus | undefined;
-  let looking: Promise<void> = Promise.resolve();
-  let timer: NodeJS.Timeout | undefined;
-  const look = async (): Promise<void> => {
-    const found = await status();
-    for (const { subject, text } of last === undefined ? [] : changesBetween(last, found)) events.add(subject, text);
-    last = found;
-  };
-  const lookSoon = (): void => {
-    timer ??= setTimeout(() => {
-      timer = undefined;
-      looking = looking.then(look).catch(() => {}); // The next change is another occasion.
-    }, settleMs);
-  };
-  const logged = logs === undefined ? lookAlways(lookSoon) : watchStoreLogs(logs, lookSoon);
+export function recordAnswers({ readStores, client, clock, events, logs, isOwnNode }: RecordOptions): () => Promise<void> {
+  const record = ({ subject, text }: Change): void => void events.add(subject, text);
+  const stopped = new AbortController();
+  if (readStores !== undefined) watchStores(readStores, logs, record, stopped.signal);
+  const watching = watchAPI({ client, clock, pauseMs: lookMs, onChange: record, signal: stopped.signal });
   const informers = new InformerFactory({ client, clock, random: new SystemRandom() });
-  const nodes = informers.informer<corev1.Node>(resources.nodes, { labelSelector: "lenj.dev/pretend!=true", transform: keepConditions });
-  nodes.addHandler({
+  const selector = isOwnNode === undefined ? { labelSelector: "lenj.dev/pretend!=true" } : {};
+  informers.informer<corev1.Node>(resources.nodes, { ...selector, transform: keepConditions }).addHandler({
     onUpdate: (before, after) => {
-      if (isNodeReady(before) !== isNodeReady(after)) lookSoon();
+      const name = after.metadata?.name ?? "";
+      if (isNodeReady(before) !== isNodeReady(after) && (isOwnNode?.(name) ?? true)) record(nodeChange(name, isNodeReady(after)));
     },
   });
   for (const reason of toldReasons) {
-    const tell = (event: corev1.Event): void => {
-      const { subject, text } = changeOf(event);
-      events.add(subject, text);
-    };
+    const tell = (event: corev1.Event): void => record(changeOf(event));
     informers.informer<corev1.Event>(resources.events, { fieldSelector: `reason=${reason}` }).addHandler({
       onAdd: (event, isInInitialList) => {
         if (!isInInitialList) tell(event);
@@ -71,13 +66,37 @@ export function recordAnswers({ status, client, clock, events, logs }: RecordOpt
     },
   });
   informers.start();
-  lookSoon();
   return async () => {
-    logged();
-    clearTimeout(timer);
-    await informers.close();
-    await looking;
+    stopped.abort();
+    await Promise.all([informers.close(), watching]);
   };
+}
+
+function watchStores(readStores: ReadStores, logs: string | undefined, record: (change: Change) => void, signal: AbortSignal): void {
+  const known = new Map<string, { readonly round: number; readonly status: StoreStatus }>();
+  let rounds = 0;
+  let timer: NodeJS.Timeout | undefined;
+  const look = (): Promise<unknown> => {
+    const round = rounds++;
+    return readStores((name, status) => {
+      const last = known.get(name);
+      if (signal.aborted || (last !== undefined && last.round > round)) return;
+      known.set(name, { round, status });
+      if (round > 0) storeChanges(name, last?.status, status).forEach(record);
+    }).catch(() => {}); // The next change is another occasion.
+  };
+  const lookSoon = (): void => {
+    timer ??= setTimeout(() => {
+      timer = undefined;
+      void look();
+    }, settleMs);
+  };
+  const stop = logs === undefined ? lookAlways(singleFlight(look)) : watchStoreLogs(logs, lookSoon);
+  void look();
+  signal.addEventListener("abort", () => {
+    stop();
+    clearTimeout(timer);
+  });
 }
 
 const keepConditions = ({ metadata, status }: corev1.Node): KubeObject & corev1.Node => ({
@@ -99,7 +118,7 @@ function watchStoreLogs(folder: string, onChange: () => void): () => void {
     const size = statSync(file, { throwIfNoEntry: false })?.size ?? 0;
     const from = Math.max(Math.min(read.get(name) ?? size - 1_024, size), size - readBytesMax, 0);
     read.set(name, size);
-    if (readPart(file, from, size).includes("Leader changed")) onChange();
+    if (leaderLines.test(readPart(file, from, size))) onChange();
   });
   watcher.on("error", () => watcher.close());
   return () => watcher.close();

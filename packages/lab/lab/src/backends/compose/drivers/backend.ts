@@ -3,6 +3,7 @@ import { type ApiClient, resources } from "@lenj/client";
 import { apiFaultTypes, type FaultType } from "@lenj/faults";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Change } from "../../../api/lab-client.js";
+import type { ReadStores } from "../../../events/drivers/record-reactions.js";
 import type { Lab } from "../../../state/drivers/lab-state.js";
 import { ConditionObserver } from "../../../status/drivers/conditions.js";
 import { readPage } from "../../../status/drivers/read-page.js";
@@ -77,6 +78,8 @@ export class ComposeBackend implements LabBackend {
     const status = statusOfContainers(this.lab.config.id, { containers, stores, readyNodes, ...this.network.faults });
     return { ...status, conditions, processes: await Promise.all(status.processes.map((process) => withLastWords(containers, process))) };
   };
+
+  readonly readStores: ReadStores = async (onRead) => this.#readStores(await this.#engine.containers(), onRead);
 
   readonly deleteObject: LabBackend["deleteObject"] = (object) => deleteObject(this.client, object);
   readonly finalizeObjects: NonNullable<LabBackend["finalizeObjects"]> = (objects, clock) => finalizeObjects(this.client, objects, clock);
@@ -208,7 +211,7 @@ export class ComposeBackend implements LabBackend {
     return this.network.change(({ cuts, links }) => ({ links, cuts: healed(cuts, host, other) }));
   }
 
-  async #readStores(containers: readonly Container[]): Promise<ReadonlyMap<string, StoreStatus>> {
+  async #readStores(containers: readonly Container[], onRead?: Parameters<ReadStores>[0]): Promise<ReadonlyMap<string, StoreStatus>> {
     const tunnel = findTunnel(containers, this.lab.paths);
     const stores = lasting(containers).filter(
       (container) => nameOf(container).startsWith("store-") && container.State.Status === "running",
@@ -217,7 +220,10 @@ export class ComposeBackend implements LabBackend {
       const url = `http://${addressOf(store)}:${storePorts.metrics}/metrics`;
       // A Linux host reaches containers without the gateway, too.
       const text = await (tunnel === undefined ? readPage(url) : readPageInside(tunnel, url));
-      return text === undefined ? [] : [[nameOf(store), parseStoreStatus(text)]];
+      if (text === undefined) return [];
+      const status = parseStoreStatus(text);
+      onRead?.(nameOf(store), status);
+      return [[nameOf(store), status]];
     };
     return new Map((await Promise.all(stores.map(read))).flat());
   }

@@ -42,7 +42,7 @@ export async function serveCompose(lab: Lab): Promise<void> {
   server.listener.on("connection", () => {
     idleChecks = 0;
   });
-  recordAnswers({ status: backend.status, client, clock, events });
+  recordAnswers({ readStores: backend.readStores, client, clock, events });
   const hasWork = async (): Promise<boolean> =>
     (service.knownFaults.length > 0 || service.isClearing) && (await backend.hasContainers().catch(() => true));
   while (!isStopped && idleChecks < idleChecksMax && existsSync(`${paths.state}/lab.json`)) {

@@ -6,6 +6,7 @@ import { apiFaultTypes, describeCleared, type Fault, type FaultType, settingOf }
 import { LabError, unknownName } from "../../../api/errors.js";
 import type { Change, LabClient, LabOperations, ObjectReference } from "../../../api/lab-client.js";
 import { LabService } from "../../../api/lab-service.js";
+import { recordAnswers } from "../../../events/drivers/record-reactions.js";
 import { EventFeed } from "../../../events/event-feed.js";
 import type { BackendStatus, FaultHandler, FaultHandlers, LabBackend } from "../../backend.js";
 import { deleteObject } from "../../drivers/delete-object.js";
@@ -23,10 +24,13 @@ export interface InProcessLab {
 export async function startInProcessLab(options: Pick<ClusterOptions, "nodes" | "seed">): Promise<InProcessLab> {
   const cluster = await startCluster({ ...options, clock: "real", standardStorageClass: "at-start" });
   const clock = new SystemClock();
-  const lab = new LabService(new InProcessBackend(cluster), { clock, events: new EventFeed(clock) });
-  const close = (): Promise<void> => {
+  const events = new EventFeed(clock);
+  const lab = new LabService(new InProcessBackend(cluster), { clock, events });
+  const stopRecording = recordAnswers({ client: cluster.client, clock, events, isOwnNode: () => true });
+  const close = async (): Promise<void> => {
     lab.close();
-    return cluster.close();
+    await stopRecording();
+    await cluster.close();
   };
   return { lab, cluster, close };
 }

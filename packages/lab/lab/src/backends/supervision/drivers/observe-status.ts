@@ -3,6 +3,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { type ApiClient, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Condition, LabStatus } from "../../../api/control.js";
+import type { ReadStores } from "../../../events/drivers/record-reactions.js";
 import { flagValue } from "../../../status/component-flags.js";
 import { ConditionObserver } from "../../../status/drivers/conditions.js";
 import { connectDirectly, probeMsMax } from "../../../status/drivers/probes.js";
@@ -34,6 +35,8 @@ export class StatusObserver {
     const ready = found && new Set(found.filter(isNodeReady).map(({ metadata }) => metadata?.name ?? ""));
     return this.supervisor.status(this.progress.phase, stores, ready);
   };
+
+  readonly readStores: ReadStores = (onRead) => readStores(this.supervisor.config, onRead);
 
   readonly status = async (): Promise<LabStatus> => {
     const nodes = this.#readNodes();
@@ -97,11 +100,14 @@ export class StatusObserver {
 }
 
 /** Replicas by name, from their metrics; those that do not answer are absent. */
-export async function readStores(config: LabConfig): Promise<ReadonlyMap<string, StoreStatus>> {
+export async function readStores(config: LabConfig, onRead?: Parameters<ReadStores>[0]): Promise<ReadonlyMap<string, StoreStatus>> {
   const found = await Promise.all(
     ordinals(config.storeReplicas).map(async (n): Promise<[string, StoreStatus] | undefined> => {
       const metrics = await readPage(`http://${storeAddress(n)}:${storePorts.metrics}/metrics`);
-      return metrics === undefined ? undefined : [`store-${n}`, parseStoreStatus(metrics)];
+      if (metrics === undefined) return undefined;
+      const status = parseStoreStatus(metrics);
+      onRead?.(`store-${n}`, status);
+      return [`store-${n}`, status];
     }),
   );
   return new Map(found.filter((store) => store !== undefined));
