@@ -46,6 +46,20 @@ expect: { abort: true }`;
     });
   }, 180_000);
 
+  it("leaves a sidecar its image in a rollout", async () => {
+    const spec = "{ containers: [{ name: web, image: 'shop:5000/web:1' }, { name: cache, image: 'redis:7' }] }";
+    const template = `{ metadata: { labels: { app: web } }, spec: ${spec} }`;
+    writeFileSync(
+      `${cwd}/sidecar-app.yaml`,
+      `{ apiVersion: apps/v1, kind: Deployment, metadata: { name: web }, spec: { selector: { matchLabels: { app: web } }, template: ${template} } }`,
+    );
+    const cel = "object.spec.template.spec.containers.map(c, c.image) == ['shop:5000/web:2', 'redis:7']";
+    const steps = "[{ at: 0, rollout: deploy/web, image: 'shop:5000/web:2' }]";
+    const probes = `[{ name: images, phases: after, object: deploy/web, cel: "${cel}" }]`;
+    const text = `duration: 1s\nmanifests: [sidecar-app.yaml]\nsteps: ${steps}\nprobes: ${probes}\nexpect: { healedWithin: 5s }`;
+    expect((await runText("sidecar", text)).stdout).toContain("PASSED");
+  }, 180_000);
+
   it("says why a rollout did not finish", async () => {
     const spec = "{ nodeSelector: { zone: none }, containers: [{ name: web, image: web }] }";
     const template = `{ metadata: { labels: { app: web } }, spec: ${spec} }`;

@@ -7,6 +7,7 @@ export interface ServedResource extends GroupVersionResource {
   readonly namespaced: boolean;
   readonly verbs: readonly string[];
   readonly subresources: readonly string[];
+  readonly shortNames?: readonly string[];
 }
 
 export interface Discovery {
@@ -33,6 +34,7 @@ export interface GroupDiscoveryList {
         readonly responseKind?: { readonly kind?: string } | null;
         readonly scope?: string;
         readonly verbs?: readonly string[];
+        readonly shortNames?: readonly string[];
         readonly subresources?: readonly { readonly subresource: string }[];
       }[];
     }[];
@@ -50,7 +52,7 @@ export function parseDiscovery(documents: readonly GroupDiscoveryList[]): Discov
       const group = metadata?.name ?? "";
       for (const { version, freshness, resources = [] } of versions) {
         if (freshness === "Stale") stale.push(group === "" ? version : `${group}/${version}`);
-        for (const { resource, responseKind, scope, verbs = [], subresources = [] } of resources) {
+        for (const { resource, responseKind, scope, verbs = [], subresources = [], shortNames } of resources) {
           const id = `${group}/${resource}`;
           if (found.has(id)) continue;
           found.set(id, {
@@ -61,6 +63,7 @@ export function parseDiscovery(documents: readonly GroupDiscoveryList[]): Discov
             namespaced: scope === "Namespaced",
             verbs,
             subresources: subresources.map(({ subresource }) => subresource),
+            ...(shortNames && { shortNames }),
           });
         }
       }

@@ -53,7 +53,7 @@ const types = {
           "",
         ),
         status,
-        body: pattern.optional("A regular expression that the response must match. `^` and `$` match at each line."),
+        body: pattern.optional("A JavaScript regular expression that the response must match. `^` and `$` match at each line."),
         method: matching("an HTTP method such as POST", /^[A-Z]+$/).optional("Default: GET, or POST with `send`."),
         headers: headers.optional("Request headers."),
         send: text.optional("The request body."),
@@ -79,7 +79,7 @@ const types = {
       includes: [command],
       fields: {
         output: pattern.optional(
-          "A regular expression that standard output must match. The command must also exit with 0. `^` and `$` match at each line.",
+          "A JavaScript regular expression that standard output must match. The command must also exit with 0. `^` and `$` match at each line.",
         ),
       },
     },

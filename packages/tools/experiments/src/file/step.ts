@@ -43,7 +43,9 @@ const types = {
     {
       fields: {
         rollout: reference.required("Changes a workload, and waits until the rollout is complete.", ""),
-        image: matching("IMAGE or CONTAINER=IMAGE", /^\w\S*$/).optional("Default: restart the pods."),
+        image: matching("IMAGE or CONTAINER=IMAGE", /^\w\S*$/).optional(
+          "An IMAGE goes to the containers that use its repository, or to all if none does. Default: restart the pods.",
+        ),
       },
     },
     ({ rollout, image }) => defined({ type: "rollout", workload: rollout, image, subject: rollout }),

@@ -6,7 +6,15 @@ import type { ClientRecord, RequestRecord, Series } from "../record.js";
 import { abridge, contextCount, type Finding, type Findings, type OperationRow, seconds } from "./findings.js";
 import { judgeKeys } from "./keys.js";
 import { isFailure, longestLingering, longestOf, longestStall, pausesOf } from "./outages.js";
-import { type Disturbances, denseMsMax, doubtRecovery, judgeAvailability, judgeSeries, type RequestFigures } from "./series.js";
+import {
+  type Disturbances,
+  denseMsMax,
+  doubtIntermittence,
+  doubtRecovery,
+  judgeAvailability,
+  judgeSeries,
+  type RequestFigures,
+} from "./series.js";
 
 export const historyBytesMax = 128 * 2 ** 20;
 const lostShownMax = 10;
@@ -108,6 +116,7 @@ function judgeKind(
   const outage = longestOf([longestStall(calls), longestLingering(calls, spans, firstMs)]);
   judgeAvailability({ subject: `${whole} (${name})`, about, calls, outage, whole, countedUntilMs }, isJudged ? bounds : {}, found);
   if (isJudged) doubtRecovery(about, calls, bounds, found, { spans, firstMs });
+  if (isJudged && outage.tookMs <= (bounds.recoveryMsMax ?? 0)) doubtIntermittence(about, calls, bounds, found, { spans, firstMs });
   if (all.every(isFailure)) found.inconclusive.push(`no ${name} operation of ${whole} succeeded`);
   else if (!isJudged) found.inconclusive.push(`all ${about} failed before the first fault, so their recovery was not judged`);
   else if (calls.slice(-1).every((last) => isFailure(last) && spans.some(({ untilMs }) => last.atMs < untilMs)))

@@ -3,9 +3,9 @@ import { countBefore, groupBy, plural } from "@lenj/base";
 import { formatValue, type Operation } from "@lenj/consistency";
 import type { Bounds } from "../experiment.js";
 import type { RequestRecord, Span } from "../record.js";
-import { type Findings, seconds } from "./findings.js";
+import { Findings, seconds } from "./findings.js";
 import { calmMs, isFailure, longestOf, wasSound } from "./outages.js";
-import type { Disturbances } from "./series.js";
+import { type Disturbances, doubtIntermittence } from "./series.js";
 
 export interface KeyedCall extends RequestRecord, Pick<Operation, "key" | "f"> {
   /** The client never printed its result. */
@@ -76,6 +76,13 @@ export function judgeKeys(client: string, calls: readonly KeyedCall[], bounds: B
     found.measure(subject, "longest outage of a key", seconds(tookMs), { expected, isMet: false, findings: [{ atMs, text }] });
     return;
   }
+  if (!found.inconclusive.some((text) => text.includes(`${subject} kept failing`)))
+    for (const { about, some } of parts) {
+      const own = new Findings();
+      doubtIntermittence(about, some, bounds, own, disturbances);
+      found.inconclusive.push(...own.inconclusive);
+      if (own.inconclusive.length > 0) break;
+    }
   // A key that failed while the whole store did, and was not tried again, is no sign of anything.
   const recoveredMs = calls.find((call) => !isFailure(call) && call.atMs >= quietSince(Number.POSITIVE_INFINITY))?.atMs ?? Number.NaN;
   const isStuck = ([last, before]: readonly KeyedCall[]): boolean =>

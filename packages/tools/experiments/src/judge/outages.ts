@@ -101,30 +101,85 @@ export const earlyCallsOf = (calls: readonly RequestRecord[], disturbedMs: numbe
 export const wasSound = (calls: readonly RequestRecord[], disturbedMs: number): boolean =>
   !earlyCallsOf(calls, disturbedMs).slice(-successesMin).some(isFailure);
 
-/** The longest time for which some calls kept failing while no fault or step was in effect, as with one dead endpoint of three. */
+/** A recovery check cannot tell a lower share of failures from a service's usual errors. Only a bound on availability judges those. */
+const rareShareMax = 0.05;
+
+/** Failures that follow each other closely, with successes between them or not. */
+interface Burst {
+  readonly first: RequestRecord;
+  last: RequestRecord;
+  failures: number;
+  /** From the first failure to the last. */
+  calls: number;
+}
+
+/** `isClose` can join failures that are further apart in time. */
+function burstsOf(calls: readonly RequestRecord[], isClose?: (fromMs: number, untilMs: number, successes: number) => boolean): Burst[] {
+  const bursts: Burst[] = [];
+  let successes = 0;
+  for (const call of calls) {
+    if (!isFailure(call)) {
+      successes++;
+      continue;
+    }
+    const open = bursts.at(-1);
+    if (open !== undefined && (call.atMs - open.last.atMs <= lingeringGapMsMax || isClose?.(open.last.atMs, call.atMs, successes)))
+      Object.assign(open, { last: call, failures: open.failures + 1, calls: open.calls + successes + 1 });
+    else bursts.push({ first: call, last: call, failures: 1, calls: 1 });
+    successes = 0;
+  }
+  return bursts.filter(({ failures }) => failures >= lingeringFailuresMin);
+}
+
+const isRare = ({ failures, calls }: Burst): boolean => failures < rareShareMax * calls;
+
+/**
+ * The longest time for which some calls kept failing while no fault or step was in effect, as with one dead endpoint of three.
+ * They may begin late, as when a restarted pod is Ready too early.
+ */
 export function longestLingering(calls: readonly RequestRecord[], spans: readonly Span[], disturbedMs: number): RequestRecord {
   if (!wasSound(calls, disturbedMs)) return longestOf([]);
-  const failures = calls.filter(isFailure);
   const sorted = spans.toSorted((one, other) => one.fromMs - other.fromMs);
+  const positionOf = (timeMs: number): number => countBefore(calls, ({ atMs }) => atMs < timeMs);
   let quietMs = 0;
   const outages = sorted.flatMap(({ untilMs }, index) => {
     quietMs = Math.max(quietMs, untilMs);
-    const nextMs = sorted[index + 1]?.fromMs ?? Number.POSITIVE_INFINITY;
-    const from = countBefore(failures, ({ atMs }) => atMs < quietMs);
-    let [to, lastMs] = [from, quietMs];
-    for (
-      let next = failures[to];
-      next !== undefined && next.atMs < nextMs && next.atMs - lastMs <= lingeringGapMsMax;
-      next = failures[++to]
-    )
-      lastMs = next.atMs;
-    return to - from < lingeringFailuresMin ? [] : [{ ...failures[from], atMs: quietMs, tookMs: lastMs - quietMs }];
+    return burstsOf(calls.slice(positionOf(quietMs), positionOf(sorted[index + 1]?.fromMs ?? Infinity))).flatMap((burst) => {
+      const isLate = burst.first.atMs - quietMs > lingeringGapMsMax;
+      const atMs = isLate ? burst.first.atMs : quietMs;
+      return isLate && isRare(burst) ? [] : [{ ...burst.first, atMs, tookMs: burst.last.atMs - atMs }];
+    });
   });
   return longestOf(outages);
 }
 
-/** A recovery check cannot tell a lower share of failures from a service's usual errors. Only a bound on availability judges those. */
-const rareShareMax = 0.05;
+/** With one dead endpoint of three, more successes in a row follow 6% of the failures. */
+const luckySuccessesMax = 6;
+/** A fault has effects before the lab confirms it. */
+const startSlackMs = 500;
+
+/** Intermittent failures. `suspect` is a fault or step that they outlasted, and that may be their cause. */
+export interface Intermittence extends Omit<Span, "name"> {
+  readonly suspect?: Span | undefined;
+}
+
+/**
+ * The intermittent failures that went on for longer than `limitMs`, whatever was in effect meanwhile. If a fault or step began just
+ * before them, those that began earlier are not suspected.
+ */
+export function intermittencesOf(calls: readonly RequestRecord[], spans: readonly Span[], limitMs: number): Intermittence[] {
+  const isClose = (fromMs: number, untilMs: number, successes: number): boolean =>
+    successes <= luckySuccessesMax && !spans.some((span) => span.fromMs > fromMs && span.fromMs <= untilMs + startSlackMs);
+  return burstsOf(calls, isClose).flatMap((burst) => {
+    const [fromMs, untilMs] = [burst.first.atMs, burst.last.atMs];
+    const earlier = spans.filter((span) => span.fromMs <= untilMs);
+    if (isRare(burst) || untilMs - fromMs <= limitMs || earlier.length === 0) return [];
+    const recent = earlier.filter((span) => span.fromMs >= fromMs - lingeringGapMsMax);
+    const hasTrigger = recent.some((span) => span.fromMs <= fromMs + burst.first.tookMs + startSlackMs);
+    const outlasted = (hasTrigger ? recent : earlier).filter((span) => untilMs - span.untilMs > limitMs);
+    return [{ fromMs, untilMs, suspect: outlasted.findLast((span) => span.fromMs <= fromMs) ?? outlasted[0] }];
+  });
+}
 
 /** How many calls failed after the first `successesMin` successes in a row, if those failures are rare. Otherwise 0. */
 export function countRareFailures(calls: readonly RequestRecord[]): number {

@@ -75,6 +75,49 @@ it.each([
   expect(judgeSeries({ name: "p", calls: callsOf(text) }, "probe", {}, new Findings(), disturbances).longestOutageMs).toBe(outageMs);
 });
 
+describe("with a recovery bound of 3 s, ten calls a second of which a third fail", () => {
+  const kill = { name: "kill", fromMs: 4_000, untilMs: 4_200 };
+  const span = (name: string, from: number, until: number) => ({ name, fromMs: from * 1_000, untilMs: until * 1_000 });
+  const pauses = [6, 8, 10, 12].map((at) => span("pause", at, at + 0.1));
+
+  it.each([
+    ["long after a kill", [11, 17], [kill], "FAILED"],
+    ["briefly, long after a kill", [11, 13], [kill], "PASSED"],
+    ["after a kill, during a step", [4, 15], [span("sleep", 3, 18), kill], "INCONCLUSIVE"],
+    ["long after a kill, during a later step", [11, 17], [kill, span("sleep", 5, 18)], "INCONCLUSIVE"],
+    ["after a kill, between other faults", [4, 14], [kill, ...pauses], "INCONCLUSIVE"],
+    [
+      "since a long fault began, and after a kill",
+      [3, 15],
+      [span("delay", 3, 18), { ...kill, fromMs: 6_000, untilMs: 6_200 }],
+      "INCONCLUSIVE",
+    ],
+    ["since before a kill, during a step", [1, 15], [span("sleep", 3, 18), kill], "INCONCLUSIVE"],
+    ["briefly after a kill, during a step", [4, 6], [span("sleep", 3, 18), kill], "PASSED"],
+    ["for exactly the time of a later fault", [10, 20], [kill, span("pause", 10, 20)], "not checked"],
+  ])("%s", (_, [from = 0, until = 0], spans, expected) => {
+    const calls = Array.from({ length: 300 }, (_, index) => ({
+      atMs: index * 100,
+      tookMs: 5,
+      ...(index >= from * 10 && index < until * 10 && index % 3 === 0 && { error: "status 500" }),
+    }));
+    const found = new Findings();
+    judgeSeries({ name: "w", calls }, "requests", { recoveryMsMax: 3_000 }, found, { spans, firstMs: 3_000 });
+    const lists = { FAILED: found.violations, INCONCLUSIVE: found.inconclusive, "not checked": found.notChecked };
+    expect(Object.entries(lists).find(([, list]) => list.length > 0)?.[0] ?? "PASSED").toBe(expected);
+  });
+});
+
+it.each([
+  ["one dead endpoint", "....x..x...x..x......", [4], 1],
+  ["one failure for each of three kills", "....x....x....x......", [4, 9, 14], 0],
+])("doubts a recovery within 3 s if checks are a second apart: %s", (_, text, kills, count) => {
+  const found = new Findings();
+  const spans = kills.map((at) => ({ name: "kill", fromMs: at * 1_000 - 100, untilMs: at * 1_000 }));
+  judgeSeries({ name: "p", everyMs: 1_000, calls: callsOf(text) }, "probe", { recoveryMsMax: 3_000 }, found, { spans, firstMs: 3_900 });
+  expect([found.violations.length, found.inconclusive.length]).toEqual([0, count]);
+});
+
 describe("one dead endpoint of three since a step at 40 s", () => {
   const judge = (early: string, bounds: Bounds, last?: Partial<RequestRecord>) => {
     const calls = callsOf(early.padEnd(40, ".") + "x..".repeat(5) + "x.".repeat(5)).map((call, at) => ({

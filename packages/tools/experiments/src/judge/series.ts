@@ -7,6 +7,7 @@ import {
   calmMs,
   earlyCallsOf,
   hangLimitOf,
+  intermittencesOf,
   isFailure,
   longestHang,
   longestLingering,
@@ -103,6 +104,8 @@ export function judgeSeries(
     );
   else if (everyMs > denseMsMax) found.notChecked.push(`outages shorter than ${seconds(everyMs)} (the interval of the ${about})`);
   if (kind !== "client") doubtRecovery(about, calls, bounds, found, { spans, firstMs });
+  if (kind !== "client" && !isTooSparse && outage.tookMs <= recoveryMsMax)
+    doubtIntermittence(about, calls, bounds, found, { spans, firstMs });
   judgeAvailability({ subject, about, calls, outage, countedUntilMs }, isTooSparse ? others : bounds, found);
   return {
     name,
@@ -130,12 +133,36 @@ export function doubtRecovery(
   const isUnproven =
     recoveryMsMax === undefined
       ? isStillFailing && failureLimitOf(bounds, 0) === undefined
-      : isStillFailing || longestLingering(calls, spans, 0).tookMs > recoveryMsMax;
+      : isStillFailing ||
+        longestLingering(calls, spans, 0).tookMs > recoveryMsMax ||
+        intermittencesOf(calls, spans, recoveryMsMax).some(({ suspect }) => suspect !== undefined);
   if (isUnproven)
     found.inconclusive.push(
       `some ${about} kept failing after the faults, but ${reason}. Begin those after ${successesMin} successes in a row, or bound only \`availability\`.`,
     );
   else found.notChecked.push(`intermittent failures of the ${about} (${reason})`);
+}
+
+/** For calls that have met their bound on recovery. Intermittent failures are no outage while a fault or step may be causing them. */
+export function doubtIntermittence(
+  about: string,
+  calls: readonly RequestRecord[],
+  bounds: SeriesBounds,
+  found: Findings,
+  { spans, firstMs }: Disturbances,
+): void {
+  if (bounds.recoveryMsMax === undefined || !wasSound(calls, firstMs)) return;
+  const all = intermittencesOf(calls, spans, bounds.recoveryMsMax);
+  const worst = all.find(({ suspect }) => suspect !== undefined) ?? all[0];
+  if (worst === undefined) return;
+  const text = `some ${about} kept failing from ${seconds(worst.fromMs)} to ${seconds(worst.untilMs)}`;
+  if (worst.suspect !== undefined)
+    found.inconclusive.push(
+      `${text}, although "${worst.suspect.name}" had ended at ${seconds(worst.suspect.untilMs)}. That may be a slow recovery from it. ` +
+        "To tell, test it with no other fault or step nearby, and with several attempts a second.",
+    );
+  else if (failureLimitOf(bounds, 0) === undefined)
+    found.notChecked.push(`that ${text}, between successes (during a fault or step, only \`availability\` bounds that)`);
 }
 
 const isOneLong = (calls: readonly RequestRecord[], limitMs: number): boolean =>

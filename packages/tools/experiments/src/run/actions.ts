@@ -1,7 +1,7 @@
 // Performs the user's steps with kubectl, so that each does what it would do when typed.
 import { resources } from "@lenj/client";
 import type { LabSession } from "@lenj/lab";
-import type { corev1 } from "@lenj/proto/k8s";
+import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import type { Action } from "../experiment.js";
 import { applyManifests } from "./manifests.js";
 import type { RunPorts } from "./ports.js";
@@ -9,6 +9,16 @@ import { describeRollout } from "./recovery.js";
 import { TimeoutError, withDeadline, withTimeout } from "./waiting.js";
 
 const uncordonMsMax = 30_000;
+
+const repositoryOf = (image = ""): string => image.replace(/(:[^:/@]+)?(@.*)?$/, "");
+
+/** The arguments of `kubectl set image`. A sidecar keeps its image. */
+async function assignmentsOf(image: string, readWorkload: () => Promise<string>): Promise<string[]> {
+  if (image.includes("=")) return [image];
+  const { containers = [], initContainers = [] } = (JSON.parse(await readWorkload()) as appsv1.Deployment).spec?.template?.spec ?? {};
+  const same = [...initContainers, ...containers].filter((one) => repositoryOf(one.image) === repositoryOf(image));
+  return same.length === 0 ? [`*=${image}`] : same.map(({ name }) => `${name}=${image}`);
+}
 
 export class Actions {
   /** The UIDs of the objects in the files that were applied. */
@@ -74,7 +84,9 @@ export class Actions {
       case "rollout": {
         const { workload, image } = action;
         if (image === undefined) await kubectl("rollout", "restart", workload);
-        else if ((await kubectl("set", "image", workload, image.includes("=") ? image : `*=${image}`)) === "")
+        else if (
+          (await kubectl("set", "image", workload, ...(await assignmentsOf(image, () => kubectl("get", workload, "--output=json"))))) === ""
+        )
           throw new Error(`${workload} already has the image ${image}`);
         const output = await kubectl("rollout", "status", workload);
         return /complete: 0 new pods/.test(output) ? `the partition of ${workload} lets no pod be replaced` : undefined;

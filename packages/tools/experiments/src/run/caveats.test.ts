@@ -1,4 +1,4 @@
-import { foreignFaults, sharedProcesses } from "./caveats.js";
+import { foreignFaults, probesInDefault, sharedProcesses } from "./caveats.js";
 
 test("a fault on a shared process names the other components in it", () => {
   const processes = Object.entries({ a: 7, b: 7, c: 7, alone: 8, virtual: null, too: null }).map(([name, pid]) => ({ name, pid }));
@@ -18,4 +18,13 @@ it("names the faults that others had in effect during a run, in its namespace or
   expect(foreignFaults([...unrelated, pause("node-1"), pause("pod/shop/web", { endedAtMs: 11 })], "own", 10, "shop")).toEqual([
     expect.stringMatching(/: pause node-1, pause pod\/shop\/web$/),
   ]);
+});
+
+it.each([
+  ["kubectl get pods", "shop", 1],
+  ["kubectl -n $LENJ_NAMESPACE get pods", "shop", 0],
+  ["kubectl get pods", "default", 0],
+])("notes whether `%s` misses the namespace %s", (command, namespace, count) => {
+  const probes = [{ name: "p", check: { type: "run", argv: ["sh", "-c", command], namespace } }];
+  expect(probesInDefault({ probes } as never)).toHaveLength(count);
 });

@@ -52,3 +52,13 @@ export function foreignFaults(all: readonly ActiveFault[], ownSession: string, s
 
 export const describePlainChaos = (name: string): string =>
   `${name} was applied as a plain object, so the run cannot tell whether that fault happened. List its file under \`faults\`, as \`chaos: FILE\`.`;
+
+/** Such a probe looks at the namespace default, and may pass because it finds nothing there. */
+export function probesInDefault({ probes }: Pick<Experiment, "probes">): string[] {
+  return probes.flatMap(({ name, check }) => {
+    const text = check.type === "run" && check.in === undefined && check.namespace !== "default" ? check.argv.join(" ") : "";
+    return /\bkubectl\b/.test(text) && !/\s(-n|-A\b|--namespace|--all-namespaces|--raw)/.test(text)
+      ? `the namespace ${check.namespace} in probe ${name} (its kubectl has no \`-n $LENJ_NAMESPACE\`)`
+      : [];
+  });
+}

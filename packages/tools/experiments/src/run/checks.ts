@@ -21,6 +21,11 @@ export class Checks {
     if (address !== undefined) await this.ports.network.prepare(address);
   }
 
+  /** Rejects if the server lacks the kind that a check names. */
+  async requireKind(check: Check): Promise<void> {
+    if (check.type === "cel") await this.#findResource(check.resource.toLowerCase());
+  }
+
   /** Rejects with the reason unless the check passes. */
   async perform(check: Check, signal: AbortSignal): Promise<void> {
     if (check.type === "run" && check.in !== undefined) return checkText("output", await runInPod(check, this.ports, signal), check.output);
@@ -77,8 +82,8 @@ export class Checks {
 
   /** A step may install a CRD, so an unknown kind is looked up again. */
   async #findResource(wanted: string): Promise<ServedResource> {
-    const namesOf = ({ kind, resource, group }: ServedResource): string[] =>
-      [kind.toLowerCase(), resource].flatMap((name) => [name, `${name}.${group}`]);
+    const namesOf = ({ kind, resource, group, shortNames = [] }: ServedResource): string[] =>
+      [kind.toLowerCase(), resource, ...shortNames].flatMap((name) => [name, `${name}.${group}`]);
     const find = (): ServedResource | undefined => this.#served.find((one) => namesOf(one).includes(wanted));
     if (find() === undefined) this.#served = await this.ports.discover();
     const found = find();

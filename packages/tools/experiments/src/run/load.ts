@@ -32,6 +32,7 @@ import { retry } from "./waiting.js";
 import { Writers } from "./write-load.js";
 
 const openCommandsMax = 20;
+const kindWaitMsMax = 10_000;
 
 export interface LoadOptions {
   readonly experiment: Experiment;
@@ -92,6 +93,12 @@ export class Load {
   /** Waits for the steady state. Throws Error if it is not reached. */
   async prepare(): Promise<void> {
     const { experiment, checks, signal } = this.options;
+    // Otherwise the kind may be installed during the run, by a step or an operator that it starts.
+    if (!experiment.steps.some(({ type }) => type === "apply" || type === "run"))
+      for (const { name, check } of experiment.probes.filter(({ phases }) => !phases.includes("before")))
+        await retry(this.#clock, kindWaitMsMax, signal, () => checks.requireKind(check)).catch((cause: Error) => {
+          throw new Error(`Probe ${name} cannot run: ${cause.message}`, { cause });
+        });
     for (const { name, check } of this.#probesOf("before"))
       await retry(
         this.#clock,

@@ -25,7 +25,7 @@ import {
 } from "../workloads.js";
 import { Actions } from "./actions.js";
 import { disturbsDNS } from "./bypass.js";
-import { describePlainChaos, foreignFaults, sharedProcesses, stickyServices } from "./caveats.js";
+import { describePlainChaos, foreignFaults, probesInDefault, sharedProcesses, stickyServices } from "./caveats.js";
 import { Checks } from "./checks.js";
 import { KubeletReports } from "./kubelet-reports.js";
 import { Load } from "./load.js";
@@ -202,6 +202,7 @@ class Run {
         ...limits,
         ...(disturbsDNS(experiment) && !ports.network.useClusterDNS ? ["name lookups of the load and probes"] : []),
         ...sticky,
+        ...probesInDefault(experiment),
         ...load.describeUnconfirmed(),
         ...load.describeRareFailures(endedMs),
         ...sharedProcesses(injected, status.processes),
