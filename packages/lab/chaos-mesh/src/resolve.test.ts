@@ -87,6 +87,11 @@ it.each<[string, object, object[]]>([
   ],
   [
     "NetworkChaos",
+    { action: "netem", delay: { latency: "1s" }, loss: { loss: "0" } },
+    [{ type: "delay", delayMs: 1_000, direction: "out", from: everywhere }],
+  ],
+  [
+    "NetworkChaos",
     { action: "bandwidth", bandwidth: { rate: "2mbps", limit: 9_000, buffer: 3_000 } },
     [{ type: "bandwidth", rateBits: 16e6, queueBytes: 9_000, burstBytes: 3_000, direction: "out", from: everywhere }],
   ],

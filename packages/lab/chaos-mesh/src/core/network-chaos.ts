@@ -78,7 +78,11 @@ export const networkChaos = refine(
     const faults: FaultTemplate[] = action === "partition" ? [{ type: action }] : names.flatMap((name) => spec[name] ?? []);
     if (action === "netem" && faults.length === 0) refuse(`needs one of ${emulationNames.join(", ")} for the action netem`);
     const direction = ({ to: "out", from: "in", both: "both" } as const)[spec.direction ?? "to"];
-    const directed = faults.map((fault) => ({ ...fault, direction }));
+    // A share of 0 beside another setting is no fault that could miss.
+    const effective = faults.filter(
+      (fault) => fault.type !== "loss" || fault.lossPercent || fault.duplicatePercent || fault.corruptPercent,
+    );
+    const directed = (effective.length > 0 ? effective : faults).map((fault) => ({ ...fault, direction }));
     // Upstream's rules are in the pod, so without a target they also affect the kubelet's probes.
     const { target: peers, externalTargets = [] } = spec;
     const addresses = peers === undefined && externalTargets.length === 0 ? ["0.0.0.0/0", "::/0"] : externalTargets;

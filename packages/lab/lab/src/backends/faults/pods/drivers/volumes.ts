@@ -40,7 +40,7 @@ export const ioFault: PodInjector<"io-fault"> = {
       const root = `${main.directory}/root`;
       const found = pod
         .specsOf(name)
-        .flatMap((spec) => directoriesOf(spec, volume))
+        .flatMap((spec) => directoriesOf(pod.object, spec, volume))
         .filter((path) => existsSync(resolveInRoot(root, path)));
       if (found.length > 0) directories.set(name, found);
     }
@@ -63,10 +63,13 @@ export const ioFault: PodInjector<"io-fault"> = {
   },
 };
 
-function directoriesOf({ volumeMounts = [] }: corev1.Container, volume: string | undefined): string[] {
+function directoriesOf({ spec }: corev1.Pod, { volumeMounts = [] }: corev1.Container, volume: string | undefined): string[] {
   if (volume?.startsWith("/")) return [volume];
+  const isContent = (name: string | undefined): boolean =>
+    spec?.volumes?.some((one) => one.name === name && (one.configMap ?? one.secret ?? one.projected ?? one.downwardAPI ?? one.image)) ===
+    true;
   return volumeMounts
-    .filter(({ name, readOnly }) => (volume === undefined ? readOnly !== true : name === volume))
+    .filter(({ name, readOnly }) => (volume === undefined ? readOnly !== true && !isContent(name) : name === volume))
     .flatMap(({ mountPath }) => mountPath ?? []);
 }
 
