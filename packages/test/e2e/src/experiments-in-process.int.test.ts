@@ -47,6 +47,21 @@ describe("an experiment on the in-process backend", () => {
     expect([code, stdout]).toEqual([2, expect.stringContaining("ended at once, because its `until` condition already held")]);
   }, 120_000);
 
+  it("does not take a check that answers late for one that passed in time", async () => {
+    const marker = `${files}/marker`;
+    const faults = [
+      "{ at: 0, pause: scheduler-1, for: 1s, until: { run: sleep 2 } }",
+      "{ at: 0, pause: controller-manager-1, for: 30s, until: { run: sleep 1.5 } }",
+      "{ when: { run: sleep 3 }, within: 1s, power-off: node-1, for: 1s }",
+    ];
+    const probe = `{ name: p, phases: after, run: "test -e ${marker} || sleep 5; touch ${marker}" }`;
+    const { stdout } = await runText(`faults: [${faults}]\nprobes: [${probe}]\nexpect: { healedWithin: 3s }`);
+    expect(stdout).toMatch(/BROKEN: recovery took \d+\.\d s; at most 3.0 s/);
+    expect(stdout).toMatch(/UNPROVEN: .*pause scheduler-1.* did not hold within 1.0 s/);
+    expect(stdout).toMatch(/UNPROVEN: .*pause controller-manager-1.* already held/);
+    expect(stdout).toMatch(/UNPROVEN: .*power-off.* did not hold within 1.0 s/);
+  }, 120_000);
+
   it("is inconclusive when a check's selector matches nothing, unless it expects that", async () => {
     const probe = (cel: string) => runText(`probes: [{ name: a, objects: pods, selector: app=wbe, cel: "${cel}" }]`);
     expect(await probe("objects.all(pod, pod.status.phase == 'Running')")).toMatchObject({

@@ -68,16 +68,33 @@ export function longestStall(calls: readonly RequestRecord[]): RequestRecord {
 /** A longer wait for a response is an outage, even if it ends in success. */
 export const hangMsMin = 1_000;
 
-/** Of calls at a fixed rate: a call that takes longer has hung. Infinite if none ended before `disturbedMs`, to compare with. */
-export function hangLimitOf(calls: readonly RequestRecord[], disturbedMs: number): number {
+/** The longest of the calls that ended before `disturbedMs`, or if there are none, the quickest success. */
+function usualMsOf(calls: readonly RequestRecord[], disturbedMs: number): number {
   const early = calls.filter(({ atMs, tookMs }) => atMs + tookMs < disturbedMs);
-  return early.length === 0 ? Number.POSITIVE_INFINITY : Math.max(hangMsMin, 2 * longestOf(early).tookMs);
+  if (early.length > 0) return longestOf(early).tookMs;
+  return calls.reduce((least, call) => (isFailure(call) ? least : Math.min(least, call.tookMs)), Infinity);
 }
+
+/** Of calls at a fixed rate: a call that takes longer has hung. */
+export const hangLimitOf = (calls: readonly RequestRecord[], disturbedMs: number): number =>
+  Math.max(hangMsMin, 2 * usualMsOf(calls, disturbedMs));
 
 /** Of calls at a fixed rate: the longest time after `disturbedMs` in which none was answered, although they succeeded in the end. */
 export function longestHang(calls: readonly RequestRecord[], disturbedMs: number): RequestRecord {
   const hang = longestStall(calls.filter((call) => !isFailure(call) && call.atMs >= disturbedMs));
   return hang.tookMs > hangLimitOf(calls, disturbedMs) ? hang : longestOf([]);
+}
+
+/**
+ * Of the successful calls that began in a time: when the last one was released that had been held for much longer than usual.
+ * A check with a long timeout does not fail while its service is down, but waits.
+ */
+export function heldUntilMs(calls: readonly RequestRecord[], { fromMs, untilMs }: Omit<Span, "name">, disturbedMs: number): number {
+  const served = calls.filter((call) => !isFailure(call));
+  const usualMs = usualMsOf(served, disturbedMs);
+  return served
+    .filter(({ atMs, tookMs }) => atMs >= fromMs && atMs < untilMs && tookMs > usualMs + Math.max(calmMs, usualMs / 2))
+    .reduce((latest, { atMs, tookMs }) => Math.max(latest, atMs + tookMs - usualMs), -Infinity);
 }
 
 /** The times in which a client had no call in flight, between two of its calls. */

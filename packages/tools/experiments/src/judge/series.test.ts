@@ -1,7 +1,7 @@
 import type { Bounds } from "../experiment.js";
 import type { RequestRecord } from "../record.js";
 import { Findings } from "./findings.js";
-import { countRareFailures, hasSettled, longestOutage, longestStall } from "./outages.js";
+import { countRareFailures, hasSettled, heldUntilMs, longestOutage, longestStall } from "./outages.js";
 import { isBeyondBounds, judgeProbe, judgeSeries } from "./series.js";
 
 /** One call each second: "." succeeds, "x" fails at once, "t" times out. */
@@ -42,6 +42,11 @@ it("counts a hang as an outage, unless calls are always that slow", () => {
     return judgeSeries({ name: "p", calls }, "probe", {}, new Findings(), { spans: [], firstMs: 5_000 }).longestOutageMs;
   };
   expect([outageOf((atMs) => (atMs >= 5_000 && atMs < 13_000 ? 13_000 - atMs : 10)), outageOf(() => 3_000)]).toEqual([8_000, 0]);
+});
+
+it("counts a hang that begins with the load", () => {
+  const calls = Array.from({ length: 20 }, (_, index) => ({ atMs: index * 1_000, tookMs: Math.max(10, 8_000 - index * 1_000) }));
+  expect(judgeSeries({ name: "p", calls }, "probe", {}, new Findings(), { spans: [], firstMs: 0 }).longestOutageMs).toBe(8_000);
 });
 
 it("ends an outage with the first answer, whatever the timeout", () => {
@@ -177,6 +182,18 @@ describe("an outage from 1 s to 10 s", () => {
     const waiting = [5, 6, 7, 8, 9, 10].map((at) => ({ atMs: at * 1_000, tookMs: 10_000 - at * 1_000 }));
     expect(outageOf([...callsOf(".xxxx"), ...waiting], "requests")).toBe(9_000);
   });
+});
+
+it.each([
+  ["waits for 20 s", [20_000, 100], 29_900],
+  ["always takes 20 s", [20_000, 19_000], -Infinity],
+  ["is a little slow once", [1_500, 100], -Infinity],
+])("dates a recovery by the answer to a check at 10 s that %s", (_, [first = 0, second = 0], untilMs) => {
+  const calls = [
+    { atMs: 10_000, tookMs: first },
+    { atMs: 10_000 + first, tookMs: second },
+  ];
+  expect(heldUntilMs(calls, { fromMs: 10_000, untilMs: 12_000 }, 1_000)).toBe(untilMs);
 });
 
 it("takes successes for a recovery only when they cannot be chance", () => {

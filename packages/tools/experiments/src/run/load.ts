@@ -12,6 +12,7 @@ import {
   calmMs,
   countRareFailures,
   hasSettled,
+  heldUntilMs,
   isFailure,
   silence,
   successesMin,
@@ -19,7 +20,7 @@ import {
   wasSound,
 } from "../judge/outages.js";
 import { denseMsMax, isBeyondBounds } from "../judge/series.js";
-import type { ExperimentRecord, Progress, Series } from "../record.js";
+import type { ExperimentRecord, Progress, RequestRecord, Series } from "../record.js";
 import type { Checks } from "./checks.js";
 import { deleteWithSession } from "./manifests.js";
 import { UnobservedError } from "./pod-checks.js";
@@ -53,7 +54,7 @@ export class Load {
   /** Those with the phase `after` but not `during`. They are never started. */
   readonly #lateProbes: Sampler[];
   /** The results of the phase `after`, by probe. */
-  readonly #passesAfter = new Map<string, boolean[]>();
+  readonly #checksAfter = new Map<string, RequestRecord[]>();
   readonly #clients: RunningClient[] = [];
   #writers: Writers | undefined;
   /** The series that must stop failing after the run, and how many of their calls have failed since. */
@@ -174,12 +175,13 @@ export class Load {
       return isUnstable ? [`${failed} of ${late.length} ${name} have failed since the end`] : [];
     });
     const failing = this.#probesOf("after").map(async ({ name, check }) => {
+      const atMs = this.nowMs();
       const failure = await checks
         .perform(check, signal)
         .catch((error: Error) =>
           error instanceof UnobservedError ? `probe ${name} ${unreachable}` : `probe ${name} fails: ${error.message}`,
         );
-      getOrInsert(this.#passesAfter, name, () => []).push(failure === undefined);
+      getOrInsert(this.#checksAfter, name, () => []).push({ atMs, tookMs: this.nowMs() - atMs, ...(failure && { error: failure }) });
       return failure ?? [];
     });
     const problems = [
@@ -204,9 +206,16 @@ export class Load {
 
   /** Whether the successes that `observeProblems` last saw are more than chance. */
   get hasSettled(): boolean {
-    const isFlapping = (passes: readonly boolean[]): boolean =>
-      passes.indexOf(true) < passes.lastIndexOf(false) && passes.slice(-successesMin).includes(false);
-    return this.#watched.every(({ calls }) => hasSettled(calls)) && ![...this.#passesAfter.values()].some(isFlapping);
+    const isFlapping = (calls: readonly RequestRecord[]): boolean =>
+      calls.findIndex((call) => !isFailure(call)) < calls.findLastIndex(isFailure) && calls.slice(-successesMin).some(isFailure);
+    return this.#watched.every(({ calls }) => hasSettled(calls)) && ![...this.#checksAfter.values()].some(isFlapping);
+  }
+
+  /** `healedMs`, or the later time until which the requests and checks that showed it had to wait for their answers. */
+  correctHealedMs(healedMs: number, endedMs: number, disturbedMs: number): number {
+    const samplers = [...this.#requests, ...this.#probes.filter(({ options }) => this.#mustRecover(options.name))];
+    const series = [...samplers.map((sampler) => sampler.observe().calls), ...this.#checksAfter.values()];
+    return Math.max(healedMs, ...series.map((calls) => heldUntilMs(calls, { fromMs: endedMs, untilMs: healedMs + calmMs }, disturbedMs)));
   }
 
   /** Whether a request or check that began in this time is still in flight. */
@@ -218,7 +227,7 @@ export class Load {
   describeUnconfirmed(): string[] {
     return this.options.experiment.probes.flatMap(({ name, check }) => {
       const calls = this.#probes.find(({ options }) => options.name === name)?.calls;
-      const passes = calls?.map((call) => !isFailure(call)) ?? this.#passesAfter.get(name) ?? [];
+      const passes = (calls ?? this.#checksAfter.get(name) ?? []).map((call) => !isFailure(call));
       const count = passes.length - 1 - passes.lastIndexOf(false);
       if (!passes.includes(false) || count >= successesMin) return [];
       if (!this.#mustRecover(name)) return `recovery of probe ${name} (it has only the phase \`during\`)`;

@@ -107,11 +107,13 @@ export async function awaitRecovery(options: RecoveryOptions): Promise<{ healedM
   let healedMs: number | undefined;
   for (;;) {
     const atMs = nowMs();
-    const isWaiting = healedMs !== undefined && options.isWaiting?.(healedMs, healedMs + calmMs) === true;
+    const isWaiting = (): boolean => healedMs !== undefined && options.isWaiting?.(healedMs, healedMs + calmMs) === true;
+    const wasWaiting = isWaiting();
     const problems = await observeProblems().catch((error: Error) => [`cannot check health: ${error.message}`]);
     healedMs = problems.length > 0 ? undefined : (healedMs ?? atMs);
     const neededMs = options.hasSettled?.() === false ? settleMsMax : calmMs;
-    if (healedMs === undefined ? nowMs() > deadlineMs : atMs - healedMs >= neededMs && !isWaiting) return { healedMs, problems };
+    if (healedMs === undefined ? nowMs() > deadlineMs : atMs - healedMs >= neededMs && !wasWaiting && !isWaiting())
+      return { healedMs, problems };
     // Each round makes dozens of requests to the lab under test.
     await delay(clock, healedMs !== undefined && atMs - healedMs > calmMs ? calmPollMs : pollMs, signal);
   }

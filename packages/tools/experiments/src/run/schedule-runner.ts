@@ -13,7 +13,7 @@ import { FaultLog, type Injection, type LoggedFault } from "./fault-log.js";
 import type { RunPorts } from "./ports.js";
 import { chosenTarget, resolveFaults } from "./resolve-faults.js";
 import { watchExits } from "./signalled.js";
-import { repeat, retry } from "./waiting.js";
+import { repeat, retry, withTimeout } from "./waiting.js";
 
 /** How long a fault waits for its target, which may be restarting or in an election. */
 const targetWaitMsMax = 10_000;
@@ -218,11 +218,12 @@ export class ScheduleRunner {
   async #clearWhen(until: Check, withinMs: number, logged: LoggedFault, ids: readonly string[]): Promise<void> {
     const { lab } = this.options.ports;
     try {
-      const sinceMs = this.options.nowMs();
-      const attempts = await this.#awaitCheck("until", until, withinMs);
-      // A command or request may block until the condition holds. Reading an object does not, but may be slow.
-      const isAtOnce = attempts === 1 && this.options.nowMs() - sinceMs < Math.max(atOnceMsMax, until.type === "cel" ? withinMs / 2 : 0);
-      if (isAtOnce && !logged.allow?.includes("early-end"))
+      const { attempts, tookMs } = await this.#awaitCheck("until", until, withinMs, true);
+      const reports = await lab.faults({ ids, includeEnded: true });
+      // A check that began during the fault may have waited for its end.
+      if (reports.some(({ endReason }) => endReason === "Completed"))
+        throw new Error(`its \`until\` condition did not hold within ${seconds(withinMs)}`);
+      if (attempts === 1 && !logged.allow?.includes("early-end") && !(await this.#hasWaited(until, tookMs)))
         this.deviations.push(
           `the fault "${logged.name}" ended at once, because its \`until\` condition already held. If that is expected, add \`allow: early-end\`.`,
         );
@@ -235,22 +236,37 @@ export class ScheduleRunner {
     }
   }
 
-  async #awaitTrigger({ atMs, when, withinMs = this.options.experiment.durationMs - atMs }: Trigger): Promise<void> {
-    if (when !== undefined) await this.#awaitCheck("when", when, withinMs);
+  /** Whether a check that passed in `tookMs` blocked until its condition held. Then it is quicker now, and otherwise it is just slow. */
+  async #hasWaited(check: Check, tookMs: number): Promise<boolean> {
+    if (tookMs < atOnceMsMax || check.type === "cel") return false;
+    const { checks, ports, signal } = this.options;
+    const again = withTimeout(ports.clock, tookMs / 2, signal, (own) => checks.perform(check, own).catch(() => {}));
+    return await again.then(
+      () => true,
+      () => false,
+    );
   }
 
-  /** Returns the number of attempts. */
-  async #awaitCheck(key: string, check: Check, withinMs: number): Promise<number> {
-    const { checks, signal } = this.options;
+  async #awaitTrigger({ atMs, when, withinMs }: Trigger): Promise<void> {
+    if (when !== undefined)
+      await this.#awaitCheck("when", when, withinMs ?? this.options.experiment.durationMs - atMs, withinMs !== undefined);
+  }
+
+  /** Unless `isStrict`, the attempt that is in flight after `withinMs` may finish. */
+  async #awaitCheck(key: string, check: Check, withinMs: number, isStrict: boolean): Promise<{ attempts: number; tookMs: number }> {
+    const { checks, ports, nowMs, signal } = this.options;
+    const sinceMs = nowMs();
     let attempts = 0;
-    const attempt = (): Promise<unknown> => {
-      attempts++;
-      return checks.perform(check, signal);
-    };
-    await retry(checks.ports.clock, withinMs, signal, attempt).catch((cause: Error) => {
-      throw new Error(`its \`${key}\` condition did not hold within ${seconds(withinMs)}: ${cause.message}`, { cause });
+    let failure: Error | undefined;
+    const poll = (own: AbortSignal): Promise<void> =>
+      retry(ports.clock, withinMs, own, () => {
+        attempts++;
+        return checks.perform(check, own).catch((error: Error) => Promise.reject(own.aborted ? error : (failure = error)));
+      });
+    await (isStrict ? withTimeout(ports.clock, Math.max(atOnceMsMax, withinMs), signal, poll) : poll(signal)).catch((cause: Error) => {
+      throw new Error(`its \`${key}\` condition did not hold within ${seconds(withinMs)}: ${(failure ?? cause).message}`, { cause });
     });
-    return attempts;
+    return { attempts, tookMs: nowMs() - sinceMs };
   }
 
   async #sleepUntil(atMs: number): Promise<void> {

@@ -19,6 +19,8 @@ export class ServiceNames {
   /** At least one address. A headless Service has one for each ready pod. */
   async resolve(host: string, namespace: string): Promise<readonly string[]> {
     if (parseIP(host) !== undefined) return [host];
+    const ofPod = /^(\d+-\d+-\d+-\d+)\.[^.]+\.pod(\.cluster\.local\.?)?$/.exec(host)?.[1];
+    if (ofPod !== undefined) return [ofPod.replaceAll("-", ".")];
     const { clock } = this.ports;
     const key = `${namespace}/${host}`;
     const refresh = async (): Promise<readonly string[]> => {
