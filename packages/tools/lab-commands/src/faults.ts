@@ -11,6 +11,7 @@ import {
   parametersOf,
   qualifyTarget,
   scopesOf,
+  withoutRemedy,
 } from "@lenj/faults";
 import { type ActiveFault, readParameter } from "@lenj/lab";
 import { changeLab, type LabContext } from "./context.js";
@@ -155,8 +156,9 @@ async function listFaults(context: LabContext, _: unknown, { all }: { all: boole
   const faults = await context.withLab((lab) => lab.faults({ includeEnded: all }));
   const rows = faults.map((one) => {
     const { id, fault, hits, injectedAtMs } = one;
+    const effect = (one.durationMs ?? one.endedAtMs) === undefined ? describeFault(fault) : withoutRemedy(describeFault(fault));
     const times = all ? [new Date(injectedAtMs).toISOString(), endOf(one)] : [endOf(one)];
-    return [id || "-", fault.type, fault.target, ...times, hits === undefined ? "-" : formatHits(fault.type, hits), describeFault(fault)];
+    return [id || "-", fault.type, fault.target, ...times, hits === undefined ? "-" : formatHits(fault.type, hits), effect];
   });
   const titles = ["ID", "TYPE", "TARGET", ...(all ? ["BEGAN", "END"] : ["ENDS"]), "HITS", "EFFECT"];
   context.stdout(rows.length === 0 ? "No faults\n" : formatTable(titles, rows));
