@@ -121,7 +121,7 @@ const hasCrashed = ({ lastState }: corev1.ContainerStatus): boolean =>
 export function hasCrashedSince(before: WorkloadObjects, now: WorkloadObjects): boolean {
   const crashesOf = ({ pods }: WorkloadObjects): string[] =>
     pods.flatMap(({ metadata, status }) =>
-      (status?.containerStatuses ?? [])
+      [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? []).filter(({ state }) => state?.running !== undefined)]
         .filter((container) => container.ready && hasCrashed(container))
         .map(({ name, restartCount }) => `${metadata?.uid} ${name} ${restartCount}`),
     );

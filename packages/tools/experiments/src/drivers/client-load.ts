@@ -58,7 +58,9 @@ export class HistoryClient implements RunningClient {
       if (problem !== undefined) throw new PermanentError(`The output of client ${load.name} is invalid in ${problem}`);
       if (client.#failure !== undefined) throw new PermanentError(`Client ${load.name} ${client.#failure}`);
       if (!operations.some(({ outcome }) => outcome === "ok"))
-        throw new Error(`Client ${load.name} completed no operation before any fault. Its last line: ${client.#lines.at(-1) ?? "none"}`);
+        throw new Error(
+          `Client ${load.name} completed no operation before any fault. Its last line: ${client.#lines.at(-1) ?? "none (does it flush?)"}`,
+        );
     });
     return client;
   }

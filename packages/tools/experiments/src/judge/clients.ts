@@ -168,7 +168,8 @@ function findingOf(
   const atMs = timeOf(operation.completed, client);
   const isEarly = kind === "unexpected value" && atMs < disturbedMs && Number.isFinite(disturbedMs);
   const hint = isEarly ? ". That was before any fault: does a volume hold data of an earlier run?" : "";
-  return { atMs, text: `client ${client.name}: ${summarize(anomalies)}${detail}${hint}`, operations };
+  const untilMs = witnesses.reduce((latest, { completed }) => Math.max(latest, timeOf(completed, client)), atMs);
+  return { atMs, untilMs, text: `client ${client.name}: ${summarize(anomalies)}${detail}${hint}`, operations };
 }
 
 const timeOf = (line: number, { timesMs }: Pick<ClientRecord, "timesMs">): number => timesMs[line - 1] ?? timesMs.at(-1) ?? 0;

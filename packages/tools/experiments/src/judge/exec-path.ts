@@ -1,6 +1,7 @@
 // Commands in a pod run through `kubectl exec`, so a fault on the cluster can delay their output while the service is sound. Pure.
 import type { Bounds } from "../experiment.js";
 import type { ClientRecord, ExperimentRecord, Series } from "../record.js";
+import { isBuffered } from "./buffering.js";
 import type { Findings } from "./findings.js";
 import { hangMsMin } from "./outages.js";
 
@@ -22,7 +23,7 @@ export function withHeldUpChecks(series: Series, { faults = [] }: ExperimentReco
   return { ...series, calls };
 }
 
-/** A client's operations are timed by the arrival of its lines. If none arrived during a fault on their path, the times prove nothing. */
+/** A client's operations are timed by the arrival of its lines. If they are buffered, or held up by a fault, the times prove nothing. */
 export function withoutBlurredBounds(client: ClientRecord, bounds: Bounds, { faults = [] }: ExperimentRecord, found: Findings): Bounds {
   const { recoveryMsMax, latencyMsMax, ...others } = bounds;
   const stall = faults.find(
@@ -32,10 +33,12 @@ export function withoutBlurredBounds(client: ClientRecord, bounds: Bounds, { fau
       observed.some(({ fault }) => relays.test(fault.target)) &&
       !client.timesMs.some((atMs) => atMs > fromMs + slackMs && atMs < untilMs - slackMs),
   );
-  if (stall === undefined) return bounds;
-  const reason = `its output passes through the API server and a kubelet, and none arrived during the fault "${stall.name}"`;
+  if (stall === undefined && !isBuffered(client)) return bounds;
+  const [reason, remedy] = stall
+    ? [`its output passes through the API server and a kubelet, and none arrived during the fault "${stall.name}"`, "Run it on the host."]
+    : ["its output arrived in large blocks", "Flush it after each line, also in a pipe, and pause between very quick operations."];
   if ((recoveryMsMax ?? latencyMsMax) === undefined)
     found.notChecked.push(`the outages and latencies of client ${client.name} (${reason})`);
-  else found.inconclusive.push(`the outages and latencies of client ${client.name} are unknown: ${reason}. Run it on the host.`);
+  else found.inconclusive.push(`the outages and latencies of client ${client.name} are unknown: ${reason}. ${remedy}`);
   return others;
 }

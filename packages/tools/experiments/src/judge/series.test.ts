@@ -36,6 +36,16 @@ it.each([
   expect([found[kind].length, found.inconclusive.length + found.violations.length]).toEqual([1, 1]);
 });
 
+it.each([
+  [6_000, 1],
+  [10_000, 0],
+])("with checks 5 s apart, doubts that one failure is a recovery within %d ms %d times", (recoveryMsMax, count) => {
+  const found = new Findings();
+  const calls = callsOf(".x..").map((call) => ({ ...call, atMs: call.atMs * 5 }));
+  judgeSeries({ name: "p", everyMs: 5_000, calls }, "probe", { recoveryMsMax }, found, { spans: [], firstMs: 500 });
+  expect([found.violations.length, found.inconclusive.length]).toEqual([0, count]);
+});
+
 it("counts a hang as an outage, unless calls are always that slow", () => {
   const outageOf = (tookMs: (atMs: number) => number): number => {
     const calls = Array.from({ length: 20 }, (_, index) => ({ atMs: index * 1_000, tookMs: tookMs(index * 1_000) }));

@@ -97,7 +97,9 @@ export function judgeSeries(
   const about = `${wording[kind].many} ${name}`;
   const { recoveryMsMax = 0, ...others } = bounds;
   // A measured outage is off by up to one interval.
-  const isTooSparse = recoveryMsMax > 0 && everyMs > recoveryMsMax && !(outage.tookMs > 1.5 * everyMs || isOneLong(calls, recoveryMsMax));
+  const mayExceed = everyMs > denseMsMax && outage.tookMs <= recoveryMsMax && outage.tookMs + everyMs > recoveryMsMax;
+  const isTooSparse =
+    recoveryMsMax > 0 && (everyMs > recoveryMsMax ? !(outage.tookMs > 1.5 * everyMs || isOneLong(calls, recoveryMsMax)) : mayExceed);
   if (isTooSparse)
     found.inconclusive.push(
       `the ${about} are ${seconds(everyMs)} apart, so they cannot show a recovery within ${seconds(recoveryMsMax)}. ${remedies[kind]}`,

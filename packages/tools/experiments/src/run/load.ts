@@ -229,6 +229,8 @@ export class Load {
       const calls = this.#probes.find(({ options }) => options.name === name)?.calls;
       const passes = (calls ?? this.#checksAfter.get(name) ?? []).map((call) => !isFailure(call));
       const count = passes.length - 1 - passes.lastIndexOf(false);
+      if (calls === undefined && check.type === "http" && methodOf(check) !== "GET" && count > 0 && count < successesMin)
+        return `whether every endpoint passes probe ${name} (it passed its last ${plural(count, "check")})`;
       if (!passes.includes(false) || count >= successesMin) return [];
       if (!this.#mustRecover(name)) return `recovery of probe ${name} (it has only the phase \`during\`)`;
       const isOpen = check.type === "run" && count > 0;
