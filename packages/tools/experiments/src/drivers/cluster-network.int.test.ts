@@ -16,6 +16,7 @@ describe.each(["192.0.2.1", "127.0.0.1"])("a request to %s", (host) => {
     "/reset": (socket) => socket.write("HTTP/1.0 200 OK\r\n\r\nhalf", () => socket.resetAndDestroy()),
     "/late-reset": (socket) => socket.write("HTTP/1.0 200 OK\r\n\r\nhalf", () => setTimeout(() => socket.resetAndDestroy(), 50)),
     "/complete": (socket) => socket.write("HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nall", () => socket.resetAndDestroy()),
+    "/early": (socket) => socket.end("HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nall", () => socket.destroy()),
     "/empty": (socket) => socket.write("HTTP/1.1 204 None\r\n\r\n", () => socket.resetAndDestroy()),
     "/upgrade": (socket) => socket.write("HTTP/1.1 101 Yes\r\nConnection: Upgrade\r\nUpgrade: echo\r\n\r\n"),
   };
@@ -61,6 +62,17 @@ describe.each(["192.0.2.1", "127.0.0.1"])("a request to %s", (host) => {
   ])("reads all of %s", async (path, status, length) => {
     const response = await request(path);
     expect([response.status, response.body.length]).toEqual([status, length]);
+  });
+
+  it("reads the response of a server that closed before the last write of the request", async () => {
+    const accepted = once(server, "connection");
+    const socket = await network.connect(address, "", ended.signal);
+    socket.write("GET /early HTTP/1.1\r\nHost: a\r\n\r\n");
+    await once((await accepted)[0], "close");
+    for (let turn = 0; turn < 20; turn++) await new Promise(setImmediate);
+    // Directly, bytes would make the server's kernel reset the connection.
+    for (const rest of host === "127.0.0.1" ? [""] : ["", "late"]) await new Promise((resolve) => socket.write(rest, resolve));
+    expect(await text(socket)).toMatch(/all$/);
   });
 
   it("sends a body with any method and the URL's credentials, and reads a long head and a compressed body", async () => {

@@ -10,6 +10,7 @@ import type { ServiceProxy } from "../lab-client.js";
 
 const framedHeader = "lenj-framed";
 const lengthBytes = 4;
+const lingerMs = 5_000;
 
 /** Answers a CONNECT. `tunnels`: those that are open. */
 export function openTunnel({ url = "", headers }: IncomingMessage, socket: Duplex, tunnels: Set<Socket>): void {
@@ -24,7 +25,9 @@ export function openTunnel({ url = "", headers }: IncomingMessage, socket: Duple
   const close = (last = ""): void => {
     tunnels.delete(inside);
     inside.destroySoon();
-    socket.end(last, () => socket.destroy());
+    // A client that still writes would get EPIPE, and lose the response that it has yet to read.
+    socket.unpipe(inside).resume();
+    socket.end(last, () => setTimeout(() => socket.destroy(), lingerMs).unref());
   };
   const pass = async (): Promise<void> => {
     socket.write(`HTTP/1.1 200 OK\r\n${isFramed ? `${framedHeader}: 1\r\n` : ""}\r\n`);

@@ -50,8 +50,8 @@ export function streamOf(socket: Socket, decode = (chunks: AsyncIterable<Buffer>
         (error: Error) => this.destroy(error),
       );
     },
-    // The reader gets the error.
-    write: (chunk, _, done) => void socket.write(chunk, () => done()),
+    // The reader gets the error. Node.js ends an HTTP request with an empty write, which fails if the server has already closed.
+    write: (chunk, _, done) => void (chunk.length === 0 ? done() : socket.write(chunk, () => done())),
     final: (done) => void socket.end(() => done()),
     destroy(error, done): void {
       socket.destroy();
