@@ -43,6 +43,7 @@ export class BridgeNetwork {
   readonly #interfaces = new Map<string, string>();
   readonly #attached = new Set<string>();
   readonly #links = new Map<string, LinkQuality>();
+  #rehearsals = 0;
   readonly #delayLines = new Map<string, DelayLine[]>();
 
   private constructor(
@@ -184,6 +185,7 @@ export class BridgeNetwork {
   /** Makes a host's link slow, lossy or narrow, both ways; undefined: as good as it was. */
   async setLink(name: string, quality: LinkQuality | undefined): Promise<void> {
     const before = this.#links.get(name);
+    if (quality !== undefined && !this.#attached.has(name)) await this.#rehearse(name, quality);
     // Shaping the link again drops the packets that it holds.
     if (before === undefined || before.delayMs !== quality?.delayMs || before.rateBits !== quality?.rateBits) {
       if (before?.delayMs !== undefined && quality?.delayMs === undefined) await this.#drain(name, before.delayMs);
@@ -207,6 +209,18 @@ export class BridgeNetwork {
 
   async #shape(name: string, quality: LinkQuality): Promise<void> {
     for (const end of this.#ends(name)) await this.#shapeEnd(name, end, quality);
+  }
+
+  /** Throws if this host cannot shape a link so. Otherwise that would show only when the node is powered on, and keep it off. */
+  async #rehearse(name: string, quality: LinkQuality): Promise<void> {
+    const device = `lenj-t${this.#rehearsals++ % 100}`; // Short, because a delay line adds a prefix.
+    await run("ip", ["link", "add", device, "type", "veth", "peer", "name", `${device}p`]);
+    try {
+      await this.#shapeEnd(name, { device }, quality);
+    } finally {
+      await this.#closeDelayLines(name);
+      await tryRun("ip", ["link", "del", device]);
+    }
   }
 
   async #shapeEnd(name: string, end: LinkEnd, quality: LinkQuality): Promise<void> {
