@@ -15,9 +15,11 @@ export function withHeldUpChecks(series: Series, { faults = [] }: ExperimentReco
   if (!series.isInPod) return series;
   const spans = faults.filter(({ observed = [] }) => observed.some(({ fault }) => !/^(pod\/|serviceaccount\/|dns-)/.test(fault.target)));
   const calls = series.calls.map((call) => {
-    const { atMs, tookMs, error } = call;
+    const { atMs, tookMs, error, isTimeout } = call;
+    const during = spans.filter(({ fromMs, untilMs }) => fromMs < atMs + tookMs && atMs < untilMs);
+    // One that was let through at the fault's end had only the rest of its time.
     const isHeldUp =
-      error === undefined && tookMs > hangMsMin && spans.some(({ fromMs, untilMs }) => fromMs < atMs + tookMs && atMs < untilMs);
+      error === undefined ? tookMs > hangMsMin && during.length > 0 : isTimeout && during.some(({ untilMs }) => untilMs < atMs + tookMs);
     return isHeldUp ? { ...call, isUnobserved: true } : call;
   });
   return { ...series, calls };

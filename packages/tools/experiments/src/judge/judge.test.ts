@@ -135,6 +135,16 @@ describe("the verdict", () => {
     expect(verdict.requests[0]).toMatchObject({ failed: 1, longestOutageMs: 3_000 });
   });
 
+  test("names a fault that began while the failed request was in flight", () => {
+    const timeline = [1_000, 5_000, 6_000].map((atMs) => ({ atMs, subject: "pod/web", text: "killed", isFault: true }));
+    const calls = [
+      { atMs: 0, tookMs: 900 },
+      { atMs: 4_500, tookMs: 600, error: "socket hang up" },
+    ];
+    const { violations } = judge(record({ timeline, requests: [{ name: "web", calls }] }), { ...bounds, failedRequestsMax: 0 });
+    expect(violations.map(({ causes }) => causes.map(({ atMs }) => atMs))).toEqual([[1_000, 5_000]]);
+  });
+
   test("also names the faults that began together with the last one, or were still in effect", () => {
     const entry = (atMs: number, subject: string) => ({ atMs, subject, text: "paused", isFault: true });
     const span = (name: string, fromMs: number, untilMs: number) => ({

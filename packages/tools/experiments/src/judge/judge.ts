@@ -92,9 +92,11 @@ export function judge(record: ExperimentRecord, given: Expectations, isTimeUp: (
   const violations = found.violations
     .sort((a, b) => a.atMs - b.atMs)
     .map(({ untilMs, ...finding }) => {
-      // A call that began before the first fault may have met it.
-      const endMs = finding.atMs < disturbances.firstMs ? finding.operations?.find(({ role }) => role === "violation")?.endMs : undefined;
-      return { ...finding, causes: withConcurrent(causesOf(finding.atMs, record.timeline, untilMs ?? endMs), finding.atMs, record) };
+      // A call may have met a fault that began after it.
+      const endMs = finding.operations?.find(({ role }) => role === "violation")?.endMs ?? finding.atMs;
+      const causes = withConcurrent(causesOf(finding.atMs, record.timeline, untilMs), finding.atMs, record);
+      const met = record.timeline.filter(({ atMs, isFault, isStep }) => (isFault || isStep) && atMs > finding.atMs && atMs <= endMs);
+      return { ...finding, causes: [...new Set([...causes, ...met.slice(0, causesMax)])].sort((a, b) => a.atMs - b.atMs) };
     });
   const result = violations.length > 0 ? "FAILED" : inconclusive.length > 0 ? "INCONCLUSIVE" : "PASSED";
   return {
