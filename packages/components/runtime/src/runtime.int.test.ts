@@ -370,7 +370,8 @@ describeNeeding(["root", "ip", "nft", "busybox"], "runtime on a node of namespac
     await expect(converse(node, url, "v5.channel.k8s.io", [])).rejects.toThrow("404");
     const terminal = await call(client.runtime, client.runtime.exec, {
       containerId: id,
-      cmd: ["sh", "-c", "read x; stty size; tty"],
+      // Sizes and input are separate streams, so either may arrive first.
+      cmd: ["sh", "-c", "read x; until stty size 2>&1 | grep -q 33; do sleep 0.05; done; stty size; tty"],
       tty: true,
       stdin: true,
       stdout: true,
