@@ -76,6 +76,8 @@ it.each<[Model, string, string[]]>([
   ["register", "write 1 info; read 1; write 2; read 1", ["not linearizable"]],
   ["register", 'write {"a":1,"b":2}; read {"b":2,"a":1}', []],
   ["register", "write 9007199254740992; write 9007199254740993; read 9007199254740992", ["lost write"]],
+  ["register", "write 1e16; read 10000000000000000", []],
+  ["counter", "add 1000000000000001; read 1000000000000001", []],
   ["set", "add 1; add 2; add 3; add 4 unknown; read [2]", ["lost write", "lost write"]],
   ["set", "add 1; read null; read [1]", ["stale read"]],
   ["set", "add 1; add 2 fail; read [1,2]", ["unexpected value"]],

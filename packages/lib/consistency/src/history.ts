@@ -87,8 +87,10 @@ export function createHistoryReader(model: Model): (lines: readonly string[]) =>
 /** JSON.parse would round different 64-bit values to the same number. */
 const quoteLongIntegers = (text: string): string =>
   /\d{16}/.test(text)
-    ? text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g, (token) => (/^-?\d{16,}$/.test(token) ? `"${token}"` : token))
+    ? text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g, (token) => (isRounded(token) ? `"${token}"` : token))
     : text;
+
+const isRounded = (token: string): boolean => /^-?\d{16,}$/.test(token) && String(Number(token)) !== token;
 
 const nameOf = (value: unknown): string => (typeof value === "string" ? value : JSON.stringify(value));
 
