@@ -51,11 +51,18 @@ export class KubeletReports {
       const pods = serving.filter(({ spec }) => spec?.nodeName === node);
       if (pods.length === 0) return [];
       const { items } = JSON.parse(await this.#read(node, "pods")) as { items?: corev1.Pod[] | null };
-      const statuses = new Map((items ?? []).map(({ metadata, status }) => [metadata?.uid, status]));
-      for (const pod of pods) known.set(pod, { ...pod, status: statuses.get(pod.metadata?.uid) ?? pod.status ?? {} });
+      const byUID = new Map((items ?? []).map((own) => [own.metadata?.uid, own]));
       let metrics: Promise<string> | undefined;
       const readProbes = (): Promise<string> => (metrics ??= this.#read(node, "metrics/probes"));
-      return (await Promise.all(pods.map((pod) => this.#findUnconfirmed(known.get(pod) ?? pod, readProbes)))).flat();
+      const observePod = async (pod: corev1.Pod): Promise<string[]> => {
+        const { uid, annotations, namespace, name } = pod.metadata ?? {};
+        // A mirror pod's annotation holds the UID of its static pod.
+        const own = byUID.get(uid) ?? byUID.get(annotations?.["kubernetes.io/config.mirror"] ?? "");
+        if (own?.status === undefined) return [`whether pod ${namespace}/${name} runs (the kubelet of ${node} does not report it)`];
+        known.set(pod, { ...pod, status: own.status });
+        return await this.#findUnconfirmed(own, readProbes);
+      };
+      return (await Promise.all(pods.map(observePod))).flat();
     };
     const found = [...this.#nodes].map((node) =>
       observeNode(node).catch((error: Error) => [`the pods on ${node} as its kubelet sees them (${error.message})`]),

@@ -207,12 +207,10 @@ class Run {
         ...load.describeUnconfirmed(),
         ...load.describeRareFailures(endedMs),
         ...sharedProcesses(injected, status.processes),
-        ...foreignFaults(
-          await lab.faults({ includeEnded: true }).catch(() => []),
-          schedule.options.session.id,
-          startedAt.getTime(),
-          experiment.namespace,
-        ),
+        ...(await lab.faults({ includeEnded: true }).then(
+          (all) => foreignFaults(all, schedule.options.session.id, startedAt.getTime(), experiment.namespace),
+          (error: Error) => [`whether other faults were in effect (${error.message})`],
+        )),
         ...schedule.untried,
         ...(recovery.healedMs === undefined ? [] : abridge(kubelets.unconfirmed)),
         ...this.#completed.map((name) => `recovery of ${name}, which ran to completion`),
