@@ -24,6 +24,7 @@ export const programs: readonly string[] = [
   ...inPackage("lab", ["bin/supervise", "bin/combined", "bin/balancer", "bin/host-helper", "bin/remote-hosts", "bin/stress", "deploy"]),
   ...inPackage("lab", ["bin/supervise-processes", "bin/process-agent", "bin/intercept", "bin/chaos-mesh"]),
   ...inPackage("apiserver", ["bin/yaml-thread"]),
+  ...inPackage("volatile-fs", ["bin/server", "bin/worker"]),
   ...inPackage("operator-check", ["bin/worker"]),
   ...envtestPrograms,
 ];

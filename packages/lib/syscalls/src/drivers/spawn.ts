@@ -1,7 +1,7 @@
 // Starts a program of system calls as a child process.
 //
 // Not:   files on disk: program and launcher have no name any more when they run.
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { closeSync, mkdtempSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { encodeLauncher } from "../elf.js";
@@ -16,6 +16,8 @@ export interface SpawnOptions {
   readonly hasInput?: boolean;
   /** It gets an IPC channel as `channelDescriptor`. */
   readonly hasChannel?: boolean;
+  /** Or it gets this open file as `channelDescriptor`. */
+  readonly file?: number;
 }
 
 export const channelDescriptor = 5;
@@ -28,16 +30,30 @@ export function architecture(): Architecture {
 
 /** Its standard output is a pipe. */
 export function spawnProgram(program: AssembledProgram, options: SpawnOptions = {}): ChildProcess {
-  const { through = [], timeoutMs, hasInput = false, hasChannel = false } = options;
+  const { through = [], timeoutMs, hasInput = false, hasChannel = false, file } = options;
   const files = openNameless([encodeLauncher(architecture()), program.image]);
   const [command = "", ...args] = [...through, "/proc/self/fd/3", "/proc/self/fd/4"];
   try {
     return spawn(command, args, {
-      stdio: [hasInput ? "pipe" : "ignore", "pipe", "ignore", ...files, ...(hasChannel ? ["ipc" as const] : [])],
+      stdio: [hasInput ? "pipe" : "ignore", "pipe", "ignore", ...files, ...(hasChannel ? ["ipc" as const] : [file ?? ("ignore" as const)])],
       timeout: timeoutMs,
     });
   } finally {
-    for (const file of files) closeSync(file);
+    for (const own of files) closeSync(own);
+  }
+}
+
+/** Returns its exit code. */
+export function runProgramSync(program: AssembledProgram): number {
+  const files = openNameless([encodeLauncher(architecture()), program.image]);
+  try {
+    const { status, signal, error } = spawnSync("/proc/self/fd/3", ["/proc/self/fd/4"], {
+      stdio: ["ignore", "ignore", "ignore", ...files],
+    });
+    if (status === null) throw error ?? new Error(`killed by ${signal}`);
+    return status;
+  } finally {
+    for (const own of files) closeSync(own);
   }
 }
 

@@ -1,0 +1,144 @@
+// The thread that serves one volume. It ends with a `cut` or `close` command.
+//
+// FUSE does not tell its server about sync and syncfs. The holder therefore keeps one page of a hidden file dirty, the sentinel.
+// W1. When the kernel writes the sentinel back, everything is synced: after a sync, and also when the page has expired.
+// W2. Changes wait until the sentinel is dirty again, so no sync can go unnoticed.
+// W3. After `halt`, changes and fsyncs wait until their callers are interrupted.
+import { type BigIntStats, readSync } from "node:fs";
+import { constants } from "node:os";
+import { receiveMessageOnPort, workerData } from "node:worker_threads";
+import { pageBytes } from "../core/unsynced-file.js";
+import { encodeEntry, encodeStat, FileSystem, needsDisk, type Response } from "../drivers/file-system.js";
+import {
+  decodeNames,
+  decodeRequest,
+  encode,
+  errorNumberOf,
+  failure,
+  isWriteback,
+  opcodes,
+  type Request,
+  readLong,
+  reply,
+  rootID,
+  writeBytesMax,
+} from "../drivers/protocol.js";
+import type { Command, Notice, WorkerOptions } from "../drivers/worker-protocol.js";
+
+/** Mapped pages that arrive this soon after the sentinel, or after the previous such page, belong to the same writeback. */
+const [firstPageMsMax, nextPageMsMax] = [1_000, 250];
+
+const { directory, device, sentinel, port } = workerData as WorkerOptions;
+const fileSystem = new FileSystem(directory);
+const { cache, inodes } = fileSystem;
+const sentinelID = 2 ** 40;
+const sentinelStats = {
+  ...inodes.get(rootID).stat(),
+  mode: 0o100600n,
+  nlink: 1n,
+  size: BigInt(pageBytes),
+  uid: 0n,
+  gid: 0n,
+} as BigIntStats;
+const notify = (notice: Notice): void => port.postMessage(notice);
+const waiting = new Map<bigint, Request>();
+let state: "running" | "halted" | "closed" = "running";
+/** How often the sentinel was written back and has not been dirtied again. */
+let cleanings = 0;
+let writebackUntilMs = 0;
+
+function runCommands(): void {
+  for (let next = receiveMessageOnPort(port); next !== undefined && state !== "closed"; next = receiveMessageOnPort(port)) {
+    const command = next.message as Command;
+    if (command.type === "dirtied") cleanings--;
+    else if (command.type === "syncAll") cache.syncAll();
+    else state = command.type === "halt" ? "halted" : "closed";
+    notify({ type: "done", ...(command.type === "cut" && { loss: cache.cut(command.seed, command.mode) }) });
+  }
+}
+
+function forget(id: number, count: number): void {
+  if (id !== sentinelID && id !== rootID) inodes.get(id).release(count);
+}
+
+function serveSentinel({ opcode, body }: Request): Response {
+  if (opcode === opcodes.getattr || opcode === opcodes.setattr) return { parts: encodeStat(sentinelStats) };
+  if (opcode === opcodes.read) return { parts: [new Uint8Array(body.readUInt32LE(16))] };
+  if (opcode === opcodes.statfs) {
+    runCommands();
+    return { parts: [new Uint8Array(80)] };
+  }
+  if (opcode !== opcodes.write) throw failure("ENOSYS");
+  cache.syncAll(); // W1
+  cleanings++;
+  writebackUntilMs = performance.now() + firstPageMsMax;
+  notify({ type: "writeback" });
+  return { parts: [encode([], [body.readUInt32LE(16), 0])] };
+}
+
+function serveFile(request: Request): Response {
+  const response = fileSystem.serve(request);
+  if (isWriteback(request) && performance.now() < writebackUntilMs) {
+    cache.sync(inodes.get(request.nodeID));
+    writebackUntilMs = Math.max(writebackUntilMs, performance.now() + nextPageMsMax);
+  }
+  return response;
+}
+
+function interrupt(unique: bigint): void {
+  if (state === "halted" && waiting.delete(unique)) reply(device, unique, constants.errno.EINTR);
+}
+
+const isHolding = (): boolean => state !== "running" || cleanings > 0;
+
+/** Undefined if there is no reply, or a later one. */
+function serve(request: Request): Response | undefined {
+  const { opcode, nodeID, body, unique } = request;
+  if (opcode === opcodes.forget) forget(nodeID, readLong(body, 0));
+  else if (opcode === opcodes.batchForget) for (let at = 8; at < body.length; at += 16) forget(readLong(body, at), readLong(body, at + 8));
+  else if (opcode === opcodes.interrupt) interrupt(body.readBigUInt64LE(0));
+  else if (nodeID === sentinelID) return serveSentinel(request);
+  else if (opcode === opcodes.lookup && nodeID === rootID && decodeNames(body, 0)[0] === sentinel)
+    return { parts: encodeEntry(sentinelID, sentinelStats) };
+  else if (isHolding() && needsDisk(request)) waiting.set(unique, { ...request, body: Buffer.from(body) });
+  else return serveFile(request);
+  return undefined;
+}
+
+function respondTo(request: Request): void {
+  try {
+    const response = serve(request);
+    if (response?.sync) notify({ type: "fsync", unique: request.unique, ...response.sync });
+    else if (response) reply(device, request.unique, response.parts);
+  } catch (error) {
+    // A failed rollback must not pass for a cut.
+    if (state === "closed") throw error;
+    reply(device, request.unique, errorNumberOf(error));
+  }
+}
+
+const buffer = Buffer.allocUnsafe(writeBytesMax + pageBytes);
+const idle = new Int32Array(new SharedArrayBuffer(4));
+
+function receive(): Request | undefined {
+  try {
+    return decodeRequest(buffer, readSync(device, buffer, 0, buffer.length, null));
+  } catch (error) {
+    const { code = "" } = error as NodeJS.ErrnoException;
+    // EPERM: it is not mounted yet. ENODEV: it is not mounted any more.
+    if (!["EPERM", "ENODEV", "ENOENT", "EINTR"].includes(code)) throw error;
+    Atomics.wait(idle, 0, 0, 1);
+    runCommands();
+    return undefined;
+  }
+}
+
+const isOpen = (): boolean => state !== "closed";
+
+while (isOpen()) {
+  const request = receive();
+  if (request !== undefined) respondTo(request);
+  if (waiting.size === 0 || isHolding()) continue;
+  for (const held of waiting.values()) respondTo(held);
+  waiting.clear();
+}

@@ -1,0 +1,3 @@
+export type { Loss } from "./core/disk-cache.js";
+export { VolumeServer } from "./drivers/server.js";
+export type { VolatileVolume } from "./drivers/volume.js";

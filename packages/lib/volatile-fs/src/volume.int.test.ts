@@ -1,0 +1,84 @@
+// Real programs on a mounted volume, and what its directory holds after a cut.
+import { execFile } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { promisify } from "node:util";
+import { lenjPath } from "@lenj/base/installation";
+import { describeNeeding } from "@lenj/base/testing";
+import type { Loss } from "./index.js";
+
+const run = promisify(execFile);
+const program = lenjPath("packages/lib/volatile-fs/dist/testing/run-and-cut.js");
+
+/** Returns the loss, and what `after` prints in the directory. */
+async function cutAfter(script: string, after: string, mode = "all"): Promise<Loss & { found: string }> {
+  const directory = mkdtempSync(`${tmpdir()}/lenj-volatile-`);
+  try {
+    const user = process.getuid?.() === 0 ? [] : ["--map-root-user"];
+    const command = [process.execPath, program, directory, script, "1", mode];
+    const { stdout } = await run("unshare", [...user, "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", ...command], {
+      timeout: 50_000,
+      killSignal: "SIGKILL",
+    });
+    return { ...JSON.parse(stdout), found: (await run("sh", ["-c", after], { cwd: directory })).stdout };
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+const python = (code: string): string => `python3 -c 'import mmap, os, sqlite3\n${code}'`;
+const contents = "grep -r '' . | sort";
+
+describeNeeding(["namespaces", "fuse", "python"], "a volatile volume", () => {
+  it.each([
+    ["fsync of a file", "echo 1 > a; sync a; echo 2 >> a; echo 3 > b", "all", "./a:1\n"],
+    ["syncfs", "echo 1 > a; mkdir d; echo 2 > d/b; sync -f .", "all", "./a:1\n./d/b:2\n"],
+    ["O_SYNC", "echo 1 | dd of=a oflag=sync status=none; echo 2 > a", "all", "./a:1\n"],
+    ["fsync of a file that is then renamed", "echo old > a; echo new > b; sync a b; mv b a", "all", "./a:old\n./b:new\n"],
+    ["fsync of the directory after a rename", "echo old > a; echo new > b; sync a b; mv b a; sync .", "all", "./a:new\n"],
+    ["fsync before a deletion", "mkdir d; echo 1 > d/a; ln d/a d/b; sync d/a; rm -r d", "all", "./d/a:1\n./d/b:1\n"],
+  ])(
+    "keeps only what is covered by %s",
+    async (_, script, mode, found) => {
+      expect((await cutAfter(script, contents, mode)).found).toBe(found);
+    },
+    60_000,
+  );
+
+  it("reports the bytes and changes that it drops", async () => {
+    expect(await cutAfter("echo old > a; sync a; echo longer > b; mv b a", contents)).toEqual({
+      mode: "all",
+      files: [{ path: "a", lostBytes: 7 }],
+      changes: ["creation of b", "rename of b to a"],
+      found: "./a:old\n",
+    });
+  }, 60_000);
+
+  it("can keep a rename, and leave an empty file", async () => {
+    expect((await cutAfter("echo old > a; sync a; echo new > b; mv b a", "wc -c *", "data")).found).toBe("0 a\n");
+  }, 60_000);
+
+  it("keeps mapped pages only after msync", async () => {
+    const script = python(
+      `f = os.open("a", os.O_CREAT | os.O_RDWR); os.write(f, b"..\\n"); m = mmap.mmap(f, 3); m[0] = 65; m.flush(); m[1] = 66`,
+    );
+    expect((await cutAfter(script, contents)).found).toBe("./a:A.\n");
+  }, 60_000);
+
+  it.each([
+    ["wal", "full", 50],
+    ["delete", "extra", 50],
+    ["wal", "off", 0],
+  ])(
+    "runs SQLite with journal_mode=%s and synchronous=%s, which keeps %d of 50 commits",
+    async (journal, synchronous, kept) => {
+      const script = python(`db = sqlite3.connect("db", isolation_level=None)
+db.execute("create table t(n)"); db.execute("pragma journal_mode=${journal}"); os.fsync(os.open(".", 0)); db.execute("pragma synchronous=${synchronous}")
+for n in range(50): db.execute("insert into t values(1)")
+os._exit(0)`);
+      const after = python(`print(sqlite3.connect("db").execute("select count(*) from t").fetchone()[0])`);
+      expect((await cutAfter(script, after)).found).toBe(`${kept}\n`);
+    },
+    60_000,
+  );
+});
