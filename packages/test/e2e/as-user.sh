@@ -1,6 +1,6 @@
 #!/bin/sh
 # Usage, as root: as-user.sh HOME COMMAND...
-# Runs a command as the user nobody, with what a login on a desktop has: subordinate IDs and delegated cgroups.
+# Runs a command as the user nobody, with what a login on a desktop has: subordinate IDs, delegated cgroups and access to /dev/fuse.
 # The ranges exist only in a private mount namespace. The first call after which the cgroups are empty removes them.
 set -eu
 export HOME="$1"
@@ -23,4 +23,9 @@ trap 'for group in $groups; do rmdir "$group/login" "$group" 2> /dev/null || tru
 unshare --mount --propagation private sh -ec '
   for group in $0; do echo $$ > "$group/login/cgroup.procs"; done
   for file in /etc/subuid /etc/subgid; do mount --bind "$HOME/subordinate-ids" $file; done
+  if [ -c /dev/fuse ]; then
+    mkdir -p "$HOME/.devices" && mount -t tmpfs lenj-devices "$HOME/.devices"
+    mknod -m 666 "$HOME/.devices/fuse" c 10 229 && mount --bind "$HOME/.devices/fuse" /dev/fuse
+    umount "$HOME/.devices"
+  fi
   exec setpriv --reuid nobody --regid "$(id -g nobody)" --clear-groups "$@"' "$groups" "$@"

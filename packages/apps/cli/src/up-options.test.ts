@@ -15,6 +15,7 @@ import {
 const host: UpHost = {
   isRoot: true,
   hasMkfs: true,
+  canOpenFuse: true,
   hasContainerd: true,
   controllers: ["cpu", "memory"],
   hasCgroups: true,
@@ -118,6 +119,7 @@ describe("the configuration of a lab", () => {
     [{ egress: true }, { isRoot: false, slirpProblem: "slirp4netns not found" }, "--egress on: slirp4netns not found"],
     [{ nodeDisk: 2 ** 30 }, { isRoot: false }, "--node-disk needs root"],
     [{ nodeDisk: 2 ** 30 }, { hasMkfs: false }, "mkfs.ext4"],
+    [{ volatileVolumes: true }, { canOpenFuse: false }, "/dev/fuse"],
     [{ nodeMemory: 2 ** 30 }, { controllers: [] }, "Cannot enforce --node-memory: no writable cgroup has the memory controller"],
     [{ nodeCpus: 1 }, { controllers: ["memory"] }, "Cannot enforce --node-cpus: no writable cgroup has the cpu controller"],
     [{ nodeCpus: 5 }, {}, "the host has only 4 CPUs"],

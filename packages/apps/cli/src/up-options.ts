@@ -51,6 +51,7 @@ export interface UpFlags extends ClockOptions {
   readonly evictionAfter?: number;
   readonly pullThrough?: boolean;
   readonly isolateNodes?: boolean;
+  readonly volatileVolumes?: boolean;
   readonly mount?: readonly NodeMount[];
   readonly port?: number;
   readonly registryPort?: number;
@@ -70,6 +71,7 @@ export interface UpFlags extends ClockOptions {
 
 export interface UpHost extends HostCapacity, EgressHost {
   readonly hasMkfs: boolean;
+  readonly canOpenFuse: boolean;
   readonly hasContainerd: boolean;
   /** The cgroup controllers that nodes would get. */
   readonly controllers: readonly string[];
@@ -109,6 +111,7 @@ function differencesOf(flags: UpFlags, config: LabConfig): Record<string, string
     ["ingress-tls-port", flags.ingressTlsPort, config.ports.ingress?.[1]],
     ["components", formatComponents(componentsOf(flags, config)), formatComponents(config.components), "different component settings"],
     ["isolate-nodes", flags.isolateNodes, config.isolateNodes ?? false],
+    ["volatile-volumes", flags.volatileVolumes, config.hasVolatileVolumes ?? false],
     ["mount", JSON.stringify(flags.mount), JSON.stringify(config.mounts ?? [])],
     ["container-runtime", flags.containerRuntime, config.containerRuntime, `the ${config.containerRuntime} runtime`],
     ["node-memory", flags.nodeMemory, config.nodeMemoryBytes],
@@ -179,6 +182,7 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
     backend: backend === "process" ? backend : undefined,
     containers: backend === "compose" || undefined,
     isolateNodes: (flags.isolateNodes ?? last?.isolateNodes) || undefined,
+    hasVolatileVolumes: (flags.volatileVolumes ?? last?.hasVolatileVolumes) || undefined,
     components: componentsOf(flags, last),
     mounts: flags.mount ?? last?.mounts,
     nodes: flags.nodes ?? last?.nodes ?? (backend === "compose" ? 2 : 3),
@@ -217,6 +221,8 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
   if (flags.nodeDisk !== undefined && !host.isRoot) throw new Error("--node-disk needs root to mount disks. Run `lenj up` as root.");
   if (flags.nodeDisk !== undefined && !host.hasMkfs)
     throw new Error("--node-disk needs the command mkfs.ext4, which is missing. Install the Debian package e2fsprogs.");
+  if (config.hasVolatileVolumes && (backend ?? "namespaces") === "namespaces" && !host.canOpenFuse)
+    throw new Error("--volatile-volumes needs read and write access to /dev/fuse. Grant it, or add --no-volatile-volumes.");
   if (backend === undefined || backend === "namespaces") checkNodes(config, last, host);
   const problem = realGroupsProblem(realGroups, host);
   if (problem !== undefined) throw new Error(problem);

@@ -35,3 +35,4 @@ export * from "./portable.js";
 export function limitHeapGrowth(): void {}
 /** @deprecated Does nothing. Pass V8's flags to Node.js. */
 export function optimiseLate(): void {}
+export * from "./volume-socket.js";

@@ -1,7 +1,7 @@
 // One descriptor for each fault. The CLI's commands, the keys of experiment files, the dashboard's actions and validation derive from it.
 import { plural } from "@lenj/base";
 import { apiFaultDescriptors } from "./api.js";
-import { directions, diskErrors, type Fault, type FaultParameters, type FaultType, signals } from "./fault.js";
+import { directions, diskErrors, type Fault, type FaultParameters, type FaultType, lossModes, signals } from "./fault.js";
 import { expectationOf, type FieldParameter, isValidValue, type Parameter } from "./parameter.js";
 import { parsePodTarget, parseServiceAccountTarget, scopeOf, type TargetScope } from "./targets.js";
 import { describeDNSFault, describeHTTPFault, dnsFaultParameters, httpFaultParameters } from "./traffic.js";
@@ -100,11 +100,20 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
     describeCleared: () => "restarted",
   },
   "power-off": {
-    summary: "power a node off: its processes and pods are killed at once",
+    summary: "power a node off: its processes and pods are killed at once, and volatile volumes lose what was not synced",
     target: "node",
     terminates: true,
     parameters: {
       graceful: { name: "graceful", unit: "flag", help: "shut the node down gracefully: pods terminate first, critical pods last" },
+      keepCache: { name: "keepCache", unit: "flag", help: "keep the writes that were not synced" },
+      lose: {
+        name: "lose",
+        unit: "choice",
+        choices: lossModes,
+        example: "torn",
+        help: "how unsynced writes are lost: all, data (names are kept) or torn (a part is kept); the seed chooses by default",
+      },
+      seed: { name: "seed", unit: "count", help: "make the loss repeatable" },
     },
     describe: ({ graceful }) => (graceful ? "shut down gracefully" : "powered off"),
     describeCleared: () => "powered on",

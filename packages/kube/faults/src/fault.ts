@@ -8,6 +8,9 @@ export const signals = ["SIGKILL", "SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT", "SI
 /** "full" is ENOSPC, "broken" is EIO. */
 export const diskErrors = ["full", "broken"] as const;
 
+/** What a power-off loses of the unsynced writes: all, their data but not the names of their files, or a part with a torn last write. */
+export const lossModes = ["all", "data", "torn"] as const;
+
 /** As seen from the target. */
 export const directions = ["both", "out", "in"] as const;
 
@@ -21,7 +24,7 @@ interface ParametersByType extends ApiFaultParameters {
   kill: { signal?: (typeof signals)[number]; hold?: boolean; deletePod?: boolean } & Containers;
   pause: { hold?: boolean } & Containers;
   restart: Record<never, never>;
-  "power-off": { graceful?: boolean };
+  "power-off": { graceful?: boolean; keepCache?: boolean; lose?: (typeof lossModes)[number]; seed?: number };
   partition: { oneWay?: boolean } & Traffic;
   delay: { delayMs: number; jitterMs?: number; reorderPercent?: number; correlationPercent?: number } & Traffic;
   loss: { lossPercent: number; duplicatePercent?: number; corruptPercent?: number; correlationPercent?: number } & Traffic;

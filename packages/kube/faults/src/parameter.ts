@@ -21,7 +21,7 @@ export interface Parameter {
   readonly name: string;
   readonly unit: Unit;
   readonly help: string;
-  /** A valid value as a user writes it. Absent for flags, hosts, and parameters that only pods have. */
+  /** A valid value as a user writes it. Absent for flags, hosts, seeds, and parameters that only pods have. */
   readonly example?: string;
   readonly choices?: readonly string[];
   /** The text is a comma-separated list of these. */

@@ -1,5 +1,5 @@
 // Checks before a run that the lab supports the experiment's faults and load, and has every target that it names.
-import { faultDescriptors, parametersOf, scopeOf } from "@lenj/faults";
+import { faultDescriptors, hasNodeSet, isNodeSet, parametersOf, scopeOf } from "@lenj/faults";
 import { type Capabilities, type LabClient, LabError, type LabStatus, suggest } from "@lenj/lab";
 import type { Experiment, FaultEntry } from "./experiment.js";
 import type { FieldPath, FileProblem } from "./file/file-problems.js";
@@ -37,6 +37,8 @@ export async function rehearseFaults(experiment: Experiment, facts: LabFacts, la
       if (asked.has(question)) continue;
       asked.add(question);
       const member = roles.get(target)?.find((name) => !Object.values(fault).includes(name)) ?? fault.target;
+      // A setup step may give the nodes their zones.
+      if (hasNodeSet(fault)) continue;
       await lab.inject({ ...fault, target: member }, { dryRun: true, ...(forMs !== undefined && { durationMs: forMs }) }).catch((error) => {
         if (!(error instanceof LabError)) throw error;
         problems.push({ path: [...path, key], text: error.message });
@@ -61,6 +63,12 @@ function checkStep({ key, target, faults }: FaultEntry, path: FieldPath, lab: La
         key,
         `the ${lab.backend} backend does not support the ${fault.type} fault. It supports ${Object.keys(lab.faults).join(", ")}.`,
       );
+    if (hasNodeSet(fault)) {
+      const members = [target, "from" in fault ? fault.from : []].flat().flatMap((list) => list.split(",").map((one) => one.trim()));
+      const unknown = members.find((member) => !isNodeSet(member) && !names.includes(member));
+      if (unknown === undefined) continue;
+      return problem(key, `unknown target ${JSON.stringify(unknown)}.${suggest(unknown, names) || listed(names)}`);
+    }
     const valid = [...names, ...[...roles].flatMap(([role, members]) => (members.every((name) => names.includes(name)) ? [role] : []))];
     if (!valid.includes(target)) {
       const exists = roles.has(target) || namesOf(lab).has(target);

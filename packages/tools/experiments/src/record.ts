@@ -1,7 +1,7 @@
 // What was seen during an experiment. Times are milliseconds since the load began.
 
 import type { Model } from "@lenj/consistency";
-import type { Fault } from "@lenj/faults";
+import type { Fault, PowerCut } from "@lenj/faults";
 import type { Allowance } from "./experiment.js";
 import type { FieldPath } from "./file/file-problems.js";
 
@@ -51,6 +51,8 @@ export interface ObservedFault {
   readonly fault: Fault;
   /** Absent if the type has none, or the lab does not count them. */
   readonly hits?: number;
+  /** Of power-offs: what each did to the volumes of its node. Absent if they kept their cache. */
+  readonly cuts?: readonly PowerCut[];
 }
 
 export interface FaultRecord extends Span {

@@ -1,6 +1,8 @@
 // The commands that inject, list and clear faults. There is one command for each descriptor of @lenj/faults.
 import {
   describeFault,
+  describeLosses,
+  expandNodeSets,
   expectationOf,
   type FaultType,
   type FieldParameter,
@@ -8,12 +10,13 @@ import {
   faultTypes,
   formatHits,
   isLasting,
+  isNodeSet,
   parametersOf,
   qualifyTarget,
   scopesOf,
   withoutRemedy,
 } from "@lenj/faults";
-import { type ActiveFault, readParameter } from "@lenj/lab";
+import { type ActiveFault, type Change, type LabClient, readParameter } from "@lenj/lab";
 import { changeLab, type LabContext } from "./context.js";
 import { injectFault, injectInto } from "./inject.js";
 import { parseCommand, parseMilliseconds, parseWholeNumber } from "./parsers.js";
@@ -63,7 +66,7 @@ export const faultCommands: readonly Runnable<LabContext>[] = [
       { usage: "--for <duration>", help: "power it on again after this time", parse: parseMilliseconds },
     ],
     async run(context, [to, target]: [string, string], options: { graceful: boolean; for?: number }) {
-      if (to === "on") return changeLab(context, (lab) => lab.powerOn(target));
+      if (to === "on") return changeLab(context, (lab) => powerOn(lab, target));
       if (to !== "off") throw new Error(`Unknown power state ${JSON.stringify(to)}: must be on or off`);
       await injectFault(context, { type: "power-off", target, graceful: options.graceful }, options.for);
     },
@@ -80,6 +83,17 @@ export const faultCommands: readonly Runnable<LabContext>[] = [
     },
   },
 ];
+
+/** Of a set of nodes, those that are off. */
+async function powerOn(lab: LabClient, target: string): Promise<Change | Change[]> {
+  if (!isNodeSet(target)) return await lab.powerOn(target);
+  const status = await lab.status();
+  const off = expandNodeSets({ type: "power-off", target }, status).filter((member) =>
+    status.nodes.some(({ name, power }) => name === member.target && power === "off"),
+  );
+  if (off.length === 0) throw new Error(`No node of ${target} is powered off`);
+  return await Promise.all(off.map((member) => lab.powerOn(member.target)));
+}
 
 function repairCommand(name: "resume" | "start" | "replace", description: string): Runnable<LabContext> {
   return {
@@ -157,8 +171,16 @@ async function listFaults(context: LabContext, _: unknown, { all }: { all: boole
   const rows = faults.map((one) => {
     const { id, fault, hits, injectedAtMs } = one;
     const effect = (one.durationMs ?? one.endedAtMs) === undefined ? describeFault(fault) : withoutRemedy(describeFault(fault));
+    const losses = one.cut === undefined ? [] : describeLosses(one.cut);
     const times = all ? [new Date(injectedAtMs).toISOString(), endOf(one)] : [endOf(one)];
-    return [id || "-", fault.type, fault.target, ...times, hits === undefined ? "-" : formatHits(fault.type, hits), effect];
+    return [
+      id || "-",
+      fault.type,
+      fault.target,
+      ...times,
+      hits === undefined ? "-" : formatHits(fault.type, hits),
+      [effect, ...losses].join("; "),
+    ];
   });
   const titles = ["ID", "TYPE", "TARGET", ...(all ? ["BEGAN", "END"] : ["ENDS"]), "HITS", "EFFECT"];
   context.stdout(rows.length === 0 ? "No faults\n" : formatTable(titles, rows));

@@ -1,5 +1,17 @@
 // Injects a fault into a target by name, or into each pod of a selection.
-import { type Fault, type PodSelection, parsePodTarget, qualifyTarget, scopeOf, toFault, withDuration } from "@lenj/faults";
+import {
+  describeCut,
+  describeLosses,
+  expandNodeSets,
+  type Fault,
+  hasNodeSet,
+  type PodSelection,
+  parsePodTarget,
+  qualifyTarget,
+  scopeOf,
+  toFault,
+  withDuration,
+} from "@lenj/faults";
 import { type Change, defined, type LabClient } from "@lenj/lab";
 import { changeLab, type LabContext } from "./context.js";
 
@@ -15,7 +27,8 @@ export async function injectInto(
   values: Readonly<Record<string, unknown>>,
   options: TargetOptions,
 ): Promise<void> {
-  const { selector, pick, where, namedBy, seed, fromSelector } = options;
+  // A power-off has a seed of its own.
+  const { selector, pick, where, namedBy, seed, fromSelector } = "seed" in values ? ({} as TargetOptions) : options;
   const selection = defined({ selector, pick, where, namedBy, seed });
   const isSelection = name === "pods";
   if (!isSelection && Object.keys(selection).length > 0) throw new Error(`To select pods, use the target "pods" instead of "${name}"`);
@@ -63,10 +76,26 @@ export async function injectAll(context: LabContext, lab: LabClient, faults: rea
   const options = durationMs > 0 ? { durationMs } : {};
   const session = durationMs > 0 && (await lab.capabilities()).backend === "compose" ? await lab.openSession() : undefined;
   const changes: Change[] = [];
-  for (const fault of faults) changes.push(await (session ?? lab).inject(fault, options));
+  for (const fault of faults) {
+    const members = hasNodeSet(fault) ? expandNodeSets(fault, await lab.status()) : [fault];
+    // Nothing is injected unless the lab accepts every member.
+    if (members.length > 1) await Promise.all(members.map((member) => lab.inject(member, { ...options, dryRun: true })));
+    const injected = await Promise.all(members.map((member) => (session ?? lab).inject(member, options)));
+    changes.push(...injected, ...(fault.type === "power-off" ? await readLosses(lab, injected) : []));
+  }
   if (session === undefined) return changes;
   await context.sleep(durationMs);
   await session.close();
   const { failedUndos = [] } = await lab.status();
   return [...changes, ...failedUndos.map((text) => ({ subject: "lab", text }))];
+}
+
+/** One line for each volume, unless the node has no volatile one and the user has not asked for a loss. */
+async function readLosses(lab: LabClient, injected: readonly { readonly id?: string }[]): Promise<Change[]> {
+  const reports = await lab.faults({ ids: injected.flatMap(({ id }) => id ?? []), includeEnded: true });
+  return reports.flatMap(({ fault, cut }) =>
+    cut === undefined || (describeCut(cut).length === 0 && !("lose" in fault || "seed" in fault))
+      ? []
+      : describeLosses(cut).map((text) => ({ subject: `${fault.target}:`, text })),
+  );
 }

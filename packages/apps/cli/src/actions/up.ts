@@ -1,4 +1,5 @@
 // `lenj up`: creates a lab, or restarts one after `lenj down` or a crash, and waits until it is ready.
+import { access, constants } from "node:fs/promises";
 import { availableParallelism, totalmem } from "node:os";
 import { isDeepStrictEqual } from "node:util";
 import { SystemClock } from "@lenj/base";
@@ -96,6 +97,10 @@ async function startOn(backend: Backend, options: UpOptions, existing: Lab | und
     isEgressOff: isEgressSuspended || readSwitches(flags.egress).isEgressOff,
     slirpProblem: backend === "namespaces" ? (await import("../launchers/egress.js")).slirpProblem() : undefined,
     hasMkfs: findProgram("mkfs.ext4") !== undefined,
+    canOpenFuse: await access("/dev/fuse", constants.R_OK | constants.W_OK).then(
+      () => true,
+      () => false,
+    ),
     hasContainerd: findProgram("containerd") !== undefined,
     controllers,
     hasCgroups: controllers.includes("memory") && controllers.includes("cpu"),

@@ -93,6 +93,8 @@ export function addUp(program: Command, context: ProgramContext): void {
     )
     .option("--isolate-nodes", "hide the host's directories from nodes and hostPath volumes, except those given with --mount")
     .option("--no-isolate-nodes", "share the host's directories, such as /home and /tmp, with nodes (default)")
+    .option("--volatile-volumes", "make PVCs and emptyDir volumes lose unsynced writes in a power-off; needs /dev/fuse")
+    .option("--no-volatile-volumes", "do that only for experiments, and for StorageClasses that ask for it (default)")
     .option("--mount <mapping>", "mount a host path on every node, as HOST[:NODE][:ro]. Repeatable; `none` removes all mounts", parseMounts)
     .option("--pull-through", "pull the images that nodes request from their registries, through the host (default)")
     .option("--no-pull-through", "use only images added with `lenj image pull` or `lenj image load` (default if $LENJ_PULL_THROUGH is off)")

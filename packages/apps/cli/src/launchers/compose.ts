@@ -44,6 +44,7 @@ const fixedValues: Readonly<Record<string, unknown>> = {
   ipFamilies: ["ipv4"],
   allowHostPort: [],
   isolateNodes: true,
+  volatileVolumes: false,
   pullThrough: true,
 } satisfies UpFlags;
 

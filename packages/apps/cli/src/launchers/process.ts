@@ -31,6 +31,7 @@ function checkOptions({ config, flags }: StartRequest): void {
     "--ingress-tls-port": flags.ingressTlsPort,
     "--chaos-mesh": config.hasChaosMesh,
     "--isolate-nodes": config.isolateNodes,
+    "--volatile-volumes": config.hasVolatileVolumes,
     "--mount": config.mounts?.length,
   };
   for (const [name, { binary }] of Object.entries(config.components ?? {})) {

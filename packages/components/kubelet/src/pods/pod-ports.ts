@@ -47,6 +47,8 @@ export interface ReadyVolume {
   readonly isAlive?: boolean;
   /** A group that the pod's processes get in order to use it. */
   readonly groupID?: number;
+  /** Of a claim. `obstacle` says why a power-off cannot drop its unsynced writes. */
+  readonly claim?: { readonly name: string; readonly isVolatile: boolean; readonly obstacle: string | undefined };
 }
 
 export interface PreparedVolumes {

@@ -21,9 +21,13 @@ function setUp(spec: corev1.PersistentVolumeSpec, { readOnly = false, isBlock = 
 }
 
 it("is the path that the persistent volume names, as the pod wants it", async () => {
-  expect(await setUp({ hostPath: { path: "/srv" } })).toEqual({ path: "/srv", isReadOnly: false, isDevice: false });
-  expect(await setUp({ local: { path: "/disk" } }, { readOnly: true })).toEqual({ path: "/disk", isReadOnly: true, isDevice: false });
-  expect(await setUp({ local: { path: "/dev/sdb" }, volumeMode: "Block" }, { isBlock: true })).toMatchObject({ isDevice: true });
+  const same = { isDevice: false, claim: { name: "data", isVolatile: false } };
+  expect(await setUp({ hostPath: { path: "/srv" } })).toEqual({ path: "/srv", isReadOnly: false, ...same });
+  expect(await setUp({ local: { path: "/disk" } }, { readOnly: true })).toEqual({ path: "/disk", isReadOnly: true, ...same });
+  expect(await setUp({ local: { path: "/dev/sdb" }, volumeMode: "Block" }, { isBlock: true })).toMatchObject({
+    isDevice: true,
+    claim: { obstacle: "it is a block device" },
+  });
 });
 
 it("mounts a local disk with the file system that its volume names", async () => {

@@ -1,5 +1,5 @@
 // PVC volumes: sets up the bound PersistentVolume, which is a local path, a local disk or a CSI volume.
-import { limitCapacity, ownerProblem } from "@lenj/api/volume-matching";
+import { limitCapacity, ownerProblem, volatileVolume } from "@lenj/api/volume-matching";
 import { type ApiClient, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { wholeUnits } from "../cgroups/core/amount.js";
@@ -39,9 +39,21 @@ export function claimPlugin(ports: ClaimPorts): VolumePlugin {
         ? setUpOwn(ports, request, claim, volume)
         : host && setUpDriven(host, request, claim, source));
       const group = volume.metadata?.annotations?.[groupAnnotation] ?? "";
-      return { path: request.directory, ...ready, ...(/^\d{1,10}$/.test(group) && { groupID: Number(group) }) };
+      const isVolatile = volume.metadata?.annotations?.[volatileVolume] === "true";
+      return {
+        path: request.directory,
+        ...ready,
+        ...(/^\d{1,10}$/.test(group) && { groupID: Number(group) }),
+        ...(host && { claim: { name: claim.metadata?.name ?? "", isVolatile, obstacle: obstacleOf(volume) } }),
+      };
     },
   };
+}
+
+function obstacleOf({ spec }: corev1.PersistentVolume): string | undefined {
+  if (spec?.volumeMode === "Block") return "it is a block device";
+  if (spec?.csi !== undefined) return "a CSI driver provides it";
+  return spec?.accessModes?.includes("ReadWriteMany") ? "it is ReadWriteMany, as on a file server" : undefined;
 }
 
 const isReadOnly = ({ volume }: VolumeRequest): boolean => volume.persistentVolumeClaim?.readOnly === true;

@@ -1,6 +1,6 @@
 // The status of a lab, and the messages of its start.
 import type { FailingReconcile } from "@lenj/base/journal";
-import type { Fault, LinkQuality } from "@lenj/faults";
+import type { Fault, LinkQuality, PowerCut } from "@lenj/faults";
 import type { ProcessPhase } from "../backends/namespaces/process-state.js";
 import type { StoreStatus } from "../status/store-status.js";
 
@@ -25,6 +25,8 @@ export interface NodeStatus {
   readonly power: "on" | "off";
   readonly ready: boolean;
   readonly address: string;
+  /** Its label topology.kubernetes.io/zone, as last read. */
+  readonly zone?: string;
 }
 
 /** Something that a pod needs in order to run and reach a Service. */
@@ -64,6 +66,8 @@ export interface ActiveFault {
   /** "Completed" after its duration; "Interrupted" by something else, such as the deletion of its pod. */
   readonly endReason?: "Completed" | "Cleared" | "SessionEnded" | "Interrupted";
   readonly endMessage?: string;
+  /** What a power-off did to the node's volumes. Absent if they kept their cache. */
+  readonly cut?: PowerCut;
 }
 
 export interface LabStatus {

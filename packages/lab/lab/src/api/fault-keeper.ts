@@ -7,7 +7,7 @@
 // F4. Changes of one setting run one at a time, and nothing concludes from a setting that is being changed.
 // F5. A fault's hits and its end come from the backend. One that something else has ended is recorded as interrupted.
 import { type Clock, KeyedLock, messageOf, type Timer } from "@lenj/base";
-import { contradictionOf, describeCleared, describeFault, type Fault, hitUnitOf, settingOf } from "@lenj/faults";
+import { contradictionOf, describeCleared, describeFault, type Fault, hitUnitOf, type PowerCut, settingOf } from "@lenj/faults";
 import { PartialChangeError } from "../backends/backend.js";
 import type { ActiveFault } from "./control.js";
 import { LabError } from "./errors.js";
@@ -46,6 +46,7 @@ interface Kept extends Change {
   readonly effect: { readonly fault: Fault; readonly handler: Handler; readonly tally: HitTally | undefined } | OwnedObject;
   readonly lifetime: Lifetime;
   readonly injectedAtMs: number;
+  readonly cut?: PowerCut | undefined;
   /** Its injection failed, and it is kept only to undo what that may have changed. It leaves no record. */
   readonly isRefused?: true;
   timer?: Timer;
@@ -120,7 +121,7 @@ export class FaultKeeper {
           this.#endLater(this.#keep({ ...draft, isRefused: true }, String(++this.#faultCount)), "Interrupted");
         throw error instanceof PartialChangeError && error.cause instanceof LabError ? error.cause : error;
       });
-      return this.#keep(draft, String(++this.#faultCount)).id;
+      return this.#keep({ ...draft, cut: handler.takeCut?.(fault) }, String(++this.#faultCount)).id;
     });
   }
 
@@ -302,7 +303,7 @@ export class FaultKeeper {
 
 const faultsOf = (some: readonly Kept[]): Fault[] => some.flatMap(({ effect }) => ("fault" in effect ? [effect.fault] : []));
 
-function recordOf({ id, effect, lifetime, injectedAtMs, failure }: Kept): ActiveFault | undefined {
+function recordOf({ id, effect, lifetime, injectedAtMs, cut, failure }: Kept): ActiveFault | undefined {
   if (!("fault" in effect)) return undefined;
   const { fault, tally } = effect;
   return {
@@ -311,6 +312,7 @@ function recordOf({ id, effect, lifetime, injectedAtMs, failure }: Kept): Active
     injectedAtMs,
     ...lifetime,
     ...(tally && { hits: tally.hits }),
+    ...(cut && { cut }),
     ...(failure !== undefined && { clearError: failure }),
   };
 }

@@ -67,6 +67,11 @@ export interface ObjectReference {
   readonly undoPatch?: string;
 }
 
+export interface SessionOptions {
+  /** Pods of this namespace that start during the session get volumes that lose unsynced writes in a power-off. "" means all namespaces. */
+  readonly volatileNamespace?: string | undefined;
+}
+
 /** The lab clears a session's faults when the session is closed or its client dies. */
 export interface LabSession {
   readonly id: string;
@@ -141,7 +146,7 @@ export interface LabClient extends LabOperations {
   faults(query?: FaultQuery): Promise<ActiveFault[]>;
   /** Returns one change for each selected fault. Rejects if one cannot be cleared yet; the lab then keeps retrying. */
   clear(selector: FaultSelector): Promise<Change[]>;
-  openSession(): Promise<LabSession>;
+  openSession(options?: SessionOptions): Promise<LabSession>;
   /** Releases the client's connection or timers. It does not stop the lab. */
   close(): void;
 }

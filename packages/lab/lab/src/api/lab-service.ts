@@ -15,6 +15,7 @@ import {
   scopeOf,
   scopesOf,
   settingOf,
+  summarizeCut,
   type TargetScope,
   toFault,
   withDuration,
@@ -39,6 +40,7 @@ import type {
   LabOperations,
   LabSession,
   ObjectReference,
+  SessionOptions,
 } from "./lab-client.js";
 
 const endedFaultsShown = 10;
@@ -49,6 +51,8 @@ export class LabService implements LabClient {
   readonly #clock: Clock;
   /** By session: the objects that are deleted with it. */
   readonly #created = new Map<string, { readonly objects: ObjectReference[]; finalized?: Promise<void> }>();
+  /** By session: what ends its request for volatile volumes. */
+  readonly #volumeRequests = new Map<string, (() => void) | undefined>();
 
   constructor(
     readonly backend: LabBackend,
@@ -124,7 +128,10 @@ export class LabService implements LabClient {
       const earlier = this.#keeper.faults.filter((one) => one.session === undefined && settingOf(one.fault) === settingOf(fault));
       await this.#keeper.clear(earlier.map(({ id }) => id));
     }
-    return { id: await this.#keeper.apply(fault, handler, lifetime), ...this.#record(change) };
+    const id = await this.#keeper.apply(fault, handler, lifetime);
+    const cut = this.#keeper.faults.find((one) => one.id === id)?.cut;
+    const loss = cut && summarizeCut(cut);
+    return { id, ...this.#record(loss === undefined ? change : { ...change, text: `${change.text}; ${loss}` }) };
   }
 
   async faults({ includeEnded = false, ids }: FaultQuery = {}): Promise<ActiveFault[]> {
@@ -146,8 +153,9 @@ export class LabService implements LabClient {
     return await this.#keeper.clear(selected.map(({ id }) => id));
   }
 
-  async openSession(): Promise<LabSession> {
+  async openSession({ volatileNamespace }: SessionOptions = {}): Promise<LabSession> {
     const session = this.#keeper.openSession();
+    if (volatileNamespace !== undefined) this.#volumeRequests.set(session, this.backend.requestVolatileVolumes?.(volatileNamespace));
     return {
       id: session,
       inject: (fault, options) => this.inject(fault, { ...options, session }),
@@ -157,6 +165,8 @@ export class LabService implements LabClient {
   }
 
   closeSession(session: string): Promise<void> {
+    this.#volumeRequests.get(session)?.();
+    this.#volumeRequests.delete(session);
     return this.#keeper.endSession(session);
   }
 

@@ -24,7 +24,8 @@ export function decodeFault(message: wire.Fault | undefined): Fault {
   return { type, target: message?.target, ...Object.fromEntries(parameters) } as Fault;
 }
 
-export const encodeActiveFault = (active: ActiveFault): wire.ActiveFault => ({ ...active, fault: encodeFault(active.fault) });
+export const encodeActiveFault = (active: ActiveFault): wire.ActiveFault =>
+  ({ ...active, fault: encodeFault(active.fault) }) as wire.ActiveFault;
 export const decodeActiveFault = ({ fault, ...rest }: wire.ActiveFault): ActiveFault =>
   ({ ...defined(rest), fault: decodeFault(fault) }) as ActiveFault;
 
@@ -63,6 +64,7 @@ export function decodeStatus({ isDiskFull, hosts, conditions, endedFaults, ...me
       pid,
       ...(store && { store: { ...store, fsyncP99Ms: store.fsyncP99Ms ?? null } }),
     })),
+    nodes: message.nodes.map(defined),
     faults,
     cuts: message.cuts.map(({ host, other, oneWay }) => (oneWay ? [host, other, "one-way"] : [host, other])),
     links: message.links.map(defined),

@@ -1,7 +1,7 @@
 // What runs a lab: namespaces, Compose or one process. A backend only injects and clears. LabService (api/lab-service.ts) adds
 // validation, IDs, durations, sessions and events, and refuses whatever the backend does not declare. testing/contract.ts tests every backend.
 import { type Clock, messageOf } from "@lenj/base";
-import type { Fault, FaultType } from "@lenj/faults";
+import type { Fault, FaultType, PowerCut } from "@lenj/faults";
 import type { BackendName, LabStatus } from "../api/control.js";
 import type { LabOperations, ObjectReference } from "../api/lab-client.js";
 
@@ -17,6 +17,8 @@ export interface LabBackend {
   status(): Promise<BackendStatus>;
   /** Deletes or patches an API object if it still has that UID. Succeeds if the object is gone. */
   deleteObject(object: ObjectReference): Promise<void>;
+  /** Gives volatile volumes to the pods that start in a namespace, or in all for "", until the result is called. */
+  requestVolatileVolumes?: ((namespace: string) => () => void) | undefined;
   /** Runs before these objects are deleted. Returns a sentence for each finalizer that had to be removed. */
   finalizeObjects?(objects: readonly ObjectReference[], clock: Clock): Promise<string[]>;
 }
@@ -43,6 +45,8 @@ export interface FaultHandler<T extends FaultType> {
   isActive?(fault: Fault<T>): boolean | Promise<boolean>;
   /** What has ended it, once `isActive` is false: "its pod is gone". */
   explainEnd?(fault: Fault<T>): string | undefined;
+  /** What a power-off did to the node's volumes. Called once, after the fault has taken effect. */
+  takeCut?(fault: Fault<T>): PowerCut | undefined;
   /** Counters of what the fault has affected. Also read before `inject` and after `clear`. Absent if the backend cannot count. */
   countHits?: ((fault: Fault<T>) => HitCounters | Promise<HitCounters>) | undefined;
 }

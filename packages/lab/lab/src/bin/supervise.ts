@@ -66,7 +66,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
     status,
     stop: () => stop.abort(new Error("Asked to stop")),
     throttles,
-    operations: { scale, ...snapshotOperations(paths, client, summary) },
+    operations: { scale, ...snapshotOperations(paths, client, summary, () => supervisor.volumes.drain()) },
     internal: { ...pullHandlers(pullRequests), ...portHandlers(ports, events), ...groupNodeHandlers(groupNodes) },
     listener: listeners[start.listeners.indexOf("lab-api")],
   });

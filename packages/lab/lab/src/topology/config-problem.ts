@@ -52,6 +52,7 @@ const rules: Readonly<Record<keyof LabConfig | "writtenBy", Rule>> = {
   allowedHostPorts: objects,
   grpcDriver: oneOf("lean", "grpc-js"),
   isolateNodes: present,
+  hasVolatileVolumes: present,
   mounts: objects,
   components: object,
   hasChaosMesh: present,

@@ -69,6 +69,8 @@ export interface LabConfig {
   readonly grpcDriver?: "lean" | "grpc-js";
   /** Nodes see none of the user's directories except `mounts`. */
   readonly isolateNodes?: true;
+  /** PVCs and emptyDir volumes lose unsynced writes in a power-off. */
+  readonly hasVolatileVolumes?: true;
   readonly mounts?: readonly NodeMount[];
   readonly components?: Components;
   /** The lab runs the controller of chaos-mesh.org resources. */

@@ -1,7 +1,8 @@
 // One entry of `faults` or `random.choose`. Its keys come from the descriptors of @lenj/faults. Pure.
 import { capitalize } from "@lenj/base";
 import {
-  deprecatedSpellings,
+  spellings as commandSpellings,
+  deprecatedSpellings as deprecatedCommandSpellings,
   expectationOf,
   faultDescriptors,
   faultsOf,
@@ -16,7 +17,6 @@ import {
   type Spelling,
   scopeOf,
   scopesOf,
-  spellings,
   type TargetScope,
   type Unit,
   withDuration,
@@ -55,6 +55,9 @@ const ranges: Readonly<Record<string, [min: number, max: number]>> = {
   code: [200, 999],
   setCode: [200, 999],
 };
+/** In a file, `seed` belongs to the entry, and decides everything about it. */
+const withoutSeed = (one: Spelling): Spelling => ({ ...one, parameters: one.parameters.filter(({ name }) => name !== "seed") });
+const [spellings, deprecatedSpellings] = [commandSpellings.map(withoutSeed), deprecatedCommandSpellings.map(withoutSeed)];
 const allSpellings = [...spellings, ...deprecatedSpellings];
 
 const asText = (parameter: Parameter): ValueType<ParameterValue> =>

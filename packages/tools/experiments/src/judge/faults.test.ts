@@ -101,3 +101,15 @@ describe("a client whose reads always succeed", () => {
       inconclusive: expect.arrayContaining([expect.stringContaining("no add")]),
     }));
 });
+
+it("lists under not checked only the volumes that a power-off has spared", () => {
+  const nothing = { mode: "", lostBytes: 0, files: [], fileCount: 0, changes: [], changeCount: 0 };
+  const volumes = [
+    { ...nothing, volume: "pvc/a/cut", mode: "all" },
+    { ...nothing, volume: "pvc/a/shared", spared: "node-2 uses it too" },
+  ];
+  const notChecked = (more: object) =>
+    findingsOf([draw(undefined, { observed: [{ fault: { type: "power-off", target: "node-1" }, ...more }] })]).notChecked;
+  expect(notChecked({ cuts: [{ seed: 1, volumes }] })).toEqual(["loss of unsynced writes in pvc/a/shared (node-2 uses it too)"]);
+  expect(notChecked({})).toEqual([expect.stringContaining("disks keep their cache")]);
+});

@@ -1,6 +1,6 @@
 // Judges whether an experiment's faults happened, from what the lab observed. Pure.
 import { groupBy } from "@lenj/base";
-import { explainMiss, type Fault, gapOf, hitUnitOf, scopeOf } from "@lenj/faults";
+import { describeSpared, explainMiss, type Fault, gapOf, hitUnitOf, scopeOf } from "@lenj/faults";
 import type { ExperimentRecord, FaultRecord, ObservedFault, Series } from "../record.js";
 import { abridge, type Findings, seconds } from "./findings.js";
 import { denseMsMax, remedies } from "./series.js";
@@ -31,7 +31,7 @@ export function judgeFaults({ faults = [], requests = [], probes = [] }: Experim
   const uncounted = new Set(observed.flatMap(({ fault, hits }) => (hits === undefined && hitUnitOf(fault.type) ? [fault.type] : [])));
   const earlier = faults.filter((record) => record.observed === undefined);
   const gaps = [
-    ...observed.map(({ fault }) => gapOf(fault)),
+    ...observed.flatMap(({ fault, cuts }) => cuts?.flatMap(describeSpared) ?? gapOf(fault)),
     ...earlier.map(({ key }) => (/^power-?off$/i.test(key) ? gapOf({ type: "power-off", target: "" }) : undefined)),
     ...(uncounted.size > 0 ? [`whether ${[...uncounted].join(", ")} hit anything (this lab does not count that)`] : []),
     ...(earlier.length > 0 ? ["whether the faults hit anything and lasted (the run is from an earlier release)"] : []),

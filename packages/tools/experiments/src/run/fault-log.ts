@@ -1,6 +1,6 @@
 // What the lab reports about a run's faults. The record has their spans and hits from there alone.
 import { defined, groupBy } from "@lenj/base";
-import { describeFault, type Fault, faultDescriptors, formatHits, withoutRemedy } from "@lenj/faults";
+import { describeCut, describeFault, type Fault, faultDescriptors, formatHits, withoutRemedy } from "@lenj/faults";
 import type { ActiveFault } from "@lenj/lab";
 import { seconds } from "../judge/findings.js";
 import type { FaultRecord, ObservedFault, TimelineEntry } from "../record.js";
@@ -76,15 +76,22 @@ export class FaultLog {
     const endOf = (one: Injection): number => (one.id === undefined ? one.confirmedMs : (reportOf(one)?.endedAtMs ?? this.nowMs()));
     const observed = [...groupBy(injections, ({ fault }) => fault.type).values()].map((some): ObservedFault => {
       const counts = some.flatMap((one) => reportOf(one)?.hits ?? []);
-      return { fault: (some[0] as Injection).fault, ...(counts.length > 0 && { hits: counts.reduce((sum, hits) => sum + hits) }) };
+      const cuts = some.flatMap((one) => reportOf(one)?.cut ?? []);
+      return {
+        fault: (some[0] as Injection).fault,
+        ...(counts.length > 0 && { hits: counts.reduce((sum, hits) => sum + hits) }),
+        ...(cuts.length === some.length && { cuts }),
+      };
     });
     const first = injections.find((one) => [reportOf(one)].some((report) => report !== undefined && isEarly(report, logged)));
     const early = first && reportOf(first);
     const where = injections.length > 1 ? ` on ${early?.fault.target}` : "";
     const earlyEnd = first && early && `after ${seconds(endOf(first) - startOf(first))}${where}, ${early.endMessage}`;
-    const effects = observed.map(
-      ({ fault, hits }) => effectOf(fault) + (hits === undefined ? "" : `; hit ${formatHits(fault.type, hits)}`),
-    );
+    const effects = observed.flatMap(({ fault, hits, cuts = [] }) => [
+      effectOf(fault),
+      ...(hits === undefined ? [] : [`hit ${formatHits(fault.type, hits)}`]),
+      ...cuts.flatMap(describeCut),
+    ]);
     const detail = [...effects, ...(miss ? [miss] : []), ...(earlyEnd ? [`ended early ${earlyEnd}`] : [])].join("; ");
     const span = { fromMs: Math.min(...injections.map(startOf)), untilMs: Math.max(...injections.map(endOf)) };
     return { ...planned, ...span, observed, detail, ...defined({ earlyEnd, bypass, miss }) };

@@ -1,14 +1,24 @@
 // Turns the roles and selectors of a planned fault into the targets that they mean now.
 import { SeededRandom } from "@lenj/base";
 import { resolveChaos } from "@lenj/chaos-mesh";
-import { type Fault, pickCount, sample } from "@lenj/faults";
+import { expandNodeSets, type Fault, hasNodeSet, pickCount, sample } from "@lenj/faults";
 import type { FaultRecord } from "../record.js";
 import { isRole, NoTargetError, type PlannedFault, resolveTarget } from "../schedule.js";
 import type { RunPorts } from "./ports.js";
 import { listTimeoutMs } from "./recovery.js";
 import { withDeadline } from "./waiting.js";
 
-export async function resolveFaults(planned: PlannedFault, { lab, client, clock }: RunPorts): Promise<Fault[]> {
+export async function resolveFaults(planned: PlannedFault, ports: RunPorts): Promise<Fault[]> {
+  const faults = await resolveTargets(planned, ports);
+  const status = faults.some(hasNodeSet) ? await ports.lab.status() : undefined;
+  return faults
+    .flatMap((fault) => (status && hasNodeSet(fault) ? expandNodeSets(fault, status) : fault))
+    .map((fault) => (cutsDisks(fault) ? { seed: planned.seed + 1, ...fault } : fault));
+}
+
+export const cutsDisks = (fault: Fault): fault is Fault<"power-off"> => fault.type === "power-off" && !fault.graceful && !fault.keepCache;
+
+async function resolveTargets(planned: PlannedFault, { lab, client, clock }: RunPorts): Promise<Fault[]> {
   const { faults, pods, peers, seed, chaos } = planned;
   if (chaos !== undefined)
     return await withDeadline(clock, listTimeoutMs, (signal) => resolveChaos(chaos, { client, random: new SeededRandom(seed), signal }));

@@ -32,6 +32,7 @@ import { Load } from "./load.js";
 import { applyManifests, ensureNamespace } from "./manifests.js";
 import type { RunPorts } from "./ports.js";
 import { awaitRecovery, awaitWorkloads, isStarting, listWorkloads } from "./recovery.js";
+import { cutsDisks } from "./resolve-faults.js";
 import { ScheduleRunner } from "./schedule-runner.js";
 import { inNamespace, labEntries, readPodLogs, watchLab } from "./timeline.js";
 import { repeat, retry } from "./waiting.js";
@@ -238,7 +239,8 @@ class Run {
   async #prepare(): Promise<Prepared> {
     const { experiment, ports, seed, onWait } = this.options;
     const { signal } = this.#ended;
-    const session = this.#own(await ports.lab.openSession());
+    const isCutting = [...experiment.faults, ...(experiment.random?.choices ?? [])].some(({ faults }) => faults.some(cutsDisks));
+    const session = this.#own(await ports.lab.openSession(isCutting ? { volatileNamespace: experiment.namespace ?? "" } : {}));
     this.#own(ports.network);
     if (disturbsDNS(experiment)) ports.network.useClusterDNS?.();
     const checks = new Checks(ports);

@@ -1,6 +1,7 @@
 // The active faults, and a form for each fault. The forms derive from the fault descriptors and the lab's capabilities.
 import { capitalize } from "@lenj/base";
 import {
+  describeCut,
   describeFault,
   type FaultType,
   faultDescriptors,
@@ -108,8 +109,9 @@ function EndedFaults() {
   );
 }
 
-function Hits({ of: { fault, hits } }: { of: ActiveFault }) {
-  return hits === undefined ? null : <span class="muted"> · hit {formatHits(fault.type, hits)}</span>;
+function Hits({ of: { fault, hits, cut } }: { of: ActiveFault }) {
+  const effects = [...(hits === undefined ? [] : [`hit ${formatHits(fault.type, hits)}`]), ...(cut === undefined ? [] : describeCut(cut))];
+  return effects.length === 0 ? null : <span class="muted"> · {effects.join("; ")}</span>;
 }
 
 function FaultForm({ type, capabilities }: { type: FaultType; capabilities: Capabilities }) {

@@ -25,3 +25,9 @@ it.each<[Parameters<typeof plan>, string]>([
   expect(events?.[0]).toMatchObject({ type: "Warning", reason: "ProvisioningFailed", message: expect.stringContaining(message) });
   expect(events?.[0]?.message).toMatch(/^failed to provision volume with StorageClass "fast": /);
 });
+
+it("marks the volume of a volatile class", () => {
+  expect(plan({}, { parameters: { volatile: "true" } }).actions).toMatchObject([
+    { object: { metadata: { annotations: { "lenj.dev/volatile": "true" } } } },
+  ]);
+});

@@ -1,6 +1,6 @@
 // Volumes that are folders which every node sees: made for claims, grown as claims grow, deleted with them. Pure.
 // It does what external provisioners do, by the same annotations and events. Source: sig-storage-lib-external-provisioner.
-import { limitCapacity, selectedNode, storageClassOf, storageProvisioner } from "@lenj/api/volume-matching";
+import { limitCapacity, selectedNode, storageClassOf, storageProvisioner, volatileVolume } from "@lenj/api/volume-matching";
 import { Quantity } from "@lenj/apimachinery";
 import { resources } from "@lenj/client";
 import type { Plan } from "@lenj/controller-runtime";
@@ -59,10 +59,18 @@ export function planFolderClaim({ object: claim, storageClass, volume, path, has
     };
   const volumeName = volumeNameOf(claim);
   const isLimited = hasDisk === true || storageClass.parameters?.["limitCapacity"] === "true";
+  const isVolatile = storageClass.parameters?.["volatile"] === "true";
   const object: corev1.PersistentVolume = {
     apiVersion: "v1",
     kind: "PersistentVolume",
-    metadata: { name: volumeName, annotations: { [provisionedBy]: FOLDER_PROVISIONER, ...(isLimited && { [limitCapacity]: "true" }) } },
+    metadata: {
+      name: volumeName,
+      annotations: {
+        [provisionedBy]: FOLDER_PROVISIONER,
+        ...(isLimited && { [limitCapacity]: "true" }),
+        ...(isVolatile && { [volatileVolume]: "true" }),
+      },
+    },
     spec: {
       capacity: { storage: claim.spec?.resources?.requests?.["storage"] ?? "0" },
       accessModes: claim.spec?.accessModes,
@@ -108,7 +116,10 @@ export function findRefusal({ spec }: corev1.PersistentVolumeClaim, storageClass
   if (spec?.volumeAttributesClassName) return onlyCSI("volumeAttributesClassName");
   if (mountOptions.length > 0)
     return `Mount options are not supported by the provisioner but StorageClass ${JSON.stringify(storageClass.metadata?.name)} has mount options [${mountOptions.join(" ")}]`;
-  const [option] = Object.entries(parameters).find(([name, value]) => name !== "limitCapacity" || !["true", "false"].includes(value)) ?? [];
+  const [option] =
+    Object.entries(parameters).find(
+      ([name, value]) => !["limitCapacity", "volatile"].includes(name) || !["true", "false"].includes(value),
+    ) ?? [];
   return option === undefined ? undefined : `invalid option ${JSON.stringify(option)} for volume plugin ${FOLDER_PROVISIONER}`;
 }
 

@@ -13,6 +13,7 @@ import { inlinePlugin } from "../csi/inline-plugin.js";
 import type { ContentSources } from "../payload-sources.js";
 import type { VolumePlace } from "../plugin.js";
 import { fileSystems } from "./file-systems.js";
+import { announcing, releaseVolumes } from "./lab-volumes.js";
 import { unmountBelow } from "./mounts.js";
 import { contentPlugin } from "./plugins/content.js";
 import { emptyDirPlugin } from "./plugins/empty-dir.js";
@@ -30,14 +31,14 @@ export function openVolumeDisk(
   const inMemory = contentPlugin(sources, memory);
   return {
     plugins: {
-      "host-path": hostPathPlugin,
-      "empty-dir": emptyDirPlugin,
+      "host-path": announcing(hostPathPlugin),
+      "empty-dir": announcing(emptyDirPlugin),
       configmap: onDisk,
       secret: inMemory,
       "downward-api": onDisk,
       projected: inMemory,
-      csi: inlinePlugin(csi),
-      claim: claimPlugin({ objects: sources.objects, preparePath: prepareHostPath, host: { csi, fileSystems, client } }),
+      csi: announcing(inlinePlugin(csi)),
+      claim: announcing(claimPlugin({ objects: sources.objects, preparePath: prepareHostPath, host: { csi, fileSystems, client } })),
     },
     directoryOf: (uid) => join(pods, uid, "volumes"),
     makeParent: async (path) => void mkdirSync(dirname(path), { recursive: true }),
@@ -46,6 +47,7 @@ export function openVolumeDisk(
       // A container's view of a part of a volume keeps the volume busy.
       const subPaths = join(directory, "volume-subpaths");
       if (existsSync(subPaths)) await unmountBelow(subPaths);
+      await releaseVolumes(uid, join(directory, "volumes"));
       await csi.tearDown(uid, new AbortController().signal);
       await unmountBelow(directory);
       memory.remove(uid);

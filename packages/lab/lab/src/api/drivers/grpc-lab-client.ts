@@ -5,7 +5,7 @@ import type { JournalPage } from "@lenj/base/journal";
 import { type Fault, toFault } from "@lenj/faults";
 import { LabServiceService as methods } from "@lenj/proto/lab";
 import { LabDownError, LabError } from "../errors.js";
-import type { Capabilities, Injected, InjectOptions, LabClient, LabSession } from "../lab-client.js";
+import type { Capabilities, Injected, InjectOptions, LabClient, LabSession, SessionOptions } from "../lab-client.js";
 import { decodeActiveFault, decodeStatus, encodeFault } from "../messages.js";
 import { type LabChannel, supervisorMethods } from "./lab-channel.js";
 
@@ -16,8 +16,8 @@ export function createLabClient(channel: LabChannel): LabClient {
       await channel.call(methods.injectFault, { ...options, dryRun: options.dryRun === true, session, fault: encodeFault(valid(fault)) }),
     );
 
-  const openSession = async (): Promise<LabSession> => {
-    const { first, release } = await hold(channel.stream(methods.openSession, {}, closed.signal));
+  const openSession = async (options: SessionOptions = {}): Promise<LabSession> => {
+    const { first, release } = await hold(channel.stream(methods.openSession, options, closed.signal));
     const { id } = first;
     let closing: Promise<void> | undefined;
     return {

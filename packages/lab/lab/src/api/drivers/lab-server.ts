@@ -111,8 +111,8 @@ function handlersOf(lab: LabService): Required<Handlers<LabServiceService>> {
       if (!all && Object.keys(selector).length === 0) throw new LabError("INVALID_ARGUMENT", "Set ids, types, target or all");
       return { changes: await lab.clear(selector) };
     },
-    openSession: async (_, send, signal) => {
-      const session = await lab.openSession();
+    openSession: async (options, send, signal) => {
+      const session = await lab.openSession(options);
       send({ id: session.id });
       await untilAborted(signal);
       await session.close();

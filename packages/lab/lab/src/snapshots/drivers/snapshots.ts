@@ -42,6 +42,8 @@ export interface SaveOptions {
   readonly saveStore: (file: string) => Promise<void>;
   /** The processes that write to volumes and nodes, parents first. */
   readonly listWriters: () => readonly number[];
+  /** Runs while the writers are paused, before the volumes are copied. */
+  readonly flushVolumes?: () => Promise<void>;
 }
 
 /** Throws Error when there is one with this name. A save that fails leaves nothing. */
@@ -92,8 +94,11 @@ export async function createSnapshot(paths: LabPaths, name: string, write: (draf
   }
 }
 
-async function writeSnapshot(folder: string, { lab: { config, paths }, client, saveStore }: SaveOptions): Promise<SnapshotFacts> {
-  await saveStore(`${folder}/store.db`);
+async function writeSnapshot(folder: string, options: SaveOptions): Promise<SnapshotFacts> {
+  const { lab, client } = options;
+  const { config, paths } = lab;
+  await options.saveStore(`${folder}/store.db`);
+  await options.flushVolumes?.();
   // What pods wrote to volumes and nodes with a file system of their own may be in memory yet.
   if (config.nodeDiskBytes !== undefined || namesIn(`${paths.hosts}/volumes`).some((file) => file.endsWith(".disk"))) await run("sync", []);
   for (const part of ["volumes", ...nodesOf(config).flatMap((node) => [`${node.name}/kubelet`, `${node.name}/lib`, `${node.name}/system`])])

@@ -11,6 +11,8 @@ export const selectedNode = "volume.kubernetes.io/selected-node";
 export const storageProvisioner = "volume.kubernetes.io/storage-provisioner";
 /** On a volume that is a folder, "true": its data is on a file system as large as its capacity, in the file `diskFileOf` its path. */
 export const limitCapacity = "lenj.dev/limit-capacity";
+/** On a volume, "true": it loses unsynced writes when its node is powered off. */
+export const volatileVolume = "lenj.dev/volatile";
 /** Beside the folder, where no pod can write what the kernel will mount. */
 export const diskFileOf = (folder: string): string => `${folder.replace(/\/+$/, "")}.disk`;
 const betaClass = "volume.beta.kubernetes.io/storage-class";

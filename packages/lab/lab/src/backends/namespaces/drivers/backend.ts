@@ -37,6 +37,7 @@ export async function serveSupervisor(parts: SupervisorParts): Promise<() => voi
     freezer: supervisor.hardships,
     faults: faultHandlersOf(supervisor),
     podFaults: podFaultHandlers(pods),
+    requestVolatileVolumes: (namespace) => supervisor.volumes.request(namespace),
     operations: {
       selectPods: (selection) => selectPods(localPods(pods), selection),
       openServiceProxy: async () => {

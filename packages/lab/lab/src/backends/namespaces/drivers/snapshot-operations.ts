@@ -10,7 +10,12 @@ import { storeAddress, storePorts } from "../../../topology/addresses.js";
 import type { LabPaths } from "../../../topology/config.js";
 import type { BackendStatus } from "../../backend.js";
 
-export function snapshotOperations(paths: LabPaths, client: ApiClient, status: () => Promise<BackendStatus>): Partial<LabOperations> {
+export function snapshotOperations(
+  paths: LabPaths,
+  client: ApiClient,
+  status: () => Promise<BackendStatus>,
+  flushVolumes = async (): Promise<void> => {},
+): Partial<LabOperations> {
   return {
     saveSnapshot: async (name) => {
       const { processes } = await status();
@@ -23,6 +28,7 @@ export function snapshotOperations(paths: LabPaths, client: ApiClient, status: (
       await saveSnapshot(name, {
         lab: readLab(paths.state),
         client,
+        flushVolumes,
         saveStore: async (file) =>
           void (await run(process.execPath, [ownProgram("store"), "snapshot", "save", file, `--endpoints=${endpoint}`, ...access])),
         listWriters: () =>

@@ -29,6 +29,7 @@ import { type CgroupLayout, detectCgroups, recordHierarchies } from "../nodes/dr
 import { writeContainerdConfig } from "../nodes/drivers/containerd.js";
 import { prepareNodeDisk } from "../nodes/drivers/node-disk.js";
 import { NodeSandbox } from "../nodes/drivers/node-sandbox.js";
+import { NodeVolumes } from "../nodes/drivers/node-volumes.js";
 import { discardSingleOwnerImages, prepareWritableLayers } from "../nodes/drivers/runtime-storage.js";
 import { SupervisedProcess } from "./supervised-process.js";
 
@@ -36,6 +37,7 @@ export class Supervisor extends LabSupervisor {
   readonly #sandboxes = new Map<string, NodeSandbox>();
   readonly #cgroups: CgroupLayout | undefined = detectCgroups();
   readonly hardships: Hardships;
+  readonly volumes = new NodeVolumes(this.config.hasVolatileVolumes === true);
   readonly gateway: Gateway;
   readonly ingress: Gateway;
   #network: BridgeNetwork | undefined;
@@ -133,6 +135,7 @@ export class Supervisor extends LabSupervisor {
     const stopping = this.processesOf(node).map((process) => process.stop(0));
     await sandbox.kill();
     await Promise.all(stopping);
+    await this.volumes.onPoweredOff(node);
     await this.#network?.detach(node);
   }
 
@@ -152,6 +155,7 @@ export class Supervisor extends LabSupervisor {
     await Promise.all([this.gateway.close(), this.hardships.close()]);
     await super.stopProcesses();
     await Promise.all([...this.#sandboxes.values()].map((sandbox) => sandbox.kill()));
+    await Promise.all([...this.#sandboxes.keys()].map((node) => this.volumes.onPoweredOff(node)));
     this.#sandboxes.clear();
   }
 
@@ -169,6 +173,8 @@ export class Supervisor extends LabSupervisor {
       writeContainerdConfig(directory, `http://${addresses.address}:${addresses.registryPort}`);
     const sandbox = await NodeSandbox.start({ labID: this.config.id, host, directory, cgroups: this.#cgroups, limits, files: this.config });
     this.#sandboxes.set(host.name, sandbox);
+    const hasOwnKubelet = !this.topology.processes.some(({ name, program }) => name === `${host.name}/kubelet` && program !== undefined);
+    await this.volumes.onPoweredOn(host.name, sandbox.initPid(), hasOwnKubelet);
   }
 
   /** On no host, but where the hosts meet. */

@@ -1,4 +1,5 @@
 // The faults that every supervisor can inject.
+import type { Fault, PowerCut } from "@lenj/faults";
 import { LabError } from "../../../api/errors.js";
 import type { FaultHandlers } from "../../backend.js";
 import type { Throttles } from "../../faults/nodes-and-components/drivers/throttle.js";
@@ -14,10 +15,19 @@ type Network = "hosts" | "partitions" | "linkOf" | "setLink";
 export interface FaultTargets
   extends Pick<LabSupervisor, Power | Network | "processNames" | "restart" | "checkHasClock" | "skewsMs">,
     Partial<Pick<LabSupervisor, "packets">> {
+  readonly volumes?: VolumePower | undefined;
   process(
     name: string,
   ): Pick<SupervisedProcess, "kill" | "start" | "pause" | "resume" | "isRunning" | "isPaused" | "isKeptDown"> &
     Partial<Pick<SupervisedProcess, "release">>;
+}
+
+/** Drops what was not synced in the volumes of a node. */
+export interface VolumePower {
+  /** Stops the node's disks. They are cut once the node is off. */
+  beginCut(fault: Fault<"power-off">): Promise<void>;
+  /** The result of the last cut, once. After that, and for a node that was off already, it has no volumes. */
+  takeCut(node: string): PowerCut;
 }
 
 /** Pauses all processes of a node. */
@@ -95,13 +105,16 @@ export function commonFaultHandlers(
     "power-off": {
       targets: nodes,
       check: ({ target }) => void supervisor.node(target),
-      inject: async ({ target, graceful = false }) => {
+      inject: async (fault) => {
+        const { target, graceful = false } = fault;
         if (graceful) await freezer.thaw(target);
+        else if (!fault.keepCache) await supervisor.volumes?.beginCut(fault);
         await supervisor.powerOff(target, graceful);
         freezer.onPoweredOff?.(target);
       },
       clear: ({ target }) => unlessGone(() => isOff(target) && supervisor.powerOn(target)),
       isActive: ({ target }) => isOff(target),
+      takeCut: ({ target, graceful, keepCache }) => (graceful || keepCache ? undefined : supervisor.volumes?.takeCut(target)),
     },
     partition: {
       targets: hosts,

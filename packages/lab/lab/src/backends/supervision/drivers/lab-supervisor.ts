@@ -47,6 +47,8 @@ export abstract class LabSupervisor {
   apiFaults: ApiFaultSet = { generation: 0, rules: [] };
   /** Power changes run one at a time. This is the last one. */
   #powering: Promise<unknown> = Promise.resolve();
+  /** The last change of power other than a power-off. */
+  #lastTurn = this.#powering;
 
   constructor(
     config: LabConfig,
@@ -164,12 +166,14 @@ export abstract class LabSupervisor {
     await this.#replacement.run(name, { stop: () => process.stop(stopGraceMs), start: () => process.start() });
   }
 
-  /** `isGraceful`: its pods end in their own time first. */
+  /** `isGraceful`: its pods end in their own time first. Power-offs of different nodes do not wait for each other. */
   powerOff(node: string, isGraceful = false): Promise<void> {
-    return this.#inTurn(async () => {
+    const done = this.#lastTurn.then(async () => {
       if (!this.isPoweredOn(this.node(node).name)) throw new Error(`${node} is already powered off`);
       await this.stopNode(node, isGraceful);
     });
+    this.#powering = Promise.allSettled([this.#powering, done]).then(() => {});
+    return done;
   }
 
   powerOn(node: string): Promise<void> {
@@ -197,7 +201,7 @@ export abstract class LabSupervisor {
 
   #inTurn(change: () => Promise<void>): Promise<void> {
     const done = this.#powering.then(change);
-    this.#powering = done.catch(() => {}); // Whoever asked for the change hears of its failure.
+    this.#lastTurn = this.#powering = done.catch(() => {}); // Whoever asked for the change hears of its failure.
     return done;
   }
 

@@ -1,5 +1,6 @@
 // The status of a supervisor's lab, as observed now.
 import { existsSync, readdirSync } from "node:fs";
+import { defined } from "@lenj/base";
 import { type ApiClient, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Condition, LabStatus } from "../../../api/control.js";
@@ -20,6 +21,8 @@ import type { Progress } from "./progress.js";
 
 export class StatusObserver {
   readonly conditions: ConditionObserver;
+  /** By node. They are kept while the API server does not respond. */
+  #zones: ReadonlyMap<string | undefined, string | undefined> = new Map();
 
   constructor(
     private readonly supervisor: LabSupervisor,
@@ -33,7 +36,9 @@ export class StatusObserver {
   readonly summary = async (nodes = this.#readNodes()): Promise<LabStatus> => {
     const [stores, found] = await Promise.all([readStores(this.supervisor.config), nodes]);
     const ready = found && new Set(found.filter(isNodeReady).map(({ metadata }) => metadata?.name ?? ""));
-    return this.supervisor.status(this.progress.phase, stores, ready);
+    if (found) this.#zones = new Map(found.map(({ metadata }) => [metadata?.name, metadata?.labels?.["topology.kubernetes.io/zone"]]));
+    const status = this.supervisor.status(this.progress.phase, stores, ready);
+    return { ...status, nodes: status.nodes.map((node) => ({ ...node, ...defined({ zone: this.#zones.get(node.name) }) })) };
   };
 
   readonly readStores: ReadStores = (onRead) => readStores(this.supervisor.config, onRead);

@@ -26,6 +26,7 @@ export interface BackendParts {
   /** In addition to the common ones. */
   readonly faults?: LabBackend["faults"];
   readonly podFaults?: LabBackend["podFaults"];
+  readonly requestVolatileVolumes?: LabBackend["requestVolatileVolumes"];
   readonly client: ApiClient;
   readonly clock: Clock;
   readonly progress: Progress;
@@ -52,7 +53,8 @@ export async function serveBackend(parts: BackendParts): Promise<() => void> {
   };
 }
 
-function backendOf({ name, freezer, faults, podFaults, supervisor, client, status, throttles, operations }: BackendParts): LabBackend {
+function backendOf(parts: BackendParts): LabBackend {
+  const { name, freezer, faults, podFaults, requestVolatileVolumes, supervisor, client, status, throttles, operations } = parts;
   const { paths } = supervisor;
   const { labApi } = supervisor.config.ports;
   const change = (subject: string, text: string): Change => ({ subject, text });
@@ -62,6 +64,7 @@ function backendOf({ name, freezer, faults, podFaults, supervisor, client, statu
     name,
     faults: { ...common, ...(common.throttle && { throttle: { ...common.throttle, countHits } }), ...faults },
     podFaults,
+    requestVolatileVolumes,
     serviceAccountFaults: throttles && apiFaultHandlers(supervisor, client),
     status: async () => ({
       ...(await status()),

@@ -1,0 +1,62 @@
+// What a power-off did to the volumes of a node, and how to say it. Pure.
+import { plural } from "@lenj/base";
+
+export interface VolumeCut {
+  /** "pvc/NAMESPACE/NAME", or "pod/NAMESPACE/NAME/VOLUME". */
+  readonly volume: string;
+  /** Why it kept its unsynced writes. Absent if it was cut. */
+  readonly spared?: string | undefined;
+  /** "all", "data" or "torn". Empty if it was spared. */
+  readonly mode: string;
+  readonly lostBytes: number;
+  /** Those that lost most come first, up to `listedMax`. */
+  readonly files: readonly { readonly path: string; readonly lostBytes: number }[];
+  readonly fileCount: number;
+  /** The creations, renames, deletions and resizes that were undone: the last `listedMax`, oldest first. */
+  readonly changes: readonly string[];
+  readonly changeCount: number;
+}
+
+export interface PowerCut {
+  readonly seed: number;
+  readonly volumes: readonly VolumeCut[];
+}
+
+export const listedMax = 100;
+const namedMax = 3;
+
+const modeNotes: Readonly<Record<string, string>> = {
+  all: "all that was not synced",
+  data: "the data of unsynced files, but not their names",
+  torn: "a part of what was not synced, with a torn last write",
+};
+
+const listSome = (items: readonly string[], count: number): string =>
+  items.slice(0, namedMax).join(", ") + (count > namedMax ? ` and ${count - namedMax} more` : "");
+
+function describeVolume({ volume, mode, lostBytes, files, fileCount, changes, changeCount }: VolumeCut): string {
+  const sizes = files.map(({ path, lostBytes }) => (fileCount === 1 ? path : `${path} (${lostBytes})`));
+  const parts = [
+    ...(fileCount > 0 ? [`${plural(lostBytes, "byte")} in ${listSome(sizes, fileCount)}`] : []),
+    ...(changeCount > 0 ? [`the ${listSome(changes.toReversed(), changeCount)}`] : []),
+  ];
+  return parts.length === 0 ? `${volume} had nothing unsynced` : `${volume} lost ${modeNotes[mode]}: ${parts.join(", and ")}`;
+}
+
+/** One clause for each volume that was cut. */
+export const describeCut = ({ volumes }: PowerCut): string[] => volumes.filter(({ spared }) => spared === undefined).map(describeVolume);
+
+/** One short clause for all volumes. Undefined if none was cut. */
+export function summarizeCut({ volumes }: PowerCut): string | undefined {
+  const cut = volumes.filter(({ spared }) => spared === undefined);
+  const total = (field: "lostBytes" | "changeCount"): number => cut.reduce((sum, volume) => sum + volume[field], 0);
+  const loss = `${plural(total("lostBytes"), "unsynced byte")} and ${plural(total("changeCount"), "metadata change")}`;
+  return cut.length === 0 ? undefined : `${plural(cut.length, "volume")} lost ${loss}`;
+}
+
+/** One entry of "not checked" for each volume that was not cut. */
+export const describeSpared = ({ volumes }: PowerCut): string[] =>
+  volumes.flatMap(({ volume, spared }) => (spared === undefined ? [] : `loss of unsynced writes in ${volume} (${spared})`));
+
+/** One clause for each volume. */
+export const describeLosses = (cut: PowerCut): string[] => [...describeCut(cut), ...describeSpared(cut).map((text) => `no ${text}`)];

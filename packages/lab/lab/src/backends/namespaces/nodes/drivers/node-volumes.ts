@@ -1,0 +1,223 @@
+// Knows which volumes the pods of each node use, makes some of them volatile, and cuts those in a power-off.
+//
+// Owns:  a socket on each node, at which its kubelet announces volumes, and the volatile volumes.
+// U1. A pod keeps the kind of volume that it got first, until it is removed or its node is powered off.
+// U2. All users of one directory get the same kind, and share one volatile volume, because separate caches would not be coherent.
+// U3. A volume is cut only after all its users are dead. Every other volume is reported as spared.
+import { createHash, randomInt } from "node:crypto";
+import { once } from "node:events";
+import { stat } from "node:fs/promises";
+import { createServer, type IncomingMessage, type Server } from "node:http";
+import { json } from "node:stream/consumers";
+import { setTimeout as sleep } from "node:timers/promises";
+import { KeyedLock, messageOf } from "@lenj/base";
+import { type VolumeMessage, type VolumeUse, volumeSocket } from "@lenj/component-base";
+import { type Fault, listedMax, type PowerCut, type VolumeCut } from "@lenj/faults";
+import { type Loss, type VolatileVolume, VolumeServer } from "@lenj/volatile-fs";
+import type { VolumePower } from "../../../supervision/drivers/fault-handlers.js";
+import { observeProcess } from "./node-sandbox.js";
+
+/** A process in an uninterruptible sleep may never exit. */
+const exitMsMax = 5_000;
+const seedMax = 2 ** 31;
+
+interface Node {
+  readonly name: string;
+  readonly initPid: number;
+  /** Why its volumes are not known. */
+  obstacle: string | undefined;
+  readonly server: Server;
+  /** By target. */
+  readonly uses: Map<string, Use>;
+  cut?: Fault<"power-off"> & { readonly seed: number };
+}
+
+interface Use extends VolumeUse {
+  readonly node: Node;
+  readonly directory: Directory;
+}
+
+interface Directory {
+  /** Its device and inode. */
+  readonly key: string;
+  readonly users: Set<Use>;
+  /** Or why it is not volatile. */
+  readonly volume: VolatileVolume | string;
+}
+
+const notAskedFor = "it is not volatile; create its pod in the experiment, or use `lenj up --volatile-volumes`";
+const nothingLost = { mode: "", lostBytes: 0, files: [], fileCount: 0, changes: [], changeCount: 0 };
+
+export class NodeVolumes implements VolumePower {
+  readonly #server = new VolumeServer();
+  readonly #nodes = new Map<string, Node>();
+  readonly #directories = new Map<string, Directory>();
+  readonly #requests = new Set<{ readonly namespace: string }>();
+  readonly #cuts = new Map<string, PowerCut>();
+  /** By node, and by directory. */
+  readonly #lock = new KeyedLock();
+
+  constructor(private readonly areAllVolatile: boolean) {}
+
+  /** Until the result is called, new pods of this namespace get volatile volumes where that is possible. "" means all namespaces. */
+  request(namespace: string): () => void {
+    const request = { namespace };
+    this.#requests.add(request);
+    return () => void this.#requests.delete(request);
+  }
+
+  /** Call it before the kubelet starts. */
+  async onPoweredOn(name: string, initPid: number, hasOwnKubelet: boolean): Promise<void> {
+    const server = createServer((request, response) => {
+      this.#serve(node, request).then(
+        (isMounted) => response.end(JSON.stringify({ isMounted })),
+        (error: unknown) => response.end(JSON.stringify({ error: messageOf(error) })),
+      );
+    });
+    const node: Node = { name, initPid, server, uses: new Map(), obstacle: hasOwnKubelet ? undefined : "its kubelet is not Lenj's" };
+    this.#nodes.set(name, node);
+    await once(server.listen(`/proc/${initPid}/root${volumeSocket}`), "listening").catch((error: unknown) => {
+      if (this.areAllVolatile) throw error;
+      node.obstacle = `its kubelet cannot announce them: ${messageOf(error)}`;
+    });
+  }
+
+  async beginCut(fault: Fault<"power-off">): Promise<void> {
+    const node = this.#nodes.get(fault.target);
+    if (node === undefined) return;
+    node.cut = { ...fault, seed: fault.seed ?? randomInt(1, seedMax) };
+    const stopping = directoriesOf(node).filter((directory) => survivorOf(directory) === undefined);
+    // `cut` reports a volume that has failed.
+    await Promise.allSettled(stopping.map(({ volume }) => typeof volume !== "string" && volume.halt()));
+  }
+
+  takeCut(node: string): PowerCut {
+    const cut = this.#cuts.get(node) ?? { seed: 0, volumes: [] };
+    this.#cuts.delete(node);
+    return cut;
+  }
+
+  /** Call it after the node's init has been killed. */
+  async onPoweredOff(name: string): Promise<void> {
+    const node = this.#nodes.get(name);
+    if (node === undefined) return;
+    this.#nodes.delete(name);
+    node.server.close().closeAllConnections();
+    await this.#lock.run(name, async () => {
+      const { cut, initPid, obstacle } = node;
+      const directories = directoriesOf(node);
+      // The init of a PID namespace is the last of its processes to end.
+      const deadlineMs = performance.now() + (directories.some(({ volume }) => typeof volume !== "string") ? exitMsMax : 0);
+      while (performance.now() < deadlineMs && observeProcess(initPid) !== "gone") await sleep(2);
+      const seedOf = (index: number): number => createHash("sha256").update(`${cut?.seed} ${name} ${index}`).digest().readUInt32LE();
+      const volumes = await Promise.all(directories.map((directory, index) => this.#leave(node, directory, seedOf(index))));
+      const unknown = obstacle === undefined ? [] : [{ ...nothingLost, volume: `the volumes of ${name}`, spared: obstacle }];
+      if (cut !== undefined) this.#cuts.set(name, { seed: cut.seed, volumes: [...volumes.flat(), ...unknown] });
+    });
+  }
+
+  /** Brings the directories up to date with what pods have written through mmap. */
+  async drain(): Promise<void> {
+    await Promise.all([...this.#directories.values()].map(({ volume }) => typeof volume !== "string" && volume.drain()));
+  }
+
+  /** Resolves with whether a volatile volume is mounted at the target. */
+  async #serve(node: Node, request: IncomingMessage): Promise<boolean> {
+    const message = (await json(request)) as VolumeMessage;
+    return await this.#lock.run(node.name, async () => {
+      if (this.#nodes.get(node.name) !== node) throw new Error(`${node.name} is powered off`);
+      if (message.type === "use") return typeof (await this.#use(node, message)).directory.volume !== "string";
+      for (const use of node.uses.values()) if (use.podUID === message.podUID) await this.#release([use]);
+      return false;
+    });
+  }
+
+  async #use(node: Node, given: VolumeUse): Promise<Use> {
+    const known = node.uses.get(given.target); // U1
+    if (known !== undefined) return known;
+    const path = `/proc/${node.initPid}/root${given.path}`;
+    const key = given.obstacle === undefined ? await stat(path).then(({ dev, ino }) => `${dev}:${ino}`) : `${node.name}:${given.target}`;
+    const use = await this.#lock.run(key, async (): Promise<Use> => {
+      const directory = this.#directories.get(key) ?? { key, users: new Set(), volume: await this.#open(path, given) }; // U2
+      const added = { ...given, node, directory };
+      directory.users.add(added);
+      this.#directories.set(key, directory);
+      return added;
+    });
+    node.uses.set(use.target, use);
+    const { volume } = use.directory;
+    if (typeof volume !== "string")
+      await volume.mount(use.target, ["nsenter", `--target=${node.initPid}`, "--mount", "--pid", "--"]).catch(async (error: unknown) => {
+        await this.#release([use]);
+        throw new Error(`cannot mount a volatile volume, which needs Linux 5.15: ${messageOf(error)}`, { cause: error });
+      });
+    return use;
+  }
+
+  /** A volume that the user has asked for must not silently be a plain one. */
+  async #open(path: string, { obstacle, isVolatile, namespace }: VolumeUse): Promise<Directory["volume"]> {
+    if (obstacle !== undefined) return obstacle;
+    const isRequired = isVolatile || this.areAllVolatile;
+    if (!isRequired && ![...this.#requests].some((request) => ["", namespace].includes(request.namespace))) return notAskedFor;
+    return await this.#server.open(path).catch((cause: unknown) => {
+      const reason = `a volatile volume needs read and write access to /dev/fuse: ${messageOf(cause)}`;
+      if (isRequired) throw new Error(reason, { cause });
+      return reason;
+    });
+  }
+
+  /** Removes users of one directory. `end` gets its volume after the last one; by default, nothing is lost. */
+  #release<T>(uses: readonly Use[], end?: (volume: VolatileVolume) => Promise<T>): Promise<T | undefined> {
+    const { key, users, volume } = (uses[0] as Use).directory;
+    return this.#lock.run(key, async () => {
+      for (const use of uses) {
+        users.delete(use);
+        use.node.uses.delete(use.target);
+      }
+      if (users.size > 0) return undefined;
+      this.#directories.delete(key);
+      if (typeof volume === "string") return undefined;
+      // A volume that has failed has nothing left to close.
+      return end === undefined ? void (await volume.close().catch(() => {})) : await end(volume);
+    });
+  }
+
+  /** U3. Of several nodes that lose power together, the last reports a volume that they share. */
+  async #leave(node: Node, directory: Directory, seed: number): Promise<VolumeCut[]> {
+    const { volume } = directory;
+    const uses = [...directory.users].filter((use) => use.node === node);
+    const name = uses[0]?.name ?? "";
+    const survivor = survivorOf(directory);
+    const spare = (spared: string): VolumeCut[] => (uses.some((use) => use.isWritable) ? [{ ...nothingLost, volume: name, spared }] : []);
+    try {
+      if (typeof volume === "string" || survivor !== undefined) {
+        // A later cut of another node must not lose this one's writes.
+        if (typeof volume !== "string") await volume.sync().catch(() => {});
+        await this.#release(uses);
+        return spare(typeof volume === "string" ? volume : `${survivor} uses it too`);
+      }
+      const loss = await this.#release(uses, (last) => last.cut(seed, node.cut?.lose));
+      return loss === undefined ? [] : [summarize(name, loss)];
+    } catch (error) {
+      return spare(`the cut failed: ${messageOf(error)}`);
+    }
+  }
+}
+
+/** In an order that does not depend on timing. */
+const directoriesOf = ({ uses }: Node): Directory[] => [
+  ...new Set([...uses.values()].sort((one, other) => one.name.localeCompare(other.name)).map(({ directory }) => directory)),
+];
+
+/** A node that uses the directory and is not being cut. */
+const survivorOf = ({ users }: Directory): string | undefined => [...users].find(({ node }) => node.cut === undefined)?.node.name;
+
+const summarize = (volume: string, { mode, files, changes }: Loss): VolumeCut => ({
+  volume,
+  mode,
+  lostBytes: files.reduce((sum, { lostBytes }) => sum + lostBytes, 0),
+  files: files.toSorted((one, other) => other.lostBytes - one.lostBytes).slice(0, listedMax),
+  fileCount: files.length,
+  changes: changes.slice(-listedMax),
+  changeCount: changes.length,
+});
