@@ -27,7 +27,10 @@ function noticeOf(directory: string, bundledFiles: readonly string[]): string {
       .map((entry) => readFileSync(`${directory}/${entry.name}`, "utf8").trim())
       .filter((text) => text !== "");
   const licenseFiles = textsOf(/^(?:licen[cs]e|copying)/i);
-  const licenses = licenseFiles.length > 0 ? licenseFiles : licenseHeadersOf(bundledFiles);
+  // pg-types and pgpass have theirs at the end of the README.
+  const inReadme = (): string[] =>
+    textsOf(/^readme/i).flatMap((text) => /^#+ licen[cs]e\s+(.*Permission is hereby granted.*)/ims.exec(text)?.[1] ?? []);
+  const licenses = licenseFiles.length > 0 ? licenseFiles : [...licenseHeadersOf(bundledFiles), ...inReadme()];
   if (licenses.length === 0) throw new Error(`${name} ${version} is bundled, but ${directory} has no licence text`);
   const title = `${name} ${version}${typeof license === "string" ? ` - ${license}` : ""}`;
   return [title, ...licenses, ...textsOf(/^notice/i)].join("\n\n");

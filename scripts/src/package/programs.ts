@@ -25,6 +25,7 @@ export const programs: readonly string[] = [
   ...inPackage("lab", ["bin/supervise-processes", "bin/process-agent", "bin/intercept", "bin/chaos-mesh"]),
   ...inPackage("apiserver", ["bin/yaml-thread"]),
   ...inPackage("volatile-fs", ["bin/server", "bin/worker"]),
+  ...inPackage("experiments", ["bin/store-client"]),
   ...inPackage("operator-check", ["bin/worker"]),
   ...envtestPrograms,
 ];

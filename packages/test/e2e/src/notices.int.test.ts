@@ -37,6 +37,11 @@ it("takes the licence from the top of a file where the package has no licence fi
   expect(stdout).toContain("Copyright a\nLicensed under these terms.\n");
 });
 
+it("takes it from the README's section on the licence", async () => {
+  const { stdout } = await printNotices({ "README.md": "# a\n\nUsage.\n\n## License\n\nCopyright a\nPermission is hereby granted.\n" });
+  expect(stdout).toContain("MIT\n\nCopyright a\nPermission is hereby granted.\n");
+});
+
 it("fails for a package without a licence text", async () => {
   const outcome = await printNotices({ LICENSE: "\n" });
   expect(outcome).toMatchObject({ code: 1, stderr: expect.stringMatching(/@scope\/a 1\.2\.3 is bundled, but .* has no licence text/) });

@@ -198,6 +198,11 @@ describe("targets", () => {
   const facts: LabFacts = { processes, nodes, backend: "namespaces", faults, operations: [] };
   const check = (text: string, lab = facts): void => refuseProblems({ name: "x.yaml", text }, checkTargets(parse(text), lab));
 
+  test("may be sets of nodes, whose named members must exist", () => {
+    expect(() => check(withFaults("power-off: node/all, seed: 3", "partition: zone/a, from: node-1"))).not.toThrow();
+    expect(() => check(withFaults('power-off: "node-1,node-9"'))).toThrow('unknown target "node-9"');
+  });
+
   test("are accepted by name and by role", () => {
     const faults = ["kill: store/leader", "kill: node/random/kubelet", "pause: node-1", "powerOff: node/random", "refuse: kubelet/random"];
     expect(() => check(withFaults(...faults, "cut: store/random, from: node-1"))).not.toThrow();
@@ -280,4 +285,21 @@ test.each([
     text: `name: x\nduration: 5s\nfaults: [{ at: 0, ${fault}, from: { pods: app=db } }]`,
   });
   expect(faults[0]?.peers).toMatchObject({ selector: "app=db" });
+});
+
+describe("an entry of load.stores", () => {
+  const parseStore = (entry: string) => parse(`name: x\nduration: 9s\nnamespace: shop\nload: { stores: [{ ${entry} }] }`).clients;
+
+  test("becomes a client of a set", () => {
+    const store = { kind: "postgres", passwordFrom: "db/password" };
+    expect(parseStore('kind: postgres, address: "db:5432", passwordFrom: db/password')).toEqual([
+      { name: "postgres", namespace: "shop", model: "set", forward: { STORE_ADDRESS: "db:5432" }, argv: [], store },
+    ]);
+  });
+
+  test.each([
+    ["kind: redis, address: db", "must be HOST:PORT"],
+    ['kind: etcd, address: "db:1", password: x', "does not apply to etcd"],
+    ['kind: mysql, address: "db:1"', "postgres, redis, etcd"],
+  ])("is refused as %s", (entry, message) => expect(() => parseStore(entry)).toThrow(message));
 });

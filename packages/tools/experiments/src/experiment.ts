@@ -2,6 +2,7 @@
 import type { Chaos, Schedule } from "@lenj/chaos-mesh";
 import type { Model } from "@lenj/consistency";
 import type { Fault, PodSelection } from "@lenj/faults";
+import type { StoreAccess } from "./stores/store.js";
 
 export interface Command {
   readonly argv: readonly string[];
@@ -74,6 +75,8 @@ export interface ClientLoad extends Command {
   readonly model: Model;
   /** HOST:PORT in the cluster, by the environment variable that receives its address on the host. */
   readonly forward: Readonly<Record<string, string>>;
+  /** In place of `argv`, the built-in client. `passwordFrom` is SECRET/KEY. */
+  readonly store?: StoreAccess & { readonly passwordFrom?: string };
 }
 
 export const allowances = ["no-hits", "early-end"] as const;

@@ -1,6 +1,7 @@
 // Runs a client of the user's data store, and records its output. Closing its standard input tells it to read once more and exit.
 import { createInterface } from "node:readline";
 import { groupBy, SystemClock } from "@lenj/base";
+import type { ApiClient } from "@lenj/client";
 import { createHistoryReader, type Operation } from "@lenj/consistency";
 import type { ClientLoad } from "../experiment.js";
 import { callsOf, historyBytesMax } from "../judge/clients.js";
@@ -10,6 +11,7 @@ import { startMsMax } from "../run/recovery.js";
 import { PermanentError, retry, withTimeout } from "../run/waiting.js";
 import type { ClusterNetwork } from "./cluster-network.js";
 import type { Commands, Started } from "./commands.js";
+import { programOfClient } from "./store-load.js";
 
 const clock = new SystemClock();
 const linesMax = 2_000_000;
@@ -48,11 +50,16 @@ export class HistoryClient implements RunningClient {
   }
 
   /** Resolves after the client's first successful operation. The client is killed when `signal` aborts. Throws Error. */
-  static async start(load: ClientLoad, commands: Commands, network: ClusterNetwork, signal: AbortSignal): Promise<HistoryClient> {
-    // Python buffers a pipe, which would delay the lines but not reorder them.
-    const variables: NodeJS.ProcessEnv = { PYTHONUNBUFFERED: "1" };
+  static async start(
+    load: ClientLoad,
+    api: ApiClient,
+    commands: Commands,
+    network: ClusterNetwork,
+    signal: AbortSignal,
+  ): Promise<HistoryClient> {
+    const { argv, variables } = await programOfClient(load, api, signal);
     for (const [name, address] of Object.entries(load.forward)) variables[name] = await network.forward(address, load.namespace);
-    const client = new HistoryClient(load, await commands.start(load, variables, signal));
+    const client = new HistoryClient(load, await commands.start({ ...load, argv }, variables, signal));
     await retry(clock, startMsMax, signal, async () => {
       const { operations, problem } = client.#read(client.#lines);
       if (problem !== undefined) throw new PermanentError(`The output of client ${load.name} is invalid in ${problem}`);

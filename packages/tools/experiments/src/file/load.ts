@@ -11,6 +11,7 @@ import {
   type RequestLoad,
   type WriteLoad,
 } from "../experiment.js";
+import { storeKinds } from "../stores/store.js";
 import { check } from "./check.js";
 import { command, isAddress, namespace, pairs, status } from "./common-fields.js";
 import {
@@ -122,6 +123,33 @@ const client = shape(
   },
 );
 
+const store = shape(
+  {
+    title: "Store",
+    fields: {
+      kind: oneOf(storeKinds).required("The protocol. NATS needs JetStream.", "redis"),
+      address: text.required("HOST:PORT, as a pod would name it, such as `db:5432`.", ""),
+      name: text.optional("Shown in reports. Default: the kind."),
+      namespace,
+      user: text.optional("Not for etcd. Default for PostgreSQL: postgres."),
+      password: text.optional("Not for etcd. For NATS without a `user`, the token."),
+      passwordFrom: matching("SECRET/KEY", /^[a-z0-9.-]+\/[\w.-]+$/).optional("In place of `password`, a key of a Secret."),
+      database: text.optional("Only for PostgreSQL. Default: the user's name."),
+      expect: mappingOf(clientBounds, "Bounds on its operations."),
+    },
+  },
+  ({ address, name: given, namespace: own, expect, ...access }, reader, context: LoadContext): ClientLoad => {
+    const { kind } = access;
+    if (reader.has("address") && !isAddress(address)) reader.report(["address"], "must be HOST:PORT, such as db:5432");
+    if (reader.has("password") && reader.has("passwordFrom")) reader.report(["passwordFrom"], "cannot be combined with `password`");
+    const unused = [...(kind === "etcd" ? ["user", "password", "passwordFrom"] : []), ...(kind === "postgres" ? [] : ["database"])];
+    for (const key of unused) if (reader.has(key)) reader.report([key], `does not apply to ${kind}`);
+    register(reader, "client", given ?? kind, expect() ?? {}, context);
+    const forward = { STORE_ADDRESS: address };
+    return { name: given ?? kind, namespace: own ?? context.namespace, model: "set", forward, argv: [], store: defined(access) };
+  },
+);
+
 export const load = shape(
   {
     fields: {
@@ -131,12 +159,13 @@ export const load = shape(
         listLengthMax,
         "Programs that print their operations on a data store as JSON lines, until their standard input is closed.",
       ),
+      stores: listOf(store, listLengthMax, "Data stores that a built-in client writes to, and checks for lost writes."),
       writes: mappingOf(writes, "Writes to ConfigMaps in a namespace of the run. `{}` uses the defaults."),
     },
   },
   (values, _, context: LoadContext) => ({
     requests: values.requests(context.namespace),
-    clients: values.clients(context),
+    clients: [...values.clients(context), ...values.stores(context)],
     writes: values.writes(),
   }),
 );

@@ -53,7 +53,8 @@ function findHostUses(experiment: Experiment, isExample: (name: string) => boole
     if (check !== undefined && isLoopback(addressOfCheck(check) ?? "")) refuse(path, "connects to the host");
   };
   for (const [index, name] of experiment.manifests.entries()) inspectFile(["manifests", index], name);
-  for (const index of experiment.clients.keys()) refuse(["load", "clients", index], "starts a client process");
+  for (const [index, { store }] of experiment.clients.entries())
+    refuse(store === undefined ? ["load", "clients", index] : ["load", "stores"], "starts a client process");
   for (const [index, { check }] of experiment.probes.entries()) inspectCheck(["probes", index], check);
   for (const key of ["setup", "steps"] as const)
     for (const [index, step] of experiment[key].entries()) {

@@ -1,0 +1,60 @@
+// The built-in client of `load.stores`: adds numbers to a set until its standard input is closed, and then reads the set.
+import { randomUUID } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
+import { messageOf } from "@lenj/base";
+import { etcdSet } from "../stores/drivers/etcd.js";
+import { natsSet } from "../stores/drivers/nats.js";
+import { postgresSet } from "../stores/drivers/postgres.js";
+import { redisSet } from "../stores/drivers/redis.js";
+import type { ConnectOptions, StoreAccess, StoredSet } from "../stores/store.js";
+
+const [addEveryMs, retryMs] = [20, 200];
+const [callMsMax, readMsMax] = [3_000, 15_000];
+const readAttemptsMsMax = 40_000;
+
+const [host = "", port] = (process.env["STORE_ADDRESS"] ?? "").split(":");
+const access = JSON.parse(process.env["STORE_ACCESS"] ?? "") as StoreAccess;
+const options: ConnectOptions = { ...access, host, port: Number(port), name: `lenj_${randomUUID().slice(0, 8)}` };
+const create = { postgres: postgresSet, redis: redisSet, etcd: etcdSet, nats: natsSet }[access.kind];
+const report = (line: object): boolean => process.stdout.write(`${JSON.stringify(line)}\n`);
+let set: StoredSet | undefined;
+
+function within<T>(limitMs: number, work: Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => reject(new Error(`no response within ${limitMs / 1_000} s`)), limitMs);
+    work.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
+}
+
+/** Resolves with whether it succeeded. A failure ends the connection, so that the next operation may reach another member. */
+async function perform(f: "add" | "read", value?: number): Promise<boolean> {
+  report({ type: "invoke", f, value });
+  let isSent = false;
+  try {
+    if (set === undefined) {
+      set = create(options);
+      await within(callMsMax, set.open());
+    }
+    isSent = true;
+    report({ type: "ok", value: value === undefined ? await within(readMsMax, set.read()) : await within(callMsMax, set.add(value)) });
+    return true;
+  } catch (error) {
+    report({ type: isSent && f === "add" ? "unknown" : "fail", error: messageOf(error) });
+    set?.close();
+    set = undefined;
+    await sleep(retryMs);
+    return false;
+  }
+}
+
+async function main(): Promise<void> {
+  process.stdin.resume();
+  for (let value = 1; !process.stdin.readableEnded; value++) if (await perform("add", value)) await sleep(addEveryMs);
+  const deadlineMs = performance.now() + readAttemptsMsMax;
+  while (!(await perform("read")) && performance.now() < deadlineMs);
+  // What it leaves behind does not change the verdict.
+  if (set !== undefined) await within(callMsMax, set.remove()).catch(() => {});
+}
+
+// Connections that hang must not keep it running.
+void main().then(() => process.stdout.write("", () => process.exit()));

@@ -1,0 +1,38 @@
+import { JetStreamApiCodes, JetStreamApiError, type JetStreamManager, jetstreamManager, StorageType } from "@nats-io/jetstream";
+import { connect } from "@nats-io/transport-node";
+import type { ConnectOptions, StoredSet } from "../store.js";
+
+const clusterReplicas = 3;
+const readsAtOnceMax = 100;
+
+/** Each element is a message of a JetStream stream on disk. It has three replicas in a cluster. */
+export function natsSet({ host, port, name, user, password }: ConnectOptions): StoredSet {
+  const credentials = password === undefined ? {} : user === undefined ? { token: password } : { user, pass: password };
+  // The addresses that a cluster announces are those of pods.
+  const connected = connect({ servers: `${host}:${port}`, ...credentials, reconnect: false, ignoreClusterUpdates: true });
+  let manager: JetStreamManager;
+  return {
+    open: async () => {
+      const connection = await connected;
+      manager = await jetstreamManager(connection);
+      await manager.streams.info(name).catch(async (error: unknown) => {
+        if (!(error instanceof JetStreamApiError && error.code === JetStreamApiCodes.StreamNotFound)) throw error;
+        const replicas = connection.info?.cluster === undefined ? 1 : clusterReplicas;
+        await manager.streams.add({ name, subjects: [name], storage: StorageType.File, num_replicas: replicas });
+      });
+    },
+    add: async (value) => void (await manager.jetstream().publish(name, String(value))),
+    read: async () => {
+      const { last_seq: last } = (await manager.streams.info(name)).state;
+      const values: number[] = [];
+      for (let first = 1; first <= last; first += readsAtOnceMax) {
+        const batch = Array.from({ length: Math.min(readsAtOnceMax, last - first + 1) }, (_, index) => ({ seq: first + index }));
+        const messages = await Promise.all(batch.map((request) => manager.streams.getMessage(name, request)));
+        values.push(...messages.flatMap((message) => (message === null ? [] : Number(message.string()))));
+      }
+      return values;
+    },
+    remove: async () => void (await manager.streams.delete(name)),
+    close: () => void connected.then((connection) => connection.close()).catch(() => {}),
+  };
+}

@@ -1,0 +1,56 @@
+// The built-in client against Debian's servers.
+import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { chmodSync, readdirSync } from "node:fs";
+import { createInterface } from "node:readline";
+import { programFile } from "@lenj/base/programs";
+import { describeNeeding, eventually, freeMemberAddress, freePort, memberFlags, stop, temporaryDirectory } from "@lenj/base/testing";
+import type { StoreAccess } from "./store.js";
+
+describeNeeding(["root", "postgres", "redis", "etcd", "nats"], "the built-in client", () => {
+  const directory = temporaryDirectory("stores");
+  const children: ChildProcess[] = [];
+  const start = ([program = "", ...args]: string[], env = {}) => {
+    const child = spawn(program, args, { cwd: directory, env: { ...process.env, ...env }, stdio: ["pipe", "pipe", "ignore"] });
+    children.push(child);
+    return child;
+  };
+  afterEach(() => Promise.all(children.splice(0).map((child) => stop(child, "SIGINT"))));
+
+  function postgres(port: number): string[] {
+    const bin = `/usr/lib/postgresql/${readdirSync("/usr/lib/postgresql").at(-1)}/bin`;
+    const asNobody = ["--reuid", "nobody", "--regid", "nogroup", "--clear-groups"];
+    chmodSync(directory, 0o777);
+    const initialize = `echo secret > password && ${bin}/initdb -N -U app -A scram-sha-256 --pwfile password pg`;
+    execFileSync("setpriv", [...asNobody, "sh", "-c", initialize], { cwd: directory, stdio: "ignore" });
+    return ["setpriv", ...asNobody, `${bin}/postgres`, "-D", "pg", "-h", "127.0.0.1", "-k", "", "-p", String(port)];
+  }
+
+  async function etcd(port: number): Promise<string[]> {
+    const member = { ...(await freeMemberAddress("one")), clientURL: `http://127.0.0.1:${port}` };
+    return ["etcd", ...memberFlags(member, "etcd")];
+  }
+
+  it.each<[StoreAccess, (port: number) => string[] | Promise<string[]>]>([
+    [{ kind: "postgres", user: "app", password: "secret", database: "postgres" }, postgres],
+    [{ kind: "redis", password: "secret" }, (port) => `redis-server --bind 127.0.0.1 --port ${port} --requirepass secret`.split(" ")],
+    [{ kind: "etcd" }, etcd],
+    [{ kind: "nats", password: "secret" }, (port) => `/usr/sbin/nats-server -a 127.0.0.1 -p ${port} -js -sd . --auth secret`.split(" ")],
+  ])(
+    "reads back what it has added, from %j",
+    async (access, commandOf) => {
+      const port = await freePort();
+      start(await commandOf(port)).stdout.resume();
+      const variables = { STORE_ACCESS: JSON.stringify(access), STORE_ADDRESS: `127.0.0.1:${port}` };
+      const client = start([process.execPath, programFile("experiments/dist/bin/store-client.js")], variables);
+      const lines: { type: string; value?: number & number[] }[] = [];
+      createInterface({ input: client.stdout }).on("line", (line) => lines.push(JSON.parse(line)));
+      const acknowledged = () => lines.flatMap(({ type, value }, index) => (type === "ok" && !value ? [lines[index - 1]?.value] : []));
+      await eventually("ten writes", async () => acknowledged().length >= 10, 60_000);
+      client.stdin.end();
+      expect(await once(client, "close")).toEqual([0, null]);
+      expect(lines.at(-1)).toEqual({ type: "ok", value: expect.arrayContaining(acknowledged()) });
+    },
+    120_000,
+  );
+});

@@ -1,0 +1,30 @@
+// The data stores for which an experiment needs no client of its own, and what the built-in client asks of each.
+
+export const storeKinds = ["postgres", "redis", "etcd", "nats"] as const;
+export type StoreKind = (typeof storeKinds)[number];
+
+/** The client gets it as JSON in the variable STORE_ACCESS, and the address in STORE_ADDRESS. */
+export interface StoreAccess {
+  readonly kind: StoreKind;
+  readonly user?: string;
+  readonly password?: string;
+  readonly database?: string;
+}
+
+export interface ConnectOptions extends StoreAccess {
+  readonly host: string;
+  readonly port: number;
+  /** Of the table, key, prefix or stream. It is new for each run. */
+  readonly name: string;
+}
+
+/** A set of numbers, on one connection that never retries. */
+export interface StoredSet {
+  /** Creates the set unless it exists. A store that has lost it thereby reads as empty. */
+  open(): Promise<void>;
+  add(value: number): Promise<void>;
+  read(): Promise<number[]>;
+  remove(): Promise<void>;
+  /** Also while it is opening. */
+  close(): void;
+}
