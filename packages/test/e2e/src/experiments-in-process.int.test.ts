@@ -2,7 +2,7 @@
 import { execFile } from "node:child_process";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { temporaryDirectory } from "@lenj/base/testing";
-import { lenjProgram, repository } from "./lab.js";
+import { lenjProgram, repository, run as runProgram } from "./lab.js";
 
 describe("an experiment on the in-process backend", () => {
   const files = temporaryDirectory("experiment-files");
@@ -39,6 +39,20 @@ describe("an experiment on the in-process backend", () => {
     expect(stdout).toContain("not checked: loss of unsynced writes");
     expect(code).toBe(1);
   }, 120_000);
+
+  it("is explored until a seed fails, and then shrunk", async () => {
+    const file = `${files}/explored.yaml`;
+    const choices = "[{ pause: scheduler-1, for: 100ms }, { pause: apiserver-1, for: 3s }]";
+    writeFileSync(
+      file,
+      `name: x\nduration: 1s\nload: { writes: {} }\nrandom: { every: 1s, choose: ${choices} }\nexpect: { writeGap: 2500ms }`,
+    );
+    const explore = (...flags: string[]) =>
+      runProgram(process.execPath, [lenjProgram, "experiment", "explore", file, "--backend", "in-process", ...flags], { cwd });
+    const { code, stdout } = await explore("--seed", "1");
+    expect(stdout).toMatch(/^Seed \d+, \d faults?: FAILED$.*needs 1 of \d faults?:\n.*pause apiserver-1.*Wrote/ms);
+    expect([code, readFileSync(`${files}/explored.shrunk.yaml`, "utf8").includes("random")]).toEqual([1, false]);
+  }, 240_000);
 
   it("is inconclusive when the condition that ends a fault already holds", async () => {
     const { code, stdout } = await runText(

@@ -1,8 +1,4 @@
 // `lenj experiment shrink`: repeats a failed run with fewer and fewer faults.
-//
-// Owns:  one snapshot of the lab, which every attempt starts from. It is restored and removed at the end.
-
-import { randomUUID } from "node:crypto";
 import { existsSync, writeFileSync } from "node:fs";
 import { join, parse, relative } from "node:path";
 import { plural } from "@lenj/base";
@@ -11,11 +7,11 @@ import { judgeRun, readRun, type SavedRun } from "@lenj/experiments/drivers/save
 import { hasLoadOrSteps } from "@lenj/experiments/file/parse-experiment";
 import { formatMoment } from "@lenj/experiments/report/report";
 import { minimize, removableFaults, withFaults } from "@lenj/experiments/shrink";
-import { tryRun } from "@lenj/lab/drivers";
-import { interruptibly, recordRun } from "./experiment.js";
+import { type Attempts, fromSnapshot } from "./attempts.js";
+import { recordRun } from "./experiment.js";
 import { exitCodes, say } from "./experiment-files.js";
 
-interface ShrinkOptions {
+export interface ShrinkOptions {
   readonly state: string;
   /** How often a schedule must pass before its faults count as insufficient. */
   readonly tries: number;
@@ -31,32 +27,14 @@ export async function shrink(path: string, options: ShrinkOptions): Promise<numb
   if (violation === undefined) throw new Error(`Cannot shrink ${path}: its verdict is ${result}, not FAILED`);
   if (run.record.faultsInjected === 0) throw new Error(`Cannot shrink ${path}: it has no faults`);
   if (!existsSync(run.directory)) throw new Error(`Cannot shrink ${path}: its directory ${run.directory} does not exist`);
-  say(`Looking for the fewest faults that violate "${violation.check}"`);
-  const lenj = async (...args: string[]): Promise<void> => {
-    if (run.isInProcess) return;
-    const { code, stderr } = await tryRun(process.execPath, [process.argv[1] ?? "", "--state", options.state, ...args]);
-    if (code !== 0) throw new Error(`\`lenj ${args.join(" ")}\` failed: ${stderr.trim()}`);
-  };
-  const snapshot = `lenj-shrink-${randomUUID().slice(0, 8)}`;
-  return await interruptibly(async (signal) => {
-    await lenj("snapshot", "save", snapshot);
-    if (!run.isInProcess) say(`Each attempt rewinds the lab to the snapshot ${snapshot}. Changes that you make meanwhile are lost.`);
-    try {
-      return await search(run, violation.check, options, () => lenj("rewind", snapshot), signal);
-    } finally {
-      await lenj("rewind", snapshot);
-      await lenj("snapshot", "remove", snapshot);
-    }
-  });
+  return await fromSnapshot("shrink", run.isInProcess ? undefined : options.state, (attempts) =>
+    search(run, violation.check, options, attempts),
+  );
 }
 
-async function search(
-  run: SavedRun,
-  check: string,
-  { state, tries }: ShrinkOptions,
-  rewind: () => Promise<void>,
-  signal: AbortSignal,
-): Promise<number> {
+/** Resolves as `shrink` does. */
+export async function search(run: SavedRun, check: string, { state, tries }: ShrinkOptions, { rewind, signal }: Attempts): Promise<number> {
+  say(`Looking for the fewest faults that violate "${check}"`);
   const all = removableFaults(run.record.faults ?? []);
   const output = freeName(run);
   const options = { state, seed: run.record.seed, ...(run.isInProcess && { backend: "in-process" as const }) };

@@ -51,7 +51,7 @@ export async function runExperimentFile(name: string, options: ExperimentOptions
   return saveAndReport(run, options);
 }
 
-function saveAndReport(run: SavedRun, { report = [], save, state }: ExperimentOptions): number {
+export function saveAndReport(run: SavedRun, { report = [], save, state }: ExperimentOptions): number {
   let failure: unknown;
   try {
     if (save !== undefined) writeRun(save, run);

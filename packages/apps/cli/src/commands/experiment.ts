@@ -1,16 +1,24 @@
 import type { Model } from "@lenj/consistency";
 import type { BackendName } from "@lenj/lab";
 import { type Command, Option } from "commander";
-import { collect, parseCount } from "../arguments.js";
+import { collect, parseCount, parseMilliseconds } from "../arguments.js";
 import type { ProgramContext } from "./context.js";
 
 const reportHelp = "write a report in the format of the extension: .html, .json, .xml (JUnit) or .txt. Repeatable";
 const runHelp = "saved run (default: the lab's latest)";
 const files = () => import("../actions/experiment-files.js");
 
+const triesHelp = "attempts for each schedule, for failures that depend on timing";
+const backendOption = (): Option =>
+  new Option(
+    "--backend <name>",
+    "in-process starts a cluster with three fake nodes for this run, and needs no lab and no root (default: the lab's backend)",
+  ).choices(["namespaces", "process", "compose", "in-process"] satisfies BackendName[]);
+
 export function addExperiment(program: Command, context: ProgramContext): void {
   const experiment = program.command("experiment").description("run chaos experiments: faults, load and expectations from a file");
   addRun(experiment, context);
+  addExplore(experiment, context);
   addFileCommands(experiment, program);
   addSavedRunCommands(experiment, context);
 }
@@ -21,12 +29,7 @@ function addRun(experiment: Command, context: ProgramContext): void {
     .summary("run an experiment on the lab")
     .description("Run an experiment on the lab. Exits with 0 for PASSED, 1 for FAILED or an error, and 2 for INCONCLUSIVE.")
     .argument("<file>", "experiment file (YAML)")
-    .addOption(
-      new Option(
-        "--backend <name>",
-        "in-process starts a cluster with three fake nodes for this run, and needs no lab and no root (default: the lab's backend)",
-      ).choices(["namespaces", "process", "compose", "in-process"] satisfies BackendName[]),
-    )
+    .addOption(backendOption())
     .option(
       "--seed <number>",
       "seed for random faults and targets; the same seed repeats the choices (default: the file's, or random)",
@@ -37,6 +40,26 @@ function addRun(experiment: Command, context: ProgramContext): void {
     .action(async (file: string, options: { backend?: BackendName; seed?: number; report?: string[]; save?: string }) => {
       const { runExperimentFile } = await import("../actions/experiment.js");
       process.exitCode = await runExperimentFile(file, { state: context.state(), ...options });
+    });
+}
+
+function addExplore(experiment: Command, context: ProgramContext): void {
+  experiment
+    .command("explore")
+    .summary("run an experiment under many seeds, and shrink the first failure")
+    .description(
+      "Run an experiment under one seed after another, and shrink the first failure. Each run rewinds the lab to a snapshot. Exits with 1 after a failure, 0 if all runs passed, and 2 otherwise.",
+    )
+    .argument("<file>", "experiment file (YAML)")
+    .addOption(
+      new Option("--budget <duration>", "time after which no further seed is tried").argParser(parseMilliseconds).default(600_000, "10m"),
+    )
+    .option("--seed <number>", "first seed (default: the file's, or random)", parseCount)
+    .option("--tries <number>", triesHelp, parseCount, 1)
+    .addOption(backendOption())
+    .action(async (file: string, options: { budget: number; seed?: number; tries: number; backend?: BackendName }) => {
+      const { explore } = await import("../actions/experiment-explore.js");
+      process.exitCode = await explore(file, { state: context.state(), ...options });
     });
 }
 
@@ -90,7 +113,7 @@ function addSavedRunCommands(experiment: Command, context: ProgramContext): void
       "Find the fewest faults that repeat a failed run, and write them as an experiment file. Each attempt rewinds the lab to a snapshot. Exits with 2 if the failure does not repeat.",
     )
     .argument("[run]", runHelp)
-    .option("--tries <number>", "attempts for each schedule, for failures that depend on timing", parseCount, 1)
+    .option("--tries <number>", triesHelp, parseCount, 1)
     .action(async (run: string | undefined, { tries }: { tries: number }) => {
       if (tries < 1) throw new Error("--tries must be at least 1");
       const { shrink } = await import("../actions/experiment-shrink.js");

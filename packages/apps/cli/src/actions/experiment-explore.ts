@@ -1,0 +1,70 @@
+// `lenj experiment explore`: runs an experiment under one seed after another, and shrinks the first failure.
+import { plural, SystemRandom } from "@lenj/base";
+import { type LoadedExperiment, loadExperiment } from "@lenj/experiments/drivers/experiment-file";
+import { judgeRun, type SavedRun } from "@lenj/experiments/drivers/saved-run";
+import type { BackendName } from "@lenj/lab";
+import { type Attempts, fromSnapshot } from "./attempts.js";
+import { recordRun, saveAndReport } from "./experiment.js";
+import { exitCodes, say } from "./experiment-files.js";
+import { type ShrinkOptions, search } from "./experiment-shrink.js";
+
+interface ExploreOptions extends ShrinkOptions {
+  readonly backend?: BackendName;
+  /** In milliseconds. No run starts after it. */
+  readonly budget: number;
+  /** The first. */
+  readonly seed?: number;
+}
+
+const barWidth = 30;
+const redrawEveryMs = 500;
+
+/** Resolves with the exit code: FAILED after a failure, PASSED if every run passed, and otherwise INCONCLUSIVE. */
+export async function explore(name: string, options: ExploreOptions): Promise<number> {
+  const loaded = loadExperiment(name);
+  return await fromSnapshot("explore", options.backend === "in-process" ? undefined : options.state, async (attempts) => {
+    const { failed, passed, undecided } = await findFailure(loaded, options, attempts);
+    if (failed === undefined) {
+      say(`\nNo failure in ${plural(passed + undecided, "run")}: ${passed} PASSED, ${undecided} INCONCLUSIVE`);
+      return undecided === 0 ? exitCodes.PASSED : exitCodes.INCONCLUSIVE;
+    }
+    saveAndReport(failed, options);
+    const [violation] = judgeRun(failed).verdict.violations;
+    if (violation !== undefined && failed.record.faultsInjected > 0) await search(failed, violation.check, options, attempts);
+    return exitCodes.FAILED;
+  });
+}
+
+async function findFailure(
+  loaded: LoadedExperiment,
+  options: ExploreOptions,
+  { rewind, signal }: Attempts,
+): Promise<{ failed?: SavedRun; passed: number; undecided: number }> {
+  const startMs = performance.now();
+  const firstSeed = options.seed ?? loaded.experiment.seed ?? 1 + new SystemRandom().below(2 ** 30);
+  const counts = { passed: 0, undecided: 0 };
+  const shareUsed = (): number => Math.min(1, (performance.now() - startMs) / options.budget);
+  const draw = (text: string): unknown => process.stderr.isTTY && process.stderr.write(`\r\x1b[K${text}`);
+  let seed = firstSeed;
+  const timer = setInterval(() => {
+    const bar = "#".repeat(Math.round(shareUsed() * barWidth)).padEnd(barWidth, "-");
+    draw(`[${bar}] ${Math.floor(100 * shareUsed())}% of the budget, run ${seed - firstSeed + 1}`);
+  }, redrawEveryMs);
+  try {
+    do {
+      if (seed > firstSeed) await rewind();
+      const run = await recordRun(loaded, { ...options, seed }, signal, () => {});
+      const { result, inconclusive } = judgeRun(run).verdict;
+      draw("");
+      say(
+        `Seed ${seed++}, ${plural(run.record.faultsInjected, "fault")}: ${result}${result === "INCONCLUSIVE" ? `: ${inconclusive[0]}` : ""}`,
+      );
+      if (result === "FAILED") return { ...counts, failed: run };
+      counts[result === "PASSED" ? "passed" : "undecided"]++;
+    } while (shareUsed() < 1);
+    return counts;
+  } finally {
+    clearInterval(timer);
+    draw("");
+  }
+}
