@@ -72,7 +72,7 @@ describeLab("the chaos examples", () => {
   }, 120_000);
 
   it("are described by pages whose files are valid", async () => {
-    const files = ["experiments", "consistency"].flatMap((name) => [...readPage(`docs/how-to/${name}.md`).files]);
+    const files = ["experiments", "consistency", "power-loss"].flatMap((name) => [...readPage(`docs/how-to/${name}.md`).files]);
     for (const [name, text] of files) writeFileSync(`${reader.folder}/${name}`, text);
     const valid = await reader.type("lenj experiment validate mine.yaml", { "mine.yaml": "*.yaml" });
     expect(valid.match(/is valid/g)).toHaveLength(files.filter(([name]) => name.endsWith(".yaml")).length);

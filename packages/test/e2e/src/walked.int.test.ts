@@ -10,6 +10,7 @@ const pages = [
   "deploy/README.md",
   "docs/quick-start.md",
   "docs/how-to/consistency.md",
+  "docs/how-to/power-loss.md",
   "docs/how-to/chaos-mesh.md",
   "docs/how-to/api-faults.md",
   "docs/concepts/differences.md",
@@ -27,6 +28,7 @@ const compose = "deploy/test.sh";
 const elsewhere: Readonly<Record<string, readonly [file: string, code: string]>> = {
   "lenj token create": [e2e("two-machines.e2e"), 'must("token", "create")'],
   "lenj join": [e2e("two-machines.e2e"), 'const [program, ...args] = (await home.must("token"'],
+  "lenj experiment explore mine.yaml --budget 10m": [e2e("experiments-in-process.int"), '"experiment", "explore"'],
   "lenj examples": [e2e("install.e2e"), 'lenj("examples")'],
   "lenj up --egress": [e2e("egress.e2e"), '"up", "--egress"'],
   "lenj up --no-egress": [e2e("egress.e2e"), '"up", "--no-egress"'],

@@ -1,0 +1,82 @@
+// docs/how-to/power-loss.md
+import { readFileSync } from "node:fs";
+import { writeToolImage } from "./image-archive.js";
+import { describeLab, eventually, type Lab } from "./lab.js";
+import { Reader } from "./reader.js";
+
+const manifests = `
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: data }
+spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
+---
+apiVersion: v1
+kind: Pod
+metadata: { name: writer }
+spec:
+  terminationGracePeriodSeconds: 0
+  securityContext: { runAsUser: 1000, fsGroup: 1000 }
+  volumes:
+    - { name: data, persistentVolumeClaim: { claimName: data } }
+    - { name: scratch, emptyDir: {} }
+    - { name: logs, hostPath: { path: /var/log } }
+  containers:
+    - name: writer
+      image: example.com/tool:1
+      volumeMounts: [{ name: data, mountPath: /data, subPath: part }, { name: scratch, mountPath: /scratch }, { name: logs, mountPath: /logs }]
+`;
+
+describeLab("volatile volumes", () => {
+  let reader: Reader;
+  let lab: Lab;
+  const exec = (script: string) => lab.kubectl(["exec", "writer", "--", "/busybox", "sh", "-ec", script]);
+  const execOnceUp = async (script: string): Promise<string> => {
+    await eventually("the pod to run", async () => (await exec("true")).code === 0, 120_000);
+    const { stdout, stderr } = await exec(script);
+    return stdout + stderr;
+  };
+
+  beforeAll(async () => {
+    reader = new Reader();
+    lab = await reader.bringUp(["lenj up --compact"], "--nodes 1");
+  }, 300_000);
+  afterAll(() => reader.close(), 120_000);
+
+  it("are given to an experiment, in which Redis loses acknowledged writes only without fsync", async () => {
+    await reader.type("sh examples/chaos/image.sh redis > redis.tar && lenj image load redis.tar");
+    const said = await reader.type("lenj experiment run examples/chaos/power-loss/redis.yaml").catch((error: Error) => error.message);
+    expect(said.match(/(BROKEN|UNPROVEN).*|^(PASSED|FAILED|INCONCLUSIVE)/gm)).toEqual([
+      expect.stringMatching(/client fast: \d+ lost write/),
+      "FAILED",
+    ]);
+    expect(said).toMatch(/pvc\/chaos-power-loss\/data-redis-1 lost .* bytes in appendonlydir/);
+    expect(said).not.toContain("loss of unsynced writes");
+  }, 400_000);
+
+  it("lose what was not synced, say so, and name the volume that kept its cache", async () => {
+    await lab.mustLenj("down");
+    await reader.type("lenj up --volatile-volumes");
+    await lab.mustLenj("image", "load", writeToolImage(reader.folder, "tool"));
+    await lab.apply(manifests);
+    // A sync of another test, or the kernel's writeback, would save a single write.
+    const appending = "while :; do echo x >> /scratch/log; echo x >> /data/log; sleep 0.01; done > /dev/null 2>&1 &";
+    await execOnceUp(`echo synced | dd of=/data/kept conv=fsync 2> /dev/null; echo 1 > /data/log; echo 1 > /scratch/log; ${appending}`);
+    const said = await reader.type("lenj power-off node-1 --lose torn --seed 7", { torn: "all" });
+    expect(said).toMatch(/pod\/default\/writer\/scratch lost all that was not synced: \d+ bytes in log/);
+    expect(said).toMatch(/pvc\/default\/data lost all that was not synced: \d+ bytes in part\/log/);
+    await reader.type("lenj power on node-1");
+    expect(await execOnceUp("cat /data/kept; stat -c %u /data/kept")).toBe("synced\n1000\n");
+    expect(await lab.mustLenj("faults", "--all")).toContain("no loss of unsynced writes in pod/default/writer/logs (it is a hostPath)");
+  }, 300_000);
+
+  it("lose nothing with --keep-cache, and are gone with their pod", async () => {
+    await execOnceUp("echo unsynced > /data/new");
+    expect(await lab.mustLenj("power-off", "node/all", "--keep-cache", "--for", "1s")).toBe("node-1 powered off (for 1 s)\n");
+    expect(await execOnceUp("cat /data/new")).toBe("unsynced\n");
+    const { pid } = await lab.process("node-1/kubelet");
+    const isMounted = () => readFileSync(`/proc/${pid}/mountinfo`, "utf8").includes("fuse.lenj-volatile");
+    expect(isMounted()).toBe(true);
+    await lab.must(["delete", "pod", "writer"]);
+    await eventually("the volumes to be unmounted", async () => !isMounted());
+  }, 300_000);
+}, ["fuse", "busybox", "redis"]);
