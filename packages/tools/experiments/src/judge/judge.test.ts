@@ -5,7 +5,7 @@ import { compareRuns } from "../report/compare.js";
 import type { Outcome } from "../report/report.js";
 import { reportForms } from "../report/report-forms.js";
 import { checkHistory } from "./check-history.js";
-import { judge } from "./judge.js";
+import { causesOf, judge } from "./judge.js";
 
 /** A value's resourceVersion is ten times the value, unless a test says otherwise. */
 const write = (atMs: number, value: number, outcome: WriteOutcome = "acknowledged", resourceVersion = value * 10): CounterCall => ({
@@ -270,4 +270,14 @@ describe("the verdict", () => {
   ])("recognizes a %s report of an earlier release", (extension, text) => {
     expect(reportForms.get(extension)?.isReport(text)).toBe(true);
   });
+});
+
+test("names a later fault among the causes, however many entries follow it", () => {
+  const entry = (atMs: number, subject: string, isFault = false) => ({ atMs, subject, text: "", isFault });
+  const timeline = [
+    entry(1, "delay", true),
+    entry(2, "power", true),
+    ...Array.from({ length: 30 }, (_, index) => entry(3 + index, "noise")),
+  ];
+  expect(causesOf(0, timeline, 99).flatMap(({ subject, isFault }) => (isFault ? subject : []))).toEqual(["delay", "power"]);
 });

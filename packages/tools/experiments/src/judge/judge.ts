@@ -266,7 +266,7 @@ function writeFigures({ calls, watches, stoppedMs }: History): WriteFigures & { 
 
 /**
  * The fault or step that lies nearest before `atMs`, or the first between it and `untilMs`, and what followed until then: its last
- * entries. A step is preceded by the last fault before it.
+ * faults and steps, and its last entries. A step is preceded by the last fault before it.
  */
 export function causesOf(atMs: number, timeline: readonly TimelineEntry[], untilMs: number = atMs): TimelineEntry[] {
   const before = timeline.filter((entry) => entry.atMs <= untilMs);
@@ -274,7 +274,8 @@ export function causesOf(atMs: number, timeline: readonly TimelineEntry[], until
   const fault = within < 0 ? before.findLastIndex(({ isFault, isStep }) => isFault || isStep) : within;
   const [first, ...rest] = fault < 0 ? [] : before.slice(fault);
   const injection = first?.isFault === false ? before.slice(0, fault).findLast(({ isFault }) => isFault) : undefined;
-  return first === undefined ? [] : [...(injection === undefined ? [] : [injection]), first, ...rest.slice(-(causesMax - 1))];
+  const kept = new Set([...rest.filter(({ isFault, isStep }) => isFault || isStep).slice(-causesMax), ...rest.slice(-(causesMax - 1))]);
+  return first === undefined ? [] : [...(injection === undefined ? [] : [injection]), first, ...rest.filter((entry) => kept.has(entry))];
 }
 
 /** Adds the faults that began together with the first cause, or earlier and were still in effect at `atMs`. Any of them may be to blame. */
