@@ -78,6 +78,8 @@ export async function checkGRPCHealth(socket: Duplex, { address, service }: Chec
     const response = Buffer.concat(await call.end(message).toArray());
     const { "grpc-status": code = "missing", "grpc-message": text = "" } = metadata;
     if (code !== "0") throw new Error(`gRPC status ${code} ${text}`.trim());
+    const { "content-type": type = "missing" } = metadata;
+    if (!type.startsWith("application/grpc")) throw new Error(`the content type is ${type}, not application/grpc`);
     const status = servingStatuses[healthpb.HealthCheckResponse.decode(response.subarray(grpcPrefixBytes)).status];
     if (status !== "SERVING") throw new Error(`the service is ${status}`);
   } finally {
