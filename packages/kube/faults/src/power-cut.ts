@@ -40,7 +40,9 @@ function describeVolume({ volume, mode, lostBytes, files, fileCount, changes, ch
     ...(fileCount > 0 ? [`${plural(lostBytes, "byte")} in ${listSome(sizes, fileCount)}`] : []),
     ...(changeCount > 0 ? [`the ${listSome(changes.toReversed(), changeCount)}`] : []),
   ];
-  return parts.length === 0 ? `${volume} had nothing unsynced` : `${volume} lost ${modeNotes[mode]}: ${parts.join(", and ")}`;
+  return parts.length === 0
+    ? `${volume} had nothing unsynced`
+    : `${volume} lost ${mode === "data" && fileCount === 0 ? "a part of what was not synced" : modeNotes[mode]}: ${parts.join(", and ")}`;
 }
 
 /** One clause for each volume that was cut. */
