@@ -303,3 +303,22 @@ describe("an entry of load.stores", () => {
     ['kind: mysql, address: "db:1"', "postgres, redis, etcd"],
   ])("is refused as %s", (entry, message) => expect(() => parseStore(entry)).toThrow(message));
 });
+
+describe("a Chaos Mesh Schedule", () => {
+  const chaos = "podChaos: { action: pod-failure, mode: one, duration: 1s, selector: { labelSelectors: { app: web } } }";
+  const entry = (metadata = "") =>
+    `chaos: { apiVersion: chaos-mesh.org/v1alpha1, kind: Schedule, metadata: { name: s${metadata} }, spec: { schedule: "@every 2s", type: PodChaos, concurrencyPolicy: Forbid, ${chaos} } }`;
+
+  test("does not overlap with Forbid when `for` prolongs its runs", () => {
+    const planned = planFaults(parse(withFaults(`${entry()}, for: 5s`)), new SeededRandom(1));
+    expect(planned.map(({ atMs, forMs }) => [atMs, forMs])).toEqual([
+      [3_000, 5_000],
+      [8_000, 5_000],
+    ]);
+  });
+
+  test.each([
+    [`${entry()}, when: { tcp: "web:80" }`, "does not apply to a Schedule"],
+    [entry(', annotations: { experiment.chaos-mesh.org/pause: "true" }'), "is paused"],
+  ])("is refused if it would not run as written", (text, message) => expect(() => parse(withFaults(text))).toThrow(message));
+});

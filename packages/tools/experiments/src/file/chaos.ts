@@ -1,7 +1,7 @@
 // Reads a Chaos Mesh resource as a fault, inline or from a file. Pure.
 import { isJSONObject } from "@lenj/apimachinery";
 import { parseYAMLDocuments } from "@lenj/apimachinery/yaml";
-import { formatProblem, readChaos, sampleFaults } from "@lenj/chaos-mesh";
+import { formatProblem, pauseAnnotation, readChaos, sampleFaults } from "@lenj/chaos-mesh";
 import { defined } from "@lenj/lab";
 import type { FaultEntry } from "../experiment.js";
 import type { ExperimentFile } from "./file-problems.js";
@@ -14,7 +14,7 @@ export const chaosField = new ValueType({ type: ["string", "object"] }, "a Chaos
   typeof value === "string" || isJSONObject(value) ? value : undefined,
 ).optional("Injects it. The lab needs no `--chaos-mesh`.");
 
-export function readChaosEntry(reader: FieldReader, namespace: string, file: ExperimentFile): FaultEntry {
+export function readChaosEntry(reader: FieldReader, namespace: string, file: ExperimentFile, forMs?: number): FaultEntry {
   const given = chaosField.read(reader, key);
   const object = typeof given === "string" ? readFile(given, reader, file) : given;
   if (object === undefined) return refused;
@@ -26,7 +26,12 @@ export function readChaosEntry(reader: FieldReader, namespace: string, file: Exp
     return refused;
   }
   const { resource } = result;
-  const [chaos, schedule] = resource.kind === "Schedule" ? [resource.chaos, resource] : [resource];
+  const chaos = resource.kind === "Schedule" ? resource.chaos : resource;
+  // `for` replaces the duration of each run, on which the concurrency policy depends.
+  const schedule = resource.kind === "Schedule" ? { ...resource, chaos: { ...chaos, ...defined({ durationMs: forMs }) } } : undefined;
+  if (schedule !== undefined && reader.has("when")) reader.report(["when"], "does not apply to a Schedule, which has its own times");
+  if ((object as { metadata?: { annotations?: Record<string, unknown> } }).metadata?.annotations?.[pauseAnnotation] === "true")
+    reader.report([key], `is paused, so it would inject nothing. Remove the annotation ${pauseAnnotation}, or this entry.`);
   if (chaos.isOneShot && reader.has("for")) reader.report(["for"], `does not apply: this ${chaos.kind} ends by itself`);
   return defined({
     key,

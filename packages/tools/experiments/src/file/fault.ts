@@ -150,7 +150,7 @@ function readFault(reader: FieldReader, { namespace, file }: FaultContext): Faul
   const { for: forMs, until: readUntil, allow } = readFields(reader, fields);
   const until = readUntil(namespace);
   if (reader.has("until") && !reader.has("for")) reader.report(["until"], "needs `for`, the longest time to wait for it");
-  if (reader.has("chaos")) return { ...readChaosEntry(reader, namespace, file), ...defined({ forMs, until, allow }) };
+  if (reader.has("chaos")) return { ...readChaosEntry(reader, namespace, file, forMs), ...defined({ forMs, until, allow }) };
   reader.allow([...currentKeys, "chaos"], allKeys);
   const present = allSpellings.filter(({ name }) => reader.has(name));
   // Beside `slow`, the key `delay` is a parameter.

@@ -2,7 +2,7 @@
 //
 // Owns:  the load, and two sessions with the lab: one for the faults and one for the objects that the run creates.
 // X1. No fault and no object outlives its session, and a session does not outlive this process.
-import type { Timer } from "@lenj/base";
+import { SeededRandom, type Timer } from "@lenj/base";
 import { allowListeners } from "@lenj/base/listeners";
 import { lastingProblems, problemsOf } from "@lenj/lab";
 import { checkTargets, readLabFacts, rehearseFaults } from "../check-targets.js";
@@ -11,6 +11,7 @@ import { type ExperimentFile, refuseProblems } from "../file/file-problems.js";
 import { abridge, seconds } from "../judge/findings.js";
 import { firstDisturbanceMs } from "../judge/judge.js";
 import type { ExperimentRecord, Progress, TimelineEntry } from "../record.js";
+import { type PlannedFault, planFaults } from "../schedule.js";
 import {
   completedSince,
   hasCrashedSince,
@@ -129,6 +130,8 @@ class Run {
     const { load, before, actions, workloadsNeverReady, sticky } = prepared;
     const { nowMs } = load;
     const workloads = observeWorkloads(before);
+    // Before the load begins, because a long Schedule takes seconds to plan.
+    const planned = planFaults(experiment, new SeededRandom(seed), clock.wallMs());
     const startedAt = new Date(clock.wallMs());
     const cpuBefore = ports.readCPUTimes?.();
     load.start();
@@ -138,7 +141,7 @@ class Run {
       (change, agoMs) => this.#note({ atMs: Math.max(0, nowMs() - agoMs), ...change, isFault: false }),
       this.#ended.signal,
     );
-    const schedule = await this.#runSchedule(prepared);
+    const schedule = await this.#runSchedule(prepared, planned);
     const endedMs = nowMs();
     const cpu = ports.readCPUTimes?.();
     const recoveryWaitMs = experiment.expect.healedWithinMs;
@@ -276,13 +279,13 @@ class Run {
     return { checks, actions, load, workloadsNeverReady, sticky, before: await listWorkloads(ports, experiment.namespace) };
   }
 
-  async #runSchedule({ load, checks, actions }: Prepared): Promise<ScheduleRunner> {
-    const { experiment, ports, seed } = this.options;
+  async #runSchedule({ load, checks, actions }: Prepared, planned: readonly PlannedFault[]): Promise<ScheduleRunner> {
+    const { experiment, ports } = this.options;
     const { nowMs } = load;
     const { signal } = this.#stopped;
     const session = this.#own(await ports.lab.openSession());
     const onEntry = (entry: TimelineEntry): void => this.#note(entry);
-    const schedule = new ScheduleRunner({ experiment, ports, session, checks, actions, seed, nowMs, onEntry, signal });
+    const schedule = new ScheduleRunner({ experiment, ports, session, checks, actions, planned, nowMs, onEntry, signal });
     this.options.onStart?.(() => ({ endedMs: nowMs(), ...load.observeCalls(), ...schedule.observeSpans() }));
     const timer = repeat(ports.clock, abortCheckMs, () => {
       const subject = experiment.expect.abortsEarly && !signal.aborted ? load.findBreach(schedule.endMsMax) : undefined;

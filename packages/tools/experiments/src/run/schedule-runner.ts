@@ -1,11 +1,11 @@
 // Starts an experiment's faults and steps at their times or on their conditions. The lab times, observes and undoes the faults.
-import { pause, SeededRandom, singleFlight } from "@lenj/base";
+import { pause, singleFlight } from "@lenj/base";
 import { type Fault, faultDescriptors, isLasting } from "@lenj/faults";
 import type { LabSession } from "@lenj/lab";
 import type { Check, Experiment, Step, Trigger } from "../experiment.js";
 import { abridge, seconds } from "../judge/findings.js";
 import type { Progress, Span, TimelineEntry } from "../record.js";
-import { type PlannedFault, planEndMs, planFaults } from "../schedule.js";
+import { type PlannedFault, planEndMs } from "../schedule.js";
 import type { Actions } from "./actions.js";
 import { findBypass } from "./bypass.js";
 import type { Checks } from "./checks.js";
@@ -33,7 +33,7 @@ export interface ScheduleOptions {
   readonly session: LabSession;
   readonly checks: Checks;
   readonly actions: Actions;
-  readonly seed: number;
+  readonly planned: readonly PlannedFault[];
   readonly nowMs: () => number;
   readonly onEntry: (entry: TimelineEntry) => void;
   /** Ends the schedule early. */
@@ -60,7 +60,7 @@ export class ScheduleRunner {
   readonly #endMs: number;
 
   constructor(readonly options: ScheduleOptions) {
-    this.#planned = planFaults(options.experiment, new SeededRandom(options.seed), options.ports.clock.wallMs());
+    this.#planned = options.planned;
     for (const { schedule, chaos, target } of options.experiment.faults)
       if (schedule !== undefined && !this.#planned.some((one) => one.chaos === chaos))
         this.faultsMissed.push(`${target} is not due within the run`);

@@ -26,6 +26,9 @@ export async function watchExits(
     ).catch((error: unknown) => (isNotFound(error) ? undefined : Promise.reject(error)));
   const watched = await Promise.all(faults.filter(mayBeIgnored).map(async (fault) => ({ fault, before: await read(fault) })));
   for (const { fault, before } of watched) for (const id of runningContainers(before, fault)) signalled.add(id);
+  const deleted = await Promise.all(faults.filter((fault) => fault.type === "kill" && fault.deletePod).map(read));
+  if (deleted.length > 0 && deleted.every((pod) => ["Succeeded", "Failed"].includes(pod?.status?.phase ?? "")))
+    return async () => "the pod that it deleted had already completed";
   const explain = ({ fault, before }: (typeof watched)[number]): Promise<string | undefined> => {
     const graceMs = 1_000 * Number(before?.spec?.terminationGracePeriodSeconds ?? 30);
     return retry(clock, graceMs + reportMsMax, signal, async () => {
