@@ -28,7 +28,7 @@ const namedMax = 3;
 const modeNotes: Readonly<Record<string, string>> = {
   all: "all that was not synced",
   data: "the data of unsynced files, but not their names",
-  torn: "a part of what was not synced, with a torn last write",
+  torn: "a part of what was not synced",
 };
 
 const listSome = (items: readonly string[], count: number): string =>
