@@ -3,7 +3,8 @@ import type { ConnectOptions, StoredSet } from "../store.js";
 
 /** Each element is a row, committed by itself. */
 export function postgresSet({ host, port, name, user = "postgres", password = "", database = user }: ConnectOptions): StoredSet {
-  const client = new Client({ host, port, user, password, database, ssl: false });
+  // In place of an empty string, pg would send the host's PGPASSWORD.
+  const client = new Client({ host, port, user, password: () => password, database, ssl: false });
   client.on("error", () => {}); // The next query fails.
   return {
     open: async () => {
