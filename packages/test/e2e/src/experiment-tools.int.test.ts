@@ -93,6 +93,7 @@ expect: { abort: true }`;
       [`${metric}, max: 0`]: "above 0",
       [`url: "${url}", promql: missing, max: 0`]: "missing has no sample",
       [`url: "${url}", promql: "(", max: 0`]: "parse error",
+      [`run: "echo ${"a".repeat(80)}!", output: '^(a+)+$'`]: "does not match",
       'run: "echo sorry >&2; exit 3"': "exit code 3: sorry",
       "run: [lenj-no-such-program]": "not found",
       [`grpc: "${address}"`]: "",

@@ -13,6 +13,9 @@ describe.each(["192.0.2.1", "127.0.0.1"])("a request to %s", (host) => {
   const socketPath = `${temporaryDirectory("tunnel")}/socket`;
   const raw: Record<string, (socket: Socket) => unknown> = {
     "/closed": (socket) => socket.end("HTTP/1.0 200 OK\r\n\r\nall"),
+    "/bare-lf": (socket) => socket.end("HTTP/1.1 200 OK\nContent-Length: 3\n\nall"),
+    "/short": (socket) => socket.end("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf"),
+    "/no-last-chunk": (socket) => socket.end("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\nhalf\r\n"),
     "/reset": (socket) => socket.write("HTTP/1.0 200 OK\r\n\r\nhalf", () => socket.resetAndDestroy()),
     "/late-reset": (socket) => socket.write("HTTP/1.0 200 OK\r\n\r\nhalf", () => setTimeout(() => socket.resetAndDestroy(), 50)),
     "/complete": (socket) => socket.write("HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nall", () => socket.resetAndDestroy()),
@@ -49,12 +52,13 @@ describe.each(["192.0.2.1", "127.0.0.1"])("a request to %s", (host) => {
     for (const one of [server, tunnel]) one.close().closeAllConnections();
   });
 
-  it.each(["/reset", "/late-reset"])("fails if the body of %s, which has no length, is cut off", (path) =>
+  it.each(["/reset", "/late-reset", "/short", "/no-last-chunk"])("fails if the body of %s is cut off", (path) =>
     expect(request(path)).rejects.toThrow("before the end of the response"),
   );
 
   it.each([
     ["/closed", 200, 3],
+    ["/bare-lf", 200, 3],
     ["/complete", 200, 3],
     ["/empty", 204, 0],
     ["/upgrade", 101, 0],

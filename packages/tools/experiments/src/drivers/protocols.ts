@@ -33,6 +33,8 @@ export async function requestHTTP(socket: Duplex, given: HTTPRequest): Promise<H
     headers: { host, connection: "close", ...(needsLength && { "content-length": Buffer.byteLength(send) }), ...headers },
     auth: username + password === "" ? null : unescapeURL(`${username}:${password}`),
     maxHeaderSize: headerBytesMax,
+    // curl, browsers and the kubelet accept lines that end in a bare LF.
+    insecureHTTPParser: true,
   });
   let failure: Error | undefined;
   call.on("error", (error) => (failure = error));
