@@ -73,7 +73,8 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
       container,
     },
     describe: ({ target, signal = "SIGKILL", hold, deletePod, ...rest }) => {
-      if (deletePod) return `deleted with no grace period; what ran in it was ${signal === "SIGKILL" ? "killed with" : "sent"} ${signal}`;
+      if (deletePod)
+        return `deleted with no grace period; any running container was ${signal === "SIGKILL" ? "killed with" : "sent"} ${signal}`;
       const proviso = signal === "SIGKILL" ? "" : " if it exits";
       const restart = parsePodTarget(target) === undefined ? `it is started again${proviso}` : `its restartPolicy applies${proviso}`;
       return `killed with ${signal}${containerNote(rest)}; ${hold ? `it stays down${proviso} until \`lenj start ${target}\`` : restart}`;
@@ -318,6 +319,8 @@ const exclusiveFields: readonly (readonly string[])[] = [
   ["deletePod", "container"],
   ["oneWay", "direction"],
   ["error", "errorNumber"],
+  ["graceful", "lose"],
+  ["keepCache", "lose"],
 ];
 
 export class InvalidFaultError extends Error {

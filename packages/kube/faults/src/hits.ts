@@ -73,6 +73,7 @@ export function explainMiss(fault: Fault): string {
           verbs,
           "request",
           "resources" in fault && `for ${fault.resources}`,
+          scopeOf(fault.target) !== "lab" && "that RBAC allows",
         ) + (byChance || "")
       );
     }

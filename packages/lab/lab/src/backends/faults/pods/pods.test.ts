@@ -62,5 +62,6 @@ it.each([
   [{ type: "stress", target: "pod/a", diskBytes: 1 }, "storage does not apply to a pod"],
   [{ type: "io-fault", target: "pod/a", volume: "data" }, "needs at least one of latency, error, errno"],
   [{ type: "kill", target: "pod/a", hold: true, deletePod: true }, "hold and delete cannot be combined"],
+  [{ type: "power-off", target: "node-1", graceful: true, lose: "all" }, "graceful and lose cannot be combined"],
   [{ type: "kill", target: "pod/a/b/c" }, "must have the form pod/[NAMESPACE/]NAME"],
 ])("refuses %j", (fault, message) => expect(() => toFault(fault)).toThrow(message));
