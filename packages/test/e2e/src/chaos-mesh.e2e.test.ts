@@ -1,5 +1,6 @@
 // Chaos Mesh's resources through kubectl, and the DNS and HTTP faults, as seen from inside pods that have no shell.
-import { describeLab, eventually, Lab } from "./lab.js";
+import { rmSync, writeFileSync } from "node:fs";
+import { describeLab, directoryForLab, eventually, Lab } from "./lab.js";
 import { Reader } from "./reader.js";
 
 const waitMsMax = 120_000;
@@ -138,6 +139,21 @@ describeLab("lenj up --chaos-mesh", () => {
       await lab.must(["delete", "schedule/flap"]);
       await eventually("no runs", async () => (await names()) === "", waitMsMax);
       await untilStatus("200");
+    },
+    testMsMax,
+  );
+
+  it(
+    "makes an experiment inconclusive that applies a resource as a plain object",
+    async () => {
+      const directory = directoryForLab("plain-chaos");
+      writeFileSync(`${directory}/plain.yaml`, manifest("PodChaos", "plain", { ...on("none"), action: "pod-kill" }));
+      writeFileSync(`${directory}/run.yaml`, "name: x\nduration: 1s\nsteps: [{ at: 0, apply: plain.yaml }]");
+      const { stdout, code } = await lab
+        .lenj("experiment", "run", `${directory}/run.yaml`)
+        .finally(() => rmSync(directory, { recursive: true }));
+      expect(stdout).toMatch(/UNPROVEN: .*plain.* was applied as a plain object/);
+      expect(code).toBe(2);
     },
     testMsMax,
   );

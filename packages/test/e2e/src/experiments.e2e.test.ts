@@ -374,6 +374,18 @@ faults:
     expect(code).toBe(2);
   }, 300_000);
 
+  it("are inconclusive when the deleted pod had completed", async () => {
+    const spec = { restartPolicy: "Never", containers: [{ name: "done", image: "lenj.local/web:1", command: ["node", "-e", "0"] }] };
+    const job = { apiVersion: "batch/v1", kind: "Job", metadata: { name: "done" }, spec: { template: { spec } } };
+    writeFileSync(`${folder}/done.yaml`, JSON.stringify(job));
+    const kill = { action: "pod-kill", mode: "one", selector: { labelSelectors: { "job-name": "done" } } };
+    const chaos = { apiVersion: "chaos-mesh.org/v1alpha1", kind: "PodChaos", metadata: { name: "kill" }, spec: kill };
+    const faults = JSON.stringify([{ when: { object: "job/done", cel: "object.status.succeeded == 1" }, within: "1m", chaos }]);
+    const { code, stdout } = await run("completed", `name: x\nnamespace: done\nduration: 1s\nmanifests: [done.yaml]\nfaults: ${faults}`);
+    expect(stdout).toMatch(/UNPROVEN: .*pod\/done.* had already completed/);
+    expect(code).toBe(2);
+  }, 300_000);
+
   it("hold a signalled container only for the fault's time, and fail if a signal ends a pod for good", async () => {
     const container = (name: string, handler: string) => ({
       name,
