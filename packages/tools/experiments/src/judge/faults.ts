@@ -68,7 +68,7 @@ function missesOf(draws: readonly FaultRecord[]): string[] {
   const remedy = "If that is expected, add `allow: no-hits`.";
   if (draws.every(({ miss }) => miss !== undefined)) return [`${labelOf(draws)} had no effect: ${draws[0]?.miss}. ${remedy}`];
   if (draws.every(({ bypass }) => bypass !== undefined))
-    return [`${labelOf(draws)} was not in the load's path: ${draws[0]?.bypass}. ${remedy}`];
+    return [`${labelOf(draws)} was most likely not in the load's path: ${draws[0]?.bypass}. ${remedy}`];
   return [
     ...groupBy(
       draws.flatMap(({ observed = [] }) => observed),

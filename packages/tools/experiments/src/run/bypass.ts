@@ -16,6 +16,16 @@ const hostsOf = (faults: readonly Fault[]): string[] =>
 export const disturbsDNS = ({ faults, random }: Experiment): boolean =>
   hostsOf([...faults, ...(random?.choices ?? [])].flatMap((entry) => entry.faults)).some((name) => /^dns-\d+$/.test(name));
 
+/** Each as "HOST.NAMESPACE.", with the namespace in which it is looked up. The host may name another. */
+export function hostsOfLoad({ requests, probes, clients }: Experiment): string[] {
+  const hosts = [
+    ...requests.map(({ service, namespace }) => [service, namespace]),
+    ...probes.map(({ check }) => [addressOfCheck(check), check.namespace]),
+    ...clients.flatMap(({ forward, namespace }) => Object.values(forward).map((address) => [address, namespace])),
+  ];
+  return hosts.flatMap(([address, namespace]) => (address ? `${address.split(":")[0]}.${namespace}.` : []));
+}
+
 /** Whether everything that the experiment measures depends on pods. */
 const loadsOnlyPods = ({ requests, clients, probes, writes }: Experiment): boolean =>
   writes === undefined &&
@@ -32,16 +42,21 @@ export async function findBypass(
   const hosts = new Set(hostsOf(faults));
   // A loss spares the traffic between the lab's own address and that of a node, which `lenj` commands need.
   const isLoss = faults.every(({ type }) => type === "loss");
-  const isEmptyNode = async (name: string, signal: AbortSignal): Promise<boolean> => {
+  const listPods = async (name: string, signal: AbortSignal): Promise<corev1.Pod[]> => {
     const fieldSelector = `spec.nodeName=${name},metadata.namespace!=kube-system`;
     const [{ items }] = await Promise.all([
       client.list<corev1.Pod>(resources.pods, { fieldSelector, signal }),
       client.get(resources.nodes, { name }, { signal }),
     ]);
-    return items.every(({ spec }) => isLoss && spec?.hostNetwork === true);
+    return items.filter(({ spec, status }) => !(isLoss && spec?.hostNetwork) && !["Succeeded", "Failed"].includes(status?.phase ?? ""));
   };
-  const found = await withDeadline(clock, listTimeoutMs, (signal) =>
-    Promise.all([...hosts].map((name) => isEmptyNode(name, signal))),
-  ).catch(() => [false]);
-  return found.every(Boolean) ? `no pod${isLoss ? " with a network of its own" : ""} ran on ${[...hosts].join(" or ")}` : undefined;
+  const pods = await withDeadline(clock, listTimeoutMs, (signal) => Promise.all([...hosts].map((name) => listPods(name, signal)))).then(
+    (lists) => lists.flat(),
+    () => undefined,
+  );
+  const { namespace } = experiment;
+  const named = new Set([namespace, ...hostsOfLoad(experiment).flatMap((host) => host.split("."))]);
+  if (pods === undefined || pods.some(({ metadata }) => namespace === undefined || named.has(metadata?.namespace))) return undefined;
+  const which = `${pods.length > 0 ? ` of the namespace ${namespace}` : ""}${isLoss ? " with a network of its own" : ""}`;
+  return `no pod${which} ran on ${[...hosts].join(" or ")}`;
 }

@@ -1,24 +1,19 @@
 // What the shape of a lab or a Service keeps an experiment from showing. These are listed under "not checked".
 import { resources } from "@lenj/client";
-import { type Fault, scopeOf } from "@lenj/faults";
+import { type Fault, parsePodTarget, scopeOf } from "@lenj/faults";
 import type { ActiveFault, ProcessStatus } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Experiment } from "../experiment.js";
 import { abridge } from "../judge/findings.js";
+import { hostsOfLoad } from "./bypass.js";
 import type { RunPorts } from "./ports.js";
-import { addressOfCheck } from "./requests.js";
 import { withDeadline } from "./waiting.js";
 
 const listTimeoutMs = 10_000;
 
 /** All load comes from one address, so such a Service keeps it on one pod. */
-export async function stickyServices({ requests, probes, clients }: Experiment, { client, clock }: RunPorts): Promise<string[]> {
-  const hosts = [
-    ...requests.map(({ service, namespace }) => [service, namespace]),
-    ...probes.map(({ check }) => [addressOfCheck(check), check.namespace]),
-    ...clients.flatMap(({ forward, namespace }) => Object.values(forward).map((address) => [address, namespace])),
-  ];
-  const used = hosts.flatMap(([address, namespace]) => (address ? `${address.split(":")[0]}.${namespace}.` : []));
+export async function stickyServices(experiment: Experiment, { client, clock }: RunPorts): Promise<string[]> {
+  const used = hostsOfLoad(experiment);
   if (used.length === 0) return [];
   const { items } = await withDeadline(clock, listTimeoutMs, (signal) => client.list<corev1.Service>(resources.services, { signal }));
   return items
@@ -48,6 +43,14 @@ export function foreignFaults(all: readonly ActiveFault[], ownSession: string, s
   );
   const names = abridge([...new Set(found.map(({ fault }) => `${fault.type} ${fault.target}`))]);
   return names.length === 0 ? [] : [`faults that were in effect but are not in the file's \`faults\`: ${names.join(", ")}`];
+}
+
+/** With a `namespace`, the run watches only the workloads in it. */
+export function otherNamespaces(faults: readonly Fault[], namespace: string | undefined): string[] {
+  if (namespace === undefined) return [];
+  const hit = faults.flatMap(({ target }) => ((parsePodTarget(target)?.namespace ?? namespace) === namespace ? [] : target));
+  const note = hit.length === 0 ? "" : `, although faults hit ${abridge([...new Set(hit)]).join(", ")}`;
+  return [`recovery of workloads in other namespaces${note}`];
 }
 
 export const describePlainChaos = (name: string): string =>

@@ -26,7 +26,7 @@ import {
 } from "../workloads.js";
 import { Actions } from "./actions.js";
 import { disturbsDNS } from "./bypass.js";
-import { describePlainChaos, foreignFaults, probesInDefault, sharedProcesses, stickyServices } from "./caveats.js";
+import { describePlainChaos, foreignFaults, otherNamespaces, probesInDefault, sharedProcesses, stickyServices } from "./caveats.js";
 import { Checks } from "./checks.js";
 import { KubeletReports } from "./kubelet-reports.js";
 import { Load } from "./load.js";
@@ -218,7 +218,7 @@ class Run {
         ...schedule.untried,
         ...(recovery.healedMs === undefined ? [] : abridge(kubelets.unconfirmed)),
         ...this.#completed.map((name) => `recovery of ${name}, which ran to completion`),
-        ...(experiment.namespace === undefined ? [] : ["recovery of workloads in other namespaces"]),
+        ...otherNamespaces(injected, experiment.namespace),
       ],
       logs: [...logs, ...podLogs].filter(({ text }) => text !== ""),
       timeline: [...this.#timeline, ...(await labEntries(lab, startedAt.getTime(), this.#timeline, experiment.namespace))].sort(
