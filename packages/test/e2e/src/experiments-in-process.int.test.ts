@@ -58,7 +58,7 @@ describe("an experiment on the in-process backend", () => {
     const { code, stdout } = await runText(
       `faults: [{ at: 0, pause: scheduler-1, for: 30s, until: { object: node/node-1, cel: "true" } }]`,
     );
-    expect([code, stdout]).toEqual([2, expect.stringContaining("ended at once, because its `until` condition already held")]);
+    expect([code, stdout]).toEqual([2, expect.stringContaining("ended at the first check of its `until` condition")]);
   }, 120_000);
 
   it("does not take a check that answers late for one that passed in time", async () => {

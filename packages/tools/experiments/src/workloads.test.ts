@@ -48,6 +48,19 @@ describe("workloads", () => {
     );
   });
 
+  test("have recovered when a bare pod was created again, or an owner that is no controller has replaced its pod", () => {
+    const podsOf = (uid: string): corev1.Pod[] => {
+      const ownerReferences = [{ apiVersion: "v1", kind: "Cache", name: "c", uid: "c" }];
+      return [{ name: "bare" }, { name: uid, ownerReferences }].map((own) => ({
+        ...pod("", true),
+        metadata: { namespace: "shop", uid, ...own },
+      }));
+    };
+    const first = observe(0, ...podsOf("first"));
+    expect(workloadProblems(first, observe(0, ...podsOf("second")))).toEqual([]);
+    expect(workloadProblems(first, observe(0))).toEqual(["pod shop/bare is gone", "cache shop/c has no pods left"]);
+  });
+
   test("have not recovered from a power loss while their status names the old containers", () => {
     const objects = (containerID: string) => {
       const { metadata = {}, status } = pod("bare", true);

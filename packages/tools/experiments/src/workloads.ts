@@ -63,7 +63,8 @@ export function observeWorkloads({ deployments, statefulSets, daemonSets, namesp
   ];
   const others = new Map<string, Workload>();
   for (const pod of kept) {
-    const owner = controllerOf(pod);
+    // Some operators do not mark themselves as the controller.
+    const owner = controllerOf(pod) ?? pod.metadata?.ownerReferences?.[0];
     if (selected.has(pod) || owner?.kind === "Job" || (owner !== undefined && pod.status?.phase === "Failed")) continue;
     const { uid = "", name = "", kind = "pod" } = owner ?? { ...pod.metadata, kind: "pod" };
     const { ready = 0, desired = 0 } = others.get(uid) ?? {};
@@ -134,8 +135,8 @@ export function workloadProblems(before: readonly Workload[], now: readonly Work
   const byUID = new Map(now.map((workload) => [workload.uid, workload]));
   return before.flatMap(({ name, uid, desired, hasSpec }) => {
     // An operator or a step may have created it again.
-    const current = byUID.get(uid) ?? now.find((other) => hasSpec && other.name === name);
-    if (current === undefined) return [`${name} is gone`];
+    const current = byUID.get(uid) ?? now.find((other) => other.name === name);
+    if (current === undefined) return [`${name} ${hasSpec || name.startsWith("pod ") ? "is gone" : "has no pods left"}`];
     // An autoscaler may have changed a spec meanwhile.
     const needed = hasSpec ? current.desired : desired;
     return current.ready >= needed ? [] : [`${name} has ${current.ready} of ${needed} pods Ready`];

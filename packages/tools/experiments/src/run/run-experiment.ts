@@ -35,7 +35,7 @@ import type { RunPorts } from "./ports.js";
 import { awaitRecovery, awaitWorkloads, isStarting, listWorkloads } from "./recovery.js";
 import { cutsDisks } from "./resolve-faults.js";
 import { ScheduleRunner } from "./schedule-runner.js";
-import { inNamespace, labEntries, readPodLogs, watchLab } from "./timeline.js";
+import { inNamespace, labEntries, readPodLogs, restartEntries, watchLab } from "./timeline.js";
 import { repeat, retry } from "./waiting.js";
 
 const abortCheckMs = 500;
@@ -106,7 +106,7 @@ class Run {
   readonly #ended = new AbortController();
   #hasBegun = false;
   #hasCrashed = false;
-  #completed: readonly string[] = [];
+  #lastSeen: WorkloadObjects | undefined;
   #grace: Timer | undefined;
   readonly #abort = (): void => {
     const { ports, onInterrupted } = this.options;
@@ -217,13 +217,17 @@ class Run {
         )),
         ...schedule.untried,
         ...(recovery.healedMs === undefined ? [] : abridge(kubelets.unconfirmed)),
-        ...this.#completed.map((name) => `recovery of ${name}, which ran to completion`),
+        ...completedSince(before, this.#lastSeen ?? before).map((name) => `recovery of ${name}, which ran to completion`),
         ...otherNamespaces(injected, experiment.namespace),
       ],
       logs: [...logs, ...podLogs].filter(({ text }) => text !== ""),
-      timeline: [...this.#timeline, ...(await labEntries(lab, startedAt.getTime(), this.#timeline, experiment.namespace))].sort(
-        (a, b) => a.atMs - b.atMs,
-      ),
+      timeline: [
+        ...this.#timeline,
+        ...(await labEntries(lab, startedAt.getTime(), this.#timeline, experiment.namespace)),
+        ...restartEntries(before.pods, this.#lastSeen?.pods ?? [], startedAt.getTime()).map((one) =>
+          inNamespace(one, experiment.namespace),
+        ),
+      ].sort((a, b) => a.atMs - b.atMs),
     };
     if (signal.aborted) this.options.onInterrupted?.({ ...record, isInterrupted: true });
     signal.throwIfAborted();
@@ -322,7 +326,7 @@ class Run {
       async (listed) => {
         const now = withoutFalseCompletions(await kubelets.observe(listed), signalled);
         this.#hasCrashed = hasCrashedSince(before, now);
-        this.#completed = completedSince(before, now);
+        this.#lastSeen = now;
         return workloadProblems(healthy, observeWorkloads(withoutDeadContainers(now, before, killed)));
       },
       (error: Error) => [`cannot list the workloads: ${error.message}`],

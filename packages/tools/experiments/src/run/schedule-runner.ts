@@ -154,7 +154,7 @@ export class ScheduleRunner {
       if (!this.options.signal.aborted) {
         const reason = (error as Error).message;
         const outcome = `not injected${injections.length > 0 ? " into all of its targets" : ""}: ${reason}`;
-        const text = `the fault "${key}: ${subject}" at ${seconds(atMs)} was ${outcome}`;
+        const text = `the fault "${key}: ${subject}"${planned.when ? "" : ` at ${seconds(atMs)}`} was ${outcome}`;
         this.#note(subject, `${key} ${outcome}`);
         if (planned.path[0] === "random") this.#missedDraws.push({ path: planned.path.join(), text });
         else this.faultsMissed.push(text);
@@ -225,7 +225,7 @@ export class ScheduleRunner {
         throw new Error(`its \`until\` condition did not hold within ${seconds(withinMs)}`);
       if (attempts === 1 && !logged.allow?.includes("early-end") && !(await this.#hasWaited(until, tookMs)))
         this.deviations.push(
-          `the fault "${logged.name}" ended at once, because its \`until\` condition already held. If that is expected, add \`allow: early-end\`.`,
+          `the fault "${logged.name}" ended at the first check of its \`until\` condition, which may have already held. If that is expected, add \`allow: early-end\`.`,
         );
       logged.isReleased = true;
       await lab.clear({ ids: (await lab.faults({ ids })).map(({ id }) => id).filter((id) => ids.includes(id)) });

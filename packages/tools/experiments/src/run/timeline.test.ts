@@ -1,5 +1,5 @@
 import type { LabClient } from "@lenj/lab";
-import { labEntries } from "./timeline.js";
+import { labEntries, restartEntries } from "./timeline.js";
 
 it("leaves out what happened to the pods of other namespaces", async () => {
   const events = async function* () {
@@ -9,4 +9,15 @@ it("leaves out what happened to the pods of other namespaces", async () => {
     (await labEntries({ events } as unknown as LabClient, 0, [], namespace)).map(({ subject }) => subject);
   expect(await subjectsIn("shop")).toEqual(["pod/web", "store-1"]);
   expect(await subjectsIn()).toHaveLength(3);
+});
+
+it("notes the last exit of each container that was restarted during the run", () => {
+  const lastState = { terminated: { exitCode: 137, reason: "OOMKilled", finishedAt: new Date(5_000).toISOString() } };
+  const podsOf = (...counts: number[]) => {
+    const containerStatuses = counts.map((restartCount, at) => ({ name: `c${at}`, restartCount, lastState }));
+    return [{ metadata: { namespace: "shop", name: "db", uid: "1" }, status: { containerStatuses } }] as never;
+  };
+  expect(restartEntries(podsOf(1, 1), podsOf(1, 3), 2_000)).toEqual([
+    { atMs: 3_999, subject: "pod/shop/db", text: "container c1 exited with code 137 (OOMKilled); 2 restarts in this run", isFault: false },
+  ]);
 });

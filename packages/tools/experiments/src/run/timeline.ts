@@ -1,7 +1,9 @@
 // What the lab itself did during a run, for the timeline, and what the pods logged.
 
-import { withoutRemedy } from "@lenj/faults";
+import { plural } from "@lenj/base";
+import { podTarget, withoutRemedy } from "@lenj/faults";
 import { isClusterObject, isReaction, type LabClient, watchAPI } from "@lenj/lab";
+import type { corev1 } from "@lenj/proto/k8s";
 import type { TimelineEntry } from "../record.js";
 import type { RunPorts } from "./ports.js";
 import { withDeadline } from "./waiting.js";
@@ -57,6 +59,25 @@ export async function labEntries(
     // The lab has stopped, which the verdict reports.
   }
   return entries.filter(({ subject, text }) => !faults.has(`${subject} ${text}`));
+}
+
+/** The last exit of each container that has been restarted since `before`. The API rounds its time down to seconds. */
+export function restartEntries(before: readonly corev1.Pod[], now: readonly corev1.Pod[], sinceMs: number): TimelineEntry[] {
+  const containersOf = (pods: readonly corev1.Pod[]): { key: string; subject: string; container: corev1.ContainerStatus }[] =>
+    pods.flatMap(({ metadata, status }) =>
+      [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].map((container) => ({
+        key: `${metadata?.uid} ${container.name}`,
+        subject: podTarget(metadata?.namespace ?? "", metadata?.name ?? ""),
+        container,
+      })),
+    );
+  const earlier = new Map(containersOf(before).map(({ key, container }) => [key, container.restartCount]));
+  return containersOf(now).flatMap(({ key, subject, container: { name, restartCount = 0, lastState } }) => {
+    const { finishedAt, reason, exitCode = 0 } = lastState?.terminated ?? {};
+    const [restarts, atMs] = [restartCount - (earlier.get(key) ?? 0), Date.parse(String(finishedAt)) + 999 - sinceMs];
+    const text = `container ${name} exited with code ${exitCode} (${reason}); ${plural(restarts, "restart")} in this run`;
+    return restarts > 0 && atMs >= 0 ? { atMs, subject, text, isFault: false } : [];
+  });
 }
 
 export async function readPodLogs(namespace: string, ports: RunPorts): Promise<{ name: string; text: string }> {
