@@ -218,9 +218,9 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
       loadPercent: { name: "load", unit: "percent", ...podOption, help: "share of the time that each CPU is busy (default 100%)" },
       container: { ...container, help: "container names, comma-separated (default: the first)" },
     },
-    describe: ({ cpus, memoryBytes, diskBytes, diskWriters }) =>
+    describe: ({ cpus, loadPercent = 100, memoryBytes, diskBytes, diskWriters }) =>
       `is under stress: ${listed(
-        cpus !== undefined && `${cpus} busy CPU${cpus === 1 ? "" : "s"}`,
+        cpus !== undefined && plural(cpus, "busy CPU") + noted(loadPercent < 100 && `${loadPercent}% of the time`),
         memoryBytes !== undefined && `${mebibytes(memoryBytes)} of memory in use`,
         diskBytes !== undefined && `${mebibytes(diskBytes)} of disk space in use`,
         diskWriters !== undefined && plural(diskWriters, "disk writer"),
@@ -298,6 +298,11 @@ export const describeFault = <T extends FaultType>(fault: Fault<T>): string => f
 
 /** Removes from a description the command that ends the fault, for a fault that ends by itself. */
 export const withoutRemedy = (description: string): string => description.replace(/ until `lenj [^`]*`/, "");
+/** A fault that ends by itself, or has ended, needs no command to end it. */
+export function describeInjected({ fault, durationMs, endedAtMs }: { fault: Fault; durationMs?: number; endedAtMs?: number }): string {
+  return (durationMs ?? endedAtMs) === undefined ? describeFault(fault) : withoutRemedy(describeFault(fault));
+}
+
 export const describeCleared = <T extends FaultType>(fault: Fault<T>): string => faultDescriptors[fault.type].describeCleared(fault);
 
 export function parametersOf(type: FaultType): FieldParameter[] {

@@ -1,6 +1,6 @@
 // The commands that inject, list and clear faults. There is one command for each descriptor of @lenj/faults.
 import {
-  describeFault,
+  describeInjected,
   describeLosses,
   expandNodeSets,
   expectationOf,
@@ -14,7 +14,6 @@ import {
   parametersOf,
   qualifyTarget,
   scopesOf,
-  withoutRemedy,
 } from "@lenj/faults";
 import { type ActiveFault, type Change, type LabClient, readParameter } from "@lenj/lab";
 import { changeLab, type LabContext } from "./context.js";
@@ -170,7 +169,7 @@ async function listFaults(context: LabContext, _: unknown, { all }: { all: boole
   const faults = await context.withLab((lab) => lab.faults({ includeEnded: all }));
   const rows = faults.map((one) => {
     const { id, fault, hits, injectedAtMs } = one;
-    const effect = (one.durationMs ?? one.endedAtMs) === undefined ? describeFault(fault) : withoutRemedy(describeFault(fault));
+    const effect = describeInjected(one);
     const losses = one.cut === undefined ? [] : describeLosses(one.cut);
     const times = all ? [new Date(injectedAtMs).toISOString(), endOf(one)] : [endOf(one)];
     return [

@@ -1,5 +1,5 @@
 // The health summary. It is empty only if every process, node, workload and pod is as desired, and no fault is active. Pure.
-import { describeFault } from "@lenj/faults";
+import { describeInjected } from "@lenj/faults";
 import type { Look, NodeView } from "./messages.js";
 import { nodeRef, type ObjectRef } from "./object-ref.js";
 import type { Tone, TreeNode } from "./workloads.js";
@@ -23,7 +23,7 @@ export function findingsOf({ atMs, status, problems }: Look, nodes: readonly Nod
     ...workloads.flatMap((workload) => ofWorkload(workload, atMs)),
     ...(status?.faults ?? [])
       .filter(({ fault }) => !problems.some((text) => text.includes(` ${fault.target}\``)))
-      .map(({ fault }) => ({ tone: "warn" as const, text: `${fault.target} ${describeFault(fault)}` })),
+      .map((active) => ({ tone: "warn" as const, text: `${active.fault.target} ${describeInjected(active)}` })),
   ];
   return reported.flatMap((wanted) => findings.filter(({ tone }) => tone === wanted));
 }

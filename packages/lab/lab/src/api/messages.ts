@@ -1,6 +1,6 @@
 // Converts between the lab's types and the messages of lenj.lab.v1. Faults convert by name, so a new fault needs nothing here. Pure.
 import { defined } from "@lenj/base";
-import { describeFault, type Fault, type FaultType, faultTypes, parametersOf, scopeOf } from "@lenj/faults";
+import { describeInjected, type Fault, type FaultType, faultTypes, parametersOf, scopeOf } from "@lenj/faults";
 import type * as wire from "@lenj/proto/lab";
 import type { ActiveFault, LabStatus } from "./control.js";
 import { LabError } from "./errors.js";
@@ -68,14 +68,15 @@ export function decodeStatus({ isDiskFull, hosts, conditions, endedFaults, ...me
     faults,
     cuts: message.cuts.map(({ host, other, oneWay }) => (oneWay ? [host, other, "one-way"] : [host, other])),
     links: message.links.map(defined),
-    hardships: faults.flatMap(({ fault }) => hardshipOf(fault, message.nodes)),
+    hardships: faults.flatMap((active) => hardshipOf(active, message.nodes)),
   } as LabStatus;
 }
 
 /** These show in the state of a process or node, or among the cuts and links. */
 const visibleElsewhere: readonly FaultType[] = ["kill", "pause", "power-off", "partition", "delay", "loss", "bandwidth"];
 
-function hardshipOf(fault: Fault, nodes: readonly wire.Node[]): [string, string][] {
+function hardshipOf(active: ActiveFault, nodes: readonly wire.Node[]): [string, string][] {
+  const { fault } = active;
   if (fault.type === "pause" && nodes.some(({ name }) => name === fault.target)) return [[fault.target, "is frozen"]];
-  return scopeOf(fault.target) === "lab" && visibleElsewhere.includes(fault.type) ? [] : [[fault.target, describeFault(fault)]];
+  return scopeOf(fault.target) === "lab" && visibleElsewhere.includes(fault.type) ? [] : [[fault.target, describeInjected(active)]];
 }

@@ -2,7 +2,7 @@
 import { capitalize } from "@lenj/base";
 import {
   describeCut,
-  describeFault,
+  describeInjected,
   type FaultType,
   faultDescriptors,
   faultTypes,
@@ -65,7 +65,7 @@ function ActiveFaults() {
             <li key={active.id}>
               <Badge tone="bad">{active.fault.type}</Badge>
               <span>
-                <strong>{active.fault.target}</strong> <Marked text={describeFault(active.fault)} />
+                <strong>{active.fault.target}</strong> <Marked text={describeInjected(active)} />
                 {active.durationMs !== undefined && <span class="muted"> · for {formatDistance(active.durationMs)}</span>}
                 <Hits of={active} />
                 {active.clearError && `. Cannot clear it: ${active.clearError}`}
