@@ -1,6 +1,7 @@
 // Faults against real programs: open HTTP and gRPC connections, timed waits in five languages, symbolic links, and replaced peers.
 import { chmodSync, cpSync, realpathSync, rmSync } from "node:fs";
 import { findProgram } from "@lenj/base/programs";
+import type { Fault } from "@lenj/faults";
 import type { LabClient } from "@lenj/lab";
 import { connectLab, readLab } from "@lenj/lab/drivers";
 import { describeLab, directoryForLab, eventually, Lab, repository, run } from "./lab.js";
@@ -123,6 +124,37 @@ describeLab("faults on real programs", () => {
     for (const path of ["/link/a", "/data/real/b", "/data/real/../real/c"])
       expect(await inClient(`echo > ${path}`)).toMatch(/Input\/output/);
     expect(await hits()).toEqual([3]);
+  });
+
+  it("an http-fault releases the requests that it is delaying when it ends", async () => {
+    await client.inject({ type: "http-fault", target: "pod/server", port: 8080, delayMs: 3_600_000 });
+    const response = inClient("wget -S -O /dev/null server:8080");
+    await eventually("a hit", async () => Number((await hits())[0]) > 0);
+    await client.clear({});
+    expect(await response).toContain("200 OK");
+  });
+
+  it("faults on a pod with a sidecar reach a container that was down, and a pause ends when one container exits", async () => {
+    const loop = ["/busybox", "sh", "-c", "while :; do echo 2>&1 > /data/file && echo written; /busybox sleep 0.1; done"];
+    await start("pair", specOf({ app: loop, sidecar: loop }, {}));
+    const target = "pod/pair";
+    const inApp = async (script: string): Promise<string> =>
+      (await lab.kubectl(["exec", "pair", "-c", "app", "--", "/busybox", "sh", "-c", `exec 2>&1; ${script}`])).stdout;
+    const whileDown = async (fault: Fault): Promise<string> => {
+      const { id: hold = "" } = await client.inject({ type: "kill", target, container: "app", hold: true });
+      const { id = "" } = await client.inject(fault);
+      await client.clear({ ids: [hold] });
+      return id;
+    };
+    await whileDown({ type: "io-fault", target, error: "full" });
+    await eventually("a failed write", async () => /No space left/.test(await inApp("echo > /data/other")));
+    await client.clear({});
+    const id = await whileDown({ type: "pause", target });
+    await eventually("the app to be paused", async () => /stopped/.test(await inApp("cat /proc/1/status")));
+    await client.inject({ type: "kill", target, container: "app" });
+    const ended = await eventually("its end", async () => (await client.faults({ ids: [id], includeEnded: true }))[0]?.endMessage);
+    expect(ended).toContain("its container app has exited");
+    await lab.must(["delete", "pod", "pair"]);
   });
 
   it("a partition follows a replaced peer, and its record says why it ended", async () => {

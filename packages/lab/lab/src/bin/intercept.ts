@@ -9,7 +9,8 @@ import { readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { createInterface } from "node:readline";
 import { setTimeout } from "node:timers/promises";
-import { messageOf } from "@lenj/base";
+import { getOrInsert, messageOf } from "@lenj/base";
+import { allowListeners } from "@lenj/base/listeners";
 import type { DNSFaultParameters, HTTPFaultParameters } from "@lenj/faults";
 import { forgetFlows, listFlows } from "@lenj/syscalls/flows";
 import { serveDNS } from "../backends/faults/http-and-dns/drivers/dns-proxy.js";
@@ -64,6 +65,7 @@ async function confirm(): Promise<void> {
 async function main(): Promise<void> {
   let faults: Counted<ListedFault>[] = [];
   const hits: Record<number, number> = {};
+  const ends = new Map<number, AbortController>();
   const acknowledge = (): boolean => process.stdout.write(`${JSON.stringify(hits)}\n`);
   let hasEnded = false;
   const http =
@@ -79,6 +81,7 @@ async function main(): Promise<void> {
   for await (const line of createInterface(process.stdin)) {
     const isFirst = faults.length === 0;
     const listed = JSON.parse(line) as ListedFault[];
+    for (const [id, end] of ends) if (!listed.some((fault) => fault.id === id) && ends.delete(id)) end.abort();
     if (listed.length === 0) break;
     if (isFirst) await applyRules(redirectRules(table, sockets.port, ports, sockets.sourcePorts)).then(confirm);
     if (isFirst && http !== undefined) {
@@ -87,7 +90,11 @@ async function main(): Promise<void> {
       await takeOverConnections(table, http, sockets, undo).catch(() => undo.run());
     }
     // Not earlier: a fault's span and duration count from its acknowledgement.
-    faults = listed.map((fault) => ({ ...fault, onHit: () => (hits[fault.id] = (hits[fault.id] ?? 0) + 1) }));
+    faults = listed.map((fault) => {
+      const { signal: ended } = getOrInsert(ends, fault.id, () => new AbortController());
+      allowListeners(ended);
+      return { ...fault, ended, onHit: () => (hits[fault.id] = (hits[fault.id] ?? 0) + 1) };
+    });
     acknowledge();
   }
   [faults, hasEnded] = [[], true];

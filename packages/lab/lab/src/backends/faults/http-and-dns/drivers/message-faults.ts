@@ -11,8 +11,8 @@ import { editMessage, type Message, withoutHeaders } from "@lenj/faults/effects/
 /** A larger body that a fault would patch aborts the exchange. */
 const patchedBodyBytesMax = 16 * 2 ** 20;
 
-/** A fault whose hits are counted. */
-export type Counted<T> = T & { readonly onHit?: () => void };
+/** A fault whose hits are counted. When it has `ended`, the messages that it is delaying continue. */
+export type Counted<T> = T & { readonly onHit?: () => void; readonly ended?: AbortSignal };
 export type Faults = readonly Counted<HTTPFaultParameters>[];
 
 export class AbortError extends Error {
@@ -26,7 +26,7 @@ export async function applyFaults(given: Message, body: AsyncIterable<Buffer>, f
   let message = given;
   for (const fault of faults) if (!onlyPatches(fault)) fault.onHit?.();
   for (const fault of faults.filter((one) => !aborts(one))) {
-    if (fault.delayMs !== undefined) await setTimeout(fault.delayMs);
+    if (fault.delayMs !== undefined) await setTimeout(fault.delayMs, undefined, { signal: fault.ended }).catch(() => {});
     if (fault.patchBody !== undefined && message.body === undefined)
       message = { ...message, body: await readWhole(body, patchedBodyBytesMax, () => new Error("The body is too large to patch")) };
     const plain = fault.patchBody === undefined ? message : decompressed(message);

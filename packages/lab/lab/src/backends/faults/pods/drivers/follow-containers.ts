@@ -11,9 +11,8 @@ export async function followContainers(
   undo: Undo,
   apply: (container: RunningContainer, undo: Undo) => Promise<void>,
 ): Promise<void> {
-  // Those that are between two starts now are followed too.
-  const regular = pod.specsOf(list).filter((spec) => pod.object.spec?.containers?.includes(spec));
-  const applied = new Map<string, Undo | undefined>(regular.map(({ name = "" }) => [name, undefined]));
+  // Those that have yet to start, or are between two starts, are followed too.
+  const applied = new Map<string, Undo | undefined>(pod.unfinishedSpecsOf(list).map(({ name = "" }) => [name, undefined]));
   const start = async (container: RunningContainer): Promise<void> => {
     const own = new Undo();
     own.endsWhen(() => !container.main.isAlive);
@@ -32,14 +31,13 @@ export async function followContainers(
     () => `it cannot be applied to a restarted container: ${failure}`,
   );
   undo.repeat(async () => {
-    for (const [name, own] of applied) {
-      if (own?.isOver === false) continue;
-      await own?.run();
-      for (const container of await pod.containers(name))
-        await start(container).then(
-          () => (failures = 0),
-          (error: Error) => ([failures, failure] = [failures + 1, error.message]),
-        );
-    }
+    const awaited = [...applied].filter(([, own]) => own?.isOver !== false);
+    if (awaited.length === 0) return;
+    for (const [, own] of awaited) await own?.run();
+    for (const container of await pod.containers(awaited.map(([name]) => name).join(",")))
+      await start(container).then(
+        () => (failures = 0),
+        (error: Error) => ([failures, failure] = [failures + 1, error.message]),
+      );
   });
 }

@@ -104,6 +104,17 @@ export class RunningPod {
     return all.filter(({ name = "" }) => wanted.includes(name));
   }
 
+  /** Without those that had completed when the pod was read, and are not restarted. */
+  unfinishedSpecsOf(list: string | undefined): corev1.Container[] {
+    const { spec, status } = this.object;
+    const statuses = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];
+    return this.specsOf(list).filter((one) => {
+      const policy = one.restartPolicy ?? (spec?.containers?.includes(one) ? spec.restartPolicy : "OnFailure");
+      const exit = statuses.find(({ name }) => name === one.name)?.state?.terminated;
+      return exit === undefined || policy === "Always" || (exit.exitCode ?? 0) !== 0;
+    });
+  }
+
   get firstContainer(): string | undefined {
     return this.object.spec?.containers?.[0]?.name;
   }

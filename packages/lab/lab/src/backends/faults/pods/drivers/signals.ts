@@ -5,6 +5,7 @@ import { mkdirSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { attempt, ignoring, messageOf } from "@lenj/base";
 import { isConflict, isNotFound, resources } from "@lenj/client";
 import { holdDirectoryOf } from "@lenj/kubelet/holds";
+import { followContainers } from "./follow-containers.js";
 import type { PodInjector } from "./pod-faults.js";
 import { confirm, sendSignal, stopProcesses } from "./processes.js";
 import { callMsMax, type RunningContainer, type RunningPod } from "./running-pod.js";
@@ -48,9 +49,12 @@ export const kill: PodInjector<"kill"> = {
 
 export const pause: PodInjector<"pause"> = {
   async start({ container }, pod, undo) {
-    const containers = await pod.requireContainers(container);
-    undo.endsWhen(() => haveExited(containers), "its containers have exited, perhaps after a failed liveness probe");
-    await stopProcesses(() => containers.flatMap(({ main }) => main.pids()), undo);
+    await followContainers(pod, container, undo, async ({ name, main }, own) => {
+      // A successor is not paused: the fault is over by then.
+      if (undo.isOver) return;
+      undo.endsWhen(() => !main.isAlive, `its container ${name} has exited, perhaps after a failed liveness probe`);
+      await stopProcesses(() => main.pids(), own);
+    });
   },
 };
 

@@ -36,13 +36,12 @@ export const ioFault: PodInjector<"io-fault"> = {
   async start(fault, pod, undo) {
     const { volume } = fault;
     const directories = new Map<string, string[]>();
-    for (const { name, main } of await pod.requireContainers(fault.container)) {
-      const root = `${main.directory}/root`;
-      const found = pod
-        .specsOf(name)
-        .flatMap((spec) => directoriesOf(pod.object, spec, volume))
-        .filter((path) => existsSync(resolveInRoot(root, path)));
-      if (found.length > 0) directories.set(name, found);
+    const running = await pod.requireContainers(fault.container);
+    for (const spec of pod.unfinishedSpecsOf(fault.container)) {
+      // The files of a container that is down cannot be looked at.
+      const root = running.find(({ name }) => name === spec.name)?.main.directory.concat("/root");
+      const found = directoriesOf(pod.object, spec, volume).filter((path) => root === undefined || existsSync(resolveInRoot(root, path)));
+      if (found.length > 0) directories.set(spec.name ?? "", found);
     }
     if (directories.size === 0)
       throw new Error(
