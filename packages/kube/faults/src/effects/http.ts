@@ -1,5 +1,6 @@
 // Which messages an HTTP fault selects, and how it changes them: first replacements, then additions. Pure.
 import { applyMergePatch, type JSONValue } from "@lenj/apimachinery";
+import { attempt } from "@lenj/base";
 import { decodeUTF8, encodeUTF8 } from "@lenj/base/bytes";
 import { actsOnResponse, type Header, type HTTPFaultParameters, parseHeaders } from "../traffic.js";
 import { matchesWildcard } from "./wildcard.js";
@@ -33,9 +34,13 @@ function splitURL(url: string): [path: string, query: string] {
 export const isGRPC = ({ headers }: Message): boolean =>
   headers.some(([name, value]) => isSameName(name, "Content-Type") && /^application\/grpc(\+|;|$)/.test(value));
 
+/** As it was sent, or with its escapes decoded. */
+const matchesPath = (pattern: string, path: string): boolean =>
+  matchesWildcard(pattern, path) || matchesWildcard(pattern, attempt(() => decodeURI(path)) ?? path);
+
 export const matchesRequest = ({ path = "*", method, requestHeaders, grpcStatus }: HTTPFaultParameters, request: Message): boolean =>
   (grpcStatus === undefined || isGRPC(request)) &&
-  matchesWildcard(path, splitURL(request.url.replace(origin, ""))[0]) &&
+  matchesPath(path, splitURL(request.url.replace(origin, ""))[0]) &&
   isSameName(method ?? request.method, request.method) &&
   hasHeaders(request, requestHeaders);
 

@@ -100,6 +100,13 @@ describeNeeding(["curl"], "the HTTP fault proxy", () => {
     expect([await curl("/gzip", ["--compressed"]), hits]).toEqual(['{"ok":false}', 1]);
   });
 
+  it("matches a path without its escapes, and replaces no body in the response to HEAD", async () => {
+    let hits = 0;
+    inject({ response: true, path: "/a b", setBody: "new", onHit: () => hits++ });
+    await curl("/a%20b", ["-I"]);
+    expect([await curl("/a%20b"), hits]).toEqual(["new", 1]);
+  });
+
   it("leaves the reason phrase, header bytes and trailers of other requests as they are", async () => {
     inject({ abort: true, path: "/never" });
     const get = (which: number): Promise<string> => curl("/raw", ["-i", "-H", `X-Which: ${which}`, "-H", "X-Tag: café"]);

@@ -116,7 +116,7 @@ export class HTTP1Connection {
     const hasBody = mayHaveBody(sentMethod, message.code);
     const body = new Body(responses, hasBody ? bodyLengthOf(message, "response") : 0);
     const matching = faults.filter((fault) => matchesResponse(fault, message));
-    let received = await applyFaults(message, body.content(), matching);
+    let received = await applyFaults({ ...message, method: sentMethod }, body.content(), matching);
     // After the last fault has ended, clients must reconnect to get past the proxy.
     if (this.options.hasEnded())
       received = { ...received, headers: [...withoutHeaders(received.headers, ["Connection", "Keep-Alive"]), ["Connection", "close"]] };

@@ -83,6 +83,11 @@ describeNeeding(["curl"], "the HTTP fault proxy with HTTP/2", () => {
     expect(await curl("-d", "older", "-w", " %{http_code}")).toBe('{"url":"/b","body":"new","c":1} 503');
   });
 
+  it("matches the authority as the Host header", async () => {
+    inject({ requestHeaders: "Host: shop", setPath: "/b" });
+    expect([await curl("-H", "Host: shop"), await curl()]).toEqual(['{"url":"/b","body":""}', '{"url":"/a","body":""}']);
+  });
+
   it("resets an aborted stream, and leaves a gRPC status to gRPC", async () => {
     inject({ abort: true });
     expect(await curl()).toMatch(/stream \d+ was not closed cleanly|reset/);

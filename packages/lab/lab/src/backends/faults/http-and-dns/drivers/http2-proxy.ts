@@ -50,7 +50,8 @@ async function exchange(
   faults: Faults,
 ): Promise<void> {
   const request = messageOf(headers);
-  const matching = faults.filter((fault) => matchesRequest(fault, request));
+  const withHost: Message = { ...request, headers: [...request.headers, ["Host", headers[":authority"] ?? ""]] };
+  const matching = faults.filter((fault) => matchesRequest(fault, withHost));
   const pending = matching.filter(actsOnResponse);
   const [requestTrailers, hasTrailers] = [trailersOf(stream), !stream.endAfterHeaders];
   const sent = await applyFaults(

@@ -1,12 +1,13 @@
 // Applies HTTP faults to one request or response, whatever its protocol version.
 //
 // M1. Every matching fault applies: first the delays and edits, oldest first, and then an abort.
-// M2. A fault that only patches has no hit where the body is not JSON.
+// M2. A fault that only patches has no hit where the body is not JSON, and one that only replaces the body none where there can be no body.
 import { setTimeout } from "node:timers/promises";
 import { brotliDecompressSync, unzipSync } from "node:zlib";
 import { attempt, readWhole } from "@lenj/base";
 import { aborts, type HTTPFaultParameters } from "@lenj/faults";
 import { editMessage, type Message, withoutHeaders } from "@lenj/faults/effects/http";
+import { mayHaveBody } from "../http1-heads.js";
 
 /** A larger body that a fault would patch aborts the exchange. */
 const patchedBodyBytesMax = 16 * 2 ** 20;
@@ -24,7 +25,8 @@ export class AbortError extends Error {
 /** `body` is read only for a patch. Rejects with AbortError. */
 export async function applyFaults(given: Message, body: AsyncIterable<Buffer>, faults: Faults): Promise<Message> {
   let message = given;
-  for (const fault of faults) if (!onlyPatches(fault)) fault.onHit?.();
+  const isBodiless = given.code !== 0 && !mayHaveBody(given.method, given.code);
+  for (const fault of faults) if (!onlyPatches(fault) && !(isBodiless && hasOnlyEffect(fault, "setBody"))) fault.onHit?.();
   for (const fault of faults.filter((one) => !aborts(one))) {
     if (fault.delayMs !== undefined) await setTimeout(fault.delayMs, undefined, { signal: fault.ended }).catch(() => {});
     if (fault.patchBody !== undefined && message.body === undefined)
@@ -39,10 +41,11 @@ export async function applyFaults(given: Message, body: AsyncIterable<Buffer>, f
   return message;
 }
 
-const onlyPatches = (fault: HTTPFaultParameters): boolean =>
-  fault.patchBody !== undefined &&
+const hasOnlyEffect = (fault: HTTPFaultParameters, effect: "setBody" | "patchBody"): boolean =>
+  fault[effect] !== undefined &&
   !aborts(fault) &&
-  !Object.entries(fault).some(([field, value]) => value !== undefined && /^(set|add|delayMs)/.test(field));
+  !Object.entries(fault).some(([field, value]) => value !== undefined && field !== effect && /^(set|add|patch|delayMs)/.test(field));
+const onlyPatches = (fault: HTTPFaultParameters): boolean => hasOnlyEffect(fault, "patchBody");
 
 /** Some servers compress even if the request does not allow it. */
 function decompressed(message: Message): Message {

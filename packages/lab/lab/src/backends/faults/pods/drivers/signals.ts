@@ -52,7 +52,8 @@ export const pause: PodInjector<"pause"> = {
     await followContainers(pod, container, undo, async ({ name, main }, own) => {
       // A successor is not paused: the fault is over by then.
       if (undo.isOver) return;
-      undo.endsWhen(() => !main.isAlive, `its container ${name} has exited, perhaps after a failed liveness probe`);
+      const guess = pod.specsOf(name)[0]?.livenessProbe ? ", perhaps after a failed liveness probe" : "";
+      undo.endsWhen(() => !main.isAlive, `its container ${name} has exited${guess}`);
       await stopProcesses(() => main.pids(), own);
     });
   },
