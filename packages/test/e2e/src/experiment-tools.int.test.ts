@@ -95,7 +95,6 @@ expect: { abort: true }`;
       [`url: "${url}", promql: "(", max: 0`]: "parse error",
       [`run: "echo ${"a".repeat(80)}!", output: '^(a+)+$'`]: "does not match",
       'run: "echo sorry >&2; exit 3"': "exit code 3: sorry",
-      "run: [lenj-no-such-program]": "not found",
       [`grpc: "${address}"`]: "",
     };
     const probes = [
@@ -111,6 +110,13 @@ expect: { abort: true }`;
     } finally {
       await stop(prometheus);
     }
+  }, 180_000);
+
+  it("is inconclusive if the command of a probe cannot start", async () => {
+    const probes = '[{ run: [./lenj-missing], phases: during }, { run: "lenj-missing --all", phases: after }]';
+    const { stdout, code } = await runText("missing", `duration: 1ms\nprobes: ${probes}\nexpect: { healedWithin: 1s }`);
+    expect(stdout.match(/could not start its command: .*not found/g)).toHaveLength(2);
+    expect([code, stdout.includes("BROKEN")]).toEqual([2, false]);
   }, 180_000);
 
   it("checks the manual's client, and is inconclusive if a step or client does not do its part", async () => {

@@ -14,6 +14,8 @@ export interface RequestRecord {
   readonly isTimeout?: boolean;
   /** Its command could not be run in a pod, or was held up on its way, so it says nothing about the service. */
   readonly isUnobserved?: boolean;
+  /** The scheduled calls just before it that the host was too busy to make. */
+  readonly skipped?: number;
 }
 
 export interface Series {
@@ -171,6 +173,8 @@ export interface ExperimentRecord {
   readonly isInterrupted?: boolean;
   /** How busy the host's CPUs were until `endedMs`, or during the recovery if they were busier then. */
   readonly hostBusyPercent?: number;
+  /** Only under a heavy load: round trips to the lab's relay, which all requests pass before they enter its network. */
+  readonly controls?: readonly RequestRecord[];
   /** What the backend cannot check. */
   readonly limits?: readonly string[];
   readonly timeline: readonly TimelineEntry[];

@@ -79,6 +79,12 @@ describe.each(["192.0.2.1", "127.0.0.1"])("a request to %s", (host) => {
     expect(await text(socket)).toMatch(/all$/);
   });
 
+  it("pings the relay without a connection to any server", async () => {
+    await network.prepare("192.0.2.1:80");
+    const [arrived] = await Promise.all([once(tunnel, "connect"), network.pingRelay(ended.signal)]);
+    expect(arrived[0].url).toBe("none:0");
+  });
+
   it("sends a body with any method and the URL's credentials, and reads a long head and a compressed body", async () => {
     const { body } = await request("", { url: `http://a:b%40@${address}/`, method: "DELETE", send: "café" });
     expect(body).toBe(`DELETE café Basic ${btoa("a:b@")}`);

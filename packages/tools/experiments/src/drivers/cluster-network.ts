@@ -44,6 +44,14 @@ export class ClusterNetwork implements Network {
     return await requestHTTP(await this.connect(address, namespace, signal), request);
   }
 
+  async pingRelay(signal: AbortSignal): Promise<void> {
+    if (this.#proxy === undefined) return;
+    // The relay refuses this target by itself. EAGAIN means that its backlog is full.
+    await connectStreamInside((await this.#openProxy()).server, "none:0", signal).catch((error: NodeJS.ErrnoException) => {
+      if (error.code === "EAGAIN" || signal.aborted) throw error;
+    });
+  }
+
   async checkPort(check: Check<"tcp" | "grpc">, signal: AbortSignal): Promise<void> {
     const socket = await this.connect(check.address, check.namespace, signal);
     if (check.type === "grpc") await checkGRPCHealth(socket, check);

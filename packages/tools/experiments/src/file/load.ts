@@ -73,7 +73,7 @@ const requests = shape(
       port: integer(1, 65_535).or(80, "The Service's port."),
       path: matching("a percent-encoded URL path that starts with /", /^\/[!-~]*$/).or("/", "What to GET."),
       status,
-      perSecond: integer(1, 1_000).or(20, "The rate."),
+      perSecond: integer(1, 1_000).or(20, "The rate, whether or not earlier requests have a response."),
       timeout: duration.or("2s", "For each request."),
     },
   },
@@ -88,7 +88,7 @@ const writes = shape(
     title: "Writes",
     fields: {
       clients: integer(1, 100).or(4, "Concurrent writers."),
-      perSecond: integer(1, 1_000).or(20, "The rate of all writers together."),
+      perSecond: integer(1, 1_000).or(20, "The highest rate of all writers together. Each waits for its responses."),
       timeout: duration.or("3s", "For each write."),
     },
   },

@@ -9,6 +9,7 @@ import { withHeldUpChecks, withoutBlurredBounds } from "./exec-path.js";
 import { judgeFaults } from "./faults.js";
 import { abridge, type Finding, Findings, type Measurement, seconds } from "./findings.js";
 import { calmMs, silence, unreachable } from "./outages.js";
+import { doubtOverload, judgeAtRate } from "./rate.js";
 import { judgeProbe, judgeSeries, type RequestFigures } from "./series.js";
 
 /** Violations of one kind. */
@@ -73,15 +74,21 @@ export function judge(record: ExperimentRecord, given: Expectations, isTimeUp: (
   found.inconclusive.push(...abridge([...record.faultsMissed, ...(record.deviations ?? [])], breachesShownMax));
   const unused = new Map(Object.entries(expect.named ?? {}));
   const boundsOf = (subject: string): Bounds => (unused.delete(subject) && expect.named?.[subject]) || {};
-  const requests = record.requests.map((series) => judgeSeries(series, "requests", expect, found, disturbances));
-  const probes = (record.probes ?? []).map((series) =>
-    judgeProbe(withHeldUpChecks(series, record), boundsOf(`probe ${series.name}`), found, disturbances),
+  const requests = record.requests.map((series) =>
+    judgeAtRate(series, "requests", found, disturbances, (made, own) => judgeSeries(made, "requests", expect, own, disturbances)),
   );
+  const probes = (record.probes ?? []).map((series) => {
+    const bounds = boundsOf(`probe ${series.name}`);
+    return judgeAtRate(withHeldUpChecks(series, record), "probe", found, disturbances, (made, own) =>
+      judgeProbe(made, bounds, own, disturbances),
+    );
+  });
   const clients = (record.clients ?? []).map((client) =>
     judgeClient(client, withoutBlurredBounds(client, boundsOf(`client ${client.name}`), record, found), found, disturbances, isTimeUp),
   );
   const writes = record.history && judgeWrites(record.history, expect, found);
   const healedAfterMs = record.isInterrupted ? undefined : judgeRecovery(record, expect, found);
+  doubtOverload(record.controls ?? [], found, disturbances);
   // Possible when a saved run is judged by another file.
   const absent = [
     ...[...unused].flatMap(([subject, bounds]) => (Object.keys(bounds).length > 0 || subject.startsWith("client ") ? [subject] : [])),
@@ -278,8 +285,12 @@ export function causesOf(atMs: number, timeline: readonly TimelineEntry[], until
   return first === undefined ? [] : [...(injection === undefined ? [] : [injection]), first, ...rest.filter((entry) => kept.has(entry))];
 }
 
-/** Adds the faults that began together with the first cause, or earlier and were still in effect at `atMs`. Any of them may be to blame. */
-function withConcurrent(causes: readonly TimelineEntry[], atMs: number, { timeline, faults = [] }: ExperimentRecord): TimelineEntry[] {
+/** Adds the faults that began together with the first cause, and the earlier faults and steps that were still in effect at `atMs`. Any of them may be to blame. */
+function withConcurrent(
+  causes: readonly TimelineEntry[],
+  atMs: number,
+  { timeline, faults = [], steps = [] }: ExperimentRecord,
+): TimelineEntry[] {
   const [first] = causes;
   if (first === undefined) return [];
   const earlier = timeline.slice(0, timeline.indexOf(first)).filter(({ isFault }) => isFault);
@@ -287,5 +298,8 @@ function withConcurrent(causes: readonly TimelineEntry[], atMs: number, { timeli
     .filter(({ fromMs, untilMs }) => fromMs < first.atMs && untilMs >= atMs)
     .map(({ name, fromMs }) => earlier.findLast((entry) => entry.atMs <= fromMs && name.split(/,? /).includes(entry.subject)));
   const concurrent = earlier.filter((entry) => first.atMs - entry.atMs < simultaneousMsMax || active.includes(entry));
-  return [...concurrent.slice(-causesMax), ...causes];
+  const running = steps
+    .filter(({ fromMs, untilMs }) => fromMs <= atMs && untilMs >= atMs)
+    .flatMap(({ name, fromMs }) => timeline.find((entry) => entry.isStep && entry.subject === name && entry.atMs >= fromMs) ?? []);
+  return [...concurrent.slice(-causesMax), ...running.slice(-causesMax), ...causes];
 }

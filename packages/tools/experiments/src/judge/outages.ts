@@ -11,7 +11,7 @@ export const calmMs = 2_000;
 /** Follows the name of a client that says nothing about its store's recovery. */
 export const silence = "has tried no operation since the end";
 /** Likewise for a probe. */
-export const unreachable = "could not run in its pod after the end";
+export const unreachable = "could not run after the end";
 
 export const isFailure = ({ error }: RequestRecord): boolean => error !== undefined;
 /** The best case for the calls that could not be made. */

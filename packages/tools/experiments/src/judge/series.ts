@@ -61,7 +61,7 @@ export function judgeProbe(series: Series, bounds: SeriesBounds, found: Findings
   if (unobserved.length === 0) return judgeSeries(series, "probe", bounds, found, disturbances);
   const worstCase = new Findings();
   judgeSeries(series, "probe", bounds, worstCase, disturbances);
-  const text = `${unobserved.length} of ${calls.length} checks of probe ${name} could not run in their pod, or were held up on their way`;
+  const text = `${unobserved.length} of ${calls.length} checks of probe ${name} could not run${series.isInPod === true ? " in their pod, or were held up on their way" : ""}`;
   if (worstCase.violations.length === 0) {
     found.notChecked.push(`the service while ${text} (they count as failed or slow)`);
     return judgeSeries(series, "probe", bounds, found, disturbances);

@@ -1,4 +1,4 @@
-import { foreignFaults, otherNamespaces, probesInDefault, sharedProcesses } from "./caveats.js";
+import { foreignFaults, lostOverlaps, otherNamespaces, probesInDefault, sharedProcesses } from "./caveats.js";
 
 test("a fault on a shared process names the other components in it", () => {
   const processes = Object.entries({ a: 7, b: 7, c: 7, alone: 8, virtual: null, too: null }).map(([name, pid]) => ({ name, pid }));
@@ -33,4 +33,12 @@ it("names the pods that a fault hit outside the namespace whose recovery is chec
   const faults = ["pod/shop/web", "pod/db/pg-0", "node-1"].map((target) => ({ type: "pause" as const, target }));
   expect(otherNamespaces(faults, "shop")).toEqual([expect.stringMatching(/faults hit pod\/db\/pg-0$/)]);
   expect(otherNamespaces(faults, undefined)).toEqual([]);
+});
+
+it("notes a fault that began only after the one that it was to overlap with", () => {
+  const first = { name: "a", seed: 1, atMs: 4_000, fromMs: 4_000, untilMs: 7_000 };
+  const second = (fromMs: number) => ({ name: "b", seed: 2, atMs: 5_000, fromMs, untilMs: fromMs + 1_000 });
+  expect(lostOverlaps([first, second(7_100)] as never, [])).toEqual(['"b" together with "a" (it was due at 5.0 s, but began at 7.1 s)']);
+  expect(lostOverlaps([first, second(6_000)] as never, [])).toEqual([]);
+  expect(lostOverlaps([first, second(7_100)] as never, [{ seed: 2, when: {} }] as never)).toEqual([]);
 });

@@ -4,12 +4,15 @@ import { type Fault, parsePodTarget, scopeOf } from "@lenj/faults";
 import type { ActiveFault, ProcessStatus } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Experiment } from "../experiment.js";
-import { abridge } from "../judge/findings.js";
+import { abridge, seconds } from "../judge/findings.js";
+import type { FaultRecord } from "../record.js";
+import type { PlannedFault } from "../schedule.js";
 import { hostsOfLoad } from "./bypass.js";
 import type { RunPorts } from "./ports.js";
 import { withDeadline } from "./waiting.js";
 
 const listTimeoutMs = 10_000;
+const punctualMsMax = 500;
 
 /** All load comes from one address, so such a Service keeps it on one pod. */
 export async function stickyServices(experiment: Experiment, { client, clock }: RunPorts): Promise<string[]> {
@@ -51,6 +54,16 @@ export function otherNamespaces(faults: readonly Fault[], namespace: string | un
   const hit = faults.flatMap(({ target }) => ((parsePodTarget(target)?.namespace ?? namespace) === namespace ? [] : target));
   const note = hit.length === 0 ? "" : `, although faults hit ${abridge([...new Set(hit)]).join(", ")}`;
   return [`recovery of workloads in other namespaces${note}`];
+}
+
+/** A fault may have to wait for its target until another, with which it was to overlap, has ended. */
+export function lostOverlaps(records: readonly FaultRecord[], planned: readonly PlannedFault[]): string[] {
+  const conditional = new Set(planned.flatMap(({ when, seed }) => (when === undefined ? [] : seed)));
+  const late = records.filter(({ seed, atMs, fromMs }) => !conditional.has(seed) && fromMs - atMs > punctualMsMax);
+  return late.flatMap(({ name, atMs, fromMs }) => {
+    const other = records.find((one) => one.fromMs <= atMs && one.untilMs > atMs + punctualMsMax && one.untilMs <= fromMs);
+    return other ? `"${name}" together with "${other.name}" (it was due at ${seconds(atMs)}, but began at ${seconds(fromMs)})` : [];
+  });
 }
 
 export const describePlainChaos = (name: string): string =>

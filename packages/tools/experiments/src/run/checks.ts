@@ -3,7 +3,7 @@ import type { ServedResource } from "@lenj/client";
 import { suggest } from "@lenj/lab";
 import { compileCondition, compileSeriesSelector, parseSampleValue } from "../conditions.js";
 import type { Check } from "../experiment.js";
-import { runInPod } from "./pod-checks.js";
+import { isStartFailure, runInPod, UnobservedError } from "./pod-checks.js";
 import type { RunPorts } from "./ports.js";
 import { addressOfCheck, addressOfURL, type HTTPRequest, isExpectedStatus } from "./requests.js";
 import { withTimeout } from "./waiting.js";
@@ -13,6 +13,8 @@ const quotedLengthMax = 100;
 export class Checks {
   #served: readonly ServedResource[] = [];
   readonly #hasSeenObjects = new Map<Check<"cel">, boolean>();
+  /** Undefined once the command has succeeded. */
+  readonly #startFailures = new Map<Check<"run">, string | undefined>();
 
   constructor(readonly ports: RunPorts) {}
 
@@ -28,21 +30,43 @@ export class Checks {
 
   /** Rejects with the reason unless the check passes. */
   async perform(check: Check, signal: AbortSignal): Promise<void> {
-    if (check.type === "run" && check.in !== undefined) return checkText("output", await runInPod(check, this.ports, signal), check.output);
+    if (check.type === "run") return checkText("output", await this.#run(check, signal), check.output);
     await withTimeout(this.ports.clock, check.timeoutMs, signal, (own) => this.#perform(check, own));
   }
 
-  /** Of the checks whose list was always empty. An expression that takes its size may expect that. */
+  /** Of the checks whose command could not start, or whose list was always empty. An expression that takes its size may expect that. */
   describeBlindChecks(): string[] {
-    return [...this.#hasSeenObjects]
+    const unstarted = [...this.#startFailures.values()].flatMap((reason) =>
+      reason ? `a check could not start its command: ${reason}` : [],
+    );
+    const empty = [...this.#hasSeenObjects]
       .filter(([{ expression }, hasSeen]) => !hasSeen && !/size\(\s*objects|objects\.size\(/.test(expression))
       .map(
         ([{ resource, selector, namespace }]) =>
           `a check saw no ${resource}${selector ? ` with ${selector}` : ""} in the namespace ${namespace}`,
       );
+    return [...unstarted, ...empty];
   }
 
-  async #perform(check: Check, signal: AbortSignal): Promise<void> {
+  /** A command that has never started says nothing about the service. */
+  async #run(check: Check<"run">, signal: AbortSignal): Promise<string> {
+    const { ports } = this;
+    try {
+      const output = await (check.in === undefined
+        ? withTimeout(ports.clock, check.timeoutMs, signal, (own) => ports.run(check, own))
+        : runInPod(check, ports, signal));
+      this.#startFailures.set(check, undefined);
+      return output;
+    } catch (error) {
+      const { message } = error as Error;
+      const hasStarted = this.#startFailures.has(check) && this.#startFailures.get(check) === undefined;
+      if (hasStarted || !isStartFailure(message)) throw error;
+      this.#startFailures.set(check, message);
+      throw new UnobservedError(message);
+    }
+  }
+
+  async #perform(check: Exclude<Check, Check<"run">>, signal: AbortSignal): Promise<void> {
     const fetchBody = async (request: HTTPRequest, statuses?: readonly number[]): Promise<string> => {
       const { status, body } = await this.ports.network.request(addressOfURL(request.url), check.namespace, request, signal);
       if (!isExpectedStatus(status, statuses)) throw new Error(`status ${status}`);
@@ -54,8 +78,6 @@ export class Checks {
       case "grpc":
       case "tcp":
         return await this.ports.network.checkPort(check, signal);
-      case "run":
-        return checkText("output", await this.ports.run(check, signal), check.output);
       case "cel":
         return await this.#evaluate(check, signal);
       case "metric": {

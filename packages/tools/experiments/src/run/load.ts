@@ -29,11 +29,14 @@ import { isSilent, stalledKinds, startMsMax } from "./recovery.js";
 import { nameOfLoad, openRequestsMax, prepareRequests } from "./request-load.js";
 import { methodOf } from "./requests.js";
 import { Sampler } from "./sampler.js";
-import { retry } from "./waiting.js";
+import { retry, withTimeout } from "./waiting.js";
 import { Writers } from "./write-load.js";
 
 const openCommandsMax = 20;
 const kindWaitMsMax = 10_000;
+/** From this rate of all requests and checks on, the run measures how much it delays them itself. */
+const heavyPerSecondMin = 100;
+const [controlEveryMs, controlTimeoutMs] = [100, 1_000];
 
 export interface LoadOptions {
   readonly experiment: Experiment;
@@ -45,7 +48,7 @@ export interface LoadOptions {
   readonly signal: AbortSignal;
 }
 
-type Measured = Pick<ExperimentRecord, "history"> &
+type Measured = Pick<ExperimentRecord, "history" | "controls"> &
   Required<Pick<ExperimentRecord, "requests" | "probes" | "probesBefore" | "probesAfter" | "clients" | "deviations" | "logs">>;
 
 export class Load {
@@ -57,6 +60,7 @@ export class Load {
   readonly #checksAfter = new Map<string, RequestRecord[]>();
   readonly #clients: RunningClient[] = [];
   #writers: Writers | undefined;
+  #controls: Sampler | undefined;
   /** The series that must stop failing after the run, and how many of their calls have failed since. */
   #watched: readonly Series[] = [];
   /** Whether the latest observation found the load healthy. */
@@ -119,7 +123,14 @@ export class Load {
   start(): void {
     this.#startMs = this.#clock.monotonicMs();
     this.#writers?.start();
-    for (const sampler of [...this.#requests, ...this.#probes]) sampler.start(this.#clock, this.nowMs);
+    const samplers = [...this.#requests, ...this.#probes];
+    for (const sampler of samplers) sampler.start(this.#clock, this.nowMs);
+    const { checks, signal } = this.options;
+    const ping = checks.ports.network.pingRelay?.bind(checks.ports.network);
+    if (ping === undefined || samplers.reduce((sum, { options }) => sum + 1_000 / options.everyMs, 0) < heavyPerSecondMin) return;
+    const attempt = (): Promise<void> => withTimeout(this.#clock, controlTimeoutMs, signal, ping);
+    this.#controls = new Sampler({ name: "controls", everyMs: controlEveryMs, openMax: openRequestsMax, attempt });
+    this.#controls.start(this.#clock, this.nowMs);
   }
 
   /** The calls that have ended so far. */
@@ -255,6 +266,7 @@ export class Load {
     ]);
     return {
       ...(history && { history }),
+      ...(this.#controls && { controls: (await this.#controls.close()).calls }),
       requests,
       probes,
       probesBefore: this.#probesOf("before").map(({ name }) => name),
@@ -266,7 +278,7 @@ export class Load {
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#requests, ...this.#probes, this.#writers].map(async (one) => one?.close()));
+    await Promise.all([...this.#requests, ...this.#probes, this.#controls, this.#writers].map(async (one) => one?.close()));
   }
 
   /** A sparse load or probe must not wait for its next turn: that would count as time to recover. */

@@ -6,8 +6,11 @@ import { TimeoutError, withTimeout } from "./waiting.js";
 export class UnobservedError extends Error {}
 
 const exitCodeOf = (message: string): string | undefined => /command terminated with exit code (\d+)/.exec(message)?.[1];
-const hasReachedContainer = (message: string): boolean =>
-  exitCodeOf(message) !== undefined || /executable file not found|exec: .*(no such file or directory|permission denied)/.test(message);
+const notExecutable = /executable file not found|exec: .*(no such file or directory|permission denied)/;
+const hasReachedContainer = (message: string): boolean => exitCodeOf(message) !== undefined || notExecutable.test(message);
+/** Also on the host. A shell exits with 126 or 127 for a command that it cannot run. */
+export const isStartFailure = (message: string): boolean =>
+  /^(cannot run |exit code 12[67]\b)/.test(message) || notExecutable.test(message);
 const isPodDown = (message: string): boolean =>
   /pods? .*(not found|does not (exist|have a host))|container .*not (found|running)|completed pod/.test(message);
 /** 128 + SIGKILL: its container has ended. */

@@ -34,6 +34,8 @@ export interface RunPorts {
 export interface Network {
   /** From now on, each connection looks up its host in cluster DNS, and not through the API. Absent in a simulation. */
   useClusterDNS?(): void;
+  /** A round trip to the relay that all connections pass. It does not enter the lab's network. */
+  pingRelay?(signal: AbortSignal): Promise<void>;
   /** Starts what a connection to `address` needs, so that the first one does not take longer. */
   prepare(address: string): Promise<void>;
   /** Each request has its own connection. */

@@ -183,6 +183,11 @@ class Run {
     const podLogs = hasOwnPods && !signal.aborted ? [await readPodLogs(experiment.namespace ?? "default", ports)] : [];
     const faults = schedule.faults.records;
     const injected = faults.flatMap(({ observed = [] }) => observed.map(({ fault }) => fault));
+    const restarts = restartEntries(before.pods, this.#lastSeen?.pods ?? [], startedAt.getTime()).map((one) =>
+      inNamespace(one, experiment.namespace),
+    );
+    // The others follow from what the console has already shown.
+    for (const entry of restarts) if (entry.text.includes("OOMKilled")) this.options.onEntry(entry);
     const record: ExperimentRecord = {
       seed,
       startedAt: startedAt.toISOString(),
@@ -224,9 +229,7 @@ class Run {
       timeline: [
         ...this.#timeline,
         ...(await labEntries(lab, startedAt.getTime(), this.#timeline, experiment.namespace)),
-        ...restartEntries(before.pods, this.#lastSeen?.pods ?? [], startedAt.getTime()).map((one) =>
-          inNamespace(one, experiment.namespace),
-        ),
+        ...restarts,
       ].sort((a, b) => a.atMs - b.atMs),
     };
     if (signal.aborted) this.options.onInterrupted?.({ ...record, isInterrupted: true });

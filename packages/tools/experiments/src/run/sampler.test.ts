@@ -61,3 +61,13 @@ it.each([500, 1_000, 10_000])("passes a service that refuses more than five requ
   });
   expect(failure).toBeUndefined();
 });
+
+it("keeps its rate with late timers, and counts what a stall makes it skip", async () => {
+  const clock = new ManualClock();
+  const slow = { after: (ms: number, callback: () => void) => clock.after(ms + (clock.monotonicMs() === 505 ? 400 : 5), callback) };
+  const sampler = new Sampler({ name: "a", everyMs: 10, openMax: 1_000, attempt: async () => {} });
+  sampler.start(slow as never, () => clock.monotonicMs());
+  while (clock.monotonicMs() < 1_000) clock.takeNext(Number.POSITIVE_INFINITY)?.();
+  const { calls } = await sampler.close();
+  expect([calls.length, calls.flatMap(({ skipped }) => skipped ?? [])]).toEqual([71, [30]]);
+});

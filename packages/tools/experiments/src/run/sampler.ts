@@ -2,14 +2,15 @@
 
 import { type Clock, delay, type Timer } from "@lenj/base";
 import { isFailure, successesMin } from "../judge/outages.js";
+import { notSent } from "../judge/rate.js";
 import type { RequestRecord, Series } from "../record.js";
 import { UnobservedError } from "./pod-checks.js";
-import { repeat, TimeoutError } from "./waiting.js";
+import { TimeoutError } from "./waiting.js";
 
 export interface SamplerOptions {
   readonly name: string;
   readonly everyMs: number;
-  /** Attempts in flight. Further ones are not made, and count as failed. */
+  /** Attempts in flight. Further ones are not made, and count as failed unless the others succeed. */
   readonly openMax: number;
   readonly attempt: () => Promise<void>;
   /** Attempts change nothing, and a Service spreads them over its endpoints. */
@@ -20,6 +21,8 @@ export interface SamplerOptions {
 
 /** The pause before an extra attempt: at first, and after one has failed, which a rate limit may have caused. */
 const [shortGapMs, longGapMs] = [60, 1_000];
+/** After a stall of this process, older attempts are skipped: a larger burst could overload a sound service. */
+const lateMsMax = 100;
 
 interface Entry {
   readonly atMs: number;
@@ -61,11 +64,19 @@ export class Sampler {
 
   start(clock: Clock, nowMs: () => number): void {
     this.#nowMs = nowMs;
+    const { everyMs } = this.options;
+    const startMs = nowMs();
+    let next = 0;
     const tick = (): void => {
       this.#tickMs = nowMs();
-      void this.#send(true);
+      // A timer may also fire a little early.
+      const last = Math.max(next, Math.floor((this.#tickMs - startMs) / everyMs));
+      const first = Math.max(next, last - Math.floor(lateMsMax / everyMs));
+      const skipped = first - next;
+      next = last + 1;
+      this.#timer = clock.after(Math.max(everyMs / 2, startMs + next * everyMs - this.#tickMs), tick);
+      for (let index = first; index <= last; index++) void this.#send(true, index === first ? skipped : 0);
     };
-    this.#timer = repeat(clock, this.options.everyMs, tick);
     tick();
   }
 
@@ -116,7 +127,7 @@ export class Sampler {
     return sinceMs >= this.#gapMs && sinceMs + Math.max(this.#gapMs, 2 * last.tookMs) <= this.options.everyMs;
   }
 
-  async #send(recordsFailure: boolean): Promise<void> {
+  async #send(recordsFailure: boolean, skipped = 0): Promise<void> {
     const { openMax, attempt, isInPod } = this.options;
     const atMs = this.#nowMs();
     const entry: Entry = { atMs };
@@ -127,12 +138,12 @@ export class Sampler {
         ...(error instanceof TimeoutError && { isTimeout: true }),
         ...(error instanceof UnobservedError && { isUnobserved: true }),
       };
-      entry.call = { atMs, tookMs: this.#nowMs() - atMs, ...failure };
+      entry.call = { atMs, tookMs: this.#nowMs() - atMs, ...failure, ...(skipped > 0 && { skipped }) };
       if (error === undefined) this.succeededMs = this.#nowMs();
       else if (!recordsFailure) this.#entries.splice(this.#entries.lastIndexOf(entry), 1);
     };
     if (this.#open.size >= openMax)
-      return record(new (isInPod ? UnobservedError : Error)(`not sent: ${openMax} earlier requests have no response yet`));
+      return record(new (isInPod ? UnobservedError : Error)(`${notSent}${openMax} earlier requests have no response yet`));
     const call = attempt()
       .then(() => record(), record)
       .finally(() => this.#open.delete(call));

@@ -8,6 +8,7 @@ import type { Progress, Span, TimelineEntry } from "../record.js";
 import { type PlannedFault, planEndMs } from "../schedule.js";
 import type { Actions } from "./actions.js";
 import { findBypass } from "./bypass.js";
+import { lostOverlaps } from "./caveats.js";
 import type { Checks } from "./checks.js";
 import { FaultLog, type Injection, type LoggedFault } from "./fault-log.js";
 import type { RunPorts } from "./ports.js";
@@ -101,7 +102,7 @@ export class ScheduleRunner {
     const { experiment, actions, signal } = this.options;
     const injected = new Set(this.faults.records.map(({ path }) => path.join()));
     const excused = this.#missedDraws.filter(({ path }) => injected.has(path)).map(({ text }) => `a draw (${text})`);
-    this.untried.push(...abridge(excused));
+    this.untried.push(...abridge(excused), ...abridge(lostOverlaps(this.faults.records, this.#planned)));
     this.faultsMissed.push(...this.#missedDraws.filter(({ path }) => !injected.has(path)).map(({ text }) => text));
     if (!signal.aborted && !actions.hasEvicted && !this.#hasFailedDrain && experiment.steps.some(({ type }) => type === "drain"))
       this.deviations.push(
