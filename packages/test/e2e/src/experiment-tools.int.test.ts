@@ -113,7 +113,7 @@ expect: { abort: true }`;
   }, 180_000);
 
   it("is inconclusive if the command of a probe cannot start", async () => {
-    const probes = '[{ run: [./lenj-missing], phases: during }, { run: "lenj-missing --all", phases: after }]';
+    const probes = '[{ name: a, run: [./lenj-missing], phases: during }, { name: b, run: "lenj-missing --all", phases: after }]';
     const { stdout, code } = await runText("missing", `duration: 1ms\nprobes: ${probes}\nexpect: { healedWithin: 1s }`);
     expect(stdout.match(/could not start its command: .*not found/g)).toHaveLength(2);
     expect([code, stdout.includes("BROKEN")]).toEqual([2, false]);

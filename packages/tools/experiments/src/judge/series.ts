@@ -66,8 +66,9 @@ export function judgeProbe(series: Series, bounds: SeriesBounds, found: Findings
     found.notChecked.push(`the service while ${text} (they count as failed or slow)`);
     return judgeSeries(series, "probe", bounds, found, disturbances);
   }
+  const remedy = series.isInPod ? " Use a network probe, a pod that stays up and reachable, or a longer `every`." : "";
   found.inconclusive.push(
-    `${text}, first with ${JSON.stringify(unobserved[0]?.error ?? "a late response")}. They are not counted as failed. Use a network probe, a pod that stays up and reachable, or a longer \`every\`.`,
+    `${text}, first with ${JSON.stringify(unobserved[0]?.error ?? "a late response")}. They are not counted as failed.${remedy}`,
   );
   const bestCase = new Findings();
   const figures = judgeSeries({ ...series, calls: asIfPassed(calls) }, "probe", bounds, bestCase, disturbances);
