@@ -19,7 +19,7 @@ export function judgeFaults({ faults = [], requests = [], probes = [] }: Experim
   found.inconclusive.push(
     ...abridge(
       entries.flatMap((draws) => [
-        ...missesOf(draws),
+        ...missesOf(draws, faults),
         ...earlyEndOf(draws),
         ...requests.flatMap((series) => unseenBy(series, draws, `request to ${series.name}`, remedies.requests)),
         ...probes.flatMap((series) => unseenBy(series, draws, `check of probe ${series.name}`, remedies.probe)),
@@ -63,7 +63,19 @@ function labelOf([first, ...others]: readonly FaultRecord[]): string {
   return others.length === 0 ? label : `${label}, like the ${others.length} later of its kind,`;
 }
 
-function missesOf(draws: readonly FaultRecord[]): string[] {
+/** A packet or lookup that one fault takes does not reach the next. */
+function rivalOf(draws: readonly FaultRecord[], { type }: Fault, all: readonly FaultRecord[]): string {
+  const takers = type === "dns-fault" ? [type, "partition"] : hitUnitOf(type) === "packet" || type === "http-fault" ? ["partition"] : [];
+  const rival = all.find(
+    (other) =>
+      !draws.includes(other) &&
+      other.observed?.some(({ fault, hits }) => takers.includes(fault.type) && hits !== 0) &&
+      draws.every(({ fromMs, untilMs }) => other.fromMs <= fromMs + shadowSlackMs && other.untilMs >= untilMs - shadowSlackMs),
+  );
+  return rival === undefined ? "" : `, or the fault "${rival.name}" came first`;
+}
+
+function missesOf(draws: readonly FaultRecord[], all: readonly FaultRecord[]): string[] {
   if (draws[0]?.allow?.includes("no-hits")) return [];
   const remedy = "If that is expected, add `allow: no-hits`.";
   if (draws.every(({ miss }) => miss !== undefined)) return [`${labelOf(draws)} had no effect: ${draws[0]?.miss}. ${remedy}`];
@@ -77,7 +89,10 @@ function missesOf(draws: readonly FaultRecord[]): string[] {
   ]
     .filter((some) => some.every(({ hits }) => hits === 0))
     .map((some) => (some[0] as ObservedFault).fault)
-    .map((fault) => `${labelOf(draws)} hit no ${hitUnitOf(fault.type)}. Most likely ${explainMiss(fault)}. ${remedy}`);
+    .map(
+      (fault) =>
+        `${labelOf(draws)} hit no ${hitUnitOf(fault.type)}. Most likely ${explainMiss(fault)}${rivalOf(draws, fault, all)}. ${remedy}`,
+    );
 }
 
 function earlyEndOf(draws: readonly FaultRecord[]): string[] {

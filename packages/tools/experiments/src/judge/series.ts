@@ -208,7 +208,10 @@ export function judgeAvailability(availability: Availability, bounds: SeriesBoun
     },
   );
   const { recoveryMsMax } = bounds;
-  const summary = `${about} failed for ${seconds(outage.tookMs)}, first with ${JSON.stringify(outage.error)}`;
+  const summary =
+    outage.error === "no response"
+      ? `${about} had no response for ${seconds(outage.tookMs)}`
+      : `${about} failed for ${seconds(outage.tookMs)}, first with ${JSON.stringify(outage.error)}`;
   found.measure(
     subject,
     "longest outage",

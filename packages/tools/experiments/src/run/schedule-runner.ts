@@ -13,7 +13,7 @@ import type { Checks } from "./checks.js";
 import { FaultLog, type Injection, type LoggedFault } from "./fault-log.js";
 import type { RunPorts } from "./ports.js";
 import { chosenTarget, resolveFaults } from "./resolve-faults.js";
-import { watchExits } from "./signalled.js";
+import { type Kills, watchExits } from "./signalled.js";
 import { repeat, retry, withTimeout } from "./waiting.js";
 
 /** How long a fault waits for its target, which may be restarting or in an election. */
@@ -50,6 +50,8 @@ export class ScheduleRunner {
   readonly killed = new Set<string>();
   /** The IDs of the containers that got a signal which they can handle. */
   readonly signalled = new Set<string>();
+  /** The faults that have killed or signalled processes. */
+  readonly requested: Kills["requested"][number][] = [];
   /** The random choices that the seed never drew, and the draws that were not injected although another of their choice was; a `pick` that found too few pods. */
   readonly untried: string[];
   readonly #missedDraws: { readonly path: string; readonly text: string }[] = [];
@@ -178,10 +180,11 @@ export class ScheduleRunner {
     this.faults.add(logged);
     const shortfall = `${key} of ${planned.pods?.pick} pods at once (only ${targets.length} matched)`;
     if (Number(planned.pods?.pick) > targets.length && !this.untried.includes(shortfall)) this.untried.push(shortfall);
+    const miss = allow?.includes("no-hits") ? undefined : findMiss?.();
     const ids = injections.flatMap(({ id }) => id ?? []);
     if (ids.length > 0 && until !== undefined) await this.#clearWhen(until, forMs ?? 0, logged, ids);
     else if (ids.length > 0) await this.#sleepUntil(forMs === undefined ? this.#endMs : nowMs() + forMs);
-    logged.miss = allow?.includes("no-hits") ? undefined : await findMiss?.();
+    logged.miss = await miss;
     logged.bypass = (await bypass) && (await findBypass(faults, experiment, ports));
   }
 
@@ -194,18 +197,20 @@ export class ScheduleRunner {
       // A fault without `for` gets a duration too, in case this process is suspended.
       const durationMs = planned.forMs ?? Math.max(1, Math.ceil((this.#endMs - nowMs()) / 1_000)) * 1_000;
       // It takes effect before the lab confirms it, and must precede its consequences in the timeline.
-      const requestedMs = nowMs();
+      const [requestedMs, wallMs] = [nowMs(), ports.clock.wallMs()];
       const { id, text } = await session.inject(fault, isLasting(fault) ? { durationMs } : {});
       injections.push({ fault, id, requestedMs, confirmedMs: nowMs() });
       const isLate = !faultDescriptors[fault.type].terminates && nowMs() - requestedMs > lateMsMin;
       this.#note(fault.target, isLate ? `${text}; in effect from ${seconds(nowMs())}` : text, { atMs: requestedMs, isFault: true });
-      if (faultDescriptors[fault.type].terminates) this.killed.add(fault.target);
+      if (!faultDescriptors[fault.type].terminates) return;
+      this.killed.add(fault.target);
+      this.requested.push({ fault, wallMs });
     };
     const isConditional = planned.when !== undefined || planned.until !== undefined;
     await retry(ports.clock, isConditional ? targetWaitMsMax : Math.min(targetWaitMsMax, this.#endMs - nowMs()), signal, async () => {
       if (injections.length === 0) {
         faults = await resolveFaults(planned, ports);
-        before = { bypass: findBypass(faults, experiment, ports), findMiss: await watchExits(faults, ports, this.signalled, signal) };
+        before = { bypass: findBypass(faults, experiment, ports), findMiss: await watchExits(faults, ports, this, signal) };
       }
       if (faults.length === 0) throw new Error("it selects no target");
       const results = await Promise.allSettled(faults.filter((fault) => !injections.some((one) => one.fault === fault)).map(inject));
