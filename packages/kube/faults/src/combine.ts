@@ -67,3 +67,15 @@ export function contradictionOf(one: Fault, other: Fault): string | undefined {
   const [mine, theirs] = [outcomesOf(one), outcomesOf(other)];
   return Object.keys(mine).find((name) => mine[name] !== undefined && theirs[name] !== undefined && mine[name] !== theirs[name]);
 }
+
+const peersOf = (fault: Fault): string[] | undefined => ("from" in fault ? fault.from?.split(",") : undefined);
+
+/** Whether `other`, of the same type, may keep the target of `ended` from recovering. */
+export function overlaps(ended: Fault, other: Fault): boolean {
+  const { type, target } = ended;
+  if (type !== "partition") return other.target === target || (type === "pause" && target.startsWith(`${other.target}/`));
+  const [mine, theirs] = [peersOf(ended), peersOf(other)];
+  // Addresses may stand for any peer of a pod.
+  if (other.target === target) return !mine || !theirs || scopeOf(target) === "pod" || theirs.some((peer) => mine.includes(peer));
+  return theirs === undefined ? mine?.includes(other.target) === true : theirs.includes(target) && (mine?.includes(other.target) ?? true);
+}

@@ -1,6 +1,7 @@
 // A lab whose components share processes.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { connectLab, readLab } from "@lenj/lab/drivers";
 import { describeLab, eventually, type Lab, lenjProgram, repository, stop } from "./lab.js";
 import { Reader } from "./reader.js";
 
@@ -38,6 +39,23 @@ describeLab("a compact lab", () => {
     await untilServed();
     expect(await containers()).toBe(before);
   }, 120_000);
+
+  it.each([
+    [["pause"], "paused"],
+    [["kill", "--hold"], "held"],
+  ])(
+    "keeps a shared process under %j until the last fault on its components ends",
+    async (command, state) => {
+      const client = await connectLab(readLab(lab.state));
+      for (const name of ["scheduler-1", "dns-1"]) await lab.mustLenj(...command, name);
+      const [first = "", second = ""] = (await client.faults().finally(() => client.close())).map(({ id }) => id);
+      expect(await lab.mustLenj("clear", second)).toContain(`still affected by fault ${first}`);
+      await eventually(`the process to be ${state}`, async () => (await lab.process("scheduler-1")).state === state);
+      await lab.mustLenj("clear", first);
+      await untilServed();
+    },
+    180_000,
+  );
 
   it("keeps a node whose drain is interrupted or undone, and names the budget that it waits for", async () => {
     await lab.mustLenj("scale", "nodes", "2");

@@ -66,6 +66,19 @@ describe("FaultKeeper", () => {
     expect([...active]).toEqual([]);
   });
 
+  it.each<[Fault, Fault, string]>([
+    [{ type: "delay", target: "pod/a/b", delayMs: 1, from: "pod/a/c" }, { type: "delay", target: "pod/a/b", delayMs: 2 }, "still affected"],
+    [{ type: "delay", target: "pod/a/b", delayMs: 1 }, { type: "delay", target: "pod/a/c", delayMs: 2 }, "no network delay"],
+    [{ type: "partition", target: "a", from: "b" }, { type: "partition", target: "b" }, "still affected by fault 2: b partitioned"],
+    [{ type: "partition", target: "a" }, { type: "partition", target: "b", from: "a" }, "still affected"],
+    [{ type: "partition", target: "a", from: "b" }, { type: "partition", target: "a", from: "c" }, "connected to b again"],
+    [{ type: "pause", target: "node-1/proxy" }, { type: "pause", target: "node-1" }, "still affected"],
+  ])("after the end of %j beside %j, says %j", async (ended, other, text) => {
+    const handler = { inject: async () => {}, clear: async () => {} };
+    const [id] = [await keeper.apply(ended, handler, {}), await keeper.apply(other, handler, {})];
+    expect((await keeper.clear([id]))[0]?.text).toContain(text);
+  });
+
   it("retries a failed undo until it succeeds, and reports it meanwhile", async () => {
     await apply("a", { durationMs: 1_000 });
     isUndoBroken = true;

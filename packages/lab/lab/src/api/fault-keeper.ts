@@ -7,7 +7,7 @@
 // F4. Changes of one setting run one at a time, and nothing concludes from a setting that is being changed.
 // F5. A fault's hits and its end come from the backend. One that something else has ended is recorded as interrupted.
 import { type Clock, KeyedLock, messageOf, type Timer } from "@lenj/base";
-import { contradictionOf, describeCleared, describeFault, type Fault, hitUnitOf, type PowerCut, settingOf } from "@lenj/faults";
+import { contradictionOf, describeCleared, describeFault, type Fault, hitUnitOf, overlaps, type PowerCut, settingOf } from "@lenj/faults";
 import { PartialChangeError } from "../backends/backend.js";
 import type { ActiveFault } from "./control.js";
 import { LabError } from "./errors.js";
@@ -281,8 +281,13 @@ export class FaultKeeper {
     if (this.#kept.has(kept)) await this.#settings.remove(fault, faultsOf(remaining), handler);
     await tally?.update();
     for (const other of others) if (remaining.length === 0) this.#finish(other, "Interrupted");
-    const rest = [...this.#kept].findLast((other) => other !== kept && other.setting === kept.setting && other.attempt === undefined);
-    return rest === undefined ? describeCleared(fault) : `still has fault ${rest.id}: ${rest.text}`;
+    const lasting = [...this.#kept].filter((other) => other !== kept && other.attempt === undefined && !other.isRefused);
+    const rest = lasting.findLast(({ setting }) => setting === kept.setting);
+    if (rest !== undefined) return `still has fault ${rest.id}: ${rest.text}`;
+    const affects = (other: Fault): boolean =>
+      other.type === fault.type && (overlaps(fault, other) || handler.isSameProcess?.(fault.target, other.target) === true);
+    const near = lasting.findLast(({ effect }) => "fault" in effect && affects(effect.fault));
+    return near === undefined ? describeCleared(fault) : `is still affected by fault ${near.id}: ${near.subject} ${near.text}`;
   }
 
   #finish(kept: Kept, reason: EndReason): void {

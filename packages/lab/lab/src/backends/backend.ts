@@ -45,6 +45,8 @@ export interface FaultHandler<T extends FaultType> {
   isActive?(fault: Fault<T>): boolean | Promise<boolean>;
   /** What has ended it, once `isActive` is false: "its pod is gone". */
   explainEnd?(fault: Fault<T>): string | undefined;
+  /** Whether a fault on one of these targets also affects the other. */
+  isSameProcess?(one: string, other: string): boolean;
   /** What a power-off did to the node's volumes. Called once, after the fault has taken effect. */
   takeCut?(fault: Fault<T>): PowerCut | undefined;
   /** Counters of what the fault has affected. Also read before `inject` and after `clear`. Absent if the backend cannot count. */

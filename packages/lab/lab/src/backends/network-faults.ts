@@ -19,9 +19,14 @@ export interface Links {
 export function linkHandlers({ targets, check, countHits, get, set }: Links): FaultHandlers {
   const lock = new KeyedLock();
   const update = (host: string, field: keyof LinkQuality, value: number | undefined): Promise<void> =>
-    lock.run(host, () => {
-      const fields = Object.entries({ ...get(host), [field]: value }).filter(([, one]) => one !== undefined);
-      return set(host, fields.length === 0 ? undefined : Object.fromEntries(fields));
+    lock.run(host, async () => {
+      const before = get(host);
+      const fields = Object.entries({ ...before, [field]: value }).filter(([, one]) => one !== undefined);
+      await set(host, fields.length === 0 ? undefined : Object.fromEntries(fields)).catch(async (error: unknown) => {
+        // The host's other faults must last. If that fails too, they are recorded as interrupted.
+        await set(host, before).catch(() => {});
+        throw error;
+      });
     });
   const handler = (field: keyof LinkQuality): FaultHandler<LinkFault> => ({
     targets,

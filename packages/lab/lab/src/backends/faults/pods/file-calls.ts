@@ -6,6 +6,8 @@ export interface FileArguments {
   readonly path?: number;
   /** Of open(2). They tell `open`, `opendir` and `create` apart. */
   readonly openFlags?: number;
+  /** The address of the `struct open_how` of openat2(2), which begins with those flags. */
+  readonly openHow?: number;
   /** Of unlinkat(2). They tell `unlink` and `rmdir` apart. */
   readonly unlinkFlags?: number;
 }
@@ -26,7 +28,7 @@ export const fileCalls: readonly FileCall[] = [
   calls("fsync", byDescriptor, "fsync fdatasync sync_file_range syncfs"),
   calls("open", { ...byPath, openFlags: 1 }, "open"),
   calls("open", { ...relative, openFlags: 2 }, "openat"),
-  calls("open", relative, "openat2"),
+  calls("open", { ...relative, openHow: 2 }, "openat2"),
   calls("create", byPath, "creat"),
   calls("readdir", byDescriptor, "getdents getdents64"),
   calls("getattr", byDescriptor, "fstat"),

@@ -50,6 +50,25 @@ async function unlessGone(clear: () => unknown): Promise<void> {
   }
 }
 
+/** The components of a compact lab share processes. A process is paused, or held down, until the last of their faults ends. */
+class Holders {
+  readonly #names = new WeakMap<object, Set<string>>();
+
+  /** Returns whether another component holds the process already. */
+  add(process: object, name: string, isHeld: boolean): boolean {
+    const names = (isHeld && this.#names.get(process)) || new Set<string>();
+    this.#names.set(process, names.add(name));
+    return names.size > 1;
+  }
+
+  /** Returns whether another component still holds the process. */
+  delete(process: object, name: string): boolean {
+    const names = this.#names.get(process);
+    names?.delete(name);
+    return names !== undefined && names.size > 0;
+  }
+}
+
 /** `throttles` is absent on a node that joined a lab on another host. */
 export function commonFaultHandlers(
   supervisor: FaultTargets,
@@ -75,27 +94,40 @@ export function commonFaultHandlers(
   const restartUnlessDown = async (name: string): Promise<void> => {
     if (!supervisor.process(name).isKeptDown && !lacksPower(name)) await restart(name);
   };
+  const [holds, pauses] = [new Holders(), new Holders()];
+  const isSameProcess = (one: string, other: string): boolean =>
+    exists(one) && exists(other) && supervisor.process(one) === supervisor.process(other);
   return {
     kill: {
       targets: processes,
-      inject: ({ target, signal = "SIGKILL", hold = false }) => {
+      isSameProcess,
+      inject: async ({ target, signal = "SIGKILL", hold = false }) => {
         requirePower(target);
-        return supervisor.process(target).kill(signal, hold);
+        const process = supervisor.process(target);
+        if (!hold || !holds.add(process, target, process.isKeptDown)) await process.kill(signal, hold);
       },
-      clear: ({ target }) => unlessGone(() => supervisor.process(target)[lacksPower(target) ? "release" : "start"]?.()),
+      clear: ({ target }) =>
+        unlessGone(() => {
+          const process = supervisor.process(target);
+          return (holds.delete(process, target) && process.isKeptDown) || process[lacksPower(target) ? "release" : "start"]?.();
+        }),
       isActive: ({ target }) => exists(target) && supervisor.process(target).isKeptDown,
     },
     pause: {
       targets: () => [...processes(), ...nodes()],
+      isSameProcess,
       inject: ({ target, hold = false }) => {
         if (!exists(target)) return freezer.freeze(target);
         requirePower(target);
-        return supervisor.process(target).pause(hold);
+        const process = supervisor.process(target);
+        pauses.add(process, target, process.isPaused);
+        return process.pause(hold);
       },
       clear: ({ target }) =>
         unlessGone(() => {
           if (!exists(target)) return freezer.thaw(target);
           const process = supervisor.process(target);
+          if (pauses.delete(process, target) && process.isPaused) return;
           if (process.isRunning) process.resume();
           return freezer.keepFrozen?.(hostOf(target));
         }),

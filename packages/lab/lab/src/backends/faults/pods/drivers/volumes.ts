@@ -95,7 +95,7 @@ function observerOf(fault: Fault<"io-fault">, directories: readonly string[], on
   return {
     onFileCall(tid, calls, args) {
       const isHit = (call: FileCall, hostPath: string): boolean =>
-        methods.includes(methodOf(call, args, hostPath)) && !(error === "full" && isRefusedAsExisting(call, hostPath));
+        methods.includes(methodOf(tid, call, args, hostPath)) && !(error === "full" && isRefusedAsExisting(call, hostPath));
       const matches = calls.some((call) =>
         filesOf(tid, call, args).some((file) => isAffected(tid, file) && isHit(call, `/proc/${tid}/root${file}`)),
       );
@@ -125,8 +125,8 @@ function filesOf(tid: number, call: FileCall, args: readonly bigint[]): string[]
   return methodsOnLinks.includes(call.method) ? [entry] : [realPathOf(tid, entry), entry];
 }
 
-function methodOf({ method, openFlags, unlinkFlags }: FileCall, args: readonly bigint[], hostPath: string): string {
-  const flags = integerAt(args, openFlags) ?? 0;
+function methodOf(tid: number, { method, openFlags, openHow, unlinkFlags }: FileCall, args: readonly bigint[], hostPath: string): string {
+  const flags = openHow === undefined ? (integerAt(args, openFlags) ?? 0) : readMemory(tid, args[openHow] ?? 0n, 4).readInt32LE();
   if (flags & constants.O_CREAT && attempt(() => lstatSync(hostPath)) === undefined) return "create";
   if (flags & constants.O_DIRECTORY) return "opendir";
   return (integerAt(args, unlinkFlags) ?? 0) & AT_REMOVEDIR ? "rmdir" : method;
