@@ -54,7 +54,8 @@ function stopsTargetOf(one: Fault, other: Fault): boolean {
   // A program may ignore another signal.
   const isKilling = one.type === "kill" && (one.signal ?? "SIGKILL") === "SIGKILL";
   const isStopping = (isKilling || one.type === "power-off" || one.type === "pause") && !("container" in one);
-  const needsRunning = other.type === "clock-skew" || (other.type === "stress" && scopeOf(other.target) === "lab");
+  const needsRunning =
+    other.type === "clock-skew" || (other.type === "stress" && (scopeOf(other.target) === "lab" || one.type !== "pause"));
   return isStopping && needsRunning && `${other.target}/`.startsWith(`${one.target}/`);
 }
 

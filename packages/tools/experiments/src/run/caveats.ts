@@ -61,7 +61,7 @@ export function lostOverlaps(records: readonly FaultRecord[], planned: readonly 
   const conditional = new Set(planned.flatMap(({ when, seed }) => (when === undefined ? [] : seed)));
   const late = records.filter(({ seed, atMs, fromMs }) => !conditional.has(seed) && fromMs - atMs > punctualMsMax);
   return late.flatMap(({ name, atMs, fromMs }) => {
-    const other = records.find((one) => one.fromMs <= atMs && one.untilMs > atMs + punctualMsMax && one.untilMs <= fromMs);
+    const other = records.find((one) => one.fromMs <= atMs + punctualMsMax && one.untilMs > atMs + punctualMsMax && one.untilMs <= fromMs);
     return other ? `"${name}" together with "${other.name}" (it was due at ${seconds(atMs)}, but began at ${seconds(fromMs)})` : [];
   });
 }
