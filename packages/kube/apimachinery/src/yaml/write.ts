@@ -5,6 +5,8 @@ import { resolvePlain } from "./scalar.js";
 export function formatYAML(value: unknown): string {
   const { Document, visit } = loadYAMLLibrary();
   const document = new Document(value, { version: "1.1", aliasDuplicateObjects: false });
+  // The library would write the key "<<" without quotes, as a merge.
+  document.schema.tags = document.schema.tags.filter(({ tag }) => tag !== "tag:yaml.org,2002:merge");
   visit(document, {
     Scalar(_key, node) {
       if (typeof node.value === "string" && resolvePlain(node.value).tag !== "!!str") node.type = "QUOTE_DOUBLE";

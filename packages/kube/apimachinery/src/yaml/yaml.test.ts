@@ -146,6 +146,7 @@ describe("bytes", () => {
 
 it("writes what every reader takes for the same data", () => {
   expect(formatYAML({ a: "yes", b: "0o17", c: "1_000", d: "x", e: true })).toBe('a: "yes"\nb: "0o17"\nc: "1_000"\nd: x\ne: true\n');
+  expect(formatYAML({ "<<": "<<" })).toBe('"<<": "<<"\n');
   const data = fc.dictionary(
     fc.string(),
     fc.oneof(fc.string(), fc.integer(), fc.boolean(), fc.constantFrom("on", "1:2", "012", "~", "<<", "- a", "#")),
