@@ -18,8 +18,10 @@ const matcher = String.raw`\s*(\w+)\s*(=~|!~|!=|=)\s*${quoted}\s*,?`;
 const series = String.raw`^\s*(?<name>[a-zA-Z_:][\w:]*)\s*(?:\{(?<labels>(?:${matcher})*)\s*\})?`;
 const samplePattern = new RegExp(String.raw`${series}\s+(?<value>\S+)`);
 
+const matcherPattern = new RegExp(matcher, "g");
+
 const matchersOf = (labels: string): { label: string; operator: string; text: string }[] =>
-  [...labels.matchAll(new RegExp(matcher, "g"))].map(([, label = "", operator = "", text = ""]) => ({
+  [...labels.matchAll(matcherPattern)].map(([, label = "", operator = "", text = ""]) => ({
     label,
     operator,
     text: text.replace(/\\(.)/g, (_, letter: string) => (letter === "n" ? "\n" : letter)),
@@ -33,13 +35,15 @@ export function compileSeriesSelector(selector: string): (exposition: string) =>
   if (name === undefined) throw new Error('it must be a metric name with optional labels, such as requests_total{code="500"}');
   const tests = matchersOf(labels).map(({ label, operator, text }) => {
     const pattern = operator.endsWith("~") ? new RegExp(`^(?:${text})$`) : undefined;
-    return { label, accepts: (value = "") => (pattern?.test(value) ?? value === text) !== operator.startsWith("!") };
+    const literal = operator === "=" && /^[^"\\\n]+$/.test(text) ? `"${text}"` : "";
+    return { label, literal, accepts: (value = "") => (pattern?.test(value) ?? value === text) !== operator.startsWith("!") };
   });
   return (exposition) =>
     exposition.split("\n").flatMap((line) => {
-      const sample = line.includes(name) ? samplePattern.exec(line)?.groups : undefined;
+      const mayMatch = line.includes(name) && tests.every(({ literal }) => line.includes(literal));
+      const sample = mayMatch ? samplePattern.exec(line)?.groups : undefined;
       if (sample?.["name"] !== name) return [];
-      const found = new Map(matchersOf(sample["labels"] ?? "").map(({ label, text }) => [label, text]));
+      const found = new Map(matchersOf((tests.length > 0 && sample["labels"]) || "").map(({ label, text }) => [label, text]));
       return tests.every(({ label, accepts }) => accepts(found.get(label))) ? [parseSampleValue(sample["value"] ?? "")] : [];
     });
 }

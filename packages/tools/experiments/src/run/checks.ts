@@ -1,19 +1,22 @@
 // Performs the checks of probes and conditions.
+import { delay } from "@lenj/base";
 import type { ServedResource } from "@lenj/client";
 import { suggest } from "@lenj/lab";
 import { compileCondition, compileSeriesSelector, parseSampleValue } from "../conditions.js";
 import type { Check } from "../experiment.js";
-import { isStartFailure, runInPod, UnobservedError } from "./pod-checks.js";
+import { hasExited, isStartFailure, runInPod, UnobservedError } from "./pod-checks.js";
 import type { RunPorts } from "./ports.js";
 import { addressOfCheck, addressOfURL, type HTTPRequest, isExpectedStatus } from "./requests.js";
 import { withTimeout } from "./waiting.js";
 
 const quotedLengthMax = 100;
+/** Of a metrics page. The load runs between two slices. */
+const sliceLength = 64 * 1_024;
 
 export class Checks {
   #served: readonly ServedResource[] = [];
   readonly #hasSeenObjects = new Map<Check<"cel">, boolean>();
-  /** Undefined once the command has succeeded. */
+  /** Undefined once the command has run. */
   readonly #startFailures = new Map<Check<"run">, string | undefined>();
 
   constructor(readonly ports: RunPorts) {}
@@ -31,6 +34,7 @@ export class Checks {
   /** Rejects with the reason unless the check passes. */
   async perform(check: Check, signal: AbortSignal): Promise<void> {
     if (check.type === "run") return checkText("output", await this.#run(check, signal), check.output);
+    if (check.type === "metric") return await this.#checkMetric(check, signal);
     await withTimeout(this.ports.clock, check.timeoutMs, signal, (own) => this.#perform(check, own));
   }
 
@@ -60,33 +64,50 @@ export class Checks {
     } catch (error) {
       const { message } = error as Error;
       const hasStarted = this.#startFailures.has(check) && this.#startFailures.get(check) === undefined;
+      if (!hasStarted && hasExited(message, check.in)) this.#startFailures.set(check, undefined);
       if (hasStarted || !isStartFailure(message)) throw error;
       this.#startFailures.set(check, message);
       throw new UnobservedError(message);
     }
   }
 
-  async #perform(check: Exclude<Check, Check<"run">>, signal: AbortSignal): Promise<void> {
-    const fetchBody = async (request: HTTPRequest, statuses?: readonly number[]): Promise<string> => {
-      const { status, body } = await this.ports.network.request(addressOfURL(request.url), check.namespace, request, signal);
-      if (!isExpectedStatus(status, statuses)) throw new Error(`status ${status}`);
-      return body;
-    };
+  async #fetchBody(request: HTTPRequest & Pick<Check, "namespace">, signal: AbortSignal, statuses?: readonly number[]): Promise<string> {
+    const { status, body } = await this.ports.network.request(addressOfURL(request.url), request.namespace, request, signal);
+    if (!isExpectedStatus(status, statuses)) throw new Error(`status ${status}`);
+    return body;
+  }
+
+  /** The timeout is for the service, and does not cover the parsing. */
+  async #checkMetric(check: Check<"metric">, signal: AbortSignal): Promise<void> {
+    const { clock } = this.ports;
+    const page = await withTimeout(clock, check.timeoutMs, signal, (own) => this.#fetchBody(check, own));
+    const select = compileSeriesSelector(check.series);
+    let sum: number | undefined;
+    for (let from = 0; from < page.length; ) {
+      if (from > 0) await delay(clock, 0, signal);
+      const until = page.indexOf("\n", from + sliceLength) + 1 || page.length;
+      for (const value of select(page.slice(from, until))) sum = (sum ?? 0) + value;
+      from = until;
+    }
+    checkRange(check.series, sum === undefined ? [] : [sum], check);
+  }
+
+  async #perform(check: Exclude<Check, Check<"run" | "metric">>, signal: AbortSignal): Promise<void> {
     switch (check.type) {
       case "http":
-        return checkText("body", await fetchBody(check, check.statuses), check.body);
+        return checkText("body", await this.#fetchBody(check, signal, check.statuses), check.body);
       case "grpc":
       case "tcp":
         return await this.ports.network.checkPort(check, signal);
       case "cel":
         return await this.#evaluate(check, signal);
-      case "metric": {
-        const values = compileSeriesSelector(check.series)(await fetchBody(check));
-        return checkRange(check.series, values.length === 0 ? [] : [values.reduce((sum, value) => sum + value)], check);
-      }
       case "promql": {
         const url = `${check.url.replace(/\/$/, "")}/api/v1/query?query=${encodeURIComponent(check.query)}`;
-        return checkRange(check.query, valuesOfQuery(await fetchBody({ url }, [200, 400, 422])), check);
+        return checkRange(
+          check.query,
+          valuesOfQuery(await this.#fetchBody({ url, namespace: check.namespace }, signal, [200, 400, 422])),
+          check,
+        );
       }
     }
   }

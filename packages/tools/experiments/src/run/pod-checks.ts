@@ -11,6 +11,9 @@ const hasReachedContainer = (message: string): boolean => exitCodeOf(message) !=
 /** Also on the host. A shell exits with 126 or 127 for a command that it cannot run. */
 export const isStartFailure = (message: string): boolean =>
   /^(cannot run |exit code 12[67]\b)/.test(message) || notExecutable.test(message);
+/** Whether the command itself has run and failed, and not kubectl. */
+export const hasExited = (message: string, place: Check<"run">["in"]): boolean =>
+  !isStartFailure(message) && (place === undefined ? message.startsWith("exit code") : hasReachedContainer(message));
 const isPodDown = (message: string): boolean =>
   /pods? .*(not found|does not (exist|have a host))|container .*not (found|running)|completed pod/.test(message);
 /** 128 + SIGKILL: its container has ended. */

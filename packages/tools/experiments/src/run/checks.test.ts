@@ -1,0 +1,32 @@
+import { Checks } from "./checks.js";
+
+const { signal } = new AbortController();
+
+function checksWith(ports: object) {
+  const yields: number[] = [];
+  const after = (ms: number, callback: () => void) => {
+    if (ms === 0 && yields.push(ms)) queueMicrotask(callback);
+    return { cancel: () => {} };
+  };
+  return { yields, checks: new Checks({ clock: { after, monotonicMs: () => 0 }, ...ports } as never) };
+}
+
+it("sums a large metric in slices, and loses no line between them", async () => {
+  const body = Array.from({ length: 20_000 }, (_, id) => `calls{id="${id}",odd="${id % 2}"} 1`).join("\n");
+  const { checks, yields } = checksWith({ network: { request: async () => ({ status: 200, body }) } });
+  const check = { type: "metric", url: "http://web/", series: 'calls{odd="1"}', timeoutMs: 1, max: 0 };
+  await expect(checks.perform(check as never, signal)).rejects.toThrow("is 10000, above 0");
+  expect(yields.length).toBeGreaterThan(5);
+});
+
+it.each([
+  [undefined, "exit code 1", 0],
+  ["web", "exit code 1: command terminated with exit code 1", 0],
+  ["web", "exit code 1: the server is down", 1],
+])("a command in %s that was missing, and then gave %j, leaves %d blind checks", async (place, later, count) => {
+  const errors = ["exit code 127", later];
+  const { checks } = checksWith({ run: () => Promise.reject(new Error(errors.shift())) });
+  const check = { type: "run", argv: ["x"], in: place, timeoutMs: 1 };
+  while (errors.length > 0) await expect(checks.perform(check as never, signal)).rejects.toThrow("exit code");
+  expect(checks.describeBlindChecks()).toHaveLength(count);
+});
