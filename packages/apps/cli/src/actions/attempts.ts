@@ -16,7 +16,9 @@ export interface Attempts {
 export async function fromSnapshot<T>(purpose: string, state: string | undefined, work: (attempts: Attempts) => Promise<T>): Promise<T> {
   const lenj = async (...args: string[]): Promise<void> => {
     if (state === undefined) return;
-    const { code, stderr } = await tryRun(process.execPath, [process.argv[1] ?? "", "--state", state, ...args]);
+    // Ctrl-C must not stop a rewind halfway.
+    const detached = process.platform !== "win32";
+    const { code, stderr } = await tryRun(process.execPath, [process.argv[1] ?? "", "--state", state, ...args], { detached });
     if (code !== 0) throw new Error(`\`lenj ${args.join(" ")}\` failed: ${stderr.trim()}`);
   };
   const snapshot = `lenj-${purpose}-${randomUUID().slice(0, 8)}`;
@@ -26,6 +28,7 @@ export async function fromSnapshot<T>(purpose: string, state: string | undefined
     try {
       return await work({ rewind: () => lenj("rewind", snapshot), signal });
     } finally {
+      if (signal.aborted && state !== undefined) say(`Rewinding the lab. If you interrupt that, the snapshot ${snapshot} remains.`);
       await lenj("rewind", snapshot);
       await lenj("snapshot", "remove", snapshot);
     }

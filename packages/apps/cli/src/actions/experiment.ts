@@ -21,7 +21,7 @@ export interface ExperimentOptions {
   readonly seed?: number;
   /** Report files. The extension selects the form. */
   readonly report?: readonly string[];
-  /** Absent: in the lab's state directory. */
+  /** A copy of the run, beside the one in the lab's state directory. */
   readonly save?: string;
 }
 
@@ -55,7 +55,9 @@ export function saveAndReport(run: SavedRun, { report = [], save, state }: Exper
   let failure: unknown;
   try {
     if (save !== undefined) writeRun(save, run);
-    if (save !== undefined || !run.isInProcess) say(`\nSaved as ${save ?? keepRun(state, run)}`);
+    // Also beside --save, because `judge`, `compare` and `shrink` default to the lab's latest run.
+    const kept = run.isInProcess ? undefined : keepRun(state, run);
+    if ((save ?? kept) !== undefined) say(`\nSaved as ${save ?? kept}`);
   } catch (error) {
     // The verdict of a long run is worth printing even if the disk is full.
     failure = error;

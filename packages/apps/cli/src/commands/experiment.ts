@@ -36,7 +36,7 @@ function addRun(experiment: Command, context: ProgramContext): void {
       parseCount,
     )
     .option("--report <file>", reportHelp, collect)
-    .option("--save <file>", "save the run in this file (default: under runs/ in the lab's state directory)")
+    .option("--save <file>", "save the run in this file, as well as under runs/ in the lab's state directory")
     .action(async (file: string, options: { backend?: BackendName; seed?: number; report?: string[]; save?: string }) => {
       const { runExperimentFile } = await import("../actions/experiment.js");
       process.exitCode = await runExperimentFile(file, { state: context.state(), ...options });

@@ -6,6 +6,8 @@ import { outcomeOf } from "@lenj/base";
 export interface RunOptions {
   readonly input?: string;
   readonly env?: NodeJS.ProcessEnv;
+  /** Keeps the terminal's signals from it. */
+  readonly detached?: boolean;
 }
 
 /** Standard output of a command that must succeed. Rejects with its standard error otherwise. */
@@ -23,8 +25,8 @@ export interface RunResult {
   readonly stderr: string;
 }
 
-export const tryRun = (program: string, args: readonly string[], { env, input = "" }: RunOptions = {}): Promise<RunResult> =>
-  outcomeOf(spawn(program, args, { env }), input).then(
+export const tryRun = (program: string, args: readonly string[], { env, detached, input = "" }: RunOptions = {}): Promise<RunResult> =>
+  outcomeOf(spawn(program, args, { env, detached }), input).then(
     (outcome) => ({ ...outcome, code: outcome.code ?? -1 }),
     (error: Error) => ({ code: -1, stdout: "", stderr: error.message }),
   );
