@@ -29,9 +29,9 @@ it.each([
   expect(probesInDefault({ probes } as never)).toHaveLength(count);
 });
 
-it("names the pods that a fault hit outside the namespace whose recovery is checked", () => {
+it("names the pods that a fault targeted outside the namespace whose recovery is checked", () => {
   const faults = ["pod/shop/web", "pod/db/pg-0", "node-1"].map((target) => ({ type: "pause" as const, target }));
-  expect(otherNamespaces(faults, "shop")).toEqual([expect.stringMatching(/faults hit pod\/db\/pg-0$/)]);
+  expect(otherNamespaces(faults, "shop")).toEqual([expect.stringMatching(/faults targeted pod\/db\/pg-0$/)]);
   expect(otherNamespaces(faults, undefined)).toEqual([]);
 });
 

@@ -52,7 +52,7 @@ export function foreignFaults(all: readonly ActiveFault[], ownSession: string, s
 export function otherNamespaces(faults: readonly Fault[], namespace: string | undefined): string[] {
   if (namespace === undefined) return [];
   const hit = faults.flatMap(({ target }) => ((parsePodTarget(target)?.namespace ?? namespace) === namespace ? [] : target));
-  const note = hit.length === 0 ? "" : `, although faults hit ${abridge([...new Set(hit)]).join(", ")}`;
+  const note = hit.length === 0 ? "" : `, although faults targeted ${abridge([...new Set(hit)]).join(", ")}`;
   return [`recovery of workloads in other namespaces${note}`];
 }
 

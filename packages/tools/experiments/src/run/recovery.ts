@@ -41,7 +41,7 @@ function describeStarting({ name, ready, desired, pods = [], isRollingOut }: Wor
       ({ state }) => (state?.waiting ?? state?.terminated)?.reason ?? [],
     ),
   ]);
-  if (desired === 0 && name.startsWith("daemonset "))
+  if (desired === 0 && !isRollingOut && name.startsWith("daemonset "))
     return `${name} matches no node. If that is intended, leave it out of the experiment.`;
   const state = isRollingOut && ready >= desired ? "has not finished its rollout" : `has ${ready} of ${desired} pods Ready`;
   return `${name} ${state}${reasons.length === 0 ? "" : ` (${[...new Set(reasons)].join(", ")})`}`;
