@@ -85,6 +85,12 @@ describe("an experiment on the in-process backend", () => {
     expect((await probe("size(objects) == 0")).code).toBe(0);
   }, 120_000);
 
+  it("does not charge its own suspension to the cluster", async () => {
+    const steps = `steps: [{ at: 0, run: "kill -STOP $PPID; sleep 4; kill -CONT $PPID" }]`;
+    const { code, stdout } = await runText(`load: { writes: {} }\n${steps}\nexpect: { writeGap: 2s }`);
+    expect([code, stdout]).toEqual([2, expect.stringMatching(/itself did not run for .*may have caused this: no write was acknowledged/s)]);
+  }, 120_000);
+
   it("writes its report when the reader of its output has gone", async () => {
     writeFileSync(`${files}/piped.yaml`, "name: x\nduration: 10m\nrandom: { every: 1s, choose: [{ pause: scheduler-1, for: 100ms }] }");
     const script = '"$0" "$1" experiment run piped.yaml --backend in-process --report piped.json | head -n 1';

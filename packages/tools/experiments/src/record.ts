@@ -47,6 +47,9 @@ export interface Span {
   readonly detail?: string;
 }
 
+/** A time in which the run's own process did not run. */
+export type Stall = Pick<Span, "fromMs" | "untilMs">;
+
 /** What the lab reported about the faults of one type that an entry of the file injected together. */
 export interface ObservedFault {
   /** The first of them. */
@@ -175,6 +178,8 @@ export interface ExperimentRecord {
   readonly hostBusyPercent?: number;
   /** Only under a heavy load: round trips to the lab's relay, which all requests pass before they enter its network. */
   readonly controls?: readonly RequestRecord[];
+  /** In order. Absent in a simulation, and in the runs of earlier releases. */
+  readonly stalls?: readonly Stall[];
   /** What the backend cannot check. */
   readonly limits?: readonly string[];
   readonly timeline: readonly TimelineEntry[];

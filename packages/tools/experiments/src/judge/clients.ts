@@ -15,6 +15,7 @@ import {
   judgeSeries,
   type RequestFigures,
 } from "./series.js";
+import { withoutStalls } from "./stalls.js";
 
 export const historyBytesMax = 128 * 2 ** 20;
 const lostShownMax = 10;
@@ -106,9 +107,9 @@ function judgeKind(
   { name, calls: all }: Series,
   bounds: Bounds,
   found: Findings,
-  { spans, firstMs, countedUntilMs }: Disturbances,
+  { spans, firstMs, countedUntilMs, stalls }: Disturbances,
 ): KindFigures[] {
-  const calls = all.filter(({ atMs }) => atMs >= 0);
+  const calls = withoutStalls(all, stalls, true).filter(({ atMs }) => atMs >= 0);
   if (calls.length === 0) return [];
   const [whole, about] = [`client ${client}`, `${name} operations of client ${client}`];
   const early = all.filter(({ atMs, tookMs }) => atMs + tookMs < firstMs);

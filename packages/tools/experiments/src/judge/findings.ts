@@ -9,6 +9,8 @@ export interface Measurement {
   readonly isMet?: boolean;
 }
 
+export const withoutBound = ({ subject, name, measured }: Measurement): Measurement => ({ subject, name, measured });
+
 /** Operations that are shown on each side of a violation. */
 export const contextCount = 6;
 
@@ -50,6 +52,21 @@ export class Findings {
     this.measurements.push({ subject, name, measured, ...(bound && { expected: bound.expected, isMet: bound.isMet }) });
     if (bound && !bound.isMet)
       for (const finding of bound.findings ?? []) this.violations.push({ check: `${subject}: ${name}`, ...finding });
+  }
+
+  /** Turns violated bounds into doubts, because of a failure of the run itself. That excuses no inconsistency. False if there are none. */
+  withdraw(reason: string, isDoubted: (measurement: Measurement) => boolean = () => true): boolean {
+    const checks = new Set<string>();
+    for (const [at, one] of this.measurements.entries()) {
+      if (one.isMet !== false || one.name.startsWith("consistency") || !isDoubted(one)) continue;
+      checks.add(`${one.subject}: ${one.name}`);
+      this.measurements[at] = withoutBound(one);
+    }
+    const doubted = this.violations.filter(({ check }) => checks.has(check));
+    if (doubted.length === 0) return false;
+    this.violations.splice(0, this.violations.length, ...this.violations.filter((one) => !doubted.includes(one)));
+    this.inconclusive.push(reason, ...abridge(doubted.map(({ text }) => `that may have caused this: ${text}`)));
+    return true;
   }
 
   /** Adds what was found on the assumption that all unobserved calls went well. That can violate a bound, but cannot meet one. */

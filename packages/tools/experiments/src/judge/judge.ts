@@ -2,7 +2,7 @@
 
 import { defined } from "@lenj/base";
 import type { Bounds, Expectations } from "../experiment.js";
-import type { CounterWrite, ExperimentRecord, FaultRecord, History, Span, TimelineEntry, WriteOutcome } from "../record.js";
+import type { CounterWrite, ExperimentRecord, FaultRecord, History, Span, Stall, TimelineEntry, WriteOutcome } from "../record.js";
 import { checkHistory } from "./check-history.js";
 import { type ClientFigures, judgeClient } from "./clients.js";
 import { withHeldUpChecks, withoutBlurredBounds } from "./exec-path.js";
@@ -11,6 +11,7 @@ import { abridge, type Finding, Findings, type Measurement, seconds } from "./fi
 import { calmMs, silence, unreachable } from "./outages.js";
 import { doubtOverload, judgeAtRate } from "./rate.js";
 import { judgeProbe, judgeSeries, type RequestFigures } from "./series.js";
+import { doubtStalls } from "./stalls.js";
 
 /** Violations of one kind. */
 const breachesShownMax = 20;
@@ -62,40 +63,18 @@ export interface Verdict {
 export function judge(record: ExperimentRecord, given: Expectations, isTimeUp: () => boolean = () => false): Verdict {
   const found = new Findings();
   const expect = record.isInterrupted ? withoutBounds(given) : given;
-  const disturbances = {
-    spans: [...(record.faults ?? []), ...(record.steps ?? [])],
-    firstMs: firstDisturbanceMs(record.timeline),
-    countedUntilMs: record.endedMs + calmMs,
-  };
   if (record.isInterrupted)
     found.inconclusive.push(`the run was interrupted at ${seconds(record.endedMs)}, so bounds and recovery were not judged`);
   found.inconclusive.push(...abridge(record.workloadsNeverReady ?? []).map((name) => `${name} never became ready, so it was not tested`));
   judgeFaults(record, found);
   found.inconclusive.push(...abridge([...record.faultsMissed, ...(record.deviations ?? [])], breachesShownMax));
-  const unused = new Map(Object.entries(expect.named ?? {}));
-  const boundsOf = (subject: string): Bounds => (unused.delete(subject) && expect.named?.[subject]) || {};
-  const requests = record.requests.map((series) =>
-    judgeAtRate(series, "requests", found, disturbances, (made, own) => judgeSeries(made, "requests", expect, own, disturbances)),
-  );
-  const probes = (record.probes ?? []).map((series) => {
-    const bounds = boundsOf(`probe ${series.name}`);
-    return judgeAtRate(withHeldUpChecks(series, record), "probe", found, disturbances, (made, own) =>
-      judgeProbe(made, bounds, own, disturbances),
-    );
+  const figures = judgeLoad(record, expect, found, isTimeUp);
+  doubtStalls(record, expect, found, (bestCase, relaxed) => {
+    const own = new Findings();
+    judgeLoad(bestCase, relaxed, own, () => true, record.stalls);
+    return own;
   });
-  const clients = (record.clients ?? []).map((client) =>
-    judgeClient(client, withoutBlurredBounds(client, boundsOf(`client ${client.name}`), record, found), found, disturbances, isTimeUp),
-  );
-  const writes = record.history && judgeWrites(record.history, expect, found);
-  const healedAfterMs = record.isInterrupted ? undefined : judgeRecovery(record, expect, found);
-  doubtOverload(record.controls ?? [], found, disturbances);
-  // Possible when a saved run is judged by another file.
-  const absent = [
-    ...[...unused].flatMap(([subject, bounds]) => (Object.keys(bounds).length > 0 || subject.startsWith("client ") ? [subject] : [])),
-    ...(requests.length === 0 && (hasRequestBound(expect) || expect.latencyMsMax) ? ["requests"] : []),
-    ...(writes === undefined && expect.writeGapMsMax !== undefined ? ["writes"] : []),
-  ];
-  const inconclusive = [...found.inconclusive, ...absent.map((subject) => `the run has no ${subject} to judge`)];
+  const { inconclusive } = found;
   const violations = found.violations
     .sort((a, b) => a.atMs - b.atMs)
     .map(({ untilMs, ...finding }) => {
@@ -125,12 +104,48 @@ export function judge(record: ExperimentRecord, given: Expectations, isTimeUp: (
     })),
     workloadsChecked: record.workloadsChecked,
     measurements: found.measurements,
-    requests,
-    probes,
-    clients,
-    writes,
-    healedAfterMs,
+    ...figures,
   };
+}
+
+function judgeLoad(
+  record: ExperimentRecord,
+  expect: Expectations,
+  found: Findings,
+  isTimeUp: () => boolean,
+  stalls?: readonly Stall[],
+): Pick<Verdict, "requests" | "probes" | "clients" | "writes" | "healedAfterMs"> {
+  const disturbances = {
+    spans: [...(record.faults ?? []), ...(record.steps ?? [])],
+    firstMs: firstDisturbanceMs(record.timeline),
+    countedUntilMs: record.endedMs + calmMs,
+    stalls,
+  };
+  const unused = new Map(Object.entries(expect.named ?? {}));
+  const boundsOf = (subject: string): Bounds => (unused.delete(subject) && expect.named?.[subject]) || {};
+  const requests = record.requests.map((series) =>
+    judgeAtRate(series, "requests", found, disturbances, (made, own) => judgeSeries(made, "requests", expect, own, disturbances)),
+  );
+  const probes = (record.probes ?? []).map((series) => {
+    const bounds = boundsOf(`probe ${series.name}`);
+    return judgeAtRate(withHeldUpChecks(series, record), "probe", found, disturbances, (made, own) =>
+      judgeProbe(made, bounds, own, disturbances),
+    );
+  });
+  const clients = (record.clients ?? []).map((client) =>
+    judgeClient(client, withoutBlurredBounds(client, boundsOf(`client ${client.name}`), record, found), found, disturbances, isTimeUp),
+  );
+  const writes = record.history && judgeWrites(record.history, expect, found);
+  const healedAfterMs = record.isInterrupted ? undefined : judgeRecovery(record, expect, found);
+  doubtOverload(record.controls ?? [], found, disturbances);
+  // Possible when a saved run is judged by another file.
+  const absent = [
+    ...[...unused].flatMap(([subject, bounds]) => (Object.keys(bounds).length > 0 || subject.startsWith("client ") ? [subject] : [])),
+    ...(requests.length === 0 && (hasRequestBound(expect) || expect.latencyMsMax) ? ["requests"] : []),
+    ...(writes === undefined && expect.writeGapMsMax !== undefined ? ["writes"] : []),
+  ];
+  found.inconclusive.push(...absent.map((subject) => `the run has no ${subject} to judge`));
+  return { requests, probes, clients, writes, healedAfterMs };
 }
 
 /** A run that was cut short can still show an inconsistency. */

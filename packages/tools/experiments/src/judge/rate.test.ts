@@ -52,6 +52,14 @@ it.each<[string, Part[], string]>([
     "unproven",
   ],
   [
+    "requests that waited until the end",
+    [
+      [500, ok],
+      [300, unsent],
+    ],
+    "unproven",
+  ],
+  [
     "requests that waited for failures",
     [
       [300, ok],

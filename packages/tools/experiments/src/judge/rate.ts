@@ -1,7 +1,7 @@
 // A verdict on a load or probe must not depend on the scheduled calls that were never made. Pure.
 import { countBefore } from "@lenj/base";
 import type { RequestRecord, Series } from "../record.js";
-import { abridge, Findings, type Measurement } from "./findings.js";
+import { Findings, withoutBound } from "./findings.js";
 import { isFailure } from "./outages.js";
 import type { Disturbances, RequestFigures } from "./series.js";
 
@@ -17,13 +17,14 @@ const notedShareMin = 0.02;
 /** While the calls in flight succeed, those that had to wait for them have not failed. They were skipped. */
 function withoutUnsent(calls: readonly RequestRecord[]): RequestRecord[] {
   let [isServing, pending] = [false, 0];
-  return calls.flatMap((call) => {
+  const sent = calls.flatMap((call) => {
     const skipped = pending + (call.skipped ?? 0);
     const isSent = call.isUnobserved === true || !call.error?.startsWith(notSent);
     if (isSent) isServing = !isFailure(call);
     pending = isSent || !isServing ? 0 : skipped + 1;
     return pending > 0 ? [] : { ...call, skipped };
   });
+  return sent.map((call, at) => (at === sent.length - 1 ? { ...call, skipped: call.skipped + pending } : call));
 }
 
 /** As if each skipped call had fared like the next one that was made. */
@@ -49,8 +50,6 @@ function findShortfall({ name, calls: all }: Series, disturbances: Disturbances)
     return missing > Math.max(skippedMax, affectedShareMax * due) ? `${missing} of the ${due} requests to ${name}${when}` : [];
   })[0];
 }
-
-const withoutBound = ({ subject, name, measured }: Measurement): Measurement => ({ subject, name, measured });
 
 /** Runs `judge` on the calls that were made. A bound is judged only if the skipped calls would not have changed its outcome. */
 export function judgeAtRate(
@@ -81,19 +80,14 @@ export function judgeAtRate(
   return figures;
 }
 
-/** A run that cannot keep up with its own load delays and fails its own requests and checks. That excuses no inconsistency. */
+/** A run that cannot keep up with its own load delays and fails its own requests and checks. */
 export function doubtOverload(controls: readonly RequestRecord[], found: Findings, disturbances: Disturbances): void {
   const isSlow = (call: RequestRecord): boolean => isFailure(call) || call.tookMs > controlMsMax;
   const slow = windowsOf(filledIn(controls), disturbances).find(
     ({ calls }) => calls.filter(isSlow).length > Math.max(slowControlsMax, affectedShareMax * calls.length),
   );
-  const doubted = found.violations.filter(({ check }) => !check.includes(": consistency"));
-  if (slow === undefined || doubted.length === 0) return;
-  found.violations.splice(0, found.violations.length, ...found.violations.filter((one) => !doubted.includes(one)));
-  for (const [at, one] of found.measurements.entries())
-    if (one.isMet === false && !one.name.startsWith("consistency")) found.measurements[at] = withoutBound(one);
-  found.inconclusive.push(
-    `Lenj could not keep up with the load${slow.when}, and delayed it. Lower \`perSecond\`.`,
-    ...abridge(doubted.map(({ text }) => `that may have caused this: ${text}`)),
-  );
+  if (slow !== undefined)
+    found.withdraw(
+      `Lenj could not keep up with the load${slow.when}, and delayed it. Lower \`perSecond\`, raise \`every\`, or use a quieter host.`,
+    );
 }

@@ -1,6 +1,6 @@
 // Judges availability, latency and outages of a series of requests, probe results or operations. Pure.
 import { type Bounds, type Expectations, type Percentile, percentiles } from "../experiment.js";
-import type { RequestRecord, Series, Span } from "../record.js";
+import type { RequestRecord, Series, Span, Stall } from "../record.js";
 import { contextCount, type Finding, Findings, type OperationRow, seconds } from "./findings.js";
 import {
   asIfPassed,
@@ -17,6 +17,7 @@ import {
   successesMin,
   wasSound,
 } from "./outages.js";
+import { withoutStalls } from "./stalls.js";
 
 export interface RequestFigures {
   readonly name: string;
@@ -49,6 +50,8 @@ export interface Disturbances {
   readonly firstMs: number;
   /** Later successes do not count towards a share or a percentile, or a slow recovery would improve them. */
   readonly countedUntilMs?: number | undefined;
+  /** Given only to judge the best case. */
+  readonly stalls?: readonly Stall[] | undefined;
 }
 
 const countedOf = (calls: readonly RequestRecord[], untilMs = Number.POSITIVE_INFINITY): RequestRecord[] =>
@@ -81,9 +84,10 @@ export function judgeSeries(
   kind: keyof typeof wording,
   bounds: SeriesBounds,
   found: Findings,
-  { spans, firstMs, countedUntilMs }: Disturbances,
+  { spans, firstMs, countedUntilMs, stalls }: Disturbances,
 ): RequestFigures {
-  const { name, calls, everyMs = 0 } = series;
+  const { name, everyMs = 0 } = series;
+  const calls = withoutStalls(series.calls, stalls, kind === "client");
   const subject = `${wording[kind].subject} ${name}`;
   const failed = calls.filter(isFailure).length;
   if (failed === calls.length) found.inconclusive.push(`no ${wording[kind].one} ${name} succeeded`);

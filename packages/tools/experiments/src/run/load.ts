@@ -29,6 +29,7 @@ import { isSilent, stalledKinds, startMsMax } from "./recovery.js";
 import { nameOfLoad, openRequestsMax, prepareRequests } from "./request-load.js";
 import { methodOf } from "./requests.js";
 import { Sampler } from "./sampler.js";
+import { StallWatch } from "./stall-watch.js";
 import { retry, withTimeout } from "./waiting.js";
 import { Writers } from "./write-load.js";
 
@@ -48,7 +49,7 @@ export interface LoadOptions {
   readonly signal: AbortSignal;
 }
 
-type Measured = Pick<ExperimentRecord, "history" | "controls"> &
+type Measured = Pick<ExperimentRecord, "history" | "controls" | "stalls"> &
   Required<Pick<ExperimentRecord, "requests" | "probes" | "probesBefore" | "probesAfter" | "clients" | "deviations" | "logs">>;
 
 export class Load {
@@ -61,6 +62,7 @@ export class Load {
   readonly #clients: RunningClient[] = [];
   #writers: Writers | undefined;
   #controls: Sampler | undefined;
+  #stalls: StallWatch | undefined;
   /** The series that must stop failing after the run, and how many of their calls have failed since. */
   #watched: readonly Series[] = [];
   /** Whether the latest observation found the load healthy. */
@@ -127,7 +129,10 @@ export class Load {
     for (const sampler of samplers) sampler.start(this.#clock, this.nowMs);
     const { checks, signal } = this.options;
     const ping = checks.ports.network.pingRelay?.bind(checks.ports.network);
-    if (ping === undefined || samplers.reduce((sum, { options }) => sum + 1_000 / options.everyMs, 0) < heavyPerSecondMin) return;
+    // A simulation has neither a relay nor stalls.
+    if (ping === undefined) return;
+    this.#stalls = new StallWatch(this.#clock, this.nowMs);
+    if (samplers.reduce((sum, { options }) => sum + 1_000 / options.everyMs, 0) < heavyPerSecondMin) return;
     const attempt = (): Promise<void> => withTimeout(this.#clock, controlTimeoutMs, signal, ping);
     this.#controls = new Sampler({ name: "controls", everyMs: controlEveryMs, openMax: openRequestsMax, attempt });
     this.#controls.start(this.#clock, this.nowMs);
@@ -267,6 +272,7 @@ export class Load {
     return {
       ...(history && { history }),
       ...(this.#controls && { controls: (await this.#controls.close()).calls }),
+      ...(this.#stalls && { stalls: this.#stalls.close() }),
       requests,
       probes,
       probesBefore: this.#probesOf("before").map(({ name }) => name),
@@ -278,6 +284,7 @@ export class Load {
   }
 
   async close(): Promise<void> {
+    this.#stalls?.close();
     await Promise.all([...this.#requests, ...this.#probes, this.#controls, this.#writers].map(async (one) => one?.close()));
   }
 
