@@ -25,6 +25,9 @@ export const hitUnitOf = (type: FaultType): string | undefined => hitUnits[type]
 /** "12 packets" */
 export const formatHits = (type: FaultType, hits: number): string => plural(hits, hitUnitOf(type) ?? "hit");
 
+/** Nothing for a fault that had all of its containers throughout. */
+export const describeIdle = (idleMs = 0): string[] => (idleMs > 0 ? [`a container was down for ${(idleMs / 1_000).toFixed(1)} s`] : []);
+
 const words = (...parts: readonly (string | false | undefined)[]): string => parts.filter(Boolean).join(" ");
 
 /** The likely reason why a fault hit nothing. */

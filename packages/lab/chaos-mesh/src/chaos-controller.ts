@@ -42,6 +42,7 @@ export interface FaultInjector {
 interface ObservedFault {
   readonly id: string;
   readonly hits?: number;
+  readonly idleMs?: number;
   readonly endedAtMs?: number;
   readonly endReason?: string;
   readonly endMessage?: string;
@@ -144,7 +145,12 @@ class ChaosRun {
     const update = async (record: ChaosRecord, position: number): Promise<ChaosRecord> => {
       const own = observed.filter(({ id }) => this.#faultIDs.get(position)?.includes(id));
       const counts = own.flatMap(({ hits }) => hits ?? []);
-      const counted = { ...record, ...(counts.length > 0 && { hits: counts.reduce((sum, hits) => sum + hits) }) };
+      const idleMs = Math.max(0, ...own.map((one) => one.idleMs ?? 0));
+      const counted = {
+        ...record,
+        ...(idleMs > 0 && { idleMs }),
+        ...(counts.length > 0 && { hits: counts.reduce((sum, hits) => sum + hits) }),
+      };
       const { endedAtMs, endMessage = "" } = own.find(({ endReason = "Completed" }) => endReason !== "Completed") ?? {};
       if (endedAtMs === undefined) return counted;
       await this.#clear(position);

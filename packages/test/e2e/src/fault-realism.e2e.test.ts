@@ -143,6 +143,7 @@ describeLab("faults on real programs", () => {
     const whileDown = async (fault: Fault): Promise<string> => {
       const { id: hold = "" } = await client.inject({ type: "kill", target, container: "app", hold: true });
       const { id = "" } = await client.inject(fault);
+      await eventually("its idle time", async () => Number((await client.faults({ ids: [id] }))[0]?.idleMs) > 0);
       await client.clear({ ids: [hold] });
       return id;
     };

@@ -1,5 +1,6 @@
 // The commands that inject, list and clear faults. There is one command for each descriptor of @lenj/faults.
 import {
+  describeIdle,
   describeInjected,
   describeLosses,
   expandNodeSets,
@@ -178,7 +179,7 @@ async function listFaults(context: LabContext, _: unknown, { all }: { all: boole
       fault.target,
       ...times,
       hits === undefined ? "-" : formatHits(fault.type, hits),
-      [effect, ...losses].join("; "),
+      [effect, ...describeIdle(one.idleMs), ...losses].join("; "),
     ];
   });
   const titles = ["ID", "TYPE", "TARGET", ...(all ? ["BEGAN", "END"] : ["ENDS"]), "HITS", "EFFECT"];

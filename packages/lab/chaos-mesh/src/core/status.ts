@@ -15,6 +15,7 @@ export interface ChaosRecord extends Target {
   readonly recoveredCount: number;
   /** Lenj's addition: the packets, requests, lookups or calls that its latest injection has affected. */
   readonly hits?: number;
+  readonly idleMs?: number;
   readonly events?: readonly { type: "Succeeded" | "Failed"; operation: Operation; message?: string; timestamp: string }[];
 }
 

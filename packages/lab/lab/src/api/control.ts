@@ -61,6 +61,8 @@ export interface ActiveFault {
   readonly clearError?: string;
   /** The packets, requests, lookups or calls that it has affected. Absent if the fault has none, or the backend cannot count them. */
   readonly hits?: number;
+  /** Of a pause, stress, clock-skew or io-fault on a pod: for how long it could not affect one of its containers, which was down. */
+  readonly idleMs?: number;
   /** These three are absent while it is in effect. */
   readonly endedAtMs?: number;
   /** "Completed" after its duration; "Interrupted" by something else, such as the deletion of its pod. */

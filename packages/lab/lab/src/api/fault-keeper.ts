@@ -7,7 +7,17 @@
 // F4. Changes of one setting run one at a time, and nothing concludes from a setting that is being changed.
 // F5. A fault's hits and its end come from the backend. One that something else has ended is recorded as interrupted.
 import { type Clock, KeyedLock, messageOf, type Timer } from "@lenj/base";
-import { contradictionOf, describeCleared, describeFault, type Fault, hitUnitOf, overlaps, type PowerCut, settingOf } from "@lenj/faults";
+import {
+  contradictionOf,
+  describeCleared,
+  describeFault,
+  type Fault,
+  hitUnitOf,
+  overlaps,
+  type PowerCut,
+  scopeOf,
+  settingOf,
+} from "@lenj/faults";
 import { PartialChangeError } from "../backends/backend.js";
 import type { ActiveFault } from "./control.js";
 import { LabError } from "./errors.js";
@@ -110,7 +120,8 @@ export class FaultKeeper {
     if (this.#isOrphan(lifetime)) throw new LabError("NOT_FOUND", `Session ${JSON.stringify(lifetime.session)} is not open`);
     const setting = settingOf(fault);
     const { countHits } = handler;
-    const tally = countHits && hitUnitOf(fault.type) ? new HitTally(() => countHits(fault)) : undefined;
+    const tally =
+      countHits && (hitUnitOf(fault.type) || scopeOf(fault.target) === "pod") ? new HitTally(() => countHits(fault)) : undefined;
     const draft = { subject: fault.target, text: describeFault(fault), setting, effect: { fault, handler, tally }, lifetime };
     return await this.#change(setting, async () => {
       this.#checkContradictions(fault);
@@ -316,7 +327,8 @@ function recordOf({ id, effect, lifetime, injectedAtMs, cut, failure }: Kept): A
     fault,
     injectedAtMs,
     ...lifetime,
-    ...(tally && { hits: tally.hits }),
+    ...(tally && hitUnitOf(fault.type) && { hits: tally.hits }),
+    ...(tally?.idleMs && { idleMs: tally.idleMs }),
     ...(cut && { cut }),
     ...(failure !== undefined && { clearError: failure }),
   };

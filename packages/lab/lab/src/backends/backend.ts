@@ -53,7 +53,7 @@ export interface FaultHandler<T extends FaultType> {
   countHits?: ((fault: Fault<T>) => HitCounters | Promise<HitCounters>) | undefined;
 }
 
-/** By any name. A counter may be absent for a while, and may start again at 0. */
+/** By any name. A counter may be absent for a while, and may start again at 0. `idleMs` counts no hits; see `ActiveFault`. */
 export type HitCounters = Readonly<Record<string, number>>;
 
 /** A dry run calls only `check`, which must accept an object that does not exist yet. `inject` then rejects with NOT_FOUND. */

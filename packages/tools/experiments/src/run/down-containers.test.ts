@@ -1,22 +1,28 @@
 import { ManualClock } from "@lenj/base";
-import { findDownContainer } from "./down-containers.js";
+import { hasCausedOOM } from "./down-containers.js";
+import { FaultLog } from "./fault-log.js";
 
-const at = (second: number): string => new Date(second * 1_000).toISOString();
-const exited = (second: number, reason = "Error") => ({ lastState: { terminated: { finishedAt: at(second), reason } } });
-const since = (second: number) => ({ state: { running: { startedAt: at(second) } } });
+const exited = (second: number, reason: string) => ({ terminated: { finishedAt: new Date(second * 1_000).toISOString(), reason } });
 
 // The stress lasts from 10 s to 16 s.
 it.each([
-  ["never exited", since(1), false],
-  ["was restarted before", { ...exited(5), ...since(8) }, false],
-  ["was restarted at once", { ...exited(10), ...since(11) }, false],
-  ["exited at the start, and is still down", exited(10), true],
-  ["returned at the very end", { ...exited(9), ...since(15) }, true],
-  ["ran out of memory", exited(10, "OOMKilled"), false],
-])("tells whether a container that %s has missed a stress", async (_, status, isMissed) => {
-  const clock = Object.assign(new ManualClock(), { wallMs: () => 16_000 });
-  const pod = { spec: { containers: [{ name: "app" }] }, status: { containerStatuses: [{ name: "app", ...status }] } };
-  const ports = { clock, client: { get: async () => pod } };
-  const miss = await findDownContainer([{ type: "stress", target: "pod/a", memoryBytes: 1 }], 6_000, ports as never);
-  expect(miss).toBe(isMissed ? "its container app was down for most of that time" : undefined);
+  ["never exited", undefined, {}, false],
+  ["was restarted at once", 1_000, exited(10, "Error"), false],
+  ["returned at the very end", 5_000, exited(10, "Error"), true],
+  ["ran out of memory", 5_000, exited(10, "OOMKilled"), false],
+  ["had run out of memory before", 5_000, exited(5, "OOMKilled"), true],
+  ["was down, and cannot be read", 5_000, undefined, true],
+])("tells whether a container that %s has missed a stress", async (_, idleMs, lastState, isMissed) => {
+  const fault = { type: "stress", target: "pod/a", memoryBytes: 1 } as const;
+  const pod = { spec: { containers: [{ name: "app" }] }, status: { containerStatuses: [{ name: "app", lastState }] } };
+  const lab = { faults: async () => [{ id: "1", fault, idleMs, injectedAtMs: 10_000, endedAtMs: 16_000 }] };
+  const ports = { lab, clock: new ManualClock(), client: { get: async () => (lastState ? pod : Promise.reject(new Error())) } } as never;
+  const log = new FaultLog(
+    ports,
+    () => 16_000,
+    () => {},
+  );
+  log.add({ injections: [{ id: "1", fault }], hasCausedOOM: await hasCausedOOM([fault], 10_000, ports) } as never);
+  await log.update();
+  expect(log.records[0]?.miss).toBe(isMissed ? "its container was down for most of that time" : undefined);
 });

@@ -1,10 +1,12 @@
 // What the lab reports about a run's faults. The record has their spans and hits from there alone.
 import { defined, groupBy } from "@lenj/base";
-import { describeCut, describeFault, type Fault, faultDescriptors, formatHits, withoutRemedy } from "@lenj/faults";
+import { describeCut, describeFault, describeIdle, type Fault, faultDescriptors, formatHits, withoutRemedy } from "@lenj/faults";
 import type { ActiveFault } from "@lenj/lab";
 import { seconds } from "../judge/findings.js";
 import type { FaultRecord, ObservedFault, TimelineEntry } from "../record.js";
 import type { RunPorts } from "./ports.js";
+
+const idleShareMax = 0.75;
 
 /** One fault on one target, which the lab has accepted. */
 export interface Injection {
@@ -20,6 +22,7 @@ export interface LoggedFault extends Omit<FaultRecord, "fromMs" | "untilMs" | "o
   readonly injections: readonly Injection[];
   /** The run itself has cleared it. */
   isReleased?: true;
+  hasCausedOOM?: boolean;
   bypass?: string | undefined;
   miss?: string | undefined;
 }
@@ -68,7 +71,7 @@ export class FaultLog {
   }
 
   #recordOf(logged: LoggedFault): FaultRecord {
-    const { injections, isReleased, bypass, miss, ...planned } = logged;
+    const { injections, isReleased, hasCausedOOM, bypass, miss: given, ...planned } = logged;
     const reportOf = ({ id = "" }: Injection): ActiveFault | undefined => this.#reports.get(id);
     // Processes begin to die before the lab has confirmed that all are gone.
     const startOf = (one: Injection): number =>
@@ -92,7 +95,15 @@ export class FaultLog {
       ...(hits === undefined ? [] : [`hit ${formatHits(fault.type, hits)}`]),
       ...cuts.flatMap(describeCut),
     ]);
-    const detail = [...effects, ...(miss ? [miss] : []), ...(earlyEnd ? [`ended early ${earlyEnd}`] : [])].join("; ");
+    const idleMsOf = (one: Injection): number => reportOf(one)?.idleMs ?? 0;
+    const wasIdle = (one: Injection): boolean =>
+      ["stress", "clock-skew"].includes(one.fault.type) && idleMsOf(one) > Math.max(0, idleShareMax * (endOf(one) - startOf(one)));
+    const miss = given ?? (!hasCausedOOM && injections.every(wasIdle) ? "its container was down for most of that time" : undefined);
+    const detail = [
+      ...effects,
+      ...(miss ? [miss] : describeIdle(Math.max(...injections.map(idleMsOf)))),
+      ...(earlyEnd ? [`ended early ${earlyEnd}`] : []),
+    ].join("; ");
     const span = { fromMs: Math.min(...injections.map(startOf)), untilMs: Math.max(...injections.map(endOf)) };
     return { ...planned, ...span, observed, detail, ...defined({ earlyEnd, bypass, miss }) };
   }

@@ -10,7 +10,7 @@ import type { Actions } from "./actions.js";
 import { findBypass } from "./bypass.js";
 import { lostOverlaps } from "./caveats.js";
 import type { Checks } from "./checks.js";
-import { findDownContainer } from "./down-containers.js";
+import { hasCausedOOM } from "./down-containers.js";
 import { FaultLog, type Injection, type LoggedFault } from "./fault-log.js";
 import type { RunPorts } from "./ports.js";
 import { chosenTarget, resolveFaults } from "./resolve-faults.js";
@@ -185,8 +185,8 @@ export class ScheduleRunner {
     const ids = injections.flatMap(({ id }) => id ?? []);
     if (ids.length > 0 && until !== undefined) await this.#clearWhen(until, forMs ?? 0, logged, ids);
     else if (ids.length > 0) await this.#sleepUntil(forMs === undefined ? this.#endMs : nowMs() + forMs);
-    const spanMs = nowMs() - (injections[0]?.confirmedMs ?? 0);
-    logged.miss = allow?.includes("no-hits") ? undefined : ((await miss) ?? (await findDownContainer(faults, spanMs, ports)));
+    logged.hasCausedOOM = await hasCausedOOM(faults, ports.clock.wallMs() - nowMs() + (injections[0]?.requestedMs ?? 0), ports);
+    logged.miss = await miss;
     logged.bypass = (await bypass) && (await findBypass(faults, experiment, ports));
   }
 

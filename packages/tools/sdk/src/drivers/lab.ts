@@ -41,6 +41,8 @@ export interface FaultStatus {
   readonly target: string;
   /** The packets, requests, lookups or calls that it has affected. Absent if the fault has none, or the backend cannot count them. */
   readonly hits?: number | undefined;
+  /** Of a pause, stress, clock-skew or io-fault on a pod: for how long it could not affect one of its containers, which was down. */
+  readonly idleMs?: number | undefined;
   /** Milliseconds since 1970. */
   readonly injectedAtMs: number;
   /** These three are absent while it is in effect. */
@@ -161,9 +163,9 @@ function faultMethods(channel: ServiceChannel, session: string, namespace: strin
       const { faults } = await channel.unary(methods.listFaults, { includeEnded: true, ids: [] });
       return faults
         .filter((one) => one.session === session)
-        .map(({ fault, hits, injectedAtMs, endedAtMs, endReason, endMessage }) => {
+        .map(({ fault, hits, idleMs, injectedAtMs, endedAtMs, endReason, endMessage }) => {
           const type = fault?.type?.$case.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`) ?? "";
-          return { type, target: fault?.target ?? "", hits, injectedAtMs, endedAtMs, endReason, endMessage };
+          return { type, target: fault?.target ?? "", hits, idleMs, injectedAtMs, endedAtMs, endReason, endMessage };
         });
     },
     selectPods: async ({ where = [], namedBy = [], ...rest }) => {

@@ -2,6 +2,7 @@
 import { capitalize } from "@lenj/base";
 import {
   describeCut,
+  describeIdle,
   describeInjected,
   type FaultType,
   faultDescriptors,
@@ -109,8 +110,12 @@ function EndedFaults() {
   );
 }
 
-function Hits({ of: { fault, hits, cut } }: { of: ActiveFault }) {
-  const effects = [...(hits === undefined ? [] : [`hit ${formatHits(fault.type, hits)}`]), ...(cut === undefined ? [] : describeCut(cut))];
+function Hits({ of: { fault, hits, idleMs, cut } }: { of: ActiveFault }) {
+  const effects = [
+    ...(hits === undefined ? [] : [`hit ${formatHits(fault.type, hits)}`]),
+    ...describeIdle(idleMs),
+    ...(cut === undefined ? [] : describeCut(cut)),
+  ];
   return effects.length === 0 ? null : <span class="muted"> · {effects.join("; ")}</span>;
 }
 

@@ -30,8 +30,16 @@ export async function followContainers(
     () => failures >= failuresMax,
     () => `it cannot be applied to a restarted container: ${failure}`,
   );
+  // An init container is meant to exit.
+  const lasting = pod.specsOf(list).filter((one) => one.restartPolicy === "Always" || pod.object.spec?.containers?.includes(one));
+  const idleMs = new Map(lasting.map(({ name }) => [name, 0]));
+  let polledMs = performance.now();
   undo.repeat(async () => {
     const awaited = [...applied].filter(([, own]) => own?.isOver !== false);
+    const passedMs = Math.round(performance.now() - polledMs);
+    polledMs += passedMs;
+    for (const [name] of awaited) if (idleMs.has(name)) idleMs.set(name, (idleMs.get(name) ?? 0) + passedMs);
+    undo.idleMs = Math.max(0, ...idleMs.values());
     if (awaited.length === 0) return;
     for (const [, own] of awaited) await own?.run();
     for (const container of await pod.containers(awaited.map(([name]) => name).join(",")))

@@ -58,7 +58,11 @@ export class PodFaults {
       clear: (fault) => withInjection(fault, end),
       isActive: (fault) => explainEnd(fault) === undefined,
       explainEnd,
-      countHits: (fault) => withInjection(fault, count).then(() => ({ hits: this.#injections.get(fault)?.hits ?? 0 })),
+      countHits: async (fault) => {
+        await withInjection(fault, count);
+        const { hits = 0, undo } = this.#injections.get(fault) ?? {};
+        return { hits, idleMs: undo?.idleMs ?? 0 };
+      },
     };
   }
 

@@ -8,6 +8,8 @@ import { setTimeout } from "node:timers/promises";
 const pollMs = 200;
 
 export class Undo {
+  /** The longest time for which one container has lacked the fault. */
+  idleMs = 0;
   readonly #steps: (() => unknown)[] = [];
   readonly #ends: { readonly hasEnded: () => boolean; readonly reason: string | (() => string) }[] = [];
   readonly #counters: (() => number | Promise<number>)[] = [];
