@@ -170,8 +170,8 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
       from: peers,
       direction,
     },
-    describe: ({ lossPercent, duplicatePercent: twice, corruptPercent: corrupt, ...rest }) =>
-      `has ${lossPercent}% packet loss${noted(twice && `${twice}% duplicated`, corrupt && `${corrupt}% corrupted`, ...trafficNotes(rest))}`,
+    describe: ({ lossPercent, duplicatePercent: twice, corruptPercent: corrupt, correlationPercent: linked, ...rest }) =>
+      `has ${lossPercent}% packet loss${noted(twice && `${twice}% duplicated`, corrupt && `${corrupt}% corrupted`, linked && `${linked}% correlated`, ...trafficNotes(rest))}`,
     describeCleared: () => "has no packet loss any more",
   },
   bandwidth: {

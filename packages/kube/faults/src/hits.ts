@@ -64,7 +64,10 @@ export function explainMiss(fault: Fault): string {
     case "delay":
     case "loss":
     case "bandwidth": {
-      const tooFew = fault.type === "loss" && fault.lossPercent < 100 && "or too little for its share";
+      const tooFew =
+        fault.type === "loss" &&
+        fault.lossPercent < 100 &&
+        `or too little for its share${fault.correlationPercent ? " and correlation" : ""}`;
       return `there was no traffic${fault.from === undefined ? "" : ` with ${fault.from}`}${tooFew ? `, ${tooFew}` : ""}`;
     }
     default: {

@@ -137,7 +137,8 @@ export function describeDNSFault({ answer = "error", names = "all names" }: DNSF
 
 export function describeHTTPFault(fault: HTTPFaultParameters): string {
   const { port, method, path, grpcStatus, delayMs } = fault;
-  const effects = [delayMs !== undefined && `delayed by ${delayMs} ms`, edits.some((edit) => fault[edit] !== undefined) && "modified"];
+  const made = edits.filter((edit) => fault[edit] !== undefined).join(", ");
+  const effects = [delayMs !== undefined && `delayed by ${delayMs} ms`, made && `modified (${made})`];
   const scope = [method, path].filter(Boolean).join(" ");
   const messages = `${grpcStatus === undefined ? "HTTP" : "gRPC"} ${actsOnResponse(fault) ? "responses" : "requests"}${scope && ` for ${scope}`} on port ${port}`;
   return `has a fault: ${messages} are ${aborts(fault) ? `aborted${grpcStatus === undefined ? "" : ` with ${grpcStatus}`}` : effects.filter(Boolean).join(" and ")}`;

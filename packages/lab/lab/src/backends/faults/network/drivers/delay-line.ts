@@ -25,7 +25,9 @@ export async function startDelayLine(device: string, delayMs: number, namespace?
   };
   const hasTap = new Promise<true>((resolve) => child.stdout?.on("data", () => resolve(true)));
   if ((await Promise.race([hasTap, ended])) !== true)
-    throw new Error("Cannot inject delay: the kernel has no sch_netem, and this user cannot open /dev/net/tun");
+    throw new Error(
+      "Cannot inject delay: the kernel has no sch_netem, and this user cannot open /dev/net/tun. A delay of a pod needs neither.",
+    );
   try {
     // Without an address it has nothing to say of its own.
     await tryRun("nsenter", [...enter, "ip", "link", "set", tapOf(device), "addrgenmode", "none"]);
