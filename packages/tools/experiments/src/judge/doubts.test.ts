@@ -60,3 +60,14 @@ it.each([
   const record = { ...healthy, timeline, faults: [fault], clients: [client] };
   expect(judge(record, { healedWithinMs: 3_000, named: { "client c": { recoveryMsMax: 5_000 } } }).result).toBe(result);
 });
+
+it.each([
+  [100, "pod/a/b", "INCONCLUSIVE"],
+  [50, "pod/a/b", "FAILED"],
+  [100, "store-1", "FAILED"],
+])("judges an API that stays down, with CPUs %d%% busy and a kill of %s, as %s", (hostBusyPercent, target, result) => {
+  const faults = [{ name: "f", path: [], fromMs: 0, untilMs: 1, observed: [{ fault: { type: "kill", target } }] }] as never;
+  const timeline = [{ atMs: 1_000, subject: "api", text: "stopped responding", isFault: false }];
+  const record = { ...healthy, healedMs: undefined, problems: ["the api-server is not responding"], hostBusyPercent, faults, timeline };
+  expect(judge(record, { healedWithinMs: 3_000 }).result).toBe(result);
+});

@@ -8,6 +8,7 @@ import { type ClientFigures, judgeClient } from "./clients.js";
 import { withHeldUpChecks, withoutBlurredBounds } from "./exec-path.js";
 import { judgeFaults } from "./faults.js";
 import { abridge, type Finding, Findings, type Measurement, seconds } from "./findings.js";
+import { doubtHost } from "./host.js";
 import { calmMs, silence, unreachable } from "./outages.js";
 import { doubtOverload, judgeAtRate } from "./rate.js";
 import { judgeProbe, judgeSeries, type RequestFigures } from "./series.js";
@@ -18,7 +19,6 @@ const breachesShownMax = 20;
 /** Entries of a chain of causes. */
 const causesMax = 12;
 const simultaneousMsMax = 1_000;
-const saturatedPercentMin = 95;
 
 export interface Violation extends Omit<Finding, "untilMs"> {
   /** From the last fault or step before it to it, in order. */
@@ -74,6 +74,7 @@ export function judge(record: ExperimentRecord, given: Expectations, isTimeUp: (
     judgeLoad(bestCase, relaxed, own, () => true, record.stalls);
     return own;
   });
+  doubtHost(record, found);
   const { inconclusive } = found;
   const violations = found.violations
     .sort((a, b) => a.atMs - b.atMs)
@@ -90,7 +91,7 @@ export function judge(record: ExperimentRecord, given: Expectations, isTimeUp: (
     passed: result === "PASSED",
     violations,
     inconclusive,
-    notChecked: [...notCheckedOf(record, expect), ...found.notChecked, ...doubtsAboutHost(record, violations)],
+    notChecked: [...notCheckedOf(record, expect), ...found.notChecked],
     faultsInjected: record.faultsInjected,
     faults: (record.faults ?? []).map(({ name, fromMs, untilMs, observed, earlyEnd, detail }) => ({
       name,
@@ -254,13 +255,6 @@ function notCheckedOf({ history, requests, workloadsSkipped, limits = [] }: Expe
     ...(workloadsSkipped.length > 0 ? [`recovery of ${abridge(workloadsSkipped).join(", ")} (unhealthy before the run)`] : []),
     ...limits,
   ];
-}
-
-/** A starved host can break a bound, but it excuses no inconsistency. */
-function doubtsAboutHost({ hostBusyPercent = 0 }: ExperimentRecord, violations: readonly Violation[]): string[] {
-  return hostBusyPercent >= saturatedPercentMin && violations.some(({ check }) => !check.includes(": consistency"))
-    ? [`whether the host caused timeouts and delays (its CPUs were ${hostBusyPercent}% busy)`]
-    : [];
 }
 
 function writeFigures({ calls, watches, stoppedMs }: History): WriteFigures & { readonly gapStartMs: number } {

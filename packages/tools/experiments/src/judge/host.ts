@@ -1,0 +1,27 @@
+// A host without spare CPU time can break a bound by itself. That excuses no inconsistency. Pure.
+import { scopeOf } from "@lenj/faults";
+import type { ExperimentRecord } from "../record.js";
+import type { Findings } from "./findings.js";
+
+const saturatedPercentMin = 95;
+const apiOutageMsMax = 10_000;
+
+function apiOutageMsOf({ timeline, endedMs, healedMs, recoveryWaitMs = 0 }: ExperimentRecord): number {
+  const changes = timeline.filter(({ subject }) => subject === "api");
+  return changes.reduce(
+    (sum, { atMs, text }, at) =>
+      sum + (text === "stopped responding" ? (changes[at + 1]?.atMs ?? healedMs ?? endedMs + recoveryWaitMs) - atMs : 0),
+    0,
+  );
+}
+
+export function doubtHost(record: ExperimentRecord, found: Findings): void {
+  const { hostBusyPercent = 0, faults = [] } = record;
+  if (hostBusyPercent < saturatedPercentMin) return;
+  const load = `its CPUs were ${hostBusyPercent}% busy`;
+  const sparesLab = faults.every(({ observed }) => observed?.every(({ fault }) => scopeOf(fault.target) !== "lab"));
+  if (sparesLab && apiOutageMsOf(record) > apiOutageMsMax)
+    found.withdraw(`the host could not carry the lab: ${load}, and the API stopped responding without a fault on the cluster`);
+  if (found.violations.some(({ check }) => !check.includes(": consistency")))
+    found.notChecked.push(`whether the host caused timeouts and delays (${load})`);
+}
