@@ -54,6 +54,24 @@ describeLab("experiments", () => {
     expect(await namespacesAreEnding()).toBe(true);
   }, 300_000);
 
+  it("name a NetworkPolicy that blocks a probe, and a rule that admits it", async () => {
+    const runWith = async (rule: string): Promise<string> => {
+      const head = "apiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: { name: closed }";
+      writeFileSync(`${folder}/policy.yaml`, `${head}\nspec: { podSelector: {}, ingress: [{ ${rule} }] }`);
+      const manifests = ["policy.yaml", `${repository}examples/service.yaml`, `${repository}examples/deployment.yaml`];
+      const probes = [{ name: "p", http: "http://web/", timeout: "2s", phases: rule.includes("ipBlock") ? "before" : "after" }];
+      const expect = { healedWithin: rule.includes("ipBlock") ? "60s" : "10s" };
+      writeFileSync(
+        `${folder}/blocked.yaml`,
+        JSON.stringify({ name: "x", namespace: `policy-${rule.length}`, duration: "1s", manifests, probes, expect }),
+      );
+      return (await lab.lenj("experiment", "run", `${folder}/blocked.yaml`)).stdout;
+    };
+    const output = await runWith("from: [{ podSelector: {} }]");
+    expect(output).toMatch(/UNPROVEN: web:80 never responded. NetworkPolicy \S+closed .*INCONCLUSIVE/s);
+    expect(await runWith(/Admit it with `(.*)`/.exec(output)?.[1] ?? "")).toContain("PASSED");
+  }, 300_000);
+
   it("run the example for every backend", async () => {
     const outcome = await lab.lenj("experiment", "run", `${repository}examples/experiments/control-plane.yaml`, "--backend", "namespaces");
     expect(outcome).toMatchObject({ code: 0, stdout: expect.stringContaining("faults injected: 4") });
@@ -66,7 +84,7 @@ describeLab("experiments", () => {
     );
     expect(outcome.code).toBe(1);
     expect(outcome.stdout).toMatch(
-      /BROKEN: no write was acknowledged for .* s; at most 1.0 s are allowed\n {2}before it:\n(.*store-1 has .*\n){2}.*apiserver-1 paused/,
+      /BROKEN: no write was acknowledged for .* s; at most 1.0 s are allowed\n {2}(before|around) it:\n(.*store-1 has .*\n){2}.*apiserver-1 paused/,
     );
   }, 300_000);
 

@@ -81,7 +81,12 @@ function formatViolation({ atMs, text, causes, operations = [] }: Violation): st
   return [
     `${formatMoment(atMs)}  BROKEN: ${text}`,
     ...operations.filter(({ role, process }) => role !== undefined && process !== "").map(formatRow),
-    ...(causes.length === 0 ? [] : ["  before it:", ...causes.map((entry) => `  ${formatEntry(entry)}`)]),
+    ...(causes.length === 0
+      ? []
+      : [
+          causes.every((entry) => entry.atMs > atMs) ? "  around it:" : "  before it:",
+          ...causes.map((entry) => `  ${formatEntry(entry)}`),
+        ]),
   ];
 }
 

@@ -6,14 +6,18 @@ import { compileCondition, compileSeriesSelector, parseSampleValue } from "../co
 import type { Check } from "../experiment.js";
 import { hasExited, isStartFailure, runInPod, UnobservedError } from "./pod-checks.js";
 import type { RunPorts } from "./ports.js";
-import { addressOfCheck, addressOfURL, type HTTPRequest, isExpectedStatus } from "./requests.js";
-import { withTimeout } from "./waiting.js";
+import { addressOfCheck, addressOfURL, type HTTPRequest, isExpectedStatus, isLoopback } from "./requests.js";
+import { TimeoutError, withTimeout } from "./waiting.js";
 
 const quotedLengthMax = 100;
 /** Of a metrics page. The load runs between two slices. */
 const sliceLength = 64 * 1_024;
 
 export class Checks {
+  /** Why an address may never respond to the run, although its service is sound. */
+  obstacle: string | undefined;
+  /** By address. */
+  readonly #hasResponded = new Map<string, boolean>();
   #served: readonly ServedResource[] = [];
   readonly #hasSeenObjects = new Map<Check<"cel">, boolean>();
   /** Undefined once the command has run. */
@@ -34,11 +38,25 @@ export class Checks {
   /** Rejects with the reason unless the check passes. */
   async perform(check: Check, signal: AbortSignal): Promise<void> {
     if (check.type === "run") return checkText("output", await this.#run(check, signal), check.output);
-    if (check.type === "metric") return await this.#checkMetric(check, signal);
-    await withTimeout(this.ports.clock, check.timeoutMs, signal, (own) => this.#perform(check, own));
+    const address = addressOfCheck(check) ?? "localhost:";
+    try {
+      if (check.type === "metric") await this.#checkMetric(check, signal);
+      else await withTimeout(this.ports.clock, check.timeoutMs, signal, (own) => this.#perform(check, own));
+      this.#hasResponded.set(address, true);
+    } catch (error) {
+      if (this.obstacle === undefined || isLoopback(address) || this.#hasResponded.get(address)) throw error;
+      if (!(error instanceof TimeoutError)) throw error;
+      this.#hasResponded.set(address, false);
+      throw new UnobservedError(error.message);
+    }
   }
 
-  /** Of the checks whose command could not start, or whose list was always empty. An expression that takes its size may expect that. */
+  /** Adds the obstacle to the text of a failure that it may have caused. */
+  explain(text: string): string {
+    return this.obstacle !== undefined && /no response|no operation|timed? ?out/i.test(text) ? `${text}. ${this.obstacle}` : text;
+  }
+
+  /** Of the checks whose command could not start, whose address may be blocked, or whose list was always empty. An expression that takes its size may expect that. */
   describeBlindChecks(): string[] {
     const unstarted = [...this.#startFailures.values()].flatMap((reason) =>
       reason ? `a check could not start its command: ${reason}` : [],
@@ -49,7 +67,8 @@ export class Checks {
         ([{ resource, selector, namespace }]) =>
           `a check saw no ${resource}${selector ? ` with ${selector}` : ""} in the namespace ${namespace}`,
       );
-    return [...unstarted, ...empty];
+    const silent = [...this.#hasResponded].flatMap(([address, has]) => (has ? [] : `${address} never responded. ${this.obstacle}`));
+    return [...unstarted, ...empty, ...silent];
   }
 
   /** A command that has never started says nothing about the service. */
@@ -73,6 +92,7 @@ export class Checks {
 
   async #fetchBody(request: HTTPRequest & Pick<Check, "namespace">, signal: AbortSignal, statuses?: readonly number[]): Promise<string> {
     const { status, body } = await this.ports.network.request(addressOfURL(request.url), request.namespace, request, signal);
+    this.#hasResponded.set(addressOfURL(request.url), true);
     if (!isExpectedStatus(status, statuses)) throw new Error(`status ${status}`);
     return body;
   }

@@ -31,6 +31,7 @@ import { Checks } from "./checks.js";
 import { KubeletReports } from "./kubelet-reports.js";
 import { Load } from "./load.js";
 import { applyManifests, ensureNamespace } from "./manifests.js";
+import { describePolicies } from "./policies.js";
 import type { RunPorts } from "./ports.js";
 import { awaitRecovery, awaitWorkloads, isStarting, listWorkloads } from "./recovery.js";
 import { cutsDisks } from "./resolve-faults.js";
@@ -263,7 +264,7 @@ class Run {
       throw new Error(`Cannot apply the experiment's manifests: ${text}`, { cause });
     });
     for (const name of chaos) actions.chaos.add(name);
-    const load = this.#own(new Load({ experiment, checks, session, seed, onWait, signal }));
+    const load = this.#own(new Load({ experiment, checks, session, seed, onWait: (text) => onWait(checks.explain(text)), signal }));
     const [, late] = await Promise.all([load.prepareNetwork(), awaitWorkloads(ports, ({ uid }) => applied.has(uid), signal, onWait)]);
     for (const action of experiment.setup)
       await actions.perform(action, signal).catch((cause: Error) => {
@@ -277,7 +278,10 @@ class Run {
           name.includes(experiment.namespace === undefined ? "" : ` ${experiment.namespace}/`);
     const createsObjects = experiment.manifests.length + experiment.setup.length > 0;
     const unready = new Set([...late, ...(createsObjects ? await awaitWorkloads(ports, isOwn, signal, onWait) : [])]);
-    await load.prepare();
+    checks.obstacle = await describePolicies(experiment, ports);
+    await load.prepare().catch((cause: Error) => {
+      throw new Error(checks.explain(cause.message), { cause });
+    });
     const now = unready.size === 0 ? [] : observeWorkloads(await listWorkloads(ports));
     const workloadsNeverReady = now
       .filter((workload) => unready.has(workload.name) && isStarting(workload))
