@@ -1,4 +1,6 @@
 // The built-in client of `load.stores`: adds numbers to a set until its standard input is closed, and then reads the set.
+//
+// An open connection outlives a failover and the loss of all endpoints, so the client keeps moving to a new one.
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { messageOf } from "@lenj/base";
@@ -10,6 +12,7 @@ import type { ConnectOptions, StoreAccess, StoredSet } from "../stores/store.js"
 
 const [addEveryMs, retryMs] = [20, 200];
 const [callMsMax, readMsMax] = [3_000, 15_000];
+const [renewEveryMs, renewAttempts] = [1_000, 2];
 const readAttemptsMsMax = 40_000;
 
 const [host = "", port] = (process.env["STORE_ADDRESS"] ?? "").split(":");
@@ -18,6 +21,8 @@ const options: ConnectOptions = { ...access, host, port: Number(port), name: `le
 const create = { postgres: postgresSet, redis: redisSet, etcd: etcdSet, nats: natsSet }[access.kind];
 const report = (line: object): boolean => process.stdout.write(`${JSON.stringify(line)}\n`);
 let set: StoredSet | undefined;
+/** Takes the place of `set` before the next operation. Without a connection, that operation must connect by itself. */
+let successor: { readonly set?: StoredSet } | undefined;
 
 function within<T>(limitMs: number, work: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
@@ -26,14 +31,33 @@ function within<T>(limitMs: number, work: Promise<T>): Promise<T> {
   });
 }
 
+/** Runs beside the operations, so that it does not add to their latency. */
+async function renew(): Promise<void> {
+  let next: typeof successor = {};
+  for (let count = 0; count < renewAttempts && next.set === undefined; count++) {
+    const candidate = create(options);
+    await within(callMsMax, candidate.connect()).then(() => (next = { set: candidate }), candidate.close);
+  }
+  successor?.set?.close();
+  successor = next;
+}
+
+/** After a failure, the next operation starts from the beginning, because the set may be gone. */
+function switchConnection(): void {
+  if (successor === undefined) return;
+  (set ?? successor.set)?.close();
+  [set, successor] = [set && successor.set, undefined];
+}
+
 /** Resolves with whether it succeeded. A failure ends the connection, so that the next operation may reach another member. */
 async function perform(f: "add" | "read", value?: number): Promise<boolean> {
+  switchConnection();
   report({ type: "invoke", f, value });
   let isSent = false;
   try {
     if (set === undefined) {
       set = create(options);
-      await within(callMsMax, set.open());
+      await within(callMsMax, set.connect().then(set.create));
     }
     isSent = true;
     report({ type: "ok", value: value === undefined ? await within(readMsMax, set.read()) : await within(callMsMax, set.add(value)) });
@@ -47,9 +71,15 @@ async function perform(f: "add" | "read", value?: number): Promise<boolean> {
   }
 }
 
+async function keepRenewing(): Promise<void> {
+  while (await sleep(renewEveryMs).then(() => !process.stdin.readableEnded)) await renew();
+}
+
 async function main(): Promise<void> {
   process.stdin.resume();
+  void keepRenewing();
   for (let value = 1; !process.stdin.readableEnded; value++) if (await perform("add", value)) await sleep(addEveryMs);
+  await renew();
   const deadlineMs = performance.now() + readAttemptsMsMax;
   while (!(await perform("read")) && performance.now() < deadlineMs);
   // What it leaves behind does not change the verdict.

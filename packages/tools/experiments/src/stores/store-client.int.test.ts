@@ -2,6 +2,7 @@
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { chmodSync, readdirSync } from "node:fs";
+import { connect, createServer } from "node:net";
 import { createInterface } from "node:readline";
 import { programFile } from "@lenj/base/programs";
 import { describeNeeding, eventually, freeMemberAddress, freePort, memberFlags, stop, temporaryDirectory } from "@lenj/base/testing";
@@ -31,6 +32,42 @@ describeNeeding(["root", "postgres", "redis", "etcd", "nats"], "the built-in cli
     return ["etcd", ...memberFlags(member, "etcd")];
   }
 
+  async function startClient(access: StoreAccess, port: number) {
+    const variables = { STORE_ACCESS: JSON.stringify(access), STORE_ADDRESS: `127.0.0.1:${port}` };
+    const client = start([process.execPath, programFile("experiments/dist/bin/store-client.js")], variables);
+    const lines: { type: string; value?: number & number[] }[] = [];
+    createInterface({ input: client.stdout }).on("line", (line) => lines.push(JSON.parse(line)));
+    const acknowledged = () => lines.flatMap(({ type, value }, index) => (type === "ok" && !value ? [lines[index - 1]?.value] : []));
+    await eventually("writes on two connections", async () => acknowledged().length >= 70, 60_000);
+    return { client, lines, acknowledged };
+  }
+
+  it("follows its address to no server and to another, although the first stays up", async () => {
+    const [front, first, second] = [await freePort(), await freePort(), await freePort()];
+    for (const port of [first, second]) start(`redis-server --bind 127.0.0.1 --port ${port}`.split(" ")).stdout.resume();
+    let target: number | undefined = first;
+    const service = createServer((socket) => {
+      if (target === undefined) return void socket.destroy();
+      const server = connect(target, "127.0.0.1").on("error", () => socket.destroy());
+      socket
+        .on("error", () => server.destroy())
+        .pipe(server)
+        .pipe(socket);
+    });
+    service.listen(front, "127.0.0.1").unref();
+    const { client, lines, acknowledged } = await startClient({ kind: "redis" }, front);
+    target = undefined;
+    await eventually("a failure", async () => lines.at(-1)?.type === "fail");
+    target = first;
+    await eventually("a success", async () => lines.at(-1)?.type === "ok");
+    target = second;
+    client.stdin.end();
+    await once(client, "close");
+    service.close();
+    expect(lines.at(-1)).toEqual({ type: "ok", value: expect.any(Array) });
+    expect(lines.at(-1)?.value).not.toContain(acknowledged()[0]);
+  }, 120_000);
+
   it.each<[StoreAccess, (port: number) => string[] | Promise<string[]>]>([
     [{ kind: "postgres", user: "app", password: "secret", database: "postgres" }, postgres],
     [{ kind: "redis", password: "secret" }, (port) => `redis-server --bind 127.0.0.1 --port ${port} --requirepass secret`.split(" ")],
@@ -41,12 +78,7 @@ describeNeeding(["root", "postgres", "redis", "etcd", "nats"], "the built-in cli
     async (access, commandOf) => {
       const port = await freePort();
       start(await commandOf(port)).stdout.resume();
-      const variables = { STORE_ACCESS: JSON.stringify(access), STORE_ADDRESS: `127.0.0.1:${port}` };
-      const client = start([process.execPath, programFile("experiments/dist/bin/store-client.js")], variables);
-      const lines: { type: string; value?: number & number[] }[] = [];
-      createInterface({ input: client.stdout }).on("line", (line) => lines.push(JSON.parse(line)));
-      const acknowledged = () => lines.flatMap(({ type, value }, index) => (type === "ok" && !value ? [lines[index - 1]?.value] : []));
-      await eventually("ten writes", async () => acknowledged().length >= 10, 60_000);
+      const { client, lines, acknowledged } = await startClient(access, port);
       client.stdin.end();
       expect(await once(client, "close")).toEqual([0, null]);
       expect(lines.at(-1)).toEqual({ type: "ok", value: expect.arrayContaining(acknowledged()) });

@@ -20,11 +20,12 @@ export interface ConnectOptions extends StoreAccess {
 
 /** A set of numbers, on one connection that never retries. */
 export interface StoredSet {
+  connect(): Promise<void>;
   /** Creates the set unless it exists. A store that has lost it thereby reads as empty. */
-  open(): Promise<void>;
+  create?(): Promise<void>;
   add(value: number): Promise<void>;
   read(): Promise<number[]>;
   remove(): Promise<void>;
-  /** Also while it is opening. */
+  /** Also while it is connecting. */
   close(): void;
 }

@@ -12,9 +12,11 @@ export function natsSet({ host, port, name, user, password }: ConnectOptions): S
   const connected = connect({ servers: `${host}:${port}`, ...credentials, reconnect: false, ignoreClusterUpdates: true });
   let manager: JetStreamManager;
   return {
-    open: async () => {
+    connect: async () => {
+      manager = await jetstreamManager(await connected, { checkAPI: false });
+    },
+    create: async () => {
       const connection = await connected;
-      manager = await jetstreamManager(connection);
       await manager.streams.info(name).catch(async (error: unknown) => {
         if (!(error instanceof JetStreamApiError && error.code === JetStreamApiCodes.StreamNotFound)) throw error;
         const replicas = connection.info?.cluster === undefined ? 1 : clusterReplicas;

@@ -7,10 +7,8 @@ export function postgresSet({ host, port, name, user = "postgres", password = ""
   const client = new Client({ host, port, user, password: () => password, database, ssl: false });
   client.on("error", () => {}); // The next query fails.
   return {
-    open: async () => {
-      await client.connect();
-      await client.query(`create table if not exists ${name} (value integer)`);
-    },
+    connect: async () => void (await client.connect()),
+    create: async () => void (await client.query(`create table if not exists ${name} (value integer)`)),
     add: async (value) => void (await client.query(`insert into ${name} values ($1)`, [value])),
     read: async () => (await client.query<{ value: number }>(`select value from ${name}`)).rows.map(({ value }) => value),
     remove: async () => void (await client.query(`drop table ${name}`)),

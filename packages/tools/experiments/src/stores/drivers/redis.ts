@@ -15,7 +15,7 @@ export function redisSet({ host, port, name, user, password }: ConnectOptions): 
   client.on("error", (error: Error) => (failure ??= error));
   return {
     // It rejects with "Connection is closed", whatever the reason.
-    open: () => client.connect().catch((error: Error) => Promise.reject(failure ?? error)),
+    connect: () => client.connect().catch((error: Error) => Promise.reject(failure ?? error)),
     add: async (value) => void (await client.sadd(name, value)),
     read: async () => (await client.smembers(name)).map(Number),
     remove: async () => void (await client.del(name)),
