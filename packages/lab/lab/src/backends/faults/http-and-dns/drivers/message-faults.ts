@@ -29,7 +29,7 @@ export async function applyFaults(given: Message, body: AsyncIterable<Buffer>, f
   for (const fault of faults) if (!onlyPatches(fault) && !(isBodiless && hasOnlyEffect(fault, "setBody"))) fault.onHit?.();
   for (const fault of faults.filter((one) => !aborts(one))) {
     if (fault.delayMs !== undefined) await setTimeout(fault.delayMs, undefined, { signal: fault.ended }).catch(() => {});
-    if (fault.patchBody !== undefined && message.body === undefined)
+    if (fault.patchBody !== undefined && message.body === undefined && !isStream(message))
       message = { ...message, body: await readWhole(body, patchedBodyBytesMax, () => new Error("The body is too large to patch")) };
     const plain = fault.patchBody === undefined ? message : decompressed(message);
     const edited = editMessage(plain, fault);
@@ -41,6 +41,12 @@ export async function applyFaults(given: Message, body: AsyncIterable<Buffer>, f
   return message;
 }
 
+/** Such a body is no JSON document, and may never end. */
+const isStream = ({ headers }: Message): boolean =>
+  headers.some(
+    ([name, value]) => name.toLowerCase() === "content-type" && /^(text\/event-stream|application\/(grpc|x-ndjson))/i.test(value),
+  );
+
 const hasOnlyEffect = (fault: HTTPFaultParameters, effect: "setBody" | "patchBody"): boolean =>
   fault[effect] !== undefined &&
   !aborts(fault) &&
@@ -49,9 +55,9 @@ const onlyPatches = (fault: HTTPFaultParameters): boolean => hasOnlyEffect(fault
 
 /** Some servers compress even if the request does not allow it. */
 function decompressed(message: Message): Message {
-  const { headers, body = new Uint8Array() } = message;
+  const { headers, body } = message;
   const encoding = headers.find(([name]) => name.toLowerCase() === "content-encoding")?.[1].toLowerCase();
-  if (encoding === undefined) return message;
+  if (encoding === undefined || body === undefined) return message;
   const plain = attempt(() => (encoding === "br" ? brotliDecompressSync : unzipSync)(body, { maxOutputLength: patchedBodyBytesMax }));
   return plain === undefined ? message : { ...message, headers: withoutHeaders(headers, ["Content-Encoding"]), body: plain };
 }
