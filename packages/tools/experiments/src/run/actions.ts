@@ -88,7 +88,10 @@ export class Actions {
           (await kubectl("set", "image", workload, ...(await assignmentsOf(image, () => kubectl("get", workload, "--output=json"))))) === ""
         )
           throw new Error(`${workload} already has the image ${image}`);
-        const output = await kubectl("rollout", "status", workload);
+        const output = await kubectl("rollout", "status", workload).catch((cause: Error) => {
+          if (!cause.message.includes("only available for RollingUpdate")) throw cause;
+          throw new Error(`${workload} has the strategy OnDelete. Change it and delete its pods in a \`run\` step.`, { cause });
+        });
         return /complete: 0 new pods/.test(output) ? `the partition of ${workload} lets no pod be replaced` : undefined;
       }
       case "scale": {

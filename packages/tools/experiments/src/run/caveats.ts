@@ -61,7 +61,11 @@ export function lostOverlaps(records: readonly FaultRecord[], planned: readonly 
   const conditional = new Set(planned.flatMap(({ when, seed }) => (when === undefined ? [] : seed)));
   const late = records.filter(({ seed, atMs, fromMs }) => !conditional.has(seed) && fromMs - atMs > punctualMsMax);
   return late.flatMap(({ name, atMs, fromMs }) => {
-    const other = records.find((one) => one.fromMs <= atMs + punctualMsMax && one.untilMs > atMs + punctualMsMax && one.untilMs <= fromMs);
+    const wasToLast = ({ seed }: FaultRecord): boolean =>
+      !planned.some((one) => one.seed === seed && !one.when && one.atMs + (one.forMs ?? Infinity) <= atMs);
+    const other = records.find(
+      (one) => one.fromMs <= atMs + punctualMsMax && one.untilMs > atMs + punctualMsMax && one.untilMs <= fromMs && wasToLast(one),
+    );
     return other ? `"${name}" together with "${other.name}" (it was due at ${seconds(atMs)}, but began at ${seconds(fromMs)})` : [];
   });
 }
