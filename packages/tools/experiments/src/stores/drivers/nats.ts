@@ -5,6 +5,10 @@ import type { ConnectOptions, StoredSet } from "../store.js";
 const clusterReplicas = 3;
 const readsAtOnceMax = 100;
 
+/** The library takes any publish without a responder for a server without JetStream. */
+const explainSilence = (cause: Error): Promise<never> =>
+  Promise.reject(cause.message === "jetstream is not enabled" ? new Error("no leader of the stream responded", { cause }) : cause);
+
 /** Each element is a message of a JetStream stream on disk. It has three replicas in a cluster. */
 export function natsSet({ host, port, name, user, password }: ConnectOptions): StoredSet {
   const credentials = password === undefined ? {} : user === undefined ? { token: password } : { user, pass: password };
@@ -23,7 +27,7 @@ export function natsSet({ host, port, name, user, password }: ConnectOptions): S
         await manager.streams.add({ name, subjects: [name], storage: StorageType.File, num_replicas: replicas });
       });
     },
-    add: async (value) => void (await manager.jetstream().publish(name, String(value))),
+    add: async (value) => void (await manager.jetstream().publish(name, String(value)).catch(explainSilence)),
     read: async () => {
       const { last_seq: last } = (await manager.streams.info(name)).state;
       const values: number[] = [];
