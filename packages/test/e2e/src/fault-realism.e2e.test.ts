@@ -116,6 +116,21 @@ describeLab("faults on real programs", () => {
     }
   });
 
+  it("a dns-fault reaches an open socket, and loses no lookup when it begins or ends", async () => {
+    await client.inject({ type: "delay", target: "pod/client", delayMs: 400 });
+    const resolver = lab.kubectl(["exec", "client", "--", "node", "/test/lookups.cjs"]);
+    const awaitCode = (code: string) => eventually(`the response code ${code}`, async () => (await inClient("cat /data/rcode")) === code);
+    await awaitCode("0");
+    for (const names of ["other", "server.*"]) {
+      const { id = "" } = await client.inject({ type: "dns-fault", target: "pod/client", answer: "nxdomain", names });
+      await awaitCode(names === "other" ? "0" : "3");
+      await client.clear({ ids: [id] });
+    }
+    await awaitCode("0");
+    await inClient("touch /data/enough");
+    expect(await resolver).toMatchObject({ code: 0 });
+  });
+
   it("an io-fault matches a path through symbolic links, and counts its calls", async () => {
     await inClient("mkdir /data/real; ln -s /data/real /link; ln -s /tmp /data/out");
     await client.inject({ type: "io-fault", target: "pod/client", error: "broken", path: "/link/*" });

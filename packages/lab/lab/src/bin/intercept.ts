@@ -19,6 +19,7 @@ import type { Counted } from "../backends/faults/http-and-dns/drivers/message-fa
 import { ProxySockets } from "../backends/faults/http-and-dns/drivers/sockets.js";
 import { takeOverConnections } from "../backends/faults/http-and-dns/drivers/take-over.js";
 import {
+  type ProxyPorts,
   redirectOnlyToListeners,
   redirectRules,
   sourcePortsOutside,
@@ -38,14 +39,25 @@ const [type, port, table = ""] = process.argv.slice(2);
 const [first = 0, last = 0] = readFileSync("/proc/sys/net/ipv4/ip_local_port_range", "utf8").split(/\s+/).map(Number);
 const sockets = new ProxySockets(Number(port), sourcePortsOutside([first, last]));
 
+let hasZone = type === "dns-fault";
+
 async function applyRules(input: string): Promise<void> {
   await runNft([], input);
-  if (type !== "dns-fault") return;
-  // A resolver that keeps its UDP socket would otherwise keep its old route.
+  if (type !== "dns-fault" || hasZone) return;
+  // A resolver that keeps its UDP socket would otherwise keep its old route. The responses in flight are lost.
   for (const family of ["IPv4", "IPv6"] as const) {
     const queries = (await listFlows(family)).filter(({ servicePort }) => servicePort === sockets.port);
     await forgetFlows(family, queries);
   }
+}
+
+/** Not every kernel has conntrack zones. */
+async function startRedirecting(ports: ProxyPorts): Promise<void> {
+  await applyRules(redirectRules(table, sockets.port, ports, sockets.sourcePorts, hasZone)).catch((error: unknown) => {
+    if (!hasZone) throw error;
+    hasZone = false;
+    return startRedirecting(ports);
+  });
 }
 
 /** Connects as the pod would, and waits until the connection arrives here. */
@@ -83,7 +95,7 @@ async function main(): Promise<void> {
     const listed = JSON.parse(line) as ListedFault[];
     for (const [id, end] of ends) if (!listed.some((fault) => fault.id === id) && ends.delete(id)) end.abort();
     if (listed.length === 0) break;
-    if (isFirst) await applyRules(redirectRules(table, sockets.port, ports, sockets.sourcePorts)).then(confirm);
+    if (isFirst) await startRedirecting(ports).then(confirm);
     if (isFirst && http !== undefined) {
       // Without these kernel modules, the fault still affects new connections.
       await runNft([], redirectOnlyToListeners(table, sockets.port, http.incoming)).catch(() => {});
@@ -103,7 +115,7 @@ async function main(): Promise<void> {
   acknowledge();
   const deadlineMs = performance.now() + drainMsMax;
   do await setTimeout(500);
-  while (sockets.clients.size > 0 && performance.now() < deadlineMs);
+  while (sockets.clients.size + sockets.exchanges > 0 && performance.now() < deadlineMs);
 }
 
 main().then(

@@ -5,6 +5,7 @@
 // R2. The proxy's own connections have source ports outside the ephemeral range, and are not redirected.
 // R3. Traffic within the pod is left alone. So are the connections that were already open, until take-over.ts has found a request in one.
 // R4. While nothing listens on the port, the kernel refuses incoming connections as usual. That needs the module nft_socket.
+// R5. Redirected datagrams have their own conntrack zone. An open socket thus changes its route at once, and loses no response in flight.
 
 export type PortRange = readonly [first: number, last: number];
 
@@ -21,11 +22,29 @@ export const sourcePortsOutside = ([first, last]: PortRange): PortRange =>
 
 const openingOf = (port: number): string => `tcp dport ${port} tcp flags & (syn | ack) == syn`;
 
-export function redirectRules(table: string, port: number, { outgoing, incoming, datagrams }: ProxyPorts, own: PortRange): string {
+export function redirectRules(
+  table: string,
+  port: number,
+  { outgoing, incoming, datagrams }: ProxyPorts,
+  own: PortRange,
+  hasZone: boolean,
+): string {
   const opening = openingOf(port);
-  const redirects = [[opening, outgoing], ...(datagrams === undefined ? [] : [[`udp dport ${port}`, datagrams]])];
+  const redirects = [
+    [opening, outgoing],
+    ...(datagrams === undefined ? [] : [[`udp dport ${port}${hasZone ? ` ct zone ${datagrams}` : ""}`, datagrams]]),
+  ];
   const forFamilies = (rule: (family: string) => string): string => `meta nfproto ipv4 ${rule("ip")}\nmeta nfproto ipv6 ${rule("ip6")}`;
+  const zones = `chain queries {
+      oifname != lo udp dport ${port} udp sport != ${own.join("-")} ct zone set ${datagrams}
+    }
+    chain zones {
+      type filter hook output priority -300
+      udp sport ${datagrams} ct zone set ${datagrams}
+      jump queries
+    }`;
   return `table inet ${table} {
+    ${hasZone ? zones : "chain queries {}"}
     chain incoming {
       type nat hook prerouting priority -110
       ${incoming === undefined ? "" : `${opening} redirect to :${incoming}`}
@@ -77,7 +96,8 @@ export const impersonate = (table: string, mark: number, endpoint: string): stri
   `insert rule inet ${table} source meta l4proto tcp meta mark ${mark} snat ${endpoint.startsWith("[") ? "ip6" : "ip"} to ${endpoint}\n`;
 
 /** The table stays, because the open connections need its address translation. */
-export const stopRedirecting = (table: string): string => `flush chain inet ${table} incoming\nflush chain inet ${table} outgoing\n`;
+export const stopRedirecting = (table: string): string =>
+  ["incoming", "outgoing", "queries"].map((chain) => `flush chain inet ${table} ${chain}\n`).join("");
 
 /** Succeeds if the table does not exist. */
 export const removeRedirect = (table: string): string => `add table inet ${table}\ndelete table inet ${table}\n`;

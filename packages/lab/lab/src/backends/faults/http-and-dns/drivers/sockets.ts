@@ -15,6 +15,8 @@ export type Serve = (client: Socket, destination: string) => void;
 export class ProxySockets {
   /** The connections that were accepted and are still open. */
   readonly clients = new Set<Socket>();
+  /** The sockets that wait for the response to a forwarded datagram. */
+  exchanges = 0;
   #count = process.pid * 997; // Several proxies in one pod share the range.
 
   constructor(
@@ -57,7 +59,8 @@ export class ProxySockets {
         await once(socket.bind(localPort), "listening");
         socket.connect(this.port, unmapped(address));
         await once(socket, "connect");
-        return socket;
+        this.exchanges++;
+        return socket.once("close", () => this.exchanges--);
       } catch (error) {
         socket.close();
         throw error;
