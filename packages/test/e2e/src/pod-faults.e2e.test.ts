@@ -85,10 +85,14 @@ describeLab("faults on pods", () => {
     await reader.type("lenj partition pod/web-0");
     expect(await inPod(get("web-0"), "web-2")).toMatch(/unreachable/);
     expect(await onNode("busybox", "wget", "-Y", "off", "-qO-", `${(await statusOf()).podIP}`)).toBe("hello\n");
+    const service = (await lab.get<corev1.Service>("service", "to-web-0")).spec?.clusterIP ?? "";
+    const asHostNetworkPod = (): Promise<string> => onNode("timeout", "1", "busybox", "wget", "-Y", "off", "-qO-", service);
+    expect(await asHostNetworkPod()).toBe("");
     expect(await inPod("cat /out")).toBe("before");
     expect(await lab.status()).toMatch(/pod\/default\/web-0 +partitioned from all others/);
     await lab.mustLenj("heal");
     await until("cat /out", /during/);
+    await eventually("a response on the node", async () => (await asHostNetworkPod()) === "hello\n");
   });
 
   it("a one-way partition lets the peer's packets in", async () => {

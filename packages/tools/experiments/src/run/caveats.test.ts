@@ -1,4 +1,4 @@
-import { foreignFaults, lostOverlaps, otherNamespaces, probesInDefault, sharedProcesses } from "./caveats.js";
+import { foreignFaults, hostNetworkClients, lostOverlaps, otherNamespaces, probesInDefault, sharedProcesses } from "./caveats.js";
 
 test("a fault on a shared process names the other components in it", () => {
   const processes = Object.entries({ a: 7, b: 7, c: 7, alone: 8, virtual: null, too: null }).map(([name, pid]) => ({ name, pid }));
@@ -41,4 +41,13 @@ it("notes a fault that began only after the one that it was to overlap with", ()
   expect(lostOverlaps([first, second(7_100)] as never, [])).toEqual(['"b" together with "a" (it was due at 5.0 s, but began at 7.1 s)']);
   expect(lostOverlaps([first, second(6_000)] as never, [])).toEqual([]);
   expect(lostOverlaps([first, second(7_100)] as never, [{ seed: 2, when: {} }] as never)).toEqual([]);
+});
+
+it.each([
+  [{}, true, 1],
+  [{ from: "pod/a/edge" }, true, 0],
+  [{}, false, 0],
+])("a partition %j beside a pod with hostNetwork %s has %d notes", (peers, hostNetwork, count) => {
+  const pods = [{ metadata: { namespace: "a", name: "edge" }, spec: { hostNetwork, containers: [] } }];
+  expect(hostNetworkClients([{ type: "partition", target: "pod/a/b", ...peers }], pods)).toHaveLength(count);
 });

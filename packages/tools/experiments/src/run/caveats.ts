@@ -1,6 +1,6 @@
 // What the shape of a lab or a Service keeps an experiment from showing. These are listed under "not checked".
-import { resources } from "@lenj/client";
-import { type Fault, parsePodTarget, scopeOf } from "@lenj/faults";
+import { objectName, resources } from "@lenj/client";
+import { type Fault, hitUnitOf, parsePodTarget, scopeOf } from "@lenj/faults";
 import type { ActiveFault, ProcessStatus } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Experiment } from "../experiment.js";
@@ -46,6 +46,15 @@ export function foreignFaults(all: readonly ActiveFault[], ownSession: string, s
   );
   const names = abridge([...new Set(found.map(({ fault }) => `${fault.type} ${fault.target}`))]);
   return names.length === 0 ? [] : [`faults that were in effect but are not in the file's \`faults\`: ${names.join(", ")}`];
+}
+
+/** A pod's network fault cannot tell these connections from the kubelet's probes. */
+export function hostNetworkClients(faults: readonly Fault[], pods: readonly corev1.Pod[]): string[] {
+  const sparesNode = faults.some((fault) => hitUnitOf(fault.type) === "packet" && scopeOf(fault.target) === "pod" && !("from" in fault));
+  const names = abridge(pods.filter(({ spec }) => spec?.hostNetwork).map(objectName), 3).join(", ");
+  return sparesNode && names
+    ? [`connections of ${names} (hostNetwork) to a pod's IP address on the same node; name such a pod in \`from\``]
+    : [];
 }
 
 /** With a `namespace`, the run watches only the workloads in it. */

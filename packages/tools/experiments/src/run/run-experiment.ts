@@ -26,7 +26,15 @@ import {
 } from "../workloads.js";
 import { Actions } from "./actions.js";
 import { disturbsDNS } from "./bypass.js";
-import { describePlainChaos, foreignFaults, otherNamespaces, probesInDefault, sharedProcesses, stickyServices } from "./caveats.js";
+import {
+  describePlainChaos,
+  foreignFaults,
+  hostNetworkClients,
+  otherNamespaces,
+  probesInDefault,
+  sharedProcesses,
+  stickyServices,
+} from "./caveats.js";
 import { Checks } from "./checks.js";
 import { KubeletReports } from "./kubelet-reports.js";
 import { Load } from "./load.js";
@@ -216,6 +224,7 @@ class Run {
         ...probesInDefault(experiment),
         ...load.describeUnconfirmed(),
         ...load.describeRareFailures(endedMs),
+        ...hostNetworkClients(injected, before.pods),
         ...sharedProcesses(injected, status.processes),
         ...(await lab.faults({ includeEnded: true }).then(
           (all) => foreignFaults(all, schedule.options.session.id, startedAt.getTime(), experiment.namespace),

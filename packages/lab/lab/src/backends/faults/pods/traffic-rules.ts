@@ -2,7 +2,7 @@
 //
 // T1. The forward hook runs after a Service's address has been replaced by an endpoint's, so a peer matches through Services too.
 // T2. The rules see every packet, so they also apply to established connections.
-// T3. Connections that the node opens, such as probes, are exempt unless the node is among the peers.
+// T3. Connections that the node opens to the pod's own address, such as probes, are exempt unless the node is among the peers.
 
 import type { FaultParameters } from "@lenj/faults";
 import type { Peer } from "@lenj/faults/effects/peer";
@@ -43,7 +43,8 @@ function formatClassifier({ addresses, peers, direction }: Traffic): string {
 
 /** The body of an inet table that applies `actions` to the traffic. */
 export function formatTrafficRules(traffic: Traffic, actions: readonly string[]): string {
-  const hook = (name: string, match: string): string => chain(name, [`type filter hook ${name} priority 50;`, `${match} goto classify`]);
+  const hook = (name: string, match: string): string =>
+    chain(name, [`type filter hook ${name} priority 50;`, `${match} goto classify`, "ct status dnat goto classify"]);
   return [
     ...trafficChains.map((name) => chain(name, actions)),
     formatClassifier(traffic),
