@@ -258,8 +258,8 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
       percent: { name: "percent", unit: "percent", ...podOption, help: "share of operations to affect (default 100%)" },
       container,
     },
-    describe: ({ delayMs, error, errorNumber: errno, volume, path = volume, methods, percent }) =>
-      `has a disk that ${listed(error !== undefined && `is ${error}`, errno !== undefined && `fails with errno ${errno}`, delayMs !== undefined && `takes ${delayMs} ms longer`)}${noted(path, methods, percent && `${percent}% of operations`)}`,
+    describe: ({ delayMs, error, errorNumber: errno, volume, path = volume, methods, percent, container: only }) =>
+      `has a disk that ${listed(error !== undefined && `is ${error}`, errno !== undefined && `fails with errno ${errno}`, delayMs !== undefined && `takes ${delayMs} ms longer`)}${noted(path, methods, percent && `${percent}% of operations`, only && `container ${only}`)}`,
     describeCleared: () => "has no I/O fault any more",
   },
   "dns-fault": {
