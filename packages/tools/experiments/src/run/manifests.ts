@@ -83,7 +83,9 @@ export async function applyManifests(files: readonly string[], options: ApplyOpt
     const defined = [...after].flatMap(([uid, { kind, metadata }]) =>
       kind === "CustomResourceDefinition" && !before.has(uid) ? `crd/${metadata?.name}` : [],
     );
-    if (defined.length === 0 || !lacksKind(applied.reason)) throw applied.reason;
+    // Its cache may know them from an earlier run, before the server serves them.
+    const isTooEarly = lacksKind(applied.reason) || /could not find the requested resource/.test(applied.reason.message);
+    if (defined.length === 0 || !isTooEarly) throw applied.reason;
     await ports.kubectl(["wait", "--for=condition=Established", ...defined], signal);
     return { ...(await applyManifests(files, options)), isUnchanged: false };
   }

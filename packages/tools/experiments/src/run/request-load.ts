@@ -30,7 +30,8 @@ export async function prepareRequests(
   const name = `${namespace}/${service}`;
   const { spec } = await client.get<corev1.Service>(resources.services, { namespace, name: service });
   const ports = (spec?.ports ?? []).map(({ port }) => port);
-  if ((spec?.clusterIP || "None") === "None") throw new Error(`Service ${name} has no cluster IP to send requests to`);
+  if ((spec?.clusterIP || "None") === "None")
+    throw new Error(`Service ${name} has no cluster IP to send requests to. Use an \`http\` probe.`);
   if (!ports.includes(load.port)) throw new Error(`Service ${name} has no port ${load.port}. Set \`port\` to one of ${ports.join(", ")}.`);
   if (spec?.internalTrafficPolicy === "Local")
     throw new Error(`Service ${name} has internalTrafficPolicy Local, and the load comes from no node. Use a \`run\` probe in a pod.`);
