@@ -64,3 +64,28 @@ it("confirms a probe only when it succeeds again", async () => {
   await reports.observe(objectsOf(pod));
   expect(reports.unconfirmed).toEqual([]);
 });
+
+// The last fault ended at 100 s, and it is now 200 s.
+it.each([
+  ["was killed by the fault", [90, 100, 189], 0, []],
+  ["exited by itself at a higher age", [170, 185, 188], 0, [/last exited after 15.0 s/]],
+  ["has outlived its predecessor", [150, 165, 170], 0, []],
+  ["has just become Ready again", [90, 100, 101], 195, [/stays Ready/]],
+])("doubts the right things about a container that %s", async (_, times, readySince, expected) => {
+  const [startedAt, finishedAt, restartedAt, lastTransitionTime] = [...times, readySince].map((second) =>
+    new Date(second * 1_000).toISOString(),
+  );
+  const lastState = { terminated: { containerID: "1", exitCode: 0, startedAt, finishedAt } };
+  const status = {
+    conditions: [{ type: "Ready", status: "True", lastTransitionTime }],
+    containerStatuses: [{ name: "a", containerID: "2", lastState, state: { running: { startedAt: restartedAt } } }],
+  };
+  const pods = [{ metadata: { uid: "u", name: "p" }, spec: { nodeName: "n", containers: [{ name: "a", readinessProbe: {} }] }, status }];
+  const ports = {
+    clock: Object.assign(new ManualClock(), { wallMs: () => 200_000 }),
+    readPath: async () => JSON.stringify({ items: pods }),
+  };
+  const reports = new KubeletReports(ports, { backend: "namespaces", nodes: [{ name: "n" }] } as never, { pods: [] } as never, 100_000);
+  await reports.observe({ pods } as never);
+  expect(reports.unconfirmed).toEqual(expected.map((pattern) => expect.stringMatching(pattern)));
+});

@@ -1,9 +1,11 @@
 // Asks the kubelets whether the Ready pods of the API are really healthy.
 //
 // The API lags behind a kubelet that was cut off from it, and Ready lags behind a container until its probe has failed often enough.
+import { objectName } from "@lenj/client";
 import type { LabStatus } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import { compileSeriesSelector } from "../conditions.js";
+import { seconds } from "../judge/findings.js";
 import { isServing, stableMs, type WorkloadObjects } from "../workloads.js";
 import type { RunPorts } from "./ports.js";
 import { withTimeout } from "./waiting.js";
@@ -23,11 +25,18 @@ const statusesOf = ({ status }: corev1.Pod): corev1.ContainerStatus[] => [
 const verdictMsOf = ({ periodSeconds = 10, timeoutSeconds = 1, failureThreshold = 3 }: corev1.Probe): number =>
   1_000 * (failureThreshold * Math.max(periodSeconds, timeoutSeconds) + timeoutSeconds);
 
+/** A container that has exited by itself may do so again at the same age. */
+const outlivedMsOf = (lifeMs: number): number => 1.25 * lifeMs + 5_000;
+
+const readySinceOf = ({ status }: corev1.Pod): number =>
+  Date.parse(String(status?.conditions?.find(({ type }) => type === "Ready")?.lastTransitionTime));
+
 export class KubeletReports {
   /** What the last observation could not confirm yet. */
   unconfirmed: readonly string[] = [];
   readonly #nodes: ReadonlySet<string>;
   readonly #earlier: ReadonlySet<string | undefined>;
+  readonly #readySinceMs: ReadonlyMap<string | undefined, number>;
   /** By container ID and kind of probe: its successes when it was first seen. */
   readonly #successes = new Map<string, number>();
 
@@ -40,7 +49,12 @@ export class KubeletReports {
   ) {
     // Fake nodes run nothing that could fail by itself.
     this.#nodes = new Set(backend === "namespaces" || backend === "compose" ? nodes.map(({ name }) => name) : []);
-    this.#earlier = new Set(before.pods.flatMap(statusesOf).map(({ containerID }) => containerID));
+    this.#readySinceMs = new Map(before.pods.map((pod) => [pod.metadata?.uid, readySinceOf(pod)]));
+    this.#earlier = new Set(
+      before.pods
+        .flatMap(statusesOf)
+        .flatMap(({ containerID, lastState }) => [containerID, lastState?.terminated?.containerID ?? containerID]),
+    );
   }
 
   /** Returns `listed` with the status that its kubelet has for each Ready pod. */
@@ -60,7 +74,7 @@ export class KubeletReports {
         const own = byUID.get(uid) ?? byUID.get(annotations?.["kubernetes.io/config.mirror"] ?? "");
         if (own?.status === undefined) return [`whether pod ${namespace}/${name} runs (the kubelet of ${node} does not report it)`];
         known.set(pod, { ...pod, status: own.status });
-        return await this.#findUnconfirmed(own, readProbes);
+        return [...this.#findRelapses(own), ...(await this.#findUnconfirmed(own, readProbes))];
       };
       return (await Promise.all(pods.map(observePod))).flat();
     };
@@ -69,6 +83,25 @@ export class KubeletReports {
     );
     this.unconfirmed = (await Promise.all(found)).flat();
     return { ...listed, pods: listed.pods.map((pod) => known.get(pod) ?? pod) };
+  }
+
+  /** A pod in a loop of restarts or of readiness is Ready for a part of each round, whatever its exit codes. */
+  #findRelapses(pod: corev1.Pod): string[] {
+    const nowMs = this.ports.clock.wallMs();
+    const exits = statusesOf(pod).flatMap(({ name, state, lastState }) => {
+      const { containerID, startedAt, finishedAt } = lastState?.terminated ?? {};
+      const [fromMs = 0, untilMs = 0, restartedMs = 0] = [startedAt, finishedAt, state?.running?.startedAt].map((time) =>
+        Date.parse(String(time)),
+      );
+      const isOwn = untilMs > this.calmSinceMs + 1_000 && !this.#earlier.has(containerID);
+      return isOwn && nowMs - restartedMs < outlivedMsOf(untilMs - fromMs)
+        ? `whether container ${name} of pod ${objectName(pod)} keeps running (without a fault, it last exited after ${seconds(untilMs - fromMs)})`
+        : [];
+    });
+    const sinceMs = readySinceOf(pod);
+    const isFresh = sinceMs > (this.#readySinceMs.get(pod.metadata?.uid) ?? 0) && nowMs - sinceMs < stableMs;
+    const isProbed = pod.spec?.containers?.some(({ readinessProbe }) => readinessProbe !== undefined);
+    return isFresh && isProbed ? [...exits, `whether pod ${objectName(pod)} stays Ready (it has just become so)`] : exits;
   }
 
   async #findUnconfirmed(pod: corev1.Pod, readProbes: () => Promise<string>): Promise<string[]> {
