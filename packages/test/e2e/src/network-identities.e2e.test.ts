@@ -70,5 +70,6 @@ describeLab("behind a default-deny NetworkPolicy", () => {
     const endpoint = await lab.must(["-n", "kube-system", "get", "endpoints", "kube-dns", "-o", `jsonpath=${path}`]);
     for (const target of [endpoint, "kube-dns.kube-system:9153"])
       expect(await inPod("wget", "-qO-", `http://${target}/metrics`)).toContain("coredns_dns_requests_total");
+    await eventually("the lab to be ready beside the policy", async () => (await lab.lenj("status")).code === 0);
   }, 300_000);
 });

@@ -96,3 +96,9 @@ describe("planPolicies()", () => {
     expect([...(elements.get("ingress-pods") ?? [])]).toEqual(["fd00::2 : jump ingress-of-fd00__2"]);
   });
 });
+
+it("does not hold back the network address of the node's range", () => {
+  const policies = [{ spec: { podSelector: {}, policyTypes: ["Egress" as const] } }];
+  const { elements } = planPolicies({ policies, namespaces: [], pods: [], nodeName: "n", podRanges: ["10.244.1.0/24"] });
+  expect(elements.get("known-pods")).toEqual(new Set(["10.244.1.0"]));
+});

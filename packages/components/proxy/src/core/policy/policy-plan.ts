@@ -8,6 +8,7 @@
 // Source: kubernetes NetworkPolicy API (networking/v1); KEP-2079 (port ranges).
 
 import { compileLabelSelector } from "@lenj/apimachinery";
+import { formatIP, parseIPRange } from "@lenj/base";
 import type { corev1, networkingv1 } from "@lenj/proto/k8s";
 import { familyOf, type IPFamily, nameOfAddress, wordsOf } from "../ip-family.js";
 import type { TableContent } from "../nft-table.js";
@@ -88,8 +89,10 @@ function planNewcomers(input: PolicyInput, local: readonly corev1.Pod[]): [strin
       policies.some((policy) => concerns(policy, direction)) || clusterPolicies.some(({ spec }) => (spec[direction] ?? []).length > 0),
   );
   if (ranges.length === 0 || held.length === 0) return [];
+  // No pod gets a range's network address. A lab's health check sends its query from there.
+  const unused = ranges.map((range) => formatIP(parseIPRange(range).first, family));
   return [
-    [knownPods, new Set(local.map((pod) => addressOf(pod, family)))],
+    [knownPods, new Set([...unused, ...local.map((pod) => addressOf(pod, family))])],
     ...held.map((direction): [string, ReadonlySet<string>] => [heldRangesOf(direction), new Set(ranges)]),
   ];
 }
