@@ -260,6 +260,22 @@ describeLab("experiments", () => {
     300_000,
   );
 
+  it("delete what a failed apply has created, and nothing else", async () => {
+    const namespace = await lab.namespace("failed-apply");
+    const objectOf = (kind: string, name: string) => `---\n{ apiVersion: v1, kind: ${kind}, metadata: { name: ${name} } }\n`;
+    await lab.apply(objectOf("Secret", "mine"), "-n", namespace);
+    writeFileSync(`${folder}/secrets.yaml`, objectOf("Secret", "mine") + objectOf("Secret", "new") + objectOf("Unknown", "x"));
+    for (const [timeout, error] of [
+      ["1m", "no matches for kind"],
+      ["1ms", "did not finish"],
+    ]) {
+      const rest = `setup: [{ apply: secrets.yaml, timeout: ${timeout} }]\nload: { writes: {} }`;
+      expect((await run("failed-apply", `name: x\nduration: 1s\nnamespace: ${namespace}\n${rest}`)).stderr).toContain(error);
+      await eventually("one Secret", async () => (await lab.must(["-n", namespace, "get", "secrets", "-o", "name"])) === "secret/mine\n");
+    }
+    await lab.must(["delete", "namespace", namespace, "--wait=false"]);
+  }, 300_000);
+
   it("apply a CRD with its objects, and delete those while their controller still runs", async () => {
     const versions = "[{ name: v1, served: true, storage: true, schema: { openAPIV3Schema: { type: object } } }]";
     const item = (name: string) =>

@@ -28,6 +28,7 @@ export class Actions {
   /** Whether a drain has evicted a pod, of the experiment's namespace if it has one. */
   hasEvicted = false;
   readonly #cordoned = new Set<string>();
+  readonly #applies: Promise<unknown>[] = [];
 
   /** `objects` owns what the steps apply. */
   constructor(
@@ -53,6 +54,11 @@ export class Actions {
     }
   }
 
+  /** An apply continues after its timeout or an interruption, and needs the session for what it creates. */
+  async awaitApplies(): Promise<void> {
+    await Promise.allSettled(this.#applies);
+  }
+
   /** Uncordons the nodes that a step cordoned. */
   async close(): Promise<void> {
     if (this.#cordoned.size > 0)
@@ -76,7 +82,9 @@ export class Actions {
     const kubectl = (...args: string[]): Promise<string> => ports.kubectl([...args, `--namespace=${namespace}`], signal);
     switch (action.type) {
       case "apply": {
-        const { uids, isUnchanged, chaos = [] } = await applyManifests([action.file], { namespace, ports, session: objects, signal });
+        const applying = applyManifests([action.file], { namespace, ports, session: objects, signal });
+        this.#applies.push(applying);
+        const { uids, isUnchanged, chaos = [] } = await applying;
         for (const uid of uids) this.applied.add(uid);
         for (const name of chaos) this.chaos.add(name);
         return isUnchanged ? "its objects were already as in the file" : undefined;

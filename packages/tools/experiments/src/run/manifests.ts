@@ -62,9 +62,12 @@ export async function applyManifests(files: readonly string[], options: ApplyOpt
   const kubectl = (...args: string[]): Promise<string> =>
     withDeadline(ports.clock, applyMsMax, (signal) => ports.kubectl([...args, ...flags], signal));
   const existing = async (): Promise<Map<string, KubeObject>> => {
-    const text = await kubectl("get", "--ignore-not-found", "--output=json").catch((error: Error & { output?: string }) =>
-      lacksKind(error) ? (error.output ?? "") : Promise.reject(error),
-    );
+    const get = (...more: string[]): Promise<string> => kubectl("get", "--ignore-not-found", "--output=json", ...more);
+    // Beside an unknown kind, kubectl prints the other objects only if it was given several files.
+    const getTwice = (error: Error): Promise<string> => (lacksKind(error) ? get(...flags.slice(0, 1)) : Promise.reject(error));
+    const text = await get()
+      .catch(getTwice)
+      .catch((error: Error & { output?: string }) => (lacksKind(error) ? (error.output ?? "") : Promise.reject(error)));
     const output = JSON.parse(text.trim() || '{"kind":"List"}') as KubeObject;
     const objects = output.kind === "List" ? ((output as { items?: KubeObject[] }).items ?? []) : [output];
     return new Map(objects.map((object) => [object.metadata?.uid ?? "", object]));

@@ -265,6 +265,7 @@ class Run {
     if (disturbsDNS(experiment)) ports.network.useClusterDNS?.();
     const checks = new Checks(ports);
     const actions = this.#own(new Actions(ports, session, experiment.namespace));
+    this.#closers.push(() => actions.awaitApplies());
     const where = { namespace: experiment.namespace ?? "default", ports, session, signal };
     await ensureNamespace(where);
     const earlier = new Map(observeWorkloads(await listWorkloads(ports)).map(({ uid, generation }) => [uid, generation]));
