@@ -45,9 +45,15 @@ it("notes a fault that began only after the one that it was to overlap with", ()
 
 it.each([
   [{}, true, 1],
-  [{ from: "pod/a/edge" }, true, 0],
+  [{ target: "pod/a/far" }, true, 0],
+  [{ target: "pod/a/new" }, true, 1],
+  [{ from: "pod/other/edge" }, true, 0],
   [{}, false, 0],
 ])("a partition %j beside a pod with hostNetwork %s has %d notes", (peers, hostNetwork, count) => {
-  const pods = [{ metadata: { namespace: "a", name: "edge" }, spec: { hostNetwork, containers: [] } }];
+  const pods = [
+    { metadata: { namespace: "other", name: "edge" }, spec: { hostNetwork, nodeName: "node-1", containers: [] } },
+    { metadata: { namespace: "a", name: "b" }, spec: { nodeName: "node-1", containers: [] } },
+    { metadata: { namespace: "a", name: "far" }, spec: { nodeName: "node-2", containers: [] } },
+  ];
   expect(hostNetworkClients([{ type: "partition", target: "pod/a/b", ...peers }], pods)).toHaveLength(count);
 });

@@ -48,13 +48,15 @@ export function foreignFaults(all: readonly ActiveFault[], ownSession: string, s
   return names.length === 0 ? [] : [`faults that were in effect but are not in the file's \`faults\`: ${names.join(", ")}`];
 }
 
-/** A pod's network fault cannot tell these connections from the kubelet's probes. */
+/** A pod's network fault cannot tell these connections from the kubelet's probes. `pods` are those of all namespaces. */
 export function hostNetworkClients(faults: readonly Fault[], pods: readonly corev1.Pod[]): string[] {
-  const sparesNode = faults.some((fault) => hitUnitOf(fault.type) === "packet" && scopeOf(fault.target) === "pod" && !("from" in fault));
-  const names = abridge(pods.filter(({ spec }) => spec?.hostNetwork).map(objectName), 3).join(", ");
-  return sparesNode && names
-    ? [`connections of ${names} (hostNetwork) to a pod's IP address on the same node; name such a pod in \`from\``]
-    : [];
+  const nodes = faults
+    .filter((fault) => hitUnitOf(fault.type) === "packet" && scopeOf(fault.target) === "pod" && !("from" in fault))
+    .map(({ target }) => pods.find((pod) => `pod/${objectName(pod)}` === target)?.spec?.nodeName);
+  // A target that was created during the run may have been on any node.
+  const spared = pods.filter(({ spec }) => spec?.hostNetwork && nodes.some((node) => (node ?? spec.nodeName) === spec.nodeName));
+  const names = abridge(spared.map(objectName), 3).join(", ");
+  return names ? [`connections of ${names} (hostNetwork) to a pod's IP address on the same node; name such a pod in \`from\``] : [];
 }
 
 /** With a `namespace`, the run watches only the workloads in it. */

@@ -98,6 +98,8 @@ interface Prepared {
   readonly load: Load;
   /** As they were just before the load began. */
   readonly before: WorkloadObjects;
+  /** Of all namespaces. */
+  readonly allPods: WorkloadObjects["pods"];
   readonly workloadsNeverReady: readonly string[];
   readonly sticky: readonly string[];
 }
@@ -224,7 +226,7 @@ class Run {
         ...probesInDefault(experiment),
         ...load.describeUnconfirmed(),
         ...load.describeRareFailures(endedMs),
-        ...hostNetworkClients(injected, before.pods),
+        ...hostNetworkClients(injected, prepared.allPods),
         ...sharedProcesses(injected, status.processes),
         ...(await lab.faults({ includeEnded: true }).then(
           (all) => foreignFaults(all, schedule.options.session.id, startedAt.getTime(), experiment.namespace),
@@ -292,12 +294,13 @@ class Run {
     await load.prepare().catch((cause: Error) => {
       throw new Error(checks.explain(cause.message), { cause });
     });
-    const now = unready.size === 0 ? [] : observeWorkloads(await listWorkloads(ports));
-    const workloadsNeverReady = now
+    const all = await listWorkloads(ports);
+    const workloadsNeverReady = observeWorkloads(all)
       .filter((workload) => unready.has(workload.name) && isStarting(workload))
       .map((workload) => (workload.isRollingOut && isHealthy(workload) ? `the new revision of ${workload.name}` : workload.name));
     const sticky = await stickyServices(experiment, ports);
-    return { checks, actions, load, workloadsNeverReady, sticky, before: await listWorkloads(ports, experiment.namespace) };
+    const before = await listWorkloads(ports, experiment.namespace);
+    return { checks, actions, load, workloadsNeverReady, sticky, before, allPods: all.pods };
   }
 
   async #runSchedule({ load, checks, actions }: Prepared, planned: readonly PlannedFault[]): Promise<ScheduleRunner> {
