@@ -5,7 +5,7 @@ import type { Bounds } from "../experiment.js";
 import type { ClientRecord, RequestRecord, Series } from "../record.js";
 import { abridge, contextCount, type Finding, type Findings, type OperationRow, seconds } from "./findings.js";
 import { judgeKeys } from "./keys.js";
-import { isFailure, longestLingering, longestOf, longestStall, pausesOf } from "./outages.js";
+import { hangMsMin, isFailure, longestLingering, longestOf, longestStall, pausesOf } from "./outages.js";
 import {
   type Disturbances,
   denseMsMax,
@@ -68,9 +68,11 @@ export function judgeClient(
     return { ...call, key, f, isOpen: completed > client.timesMs.length };
   });
   judgeKeys(name, keyed, bounds, found, disturbances);
+  const longestOutageMs = Math.max(...[figures, ...kinds].map((one) => one.longestOutageMs));
+  doubtAvailability(name, longestOutageMs, bounds, found, disturbances);
   return {
     ...figures,
-    longestOutageMs: Math.max(...[figures, ...kinds].map(({ longestOutageMs }) => longestOutageMs)),
+    longestOutageMs,
     kinds,
     beforeLoad: operations.length - figures.requests,
     model,
@@ -80,6 +82,17 @@ export function judgeClient(
     consistency,
     lostWrites: lostOf(anomalies).map(({ key, value }) => ({ key, value })),
   };
+}
+
+/** A client makes few operations while they block, so their share of failures can hide an outage of any length. */
+function doubtAvailability(client: string, outageMs: number, bounds: Bounds, found: Findings, { countedUntilMs }: Disturbances): void {
+  const { availabilityPercentMin = 0, recoveryMsMax } = bounds;
+  const percent = Math.min(100, (100 * outageMs) / (countedUntilMs ?? Number.POSITIVE_INFINITY));
+  if (recoveryMsMax !== undefined || outageMs <= hangMsMin || percent <= 100 - availabilityPercentMin) return;
+  if (found.violations.some(({ check }) => check.startsWith(`client ${client}`) && check.endsWith(": availability"))) return;
+  found.inconclusive.push(
+    `client ${client} had an outage of ${seconds(outageMs)}, ${Math.ceil(percent)}% of the run, but too few operations failed to violate \`availability\`. Add a \`recovery\` bound.`,
+  );
 }
 
 /** A client that waits for its store without printing an operation hides the outage from its bounds. */

@@ -71,3 +71,16 @@ it.each([
   const record = { ...healthy, healedMs: undefined, problems: ["the api-server is not responding"], hostBusyPercent, faults, timeline };
   expect(judge(record, { healedWithinMs: 3_000 }).result).toBe(result);
 });
+
+it.each([
+  [{ availabilityPercentMin: 99 }, "INCONCLUSIVE"],
+  [{ availabilityPercentMin: 40 }, "PASSED"],
+  [{ availabilityPercentMin: 99, recoveryMsMax: 7_000 }, "PASSED"],
+  [{ availabilityPercentMin: 99, recoveryMsMax: 2_000 }, "FAILED"],
+  [{}, "PASSED"],
+])("judges a client whose one operation blocks for half of the run, with the bounds %j, as %s", (bounds, result) => {
+  const operations = [{ f: "add", value: 1 }, ...Array.from({ length: 3 }, () => ({ f: "read", value: 1 }))];
+  const lines = operations.flatMap((operation) => ["invoke", "ok"].map((type) => JSON.stringify({ type, ...operation })));
+  const client = { name: "c", model: "counter", lines, timesMs: [0, 5, 10, 15, 990, 7_000, 7_020, 7_030] } as const;
+  expect(judge({ ...healthy, clients: [client] }, { healedWithinMs: 3_000, named: { "client c": bounds } }).result).toBe(result);
+});

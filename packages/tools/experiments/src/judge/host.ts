@@ -21,7 +21,9 @@ export function doubtHost(record: ExperimentRecord, found: Findings): void {
   const load = `its CPUs were ${hostBusyPercent}% busy`;
   const sparesLab = faults.every(({ observed }) => observed?.every(({ fault }) => scopeOf(fault.target) !== "lab"));
   if (sparesLab && apiOutageMsOf(record) > apiOutageMsMax)
-    found.withdraw(`the host could not carry the lab: ${load}, and the API stopped responding without a fault on the cluster`);
+    found.withdraw(
+      `the host was most likely overloaded: ${load}, and the API stopped responding although no fault of the file was on the cluster`,
+    );
   if (found.violations.some(({ check }) => !check.includes(": consistency")))
     found.notChecked.push(`whether the host caused timeouts and delays (${load})`);
 }
