@@ -141,6 +141,24 @@ describeLab("faults on real programs", () => {
     expect(await hits()).toEqual([3]);
   });
 
+  it("a full volume still carries data through a named pipe", async () => {
+    await inClient("mkfifo /data/pipe");
+    await client.inject({ type: "io-fault", target: "pod/client", error: "full" });
+    expect(await inClient("cat /data/pipe & echo through > /data/pipe; wait")).toMatch(/^through\s*$/);
+    expect(await inClient("echo > /data/new")).toMatch(/No space left/);
+  });
+
+  it("a fault on an init container reports the time since that has completed", async () => {
+    const wait = ["/busybox", "sh", "-c", "until [ -e /data/go ]; do /busybox sleep 0.1; done"];
+    const { containers, ...spec } = specOf({ init: wait, main: ["/busybox", "sleep", "3600"] }, {}) as { containers: object[] };
+    const pod = { ...spec, initContainers: containers.slice(0, 1), containers: containers.slice(1) };
+    await lab.apply(JSON.stringify({ apiVersion: "v1", kind: "Pod", metadata: { name: "starting" }, spec: pod }));
+    await lab.must(["wait", "--for=jsonpath={.status.initContainerStatuses[0].state.running}", "--timeout=200s", "pod/starting"]);
+    const { id = "" } = await client.inject({ type: "stress", target: "pod/starting", container: "init", memoryBytes: 2 ** 20 });
+    await lab.kubectl(["exec", "starting", "-c", "init", "--", "/busybox", "touch", "/data/go"]);
+    await eventually("its idle time", async () => Number((await client.faults({ ids: [id] }))[0]?.idleMs) > 0);
+  });
+
   it("an http-fault releases the requests that it is delaying when it ends", async () => {
     await client.inject({ type: "http-fault", target: "pod/server", port: 8080, delayMs: 3_600_000 });
     const response = inClient("wget -S -O /dev/null server:8080");

@@ -30,9 +30,10 @@ export async function followContainers(
     () => failures >= failuresMax,
     () => `it cannot be applied to a restarted container: ${failure}`,
   );
-  // An init container is meant to exit.
-  const lasting = pod.specsOf(list).filter((one) => one.restartPolicy === "Always" || pod.object.spec?.containers?.includes(one));
-  const idleMs = new Map(lasting.map(({ name }) => [name, 0]));
+  // An init container is meant to exit, so it counts only if the fault has no other.
+  const specs = pod.specsOf(list);
+  const lasting = specs.filter((one) => one.restartPolicy === "Always" || pod.object.spec?.containers?.includes(one));
+  const idleMs = new Map((lasting.length > 0 ? lasting : specs).map(({ name }) => [name, 0]));
   let polledMs = performance.now();
   undo.repeat(async () => {
     const awaited = [...applied].filter(([, own]) => own?.isOver !== false);

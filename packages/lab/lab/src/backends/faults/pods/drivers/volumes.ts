@@ -95,7 +95,9 @@ function observerOf(fault: Fault<"io-fault">, directories: readonly string[], on
   return {
     onFileCall(tid, calls, args) {
       const isHit = (call: FileCall, hostPath: string): boolean =>
-        methods.includes(methodOf(tid, call, args, hostPath)) && !(error === "full" && isRefusedAsExisting(call, hostPath));
+        methods.includes(methodOf(tid, call, args, hostPath)) &&
+        !bypassesDisk(call, hostPath) &&
+        !(error === "full" && isRefusedAsExisting(call, hostPath));
       const matches = calls.some((call) =>
         filesOf(tid, call, args).some((file) => isAffected(tid, file) && isHit(call, `/proc/${tid}/root${file}`)),
       );
@@ -104,6 +106,12 @@ function observerOf(fault: Fault<"io-fault">, directories: readonly string[], on
       return { delayMs, errorNumber };
     },
   };
+}
+
+/** A named pipe or a device has only its name on the disk. */
+function bypassesDisk({ method }: FileCall, hostPath: string): boolean {
+  const stats = ["read", "write"].includes(method) ? attempt(() => lstatSync(hostPath)) : undefined;
+  return stats !== undefined && (stats.isFIFO() || stats.isCharacterDevice());
 }
 
 /** On a full disk too, the kernel answers EEXIST, which many programs expect at each start. */
