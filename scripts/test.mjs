@@ -6,6 +6,7 @@
 //     --yes                   Do not ask before installing.
 //     --after REPORT          Count, and do not repeat, the files that passed without a skip in a quick run's dist/test/quick.json.
 //     --shard 2/3             Run the second of three parts. The first has the quick run's files.
+//     --turn N                Run the quick and the short files, and the part of the slow ones that is due in turn N.
 //     --prepare               Only install what the suite needs.
 //     --record-times          Write the files' wall and CPU times to test/times.tsv, which orders later runs.
 import { execFileSync, spawn } from "node:child_process";
@@ -18,7 +19,7 @@ import { setUp } from "./setup.mjs";
 import { downloadKubectls } from "./test/kubectl.mjs";
 import { endLeftovers } from "./test/leftovers.mjs";
 import { isQuick as isQuickFile, quickFiles, suiteOf } from "./test/plan.mjs";
-import { recordTimes, shardsOf } from "./test/queue.mjs";
+import { recordTimes, shardsOf, turnOf } from "./test/queue.mjs";
 import { stopSharedLab } from "./test/shared-labs.mjs";
 import { formatSummary, formatTimes, resultOf, totalOf } from "./test/summary.mjs";
 import { installSystemPackages } from "./test/system-packages.mjs";
@@ -59,11 +60,12 @@ function readArguments() {
     const flag = { type: "boolean" };
     const text = { type: "string" };
     const parsed = parseArgs({
-      options: { full: flag, yes: flag, prepare: flag, "record-times": flag, after: text, shard: text },
+      options: { full: flag, yes: flag, prepare: flag, "record-times": flag, after: text, shard: text, turn: text },
       allowPositionals: true,
     });
     const [, index = 1, count = 1] = /^([1-9]\d?)\/([1-9]\d?)$/.exec(parsed.values.shard ?? "1/1") ?? [undefined, 2];
     if (Number(index) > Number(count)) throw new Error("--shard must be a part and the number of parts, as in 2/3");
+    if (!/^\d+$/.test(parsed.values.turn ?? "0")) throw new Error("--turn must be a whole number");
     return { ...parsed, shard: { index: Number(index), count: Number(count) } };
   } catch (error) {
     say(`${error.message.split(". ")[0]}. For Jest's own options, run \`npx jest\`.`);
@@ -106,14 +108,17 @@ async function runSelection() {
   const suites = positionals.filter((word) => suiteNames.includes(word));
   const patterns = positionals.filter((word) => !suites.includes(word));
   const matching = listFiles(patterns).filter((path) => suites.length === 0 || suites.includes(suiteOf(path)));
-  const selected = shardsOf(matching, shard.count, isQuickFile, firstShardSeconds)[shard.index - 1];
+  const turn = options.turn === undefined ? undefined : turnOf(matching, Number(options.turn), isQuickFile);
+  if (turn !== undefined) say(`turn ${options.turn} has part ${turn.part} of ${turn.count} of the slow files`);
+  const due = turn?.paths ?? matching;
+  const selected = shardsOf(due, shard.count, isQuickFile, firstShardSeconds)[shard.index - 1];
   if (selected.length === 0) say(`No test file matches: ${positionals.join(" ")}`);
   const earlier = options.after === undefined ? [] : JSON.parse(readFileSync(options.after, "utf8"));
   const results = earlier.filter(({ path, failed, skipped }) => selected.includes(path) && failed + skipped.length === 0);
   if (results.length > 0) say(`${results.length} files passed in the quick run and are not repeated`);
   const files = selected.filter((file) => !results.some(({ path }) => path === file));
   if (files.length > 0) results.push(...(await runFiles("running", files)));
-  return { results };
+  return { results, leftOut: matching.filter((path) => !due.includes(path)) };
 }
 
 function listFiles(patterns) {

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { temporaryDirectory } from "@lenj/base/testing";
 import { repository, run } from "./lab.js";
 
-const { Queue, shardsOf } = await import(`${repository}scripts/test/queue.mjs`);
+const { Queue, shardsOf, turnOf } = await import(`${repository}scripts/test/queue.mjs`);
 
 it("reports every kind of failure, and the CPU time of a process that a test started", async () => {
   const directory = temporaryDirectory("runner");
@@ -67,6 +67,17 @@ it.each([1, 2, 3, 7])("puts each file into one of %i shards", (count) => {
   expect(shards.flat().sort()).toEqual(paths.toSorted());
   expect(shards[0]).toEqual(expect.arrayContaining(paths.filter((path) => path.startsWith("1"))));
   expect(shardsOf(paths.toReversed(), count, (path: string) => path.startsWith("1"), 0)).toEqual(shards);
+});
+
+it("runs each slow file in one of successive turns, and new and quick files in all", () => {
+  const recorded = readFileSync(`${repository}scripts/test/times.tsv`, "utf8").match(/^packages\S+/gm) ?? [];
+  const [quick, ...slow] = recorded;
+  const always = [quick, "new.e2e.test.ts"];
+  const take = (turn: number) => turnOf([...always, ...slow], turn, (path: string) => path === quick);
+  const turns: string[][] = Array.from({ length: take(0).count }, (_, index) => take(1_000 + index).paths);
+  expect(turns.length).toBeGreaterThan(1);
+  expect(turns.map((paths) => paths.slice(0, 2))).toEqual(turns.map(() => always));
+  expect(turns.flatMap((paths) => paths.slice(2)).sort()).toEqual(slow.sort());
 });
 
 it("starts the files that need a quiet host first, and no other lab beside them", () => {
