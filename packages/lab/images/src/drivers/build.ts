@@ -201,10 +201,10 @@ const readApplication = (name: string): Buffer => readFileSync(lenjPath(`package
 
 function addApplication(tar: LayerArchive): void {
   tar.addFile("app/server.mjs", readApplication("web/server.mjs"), 0o644);
-  // Node tells ES modules by their ending, which a command does not carry.
+  // Node tells ES modules by their ending, which a command does not carry. Users often mount their own code at /app.
   for (const name of ["wget", "nslookup"]) {
-    tar.addFile(`app/${name}.mjs`, readApplication(`web/${name}.mjs`), 0o755);
-    tar.addSymlink(`usr/local/bin/${name}`, `/app/${name}.mjs`);
+    tar.addFile(`usr/local/bin/${name}.mjs`, readApplication(`web/${name}.mjs`), 0o755);
+    tar.addSymlink(`usr/local/bin/${name}`, `/usr/local/bin/${name}.mjs`);
   }
 }
 
