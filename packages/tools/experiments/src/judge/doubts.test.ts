@@ -84,3 +84,9 @@ it.each([
   const client = { name: "c", model: "counter", lines, timesMs: [0, 5, 10, 15, 990, 7_000, 7_020, 7_030] } as const;
   expect(judge({ ...healthy, clients: [client] }, { healedWithinMs: 3_000, named: { "client c": bounds } }).result).toBe(result);
 });
+
+it("names every fault as a possible cause of a failure to recover", () => {
+  const timeline = [2_000, 6_000].map((atMs) => ({ atMs, subject: "pod/a", text: "paused", isFault: true }));
+  const { violations } = judge({ ...healthy, timeline, healedMs: undefined, problems: ["pod a is gone"] }, { healedWithinMs: 3_000 });
+  expect(violations.map(({ causes }) => causes)).toEqual([timeline]);
+});

@@ -82,7 +82,9 @@ export function judge(record: ExperimentRecord, given: Expectations, isTimeUp: (
       // A call may have met a fault that began after it.
       const endMs = finding.operations?.find(({ role }) => role === "violation")?.endMs ?? finding.atMs;
       const causes = withConcurrent(causesOf(finding.atMs, record.timeline, untilMs), finding.atMs, record);
-      const met = record.timeline.filter(({ atMs, isFault, isStep }) => (isFault || isStep) && atMs > finding.atMs && atMs <= endMs);
+      // Any fault may have done lasting damage.
+      const sinceMs = finding.check.startsWith("cluster: ") ? Number.NEGATIVE_INFINITY : finding.atMs;
+      const met = record.timeline.filter(({ atMs, isFault, isStep }) => (isFault || isStep) && atMs > sinceMs && atMs <= endMs);
       return { ...finding, causes: [...new Set([...causes, ...met.slice(0, causesMax)])].sort((a, b) => a.atMs - b.atMs) };
     });
   const result = violations.length > 0 ? "FAILED" : inconclusive.length > 0 ? "INCONCLUSIVE" : "PASSED";
