@@ -85,6 +85,12 @@ describe("an experiment on the in-process backend", () => {
     expect((await probe("size(objects) == 0")).code).toBe(0);
   }, 120_000);
 
+  it("says why a probe's command cannot start, without waiting for the steady state", async () => {
+    const { code, stdout, stderr } = await runText("probes: [{ name: p, run: no-such-command }]");
+    expect([code, stderr]).toEqual([1, expect.stringMatching(/Probe p fails before any fault: .*no-such-command/)]);
+    expect((stdout + stderr).match(/probe p fails: /g)?.length ?? 0).toBeLessThan(3);
+  }, 180_000);
+
   it("does not charge its own suspension to the cluster", async () => {
     const steps = `steps: [{ at: 0, run: "kill -STOP $PPID; sleep 4; kill -CONT $PPID" }]`;
     const { code, stdout } = await runText(`load: { writes: {} }\n${steps}\nexpect: { writeGap: 2s }`);

@@ -23,18 +23,19 @@ import { denseMsMax, isBeyondBounds } from "../judge/series.js";
 import type { ExperimentRecord, Progress, RequestRecord, Series } from "../record.js";
 import type { Checks } from "./checks.js";
 import { deleteWithSession } from "./manifests.js";
-import { UnobservedError } from "./pod-checks.js";
+import { isStartFailure, UnobservedError } from "./pod-checks.js";
 import type { RunningClient } from "./ports.js";
 import { isSilent, stalledKinds, startMsMax } from "./recovery.js";
 import { nameOfLoad, openRequestsMax, prepareRequests } from "./request-load.js";
 import { methodOf } from "./requests.js";
 import { Sampler } from "./sampler.js";
 import { StallWatch } from "./stall-watch.js";
-import { retry, withTimeout } from "./waiting.js";
+import { PermanentError, retry, withTimeout } from "./waiting.js";
 import { Writers } from "./write-load.js";
 
 const openCommandsMax = 20;
-const kindWaitMsMax = 10_000;
+/** How long a kind or a command that a probe needs may be missing after the setup. */
+const installMsMax = 10_000;
 /** From this rate of all requests and checks on, the run measures how much it delays them itself. */
 const heavyPerSecondMin = 100;
 const [controlEveryMs, controlTimeoutMs] = [100, 1_000];
@@ -103,19 +104,10 @@ export class Load {
     // Otherwise the kind may be installed during the run, by a step or an operator that it starts.
     if (!experiment.steps.some(({ type }) => type === "apply" || type === "run"))
       for (const { name, check } of experiment.probes.filter(({ phases }) => !phases.includes("before")))
-        await retry(this.#clock, kindWaitMsMax, signal, () => checks.requireKind(check)).catch((cause: Error) => {
+        await retry(this.#clock, installMsMax, signal, () => checks.requireKind(check)).catch((cause: Error) => {
           throw new Error(`Probe ${name} cannot run: ${cause.message}`, { cause });
         });
-    for (const { name, check } of this.#probesOf("before"))
-      await retry(
-        this.#clock,
-        startMsMax,
-        signal,
-        () => checks.perform(check, signal),
-        (reason) => this.options.onWait(`probe ${name} fails: ${reason}`),
-      ).catch((cause: Error) => {
-        throw new Error(`Probe ${name} fails before any fault: ${cause.message}`, { cause });
-      });
+    for (const probe of this.#probesOf("before")) await this.#awaitProbe(probe);
     for (const load of experiment.requests)
       this.#requests.push(await prepareRequests(load, nameOfLoad(load, experiment.requests), checks.ports, signal, this.options.onWait));
     if (experiment.writes !== undefined) await this.#prepareWriters(experiment.writes);
@@ -286,6 +278,19 @@ export class Load {
   async close(): Promise<void> {
     this.#stalls?.close();
     await Promise.all([...this.#requests, ...this.#probes, this.#controls, this.#writers].map(async (one) => one?.close()));
+  }
+
+  async #awaitProbe({ name, check }: Probe): Promise<void> {
+    const { checks, onWait, signal } = this.options;
+    const sinceMs = this.nowMs();
+    const attempt = (): Promise<void> =>
+      checks.perform(check, signal).catch((cause: Error) => {
+        const isMissing = cause instanceof UnobservedError && isStartFailure(cause.message) && this.nowMs() - sinceMs > installMsMax;
+        throw isMissing ? new PermanentError(cause.message, { cause }) : cause;
+      });
+    await retry(this.#clock, startMsMax, signal, attempt, (reason) => onWait(`probe ${name} fails: ${reason}`)).catch((cause: Error) => {
+      throw new Error(`Probe ${name} fails before any fault: ${cause.message}`, { cause });
+    });
   }
 
   /** A sparse load or probe must not wait for its next turn: that would count as time to recover. */
