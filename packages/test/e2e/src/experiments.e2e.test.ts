@@ -276,11 +276,14 @@ describeLab("experiments", () => {
     await lab.must(["delete", "namespace", namespace, "--wait=false"]);
   }, 300_000);
 
-  it("apply a CRD with its objects, and delete those while their controller still runs", async () => {
+  it("apply a CRD with its objects, delete those while their controller still runs, and keep what existed", async () => {
     const versions = "[{ name: v1, served: true, storage: true, schema: { openAPIV3Schema: { type: object } } }]";
     const item = (name: string) =>
       `{ apiVersion: finalized.test/v1, kind: Item, metadata: { name: ${name}, finalizers: [finalized.test/${name}] } }`;
+    const existing = "{ apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, metadata: { name: item-reader } }";
+    await lab.apply(`---\n${existing}`);
     const objects = [
+      existing,
       `{ apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: { name: items.finalized.test }, spec: { group: finalized.test, scope: Namespaced, names: { plural: items, kind: Item }, versions: ${versions} } }`,
       "{ apiVersion: v1, kind: ConfigMap, metadata: { name: controller } }",
       item("served"),
@@ -297,6 +300,7 @@ describeLab("experiments", () => {
     expect((await running).stdout).toContain("PASSED: x");
     expect((await events()).match(/removed the finalizer \S+/g)).toEqual(["removed the finalizer finalized.test/forgotten"]);
     await eventually("nothing to remain", async () => !(await lab.must(["get", "namespaces,crds"])).includes("finalized"));
+    expect(await lab.must(["delete", "clusterrole", "item-reader"])).toContain("deleted");
   }, 300_000);
 
   it("see no failure outside the span of an HTTP fault", async () => {
@@ -406,6 +410,21 @@ faults:
     );
     expect(stdout.match(/UNPROVEN.*/g)).toEqual([expect.stringMatching(/kill pod\/deaf.* no container exited within 8.0 s of SIGTERM/)]);
     expect(code).toBe(2);
+  }, 300_000);
+
+  it("do not pass when a fault destroys a Job, with or without the manual's probe", async () => {
+    const containers = [{ name: "main", image: "lenj.local/web:1" }];
+    const template = { metadata: { labels: { app: "backup" } }, spec: { restartPolicy: "Never", containers } };
+    const job = { apiVersion: "batch/v1", kind: "Job", metadata: { name: "backup" }, spec: { backoffLimit: 0, template } };
+    writeFileSync(`${folder}/job.yaml`, JSON.stringify(job));
+    const probe = /`(\{ name: done.*?\})`/.exec(readFileSync(`${repository}docs/how-to/experiments.md`, "utf8"))?.[1];
+    const head = "name: x\nduration: 8s\nmanifests: [job.yaml]\nfaults: [{ at: 2s, kill: { pods: app=backup } }]";
+    const [bare, probed] = await Promise.all([
+      run("job-bare", `${head}\nnamespace: job-bare`),
+      run("job-probed", `${head}\nnamespace: job-probed\nprobes: [${probe}]\nexpect: { healedWithin: 3s }`),
+    ]);
+    expect(bare.stdout).toMatch(/not checked: job job-bare\/backup, which has .*UNPROVEN: nothing checks pod .*INCONCLUSIVE: x/s);
+    expect(probed.stdout).toMatch(/BROKEN: .*probe done fails.*FAILED: x/s);
   }, 300_000);
 
   it("are inconclusive when the deleted pod had completed", async () => {

@@ -63,8 +63,7 @@ export function observeWorkloads({ deployments, statefulSets, daemonSets, namesp
   ];
   const others = new Map<string, Workload>();
   for (const pod of kept) {
-    // Some operators do not mark themselves as the controller.
-    const owner = controllerOf(pod) ?? pod.metadata?.ownerReferences?.[0];
+    const owner = ownerOf(pod);
     if (selected.has(pod) || owner?.kind === "Job" || (owner !== undefined && pod.status?.phase === "Failed")) continue;
     const { uid = "", name = "", kind = "pod" } = owner ?? { ...pod.metadata, kind: "pod" };
     const { ready = 0, desired = 0 } = others.get(uid) ?? {};
@@ -173,6 +172,9 @@ export function unfinishedReleases(
 
 /** Whether a pod is Ready, and meant to stay so. */
 export const isServing = (pod: corev1.Pod): boolean => isReady(pod) && !isDeleted(pod) && controllerOf(pod)?.kind !== "Job";
+
+/** Some operators do not mark themselves as the controller. */
+export const ownerOf = (pod: corev1.Pod): metav1.OwnerReference | undefined => controllerOf(pod) ?? pod.metadata?.ownerReferences?.[0];
 
 const isDeleted = ({ metadata }: KubeObject): boolean => metadata?.deletionTimestamp !== undefined;
 const controllerOf = ({ metadata }: KubeObject): metav1.OwnerReference | undefined =>

@@ -85,6 +85,22 @@ export class KubeletReports {
     return { ...listed, pods: listed.pods.map((pod) => known.get(pod) ?? pod) };
   }
 
+  /** A container that started during the run may still exit, as when it gives up on a stale lock. */
+  describeYoungest({ pods }: WorkloadObjects): string[] {
+    const nowMs = this.ports.clock.wallMs();
+    const started = pods
+      .filter((pod) => isServing(pod) && this.#nodes.has(pod.spec?.nodeName ?? ""))
+      .flatMap((pod) =>
+        statusesOf(pod)
+          .filter(({ containerID, state }) => state?.running !== undefined && !this.#earlier.has(containerID))
+          .map(({ name, state }) => ({ pod, name, ageMs: nowMs - Date.parse(String(state?.running?.startedAt)) })),
+      );
+    const [youngest] = started.sort((one, other) => one.ageMs - other.ageMs);
+    if (youngest === undefined || youngest.ageMs < stableMs) return [];
+    const { pod, name, ageMs } = youngest;
+    return [`later exits of new containers (container ${name} of pod ${objectName(pod)} was watched for ${Math.floor(ageMs / 1_000)} s)`];
+  }
+
   /** A pod in a loop of restarts or of readiness is Ready for a part of each round, whatever its exit codes. */
   #findRelapses(pod: corev1.Pod): string[] {
     const nowMs = this.ports.clock.wallMs();

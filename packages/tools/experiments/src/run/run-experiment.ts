@@ -36,6 +36,7 @@ import {
   stickyServices,
 } from "./caveats.js";
 import { Checks } from "./checks.js";
+import { unfinishedJobs, unobservedTargets } from "./coverage.js";
 import { KubeletReports } from "./kubelet-reports.js";
 import { Load } from "./load.js";
 import { applyManifests, ensureNamespace } from "./manifests.js";
@@ -199,6 +200,8 @@ class Run {
     );
     // The others follow from what the console has already shown.
     for (const entry of restarts) if (entry.text.includes("OOMKilled")) this.options.onEntry(entry);
+    const after = this.#lastSeen ?? before;
+    const unobserved = unobservedTargets(injected, experiment, before, [...prepared.allPods, ...after.pods]);
     const record: ExperimentRecord = {
       seed,
       startedAt: startedAt.toISOString(),
@@ -214,7 +217,7 @@ class Run {
       steps: schedule.steps,
       deviations: [
         ...schedule.deviations,
-        ...(signal.aborted ? [] : [...deviations, ...unfinished, ...[...actions.chaos].map(describePlainChaos)]),
+        ...(signal.aborted ? [] : [...deviations, ...unfinished, ...unobserved, ...[...actions.chaos].map(describePlainChaos)]),
       ],
       workloadsChecked: workloads.filter(isHealthy).length,
       workloadsSkipped: workloads.filter((workload) => !isHealthy(workload)).map(({ name }) => name),
@@ -233,8 +236,9 @@ class Run {
           (error: Error) => [`whether other faults were in effect (${error.message})`],
         )),
         ...schedule.untried,
-        ...(recovery.healedMs === undefined ? [] : abridge(kubelets.unconfirmed)),
-        ...completedSince(before, this.#lastSeen ?? before).map((name) => `recovery of ${name}, which ran to completion`),
+        ...(recovery.healedMs === undefined ? [] : [...abridge(kubelets.unconfirmed), ...kubelets.describeYoungest(after)]),
+        ...completedSince(before, after).map((name) => `recovery of ${name}, which ran to completion`),
+        ...(signal.aborted ? [] : await unfinishedJobs(before, after, ports)),
         ...otherNamespaces(injected, experiment.namespace),
       ],
       logs: [...logs, ...podLogs].filter(({ text }) => text !== ""),
