@@ -263,6 +263,15 @@ describeLab("a lab", () => {
       ).toEqual(["DeviceFilesAvailable", "ResourceLimitsAvailable", "UserIDsAvailable", "UserNamespacesAvailable"]);
       await lab.must(["set", "resources", "deployment/web", "--limits=memory=64Mi"]);
       await eventually("a warning about the limit", async () => (await lab.must(["get", "events"])).includes("LimitsNotEnforced"));
+      // No cgroup says which processes of a shared PID namespace are a container's.
+      const containers = [
+        { name: "exits", image: "lenj.local/web:1", command: ["sh", "-c", "(while echo daemon; do sleep 1; done &); exit 3"] },
+        { name: "stays", image: "lenj.local/web:1", command: ["sleep", "3600"] },
+      ];
+      const spec = { shareProcessNamespace: true, containers };
+      await lab.apply(JSON.stringify({ apiVersion: "v1", kind: "Pod", metadata: { name: "shared" }, spec }));
+      const restarts = () => lab.must(["get", "pod/shared", "-o", "jsonpath={.status.containerStatuses[*].restartCount}"]);
+      await eventually("a restart of only the container that exits", async () => /^[1-9] 0$/.test(await restarts()));
     } finally {
       expect((await lenj("down", "--purge")).code).toBe(0);
       rmSync(home, { recursive: true, force: true });

@@ -39,6 +39,7 @@ import { outputJournal, pidFile, pipe, runDirectory } from "../state/layout.js";
 import { provideAppArmorProfile } from "./apparmor.js";
 import { describeLaunch, describeProcess, observeDevices } from "./container-launch.js";
 import { ContainerOutput } from "./container-output.js";
+import { killLeftovers } from "./leftover-processes.js";
 import { describeStartError } from "./start-errors.js";
 
 interface Running {
@@ -247,7 +248,7 @@ export class Containers {
     if (record === undefined || running === undefined || record.state.name !== "running") return;
     const oomKilled = this.environment.cgroups.oomKills(record.cgroupPath) > 0n;
     // What shares the sandbox's pid namespace outlives the first process, and would hold the output open.
-    if (exit === undefined || !hasOwnProcesses(record)) await this.environment.cgroups.killAll(record.cgroupPath);
+    if (exit === undefined || !hasOwnProcesses(record)) await this.#killAll(record);
     // A shim whose container's output is still held by something waits for the end of that.
     if (!(await isDrained(running.output))) endShim(record.state.shimPID);
     running.output.close();
@@ -258,6 +259,11 @@ export class Containers {
     await this.#cleanUp(record);
     running.settle();
     this.#emit("stopped", id, record.sandboxID);
+  }
+
+  #killAll({ id, cgroupPath }: ContainerRecord): Promise<void> {
+    const { cgroups } = this.environment;
+    return cgroups.kind === "none" ? killLeftovers(id) : cgroups.killAll(cgroupPath);
   }
 
   async #cleanUp(record: ContainerRecord): Promise<void> {
@@ -278,7 +284,7 @@ export class Containers {
       if (await settlesWithin(running.exited, timeoutMs)) return;
     }
     this.#signal(record, sigkill);
-    if (!hasOwnProcesses(record)) await this.environment.cgroups.killAll(record.cgroupPath);
+    if (!hasOwnProcesses(record)) await this.#killAll(record);
     if (await settlesWithin(running.exited, killTimeoutMs)) return;
     throw new RuntimeError("DEADLINE_EXCEEDED", `failed to kill container "${record.id}": context deadline exceeded`);
   }

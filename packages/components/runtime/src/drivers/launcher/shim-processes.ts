@@ -34,6 +34,6 @@ export function endShim(shimPID: number): void {
   attempt(() => process.kill(shimPID, "SIGKILL")); // It has just ended.
 }
 
-function isShim(pid: number): boolean {
+export function isShim(pid: number): boolean {
   return attempt(() => readFileSync(`/proc/${pid}/comm`, "utf8").trim() === shimName) ?? false;
 }
