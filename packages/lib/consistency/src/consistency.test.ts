@@ -108,6 +108,11 @@ it.each<[Model, string[], string]>([
   expect(check(lines, model)).toEqual({ anomalies: [], inconclusive: expect.arrayContaining([expect.stringContaining(reason)]) });
 });
 
+it("skips a client's JSON log, and the lines of Jepsen's nemesis", () => {
+  const others = ['{"level":"info","msg":"connected"}', '{"type":"info","f":"start","process":"nemesis"}'];
+  expect(check([...others, ...serial("write 1; read 1")], "register")).toEqual({ anomalies: [], inconclusive: [] });
+});
+
 it("needs a few states for each of 100,000 operations, and stops at its limits", () => {
   const lines = simulate(
     { model: "register", operations: 100_000, processes: 10, unknownPercent: 1, buggyPercent: 0 },

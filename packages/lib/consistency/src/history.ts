@@ -51,6 +51,8 @@ export function createHistoryReader(model: Model): (lines: readonly string[]) =>
   let count = 0;
   let problem: string | undefined;
   const onLine = (line: Line, number: number): void => {
+    const isLog = [line.type, line.f, line.value, line.process].every((field) => field === undefined);
+    if (isLog || line.process === "nemesis") return;
     const process = nameOf(line.process ?? 0);
     const started = open.get(process);
     if (line.type === "invoke") {
