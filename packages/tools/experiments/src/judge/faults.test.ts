@@ -29,6 +29,14 @@ it.each<[string, FaultRecord[], RegExp[]]>([
   ["a hit by only one entry of two", [draw(0), draw(3, { path: ["faults", 1] })], [/hit no lookup/]],
   ["a signal that was ignored", [draw(undefined, { miss: "no container exited" })], [/had no effect: no container exited/]],
   ["hits that were not the load's", [draw(9, { bypass: "no pod ran on node-1" })], [/not in the load's path: no pod ran on node-1/]],
+  [
+    "requests that another fault refused",
+    [
+      draw(0, { observed: [{ fault: { type: "api-error", target: "serviceaccount/a/b" }, hits: 0 }] }),
+      draw(5, { name: "g", path: ["faults", 1], observed: [{ fault: { type: "throttle", target: "serviceaccount/a/b" }, hits: 5 }] }),
+    ],
+    [/or the fault "g" came first/],
+  ],
   ["an early end", [draw(1, { earlyEnd: "its pod is gone", allow: ["no-hits"] })], [/ended early: its pod is gone/]],
   ["an expected early end", [draw(1, { earlyEnd: "its pod is gone", allow: ["early-end"] })], []],
 ])("judges %s", (_, faults, expected) =>

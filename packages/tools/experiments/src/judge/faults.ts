@@ -64,9 +64,15 @@ function labelOf([first, ...others]: readonly FaultRecord[]): string {
   return others.length === 0 ? label : `${label}, like the ${others.length} later of its kind,`;
 }
 
-/** A packet or lookup that one fault takes does not reach the next. */
-function rivalOf(draws: readonly FaultRecord[], { type }: Fault, all: readonly FaultRecord[]): string {
-  const takers = type === "dns-fault" ? [type, "partition"] : hitUnitOf(type) === "packet" || type === "http-fault" ? ["partition"] : [];
+function takersOf({ type, target }: Fault): string[] {
+  if (target.startsWith("serviceaccount/")) return ["throttle", "api-error"];
+  if (type === "dns-fault") return [type, "partition"];
+  return hitUnitOf(type) === "packet" || type === "http-fault" ? ["partition"] : [];
+}
+
+/** A packet, lookup or request that one fault takes does not reach the next. */
+function rivalOf(draws: readonly FaultRecord[], missed: Fault, all: readonly FaultRecord[]): string {
+  const takers = takersOf(missed);
   const rival = all.find(
     (other) =>
       !draws.includes(other) &&
