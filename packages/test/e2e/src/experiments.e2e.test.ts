@@ -423,7 +423,7 @@ faults:
       run("job-bare", `${head}\nnamespace: job-bare`),
       run("job-probed", `${head}\nnamespace: job-probed\nprobes: [${probe}]\nexpect: { healedWithin: 3s }`),
     ]);
-    expect(bare.stdout).toMatch(/not checked: job job-bare\/backup, which has .*UNPROVEN: nothing checks pod .*INCONCLUSIVE: x/s);
+    expect(bare.stdout).toMatch(/UNPROVEN: job job-bare\/backup, the target of a fault, has .*INCONCLUSIVE: x/s);
     expect(probed.stdout).toMatch(/BROKEN: .*probe done fails.*FAILED: x/s);
   }, 300_000);
 

@@ -1,7 +1,7 @@
 // What a run could not observe makes it INCONCLUSIVE, and never FAILED.
 import type { ExperimentRecord, FaultRecord } from "../record.js";
 import { judge } from "./judge.js";
-import { silence, unreachable } from "./outages.js";
+import { silence, unhealthyBefore, unreachable } from "./outages.js";
 
 const healthy = {
   endedMs: 10_000,
@@ -18,6 +18,7 @@ it.each([
   [["pod a/b has 0 of 1 pods Ready"], 3_000, "FAILED"],
   [["pod a/b has 0 of 1 pods Ready"], 60_000, "INCONCLUSIVE"],
   [[`client c ${silence}`, `probe p ${unreachable}`], 3_000, "INCONCLUSIVE"],
+  [[`pod a/b has 0 of 1 pods Ready, ${unhealthyBefore}`], 3_000, "INCONCLUSIVE"],
   [[`probe p ${unreachable}`, "pod a/b has 0 of 1 pods Ready"], 3_000, "FAILED"],
 ])("judges the problems %j after 3 s, with %d ms allowed, as %s", (problems, healedWithinMs, result) => {
   expect(judge({ ...healthy, healedMs: undefined, problems }, { healedWithinMs }).result).toBe(result);

@@ -9,7 +9,7 @@ import { withHeldUpChecks, withoutBlurredBounds } from "./exec-path.js";
 import { judgeFaults } from "./faults.js";
 import { abridge, type Finding, Findings, type Measurement, seconds } from "./findings.js";
 import { doubtHost } from "./host.js";
-import { calmMs, silence, unreachable } from "./outages.js";
+import { calmMs, silence, unhealthyBefore, unreachable } from "./outages.js";
 import { doubtOverload, judgeAtRate } from "./rate.js";
 import { judgeProbe, judgeSeries, type RequestFigures } from "./series.js";
 import { doubtStalls } from "./stalls.js";
@@ -224,7 +224,7 @@ function doubtsAboutRecovery({ problems, recoveryWaitMs }: ExperimentRecord, hea
     return [
       `the run waited only ${seconds(recoveryWaitMs)} of the ${seconds(healedWithinMs)} allowed for recovery: ${problems.join("; ")}`,
     ];
-  if (!problems.every((text) => text.endsWith(silence) || text.endsWith(unreachable))) return [];
+  if (!problems.every((text) => [silence, unreachable, unhealthyBefore].some((doubt) => text.endsWith(doubt)))) return [];
   return [...new Set(problems)].map(
     (text) => `${text}, so recovery is unproven.${text.endsWith(silence) ? " Keep it working until its standard input closes." : ""}`,
   );

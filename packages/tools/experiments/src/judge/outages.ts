@@ -12,6 +12,8 @@ export const calmMs = 2_000;
 export const silence = "has tried no operation since the end";
 /** Likewise for a probe. */
 export const unreachable = "could not run after the end";
+/** Likewise for a workload. */
+export const unhealthyBefore = "but was not healthy before the run either";
 
 export const isFailure = ({ error }: RequestRecord): boolean => error !== undefined;
 /** The best case for the calls that could not be made. */

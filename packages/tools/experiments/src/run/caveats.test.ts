@@ -1,4 +1,4 @@
-import { foreignFaults, hostNetworkClients, lostOverlaps, otherNamespaces, probesInDefault, sharedProcesses } from "./caveats.js";
+import { foreignFaults, hostNetworkClients, lostOverlaps, probesInDefault, sharedProcesses } from "./caveats.js";
 
 test("a fault on a shared process names the other components in it", () => {
   const processes = Object.entries({ a: 7, b: 7, c: 7, alone: 8, virtual: null, too: null }).map(([name, pid]) => ({ name, pid }));
@@ -27,12 +27,6 @@ it.each([
 ])("notes whether `%s` misses the namespace %s", (command, namespace, count) => {
   const probes = [{ name: "p", check: { type: "run", argv: ["sh", "-c", command], namespace } }];
   expect(probesInDefault({ probes } as never)).toHaveLength(count);
-});
-
-it("names the pods that a fault targeted outside the namespace whose recovery is checked", () => {
-  const faults = ["pod/shop/web", "pod/db/pg-0", "node-1"].map((target) => ({ type: "pause" as const, target }));
-  expect(otherNamespaces(faults, "shop")).toEqual([expect.stringMatching(/faults targeted pod\/db\/pg-0$/)]);
-  expect(otherNamespaces(faults, undefined)).toEqual([]);
 });
 
 it("notes a fault that began only after the one that it was to overlap with", () => {

@@ -1,6 +1,6 @@
 // What the shape of a lab or a Service keeps an experiment from showing. These are listed under "not checked".
 import { objectName, resources } from "@lenj/client";
-import { type Fault, hitUnitOf, parsePodTarget, scopeOf } from "@lenj/faults";
+import { type Fault, hitUnitOf, scopeOf } from "@lenj/faults";
 import type { ActiveFault, ProcessStatus } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Experiment } from "../experiment.js";
@@ -57,14 +57,6 @@ export function hostNetworkClients(faults: readonly Fault[], pods: readonly core
   const spared = pods.filter(({ spec }) => spec?.hostNetwork && nodes.some((node) => (node ?? spec.nodeName) === spec.nodeName));
   const names = abridge(spared.map(objectName), 3).join(", ");
   return names ? [`connections of ${names} (hostNetwork) to a pod's IP address on the same node; name such a pod in \`from\``] : [];
-}
-
-/** With a `namespace`, the run watches only the workloads in it. */
-export function otherNamespaces(faults: readonly Fault[], namespace: string | undefined): string[] {
-  if (namespace === undefined) return [];
-  const hit = faults.flatMap(({ target }) => ((parsePodTarget(target)?.namespace ?? namespace) === namespace ? [] : target));
-  const note = hit.length === 0 ? "" : `, although faults targeted ${abridge([...new Set(hit)]).join(", ")}`;
-  return [`recovery of workloads in other namespaces${note}`];
 }
 
 /** A fault may have to wait for its target until another, with which it was to overlap, has ended. */

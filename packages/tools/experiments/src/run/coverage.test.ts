@@ -1,39 +1,51 @@
 import { ManualClock } from "@lenj/base";
-import { unfinishedJobs, unobservedTargets } from "./coverage.js";
+import { Coverage } from "./coverage.js";
 
-const podOf = (name: string, kind: string, ready: string, namespace = "shop") => ({
+const podOf = (name: string, kind: string, isReady: boolean, namespace = "shop") => ({
   metadata: { namespace, name, uid: name, labels: { app: name[0] }, ownerReferences: [{ kind, uid: `of ${name}`, controller: true }] },
-  status: { conditions: [{ type: "Ready", status: ready }] },
+  status: { conditions: [{ type: "Ready", status: isReady ? "True" : "False" }] },
 });
-const setOf = (name: string, replicas: number) => ({
-  metadata: { namespace: "shop", name },
-  spec: { replicas, selector: { matchLabels: { app: name } } },
-});
-const pods = [podOf("a-0", "StatefulSet", "True"), podOf("b-0", "StatefulSet", "True"), podOf("job", "Job", "True")];
-const before = { deployments: [], daemonSets: [], namespaces: [], statefulSets: [setOf("a", 1), setOf("b", 2)], pods } as never;
-const seen = [...pods, podOf("a-1", "StatefulSet", "False"), podOf("far", "StatefulSet", "True", "other")];
+const others = [podOf("job", "Job", true), podOf("far", "ReplicaSet", true, "other"), podOf("farther", "ReplicaSet", true, "third")];
+const statefulSets = [{ metadata: { namespace: "shop", name: "a" }, spec: { replicas: 3, selector: { matchLabels: { app: "a" } } } }];
+const objectsOf = (ready: number) => {
+  const pods = [...[0, 1, 2].map((index) => podOf(`a-${index}`, "StatefulSet", index < ready)), ...others];
+  return { deployments: [], daemonSets: [], namespaces: [], statefulSets, pods } as never;
+};
 
-it.each([
-  ["shop/a-0", [], []],
-  ["shop/a-1", [], []],
-  ["shop/b-0", [], [/its workload was not healthy/]],
-  ["shop/b-0", [{}], []],
-  ["shop/job", [], [/belongs to a Job/]],
-  ["other/far", [], [/another namespace/]],
-])("a fault on %s, with the probes %j, is unobserved because of %p", (pod, probes, expected) => {
-  const experiment = { namespace: "shop", requests: [], clients: [], steps: [], probes } as never;
-  expect(unobservedTargets([{ type: "kill", target: `pod/${pod}` }], experiment, before, seen as never)).toEqual(
-    expected.map((pattern) => expect.stringMatching(pattern)),
-  );
+function coverageOf(pod: string, { ready = 3, probes = [] as object[], items = [] as object[] } = {}) {
+  const ports = { clock: new ManualClock(), client: { list: async () => ({ items }) } };
+  const experiment = { namespace: "shop", steps: [], probes };
+  return new Coverage(ports as never, experiment as never, [{ type: "kill", target: `pod/${pod}` }], objectsOf(ready));
+}
+
+it("covers the namespace of a fault's target, and no further one", () => {
+  const namespacesOf = (pod: string) => [...new Set(coverageOf(pod).before.pods.map(({ metadata }) => metadata?.namespace))];
+  expect([namespacesOf("shop/a-0"), namespacesOf("other/far")]).toEqual([["shop"], ["shop", "other"]]);
 });
 
 it.each([
-  [[], ["job shop/batch, which has not completed"]],
-  [[{ type: "Failed", status: "True", reason: "BackoffLimitExceeded" }], ["job shop/batch, which has failed (BackoffLimitExceeded)"]],
-  [[{ type: "Complete", status: "True" }], []],
-])("describes a Job with the conditions %j, and no Job that ended before the run", async (conditions, expected) => {
-  const items = ["of job", "old"].map((uid) => ({ metadata: { namespace: "shop", name: "batch", uid }, status: { conditions } }));
-  expect(await unfinishedJobs(before, before, { clock: new ManualClock(), client: { list: async () => ({ items }) } } as never)).toEqual(
-    expected,
-  );
+  ["shop/a-0", 0, 0, 1],
+  ["shop/a-0", 0, 1, 0],
+  ["shop/a-0", 2, 1, 1],
+  ["shop/a-0", 2, 2, 0],
+  ["shop/a-0", 3, 0, 0],
+  ["shop/job", 2, 0, 0],
+])("after a fault on %s, a workload that had %d of 3 pods Ready and now has %d gives %d doubts", (pod, ready, now, count) => {
+  expect(coverageOf(pod, { ready }).findUnrecoveredTargets(objectsOf(now))).toHaveLength(count);
+});
+
+const failed = { conditions: [{ type: "Failed", status: "True", reason: "BackoffLimitExceeded" }] };
+
+it.each([
+  ["shop/job", "http", failed, [/^job shop\/batch, the target of a fault, has failed \(BackoffLimitExceeded\)/], []],
+  ["shop/job", "http", {}, [/has not completed/], []],
+  ["shop/job", "http", { completionTime: "2030-01-01T00:00:00Z" }, [], []],
+  ["shop/job", "cel", failed, [], [/^job shop\/batch, which has failed/]],
+  ["shop/a-0", "http", {}, [], [/which has not completed/]],
+])("after a fault on %s, with a probe of type %s, judges a Job with the status %j", async (pod, type, status, unproven, notChecked) => {
+  const items = ["of job", "ended earlier"].map((uid) => ({ metadata: { namespace: "shop", name: "batch", uid }, status }));
+  expect(await coverageOf(pod, { probes: [{ check: { type } }], items }).observeJobs(objectsOf(3))).toEqual({
+    unproven: unproven.map((pattern) => expect.stringMatching(pattern)),
+    notChecked: notChecked.map((pattern) => expect.stringMatching(pattern)),
+  });
 });

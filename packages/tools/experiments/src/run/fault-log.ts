@@ -65,6 +65,11 @@ export class FaultLog {
     }
   }
 
+  /** One for each target. */
+  get injected(): Fault[] {
+    return this.#logged.flatMap(({ injections }) => injections.map(({ fault }) => fault));
+  }
+
   /** A fault that is still in effect lasts until now. */
   get records(): FaultRecord[] {
     return this.#logged.map((logged) => this.#recordOf(logged)).sort((one, other) => one.fromMs - other.fromMs);

@@ -26,17 +26,9 @@ import {
 } from "../workloads.js";
 import { Actions } from "./actions.js";
 import { disturbsDNS } from "./bypass.js";
-import {
-  describePlainChaos,
-  foreignFaults,
-  hostNetworkClients,
-  otherNamespaces,
-  probesInDefault,
-  sharedProcesses,
-  stickyServices,
-} from "./caveats.js";
+import { describePlainChaos, foreignFaults, hostNetworkClients, probesInDefault, sharedProcesses, stickyServices } from "./caveats.js";
 import { Checks } from "./checks.js";
-import { unfinishedJobs, unobservedTargets } from "./coverage.js";
+import { Coverage } from "./coverage.js";
 import { KubeletReports } from "./kubelet-reports.js";
 import { Load } from "./load.js";
 import { applyManifests, ensureNamespace } from "./manifests.js";
@@ -97,10 +89,8 @@ interface Prepared {
   readonly checks: Checks;
   readonly actions: Actions;
   readonly load: Load;
-  /** As they were just before the load began. */
-  readonly before: WorkloadObjects;
-  /** Of all namespaces. */
-  readonly allPods: WorkloadObjects["pods"];
+  /** Of all namespaces, as they were just before the load began. */
+  readonly all: WorkloadObjects;
   readonly workloadsNeverReady: readonly string[];
   readonly sticky: readonly string[];
 }
@@ -139,9 +129,8 @@ class Run {
     signal.throwIfAborted();
     const status = await lab.status();
     const prepared = await this.#prepare();
-    const { load, before, actions, workloadsNeverReady, sticky } = prepared;
+    const { load, all, actions, workloadsNeverReady, sticky } = prepared;
     const { nowMs } = load;
-    const workloads = observeWorkloads(before);
     // Before the load begins, because a long Schedule takes seconds to plan.
     const planned = planFaults(experiment, new SeededRandom(seed), clock.wallMs());
     const startedAt = new Date(clock.wallMs());
@@ -159,6 +148,10 @@ class Run {
     const recoveryWaitMs = experiment.expect.healedWithinMs;
     const disturbedMs = firstDisturbanceMs(this.#timeline);
     const calmSinceMs = [...schedule.faults.records, ...schedule.steps].reduce((last, { untilMs }) => Math.max(last, untilMs), -Infinity);
+    const { injected } = schedule.faults;
+    const coverage = new Coverage(ports, experiment, injected, all);
+    const { before } = coverage;
+    const workloads = observeWorkloads(before);
     const kubelets = new KubeletReports(ports, status, before, startedAt.getTime() + calmSinceMs);
     const observeProblems = async (): Promise<string[]> => {
       const uncordoned = await actions.close().then(
@@ -167,7 +160,7 @@ class Run {
       );
       return [
         ...uncordoned,
-        ...(await this.#observeCluster(before, schedule, kubelets)),
+        ...(await this.#observeCluster(coverage, schedule, kubelets)),
         ...(await load.observeProblems(endedMs, disturbedMs)),
       ];
     };
@@ -194,14 +187,13 @@ class Run {
     const hasOwnPods = limits.length === 0 && (experiment.manifests.length > 0 || experiment.namespace !== undefined);
     const podLogs = hasOwnPods && !signal.aborted ? [await readPodLogs(experiment.namespace ?? "default", ports)] : [];
     const faults = schedule.faults.records;
-    const injected = faults.flatMap(({ observed = [] }) => observed.map(({ fault }) => fault));
     const restarts = restartEntries(before.pods, this.#lastSeen?.pods ?? [], startedAt.getTime()).map((one) =>
       inNamespace(one, experiment.namespace),
     );
     // The others follow from what the console has already shown.
     for (const entry of restarts) if (entry.text.includes("OOMKilled")) this.options.onEntry(entry);
     const after = this.#lastSeen ?? before;
-    const unobserved = unobservedTargets(injected, experiment, before, [...prepared.allPods, ...after.pods]);
+    const jobs = signal.aborted ? { unproven: [], notChecked: [] } : await coverage.observeJobs(after);
     const record: ExperimentRecord = {
       seed,
       startedAt: startedAt.toISOString(),
@@ -217,7 +209,7 @@ class Run {
       steps: schedule.steps,
       deviations: [
         ...schedule.deviations,
-        ...(signal.aborted ? [] : [...deviations, ...unfinished, ...unobserved, ...[...actions.chaos].map(describePlainChaos)]),
+        ...(signal.aborted ? [] : [...deviations, ...unfinished, ...jobs.unproven, ...[...actions.chaos].map(describePlainChaos)]),
       ],
       workloadsChecked: workloads.filter(isHealthy).length,
       workloadsSkipped: workloads.filter((workload) => !isHealthy(workload)).map(({ name }) => name),
@@ -229,7 +221,7 @@ class Run {
         ...probesInDefault(experiment),
         ...load.describeUnconfirmed(),
         ...load.describeRareFailures(endedMs),
-        ...hostNetworkClients(injected, prepared.allPods),
+        ...hostNetworkClients(injected, all.pods),
         ...sharedProcesses(injected, status.processes),
         ...(await lab.faults({ includeEnded: true }).then(
           (all) => foreignFaults(all, schedule.options.session.id, startedAt.getTime(), experiment.namespace),
@@ -238,8 +230,8 @@ class Run {
         ...schedule.untried,
         ...(recovery.healedMs === undefined ? [] : [...abridge(kubelets.unconfirmed), ...kubelets.describeYoungest(after)]),
         ...completedSince(before, after).map((name) => `recovery of ${name}, which ran to completion`),
-        ...(signal.aborted ? [] : await unfinishedJobs(before, after, ports)),
-        ...otherNamespaces(injected, experiment.namespace),
+        ...jobs.notChecked,
+        ...(experiment.namespace === undefined ? [] : ["recovery of workloads in other namespaces"]),
       ],
       logs: [...logs, ...podLogs].filter(({ text }) => text !== ""),
       timeline: [
@@ -298,13 +290,12 @@ class Run {
     await load.prepare().catch((cause: Error) => {
       throw new Error(checks.explain(cause.message), { cause });
     });
+    const sticky = await stickyServices(experiment, ports);
     const all = await listWorkloads(ports);
     const workloadsNeverReady = observeWorkloads(all)
       .filter((workload) => unready.has(workload.name) && isStarting(workload))
       .map((workload) => (workload.isRollingOut && isHealthy(workload) ? `the new revision of ${workload.name}` : workload.name));
-    const sticky = await stickyServices(experiment, ports);
-    const before = await listWorkloads(ports, experiment.namespace);
-    return { checks, actions, load, workloadsNeverReady, sticky, before, allPods: all.pods };
+    return { checks, actions, load, workloadsNeverReady, sticky, all };
   }
 
   async #runSchedule({ load, checks, actions }: Prepared, planned: readonly PlannedFault[]): Promise<ScheduleRunner> {
@@ -329,29 +320,31 @@ class Run {
   }
 
   /** Waits for the workloads that were changed or created during the run. Returns one sentence for each that never ran properly. */
-  async #awaitReleases({ before, actions }: Prepared, withinMs: number): Promise<string[]> {
+  async #awaitReleases({ all, actions }: Prepared, withinMs: number): Promise<string[]> {
     const { ports, experiment } = this.options;
     const isOwn = (uid: string): boolean => experiment.namespace !== undefined || actions.applied.has(uid);
     let unfinished = ["the workloads could not be listed, so their releases were not checked"];
     const check = async (): Promise<void> => {
       const now = observeWorkloads(await listWorkloads(ports, experiment.namespace));
-      unfinished = unfinishedReleases(observeWorkloads(before), now, isOwn, ports.clock.wallMs());
+      unfinished = unfinishedReleases(observeWorkloads(all), now, isOwn, ports.clock.wallMs());
       if (unfinished.length > 0) throw new Error();
     };
     await retry(ports.clock, withinMs, this.options.signal, check).catch(() => {});
     return unfinished;
   }
 
-  async #observeCluster(before: WorkloadObjects, { killed, signalled }: ScheduleRunner, kubelets: KubeletReports): Promise<string[]> {
-    const { ports, experiment } = this.options;
+  async #observeCluster(coverage: Coverage, { killed, signalled }: ScheduleRunner, kubelets: KubeletReports): Promise<string[]> {
+    const { ports } = this.options;
+    const { before } = coverage;
     const ofLab = await ports.lab.status().then(problemsOf, (error: Error) => [`cannot check health: ${error.message}`]);
     const healthy = observeWorkloads(before).filter(isHealthy);
-    const ofWorkloads = await listWorkloads(ports, experiment.namespace).then(
+    const ofWorkloads = await coverage.list().then(
       async (listed) => {
         const now = withoutFalseCompletions(await kubelets.observe(listed), signalled);
         this.#hasCrashed = hasCrashedSince(before, now);
         this.#lastSeen = now;
-        return workloadProblems(healthy, observeWorkloads(withoutDeadContainers(now, before, killed)));
+        const alive = withoutDeadContainers(now, before, killed);
+        return [...workloadProblems(healthy, observeWorkloads(alive)), ...coverage.findUnrecoveredTargets(alive)];
       },
       (error: Error) => [`cannot list the workloads: ${error.message}`],
     );
