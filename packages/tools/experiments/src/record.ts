@@ -65,6 +65,8 @@ export interface FaultRecord extends Span {
   readonly observed?: readonly ObservedFault[];
   /** Why it did not last as planned. */
   readonly earlyEnd?: string;
+  /** The pods that came to match `from` while it lasted, beside the peers that it had. */
+  readonly latePeers?: string;
   /** Why the load cannot have passed through it. */
   readonly bypass?: string;
   /** Why a fault without a count of hits had no effect. */

@@ -37,6 +37,8 @@ it.each<[string, FaultRecord[], RegExp[]]>([
     ],
     [/or the fault "g" came first/],
   ],
+  ["a late peer", [draw(1, { latePeers: "pod/a/c" })], [/did not cover all of `from` to its end: pod\/a\/c started later/]],
+  ["a late peer in one draw of two", [draw(1, { latePeers: "pod/a/c" }), draw(1)], []],
   ["an early end", [draw(1, { earlyEnd: "its pod is gone", allow: ["no-hits"] })], [/ended early: its pod is gone/]],
   ["an expected early end", [draw(1, { earlyEnd: "its pod is gone", allow: ["early-end"] })], []],
 ])("judges %s", (_, faults, expected) =>

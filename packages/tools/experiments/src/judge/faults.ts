@@ -21,6 +21,7 @@ export function judgeFaults({ faults = [], requests = [], probes = [] }: Experim
       entries.flatMap((draws) => [
         ...missesOf(draws, faults),
         ...earlyEndOf(draws),
+        ...latePeersOf(draws),
         ...requests.flatMap((series) => unseenBy(series, draws, `request to ${series.name}`, remedies.requests)),
         ...probes.flatMap((series) => unseenBy(series, draws, `check of probe ${series.name}`, remedies.probe)),
       ]),
@@ -106,6 +107,14 @@ function earlyEndOf(draws: readonly FaultRecord[]): string[] {
   const [first] = draws;
   if (first === undefined || first.allow?.includes("early-end") || draws.some(({ earlyEnd }) => earlyEnd === undefined)) return [];
   return [`${labelOf(draws)} ended early: ${first.earlyEnd}. If that is expected, add \`allow: early-end\`.`];
+}
+
+function latePeersOf(draws: readonly FaultRecord[]): string[] {
+  const [first] = draws;
+  if (first === undefined || first.allow?.includes("early-end") || draws.some(({ latePeers }) => latePeers === undefined)) return [];
+  return [
+    `${labelOf(draws)} did not cover all of \`from\` to its end: ${first.latePeers} started later. If that is expected, add \`allow: early-end\`.`,
+  ];
 }
 
 /** A fault as short as a kill has its effects after its span. */

@@ -23,6 +23,7 @@ export interface LoggedFault extends Omit<FaultRecord, "fromMs" | "untilMs" | "o
   /** The run itself has cleared it. */
   isReleased?: true;
   hasCausedOOM?: boolean;
+  latePeers?: string;
   bypass?: string | undefined;
   miss?: string | undefined;
 }
@@ -107,6 +108,7 @@ export class FaultLog {
     const detail = [
       ...effects,
       ...(miss ? [miss] : describeIdle(Math.max(...injections.map(idleMsOf)))),
+      ...(planned.latePeers ? [`missed the new ${planned.latePeers}`] : []),
       ...(earlyEnd ? [`ended early ${earlyEnd}`] : []),
     ].join("; ");
     const span = { fromMs: Math.min(...injections.map(startOf)), untilMs: Math.max(...injections.map(endOf)) };
