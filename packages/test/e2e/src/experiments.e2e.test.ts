@@ -412,18 +412,24 @@ faults:
     expect(code).toBe(2);
   }, 300_000);
 
-  it("do not pass when a fault destroys a Job, with or without the manual's probe", async () => {
-    const containers = [{ name: "main", image: "lenj.local/web:1" }];
-    const template = { metadata: { labels: { app: "backup" } }, spec: { restartPolicy: "Never", containers } };
-    const job = { apiVersion: "batch/v1", kind: "Job", metadata: { name: "backup" }, spec: { backoffLimit: 0, template } };
-    writeFileSync(`${folder}/job.yaml`, JSON.stringify(job));
+  it("do not pass when a fault destroys a Job, even one that is deleted at once", async () => {
+    const jobOf = (name: string, command: string[], more = {}): string => {
+      const pod = { restartPolicy: "Never", containers: [{ name, image: "lenj.local/web:1", command }] };
+      const spec = { backoffLimit: 0, template: { metadata: { labels: { app: name } }, spec: pod }, ...more };
+      return `---\n${JSON.stringify({ apiVersion: "batch/v1", kind: "Job", metadata: { name }, spec })}\n`;
+    };
+    const [forever, ttl] = [["sleep", "3600"], { ttlSecondsAfterFinished: 0 }];
+    writeFileSync(`${folder}/job.yaml`, jobOf("backup", forever));
+    writeFileSync(`${folder}/jobs.yaml`, jobOf("backup", forever, ttl) + jobOf("good", ["true"], ttl) + jobOf("bad", ["false"], ttl));
     const probe = /`(\{ name: done.*?\})`/.exec(readFileSync(`${repository}docs/how-to/experiments.md`, "utf8"))?.[1];
-    const head = "name: x\nduration: 8s\nmanifests: [job.yaml]\nfaults: [{ at: 2s, kill: { pods: app=backup } }]";
+    const head = "name: x\nduration: 12s\nfaults: [{ at: 2s, kill: { pods: app=backup } }]";
     const [bare, probed] = await Promise.all([
-      run("job-bare", `${head}\nnamespace: job-bare`),
-      run("job-probed", `${head}\nnamespace: job-probed\nprobes: [${probe}]\nexpect: { healedWithin: 3s }`),
+      run("job-bare", `${head}\nnamespace: job-bare\nmanifests: [jobs.yaml]`),
+      run("job-probed", `${head}\nnamespace: job-probed\nmanifests: [job.yaml]\nprobes: [${probe}]\nexpect: { healedWithin: 3s }`),
     ]);
-    expect(bare.stdout).toMatch(/UNPROVEN: job job-bare\/backup, the target of a fault, has .*INCONCLUSIVE: x/s);
+    expect(bare.stdout).toMatch(/UNPROVEN: job job-bare\/backup, the target of a fault, .*INCONCLUSIVE: x/s);
+    expect(bare.stdout).toContain("job job-bare/bad, which");
+    expect(bare.stdout).not.toContain("job-bare/good");
     expect(probed.stdout).toMatch(/BROKEN: .*probe done fails.*FAILED: x/s);
   }, 300_000);
 

@@ -1,4 +1,3 @@
-import { ManualClock } from "@lenj/base";
 import { Coverage } from "./coverage.js";
 
 const podOf = (name: string, kind: string, isReady: boolean, namespace = "shop") => ({
@@ -12,11 +11,8 @@ const objectsOf = (ready: number) => {
   return { deployments: [], daemonSets: [], namespaces: [], statefulSets, pods } as never;
 };
 
-function coverageOf(pod: string, { ready = 3, probes = [] as object[], items = [] as object[] } = {}) {
-  const ports = { clock: new ManualClock(), client: { list: async () => ({ items }) } };
-  const experiment = { namespace: "shop", steps: [], probes };
-  return new Coverage(ports as never, experiment as never, [{ type: "kill", target: `pod/${pod}` }], objectsOf(ready));
-}
+const coverageOf = (pod: string, { ready = 3 } = {}) =>
+  new Coverage({} as never, { namespace: "shop", steps: [], probes: [] }, [{ type: "kill", target: `pod/${pod}` }], objectsOf(ready));
 
 it("covers the namespace of a fault's target, and no further one", () => {
   const namespacesOf = (pod: string) => [...new Set(coverageOf(pod).before.pods.map(({ metadata }) => metadata?.namespace))];
@@ -32,20 +28,4 @@ it.each([
   ["shop/job", 2, 0, 0],
 ])("after a fault on %s, a workload that had %d of 3 pods Ready and now has %d gives %d doubts", (pod, ready, now, count) => {
   expect(coverageOf(pod, { ready }).findUnrecoveredTargets(objectsOf(now))).toHaveLength(count);
-});
-
-const failed = { conditions: [{ type: "Failed", status: "True", reason: "BackoffLimitExceeded" }] };
-
-it.each([
-  ["shop/job", "http", failed, [/^job shop\/batch, the target of a fault, has failed \(BackoffLimitExceeded\)/], []],
-  ["shop/job", "http", {}, [/has not completed/], []],
-  ["shop/job", "http", { completionTime: "2030-01-01T00:00:00Z" }, [], []],
-  ["shop/job", "cel", failed, [], [/^job shop\/batch, which has failed/]],
-  ["shop/a-0", "http", {}, [], [/which has not completed/]],
-])("after a fault on %s, with a probe of type %s, judges a Job with the status %j", async (pod, type, status, unproven, notChecked) => {
-  const items = ["of job", "ended earlier"].map((uid) => ({ metadata: { namespace: "shop", name: "batch", uid }, status }));
-  expect(await coverageOf(pod, { probes: [{ check: { type } }], items }).observeJobs(objectsOf(3))).toEqual({
-    unproven: unproven.map((pattern) => expect.stringMatching(pattern)),
-    notChecked: notChecked.map((pattern) => expect.stringMatching(pattern)),
-  });
 });

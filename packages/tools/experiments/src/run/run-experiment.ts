@@ -29,6 +29,7 @@ import { disturbsDNS } from "./bypass.js";
 import { describePlainChaos, foreignFaults, hostNetworkClients, probesInDefault, sharedProcesses, stickyServices } from "./caveats.js";
 import { Checks } from "./checks.js";
 import { Coverage } from "./coverage.js";
+import { JobWatch } from "./jobs.js";
 import { KubeletReports } from "./kubelet-reports.js";
 import { Load } from "./load.js";
 import { applyManifests, ensureNamespace } from "./manifests.js";
@@ -89,6 +90,7 @@ interface Prepared {
   readonly checks: Checks;
   readonly actions: Actions;
   readonly load: Load;
+  readonly jobs: JobWatch;
   /** Of all namespaces, as they were just before the load began. */
   readonly all: WorkloadObjects;
   readonly workloadsNeverReady: readonly string[];
@@ -193,7 +195,7 @@ class Run {
     // The others follow from what the console has already shown.
     for (const entry of restarts) if (entry.text.includes("OOMKilled")) this.options.onEntry(entry);
     const after = this.#lastSeen ?? before;
-    const jobs = signal.aborted ? { unproven: [], notChecked: [] } : await coverage.observeJobs(after);
+    const jobs = signal.aborted ? { unproven: [], notChecked: [] } : await prepared.jobs.observe(coverage, actions.applied);
     const record: ExperimentRecord = {
       seed,
       startedAt: startedAt.toISOString(),
@@ -266,11 +268,14 @@ class Run {
     this.#closers.push(() => actions.awaitApplies());
     const where = { namespace: experiment.namespace ?? "default", ports, session, signal };
     await ensureNamespace(where);
+    const jobs = this.#own(new JobWatch(ports));
+    await jobs.start();
     const earlier = new Map(observeWorkloads(await listWorkloads(ports)).map(({ uid, generation }) => [uid, generation]));
     const { uids: applied, chaos = [] } = await applyManifests(experiment.manifests, where).catch((cause: Error) => {
       const text = cause.message.replace(/You must pass '--namespace=.*/, "Remove `namespace` from the experiment, or from that object.");
       throw new Error(`Cannot apply the experiment's manifests: ${text}`, { cause });
     });
+    for (const uid of applied) actions.applied.add(uid);
     for (const name of chaos) actions.chaos.add(name);
     const load = this.#own(new Load({ experiment, checks, session, seed, onWait: (text) => onWait(checks.explain(text)), signal }));
     const [, late] = await Promise.all([load.prepareNetwork(), awaitWorkloads(ports, ({ uid }) => applied.has(uid), signal, onWait)]);
@@ -295,7 +300,7 @@ class Run {
     const workloadsNeverReady = observeWorkloads(all)
       .filter((workload) => unready.has(workload.name) && isStarting(workload))
       .map((workload) => (workload.isRollingOut && isHealthy(workload) ? `the new revision of ${workload.name}` : workload.name));
-    return { checks, actions, load, workloadsNeverReady, sticky, all };
+    return { checks, actions, load, jobs, workloadsNeverReady, sticky, all };
   }
 
   async #runSchedule({ load, checks, actions }: Prepared, planned: readonly PlannedFault[]): Promise<ScheduleRunner> {
