@@ -22,8 +22,8 @@ const weightMin = 0.3;
 const fillerSecondsMax = 40;
 /** An idle lab also takes CPU time, so only these workers have a shared one. */
 const sharedLabWorkers = 2;
-/** The recorded wall time of the slow files in one turn. With it, `.ci/run` takes half an hour on two slow cores. */
-const turnSecondsMax = 1_300;
+/** The recorded wall time of the slow files in one turn. With it, `.ci/run` takes under half an hour on two slow cores. */
+const turnSecondsMax = 1_500;
 
 const [comment, ...lines] = readFileSync(timesFile, "utf8").trim().split("\n");
 const times = new Map(lines.map((line) => line.split("\t")).map(([path, wall, cpu]) => [path, { wall: Number(wall), cpu: Number(cpu) }]));
