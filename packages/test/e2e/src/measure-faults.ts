@@ -30,6 +30,11 @@ const timed = "-o /dev/null -w '%{time_total}'";
 const secondsUntil = (command: string): string => `time -f %e sh -c "until ${command} > /dev/null 2>&1; do sleep 0.1; done" 2>&1`;
 const inCgroup = (script: string): string => `cd /sys/fs/cgroup; exec 2>&-; ${script}`;
 const cpuSeconds = "$(awk '/^usage_usec/ { print $2 / 1e6 }' cpu.stat; awk '{ print $1 / 1e9 }' cpuacct/cpuacct.usage)";
+const busyTicks = "$(awk '/^cpu / { print $2 + $3 + $4 }' /proc/stat)";
+const creationTime = `${api("configmaps?dryRun=All")} -H content-type:application/json -d '{"metadata":{"name":"new"}}' | grep -o '20[0-9-]*T[0-9:]*' | head -n 1`;
+/** `command` prints another clock's time in `format`. */
+const secondsBehind = (command: string, format: string): string =>
+  `echo $(( $(date -u -D '${format}' -d "$(${command})" +%s) - $(date +%s) ))`;
 
 const rows: readonly Row[] = [
   { fault: "delay pod/a 50ms", expected: 100, ...roundTrip },
@@ -82,8 +87,14 @@ const rows: readonly Row[] = [
     fault: "clock-skew pod/a -90s",
     expected: 90,
     unit: "s behind a server (date)",
-    script: `echo $(( $(date -u -D '%a, %d %b %Y %T' -d "$(${curl("small", "%header{date}")})" +%s) - $(date +%s) ))`,
+    script: secondsBehind(curl("small", "%header{date}"), "%a, %d %b %Y %T"),
     tolerance: 1,
+  },
+  {
+    fault: "stress node-1 --cpu 2",
+    expected: 2,
+    unit: "CPUs (/proc/stat)",
+    script: `before=${busyTicks}; sleep 4; echo $before ${busyTicks} | awk '{ print ($2 - $1) / 400 }'`,
   },
   { fault: "api-error serviceaccount/default --percent 50%", expected: 50, unit: "% failed (curl)", script: failures(400, apiRead) },
   { fault: "throttle serviceaccount/default --percent 50%", expected: 50, unit: "% failed (curl)", script: failures(400, apiRead) },
@@ -106,6 +117,13 @@ const rows: readonly Row[] = [
     expected: 0.5,
     unit: "s for the fastest of 5 writes (curl)",
     script: `for i in $(seq 5); do ${apiWrite} ${timed}; echo; done | sort -n`,
+  },
+  {
+    fault: "clock-skew apiserver-1 90s",
+    expected: 90,
+    unit: "s behind the API server (date)",
+    script: `until ${apiRead} > /dev/null; do sleep 0.1; done; ${secondsBehind(creationTime, "%Y-%m-%dT%T")}`,
+    tolerance: 1,
   },
   { fault: "kill pod/b --for 10s", expected: 10, unit: "s down (curl)", script: secondsUntil(curl("small", "")) },
   { fault: "power-off node-2 --for 10s", expected: 10, unit: "s down (ping)", script: secondsUntil("ping -c 1 -W 1 $NODE") },
