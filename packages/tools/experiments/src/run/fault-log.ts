@@ -24,6 +24,8 @@ export interface LoggedFault extends Omit<FaultRecord, "fromMs" | "untilMs" | "o
   isReleased?: true;
   hasCausedOOM?: boolean;
   latePeers?: string;
+  /** A pod that was Terminating for a part of the fault. */
+  deletedTarget?: string | undefined;
   bypass?: string | undefined;
   miss?: string | undefined;
 }
@@ -77,7 +79,7 @@ export class FaultLog {
   }
 
   #recordOf(logged: LoggedFault): FaultRecord {
-    const { injections, isReleased, hasCausedOOM, bypass, miss: given, ...planned } = logged;
+    const { injections, isReleased, hasCausedOOM, deletedTarget, bypass, miss: given, ...planned } = logged;
     const reportOf = ({ id = "" }: Injection): ActiveFault | undefined => this.#reports.get(id);
     // Processes begin to die before the lab has confirmed that all are gone.
     const startOf = (one: Injection): number =>
@@ -95,7 +97,8 @@ export class FaultLog {
     const first = injections.find((one) => [reportOf(one)].some((report) => report !== undefined && isEarly(report, logged)));
     const early = first && reportOf(first);
     const where = injections.length > 1 ? ` on ${early?.fault.target}` : "";
-    const earlyEnd = first && early && `after ${seconds(endOf(first) - startOf(first))}${where}, ${early.endMessage}`;
+    const interruption = first && early && `after ${seconds(endOf(first) - startOf(first))}${where}, ${early.endMessage}`;
+    const earlyEnd = interruption ?? (deletedTarget && `${deletedTarget} was deleted, and then remained only as Terminating`);
     const effects = observed.flatMap(({ fault, hits, cuts = [] }) => [
       effectOf(fault),
       ...(hits === undefined ? [] : [`hit ${formatHits(fault.type, hits)}`]),

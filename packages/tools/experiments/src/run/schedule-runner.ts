@@ -10,6 +10,7 @@ import type { Actions } from "./actions.js";
 import { findBypass } from "./bypass.js";
 import { lostOverlaps } from "./caveats.js";
 import type { Checks } from "./checks.js";
+import { watchDeletions } from "./deleted-targets.js";
 import { hasCausedOOM } from "./down-containers.js";
 import { FaultLog, type Injection, type LoggedFault } from "./fault-log.js";
 import { watchLatePods } from "./late-pods.js";
@@ -185,8 +186,10 @@ export class ScheduleRunner {
     const miss = allow?.includes("no-hits") ? undefined : findMiss?.();
     const ids = injections.flatMap(({ id }) => id ?? []);
     const findLatePods = ids.length > 0 ? watchLatePods(planned, faults, ports) : undefined;
+    const findDeleted = ids.length > 0 ? watchDeletions(faults, ports) : undefined;
     if (ids.length > 0 && until !== undefined) await this.#clearWhen(until, forMs ?? 0, logged, ids);
     else if (ids.length > 0) await this.#sleepUntil(forMs === undefined ? this.#endMs : nowMs() + forMs);
+    logged.deletedTarget = findDeleted?.();
     const late = findLatePods?.();
     if (late?.targets) this.untried.push(`${key} of ${late.targets} (not running when the fault selected its pods)`);
     if (late?.peers) logged.latePeers = late.peers;
