@@ -22,7 +22,7 @@ const weightMin = 0.3;
 const fillerSecondsMax = 40;
 /** An idle lab also takes CPU time, so only these workers have a shared one. */
 const sharedLabWorkers = 2;
-/** The recorded wall time of the slow files in one turn. With it, `.ci/run` takes under half an hour on two slow cores. */
+/** The recorded wall time of the slow files in one turn. At 1,300, `.ci/run` took 24 of its 30 minutes on two slow cores. */
 const turnSecondsMax = 1_500;
 
 const [comment, ...lines] = readFileSync(timesFile, "utf8").trim().split("\n");
