@@ -1,5 +1,25 @@
 // Evaluates CEL conditions on objects, and selects samples from Prometheus' text format. Pure.
 import { compile, createEnvironment, dynType, formatType, listType } from "@lenj/apimachinery/cel";
+import { suggest } from "@lenj/lab";
+
+/** The expression does not fit the object: it mixes types, or seems to misspell a key. */
+export class MismatchError extends Error {}
+
+const keysOf = (value: unknown): string[] =>
+  typeof value === "object" && value !== null ? Object.entries(value).flatMap(([key, one]) => [key, ...keysOf(one)]) : [];
+
+function errorOf(message: string, input: unknown): Error {
+  // A field that is 0 or empty is absent, as `availableReplicas` may be beside `unavailableReplicas`.
+  const key = /no such key: ([a-z]+)$/i.exec(message)?.[1];
+  const hint =
+    key === undefined
+      ? ""
+      : suggest(
+          key,
+          keysOf(input).filter((other) => Math.abs(other.length - key.length) <= 1),
+        );
+  return hint || /no such overload/.test(message) ? new MismatchError(`${message}.${hint}`) : new Error(message);
+}
 
 /** Throws for an invalid expression. The returned function throws unless the expression is true. */
 export function compileCondition(expression: string, variable: "object" | "objects"): (value: unknown) => void {
@@ -9,7 +29,7 @@ export function compileCondition(expression: string, variable: "object" | "objec
   if (type !== "bool" && type !== "dyn") throw new Error(`it must evaluate to bool, not ${type}`);
   return (input) => {
     const { value, error } = program.evaluate({ [variable]: input });
-    if (value !== true) throw new Error(error?.message ?? `${expression} is not true`);
+    if (value !== true) throw error ? errorOf(error.message, input) : new Error(`${expression} is not true`);
   };
 }
 

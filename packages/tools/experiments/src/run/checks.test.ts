@@ -30,3 +30,16 @@ it.each([
   while (errors.length > 0) await expect(checks.perform(check as never, signal)).rejects.toThrow("exit code");
   expect(checks.describeBlindChecks()).toHaveLength(count);
 });
+
+it.each([
+  ["object.status.redyReplicas == 1", /Did you mean "readyReplicas"/],
+  ["object.status.readyReplicas > '0'", /no such overload/],
+  ["object.status.availableReplicas == 1", /^$/],
+  ["object.status.readyReplicas == 2", /^$/],
+])("tells whether %s is mistaken or false", async (expression, expected) => {
+  const client = { get: async () => ({ status: { readyReplicas: 1, unavailableReplicas: 1 } }) };
+  const { checks } = checksWith({ client, discover: async () => [{ kind: "Deployment" }] });
+  const check = { type: "cel", resource: "deployment", name: "web", expression, timeoutMs: 1 };
+  await expect(checks.perform(check as never, signal)).rejects.toThrow();
+  expect(checks.describeBlindChecks().join()).toMatch(expected);
+});

@@ -2,7 +2,7 @@
 import { delay } from "@lenj/base";
 import type { ServedResource } from "@lenj/client";
 import { suggest } from "@lenj/lab";
-import { compileCondition, compileSeriesSelector, parseSampleValue } from "../conditions.js";
+import { compileCondition, compileSeriesSelector, MismatchError, parseSampleValue } from "../conditions.js";
 import type { Check } from "../experiment.js";
 import { hasExited, isStartFailure, runInPod, UnobservedError } from "./pod-checks.js";
 import type { RunPorts } from "./ports.js";
@@ -22,6 +22,8 @@ export class Checks {
   readonly #hasSeenObjects = new Map<Check<"cel">, boolean>();
   /** Undefined once the command has run. */
   readonly #startFailures = new Map<Check<"run">, string | undefined>();
+  /** Undefined once the expression has held. */
+  readonly #mismatches = new Map<Check<"cel">, string | undefined>();
 
   constructor(readonly ports: RunPorts) {}
 
@@ -56,7 +58,7 @@ export class Checks {
     return this.obstacle !== undefined && /no response|no operation|timed? ?out/i.test(text) ? `${text}. ${this.obstacle}` : text;
   }
 
-  /** Of the checks whose command could not start, whose address may be blocked, or whose list was always empty. An expression that takes its size may expect that. */
+  /** Of the checks whose command could not start, whose expression does not fit, whose address may be blocked, or whose list was always empty. An expression that takes its size may expect that. */
   describeBlindChecks(): string[] {
     const unstarted = [...this.#startFailures.values()].flatMap((reason) =>
       reason ? `a check could not start its command: ${reason}` : [],
@@ -68,7 +70,10 @@ export class Checks {
           `a check saw no ${resource}${selector ? ` with ${selector}` : ""} in the namespace ${namespace}`,
       );
     const silent = [...this.#hasResponded].flatMap(([address, has]) => (has ? [] : `${address} never responded. ${this.obstacle}`));
-    return [...unstarted, ...empty, ...silent];
+    const mismatched = [...this.#mismatches].flatMap(([{ expression }, reason]) =>
+      reason ? `the expression \`${expression}\` could not be evaluated: ${reason} If a field may be absent, test it with has().` : [],
+    );
+    return [...unstarted, ...mismatched, ...empty, ...silent];
   }
 
   /** A command that has never started says nothing about the service. */
@@ -133,14 +138,26 @@ export class Checks {
   }
 
   async #evaluate(check: Check<"cel">, signal: AbortSignal): Promise<void> {
-    const { expression, resource: kind, name, selector = "", namespace } = check;
+    const { resource: kind, name, selector = "", namespace } = check;
     const { client } = this.ports;
     const resource = await this.#findResource(kind.toLowerCase());
     const scope = resource.namespaced ? { namespace } : {};
-    if (name !== undefined) return compileCondition(expression, "object")(await client.get(resource, { ...scope, name }, { signal }));
+    if (name !== undefined) return this.#test(check, "object", await client.get(resource, { ...scope, name }, { signal }));
     const { items } = await client.list(resource, { ...scope, labelSelector: selector, signal });
     if (items.length > 0 || !this.#hasSeenObjects.has(check)) this.#hasSeenObjects.set(check, items.length > 0);
-    compileCondition(expression, "objects")(items);
+    this.#test(check, "objects", items);
+  }
+
+  /** An expression that has never fitted its object says nothing about it. */
+  #test(check: Check<"cel">, variable: "object" | "objects", value: unknown): void {
+    try {
+      compileCondition(check.expression, variable)(value);
+      this.#mismatches.set(check, undefined);
+    } catch (error) {
+      if (!(error instanceof MismatchError) || (this.#mismatches.has(check) && this.#mismatches.get(check) === undefined)) throw error;
+      this.#mismatches.set(check, error.message);
+      throw new UnobservedError(error.message);
+    }
   }
 
   /** A step may install a CRD, so an unknown kind is looked up again. */
