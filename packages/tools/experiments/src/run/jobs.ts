@@ -49,13 +49,18 @@ export class JobWatch {
     );
     for (const pod of coverage.before.pods) this.#onPod(pod);
     const { probes, steps } = coverage.experiment;
-    const mayCheck = [...probes.map(({ check }) => check), ...steps].some(({ type }) => type === "cel" || type === "run");
+    const subjects = [...probes.map(({ check }) => check), ...steps].flatMap((one) =>
+      one.type === "cel" ? one.resource : one.type === "run" ? one.argv.join(" ") : [],
+    );
     const targets = new Set([...coverage.targets].map((pod) => this.#owners.get(pod)));
     const isRequired = (job: batchv1.Job): boolean =>
-      !mayCheck && (targets.has(uidOf(job)) || (applied.has(uidOf(job)) && failureOf(job) !== undefined));
+      failureOf(job) === undefined
+        ? subjects.length === 0 && targets.has(uidOf(job))
+        : !subjects.some((text) => /\bjobs?\b/i.test(text)) && (targets.has(uidOf(job)) || applied.has(uidOf(job)));
     const open = [...this.#jobs].map(([uid, job]) => live.get(uid) ?? job).filter((job) => coverage.covers(job) && !hasCompleted(job));
     const stateOf = (job: batchv1.Job): string => {
       const reason = failureOf(job)?.reason;
+      if (!reason && live === this.#jobs) return "had not completed when the API last responded";
       return reason ? `has failed (${reason})` : live.has(uidOf(job)) ? "has not completed" : "was deleted before it was seen to complete";
     };
     const roleOf = (job: batchv1.Job): string => (targets.has(uidOf(job)) ? "the target of a fault" : "which the run applied");
