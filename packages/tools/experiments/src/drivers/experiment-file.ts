@@ -1,5 +1,5 @@
 // Reads an experiment and the files that it names.
-import { readdirSync, statSync } from "node:fs";
+import { existsSync, readdirSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { readUserText } from "@lenj/lab/drivers";
 import type { Experiment } from "../experiment.js";
@@ -28,6 +28,8 @@ export function loadExperiment(name: string, text = readUserText(name, experimen
       const found = statSync(resolve(directory, manifest), { throwIfNoEntry: false });
       // A pipe can be read only once, and kubectl needs it.
       if (found === undefined || found.isFile()) readOther(manifest);
+      else if (["yaml", "yml"].some((suffix) => existsSync(resolve(directory, manifest, `kustomization.${suffix}`))))
+        throw new Error("is a kustomization. Write the output of `kubectl kustomize` to a file, and name that.");
       else if (found.isDirectory())
         for (const entry of readdirSync(resolve(directory, manifest))) if (/\.(ya?ml|json)$/.test(entry)) readOther(join(manifest, entry));
     } catch (error) {
