@@ -19,6 +19,8 @@ const errorNumberMax = 133;
 /** A link may be created or changed while the fault lasts. */
 const resolveEveryMs = 50;
 const [PATH_MAX, AT_REMOVEDIR] = [4096, 0x200];
+/** With O_DIRECTORY, it is O_TMPFILE. */
+const tmpfileFlag = 0o20000000;
 
 const methodsOf = ({ methods, error }: Fault<"io-fault">): readonly string[] =>
   methods?.toLowerCase().split(",") ?? (error === "full" ? methodsNeedingSpace : fileMethods);
@@ -136,6 +138,6 @@ function filesOf(tid: number, call: FileCall, args: readonly bigint[]): string[]
 function methodOf(tid: number, { method, openFlags, openHow, unlinkFlags }: FileCall, args: readonly bigint[], hostPath: string): string {
   const flags = openHow === undefined ? (integerAt(args, openFlags) ?? 0) : readMemory(tid, args[openHow] ?? 0n, 4).readInt32LE();
   if (flags & constants.O_CREAT && attempt(() => lstatSync(hostPath)) === undefined) return "create";
-  if (flags & constants.O_DIRECTORY) return "opendir";
+  if (flags & constants.O_DIRECTORY) return flags & tmpfileFlag ? "create" : "opendir";
   return (integerAt(args, unlinkFlags) ?? 0) & AT_REMOVEDIR ? "rmdir" : method;
 }
