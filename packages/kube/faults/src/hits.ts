@@ -25,8 +25,29 @@ export const hitUnitOf = (type: FaultType): string | undefined => hitUnits[type]
 /** "12 packets" */
 export const formatHits = (type: FaultType, hits: number): string => plural(hits, hitUnitOf(type) ?? "hit");
 
-/** Nothing for a fault that had all of its containers throughout. */
-export const describeIdle = (idleMs = 0): string[] => (idleMs > 0 ? [`a container was down for ${(idleMs / 1_000).toFixed(1)} s`] : []);
+/** What limited the effect of a fault on a pod. */
+export interface FaultCaveats {
+  /** Of a pause, stress, clock-skew or io-fault on a pod: for how long it could not affect one of its containers, which was down. */
+  readonly idleMs?: number;
+  /** Of a fault on a pod that was deleted meanwhile: for how long it remained on the Terminating pod. */
+  readonly terminatingMs?: number;
+  /** Of an http-fault: how many of its hits were the kubelet's probes. */
+  readonly probeHits?: number;
+}
+
+/** The longest times and the total hits, without those that are 0. */
+export function combineCaveats(all: readonly FaultCaveats[]): FaultCaveats {
+  const longest = (field: keyof FaultCaveats): number => Math.max(0, ...all.map((one) => one[field] ?? 0));
+  const probeHits = all.reduce((sum, one) => sum + (one.probeHits ?? 0), 0);
+  const combined = { idleMs: longest("idleMs"), terminatingMs: longest("terminatingMs"), probeHits };
+  return Object.fromEntries(Object.entries(combined).filter(([, value]) => value > 0));
+}
+
+export const describeCaveats = ({ idleMs, terminatingMs, probeHits }: FaultCaveats): string[] => [
+  ...(probeHits ? [`${plural(probeHits, "hit")} came from the kubelet's probes`] : []),
+  ...(idleMs ? [`a container was down for ${(idleMs / 1_000).toFixed(1)} s`] : []),
+  ...(terminatingMs ? [`its pod was deleted, and Terminating for ${(terminatingMs / 1_000).toFixed(1)} s`] : []),
+];
 
 const words = (...parts: readonly (string | false | undefined)[]): string => parts.filter(Boolean).join(" ");
 

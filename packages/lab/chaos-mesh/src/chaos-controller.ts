@@ -11,7 +11,7 @@ import type { Random } from "@lenj/base";
 import { getOrInsert } from "@lenj/base";
 import { type EventType, type Informer, objectName, referenceTo } from "@lenj/client";
 import { type ControllerPorts, ExponentialRateLimiter, ReconcileLoop } from "@lenj/controller-runtime";
-import { durationMsMax, type Fault } from "@lenj/faults";
+import { combineCaveats, durationMsMax, type Fault, type FaultCaveats } from "@lenj/faults";
 import { formatProblem } from "./core/fields.js";
 import { apiVersion, type ChaosKind, finalizer } from "./core/kinds.js";
 import { type Chaos, readChaos } from "./core/read.js";
@@ -39,10 +39,9 @@ export interface FaultInjector {
   observe(ids: readonly string[]): Promise<readonly ObservedFault[]>;
 }
 
-interface ObservedFault {
+interface ObservedFault extends FaultCaveats {
   readonly id: string;
   readonly hits?: number;
-  readonly idleMs?: number;
   readonly endedAtMs?: number;
   readonly endReason?: string;
   readonly endMessage?: string;
@@ -145,10 +144,9 @@ class ChaosRun {
     const update = async (record: ChaosRecord, position: number): Promise<ChaosRecord> => {
       const own = observed.filter(({ id }) => this.#faultIDs.get(position)?.includes(id));
       const counts = own.flatMap(({ hits }) => hits ?? []);
-      const idleMs = Math.max(0, ...own.map((one) => one.idleMs ?? 0));
       const counted = {
         ...record,
-        ...(idleMs > 0 && { idleMs }),
+        ...combineCaveats(own),
         ...(counts.length > 0 && { hits: counts.reduce((sum, hits) => sum + hits) }),
       };
       const { endedAtMs, endMessage = "" } = own.find(({ endReason = "Completed" }) => endReason !== "Completed") ?? {};

@@ -141,11 +141,12 @@ describeLab("faults on real programs", () => {
     expect(await hits()).toEqual([3]);
   });
 
-  it("a full volume still carries data through a named pipe", async () => {
+  it("a full volume still carries data through a named pipe, but takes no new file", async () => {
     await inClient("mkfifo /data/pipe");
     await client.inject({ type: "io-fault", target: "pod/client", error: "full" });
     expect(await inClient("cat /data/pipe & echo through > /data/pipe; wait")).toMatch(/^through\s*$/);
     expect(await inClient("echo > /data/new")).toMatch(/No space left/);
+    expect(await inClient(`node -e 'fs.openSync("/data", 0o20000002 | fs.constants.O_DIRECTORY)'`)).toMatch(/ENOSPC/);
   });
 
   it("a fault on an init container reports the time since that has completed", async () => {
@@ -157,6 +158,22 @@ describeLab("faults on real programs", () => {
     const { id = "" } = await client.inject({ type: "stress", target: "pod/starting", container: "init", memoryBytes: 2 ** 20 });
     await lab.kubectl(["exec", "starting", "-c", "init", "--", "/busybox", "touch", "/data/go"]);
     await eventually("its idle time", async () => Number((await client.faults({ ids: [id] }))[0]?.idleMs) > 0);
+  });
+
+  it("a fault reports the kubelet's probes among its hits, and its time on a Terminating pod", async () => {
+    const spec = talker() as { containers: object[] };
+    const lifecycle = { preStop: { sleep: { seconds: 200 } } };
+    const containers = [{ ...spec.containers[0], lifecycle, readinessProbe: { httpGet: { port: 8080 }, periodSeconds: 1 } }];
+    await start("probed", { ...spec, containers, terminationGracePeriodSeconds: 200 });
+    await client.inject({ type: "http-fault", target: "pod/probed", port: 8080, setCode: 202 });
+    await lab.must(["get", "--raw", "/api/v1/namespaces/default/pods/probed:8080/proxy/"]);
+    const seen = await eventually("a probe", async () => (await client.faults()).find(({ probeHits }) => probeHits));
+    expect([Number(seen.hits) - Number(seen.probeHits), seen.terminatingMs]).toEqual([1, undefined]);
+    await lab.must(["delete", "pod/probed", "--wait=false"]);
+    await client.inject({ type: "partition", target: "pod/probed" });
+    await eventually("its time", async () => Number((await client.faults())[0]?.terminatingMs) > 1_000);
+    expect((await client.faults()).map((one) => "terminatingMs" in one)).toEqual([true, false]);
+    await client.inject({ type: "kill", target: "pod/probed", deletePod: true });
   });
 
   it("an http-fault releases the requests that it is delaying when it ends", async () => {

@@ -56,6 +56,8 @@ export interface ObservedFault {
   readonly fault: Fault;
   /** Absent if the type has none, or the lab does not count them. */
   readonly hits?: number;
+  /** How many of them were the kubelet's probes. */
+  readonly probeHits?: number;
   /** Of power-offs: what each did to the volumes of its node. Absent if they kept their cache. */
   readonly cuts?: readonly PowerCut[];
 }

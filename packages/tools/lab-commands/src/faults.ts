@@ -1,6 +1,6 @@
 // The commands that inject, list and clear faults. There is one command for each descriptor of @lenj/faults.
 import {
-  describeIdle,
+  describeCaveats,
   describeInjected,
   describeLosses,
   expandNodeSets,
@@ -179,7 +179,7 @@ async function listFaults(context: LabContext, _: unknown, { all }: { all: boole
       fault.target,
       ...times,
       hits === undefined ? "-" : formatHits(fault.type, hits),
-      [effect, ...describeIdle(one.idleMs), ...losses].join("; "),
+      [effect, ...describeCaveats(one), ...losses].join("; "),
     ];
   });
   const titles = ["ID", "TYPE", "TARGET", ...(all ? ["BEGAN", "END"] : ["ENDS"]), "HITS", "EFFECT"];

@@ -1,6 +1,8 @@
 // The life cycle of a chaos resource, and its status in Chaos Mesh's form. Pure.
+
 import { formatTime } from "@lenj/apimachinery";
 import type { KubeObject, Namespaced } from "@lenj/client";
+import type { FaultCaveats } from "@lenj/faults";
 import type { Experiment, Target } from "./experiment.js";
 import { isPaused } from "./kinds.js";
 
@@ -9,13 +11,12 @@ const recordEventsMax = 20;
 
 export type Operation = "Apply" | "Recover";
 
-export interface ChaosRecord extends Target {
+export interface ChaosRecord extends Target, FaultCaveats {
   readonly phase: "Injected" | "Not Injected";
   readonly injectedCount: number;
   readonly recoveredCount: number;
   /** Lenj's addition: the packets, requests, lookups or calls that its latest injection has affected. */
   readonly hits?: number;
-  readonly idleMs?: number;
   readonly events?: readonly { type: "Succeeded" | "Failed"; operation: Operation; message?: string; timestamp: string }[];
 }
 

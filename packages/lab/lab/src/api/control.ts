@@ -1,6 +1,6 @@
 // The status of a lab, and the messages of its start.
 import type { FailingReconcile } from "@lenj/base/journal";
-import type { Fault, LinkQuality, PowerCut } from "@lenj/faults";
+import type { Fault, FaultCaveats, LinkQuality, PowerCut } from "@lenj/faults";
 import type { ProcessPhase } from "../backends/namespaces/process-state.js";
 import type { StoreStatus } from "../status/store-status.js";
 
@@ -48,7 +48,7 @@ export interface Condition {
 }
 
 /** A fault that is or was in effect, as the lab has observed it. */
-export interface ActiveFault {
+export interface ActiveFault extends FaultCaveats {
   /** Empty for a fault that ends by itself, such as a restart. */
   readonly id: string;
   readonly fault: Fault;
@@ -61,8 +61,6 @@ export interface ActiveFault {
   readonly clearError?: string;
   /** The packets, requests, lookups or calls that it has affected. Absent if the fault has none, or the backend cannot count them. */
   readonly hits?: number;
-  /** Of a pause, stress, clock-skew or io-fault on a pod: for how long it could not affect one of its containers, which was down. */
-  readonly idleMs?: number;
   /** These three are absent while it is in effect. */
   readonly endedAtMs?: number;
   /** "Completed" after its duration; "Interrupted" by something else, such as the deletion of its pod. */

@@ -8,6 +8,7 @@
 // F5. A fault's hits and its end come from the backend. One that something else has ended is recorded as interrupted.
 import { type Clock, KeyedLock, messageOf, type Timer } from "@lenj/base";
 import {
+  combineCaveats,
   contradictionOf,
   describeCleared,
   describeFault,
@@ -15,7 +16,6 @@ import {
   hitUnitOf,
   overlaps,
   type PowerCut,
-  scopeOf,
   settingOf,
 } from "@lenj/faults";
 import { PartialChangeError } from "../backends/backend.js";
@@ -120,8 +120,7 @@ export class FaultKeeper {
     if (this.#isOrphan(lifetime)) throw new LabError("NOT_FOUND", `Session ${JSON.stringify(lifetime.session)} is not open`);
     const setting = settingOf(fault);
     const { countHits } = handler;
-    const tally =
-      countHits && (hitUnitOf(fault.type) || scopeOf(fault.target) === "pod") ? new HitTally(() => countHits(fault)) : undefined;
+    const tally = countHits && hitUnitOf(fault.type) ? new HitTally(() => countHits(fault)) : undefined;
     const draft = { subject: fault.target, text: describeFault(fault), setting, effect: { fault, handler, tally }, lifetime };
     return await this.#change(setting, async () => {
       this.#checkContradictions(fault);
@@ -327,8 +326,8 @@ function recordOf({ id, effect, lifetime, injectedAtMs, cut, failure }: Kept): A
     fault,
     injectedAtMs,
     ...lifetime,
-    ...(tally && hitUnitOf(fault.type) && { hits: tally.hits }),
-    ...(tally?.idleMs && { idleMs: tally.idleMs }),
+    ...(tally && { hits: tally.hits }),
+    ...combineCaveats([effect.handler.caveatsOf?.(fault) ?? {}]),
     ...(cut && { cut }),
     ...(failure !== undefined && { clearError: failure }),
   };

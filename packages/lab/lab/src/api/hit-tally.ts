@@ -4,7 +4,6 @@ import type { HitCounters } from "../backends/backend.js";
 /** Adds up how much a backend's counters grow. */
 export class HitTally {
   hits = 0;
-  idleMs = 0;
   readonly #last = new Map<string, number>();
   readonly #lock = new KeyedLock();
 
@@ -20,9 +19,7 @@ export class HitTally {
   update(): Promise<void> {
     return this.#lock
       .run("", async () => {
-        const { idleMs = this.idleMs, ...counters } = await this.read();
-        this.idleMs = idleMs;
-        for (const [name, value] of Object.entries(counters)) {
+        for (const [name, value] of Object.entries(await this.read())) {
           const last = this.#last.get(name) ?? 0;
           this.hits += value >= last ? value - last : value;
           this.#last.set(name, value);

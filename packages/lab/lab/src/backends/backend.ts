@@ -1,7 +1,7 @@
 // What runs a lab: namespaces, Compose or one process. A backend only injects and clears. LabService (api/lab-service.ts) adds
 // validation, IDs, durations, sessions and events, and refuses whatever the backend does not declare. testing/contract.ts tests every backend.
 import { type Clock, messageOf } from "@lenj/base";
-import type { Fault, FaultType, PowerCut } from "@lenj/faults";
+import type { Fault, FaultCaveats, FaultType, PowerCut } from "@lenj/faults";
 import type { BackendName, LabStatus } from "../api/control.js";
 import type { LabOperations, ObjectReference } from "../api/lab-client.js";
 
@@ -45,6 +45,8 @@ export interface FaultHandler<T extends FaultType> {
   isActive?(fault: Fault<T>): boolean | Promise<boolean>;
   /** What has ended it, once `isActive` is false: "its pod is gone". */
   explainEnd?(fault: Fault<T>): string | undefined;
+  /** As of the last `countHits`, or later. Also read after `clear`. */
+  caveatsOf?(fault: Fault<T>): FaultCaveats | undefined;
   /** Whether a fault on one of these targets also affects the other. */
   isSameProcess?(one: string, other: string): boolean;
   /** What a power-off did to the node's volumes. Called once, after the fault has taken effect. */
@@ -53,7 +55,7 @@ export interface FaultHandler<T extends FaultType> {
   countHits?: ((fault: Fault<T>) => HitCounters | Promise<HitCounters>) | undefined;
 }
 
-/** By any name. A counter may be absent for a while, and may start again at 0. `idleMs` counts no hits; see `ActiveFault`. */
+/** By any name. A counter may be absent for a while, and may start again at 0. */
 export type HitCounters = Readonly<Record<string, number>>;
 
 /** A dry run calls only `check`, which must accept an object that does not exist yet. `inject` then rejects with NOT_FOUND. */

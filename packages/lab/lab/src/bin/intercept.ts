@@ -76,7 +76,7 @@ async function confirm(): Promise<void> {
 
 async function main(): Promise<void> {
   let faults: Counted<ListedFault>[] = [];
-  const hits: Record<number, number> = {};
+  const hits: Record<number, { all: number; probes: number }> = {};
   const ends = new Map<number, AbortController>();
   const acknowledge = (): boolean => process.stdout.write(`${JSON.stringify(hits)}\n`);
   let hasEnded = false;
@@ -105,7 +105,8 @@ async function main(): Promise<void> {
     faults = listed.map((fault) => {
       const { signal: ended } = getOrInsert(ends, fault.id, () => new AbortController());
       allowListeners(ended);
-      return { ...fault, ended, onHit: () => (hits[fault.id] = (hits[fault.id] ?? 0) + 1) };
+      const own = (hits[fault.id] ??= { all: 0, probes: 0 });
+      return { ...fault, ended, onHit: (isProbe) => Object.assign(own, { all: own.all + 1, probes: own.probes + (isProbe ? 1 : 0) }) };
     });
     acknowledge();
   }

@@ -23,7 +23,7 @@ export function createBackend(servers: APIServers, mirror: Mirror): LabBackend {
   return {
     name: "virtual",
     faults: hostFaults(servers),
-    podFaults: podFaults(nodes.pods, mirror, client),
+    podFaults: podFaults(nodes.pods, mirror, client, supervisor.own.clock),
     serviceAccountFaults: serviceAccountFaults(servers, mirror),
     status: async () => observeStatus(servers, mirror),
     deleteObject: (object) => deleteObject(client, object),

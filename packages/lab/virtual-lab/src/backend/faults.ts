@@ -1,4 +1,5 @@
 // The faults of a virtual lab. LabService refuses those that have no handler here.
+import type { Clock } from "@lenj/base";
 import { type ApiClient, type KubeObject, resources } from "@lenj/client";
 import {
   type ApiFault,
@@ -92,11 +93,14 @@ export function serviceAccountFaults(servers: APIServers, mirror: Mirror): Objec
 }
 
 /** A fault ends with its pod. A new pod of the same name is not affected. */
-export function podFaults(pods: VirtualPods, mirror: Mirror, client: ApiClient): ObjectFaultHandlers {
+export function podFaults(pods: VirtualPods, mirror: Mirror, client: ApiClient, clock: Clock): ObjectFaultHandlers {
   const active = new Map<Fault, { readonly uid: string; readonly undo: () => void }>();
   const keyOf = ({ target }: Fault): { namespace: string; name: string } => parsePodTarget(target) ?? { namespace: "", name: "" };
-  const uidOf = (fault: Fault): string | undefined =>
-    mirror.object<KubeObject>(`pods/${keyOf(fault).namespace}/${keyOf(fault).name}`)?.metadata?.uid;
+  const metadataOf = (fault: Fault): KubeObject["metadata"] =>
+    mirror.object<KubeObject>(`pods/${keyOf(fault).namespace}/${keyOf(fault).name}`)?.metadata;
+  const uidOf = (fault: Fault): string | undefined => metadataOf(fault)?.uid;
+  /** Of the faults whose pod was not Terminating at the injection. */
+  const injectedMs = new WeakMap<Fault, number>();
   const clear = (fault: Fault): void => {
     active.get(fault)?.undo();
     active.delete(fault);
@@ -105,6 +109,7 @@ export function podFaults(pods: VirtualPods, mirror: Mirror, client: ApiClient):
     inject: async (fault) => {
       const [key, uid] = [keyOf(fault), uidOf(fault)];
       if (uid === undefined) throw new LabError("NOT_FOUND", `Pod "${key.name}" does not exist in namespace "${key.namespace}"`);
+      if (metadataOf(fault)?.deletionTimestamp === undefined) injectedMs.set(fault, clock.wallMs());
       if (fault.type === "kill" && fault.deletePod === true) {
         const undo = pods.inject({ ...fault, deletePod: false, hold: true });
         await client.delete(resources.pods, key, { gracePeriodSeconds: 0, preconditions: { uid } }).finally(undo);
@@ -117,6 +122,11 @@ export function podFaults(pods: VirtualPods, mirror: Mirror, client: ApiClient):
       return active.has(fault);
     },
     explainEnd: () => "its pod is gone",
+    caveatsOf: (fault) => {
+      const [{ deletionTimestamp, deletionGracePeriodSeconds = 0 } = {}, sinceMs] = [metadataOf(fault), injectedMs.get(fault)];
+      if (deletionTimestamp === undefined || sinceMs === undefined) return undefined;
+      return { terminatingMs: clock.wallMs() - Math.max(sinceMs, Date.parse(deletionTimestamp) - deletionGracePeriodSeconds * 1_000) };
+    },
   };
   return Object.fromEntries(podFaultTypes.map((type) => [type, handler]));
 }

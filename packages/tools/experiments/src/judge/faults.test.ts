@@ -37,7 +37,7 @@ it.each<[string, FaultRecord[], RegExp[]]>([
     ],
     [/or the fault "g" came first/],
   ],
-  ["a late peer", [draw(1, { latePeers: "pod/a/c" })], [/did not cover all of `from` to its end: pod\/a\/c started later/]],
+  ["a late peer", [draw(1, { latePeers: "pod/a/c" })], [/did not cover all of `from` to its end: pod\/a\/c came to match it later/]],
   ["a late peer in one draw of two", [draw(1, { latePeers: "pod/a/c" }), draw(1)], []],
   ["an early end", [draw(1, { earlyEnd: "its pod is gone", allow: ["no-hits"] })], [/ended early: its pod is gone/]],
   ["an expected early end", [draw(1, { earlyEnd: "its pod is gone", allow: ["early-end"] })], []],
@@ -122,4 +122,16 @@ it("lists under not checked only the volumes that a power-off has spared", () =>
     findingsOf([draw(undefined, { observed: [{ fault: { type: "power-off", target: "node-1" }, ...more }] })]).notChecked;
   expect(notChecked({ cuts: [{ seed: 1, volumes }] })).toEqual(["loss of unsynced writes in pvc/a/shared (node-2 uses it too)"]);
   expect(notChecked({})).toEqual([expect.stringContaining("disks keep their cache")]);
+});
+
+it.each([
+  [{}, 4, 1],
+  [{ path: "/*" }, 4, 1],
+  [{ path: "/healthz" }, 4, 0],
+  [{}, 3, 0],
+])("an http-fault %j with %d probes among its 4 hits leaves %d doubts", (more, probeHits, count) => {
+  const observed = [{ fault: { type: "http-fault", target: "pod/a/b", port: 80, ...more }, hits: 4, probeHits }] as const;
+  const found = new Findings();
+  judgeFaults({ faults: [draw(4, { observed })], requests: [{ calls: [] }] } as never, found);
+  expect(found.inconclusive).toEqual(Array(count).fill(expect.stringContaining("hit only the kubelet's probes")));
 });

@@ -8,7 +8,7 @@ import { denseMsMax, remedies } from "./series.js";
 const shownMax = 20;
 const shadowSlackMs = 250;
 
-export function judgeFaults({ faults = [], requests = [], probes = [] }: ExperimentRecord, found: Findings): void {
+export function judgeFaults({ faults = [], requests = [], probes = [], clients = [] }: ExperimentRecord, found: Findings): void {
   // The draws of one random choice, or the runs of a Schedule, count together.
   const entries = [
     ...groupBy(
@@ -20,6 +20,7 @@ export function judgeFaults({ faults = [], requests = [], probes = [] }: Experim
     ...abridge(
       entries.flatMap((draws) => [
         ...missesOf(draws, faults),
+        ...(requests.length + probes.length + clients.length > 0 ? onlyProbesOf(draws) : []),
         ...earlyEndOf(draws),
         ...latePeersOf(draws),
         ...requests.flatMap((series) => unseenBy(series, draws, `request to ${series.name}`, remedies.requests)),
@@ -77,7 +78,10 @@ function rivalOf(draws: readonly FaultRecord[], missed: Fault, all: readonly Fau
   const rival = all.find(
     (other) =>
       !draws.includes(other) &&
-      other.observed?.some(({ fault, hits }) => takers.includes(fault.type) && hits !== 0) &&
+      other.observed?.some(
+        ({ fault, hits }) =>
+          takers.includes(fault.type) && hits !== 0 && (scopeOf(fault.target) !== "service account" || fault.target === missed.target),
+      ) &&
       draws.every(({ fromMs, untilMs }) => other.fromMs <= fromMs + shadowSlackMs && other.untilMs >= untilMs - shadowSlackMs),
   );
   return rival === undefined ? "" : `, or the fault "${rival.name}" came first`;
@@ -103,6 +107,21 @@ function missesOf(draws: readonly FaultRecord[], all: readonly FaultRecord[]): s
     );
 }
 
+/** A fault with a path or headers is aimed at what it hit. */
+function onlyProbesOf(draws: readonly FaultRecord[]): string[] {
+  const hit = draws.flatMap(({ observed = [] }) => observed).filter(({ hits }) => hits !== 0);
+  const isStray = ({ fault, hits, probeHits }: ObservedFault): boolean =>
+    fault.type === "http-fault" &&
+    /^\/?\*$/.test(fault.path ?? "*") &&
+    !fault.requestHeaders &&
+    probeHits !== undefined &&
+    probeHits === hits;
+  if (draws[0]?.allow?.includes("no-hits") || hit.length === 0 || !hit.every(isStray)) return [];
+  return [
+    `${labelOf(draws)} hit only the kubelet's probes, and none of the load. If that is expected, give their \`path\`, or add \`allow: no-hits\`.`,
+  ];
+}
+
 function earlyEndOf(draws: readonly FaultRecord[]): string[] {
   const [first] = draws;
   if (first === undefined || first.allow?.includes("early-end") || draws.some(({ earlyEnd }) => earlyEnd === undefined)) return [];
@@ -113,7 +132,7 @@ function latePeersOf(draws: readonly FaultRecord[]): string[] {
   const [first] = draws;
   if (first === undefined || first.allow?.includes("early-end") || draws.some(({ latePeers }) => latePeers === undefined)) return [];
   return [
-    `${labelOf(draws)} did not cover all of \`from\` to its end: ${first.latePeers} started later. If that is expected, add \`allow: early-end\`.`,
+    `${labelOf(draws)} did not cover all of \`from\` to its end: ${first.latePeers} came to match it later. If that is expected, add \`allow: early-end\`.`,
   ];
 }
 

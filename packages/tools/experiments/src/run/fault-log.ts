@@ -1,12 +1,23 @@
 // What the lab reports about a run's faults. The record has their spans and hits from there alone.
 import { defined, groupBy } from "@lenj/base";
-import { describeCut, describeFault, describeIdle, type Fault, faultDescriptors, formatHits, withoutRemedy } from "@lenj/faults";
+import {
+  combineCaveats,
+  describeCaveats,
+  describeCut,
+  describeFault,
+  type Fault,
+  type FaultCaveats,
+  faultDescriptors,
+  formatHits,
+  withoutRemedy,
+} from "@lenj/faults";
 import type { ActiveFault } from "@lenj/lab";
 import { seconds } from "../judge/findings.js";
 import type { FaultRecord, ObservedFault, TimelineEntry } from "../record.js";
 import type { RunPorts } from "./ports.js";
 
 const idleShareMax = 0.75;
+const terminatingMsMax = 1_000;
 
 /** One fault on one target, which the lab has accepted. */
 export interface Injection {
@@ -24,8 +35,6 @@ export interface LoggedFault extends Omit<FaultRecord, "fromMs" | "untilMs" | "o
   isReleased?: true;
   hasCausedOOM?: boolean;
   latePeers?: string;
-  /** A pod that was Terminating for a part of the fault. */
-  deletedTarget?: string | undefined;
   bypass?: string | undefined;
   miss?: string | undefined;
 }
@@ -79,8 +88,9 @@ export class FaultLog {
   }
 
   #recordOf(logged: LoggedFault): FaultRecord {
-    const { injections, isReleased, hasCausedOOM, deletedTarget, bypass, miss: given, ...planned } = logged;
+    const { injections, isReleased, hasCausedOOM, bypass, miss: given, ...planned } = logged;
     const reportOf = ({ id = "" }: Injection): ActiveFault | undefined => this.#reports.get(id);
+    const caveatsOf = (some: readonly Injection[]): FaultCaveats => combineCaveats(some.flatMap((one) => reportOf(one) ?? []));
     // Processes begin to die before the lab has confirmed that all are gone.
     const startOf = (one: Injection): number =>
       faultDescriptors[one.fault.type].terminates ? one.requestedMs : (reportOf(one)?.injectedAtMs ?? one.confirmedMs);
@@ -91,6 +101,7 @@ export class FaultLog {
       return {
         fault: (some[0] as Injection).fault,
         ...(counts.length > 0 && { hits: counts.reduce((sum, hits) => sum + hits) }),
+        ...defined({ probeHits: caveatsOf(some).probeHits }),
         ...(cuts.length === some.length && { cuts }),
       };
     });
@@ -98,6 +109,7 @@ export class FaultLog {
     const early = first && reportOf(first);
     const where = injections.length > 1 ? ` on ${early?.fault.target}` : "";
     const interruption = first && early && `after ${seconds(endOf(first) - startOf(first))}${where}, ${early.endMessage}`;
+    const deletedTarget = injections.find((one) => (reportOf(one)?.terminatingMs ?? 0) > terminatingMsMax)?.fault.target;
     const earlyEnd = interruption ?? (deletedTarget && `${deletedTarget} was deleted, and then remained only as Terminating`);
     const effects = observed.flatMap(({ fault, hits, cuts = [] }) => [
       effectOf(fault),
@@ -110,9 +122,9 @@ export class FaultLog {
     const miss = given ?? (!hasCausedOOM && injections.every(wasIdle) ? "its container was down for most of that time" : undefined);
     const detail = [
       ...effects,
-      ...(miss ? [miss] : describeIdle(Math.max(...injections.map(idleMsOf)))),
+      ...(miss ? [miss] : describeCaveats(caveatsOf(injections))),
       ...(planned.latePeers ? [`missed the new ${planned.latePeers}`] : []),
-      ...(earlyEnd ? [`ended early ${earlyEnd}`] : []),
+      ...(interruption ? [`ended early ${interruption}`] : []),
     ].join("; ");
     const span = { fromMs: Math.min(...injections.map(startOf)), untilMs: Math.max(...injections.map(endOf)) };
     return { ...planned, ...span, observed, detail, ...defined({ earlyEnd, bypass, miss }) };

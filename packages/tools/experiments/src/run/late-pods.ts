@@ -1,11 +1,13 @@
 // A fault's pods are selected once. This notices further pods that match its selectors while it lasts, as after a scale-up or in a rollout.
 import { singleFlight } from "@lenj/base";
 import type { Fault, PodSelection } from "@lenj/faults";
+import type { LabError } from "@lenj/lab";
 import { abridge } from "../judge/findings.js";
 import type { RunPorts } from "./ports.js";
 import { repeat } from "./waiting.js";
 
 const pollMs = 1_000;
+const unseenMsMax = 3 * pollMs;
 
 const isWhole = (selection: PodSelection | undefined, pick: string): selection is PodSelection =>
   selection !== undefined && (selection.pick ?? pick) === "all" && !selection.where?.length && !selection.namedBy?.length;
@@ -15,12 +17,15 @@ function watchSelection(
   selection: PodSelection,
   known: ReadonlySet<string>,
   { lab, clock }: Pick<RunPorts, "lab" | "clock">,
-): () => string {
+): () => { names: string; isIncomplete: boolean } {
   const late = new Set<string>();
   let previous: readonly string[] = [];
   let knownCount: number | undefined;
+  let [seenMs, unseenMs] = [clock.monotonicMs(), 0];
   const poll = singleFlight(async () => {
-    const pods = await lab.selectPods({ ...selection, pick: "all" }).catch(() => []);
+    const pods = await lab.selectPods({ ...selection, pick: "all" }).catch(({ code }: LabError) => (code === "NOT_FOUND" ? [] : undefined));
+    if (pods === undefined) return;
+    [seenMs, unseenMs] = [clock.monotonicMs(), Math.max(unseenMs, clock.monotonicMs() - seenMs)];
     knownCount = Math.max(knownCount ?? 0, pods.filter((pod) => known.has(pod)).length);
     // The lab hands a deleted peer's part to its replacement, within about one interval.
     const fresh = pods.length > knownCount ? pods.filter((pod) => !known.has(pod)) : [];
@@ -31,7 +36,7 @@ function watchSelection(
   const timer = repeat(clock, pollMs, poll);
   return () => {
     timer.cancel();
-    return abridge([...late], 3).join(", ");
+    return { names: abridge([...late], 3).join(", "), isIncomplete: Math.max(unseenMs, clock.monotonicMs() - seenMs) > unseenMsMax };
   };
 }
 
@@ -40,9 +45,12 @@ export function watchLatePods(
   { pods, peers }: { readonly pods?: PodSelection; readonly peers?: PodSelection },
   faults: readonly Fault[],
   ports: Pick<RunPorts, "lab" | "clock">,
-): () => { targets: string; peers: string } {
+): () => { targets: string; peers: string; isIncomplete: boolean } {
   const known = new Set(faults.flatMap((fault) => [fault.target, ...(("from" in fault && fault.from?.split(",")) || [])]));
   const ofTargets = isWhole(pods, "one") ? watchSelection(pods, known, ports) : undefined;
   const ofPeers = isWhole(peers, "all") ? watchSelection(peers, known, ports) : undefined;
-  return () => ({ targets: ofTargets?.() ?? "", peers: ofPeers?.() ?? "" });
+  return () => {
+    const found = [ofTargets?.(), ofPeers?.()];
+    return { targets: found[0]?.names ?? "", peers: found[1]?.names ?? "", isIncomplete: found.some((one) => one?.isIncomplete) };
+  };
 }

@@ -43,6 +43,10 @@ export interface FaultStatus {
   readonly hits?: number | undefined;
   /** Of a pause, stress, clock-skew or io-fault on a pod: for how long it could not affect one of its containers, which was down. */
   readonly idleMs?: number | undefined;
+  /** Of a fault on a pod that was deleted meanwhile: for how long it remained on the Terminating pod. */
+  readonly terminatingMs?: number | undefined;
+  /** Of an http-fault: how many of its hits were the kubelet's probes. */
+  readonly probeHits?: number | undefined;
   /** Milliseconds since 1970. */
   readonly injectedAtMs: number;
   /** These three are absent while it is in effect. */
@@ -163,9 +167,20 @@ function faultMethods(channel: ServiceChannel, session: string, namespace: strin
       const { faults } = await channel.unary(methods.listFaults, { includeEnded: true, ids: [] });
       return faults
         .filter((one) => one.session === session)
-        .map(({ fault, hits, idleMs, injectedAtMs, endedAtMs, endReason, endMessage }) => {
+        .map(({ fault, hits, idleMs, terminatingMs, probeHits, injectedAtMs, endedAtMs, endReason, endMessage }) => {
           const type = fault?.type?.$case.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`) ?? "";
-          return { type, target: fault?.target ?? "", hits, idleMs, injectedAtMs, endedAtMs, endReason, endMessage };
+          return {
+            type,
+            target: fault?.target ?? "",
+            hits,
+            idleMs,
+            terminatingMs,
+            probeHits,
+            injectedAtMs,
+            endedAtMs,
+            endReason,
+            endMessage,
+          };
         });
     },
     selectPods: async ({ where = [], namedBy = [], ...rest }) => {

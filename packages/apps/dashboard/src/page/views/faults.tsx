@@ -1,8 +1,8 @@
 // The active faults, and a form for each fault. The forms derive from the fault descriptors and the lab's capabilities.
 import { capitalize } from "@lenj/base";
 import {
+  describeCaveats,
   describeCut,
-  describeIdle,
   describeInjected,
   type FaultType,
   faultDescriptors,
@@ -110,10 +110,10 @@ function EndedFaults() {
   );
 }
 
-function Hits({ of: { fault, hits, idleMs, cut } }: { of: ActiveFault }) {
+function Hits({ of: { fault, hits, cut, ...caveats } }: { of: ActiveFault }) {
   const effects = [
     ...(hits === undefined ? [] : [`hit ${formatHits(fault.type, hits)}`]),
-    ...describeIdle(idleMs),
+    ...describeCaveats(caveats),
     ...(cut === undefined ? [] : describeCut(cut)),
   ];
   return effects.length === 0 ? null : <span class="muted"> · {effects.join("; ")}</span>;

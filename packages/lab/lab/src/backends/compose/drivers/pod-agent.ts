@@ -5,7 +5,7 @@ import { hostname } from "node:os";
 import { createInterface } from "node:readline";
 import { getOrInsert, KeyedLock, messageOf, SystemClock, singleFlight } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
-import { type Fault, type FaultType, isLasting } from "@lenj/faults";
+import { type Fault, type FaultCaveats, type FaultType, isLasting } from "@lenj/faults";
 import { LabError, type LabErrorCode } from "../../../api/errors.js";
 import { runtimeSocket } from "../../../topology/nodes.js";
 import type { HitCounters, ObjectFaultHandler } from "../../backend.js";
@@ -21,7 +21,12 @@ export type AgentRequest =
 
 export type AgentMessage =
   | { readonly id: number; readonly output?: string; readonly error?: { readonly code: LabErrorCode; readonly message: string } }
-  | { readonly key: number; readonly hits: HitCounters; readonly endReason?: string | undefined };
+  | {
+      readonly key: number;
+      readonly hits: HitCounters;
+      readonly caveats: FaultCaveats | undefined;
+      readonly endReason?: string | undefined;
+    };
 
 const sweepMs = 500;
 
@@ -41,7 +46,7 @@ export async function servePodAgent(kubeconfig: string): Promise<void> {
 
   const report = async (key: number, fault: Fault): Promise<void> => {
     const endReason = handlerOf(fault).explainEnd?.(fault);
-    send({ key, hits: (await handlerOf(fault).countHits?.(fault)) ?? {}, endReason });
+    send({ key, hits: (await handlerOf(fault).countHits?.(fault)) ?? {}, caveats: handlerOf(fault).caveatsOf?.(fault), endReason });
     if (endReason !== undefined) faults.delete(key);
   };
   const handle = async (request: AgentRequest): Promise<string> => {

@@ -6,7 +6,7 @@ import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { getOrInsert } from "@lenj/base";
 import type { ApiClient } from "@lenj/client";
-import type { Fault, PodSelection } from "@lenj/faults";
+import type { Fault, FaultCaveats, PodSelection } from "@lenj/faults";
 import type { corev1 } from "@lenj/proto/k8s";
 import { LabError } from "../../../api/errors.js";
 import { type HitCounters, type ObjectFaultHandlers, PartialChangeError } from "../../backend.js";
@@ -28,6 +28,7 @@ interface Injection {
   readonly agent: Agent;
   readonly key: number;
   hits: HitCounters;
+  caveats?: FaultCaveats;
   endReason?: string | undefined;
 }
 
@@ -58,6 +59,7 @@ export class PodAgents {
     },
     isActive: (fault) => this.#injections.get(fault)?.endReason === undefined,
     explainEnd: (fault) => this.#injections.get(fault)?.endReason,
+    caveatsOf: (fault) => this.#injections.get(fault)?.caveats,
     countHits: (fault) => this.#injections.get(fault)?.hits ?? {},
   }));
 

@@ -5,11 +5,11 @@
 // P3. If the server closes its idle connection while a fault delays a request, that request gets a new connection.
 import type { Socket } from "node:net";
 import { actsOnResponse } from "@lenj/faults";
-import { type Message, matchesRequest, matchesResponse, withoutHeaders } from "@lenj/faults/effects/http";
+import { type Message, matchesResponse, withoutHeaders } from "@lenj/faults/effects/http";
 import { reset } from "../../../../host/drivers/connections.js";
 import { type BodyLength, bodyLengthOf, formatHead, type Head, mayHaveBody, valuesOf } from "../http1-heads.js";
 import { Direction } from "./http1-direction.js";
-import { applyFaults, type Faults, headersToDrop } from "./message-faults.js";
+import { applyFaults, type Faults, headersToDrop, selectFaults } from "./message-faults.js";
 
 export interface HTTP1Options {
   readonly connect: () => Promise<Socket>;
@@ -68,7 +68,7 @@ export class HTTP1Connection {
     let { message } = head;
     // Java's client offers this with every request. Declining it keeps the responses visible.
     if (valuesOf(message, "upgrade").includes("h2c")) message = without(message, ["Upgrade", "HTTP2-Settings", "Connection"]);
-    const matching = this.options.faults().filter((fault) => matchesRequest(fault, message));
+    const matching = selectFaults(this.options.faults(), message);
     const [now, later] = [matching.filter((fault) => !actsOnResponse(fault)), matching.filter(actsOnResponse)];
     const length = bodyLengthOf(message, "request");
     // The body is read here, so the server cannot be the one that asks for it.

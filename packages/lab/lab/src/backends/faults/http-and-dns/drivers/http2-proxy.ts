@@ -17,8 +17,8 @@ import {
 import type { Socket } from "node:net";
 import { groupBy } from "@lenj/base";
 import { actsOnResponse, grpcStatuses, type Header } from "@lenj/faults";
-import { isGRPC, type Message, matchesRequest, matchesResponse, withoutHeaders } from "@lenj/faults/effects/http";
-import { AbortError, applyFaults, type Faults, headersToDrop } from "./message-faults.js";
+import { isGRPC, type Message, matchesResponse, withoutHeaders } from "@lenj/faults/effects/http";
+import { AbortError, applyFaults, type Faults, headersToDrop, selectFaults } from "./message-faults.js";
 
 const { NGHTTP2_CANCEL, NGHTTP2_FLAG_END_STREAM, NGHTTP2_REFUSED_STREAM } = constants;
 const limits = { maxSessionMemory: 1_024, maxHeaderListPairs: 10_000, maxSendHeaderBlockLength: 2 ** 20 };
@@ -51,7 +51,7 @@ async function exchange(
 ): Promise<void> {
   const request = messageOf(headers);
   const withHost: Message = { ...request, headers: [...request.headers, ["Host", headers[":authority"] ?? ""]] };
-  const matching = faults.filter((fault) => matchesRequest(fault, withHost));
+  const matching = selectFaults(faults, withHost);
   const pending = matching.filter(actsOnResponse);
   const [requestTrailers, hasTrailers] = [trailersOf(stream), !stream.endAfterHeaders];
   const sent = await applyFaults(

@@ -26,7 +26,7 @@ let [tableCount, faultCount] = [0, 0];
 class ProxyProcess {
   /** By ID. */
   readonly faults = new Map<number, Fault>();
-  hits: Readonly<Record<number, number>> = {};
+  hits: Readonly<Record<number, { all: number; probes: number }>> = {};
   hasExited = false;
   readonly #child: ChildProcessWithoutNullStreams;
   readonly #acknowledgements: AsyncIterator<string>;
@@ -69,7 +69,12 @@ async function start(fault: Fault<"dns-fault" | "http-fault">, pod: RunningPod, 
   const id = ++faultCount;
   proxy.faults.set(id, fault);
   undo.endsWhen(() => proxy.hasExited, "its proxy has exited");
-  undo.count(() => proxy.update().then(() => proxy.hits[id] ?? 0));
+  undo.count(async () => {
+    await proxy.update();
+    const { all = 0, probes = 0 } = proxy.hits[id] ?? {};
+    undo.caveats.probeHits = probes;
+    return all;
+  });
   undo.add(() => {
     proxy.faults.delete(id);
     if (proxy.faults.size === 0 && proxies.get(key) === proxy) proxies.delete(key);

@@ -6,20 +6,26 @@ import { setTimeout } from "node:timers/promises";
 import { brotliDecompressSync, unzipSync } from "node:zlib";
 import { attempt, readWhole } from "@lenj/base";
 import { aborts, type HTTPFaultParameters } from "@lenj/faults";
-import { editMessage, type Message, withoutHeaders } from "@lenj/faults/effects/http";
+import { editMessage, type Message, matchesRequest, withoutHeaders } from "@lenj/faults/effects/http";
 import { mayHaveBody } from "../http1-heads.js";
 
 /** A larger body that a fault would patch aborts the exchange. */
 const patchedBodyBytesMax = 16 * 2 ** 20;
 
 /** A fault whose hits are counted. When it has `ended`, the messages that it is delaying continue. */
-export type Counted<T> = T & { readonly onHit?: () => void; readonly ended?: AbortSignal };
+export type Counted<T> = T & { readonly onHit?: (isProbe?: boolean) => void; readonly ended?: AbortSignal };
 export type Faults = readonly Counted<HTTPFaultParameters>[];
 
 export class AbortError extends Error {
   constructor(readonly grpcStatus: NonNullable<HTTPFaultParameters["grpcStatus"]>) {
     super("Aborted by a fault");
   }
+}
+
+/** The faults that select a request, or its response. */
+export function selectFaults(faults: Faults, request: Message): Faults {
+  const isProbe = request.headers.some(([name, value]) => name.toLowerCase() === "user-agent" && value.startsWith("kube-probe/"));
+  return faults.filter((fault) => matchesRequest(fault, request)).map((fault) => ({ ...fault, onHit: () => fault.onHit?.(isProbe) }));
 }
 
 /** `body` is read only for a patch. Rejects with AbortError. */

@@ -40,7 +40,7 @@ export async function followContainers(
     const passedMs = Math.round(performance.now() - polledMs);
     polledMs += passedMs;
     for (const [name] of awaited) if (idleMs.has(name)) idleMs.set(name, (idleMs.get(name) ?? 0) + passedMs);
-    undo.idleMs = Math.max(0, ...idleMs.values());
+    undo.caveats.idleMs = Math.max(0, ...idleMs.values());
     if (awaited.length === 0) return;
     for (const [, own] of awaited) await own?.run();
     for (const container of await pod.containers(awaited.map(([name]) => name).join(",")))

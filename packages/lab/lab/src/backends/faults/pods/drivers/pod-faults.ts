@@ -10,6 +10,7 @@ import type { corev1 } from "@lenj/proto/k8s";
 import { LabError } from "../../../../api/errors.js";
 import type { ObjectFaultHandler } from "../../../backend.js";
 import { type PodHost, RunningPod, readPod } from "./running-pod.js";
+import { timeTermination } from "./termination.js";
 import { Undo } from "./undo.js";
 
 const sweepMs = 250;
@@ -60,9 +61,9 @@ export class PodFaults {
       explainEnd,
       countHits: async (fault) => {
         await withInjection(fault, count);
-        const { hits = 0, undo } = this.#injections.get(fault) ?? {};
-        return { hits, idleMs: undo?.idleMs ?? 0 };
+        return { hits: this.#injections.get(fault)?.hits ?? 0 };
       },
+      caveatsOf: (fault) => this.#injections.get(fault)?.undo.caveats,
     };
   }
 
@@ -79,6 +80,7 @@ export class PodFaults {
       throw error;
     });
     if (!isLasting(fault)) return await undo.run();
+    timeTermination(pod, undo);
     // The next sweep retries what fails.
     injection.sweeper = setInterval(() => {
       if (undo.isOver) lock.run("", () => end(injection)).catch(() => {});

@@ -4,12 +4,12 @@
 // U2. Nothing is recorded on disk: all that a fault changes ends with the node's namespaces, and those end with a supervisor.
 import type { ChildProcess } from "node:child_process";
 import { setTimeout } from "node:timers/promises";
+import type { FaultCaveats } from "@lenj/faults";
 
 const pollMs = 200;
 
 export class Undo {
-  /** The longest time for which one container has lacked the fault. */
-  idleMs = 0;
+  readonly caveats: { -readonly [Field in keyof FaultCaveats]: FaultCaveats[Field] } = {};
   readonly #steps: (() => unknown)[] = [];
   readonly #ends: { readonly hasEnded: () => boolean; readonly reason: string | (() => string) }[] = [];
   readonly #counters: (() => number | Promise<number>)[] = [];
