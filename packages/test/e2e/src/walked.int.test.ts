@@ -15,6 +15,7 @@ const pages = [
   "docs/how-to/api-faults.md",
   "docs/concepts/differences.md",
   "docs/concepts/labs.md",
+  "docs/concepts/verdicts.md",
   "docs/how-to/check-operator.md",
   ...["install", "labs", "configure", "nodes", "faults", "dashboard", "experiments", "images", "snapshots", "troubleshooting", "why"].map(
     (name) => `docs/how-to/${name}.md`,
