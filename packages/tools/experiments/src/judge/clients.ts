@@ -5,6 +5,7 @@ import type { Bounds } from "../experiment.js";
 import type { ClientRecord, RequestRecord, Series } from "../record.js";
 import { abridge, contextCount, type Finding, type Findings, type OperationRow, seconds } from "./findings.js";
 import { judgeKeys } from "./keys.js";
+import { doubtLatency } from "./latency.js";
 import { hangMsMin, isFailure, longestLingering, longestOf, longestStall, pausesOf } from "./outages.js";
 import {
   type Disturbances,
@@ -129,6 +130,7 @@ function judgeKind(
   const isJudged = early.length === 0 || !early.every(isFailure);
   const outage = longestOf([longestStall(calls), longestLingering(calls, spans, firstMs)]);
   judgeAvailability({ subject: `${whole} (${name})`, about, calls, outage, whole, countedUntilMs }, isJudged ? bounds : {}, found);
+  doubtLatency({ subject: whole, about, calls }, spans, bounds, found);
   if (isJudged) doubtRecovery(about, calls, bounds, found, { spans, firstMs });
   if (isJudged && outage.tookMs <= (bounds.recoveryMsMax ?? 0)) doubtIntermittence(about, calls, bounds, found, { spans, firstMs });
   if (all.every(isFailure)) found.inconclusive.push(`no ${name} operation of ${whole} succeeded`);

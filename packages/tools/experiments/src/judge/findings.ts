@@ -1,4 +1,5 @@
 // Collects what the parts of the judge measure and find. Pure.
+import type { RequestRecord } from "../record.js";
 
 /** A row of "expected against measured". A figure without a bound has neither `expected` nor `isMet`. */
 export interface Measurement {
@@ -85,3 +86,17 @@ export function abridge(texts: readonly string[], shownMax = 5): string[] {
 }
 
 export const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
+
+export function callsAround(calls: readonly RequestRecord[], violationMs: number): OperationRow[] {
+  const position = calls.findIndex(({ atMs }) => atMs >= violationMs);
+  const first = Math.max(0, position - contextCount);
+  return calls.slice(first, position + contextCount + 1).map(({ atMs, tookMs, error, isUnobserved }, index) => ({
+    line: first + index + 1,
+    atMs,
+    endMs: atMs + tookMs,
+    process: "",
+    text: "call",
+    outcome: error ?? (isUnobserved ? "not observed" : "ok"),
+    ...(first + index === position && { role: "violation" }),
+  }));
+}

@@ -1,7 +1,8 @@
 // Judges availability, latency and outages of a series of requests, probe results or operations. Pure.
-import { type Bounds, type Expectations, type Percentile, percentiles } from "../experiment.js";
+import type { Bounds, Expectations } from "../experiment.js";
 import type { RequestRecord, Series, Span, Stall } from "../record.js";
-import { contextCount, type Finding, Findings, type OperationRow, seconds } from "./findings.js";
+import { callsAround, type Finding, Findings, seconds } from "./findings.js";
+import { doubtLatency, judgeLatency } from "./latency.js";
 import {
   asIfPassed,
   calmMs,
@@ -48,7 +49,7 @@ export interface Disturbances {
   readonly spans: readonly Span[];
   /** When the first fault or step was requested. */
   readonly firstMs: number;
-  /** Later successes do not count towards a share or a percentile, or a slow recovery would improve them. */
+  /** Later successes cannot improve a share or a percentile, or a slow recovery would. */
   readonly countedUntilMs?: number | undefined;
   /** Given only to judge the best case. */
   readonly stalls?: readonly Stall[] | undefined;
@@ -114,12 +115,14 @@ export function judgeSeries(
   if (kind !== "client" && !isTooSparse && outage.tookMs <= recoveryMsMax)
     doubtIntermittence(about, calls, bounds, found, { spans, firstMs });
   judgeAvailability({ subject, about, calls, outage, countedUntilMs }, isTooSparse ? others : bounds, found);
+  const latency = judgeLatency(subject, [calls, countedOf(calls, countedUntilMs)], bounds, found);
+  if (kind !== "client") doubtLatency({ subject, about, calls }, spans, bounds, found);
   return {
     name,
     requests: calls.length,
     failed,
     longestOutageMs: outage.tookMs,
-    ...judgeLatency(subject, countedOf(calls, countedUntilMs), bounds, found),
+    ...latency,
   };
 }
 
@@ -226,55 +229,6 @@ export function judgeAvailability(availability: Availability, bounds: SeriesBoun
       findings: report("longest outage", outage.atMs, `${summary}; recovery may take ${seconds(recoveryMsMax)}`),
     },
   );
-}
-
-/** Timeouts count with the time that they waited, or a stall would improve the figures. Other failures are left out. */
-function judgeLatency(
-  subject: string,
-  calls: readonly RequestRecord[],
-  { latencyMsMax }: Bounds,
-  found: Findings,
-): Pick<RequestFigures, "medianMs" | "p99Ms"> {
-  const timed = calls.filter((call) => !isFailure(call) || call.isTimeout);
-  const times = Float64Array.from(timed, ({ tookMs }) => tookMs).sort();
-  const at = (name: Percentile): number => times[Math.floor((times.length * Number(name.slice(1))) / 100)] ?? 0;
-  for (const name of percentiles) {
-    const limitMs = latencyMsMax?.[name];
-    if (times.length === 0 || (limitMs === undefined && name !== "p50" && name !== "p99")) continue;
-    const measured = `${Math.ceil(at(name))} ms`;
-    const { atMs = 0 } = timed.find(({ tookMs }) => tookMs > (limitMs ?? 0)) ?? {};
-    found.measure(
-      subject,
-      `${name} latency`,
-      measured,
-      limitMs !== undefined && {
-        expected: `at most ${limitMs} ms`,
-        isMet: at(name) <= limitMs,
-        findings: [
-          {
-            atMs,
-            text: `the ${name} latency of ${subject} is ${measured}; at most ${limitMs} ms are allowed`,
-            operations: callsAround(calls, atMs),
-          },
-        ],
-      },
-    );
-  }
-  return { medianMs: at("p50"), p99Ms: at("p99") };
-}
-
-function callsAround(calls: readonly RequestRecord[], violationMs: number): OperationRow[] {
-  const position = calls.findIndex(({ atMs }) => atMs >= violationMs);
-  const first = Math.max(0, position - contextCount);
-  return calls.slice(first, position + contextCount + 1).map(({ atMs, tookMs, error, isUnobserved }, index) => ({
-    line: first + index + 1,
-    atMs,
-    endMs: atMs + tookMs,
-    process: "",
-    text: "call",
-    outcome: error ?? (isUnobserved ? "not observed" : "ok"),
-    ...(first + index === position && { role: "violation" }),
-  }));
 }
 
 /** The strictest of the bounds on failures, among `total` calls. */

@@ -1,0 +1,21 @@
+import { Findings } from "./findings.js";
+import { judgeSeries } from "./series.js";
+
+// Two calls a second, of which "s" are slow. The fault and the run end at 4 s.
+it.each([
+  ["slow calls after the end", "......xxxxxxxxssssssss", "FAILED"],
+  ["quick calls after the end", "..ssssssss......................", "FAILED"],
+  ["a few slow calls to the very end", "............sssss", "INCONCLUSIVE"],
+  ["slow calls that pass", "......ssss.......", "PASSED"],
+  ["one slow call at the end", "........s", "PASSED"],
+])("judges the latency of %s", (_, text, expected) => {
+  const calls = [...text].map((letter, index) => ({
+    atMs: 500 * index,
+    tookMs: letter === "s" ? 300 : 5,
+    ...(letter === "x" && { error: "x" }),
+  }));
+  const found = new Findings();
+  const disturbances = { spans: [{ name: "f", fromMs: 1_000, untilMs: 4_000 }], firstMs: 1_000, countedUntilMs: 6_000 };
+  judgeSeries({ name: "p", calls }, "probe", { latencyMsMax: { p50: 100 } }, found, disturbances);
+  expect(found.violations.length > 0 ? "FAILED" : found.inconclusive.length > 0 ? "INCONCLUSIVE" : "PASSED").toBe(expected);
+});

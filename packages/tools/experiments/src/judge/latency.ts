@@ -1,0 +1,66 @@
+// Judges the percentiles of a series of calls. Pure.
+import { type Bounds, type Percentile, percentiles } from "../experiment.js";
+import type { RequestRecord, Span } from "../record.js";
+import { callsAround, type Findings } from "./findings.js";
+import { calmMs, isFailure } from "./outages.js";
+
+const lastCallsMin = 3;
+
+/** Timeouts count with the time that they waited, or a stall would improve the figures. Other failures are left out. */
+const isTimed = (call: RequestRecord): boolean => !isFailure(call) || call.isTimeout === true;
+
+/** Each percentile is the worse of that of all calls, and that of the `counted` ones. */
+export function judgeLatency(
+  subject: string,
+  [calls, counted]: readonly [readonly RequestRecord[], readonly RequestRecord[]],
+  { latencyMsMax }: Bounds,
+  found: Findings,
+): { medianMs: number; p99Ms: number } {
+  const timed = calls.filter(isTimed);
+  const sorted = [timed, counted.filter(isTimed)].map((some) => Float64Array.from(some, ({ tookMs }) => tookMs).sort());
+  const at = (name: Percentile): number =>
+    Math.max(...sorted.map((times) => times[Math.floor((times.length * Number(name.slice(1))) / 100)] ?? 0));
+  for (const name of percentiles) {
+    const limitMs = latencyMsMax?.[name];
+    if (timed.length === 0 || (limitMs === undefined && name !== "p50" && name !== "p99")) continue;
+    const measured = `${Math.ceil(at(name))} ms`;
+    const { atMs = 0 } = timed.find(({ tookMs }) => tookMs > (limitMs ?? 0)) ?? {};
+    found.measure(
+      subject,
+      `${name} latency`,
+      measured,
+      limitMs !== undefined && {
+        expected: `at most ${limitMs} ms`,
+        isMet: at(name) <= limitMs,
+        findings: [
+          {
+            atMs,
+            text: `the ${name} latency of ${subject} is ${measured}; at most ${limitMs} ms are allowed`,
+            operations: callsAround(calls, atMs),
+          },
+        ],
+      },
+    );
+  }
+  return { medianMs: at("p50"), p99Ms: at("p99") };
+}
+
+/** Many quick calls before a fault can outweigh a service that stays slow after it. */
+export function doubtLatency(
+  { subject, about, calls }: { readonly subject: string; readonly about: string; readonly calls: readonly RequestRecord[] },
+  spans: readonly Span[],
+  { latencyMsMax = {} }: Bounds,
+  found: Findings,
+): void {
+  if (spans.length === 0 || found.violations.some(({ check }) => check.startsWith(`${subject}: `) && check.endsWith(" latency"))) return;
+  const endMs = spans.reduce((latest, { untilMs }) => Math.max(latest, untilMs), 0);
+  const timed = calls.filter(isTimed);
+  const sinceMs = Math.min(timed.at(-lastCallsMin)?.atMs ?? 0, (timed.at(-1)?.atMs ?? 0) - calmMs);
+  const last = timed.filter(({ atMs }) => atMs >= Math.max(endMs, sinceMs));
+  const limitMs = Math.min(...percentiles.flatMap((name) => latencyMsMax[name] ?? []));
+  const slow = last.filter(({ tookMs }) => tookMs > limitMs).length;
+  if (slow > 1 && slow > 0.75 * last.length)
+    found.inconclusive.push(
+      `${slow} of the last ${last.length} ${about} still took over ${limitMs} ms after the last fault or step, but earlier ones outweigh them in \`latency\`. Let the run last longer after it.`,
+    );
+}
