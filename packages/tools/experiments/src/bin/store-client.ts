@@ -14,6 +14,8 @@ const [addEveryMs, retryMs] = [20, 200];
 const [callMsMax, readMsMax] = [3_000, 15_000];
 const [renewEveryMs, renewAttempts] = [1_000, 2];
 const readAttemptsMsMax = 40_000;
+/** They miss one of three members in less than 1% of the runs. */
+const sampledConnections = 12;
 
 const [host = "", port] = (process.env["STORE_ADDRESS"] ?? "").split(":");
 const access = JSON.parse(process.env["STORE_ACCESS"] ?? "") as StoreAccess;
@@ -75,10 +77,32 @@ async function keepRenewing(): Promise<void> {
   while (await sleep(renewEveryMs).then(() => !process.stdin.readableEnded)) await renew();
 }
 
+/** Throws if a sound store would refuse some of the writes, for which the verdict would blame the faults. */
+async function checkAddress(): Promise<void> {
+  const roles = new Set<string | undefined>();
+  for (let count = 0; count < sampledConnections && !roles.has(undefined); count++) {
+    const sample = create(options);
+    roles.add(
+      await within(
+        callMsMax,
+        sample.connect().then(() => sample.readRole?.()),
+      ).catch(() => undefined),
+    );
+    sample.close();
+  }
+  if (roles.has("Redis Cluster"))
+    throw new Error("the built-in client does not support Redis Cluster. Use a client of your own, in a pod.");
+  const other = roles.has("Redis Sentinel") ? "Redis Sentinel" : roles.has("primary") && roles.has("replica") && "read-only replicas too";
+  if (other) throw new Error(`its address leads to ${other}. Name a Service that selects only the primary.`);
+}
+
 async function main(): Promise<void> {
   process.stdin.resume();
+  let value = 1;
+  do await checkAddress();
+  while (!(await perform("add", value++)) && !process.stdin.readableEnded);
   void keepRenewing();
-  for (let value = 1; !process.stdin.readableEnded; value++) if (await perform("add", value)) await sleep(addEveryMs);
+  for (; !process.stdin.readableEnded; value++) if (await perform("add", value)) await sleep(addEveryMs);
   await renew();
   const deadlineMs = performance.now() + readAttemptsMsMax;
   while (!(await perform("read")) && performance.now() < deadlineMs);
@@ -87,4 +111,7 @@ async function main(): Promise<void> {
 }
 
 // Connections that hang must not keep it running.
-void main().then(() => process.stdout.write("", () => process.exit()));
+void main().then(
+  () => process.stdout.write("", () => process.exit()),
+  (error: unknown) => process.stderr.write(messageOf(error), () => process.exit(1)),
+);

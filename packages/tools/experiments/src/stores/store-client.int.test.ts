@@ -1,9 +1,11 @@
 // The built-in client against Debian's servers.
-import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+import { type ChildProcess, execFile, execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { chmodSync, readdirSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { createInterface } from "node:readline";
+import { pipeline } from "node:stream";
+import { promisify } from "node:util";
 import { programFile } from "@lenj/base/programs";
 import { describeNeeding, eventually, freeMemberAddress, freePort, memberFlags, stop, temporaryDirectory } from "@lenj/base/testing";
 import type { StoreAccess } from "./store.js";
@@ -67,6 +69,29 @@ describeNeeding(["root", "postgres", "redis", "etcd", "nats"], "the built-in cli
     expect(lines.at(-1)).toEqual({ type: "ok", value: expect.any(Array) });
     expect(lines.at(-1)?.value).not.toContain(acknowledged()[0]);
   }, 120_000);
+
+  it.each([
+    ["Redis Cluster", async () => `--cluster-enabled yes --cluster-port ${await freePort()}`],
+    ["read-only replicas", async (primary: number) => `--replicaof 127.0.0.1 ${primary}`],
+  ])(
+    "refuses an address that leads to %s",
+    async (reason, flagsOf) => {
+      const [front, ...ports] = [await freePort(), await freePort(), await freePort()];
+      for (const flags of [`${ports[0]}`, `${ports[1]} ${await flagsOf(ports[0])}`])
+        start(`redis-server --bind 127.0.0.1 --port ${flags}`.split(" ")).stdout.resume();
+      await eventually("the servers", async () => ports.every((port) => spawnSync("redis-cli", ["-p", `${port}`, "ping"]).status === 0));
+      const service = createServer((socket) => pipeline(socket, connect(Number(ports.reverse()[0]), "127.0.0.1"), socket, () => {}));
+      service.listen(front, "127.0.0.1").unref();
+      const env = { STORE_ACCESS: '{"kind":"redis"}', STORE_ADDRESS: `127.0.0.1:${front}` };
+      const exited = promisify(execFile)(process.execPath, [programFile("experiments/dist/bin/store-client.js")], { env, timeout: 60_000 });
+      await expect(exited.finally(() => service.close())).rejects.toMatchObject({
+        code: 1,
+        stdout: "",
+        stderr: expect.stringContaining(reason),
+      });
+    },
+    120_000,
+  );
 
   it.each<[StoreAccess, (port: number) => string[] | Promise<string[]>]>([
     [{ kind: "postgres", user: "app", password: "secret", database: "postgres" }, postgres],

@@ -21,6 +21,8 @@ export interface ConnectOptions extends StoreAccess {
 /** A set of numbers, on one connection that never retries. */
 export interface StoredSet {
   connect(): Promise<void>;
+  /** What the connection has reached. Absent if every member accepts every write. */
+  readRole?(): Promise<"primary" | "replica" | "Redis Cluster" | "Redis Sentinel">;
   /** Creates the set unless it exists. A store that has lost it thereby reads as empty. */
   create?(): Promise<void>;
   add(value: number): Promise<void>;

@@ -8,6 +8,8 @@ export function postgresSet({ host, port, name, user = "postgres", password = ""
   client.on("error", () => {}); // The next query fails.
   return {
     connect: async () => void (await client.connect()),
+    readRole: async () =>
+      (await client.query("show transaction_read_only")).rows[0].transaction_read_only === "on" ? "replica" : "primary",
     create: async () => void (await client.query(`create table if not exists ${name} (value integer)`)),
     add: async (value) => void (await client.query(`insert into ${name} values ($1)`, [value])),
     read: async () => (await client.query<{ value: number }>(`select value from ${name}`)).rows.map(({ value }) => value),
