@@ -77,7 +77,8 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
         return `deleted with no grace period; any running container was ${signal === "SIGKILL" ? "killed with" : "sent"} ${signal}`;
       const proviso = signal === "SIGKILL" ? "" : " if it exits";
       const restart = parsePodTarget(target) === undefined ? `it is started again${proviso}` : `its restartPolicy applies${proviso}`;
-      return `killed with ${signal}${containerNote(rest)}; ${hold ? `it stays down${proviso} until \`lenj start ${target}\`` : restart}`;
+      const verb = signal === "SIGKILL" || scopeOf(target) === "lab" ? "killed with" : "was sent";
+      return `${verb} ${signal}${containerNote(rest)}; ${hold ? `it stays down${proviso} until \`lenj start ${target}\`` : restart}`;
     },
     describeCleared: ({ target }) => (parsePodTarget(target) === undefined ? "started by the lab" : "is no longer held down"),
   },

@@ -16,7 +16,7 @@ export interface Chapter {
 
 // The texts of the fault descriptors, and those that earlier releases left in a lab's events.
 const faults =
-  /^(killed|paused|restarted|powered off|shut down|partitioned|has (a |\d)|is under stress|is throttled|cut off|is not heard|stopped in order|runs with)/;
+  /^(killed|was sent|paused|restarted|powered off|shut down|partitioned|has (a |\d)|is under stress|is throttled|cut off|is not heard|stopped in order|runs with)/;
 const repairs =
   /^(resumed|started by|powered on|connected to|has no |is no longer|all \w+ healed|is a new member|goes on|has its whole link)/;
 /** The events that can be a reaction: to a fault on which target, and for how long after it. */
