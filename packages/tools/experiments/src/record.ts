@@ -14,6 +14,8 @@ export interface RequestRecord {
   readonly isTimeout?: boolean;
   /** Its command could not be run in a pod, or was held up on its way, so it says nothing about the service. */
   readonly isUnobserved?: boolean;
+  /** Of a client that reads only after the run, and then all at once. Its duration is no latency of the load. */
+  readonly isFinal?: boolean;
   /** The scheduled calls just before it that the host was too busy to make. */
   readonly skipped?: number;
 }

@@ -62,7 +62,7 @@ export function judgeClient(
   found.inconclusive.push(...abridge(inconclusive).map((text) => `client ${name}: ${text}`));
   found.inconclusive.push(...silenceOf(name, callsOf(client, operations), bounds, disturbances));
   if (isPartial) found.notChecked.push(`whether adds above 1 are atomic (client ${name})`);
-  const figures = judgeSeries(seriesOf(client, operations), "client", bounds, found, disturbances);
+  const figures = judgeSeries(seriesOf(client, operations, disturbances), "client", bounds, found, disturbances);
   const kinds = kindsOf(client, operations).flatMap((kind) => judgeKind(name, kind, bounds, found, disturbances));
   const keyed = callsOf(client, operations).map((call, at) => {
     const { key, f, completed } = operations[at] as Operation;
@@ -130,7 +130,7 @@ function judgeKind(
   const isJudged = early.length === 0 || !early.every(isFailure);
   const outage = longestOf([longestStall(calls), longestLingering(calls, spans, firstMs)]);
   judgeAvailability({ subject: `${whole} (${name})`, about, calls, outage, whole, countedUntilMs }, isJudged ? bounds : {}, found);
-  doubtLatency({ subject: whole, about, calls }, spans, bounds, found);
+  if (all.some(({ atMs }) => atMs <= (countedUntilMs ?? Infinity))) doubtLatency({ subject: whole, about, calls }, spans, bounds, found);
   if (isJudged) doubtRecovery(about, calls, bounds, found, { spans, firstMs });
   if (isJudged && outage.tookMs <= (bounds.recoveryMsMax ?? 0)) doubtIntermittence(about, calls, bounds, found, { spans, firstMs });
   if (all.every(isFailure)) found.inconclusive.push(`no ${name} operation of ${whole} succeeded`);
@@ -203,8 +203,12 @@ export const callsOf = (client: Pick<ClientRecord, "timesMs">, operations: reado
   });
 
 /** The operations since the load began. */
-function seriesOf(client: ClientRecord, operations: readonly Operation[]): Series {
-  return { name: client.name, calls: callsOf(client, operations).filter(({ atMs }) => atMs >= 0) };
+function seriesOf(client: ClientRecord, operations: readonly Operation[], { countedUntilMs = Infinity }: Disturbances): Series {
+  const usual = new Set(operations.flatMap(({ f, invoked }) => (timeOf(invoked, client) <= countedUntilMs ? f : [])));
+  const calls = callsOf(client, operations).map((call, at) =>
+    usual.has((operations[at] as Operation).f) ? call : { ...call, isFinal: true },
+  );
+  return { name: client.name, calls: calls.filter(({ atMs }) => atMs >= 0) };
 }
 
 /** One series for each kind of operation, including those before the load began. */

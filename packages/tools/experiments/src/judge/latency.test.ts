@@ -1,3 +1,4 @@
+import { judgeClient } from "./clients.js";
 import { Findings } from "./findings.js";
 import { judgeSeries } from "./series.js";
 
@@ -18,4 +19,20 @@ it.each([
   const disturbances = { spans: [{ name: "f", fromMs: 1_000, untilMs: 4_000 }], firstMs: 1_000, countedUntilMs: 6_000 };
   judgeSeries({ name: "p", calls }, "probe", { latencyMsMax: { p50: 100 } }, found, disturbances);
   expect(found.violations.length > 0 ? "FAILED" : found.inconclusive.length > 0 ? "INCONCLUSIVE" : "PASSED").toBe(expected);
+});
+
+it.each([
+  [9_005, 0],
+  [9_500, 1],
+])("leaves out a client's slow final read, but not an add after the end that lasts until %d ms", (endMs, count) => {
+  const steps = [
+    ["add", 1],
+    ["add", 2],
+    ["read", [1, 2]],
+  ];
+  const lines = steps.flatMap(([f, value]) => ["invoke", "ok"].map((type) => JSON.stringify({ type, f, value })));
+  const client = { name: "c", model: "set", lines, timesMs: [0, 5, 9_000, endMs, 10_000, 10_900] } as const;
+  const found = new Findings();
+  judgeClient(client, { latencyMsMax: { p99: 100 } }, found, { spans: [], firstMs: 1_000, countedUntilMs: 6_000 }, () => false);
+  expect(found.violations).toHaveLength(count);
 });

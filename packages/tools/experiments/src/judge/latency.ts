@@ -7,7 +7,7 @@ import { calmMs, isFailure } from "./outages.js";
 const lastCallsMin = 3;
 
 /** Timeouts count with the time that they waited, or a stall would improve the figures. Other failures are left out. */
-const isTimed = (call: RequestRecord): boolean => !isFailure(call) || call.isTimeout === true;
+const isTimed = (call: RequestRecord): boolean => (isFailure(call) ? call.isTimeout === true : !call.isFinal);
 
 /** Each percentile is the worse of that of all calls, and that of the `counted` ones. */
 export function judgeLatency(
