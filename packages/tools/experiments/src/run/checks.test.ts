@@ -43,3 +43,14 @@ it.each([
   await expect(checks.perform(check as never, signal)).rejects.toThrow();
   expect(checks.describeBlindChecks().join()).toMatch(expected);
 });
+
+it.each([
+  ["objects.all(o, has(o.data))", 1],
+  ["!objects.exists(o, has(o.spec))", 0],
+])("%s on objects that vanish leaves %d blind checks", async (expression, count) => {
+  const lists = [[{ data: {} }], []];
+  const { checks } = checksWith({ client: { list: async () => ({ items: lists.shift() }) }, discover: async () => [{ kind: "Secret" }] });
+  const check = { type: "cel", resource: "secret", expression, timeoutMs: 1 };
+  while (lists.length > 0) await checks.perform(check as never, signal);
+  expect(checks.describeBlindChecks()).toHaveLength(count);
+});

@@ -58,7 +58,7 @@ export class Checks {
     return this.obstacle !== undefined && /no response|no operation|timed? ?out/i.test(text) ? `${text}. ${this.obstacle}` : text;
   }
 
-  /** Of the checks whose command could not start, whose expression does not fit, whose address may be blocked, or whose list was always empty. An expression that takes its size may expect that. */
+  /** Of the checks whose command could not start, whose expression does not fit, whose address may be blocked, or whose list was empty. An expression that takes its size may expect that. */
   describeBlindChecks(): string[] {
     const unstarted = [...this.#startFailures.values()].flatMap((reason) =>
       reason ? `a check could not start its command: ${reason}` : [],
@@ -67,7 +67,7 @@ export class Checks {
       .filter(([{ expression }, hasSeen]) => !hasSeen && !/size\(\s*objects|objects\.size\(/.test(expression))
       .map(
         ([{ resource, selector, namespace }]) =>
-          `a check saw no ${resource}${selector ? ` with ${selector}` : ""} in the namespace ${namespace}`,
+          `a check saw no ${resource}${selector ? ` with ${selector}` : ""} in the namespace ${namespace} when it last ran`,
       );
     const silent = [...this.#hasResponded].flatMap(([address, has]) => (has ? [] : `${address} never responded. ${this.obstacle}`));
     const mismatched = [...this.#mismatches].flatMap(([{ expression }, reason]) =>
@@ -144,7 +144,9 @@ export class Checks {
     const scope = resource.namespaced ? { namespace } : {};
     if (name !== undefined) return this.#test(check, "object", await client.get(resource, { ...scope, name }, { signal }));
     const { items } = await client.list(resource, { ...scope, labelSelector: selector, signal });
-    if (items.length > 0 || !this.#hasSeenObjects.has(check)) this.#hasSeenObjects.set(check, items.length > 0);
+    // Such an expression also holds once the objects have vanished.
+    const mustRemain = /^\s*objects\.all\(/.test(check.expression);
+    if (items.length > 0 || mustRemain || !this.#hasSeenObjects.has(check)) this.#hasSeenObjects.set(check, items.length > 0);
     this.#test(check, "objects", items);
   }
 
