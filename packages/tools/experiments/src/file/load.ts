@@ -177,14 +177,15 @@ export const probe = shape(
     fields: {
       name,
       phases: someOf(phases).or(phases, "When it must pass."),
-      every: duration.or("1s", "The interval during the run."),
+      every: duration.or("1s", "The interval during the run and after it."),
       expect: mappingOf(bounds, "Without a bound on `availability` or `recovery`, every check during the run must pass."),
     },
   },
   ({ name, phases, every, expect }, reader, context: LoadContext): Probe => {
     const body = check.read(reader, context.namespace);
     const isSampled = phases.includes("during");
-    for (const key of ["expect", "every"]) if (!isSampled && reader.has(key)) reader.report([key], "applies only to the phase `during`");
+    for (const key of phases.includes("after") ? ["expect"] : ["expect", "every"])
+      if (!isSampled && reader.has(key)) reader.report([key], "applies only to the phase `during`");
     const given = expect(body.timeoutMs);
     register(
       reader,

@@ -28,7 +28,7 @@ import type { RunningClient } from "./ports.js";
 import { isSilent, stalledKinds, startMsMax } from "./recovery.js";
 import { nameOfLoad, openRequestsMax, prepareRequests } from "./request-load.js";
 import { methodOf } from "./requests.js";
-import { Sampler } from "./sampler.js";
+import { Sampler, type SamplerOptions } from "./sampler.js";
 import { StallWatch } from "./stall-watch.js";
 import { PermanentError, retry, withTimeout } from "./waiting.js";
 import { Writers } from "./write-load.js";
@@ -81,7 +81,15 @@ export class Load {
       const openMax = check.type === "run" ? openCommandsMax : openRequestsMax;
       const isBalanced = check.type === "http" ? methodOf(check) === "GET" : ["tcp", "grpc", "metric"].includes(check.type);
       const isInPod = check.type === "run" && check.in !== undefined;
-      return new Sampler({ name, everyMs, openMax, isBalanced, isInPod, attempt: () => options.checks.perform(check, options.signal) });
+      return this.#createSampler({
+        name,
+        everyMs,
+        openMax,
+        isBalanced,
+        isInPod,
+        isWrite: check.type === "http" && !isBalanced,
+        attempt: () => options.checks.perform(check, options.signal),
+      });
     };
     this.#probes = this.#probesOf("during").map(samplerOf);
     this.#lateProbes = this.#probesOf("after").flatMap((probe) => (probe.phases.includes("during") ? [] : samplerOf(probe)));
@@ -109,7 +117,9 @@ export class Load {
         });
     for (const probe of this.#probesOf("before")) await this.#awaitProbe(probe);
     for (const load of experiment.requests)
-      this.#requests.push(await prepareRequests(load, nameOfLoad(load, experiment.requests), checks.ports, signal, this.options.onWait));
+      this.#requests.push(
+        this.#createSampler(await prepareRequests(load, nameOfLoad(load, experiment.requests), checks.ports, signal, this.options.onWait)),
+      );
     if (experiment.writes !== undefined) await this.#prepareWriters(experiment.writes);
     for (const load of experiment.clients) this.#clients.push(await checks.ports.startClient(load, signal));
   }
@@ -118,7 +128,7 @@ export class Load {
     this.#startMs = this.#clock.monotonicMs();
     this.#writers?.start();
     const samplers = [...this.#requests, ...this.#probes];
-    for (const sampler of samplers) sampler.start(this.#clock, this.nowMs);
+    for (const sampler of samplers) sampler.start();
     const { checks, signal } = this.options;
     const ping = checks.ports.network.pingRelay?.bind(checks.ports.network);
     // A simulation has neither a relay nor stalls.
@@ -126,8 +136,8 @@ export class Load {
     this.#stalls = new StallWatch(this.#clock, this.nowMs);
     if (samplers.reduce((sum, { options }) => sum + 1_000 / options.everyMs, 0) < heavyPerSecondMin) return;
     const attempt = (): Promise<void> => withTimeout(this.#clock, controlTimeoutMs, signal, ping);
-    this.#controls = new Sampler({ name: "controls", everyMs: controlEveryMs, openMax: openRequestsMax, attempt });
-    this.#controls.start(this.#clock, this.nowMs);
+    this.#controls = this.#createSampler({ name: "controls", everyMs: controlEveryMs, openMax: openRequestsMax, attempt });
+    this.#controls.start();
   }
 
   /** The calls that have ended so far. */
@@ -152,7 +162,7 @@ export class Load {
 
   /** What has not recovered since `endedMs`. A load that never succeeded is left to the judge. `disturbedMs` is when the first fault began. */
   async observeProblems(endedMs: number, disturbedMs: number): Promise<string[]> {
-    const { checks, signal } = this.options;
+    const { signal } = this.options;
     const isStalled = (succeededMs: number | undefined): boolean => succeededMs !== undefined && succeededMs < endedMs;
     await this.#catchUp(endedMs);
     const clients = this.#clients.map((client) => ({ name: client.load.name, kinds: client.observe(this.#startMs) }));
@@ -182,15 +192,12 @@ export class Load {
       const isUnstable = failed > before && failed < late.length && countRareFailures(late) === 0;
       return isUnstable ? [`${failed} of ${late.length} ${name} have failed since the end`] : [];
     });
-    const failing = this.#probesOf("after").map(async ({ name, check }) => {
-      const atMs = this.nowMs();
-      const failure = await checks
-        .perform(check, signal)
-        .catch((error: Error) =>
-          error instanceof UnobservedError ? `probe ${name} ${unreachable}` : `probe ${name} fails: ${error.message}`,
-        );
-      getOrInsert(this.#checksAfter, name, () => []).push({ atMs, tookMs: this.nowMs() - atMs, ...(failure && { error: failure }) });
-      return failure ?? [];
+    const failing = this.#probesOf("after").map(async ({ name }) => {
+      const sampler = [...this.#probes, ...this.#lateProbes].find(({ options }) => options.name === name) as Sampler;
+      const call = await sampler.observeLatest(endedMs, signal);
+      const earlier = getOrInsert(this.#checksAfter, name, () => []);
+      if (earlier.at(-1) !== call) earlier.push(call);
+      return call.isUnobserved ? `probe ${name} ${unreachable}` : isFailure(call) ? `probe ${name} fails: ${call.error}` : [];
     });
     const problems = [
       ...(isStalled(this.#writers?.acknowledgedMs) ? ["no write has been acknowledged since the end"] : []),
@@ -201,7 +208,7 @@ export class Load {
       ...(await Promise.all(failing)).flat(),
     ];
     const confirm = async (sampler: Sampler): Promise<string[]> => {
-      const failure = wasSound(sampler.observe().calls, disturbedMs) ? await sampler.findFailure(this.#clock, signal) : undefined;
+      const failure = wasSound(sampler.observe().calls, disturbedMs) ? await sampler.findFailure(signal) : undefined;
       return failure === undefined
         ? []
         : [`${this.#requests.includes(sampler) ? "requests to" : "probe"} ${sampler.options.name}: ${failure}`];
@@ -231,7 +238,7 @@ export class Load {
     return [...this.#requests, ...this.#probes].some((sampler) => sampler.isWaiting(fromMs, untilMs));
   }
 
-  /** The probes that have failed, and whose recovery was not required or is not certain. Commands get no extra attempts. */
+  /** The probes that have failed, and whose recovery was not required or is not certain. The run does not wait for 30 commands. */
   describeUnconfirmed(): string[] {
     return this.options.experiment.probes.flatMap(({ name, check }) => {
       const calls = this.#probes.find(({ options }) => options.name === name)?.calls;
@@ -243,6 +250,17 @@ export class Load {
       if (!this.#mustRecover(name)) return `recovery of probe ${name} (it has only the phase \`during\`)`;
       const isOpen = check.type === "run" && count > 0;
       return isOpen ? `whether probe ${name} still fails at times (it passed its last ${plural(count, "check")})` : [];
+    });
+  }
+
+  /** A sparse series that failed again after it had recovered may have met a rate limit. */
+  describeExtras(endedMs: number): string[] {
+    return [...this.#requests, ...this.#probes].flatMap(({ options, extras, calls }) => {
+      const late = calls.filter(({ atMs }) => atMs >= endedMs);
+      const hasRelapsed = late.slice(0, late.findLastIndex(isFailure) + 1).some((call) => !isFailure(call));
+      return extras > 1 && hasRelapsed
+        ? `whether ${extras} extra attempts of ${options.name} after the end, one a second, caused its failures`
+        : [];
     });
   }
 
@@ -280,6 +298,10 @@ export class Load {
     await Promise.all([...this.#requests, ...this.#probes, this.#controls, this.#writers].map(async (one) => one?.close()));
   }
 
+  #createSampler(options: SamplerOptions): Sampler {
+    return new Sampler(options, { clock: this.#clock, nowMs: this.nowMs });
+  }
+
   async #awaitProbe({ name, check }: Probe): Promise<void> {
     const { checks, onWait, signal } = this.options;
     const sinceMs = this.nowMs();
@@ -296,7 +318,9 @@ export class Load {
   /** A sparse load or probe must not wait for its next turn: that would count as time to recover. */
   async #catchUp(endedMs: number): Promise<void> {
     const isBehind = ({ options, succeededMs = -1 }: Sampler): boolean => options.everyMs > denseMsMax && succeededMs < endedMs;
-    await Promise.all([...this.#requests, ...this.#probes].filter(isBehind).map((sampler) => sampler.catchUp()));
+    await Promise.all(
+      [...this.#requests, ...this.#probes].filter(isBehind).map((sampler) => sampler.observeLatest(endedMs, this.options.signal)),
+    );
   }
 
   /** An outage that has not ended would be measured too short, unless it is already too long. */

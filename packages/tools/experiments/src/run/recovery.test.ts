@@ -8,8 +8,8 @@ async function recover(ending: () => Promise<void>) {
   const nowMs = () => clock.monotonicMs();
   let count = 0;
   const attempt = () => (++count % 3 === 0 ? delay(clock, 10_000).then(ending) : Promise.resolve());
-  const sampler = new Sampler({ name: "a", everyMs: 50, openMax: 1_000, attempt });
-  sampler.start(clock, nowMs);
+  const sampler = new Sampler({ name: "a", everyMs: 50, openMax: 1_000, attempt }, { clock, nowMs });
+  sampler.start();
   let result: { healedMs: number | undefined; problems: string[] } | undefined;
   void awaitRecovery({
     observeProblems: async () => [...new Set(sampler.observe().calls.flatMap(({ error }) => error ?? []))],

@@ -5,7 +5,7 @@ import type { RequestLoad } from "../experiment.js";
 import type { RunPorts } from "./ports.js";
 import { startMsMax } from "./recovery.js";
 import { isExpectedStatus } from "./requests.js";
-import { Sampler } from "./sampler.js";
+import type { SamplerOptions } from "./sampler.js";
 import { retry, withTimeout } from "./waiting.js";
 
 export const openRequestsMax = 500;
@@ -25,7 +25,7 @@ export async function prepareRequests(
   { client, clock, network }: RunPorts,
   signal: AbortSignal,
   onWait: (reason: string) => void,
-): Promise<Sampler> {
+): Promise<SamplerOptions> {
   const { namespace, service, statuses } = load;
   const name = `${namespace}/${service}`;
   const { spec } = await client.get<corev1.Service>(resources.services, { namespace, name: service });
@@ -51,11 +51,11 @@ export async function prepareRequests(
   ).catch((cause: Error) => {
     throw new Error(`Service ${name} does not respond before any fault: ${cause.message}`, { cause });
   });
-  return new Sampler({
+  return {
     name: seriesName,
     everyMs: 1_000 / load.perSecond,
     openMax: openRequestsMax,
     isBalanced: true,
     attempt: () => request(0),
-  });
+  };
 }

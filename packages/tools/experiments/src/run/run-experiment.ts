@@ -222,6 +222,7 @@ class Run {
         ...sticky,
         ...probesInDefault(experiment),
         ...load.describeUnconfirmed(),
+        ...load.describeExtras(endedMs),
         ...load.describeRareFailures(endedMs),
         ...hostNetworkClients(injected, all.pods),
         ...sharedProcesses(injected, status.processes),

@@ -1,8 +1,10 @@
 // Repeats a request or check at a fixed rate, whether or not earlier ones have ended, so that a stall counts for as long as it lasts.
-
+//
+// S1. More attempts than the file asks for could break a sound service. Only a slower series gets extra ones after the run, up to one a second.
 import { type Clock, delay, type Timer } from "@lenj/base";
 import { isFailure, successesMin } from "../judge/outages.js";
 import { notSent } from "../judge/rate.js";
+import { denseMsMax } from "../judge/series.js";
 import type { RequestRecord, Series } from "../record.js";
 import { UnobservedError } from "./pod-checks.js";
 import { TimeoutError } from "./waiting.js";
@@ -15,12 +17,16 @@ export interface SamplerOptions {
   readonly attempt: () => Promise<void>;
   /** Attempts change nothing, and a Service spreads them over its endpoints. */
   readonly isBalanced?: boolean;
+  /** Attempts are HTTP requests that may change something. */
+  readonly isWrite?: boolean;
   /** Attempts are commands in a pod, which pile up while it cannot be reached. */
   readonly isInPod?: boolean;
 }
 
-/** The pause before an extra attempt: at first, and after one has failed, which a rate limit may have caused. */
-const [shortGapMs, longGapMs] = [60, 1_000];
+/** At this interval, the calm after a run has enough attempts to show a dead endpoint. */
+const quickMsMax = 60;
+/** How long the run waits for a scheduled write, instead of making an extra one. */
+const writeWaitMsMax = 30_000;
 /** After a stall of this process, older attempts are skipped: a larger burst could overload a sound service. */
 const lateMsMax = 100;
 
@@ -33,17 +39,24 @@ interface Entry {
 export class Sampler {
   /** In the order of their start. */
   readonly #entries: Entry[] = [];
-  readonly #open = new Set<Promise<void>>();
+  readonly #open = new Set<Promise<unknown>>();
   #timer: Timer | undefined;
-  #nowMs = (): number => 0;
   #hasCaughtUp = false;
-  #gapMs = shortGapMs;
+  /** The service has refused an extra attempt as one too many. */
+  #isLimited = false;
+  /** The attempt that began last. */
+  #latest: { readonly atMs: number; readonly ended: Promise<RequestRecord> } | undefined;
   /** When the latest scheduled attempt began. */
   #tickMs = 0;
   /** When the latest successful attempt ended. */
   succeededMs: number | undefined;
+  /** The number of attempts outside the schedule. */
+  extras = 0;
 
-  constructor(readonly options: SamplerOptions) {}
+  constructor(
+    readonly options: SamplerOptions,
+    private readonly time: { readonly clock: Clock; readonly nowMs: () => number },
+  ) {}
 
   /** Up to the first that is in flight. */
   get calls(): RequestRecord[] {
@@ -62,8 +75,8 @@ export class Sampler {
     return this.#entries.some(({ atMs, call }) => call === undefined && atMs >= fromMs && atMs < untilMs);
   }
 
-  start(clock: Clock, nowMs: () => number): void {
-    this.#nowMs = nowMs;
+  start(): void {
+    const { clock, nowMs } = this.time;
     const { everyMs } = this.options;
     const startMs = nowMs();
     let next = 0;
@@ -75,41 +88,39 @@ export class Sampler {
       const skipped = first - next;
       next = last + 1;
       this.#timer = clock.after(Math.max(everyMs / 2, startMs + next * everyMs - this.#tickMs), tick);
-      for (let index = first; index <= last; index++) void this.#send(true, index === first ? skipped : 0);
+      for (let index = first; index <= last; index++) this.#send(() => true, index === first ? skipped : 0);
     };
     tick();
   }
 
-  /** An attempt outside the schedule. Of those that fail only the first is recorded, so that they do not outweigh the scheduled ones. */
-  async catchUp(): Promise<void> {
-    const isFirst = !this.#hasCaughtUp;
-    this.#hasCaughtUp = true;
-    await this.#send(isFirst);
+  /** The result of the latest attempt, which began at `sinceMs` or later. S1 */
+  async observeLatest(sinceMs: number, signal: AbortSignal): Promise<RequestRecord> {
+    for (;;) {
+      const hasPassed = this.#timer !== undefined && this.#entries.slice(-1).some(({ atMs, call }) => atMs >= sinceMs && !call?.error);
+      if (!hasPassed && this.#hasRoom(sinceMs)) this.#sendExtra(sinceMs);
+      if (this.#latest !== undefined && this.#latest.atMs >= sinceMs) return await this.#latest.ended;
+      await delay(this.time.clock, quickMsMax, signal);
+    }
   }
 
   /**
    * After a failure, a few successes may be chance. This waits for many in a row, and resolves with why one failed instead.
    * A sampler that was never started has seen nothing, so it always does that.
-   * Extra attempts shorten the wait. They are not recorded, and begin only while no other is in flight, to spare the service.
    */
-  async findFailure(clock: Clock, signal: AbortSignal): Promise<string | undefined> {
-    const { attempt, everyMs, isBalanced } = this.options;
-    const isStarted = this.#timer !== undefined;
+  async findFailure(signal: AbortSignal): Promise<string | undefined> {
+    const { everyMs, isBalanced } = this.options;
     const hasFailed = this.#entries.some(({ call }) => call?.error !== undefined);
-    if (!isBalanced || (isStarted && (everyMs <= shortGapMs || !hasFailed))) return undefined;
+    if (!isBalanced || (this.#timer !== undefined && (everyMs <= quickMsMax || !hasFailed))) return undefined;
     const from = this.#entries.length;
-    for (let extras = 0; ; ) {
-      const scheduled = this.calls.slice(from);
-      const failed = scheduled.find(isFailure);
+    // At the rate of a sparse schedule alone, it would take many minutes.
+    for (const seen = new Set<RequestRecord>(); seen.size < successesMin && !(this.#isLimited && this.#timer); ) {
+      await delay(this.time.clock, quickMsMax, signal);
+      if (this.#hasRoom(0)) this.#sendExtra(0);
+      for (const call of [await this.observeLatest(0, signal), ...this.calls.slice(from)]) seen.add(call);
+      const failed = [...seen].find(isFailure);
       if (failed !== undefined) return `failed again, with ${JSON.stringify(failed.error)}`;
-      if (scheduled.length + extras >= successesMin) return undefined;
-      await delay(clock, this.#gapMs, signal);
-      if (isStarted && !this.#hasRoom()) continue;
-      const error = await attempt().catch(({ message }: Error) => message);
-      if (error === undefined) extras++;
-      else if (this.#gapMs === shortGapMs) [this.#gapMs, extras] = [longGapMs, 0];
-      else if (error !== "status 429") return `failed again, with ${JSON.stringify(error)}`;
     }
+    return undefined;
   }
 
   /** Resolves when the last attempt has ended. */
@@ -119,35 +130,53 @@ export class Sampler {
     return this.observe();
   }
 
-  /** Whether an extra attempt would keep its distance from the scheduled ones. */
-  #hasRoom(): boolean {
-    const sinceMs = this.#nowMs() - this.#tickMs;
+  /** Whether an extra attempt would keep its distance from the others. */
+  #hasRoom(sinceMs: number): boolean {
+    const [{ everyMs }, nowMs] = [this.options, this.time.nowMs()];
+    const idleMs = nowMs - (this.#latest?.atMs ?? Number.NEGATIVE_INFINITY);
+    if (this.#timer === undefined) return idleMs >= Math.min(everyMs, denseMsMax);
+    if (this.options.isWrite && everyMs <= writeWaitMsMax) return false;
     const last = this.#entries.at(-1)?.call;
-    if (this.#open.size > 0 || last === undefined || isFailure(last)) return false;
-    return sinceMs >= this.#gapMs && sinceMs + Math.max(this.#gapMs, 2 * last.tookMs) <= this.options.everyMs;
+    const neededMs = Math.max(denseMsMax / 2, last === undefined || isFailure(last) ? 0 : last.tookMs);
+    return idleMs >= denseMsMax && !this.#isLimited && !this.isWaiting(sinceMs, nowMs) && nowMs + neededMs <= this.#tickMs + everyMs;
   }
 
-  async #send(recordsFailure: boolean, skipped = 0): Promise<void> {
+  /** Only the first failure and the first success since `sinceMs` are recorded, so that they do not outweigh the scheduled ones. */
+  #sendExtra(sinceMs: number): void {
+    const [isBehind, isFirst] = [(this.succeededMs ?? -1) < sinceMs, !this.#hasCaughtUp];
+    this.#hasCaughtUp = true;
+    this.extras++;
+    this.#send((call) => {
+      this.#isLimited ||= call.error === "status 429";
+      return isBehind && !this.#isLimited && (isFirst || !isFailure(call));
+    });
+  }
+
+  #send(isKept: (call: RequestRecord) => boolean, skipped = 0): void {
     const { openMax, attempt, isInPod } = this.options;
-    const atMs = this.#nowMs();
+    const { nowMs } = this.time;
+    const atMs = nowMs();
     const entry: Entry = { atMs };
     this.#entries.push(entry);
-    const record = (error?: Error & { readonly code?: string }): void => {
+    const record = (error?: Error & { readonly code?: string }): RequestRecord => {
       const failure = error && {
         error: error.message || String(error.code),
         ...(error instanceof TimeoutError && { isTimeout: true }),
         ...(error instanceof UnobservedError && { isUnobserved: true }),
       };
-      entry.call = { atMs, tookMs: this.#nowMs() - atMs, ...failure, ...(skipped > 0 && { skipped }) };
-      if (error === undefined) this.succeededMs = this.#nowMs();
-      else if (!recordsFailure) this.#entries.splice(this.#entries.lastIndexOf(entry), 1);
+      entry.call = { atMs, tookMs: nowMs() - atMs, ...failure, ...(skipped > 0 && { skipped }) };
+      if (error === undefined) this.succeededMs = nowMs();
+      if (!isKept(entry.call)) this.#entries.splice(this.#entries.lastIndexOf(entry), 1);
+      return entry.call;
     };
-    if (this.#open.size >= openMax)
-      return record(new (isInPod ? UnobservedError : Error)(`${notSent}${openMax} earlier requests have no response yet`));
-    const call = attempt()
+    if (this.#open.size >= openMax) {
+      record(new (isInPod ? UnobservedError : Error)(`${notSent}${openMax} earlier requests have no response yet`));
+      return;
+    }
+    const ended = attempt()
       .then(() => record(), record)
-      .finally(() => this.#open.delete(call));
-    this.#open.add(call);
-    await call;
+      .finally(() => this.#open.delete(ended));
+    this.#open.add(ended);
+    this.#latest = { atMs, ended };
   }
 }
