@@ -197,7 +197,8 @@ export class Load {
       const call = await sampler.observeLatest(endedMs, signal);
       const earlier = getOrInsert(this.#checksAfter, name, () => []);
       if (earlier.at(-1) !== call) earlier.push(call);
-      return call.isUnobserved ? `probe ${name} ${unreachable}` : isFailure(call) ? `probe ${name} fails: ${call.error}` : [];
+      const relapse = earlier.every(isFailure) ? "" : " (it had passed after the end, but must pass each time that it is repeated)";
+      return call.isUnobserved ? `probe ${name} ${unreachable}` : isFailure(call) ? `probe ${name} fails: ${call.error}${relapse}` : [];
     });
     const problems = [
       ...(isStalled(this.#writers?.acknowledgedMs) ? ["no write has been acknowledged since the end"] : []),

@@ -193,7 +193,7 @@ class Run {
       inNamespace(one, experiment.namespace),
     );
     // The others follow from what the console has already shown.
-    for (const entry of restarts) if (entry.text.includes("OOMKilled")) this.options.onEntry(entry);
+    for (const entry of restarts) if (/OOMKilled|exited with code (?!(0|137|143)\b)/.test(entry.text)) this.options.onEntry(entry);
     const after = this.#lastSeen ?? before;
     const jobs = signal.aborted ? { unproven: [], notChecked: [] } : await prepared.jobs.observe(coverage, actions.applied);
     const record: ExperimentRecord = {
