@@ -421,7 +421,7 @@ faults:
     const [forever, ttl] = [["sleep", "3600"], { ttlSecondsAfterFinished: 0 }];
     writeFileSync(`${folder}/job.yaml`, jobOf("backup", forever));
     writeFileSync(`${folder}/jobs.yaml`, jobOf("backup", forever, ttl) + jobOf("good", ["true"], ttl) + jobOf("bad", ["false"], ttl));
-    const probe = /`(\{ name: done.*?\})`/.exec(readFileSync(`${repository}docs/how-to/experiments.md`, "utf8"))?.[1];
+    const probe = /`(\{ name: done.*?\})`/.exec(readFileSync(`${repository}docs/concepts/verdicts.md`, "utf8"))?.[1];
     const head = "name: x\nduration: 12s\nfaults: [{ at: 2s, kill: { pods: app=backup } }]";
     const [bare, probed] = await Promise.all([
       run("job-bare", `${head}\nnamespace: job-bare\nmanifests: [jobs.yaml]`),
