@@ -65,7 +65,7 @@ export const command = shape(
         "Runs a command. On the host it runs in the file's directory, with `KUBECONFIG` and `LENJ_NAMESPACE` set, and on a lab `LENJ_STATE`.",
         [],
       ),
-      in: orMappingOf(reference.optional("The pod to run it in. Default: the host."), selection),
+      in: orMappingOf(reference.optional("The pod to run it in; of a workload or selection, only one pod. Default: the host."), selection),
       container: text.optional("Default: the pod's default container."),
     },
   },

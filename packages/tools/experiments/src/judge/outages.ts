@@ -222,3 +222,21 @@ export function hasSettled(calls: readonly RequestRecord[]): boolean {
   const share = (positions.length - 1) / (last - first);
   return share < rareShareMax || (1 - share) ** (calls.length - 1 - last) < chanceOfError;
 }
+
+/**
+ * The last time that calls failed again after `calmSinceMs`, when the last fault or step ended, although they had succeeded for a while.
+ * A service that does so at regular intervals looks healthy between two outages, so that counts as over only once it is `isOutlasted`.
+ */
+export function findRelapse(calls: readonly RequestRecord[], calmSinceMs: number): { atMs: number; isOutlasted: boolean } | undefined {
+  const late = calls.filter(({ atMs }) => atMs >= calmSinceMs);
+  if (countRareFailures(late) > 0) return undefined;
+  let [healthySinceMs, relapseMs, longestMs] = [Number.NaN, Number.NaN, 0];
+  for (const call of late) {
+    if (!isFailure(call)) healthySinceMs ||= call.atMs;
+    else {
+      if (call.atMs - healthySinceMs > calmMs) [relapseMs, longestMs] = [call.atMs, Math.max(longestMs, call.atMs - healthySinceMs)];
+      healthySinceMs = Number.NaN;
+    }
+  }
+  return longestMs === 0 ? undefined : { atMs: relapseMs, isOutlasted: (late.at(-1)?.atMs ?? 0) - healthySinceMs > 2 * longestMs + calmMs };
+}

@@ -1,7 +1,7 @@
 import type { Bounds } from "../experiment.js";
 import type { RequestRecord } from "../record.js";
 import { Findings } from "./findings.js";
-import { countRareFailures, hasSettled, heldUntilMs, longestOutage, longestStall } from "./outages.js";
+import { countRareFailures, findRelapse, hasSettled, heldUntilMs, longestOutage, longestStall } from "./outages.js";
 import { isBeyondBounds, judgeProbe, judgeSeries } from "./series.js";
 
 /** One call each second: "." succeeds, "x" fails at once, "t" times out. */
@@ -72,7 +72,20 @@ it("does not let the successes during a long recovery dilute the failures", () =
   const found = new Findings();
   const disturbances = { spans: [], firstMs: 0, countedUntilMs: 3_000 };
   judgeSeries({ name: "p", calls: callsOf("..xxxx".padEnd(30, ".")) }, "probe", { availabilityPercentMin: 50 }, found, disturbances);
-  expect(found.violations.map(({ text }) => text)).toEqual([expect.stringMatching(/^4 of 6 .*after 3.0 s do not count/)]);
+  expect(found.violations.map(({ text }) => text)).toEqual([expect.stringMatching(/^4 of 6 .*after 5.0 s do not count/)]);
+});
+
+it.each([
+  [{ availabilityPercentMin: 90 }, 0],
+  [{ failedRequestsMax: 4 }, 1],
+])("judges one failure in ten, which continues long after the end, by %j", (bounds, count) => {
+  const found = new Findings();
+  judgeSeries({ name: "p", calls: callsOf(".........x".repeat(5)) }, "probe", bounds, found, {
+    spans: [],
+    firstMs: 0,
+    countedUntilMs: 9_000,
+  });
+  expect(found.violations).toHaveLength(count);
 });
 
 it("aborts only when the rest of the run cannot make up for the failures", () => {
@@ -205,6 +218,14 @@ it.each([
   ];
   expect(heldUntilMs(calls, { fromMs: 10_000, untilMs: 12_000 }, 1_000)).toBe(untilMs);
 });
+
+it.each([
+  ["x..xxxx.....", undefined],
+  ["x..xx...xx.....", { atMs: 8_000, isOutlasted: false }],
+  ["x..xx...xx..........", { atMs: 8_000, isOutlasted: true }],
+])("finds the relapse in %s after a fault that ended at 3 s", (text, expected) =>
+  expect(findRelapse(callsOf(text), 3_000)).toEqual(expected),
+);
 
 it("takes successes for a recovery only when they cannot be chance", () => {
   const oneOfThree = "..x".repeat(10);

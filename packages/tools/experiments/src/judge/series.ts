@@ -55,8 +55,15 @@ export interface Disturbances {
   readonly stalls?: readonly Stall[] | undefined;
 }
 
-const countedOf = (calls: readonly RequestRecord[], untilMs = Number.POSITIVE_INFINITY): RequestRecord[] =>
-  calls.filter((call) => call.atMs <= untilMs || isFailure(call));
+/** The calls up to `untilMs`, or up to the later one at which the share of failures was highest. */
+function countedOf(calls: readonly RequestRecord[], untilMs = Number.POSITIVE_INFINITY): RequestRecord[] {
+  let [failed, length, share] = [0, 0, 0];
+  for (const [index, call] of calls.entries()) {
+    if (isFailure(call)) failed++;
+    if (call.atMs <= untilMs || (isFailure(call) && failed / (index + 1) >= share)) [length, share] = [index + 1, failed / (index + 1)];
+  }
+  return calls.slice(0, length);
+}
 
 /** Checks that could not run count as failures, unless a bound is violated. Then only the observed failures can make it a violation. */
 export function judgeProbe(series: Series, bounds: SeriesBounds, found: Findings, disturbances: Disturbances): RequestFigures {
@@ -190,11 +197,12 @@ export interface Availability extends Pick<Disturbances, "countedUntilMs"> {
 
 export function judgeAvailability(availability: Availability, bounds: SeriesBounds, found: Findings): void {
   const { subject, about, calls, outage, whole, countedUntilMs } = availability;
-  const total = countedOf(calls, countedUntilMs).length;
-  const uncounted = total < calls.length ? ` (successes after ${seconds(countedUntilMs ?? 0)} do not count)` : "";
+  const counted = calls.filter(isFailure).length > (bounds.failedRequestsMax ?? Infinity) ? calls : countedOf(calls, countedUntilMs);
+  const total = counted.length;
+  const uncounted = total < calls.length ? ` (those after ${seconds(counted.at(-1)?.atMs ?? 0)} do not count)` : "";
   const report = (name: string, atMs: number, text: string): Omit<Finding, "check">[] =>
     found.violations.some(({ check }) => check === `${whole}: ${name}`) ? [] : [{ atMs, text, operations: callsAround(calls, atMs) }];
-  const failures = calls.filter(isFailure);
+  const failures = counted.filter(isFailure);
   const failed = failures.length;
   const { atMs = 0, error } = failures[0] ?? {};
   const limit = failureLimitOf(bounds, total);

@@ -1,4 +1,4 @@
-import { foreignFaults, hostNetworkClients, lostOverlaps, probesInDefault, sharedProcesses } from "./caveats.js";
+import { foreignFaults, hostNetworkClients, lostOverlaps, probesInDefault, probesInOnePod, sharedProcesses } from "./caveats.js";
 
 test("a fault on a shared process names the other components in it", () => {
   const processes = Object.entries({ a: 7, b: 7, c: 7, alone: 8, virtual: null, too: null }).map(([name, pid]) => ({ name, pid }));
@@ -50,4 +50,16 @@ it.each([
     { metadata: { namespace: "a", name: "far" }, spec: { nodeName: "node-2", containers: [] } },
   ];
   expect(hostNetworkClients([{ type: "partition", target: "pod/a/b", ...peers }], pods)).toHaveLength(count);
+});
+
+it.each([
+  ["deploy/web", 1],
+  [{ selector: "app=web" }, 1],
+  ["pod/web-1", 0],
+  [{ selector: "name=web-1" }, 0],
+])("a probe in %j of two pods has %d notes", (place, count) => {
+  const pods = ["web-1", "web-2"].map((name) => ({ metadata: { namespace: "a", name, uid: name, labels: { app: "web", name } } }));
+  const deployments = [{ metadata: { namespace: "a", name: "web" }, spec: { replicas: 2 } }] as never;
+  const probes = [{ name: "p", check: { type: "run", in: place, namespace: "a" } }] as never;
+  expect(probesInOnePod({ probes }, { pods, deployments, statefulSets: [], daemonSets: [], namespaces: [] })).toHaveLength(count);
 });

@@ -1,4 +1,5 @@
 // What the shape of a lab or a Service keeps an experiment from showing. These are listed under "not checked".
+import { parseLabelSelector } from "@lenj/apimachinery";
 import { objectName, resources } from "@lenj/client";
 import { type Fault, hitUnitOf, scopeOf } from "@lenj/faults";
 import type { ActiveFault, ProcessStatus } from "@lenj/lab";
@@ -7,6 +8,7 @@ import type { Experiment } from "../experiment.js";
 import { abridge, seconds } from "../judge/findings.js";
 import type { FaultRecord } from "../record.js";
 import type { PlannedFault } from "../schedule.js";
+import { observeWorkloads, type WorkloadObjects } from "../workloads.js";
 import { hostsOfLoad } from "./bypass.js";
 import type { RunPorts } from "./ports.js";
 import { withDeadline } from "./waiting.js";
@@ -82,6 +84,25 @@ export function probesInDefault({ probes }: Pick<Experiment, "probes">): string[
     const text = check.type === "run" && check.in === undefined && check.namespace !== "default" ? check.argv.join(" ") : "";
     return /\bkubectl\b/.test(text) && !/\s(-n|-A\b|--namespace|--all-namespaces|--raw)/.test(text)
       ? `the namespace ${check.namespace} in probe ${name} (its kubectl has no \`-n $LENJ_NAMESPACE\`)`
+      : [];
+  });
+}
+
+/** A command that checks its own pod can miss the one that a fault has broken. */
+export function probesInOnePod({ probes }: Pick<Experiment, "probes">, all: WorkloadObjects): string[] {
+  return probes.flatMap(({ name, check }) => {
+    const place = check.type === "run" ? check.in : undefined;
+    if (place === undefined) return [];
+    const count =
+      typeof place === "string"
+        ? observeWorkloads(all).find((one) => one.name.endsWith(` ${check.namespace}/${place.split("/").at(-1)}`))?.desired
+        : all.pods.filter(
+            ({ metadata }) =>
+              metadata?.namespace === (place.namespace ?? check.namespace) &&
+              parseLabelSelector(place.selector ?? "").matches(metadata.labels),
+          ).length;
+    return (count ?? 0) > 1
+      ? `whether probe ${name} passes in each of its ${count} pods (a check runs in one, which a fault may have spared)`
       : [];
   });
 }

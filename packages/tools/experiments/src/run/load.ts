@@ -7,10 +7,12 @@ import { resources } from "@lenj/client";
 import type { LabSession } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Bounds, Experiment, Probe, WriteLoad } from "../experiment.js";
+import { seconds } from "../judge/findings.js";
 import {
   asIfPassed,
   calmMs,
   countRareFailures,
+  findRelapse,
   hasSettled,
   heldUntilMs,
   isFailure,
@@ -221,10 +223,13 @@ export class Load {
   }
 
   /** Whether the successes that `observeProblems` last saw are more than chance. */
-  get hasSettled(): boolean {
+  hasSettled(calmSinceMs: number): boolean {
     const isFlapping = (calls: readonly RequestRecord[]): boolean =>
       calls.findIndex((call) => !isFailure(call)) < calls.findLastIndex(isFailure) && calls.slice(-successesMin).some(isFailure);
-    return this.#watched.every(({ calls }) => hasSettled(calls)) && ![...this.#checksAfter.values()].some(isFlapping);
+    return (
+      this.#watched.every(({ calls }) => hasSettled(calls) && findRelapse(calls, calmSinceMs)?.isOutlasted !== false) &&
+      ![...this.#checksAfter.values()].some(isFlapping)
+    );
   }
 
   /** `healedMs`, or the later time until which the requests and checks that showed it had to wait for their answers. */
@@ -266,8 +271,10 @@ export class Load {
   }
 
   /** The failures that `observeProblems` did not count against the recovery. */
-  describeRareFailures(endedMs: number): string[] {
+  describeLateFailures(endedMs: number, calmSinceMs: number): string[] {
     return this.#watched.flatMap(({ name, calls }) => {
+      const relapse = Number.isFinite(calmSinceMs) && findRelapse(calls, calmSinceMs);
+      if (relapse) return `why ${name} failed at ${seconds(relapse.atMs)}, after successes since the last fault or step`;
       const count = countRareFailures(calls.filter(({ atMs }) => atMs >= endedMs));
       return count === 0 ? [] : [`why ${count} of the ${name} failed after ${successesMin} successes in a row since the end`];
     });

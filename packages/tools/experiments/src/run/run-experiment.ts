@@ -26,7 +26,15 @@ import {
 } from "../workloads.js";
 import { Actions } from "./actions.js";
 import { disturbsDNS } from "./bypass.js";
-import { describePlainChaos, foreignFaults, hostNetworkClients, probesInDefault, sharedProcesses, stickyServices } from "./caveats.js";
+import {
+  describePlainChaos,
+  foreignFaults,
+  hostNetworkClients,
+  probesInDefault,
+  probesInOnePod,
+  sharedProcesses,
+  stickyServices,
+} from "./caveats.js";
 import { Checks } from "./checks.js";
 import { Coverage } from "./coverage.js";
 import { JobWatch } from "./jobs.js";
@@ -168,7 +176,7 @@ class Run {
     };
     const waiting = {
       observeProblems,
-      hasSettled: () => load.hasSettled && !this.#hasCrashed,
+      hasSettled: () => load.hasSettled(calmSinceMs) && !this.#hasCrashed,
       isWaiting: (fromMs: number, untilMs: number) =>
         load.isWaiting(fromMs, untilMs) || (kubelets.unconfirmed.length > 0 && nowMs() < fromMs + confirmationMsMax),
       clock,
@@ -221,9 +229,10 @@ class Run {
         ...(disturbsDNS(experiment) && !ports.network.useClusterDNS ? ["name lookups of the load and probes"] : []),
         ...sticky,
         ...probesInDefault(experiment),
+        ...probesInOnePod(experiment, all),
         ...load.describeUnconfirmed(),
         ...load.describeExtras(endedMs),
-        ...load.describeRareFailures(endedMs),
+        ...load.describeLateFailures(endedMs, calmSinceMs),
         ...hostNetworkClients(injected, all.pods),
         ...sharedProcesses(injected, status.processes),
         ...(await lab.faults({ includeEnded: true }).then(
