@@ -132,8 +132,10 @@ interface Burst {
   calls: number;
 }
 
-/** `isClose` can join failures that are further apart in time. */
-function burstsOf(calls: readonly RequestRecord[], isClose?: (fromMs: number, untilMs: number, successes: number) => boolean): Burst[] {
+const isSoon = (fromMs: number, untilMs: number): boolean => untilMs - fromMs <= lingeringGapMsMax;
+
+/** `isClose` tells whether two failures belong together. */
+function burstsOf(calls: readonly RequestRecord[], isClose: (fromMs: number, untilMs: number, successes: number) => boolean): Burst[] {
   const bursts: Burst[] = [];
   let successes = 0;
   for (const call of calls) {
@@ -142,7 +144,7 @@ function burstsOf(calls: readonly RequestRecord[], isClose?: (fromMs: number, un
       continue;
     }
     const open = bursts.at(-1);
-    if (open !== undefined && (call.atMs - open.last.atMs <= lingeringGapMsMax || isClose?.(open.last.atMs, call.atMs, successes)))
+    if (open !== undefined && isClose(open.last.atMs, call.atMs, successes))
       Object.assign(open, { last: call, failures: open.failures + 1, calls: open.calls + successes + 1 });
     else bursts.push({ first: call, last: call, failures: 1, calls: 1 });
     successes = 0;
@@ -160,10 +162,13 @@ export function longestLingering(calls: readonly RequestRecord[], spans: readonl
   if (!wasSound(calls, disturbedMs)) return longestOf([]);
   const sorted = spans.toSorted((one, other) => one.fromMs - other.fromMs);
   const positionOf = (timeMs: number): number => countBefore(calls, ({ atMs }) => atMs < timeMs);
+  // A service's usual, rare errors do not prolong an outage.
+  const successesMax = earlyCallsOf(calls, disturbedMs).some(isFailure) ? 2 * luckySuccessesMax : Infinity;
+  const isClose = (fromMs: number, untilMs: number, successes: number): boolean => isSoon(fromMs, untilMs) && successes <= successesMax;
   let quietMs = 0;
   const outages = sorted.flatMap(({ untilMs }, index) => {
     quietMs = Math.max(quietMs, untilMs);
-    return burstsOf(calls.slice(positionOf(quietMs), positionOf(sorted[index + 1]?.fromMs ?? Infinity))).flatMap((burst) => {
+    return burstsOf(calls.slice(positionOf(quietMs), positionOf(sorted[index + 1]?.fromMs ?? Infinity)), isClose).flatMap((burst) => {
       const isLate = burst.first.atMs - quietMs > lingeringGapMsMax;
       const atMs = isLate ? burst.first.atMs : quietMs;
       return isLate && isRare(burst) ? [] : [{ ...burst.first, atMs, tookMs: burst.last.atMs - atMs }];
@@ -188,7 +193,8 @@ export interface Intermittence extends Omit<Span, "name"> {
  */
 export function intermittencesOf(calls: readonly RequestRecord[], spans: readonly Span[], limitMs: number): Intermittence[] {
   const isClose = (fromMs: number, untilMs: number, successes: number): boolean =>
-    successes <= luckySuccessesMax && !spans.some((span) => span.fromMs > fromMs && span.fromMs <= untilMs + startSlackMs);
+    isSoon(fromMs, untilMs) ||
+    (successes <= luckySuccessesMax && !spans.some((span) => span.fromMs > fromMs && span.fromMs <= untilMs + startSlackMs));
   return burstsOf(calls, isClose).flatMap((burst) => {
     const [fromMs, untilMs] = [burst.first.atMs, burst.last.atMs];
     const earlier = spans.filter((span) => span.fromMs <= untilMs);

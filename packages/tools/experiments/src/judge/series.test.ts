@@ -227,6 +227,13 @@ it.each([
   expect(findRelapse(callsOf(text), 3_000)).toEqual(expected),
 );
 
+it("does not prolong an outage by the rare errors that a service had before", () => {
+  const fails = (index: number) => index % 35 === 0 || (index >= 102 && index < 122);
+  const calls = Array.from({ length: 400 }, (_, index) => ({ atMs: 50 * index, tookMs: 1, ...(fails(index) && { error: "x" }) }));
+  const disturbances = { spans: [{ name: "f", fromMs: 5_100, untilMs: 5_100 }], firstMs: 5_100 };
+  expect(judgeSeries({ name: "p", calls }, "probe", {}, new Findings(), disturbances).longestOutageMs).toBe(1_000);
+});
+
 it("takes successes for a recovery only when they cannot be chance", () => {
   const oneOfThree = "..x".repeat(10);
   expect(["xxxx.", "x..x..", oneOfThree + ".".repeat(10), oneOfThree + ".".repeat(30)].map((text) => hasSettled(callsOf(text)))).toEqual([
