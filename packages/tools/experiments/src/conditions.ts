@@ -16,7 +16,7 @@ function errorOf(message: string, input: unknown): Error {
       ? ""
       : suggest(
           key,
-          keysOf(input).filter((other) => Math.abs(other.length - key.length) <= 1),
+          keysOf(input).filter((other) => /^\w+$/.test(other) && Math.abs(other.length - key.length) <= 1),
         );
   return hint || /no such overload/.test(message) ? new MismatchError(`${message}.${hint}`) : new Error(message);
 }

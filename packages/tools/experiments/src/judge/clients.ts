@@ -89,11 +89,16 @@ export function judgeClient(
 function doubtAvailability(client: string, outageMs: number, bounds: Bounds, found: Findings, { countedUntilMs }: Disturbances): void {
   const { availabilityPercentMin = 0, recoveryMsMax } = bounds;
   const percent = Math.min(100, (100 * outageMs) / (countedUntilMs ?? Number.POSITIVE_INFINITY));
-  if (recoveryMsMax !== undefined || outageMs <= hangMsMin || percent <= 100 - availabilityPercentMin) return;
+  if (outageMs <= hangMsMin || percent <= 100 - availabilityPercentMin) return;
   if (found.violations.some(({ check }) => check.startsWith(`client ${client}`) && check.endsWith(": availability"))) return;
-  found.inconclusive.push(
-    `client ${client} had an outage of ${seconds(outageMs)}, ${Math.ceil(percent)}% of the run, but too few operations failed to violate \`availability\`. Add a \`recovery\` bound.`,
-  );
+  if (recoveryMsMax !== undefined)
+    found.notChecked.push(
+      `the availability of client ${client} by time (the bound counts operations, but its outage took ${Math.ceil(percent)}% of the run)`,
+    );
+  else
+    found.inconclusive.push(
+      `client ${client} had an outage of ${seconds(outageMs)}, ${Math.ceil(percent)}% of the run, but too few operations failed to violate \`availability\`. Add a \`recovery\` bound.`,
+    );
 }
 
 /** A client that waits for its store without printing an operation hides the outage from its bounds. */

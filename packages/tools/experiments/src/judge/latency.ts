@@ -9,7 +9,7 @@ const lastCallsMin = 3;
 /** Timeouts count with the time that they waited, or a stall would improve the figures. Other failures are left out. */
 const isTimed = (call: RequestRecord): boolean => (isFailure(call) ? call.isTimeout === true : !call.isFinal);
 
-/** Each percentile is the worse of that of all calls, and that of the `counted` ones. */
+/** With a bound, each percentile is the worse of that of all calls, and that of the `counted` ones. */
 export function judgeLatency(
   subject: string,
   [calls, counted]: readonly [readonly RequestRecord[], readonly RequestRecord[]],
@@ -17,7 +17,7 @@ export function judgeLatency(
   found: Findings,
 ): { medianMs: number; p99Ms: number } {
   const timed = calls.filter(isTimed);
-  const sorted = [timed, counted.filter(isTimed)].map((some) => Float64Array.from(some, ({ tookMs }) => tookMs).sort());
+  const sorted = [timed, latencyMsMax ? counted.filter(isTimed) : []].map((some) => Float64Array.from(some, ({ tookMs }) => tookMs).sort());
   const at = (name: Percentile): number =>
     Math.max(...sorted.map((times) => times[Math.floor((times.length * Number(name.slice(1))) / 100)] ?? 0));
   for (const name of percentiles) {
