@@ -11,7 +11,7 @@ import { redisSet } from "../stores/drivers/redis.js";
 import type { ConnectOptions, StoreAccess, StoredSet } from "../stores/store.js";
 
 const [addEveryMs, retryMs] = [20, 200];
-const [callMsMax, readMsMax] = [3_000, 15_000];
+const readMsMax = 15_000;
 const [renewEveryMs, renewAttempts] = [1_000, 2];
 const readAttemptsMsMax = 40_000;
 /** They miss one of three members in less than 1% of the runs. */
@@ -19,6 +19,7 @@ const sampledConnections = 12;
 
 const [host = "", port] = (process.env["STORE_ADDRESS"] ?? "").split(":");
 const access = JSON.parse(process.env["STORE_ACCESS"] ?? "") as StoreAccess;
+const { timeoutMs: callMsMax = 3_000 } = access;
 const options: ConnectOptions = { ...access, host, port: Number(port), name: `lenj_${randomUUID().slice(0, 8)}` };
 const create = { postgres: postgresSet, redis: redisSet, etcd: etcdSet, nats: natsSet }[access.kind];
 const report = (line: object): boolean => process.stdout.write(`${JSON.stringify(line)}\n`);

@@ -135,10 +135,13 @@ const store = shape(
       password: text.optional("Not for etcd. For NATS without a `user`, the token."),
       passwordFrom: matching("SECRET/KEY", /^[a-z0-9.-]+\/[\w.-]+$/).optional("In place of `password`, a key of a Secret."),
       database: text.optional("Only for PostgreSQL. Default: the user's name."),
+      timeout: duration.optional(
+        "For a connection or a write. A measured outage can be longer than the store's by this much. Default: 3s.",
+      ),
       expect: mappingOf(clientBounds, "Bounds on its operations."),
     },
   },
-  ({ address, name: given, namespace: own, expect, ...access }, reader, context: LoadContext): ClientLoad => {
+  ({ address, name: given, namespace: own, expect, timeout: timeoutMs, ...access }, reader, context: LoadContext): ClientLoad => {
     const { kind } = access;
     if (reader.has("address") && !isAddress(address)) reader.report(["address"], "must be HOST:PORT, such as db:5432");
     if (reader.has("password") && reader.has("passwordFrom")) reader.report(["passwordFrom"], "cannot be combined with `password`");
@@ -146,7 +149,14 @@ const store = shape(
     for (const key of unused) if (reader.has(key)) reader.report([key], `does not apply to ${kind}`);
     register(reader, "client", given ?? kind, expect() ?? {}, context);
     const forward = { STORE_ADDRESS: address };
-    return { name: given ?? kind, namespace: own ?? context.namespace, model: "set", forward, argv: [], store: defined(access) };
+    return {
+      name: given ?? kind,
+      namespace: own ?? context.namespace,
+      model: "set",
+      forward,
+      argv: [],
+      store: defined({ ...access, timeoutMs }),
+    };
   },
 );
 

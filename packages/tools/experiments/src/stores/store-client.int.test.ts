@@ -70,6 +70,15 @@ describeNeeding(["root", "postgres", "redis", "etcd", "nats"], "the built-in cli
     expect(lines.at(-1)?.value).not.toContain(acknowledged()[0]);
   }, 120_000);
 
+  it("gives up on a write after its timeout", async () => {
+    const port = await freePort();
+    start(`redis-server --bind 127.0.0.1 --port ${port}`.split(" ")).stdout.resume();
+    const { lines } = await startClient({ kind: "redis", timeoutMs: 700 }, port);
+    execFileSync("redis-cli", `-p ${port} client pause 60000 write`.split(" "));
+    const line = await eventually("a timeout", async () => lines.find(({ type }) => type === "unknown"));
+    expect(line).toMatchObject({ error: "no response within 0.7 s" });
+  }, 120_000);
+
   it.each([
     ["Redis Cluster", async () => `--cluster-enabled yes --cluster-port ${await freePort()}`],
     ["read-only replicas", async (primary: number) => `--replicaof 127.0.0.1 ${primary}`],
