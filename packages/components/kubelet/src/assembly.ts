@@ -154,6 +154,7 @@ export class Kubelet {
       nodeName: config.nodeName,
       facts: () => this.facts,
       health: () => this.#nodeHealth(),
+      isHealthKnown: () => !this.health.isAwaited,
       labels: config.nodeLabels,
       taints: config.taints,
       unschedulable: !config.registerSchedulable,

@@ -28,6 +28,8 @@ export interface NodeReporterOptions {
   readonly nodeName: string;
   readonly facts: () => NodeFacts;
   readonly health: () => NodeHealth;
+  /** Until then, a node that an earlier kubelet left Ready keeps its status. */
+  readonly isHealthKnown: () => boolean;
   readonly labels: Readonly<Record<string, string>>;
   readonly taints: readonly corev1.Taint[];
   readonly unschedulable: boolean;
@@ -38,8 +40,7 @@ export interface NodeReporterOptions {
 }
 
 const leaseNamespace = "kube-node-lease";
-const isTakenForDead = ({ status }: corev1.Node): boolean =>
-  (status?.conditions ?? []).some((condition) => condition.type === "Ready" && condition.status === "Unknown");
+const readinessOf = ({ status }: corev1.Node): string | undefined => status?.conditions?.find(({ type }) => type === "Ready")?.status;
 const registerRetryMs = 1_000;
 const registerRetryMaxMs = 7_000;
 
@@ -71,7 +72,7 @@ export class NodeReporter {
   onNode(node: corev1.Node | undefined): void {
     this.#node = node;
     // Deleted under a living kubelet: it registers again. Taken for dead by the node controller, which alone says Unknown: it says that it lives.
-    if (node === undefined || isTakenForDead(node) || hasNewResources(node.status ?? {})) this.wake();
+    if (node === undefined || readinessOf(node) === "Unknown" || hasNewResources(node.status ?? {})) this.wake();
   }
 
   /** Syncs the status now. */
@@ -159,6 +160,7 @@ export class NodeReporter {
 
   async #reportStatus(node: corev1.Node, signal: AbortSignal): Promise<void> {
     const { client, clock, nodeName, statusReportMs } = this.options;
+    if (readinessOf(node) === "True" && !this.options.isHealthKnown()) return;
     const before = node.status ?? {};
     const status = nodeStatus(this.options.facts(), this.options.health(), before, formatTime(clock.wallMs()));
     const ownConditions = (before.conditions ?? []).filter((condition) =>

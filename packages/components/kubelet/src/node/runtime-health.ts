@@ -3,6 +3,7 @@
 // Owns:  what the node says of its runtime; telling the runtime the range of its pods' addresses.
 // H1. An unresponsive runtime is tolerated for half a minute: its containers keep running, and it may only be restarting.
 // H2. A runtime without a pod CIDR is sent it before its status is used, however often it has lost it.
+// H3. That also holds for a runtime that has not responded since the kubelet started. Upstream's kubelet does not start without it.
 // Source: pkg/kubelet/runtime.go, updateRuntimeUp.
 import { type Clock, type Logger, pause, type TaskGroup } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -27,6 +28,7 @@ export class RuntimeHealth {
   #cgroupProblem: string | undefined;
   #networkProblem: string | undefined = "container runtime network not ready: the runtime's status has not been checked yet";
   #lastOutputMs = Number.NEGATIVE_INFINITY;
+  #firstCheckMs: number | undefined;
   /** The last status request got no response. */
   #isSilent = false;
   #sentPodCIDR = "";
@@ -80,6 +82,12 @@ export class RuntimeHealth {
     return this.#networkProblem;
   }
 
+  /** H3. Nothing is known about the runtime yet, so its problems are no reason to withdraw the node's readiness. */
+  get isAwaited(): boolean {
+    const nowMs = this.options.clock.monotonicMs();
+    return this.#limits === undefined && nowMs - (this.#firstCheckMs ?? nowMs) <= silentForMs;
+  }
+
   /** Why the node is not ready; empty when it is. */
   problems(): string[] {
     const { clock, observer } = this.options;
@@ -112,6 +120,7 @@ export class RuntimeHealth {
     const { cri, clock, logger, cgroupDriver } = this.options;
     const before = this.problems().join();
     const wasSilent = this.#isSilent;
+    this.#firstCheckMs ??= clock.monotonicMs();
     try {
       if (this.#version === "") {
         const version = await cri.version({ signal, timeoutMs: 5_000 });

@@ -9,6 +9,7 @@ jest.setTimeout(120_000);
 
 type Conditions = readonly { readonly type: string; readonly status: string; readonly lastTransitionTime?: string }[];
 const ready = (conditions: Conditions | undefined) => conditions?.find((condition) => condition.type === "Ready");
+const killRuntime = 'kill -9 $(pgrep -f "(programs/runtime|runtime/dist/main).js")';
 
 describeNeeding([...nodeNeeds("lenj"), "procps"], "a node whose kubelet or runtime restarts", () => {
   let node: NodeSandbox;
@@ -90,13 +91,25 @@ describeNeeding([...nodeNeeds("lenj"), "procps"], "a node whose kubelet or runti
   it("keeps node and pods ready while the runtime comes back, twice in a row", async () => {
     const before = await state();
     await nextSecond();
-    const kill = 'kill -9 $(pgrep -f "(programs/runtime|runtime/dist/main).js")';
     const isUp = (): Promise<{ code: number }> => node.run("pgrep", "-f", "(programs/runtime|runtime/dist/main).js");
     for (let round = 0; round < 2; round += 1) {
-      await node.run("sh", "-c", kill);
+      await node.run("sh", "-c", killRuntime);
       await node.until(isUp, ({ code }) => code === 0);
     }
     await runPod("after-runtime");
+    expect(await state()).toEqual(before);
+  });
+
+  it.each(["before", "after"])("keeps node and pods ready when both restart, and the kubelet is back %s the runtime", async (order) => {
+    const before = await state();
+    await nextSecond();
+    await node.call("leave");
+    const starts = async (): Promise<string> => (await node.run("grep", "-ci", "serving", `${node.directory}/runtime.log`)).text;
+    const earlier = await starts();
+    await node.run("sh", "-c", killRuntime);
+    if (order === "after") await node.until(starts, (count) => count !== earlier);
+    await node.call("restart");
+    await runPod(`kubelet-${order}`);
     expect(await state()).toEqual(before);
   });
 

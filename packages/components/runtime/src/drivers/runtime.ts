@@ -1,9 +1,10 @@
 // The runtime as one object: wires records, launcher, cgroups, images, sandboxes and containers; starts from what is on disk.
 import { createHash } from "node:crypto";
 import { EventEmitter } from "node:events";
-import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Clock, Logger } from "@lenj/base";
+import { writeDurably } from "@lenj/base/durable";
 import { NamespaceMode } from "@lenj/proto/cri";
 import { parseAddressRange } from "../core/address-pool.js";
 import { RuntimeError } from "../core/errors.js";
@@ -29,6 +30,7 @@ import {
   type Layout,
   launcherDirectory,
   mountPointLayers,
+  podCIDRFile,
   sandboxRecords,
   shimName,
 } from "./state/layout.js";
@@ -113,11 +115,20 @@ export class Runtime {
     this.containers.recover(this.sandboxes.records);
     this.images.collect();
     enableForwarding(logger);
-    if (options.podCIDR !== "") this.setPodCIDR(options.podCIDR);
+    const podCIDR = existsSync(podCIDRFile(layout)) ? readFileSync(podCIDRFile(layout), "utf8") : options.podCIDR;
+    if (podCIDR !== "") this.#usePodCIDR(podCIDR);
   }
 
-  /** "10.244.1.0/24", or an IPv4 and an IPv6 range with a comma between them. */
+  /**
+   * "10.244.1.0/24", or an IPv4 and an IPv6 range with a comma between them. It outlives this process, as containerd's CNI
+   * configuration does: a kubelet that restarts with the runtime would otherwise report the node's network as not ready.
+   */
   setPodCIDR(text: string): void {
+    this.#usePodCIDR(text);
+    writeDurably(podCIDRFile(this.environment.layout), text);
+  }
+
+  #usePodCIDR(text: string): void {
     const ranges = text.split(",").map((part) => part.trim());
     const [range, ipv6] = [ranges.find((part) => !part.includes(":")), ranges.find((part) => part.includes(":"))];
     if (range === undefined) throw new RuntimeError("INVALID_ARGUMENT", `invalid pod CIDR "${text}": must have an IPv4 range`);

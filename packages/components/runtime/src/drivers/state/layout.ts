@@ -9,6 +9,7 @@ export const sandboxRecords = (layout: Layout): string => `${layout.root}/sandbo
 export const containerRecords = (layout: Layout): string => `${layout.root}/containers`;
 export const mountPointLayers = (layout: Layout): string => `${layout.root}/mount-points`;
 export const launcherDirectory = (layout: Layout): string => `${layout.state}/bin`;
+export const podCIDRFile = (layout: Layout): string => `${layout.state}/pod-cidr`;
 export const exitsDirectory = (layout: Layout): string => `${layout.state}/exits`;
 export const networkPinsDirectory = (layout: Layout): string => `${layout.state}/netns`;
 export const networkPin = (layout: Layout, sandboxID: string): string => `${networkPinsDirectory(layout)}/${sandboxID}`;
