@@ -1,5 +1,6 @@
 // Evaluates CEL conditions on objects, and selects samples from Prometheus' text format. Pure.
-import { compile, createEnvironment, dynType, formatType, listType } from "@lenj/apimachinery/cel";
+import type { GroupVersionKind } from "@lenj/apimachinery";
+import { type CelType, compile, createEnvironment, dynType, formatType, listType, type Program } from "@lenj/apimachinery/cel";
 import { suggest } from "@lenj/lab";
 
 /** The expression does not fit the object: it mixes types, or seems to misspell a key. */
@@ -21,10 +22,29 @@ function errorOf(message: string, input: unknown): Error {
   return hint || /no such overload/.test(message) ? new MismatchError(`${message}.${hint}`) : new Error(message);
 }
 
+const compileOn = (expression: string, variable: "object" | "objects", type: CelType): Program =>
+  compile(expression, createEnvironment({ variables: { [variable]: variable === "object" ? type : listType(type) } }));
+
+/** A field in the expression that a built-in kind lacks. Inside has(), it would be false without an error. */
+export async function findUnknownField(
+  expression: string,
+  variable: "object" | "objects",
+  kind: GroupVersionKind,
+): Promise<string | undefined> {
+  const [schemas, { loadSchemaTable }] = await Promise.all([import("@lenj/apimachinery/schema"), import("@lenj/proto/k8s-schema")]);
+  const schema = schemas.createSchemaRegistry(loadSchemaTable()).kind(kind);
+  try {
+    if (schema !== undefined) compileOn(expression, variable, schemas.celTypeOfSchema(schema));
+    return undefined;
+  } catch (error) {
+    // Other mistakes need not be any: times are strings in the objects, and timestamps in the schema.
+    return /undefined field '(.+?)'/.exec((error as Error).message)?.[1];
+  }
+}
+
 /** Throws for an invalid expression. The returned function throws unless the expression is true. */
 export function compileCondition(expression: string, variable: "object" | "objects"): (value: unknown) => void {
-  const variables = { [variable]: variable === "object" ? dynType : listType(dynType) };
-  const program = compile(expression, createEnvironment({ variables }));
+  const program = compileOn(expression, variable, dynType);
   const type = formatType(program.type);
   if (type !== "bool" && type !== "dyn") throw new Error(`it must evaluate to bool, not ${type}`);
   return (input) => {

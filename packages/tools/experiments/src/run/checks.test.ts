@@ -54,3 +54,14 @@ it.each([
   while (lists.length > 0) await checks.perform(check as never, signal);
   expect(checks.describeBlindChecks()).toHaveLength(count);
 });
+
+it.each([
+  ["!has(object.status.unavailableReplica)", "unavailableReplica"],
+  ["object.spec.template.spec.containers.all(c, !has(c.livenessprobe))", "livenessprobe"],
+  ["!has(object.status.unavailableReplicas) && has(object.metadata.labels.anything)", undefined],
+  ["object.metadata.creationTimestamp.startsWith('2') && object.metadata.namespace == 'a'", undefined],
+])("refuses %s only for a field that the kind lacks", async (expression, field) => {
+  const { checks } = checksWith({ discover: async () => [{ group: "apps", version: "v1", kind: "Deployment" }] });
+  const refusal = await checks.prepare({ type: "cel", resource: "deployment", name: "web", expression } as never).catch(String);
+  expect(refusal).toEqual(field && expect.stringContaining(`a Deployment has no field "${field}"`));
+});

@@ -2,7 +2,7 @@
 import { delay } from "@lenj/base";
 import type { ServedResource } from "@lenj/client";
 import { suggest } from "@lenj/lab";
-import { compileCondition, compileSeriesSelector, MismatchError, parseSampleValue } from "../conditions.js";
+import { compileCondition, compileSeriesSelector, findUnknownField, MismatchError, parseSampleValue } from "../conditions.js";
 import type { Check } from "../experiment.js";
 import { hasExited, isStartFailure, runInPod, UnobservedError } from "./pod-checks.js";
 import type { RunPorts } from "./ports.js";
@@ -27,9 +27,15 @@ export class Checks {
 
   constructor(readonly ports: RunPorts) {}
 
+  /** Rejects if the lab cannot reach what a check names, or its expression names a field that cannot exist. */
   async prepare(check: Check): Promise<void> {
     const address = addressOfCheck(check);
     if (address !== undefined) await this.ports.network.prepare(address);
+    if (check.type !== "cel") return;
+    // A custom kind may be installed later.
+    const resource = await this.#findResource(check.resource.toLowerCase()).catch(() => undefined);
+    const field = resource && (await findUnknownField(check.expression, check.name === undefined ? "objects" : "object", resource));
+    if (field) throw new Error(`Invalid expression \`${check.expression}\`: a ${resource.kind} has no field "${field}" at that place`);
   }
 
   /** Rejects if the server lacks the kind that a check names. */
