@@ -89,6 +89,8 @@ export function explainMiss(fault: Fault): string {
         fault.type === "loss" &&
         fault.lossPercent < 100 &&
         `or too little for its share${fault.correlationPercent ? " and correlation" : ""}`;
+      if (fault.type === "loss" && !(fault.lossPercent || fault.duplicatePercent || fault.corruptPercent))
+        return "its share of 0% is a mistake";
       return `there was no traffic${fault.from === undefined ? "" : ` with ${fault.from}`}${tooFew ? `, ${tooFew}` : ""}`;
     }
     default: {

@@ -36,3 +36,13 @@ it.each([
   judgeClient(client, { latencyMsMax: { p99: 100 } }, found, { spans: [], firstMs: 1_000, countedUntilMs: 6_000 }, () => false);
   expect(found.violations).toHaveLength(count);
 });
+
+it.each([
+  [1_200, ["why 5 of the last 5 checks of probe p still took over 250 ms, against 20 ms at first (no `latency` bound)"]],
+  [200, []],
+])("notes a lasting slowdown to %d ms without a bound", (laterMs, notChecked) => {
+  const calls = Array.from({ length: 16 }, (_, index) => ({ atMs: 500 * index, tookMs: index < 4 ? 20 : laterMs }));
+  const found = new Findings();
+  judgeSeries({ name: "p", calls }, "probe", {}, found, { spans: [{ name: "f", fromMs: 2_000, untilMs: 4_000 }], firstMs: 2_000 });
+  expect(found).toMatchObject({ notChecked, inconclusive: [], violations: [] });
+});

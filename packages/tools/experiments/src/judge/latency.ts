@@ -5,6 +5,7 @@ import { callsAround, type Findings } from "./findings.js";
 import { calmMs, isFailure } from "./outages.js";
 
 const lastCallsMin = 3;
+const [slowdownFactorMin, slowdownMsMin] = [5, 250];
 
 /** Timeouts count with the time that they waited, or a stall would improve the figures. Other failures are left out. */
 const isTimed = (call: RequestRecord): boolean => (isFailure(call) ? call.isTimeout === true : !call.isFinal);
@@ -45,7 +46,7 @@ export function judgeLatency(
   return { medianMs: at("p50"), p99Ms: at("p99") };
 }
 
-/** Many quick calls before a fault can outweigh a service that stays slow after it. */
+/** Many quick calls before a fault can outweigh a service that stays slow after it. Without a bound, a clear slowdown is only noted. */
 export function doubtLatency(
   { subject, about, calls }: { readonly subject: string; readonly about: string; readonly calls: readonly RequestRecord[] },
   spans: readonly Span[],
@@ -57,9 +58,18 @@ export function doubtLatency(
   const timed = calls.filter(isTimed);
   const sinceMs = Math.min(timed.at(-lastCallsMin)?.atMs ?? 0, (timed.at(-1)?.atMs ?? 0) - calmMs);
   const last = timed.filter(({ atMs }) => atMs >= Math.max(endMs, sinceMs));
-  const limitMs = Math.min(...percentiles.flatMap((name) => latencyMsMax[name] ?? []));
+  const boundMs = Math.min(...percentiles.flatMap((name) => latencyMsMax[name] ?? []));
+  const startMs = spans.reduce((earliest, { fromMs }) => Math.min(earliest, fromMs), Infinity);
+  const early = Float64Array.from(timed.flatMap(({ atMs, tookMs }) => (atMs + tookMs < startMs ? tookMs : []))).sort();
+  const usualMs = Math.ceil(early[early.length >> 1] ?? Infinity);
+  const limitMs = Number.isFinite(boundMs) ? boundMs : Math.max(slowdownFactorMin * usualMs, slowdownMsMin);
   const slow = last.filter(({ tookMs }) => tookMs > limitMs).length;
-  if (slow > 1 && slow > 0.75 * last.length)
+  if (slow <= 1 || slow <= 0.75 * last.length) return;
+  if (!Number.isFinite(boundMs))
+    found.notChecked.push(
+      `why ${slow} of the last ${last.length} ${about} still took over ${limitMs} ms, against ${usualMs} ms at first (no \`latency\` bound)`,
+    );
+  else
     found.inconclusive.push(
       `${slow} of the last ${last.length} ${about} still took over ${limitMs} ms after the last fault or step, but earlier ones outweigh them in \`latency\`. Let the run last longer after it.`,
     );

@@ -18,6 +18,11 @@ it("notes the last exit of each container that was restarted during the run", ()
     return [{ metadata: { namespace: "shop", name: "db", uid: "1" }, status: { containerStatuses } }] as never;
   };
   expect(restartEntries(podsOf(1, 1), podsOf(1, 3), 2_000)).toEqual([
-    { atMs: 3_999, subject: "pod/shop/db", text: "container c1 exited with code 137 (OOMKilled); 2 restarts in this run", isFault: false },
+    {
+      atMs: 3_999,
+      subject: "pod/shop/db",
+      text: "container c1 exited with code 137 (OOMKilled); 2 restarts by the end of the run",
+      isFault: false,
+    },
   ]);
 });

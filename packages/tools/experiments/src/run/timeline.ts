@@ -75,7 +75,7 @@ export function restartEntries(before: readonly corev1.Pod[], now: readonly core
   return containersOf(now).flatMap(({ key, subject, container: { name, restartCount = 0, lastState } }) => {
     const { finishedAt, reason, exitCode = 0 } = lastState?.terminated ?? {};
     const [restarts, atMs] = [restartCount - (earlier.get(key) ?? 0), Date.parse(String(finishedAt)) + 999 - sinceMs];
-    const text = `container ${name} exited with code ${exitCode} (${reason}); ${plural(restarts, "restart")} in this run`;
+    const text = `container ${name} exited with code ${exitCode} (${reason}); ${plural(restarts, "restart")} by the end of the run`;
     return restarts > 0 && atMs >= 0 ? { atMs, subject, text, isFault: false } : [];
   });
 }
