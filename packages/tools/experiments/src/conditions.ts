@@ -53,6 +53,13 @@ export function compileCondition(expression: string, variable: "object" | "objec
   };
 }
 
+/** Whether an expression only counts its objects, holds for none, and is false for one. */
+export function demandsEmptiness(expression: string): boolean {
+  const program = compileOn(expression, "objects", dynType);
+  const readsObjects = /\bobjects\s*(\[|\.(?!\s*size\b))/.test(expression);
+  return !readsObjects && program.evaluate({ objects: [] }).value === true && program.evaluate({ objects: [{}] }).value === false;
+}
+
 const quoted = String.raw`"((?:[^"\\]|\\.)*)"`;
 const matcher = String.raw`\s*(\w+)\s*(=~|!~|!=|=)\s*${quoted}\s*,?`;
 const series = String.raw`^\s*(?<name>[a-zA-Z_:][\w:]*)\s*(?:\{(?<labels>(?:${matcher})*)\s*\})?`;

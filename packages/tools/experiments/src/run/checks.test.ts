@@ -65,3 +65,19 @@ it.each([
   const refusal = await checks.prepare({ type: "cel", resource: "deployment", name: "web", expression } as never).catch(String);
   expect(refusal).toEqual(field && expect.stringContaining(`a Deployment has no field "${field}"`));
 });
+
+it.each([
+  ["size(objects) == 0", false],
+  ["objects == []", false],
+  ["objects.size() < 1", false],
+  ["size(objects) <= 1", true],
+  ["size(objects.filter(p, p.status.phase == 'Failed')) == 0", true],
+  ["objects.filter(p, !has(p.status)).size() == 0", true],
+  ["size(objects) == 0 || objects.all(p, has(p.status))", true],
+  ["size(objects.map(p, p.metadata.name)) == 0", true],
+  ["!objects.exists(p, !has(p.metadata.labels))", true],
+])("%s on a list that is always empty is blind: %s", async (expression, isBlind) => {
+  const { checks } = checksWith({ client: { list: async () => ({ items: [] }) }, discover: async () => [{ kind: "Pod" }] });
+  await checks.perform({ type: "cel", resource: "pod", expression, timeoutMs: 1 } as never, signal);
+  expect([checks.describeBlindChecks().length, checks.describeUnmatchedSelections().length]).toEqual(isBlind ? [1, 0] : [0, 1]);
+});

@@ -2,7 +2,14 @@
 import { delay } from "@lenj/base";
 import type { ServedResource } from "@lenj/client";
 import { suggest } from "@lenj/lab";
-import { compileCondition, compileSeriesSelector, findUnknownField, MismatchError, parseSampleValue } from "../conditions.js";
+import {
+  compileCondition,
+  compileSeriesSelector,
+  demandsEmptiness,
+  findUnknownField,
+  MismatchError,
+  parseSampleValue,
+} from "../conditions.js";
 import type { Check } from "../experiment.js";
 import { hasExited, isStartFailure, runInPod, UnobservedError } from "./pod-checks.js";
 import type { RunPorts } from "./ports.js";
@@ -64,22 +71,30 @@ export class Checks {
     return this.obstacle !== undefined && /no response|no operation|timed? ?out/i.test(text) ? `${text}. ${this.obstacle}` : text;
   }
 
-  /** Of the checks whose command could not start, whose expression does not fit, whose address may be blocked, or whose list was empty. An expression that takes its size may expect that. */
+  /** Of the checks whose command could not start, whose expression does not fit, whose address may be blocked, or whose list was empty. */
   describeBlindChecks(): string[] {
     const unstarted = [...this.#startFailures.values()].flatMap((reason) =>
       reason ? `a check could not start its command: ${reason}` : [],
     );
-    const empty = [...this.#hasSeenObjects]
-      .filter(([{ expression }, hasSeen]) => !hasSeen && !/size\(\s*objects|objects\.size\(/.test(expression))
-      .map(
-        ([{ resource, selector, namespace }]) =>
-          `a check saw no ${resource}${selector ? ` with ${selector}` : ""} in the namespace ${namespace} when it last ran`,
-      );
+    const empty = this.#emptyChecks
+      .filter(({ expression }) => !demandsEmptiness(expression))
+      .map((check) => `a check saw no ${describeSelection(check)} when it last ran: \`${check.expression}\``);
     const silent = [...this.#hasResponded].flatMap(([address, has]) => (has ? [] : `${address} never responded. ${this.obstacle}`));
     const mismatched = [...this.#mismatches].flatMap(([{ expression }, reason]) =>
       reason ? `the expression \`${expression}\` could not be evaluated: ${reason} If a field may be absent, test it with has().` : [],
     );
     return [...unstarted, ...mismatched, ...empty, ...silent];
+  }
+
+  /** Of the checks that ask for an empty list and never saw another. A wrong selector gives the same. */
+  describeUnmatchedSelections(): string[] {
+    return this.#emptyChecks
+      .filter(({ expression }) => demandsEmptiness(expression))
+      .map((check) => `whether a check for no ${describeSelection(check)} can fail (it never saw one)`);
+  }
+
+  get #emptyChecks(): Check<"cel">[] {
+    return [...this.#hasSeenObjects].flatMap(([check, hasSeen]) => (hasSeen ? [] : check));
   }
 
   /** A command that has never started says nothing about the service. */
@@ -179,6 +194,9 @@ export class Checks {
     return found;
   }
 }
+
+const describeSelection = ({ resource, selector, namespace }: Check<"cel">): string =>
+  `${resource}${selector ? ` with ${selector}` : ""} in the namespace ${namespace}`;
 
 function checkText(what: string, text: string, pattern: string | undefined): void {
   if (pattern !== undefined && !new RegExp(pattern, "m").test(text))

@@ -230,6 +230,7 @@ class Run {
         ...sticky,
         ...probesInDefault(experiment),
         ...probesInOnePod(experiment, all),
+        ...prepared.checks.describeUnmatchedSelections(),
         ...load.describeUnconfirmed(),
         ...load.describeExtras(endedMs),
         ...load.describeLateFailures(endedMs, calmSinceMs),
