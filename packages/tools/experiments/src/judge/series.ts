@@ -1,7 +1,7 @@
 // Judges availability, latency and outages of a series of requests, probe results or operations. Pure.
 import type { Bounds, Expectations } from "../experiment.js";
 import type { RequestRecord, Series, Span, Stall } from "../record.js";
-import { callsAround, type Finding, Findings, seconds } from "./findings.js";
+import { abridge, callsAround, type Finding, Findings, seconds } from "./findings.js";
 import { doubtLatency, judgeLatency } from "./latency.js";
 import {
   asIfPassed,
@@ -178,8 +178,12 @@ export function doubtIntermittence(
       `${text}, although "${worst.suspect.name}" had ended at ${seconds(worst.suspect.untilMs)}. That may be a slow recovery from it. ` +
         "To tell, test it with no other fault or step nearby, and with several attempts a second.",
     );
-  else if (failureLimitOf(bounds, 0) === undefined)
-    found.notChecked.push(`that ${text}, between successes (during a fault or step, only \`availability\` bounds that)`);
+  else if (failureLimitOf(bounds, 0) === undefined) {
+    const times = abridge(all.map(({ fromMs, untilMs }) => `from ${seconds(fromMs)} to ${seconds(untilMs)}`)).join(", ");
+    found.notChecked.push(
+      `that some ${about} kept failing ${times}, between successes (during a fault or step, only \`availability\` bounds that)`,
+    );
+  }
 }
 
 const isOneLong = (calls: readonly RequestRecord[], limitMs: number): boolean =>

@@ -27,6 +27,8 @@ export class Actions {
   readonly chaos = new Set<string>();
   /** Whether a drain has evicted a pod, of the experiment's namespace if it has one. */
   hasEvicted = false;
+  /** The rollouts whose template another change replaced before they had finished. */
+  readonly superseded = new Set<Action>();
   readonly #cordoned = new Set<string>();
   readonly #applies: Promise<unknown>[] = [];
 
@@ -96,10 +98,13 @@ export class Actions {
           (await kubectl("set", "image", workload, ...(await assignmentsOf(image, () => kubectl("get", workload, "--output=json"))))) === ""
         )
           throw new Error(`${workload} already has the image ${image}`);
+        const readTemplate = (): Promise<string> => kubectl("get", workload, "--output=jsonpath={.spec.template}");
+        const template = await readTemplate();
         const output = await kubectl("rollout", "status", workload).catch((cause: Error) => {
           if (!cause.message.includes("only available for RollingUpdate")) throw cause;
           throw new Error(`${workload} has the strategy OnDelete. Change it and delete its pods in a \`run\` step.`, { cause });
         });
+        if ((await readTemplate()) !== template) this.superseded.add(action);
         return /complete: 0 new pods/.test(output) ? `the partition of ${workload} lets no pod be replaced` : undefined;
       }
       case "scale": {

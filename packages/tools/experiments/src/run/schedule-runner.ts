@@ -135,7 +135,9 @@ export class ScheduleRunner {
         this.#activeSteps.delete(step);
         this.steps.push({ name, fromMs, untilMs: nowMs() });
       });
-      this.#note(name, "finished");
+      const isSuperseded = actions.superseded.has(step);
+      this.#note(name, isSuperseded ? "ended: another change replaced its revision" : "finished");
+      if (isSuperseded) this.untried.push(`whether the step "${name}" would have finished (another change replaced its revision)`);
       if (unchanged !== undefined) this.deviations.push(`the step "${name}" changed nothing: ${unchanged}`);
     } catch (error) {
       if (signal.aborted) return;
