@@ -176,6 +176,20 @@ describeLab("faults on real programs", () => {
     await client.inject({ type: "kill", target: "pod/probed", deletePod: true });
   });
 
+  it.each([
+    { type: "delay", delayMs: 5 },
+    { type: "loss", lossPercent: 10 },
+  ] as const)("a $type reports that it has hit only the kubelet's probes", async (fault) => {
+    const spec = talker() as { containers: object[] };
+    const readinessProbe = { httpGet: { port: 8080 }, periodSeconds: 1 };
+    await start(fault.type, { ...spec, containers: [{ ...spec.containers[0], readinessProbe }] });
+    await client.inject({ ...fault, target: `pod/${fault.type}`, from: "0.0.0.0/0,::/0" });
+    const seen = await eventually("a probe", async () => (await client.faults()).find(({ probeHits }) => probeHits));
+    expect(seen.probeHits).toBe(seen.hits);
+    await lab.must(["get", "--raw", `/api/v1/namespaces/default/pods/${fault.type}:8080/proxy/`]);
+    await eventually("another's packets", async () => (await client.faults())[0]?.probeHits === undefined);
+  });
+
   it("an http-fault releases the requests that it is delaying when it ends", async () => {
     await client.inject({ type: "http-fault", target: "pod/server", port: 8080, delayMs: 3_600_000 });
     const response = inClient("wget -S -O /dev/null server:8080");

@@ -129,8 +129,10 @@ it.each([
   [{ path: "/*" }, 4, 1],
   [{ path: "/healthz" }, 4, 0],
   [{}, 3, 0],
-])("an http-fault %j with %d probes among its 4 hits leaves %d doubts", (more, probeHits, count) => {
-  const observed = [{ fault: { type: "http-fault", target: "pod/a/b", port: 80, ...more }, hits: 4, probeHits }] as const;
+  [{ type: "delay" }, 4, 1],
+  [{ type: "delay" }, undefined, 0],
+])("a fault %j with %d probes among its 4 hits leaves %d doubts", (more, probeHits, count) => {
+  const observed = [{ fault: { type: "http-fault", target: "pod/a/b", port: 80, ...more }, hits: 4, probeHits }] as never;
   const found = new Findings();
   judgeFaults({ faults: [draw(4, { observed })], requests: [{ calls: [] }] } as never, found);
   expect(found.inconclusive).toEqual(Array(count).fill(expect.stringContaining("hit only the kubelet's probes")));

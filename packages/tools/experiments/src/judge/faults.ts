@@ -111,15 +111,12 @@ function missesOf(draws: readonly FaultRecord[], all: readonly FaultRecord[]): s
 function onlyProbesOf(draws: readonly FaultRecord[]): string[] {
   const hit = draws.flatMap(({ observed = [] }) => observed).filter(({ hits }) => hits !== 0);
   const isStray = ({ fault, hits, probeHits }: ObservedFault): boolean =>
-    fault.type === "http-fault" &&
-    /^\/?\*$/.test(fault.path ?? "*") &&
-    !fault.requestHeaders &&
+    (fault.type !== "http-fault" || (/^\/?\*$/.test(fault.path ?? "*") && !fault.requestHeaders)) &&
     probeHits !== undefined &&
     probeHits === hits;
   if (draws[0]?.allow?.includes("no-hits") || hit.length === 0 || !hit.every(isStray)) return [];
-  return [
-    `${labelOf(draws)} hit only the kubelet's probes, and none of the load. If that is expected, give their \`path\`, or add \`allow: no-hits\`.`,
-  ];
+  const remedy = `${hit[0]?.fault.type === "http-fault" ? "give their `path`, or " : ""}add \`allow: no-hits\``;
+  return [`${labelOf(draws)} hit only the kubelet's probes, and none of the load. If that is expected, ${remedy}.`];
 }
 
 function earlyEndOf(draws: readonly FaultRecord[]): string[] {

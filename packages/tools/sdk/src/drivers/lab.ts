@@ -45,7 +45,7 @@ export interface FaultStatus {
   readonly idleMs?: number | undefined;
   /** Of a fault on a pod that was deleted meanwhile: for how long it remained on the Terminating pod. */
   readonly terminatingMs?: number | undefined;
-  /** Of an http-fault: how many of its hits were the kubelet's probes. */
+  /** How many hits were the kubelet's probes. A network fault reports that only if it has hit nothing else. */
   readonly probeHits?: number | undefined;
   /** Milliseconds since 1970. */
   readonly injectedAtMs: number;

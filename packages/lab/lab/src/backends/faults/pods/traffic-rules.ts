@@ -41,12 +41,24 @@ function formatClassifier({ addresses, peers, direction }: Traffic): string {
   return chain("classify", ["icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept", ...rules]);
 }
 
+/** Whether the kubelet's probes are among the packets, although the fault is not aimed at them. */
+export const includesProbes = ({ peers = [] }: Traffic): boolean => peers.some(({ range }) => range.endsWith("/0"));
+
+/** The comments of the counters that such a table has beside those of its hits. */
+export const [selectedCounter, probeCounter] = ["selected", "probe"];
+
+/** The packets of T3 have no interface on the node's side. */
+const formatProbeCounters = (name: (typeof trafficChains)[number]): string[] => [
+  `counter comment "${selectedCounter}"`,
+  `${name === "sent" ? "meta oif 0 ct direction reply" : "meta iif 0 ct direction original"} ct status and dnat == 0 counter comment "${probeCounter}"`,
+];
+
 /** The body of an inet table that applies `actions` to the traffic. */
 export function formatTrafficRules(traffic: Traffic, actions: readonly string[]): string {
   const hook = (name: string, match: string): string =>
     chain(name, [`type filter hook ${name} priority 50;`, `${match} goto classify`, "ct status dnat goto classify"]);
   return [
-    ...trafficChains.map((name) => chain(name, actions)),
+    ...trafficChains.map((name) => chain(name, [...(includesProbes(traffic) ? formatProbeCounters(name) : []), ...actions])),
     formatClassifier(traffic),
     hook("forward", ""),
     hook("input", traffic.peers === undefined ? "ct direction original" : ""),

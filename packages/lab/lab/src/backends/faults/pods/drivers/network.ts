@@ -7,8 +7,17 @@ import type { QueueDetail } from "@lenj/syscalls/faults";
 import { LabError } from "../../../../api/errors.js";
 import { lossMatch } from "../../network/link-plan.js";
 import { bandwidthShaper, delayShaper, lossShaper, type Shaper } from "../shapers.js";
-import { formatDuplication, formatPeerChange, formatTrafficRules, markForDuplication, type Traffic } from "../traffic-rules.js";
-import { addTable, countPackets, protectQueues, runNft } from "./nft.js";
+import {
+  formatDuplication,
+  formatPeerChange,
+  formatTrafficRules,
+  includesProbes,
+  markForDuplication,
+  probeCounter,
+  selectedCounter,
+  type Traffic,
+} from "../traffic-rules.js";
+import { addTable, protectQueues, readCounters, runNft } from "./nft.js";
 import { shapePackets } from "./packet-queue.js";
 import { Peers } from "./peers.js";
 import type { PodInjector } from "./pod-faults.js";
@@ -46,7 +55,12 @@ async function addRules(fault: NetworkFault, pod: RunningPod, actions: readonly 
   const enter = pod.enterNetwork("node");
   let traffic: Traffic = { addresses: pod.addresses, peers: peers?.current, direction };
   const table = await addTable(enter, "inet", formatTrafficRules(traffic, actions), undo);
-  if (actions.length > 0) undo.count(() => countPackets(enter, table));
+  if (actions.length > 0 || includesProbes(traffic))
+    undo.count(async () => {
+      const sumOf = await readCounters(enter, table);
+      undo.hasHitOnlyProbes = sumOf(probeCounter) > 0 && sumOf(probeCounter) === sumOf(selectedCounter);
+      return sumOf();
+    });
   if (peers === undefined || peers.named.length === 0) return table;
   let isEnded = false;
   const follow = singleFlight(async () => {

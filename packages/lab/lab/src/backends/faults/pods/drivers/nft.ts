@@ -49,8 +49,9 @@ export async function changeUnlessGone(enter: readonly string[], input: string):
   });
 }
 
-/** The sum of the counters of an inet table. */
-export async function countPackets(enter: readonly string[], table: string): Promise<number> {
+/** Reads the counters of an inet table. The result sums those with a comment, or by default those without one. */
+export async function readCounters(enter: readonly string[], table: string): Promise<(comment?: string) => number> {
   const listing = await runNft(enter, `list table inet ${table}\n`);
-  return [...listing.matchAll(/counter packets (\d+)/g)].reduce((sum, [, packets]) => sum + Number(packets), 0);
+  const counters = [...listing.matchAll(/counter packets (\d+) bytes \d+(?: comment "(\w+)")?/g)];
+  return (comment) => counters.reduce((sum, [, packets, own]) => sum + (own === comment ? Number(packets) : 0), 0);
 }

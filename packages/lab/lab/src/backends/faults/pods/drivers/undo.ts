@@ -10,6 +10,8 @@ const pollMs = 200;
 
 export class Undo {
   readonly caveats: { -readonly [Field in keyof FaultCaveats]: FaultCaveats[Field] } = {};
+  /** Set by the counter of a network fault, which cannot tell how many of mixed hits were probes. */
+  hasHitOnlyProbes: boolean | undefined;
   readonly #steps: (() => unknown)[] = [];
   readonly #ends: { readonly hasEnded: () => boolean; readonly reason: string | (() => string) }[] = [];
   readonly #counters: (() => number | Promise<number>)[] = [];
@@ -38,7 +40,9 @@ export class Undo {
   }
 
   async countHits(): Promise<number> {
-    return (await Promise.all(this.#counters.map(async (read) => read()))).reduce((sum, hits) => sum + hits, 0);
+    const hits = (await Promise.all(this.#counters.map(async (read) => read()))).reduce((sum, part) => sum + part, 0);
+    if (this.hasHitOnlyProbes !== undefined) this.caveats.probeHits = this.hasHitOnlyProbes ? hits : 0;
+    return hits;
   }
 
   /** The fault ends if the child exits, and the child is stopped when the fault ends. */
