@@ -1,5 +1,6 @@
 // Faults against real programs: open HTTP and gRPC connections, timed waits in five languages, symbolic links, and replaced peers.
-import { chmodSync, cpSync, realpathSync, rmSync } from "node:fs";
+import { chmodSync, cpSync, readlinkSync, realpathSync, rmSync } from "node:fs";
+import { attempt } from "@lenj/base";
 import { findProgram } from "@lenj/base/programs";
 import type { Fault } from "@lenj/faults";
 import type { LabClient } from "@lenj/lab";
@@ -114,6 +115,41 @@ describeLab("faults on real programs", () => {
       await inClient("touch /data/exit");
       await sender;
     }
+  });
+
+  it("a delay holds each packet once, and delivers all when it ends, however busy its node is", async () => {
+    const address = await lab.must(["get", "pod/server", "-o", "jsonpath={.status.podIP}"]);
+    const script = `const socket = dgram.createSocket("udp4");
+      let received = 0;
+      socket.on("message", () => ++received === 100 && process.exit());
+      for (let count = 0; count < 100; count++) socket.send("x", 7777, "${address}");
+      setTimeout(() => process.exit(1), 60_000);`;
+    const delay = { type: "delay", target: "pod/server", from: "pod/client", direction: "in" } as const;
+    const { id = "" } = await client.inject({ ...delay, delayMs: 5_000 });
+    const held = lab.kubectl(["exec", "client", "--", "node", "-e", script]);
+    await eventually("the packets", async () => (await hits())[0] === 100);
+    await client.inject({ type: "partition", target: "pod/client", from: "192.0.2.1" });
+    expect([(await held).code, await hits()]).toEqual([0, [100, 0]]);
+    await client.clear({ ids: (await client.faults()).map((fault) => fault.id) });
+    expect((await client.faults({ ids: [id], includeEnded: true }))[0]?.hits).toBe(100);
+
+    const last = await client.inject({ ...delay, delayMs: 3_600_000 });
+    const released = lab.kubectl(["exec", "client", "--", "node", "-e", script]);
+    await eventually("the packets", async () => (await hits())[0] === 100);
+    // The process that passes the verdicts to the kernel gets no CPU until the queue's rule is gone.
+    const { pid } = await lab.process("node-1/kubelet");
+    const inNode = (...command: string[]) => run("nsenter", [`--net=/proc/${pid}/ns/net`, ...command]);
+    const network = readlinkSync(`/proc/${pid}/ns/net`);
+    const relays = (await run("pgrep", ["-x", "lenj-queue"])).stdout
+      .split("\n")
+      .filter((one) => one && attempt(() => readlinkSync(`/proc/${one}/ns/net`)) === network);
+    expect(relays).toHaveLength(1);
+    process.kill(Number(relays[0]), "SIGSTOP");
+    const cleared = client.clear({ ids: [last.id ?? ""] });
+    await eventually("the rule's removal", async () => !/NFQUEUE|queue /.test((await inNode("nft", "list", "ruleset")).stdout));
+    process.kill(Number(relays[0]), "SIGCONT");
+    await cleared;
+    expect((await released).code).toBe(0);
   });
 
   it("a dns-fault reaches an open socket, and loses no lookup when it begins or ends", async () => {

@@ -3,6 +3,7 @@
 // T1. The forward hook runs after a Service's address has been replaced by an endpoint's, so a peer matches through Services too.
 // T2. The rules see every packet, so they also apply to established connections.
 // T3. Connections that the node opens to the pod's own address, such as probes, are exempt unless the node is among the peers.
+// T4. A newer table has a later hook. A queued packet resumes at a position in the list of hooks, so an earlier one would queue it again.
 
 import type { FaultParameters } from "@lenj/faults";
 import type { Peer } from "@lenj/faults/effects/peer";
@@ -16,6 +17,9 @@ export interface Traffic {
 
 /** The chains that the selected packets enter. */
 export const trafficChains = ["sent", "received"] as const;
+
+/** After the proxy's NetworkPolicies. */
+const firstPriority = 50;
 
 const familyOf = (address: string): string => (address.includes(":") ? "ip6" : "ip");
 
@@ -53,10 +57,14 @@ const formatProbeCounters = (name: (typeof trafficChains)[number]): string[] => 
   `${name === "sent" ? "meta oif 0 ct direction reply" : "meta iif 0 ct direction original"} ct status and dnat == 0 counter comment "${probeCounter}"`,
 ];
 
-/** The body of an inet table that applies `actions` to the traffic. */
-export function formatTrafficRules(traffic: Traffic, actions: readonly string[]): string {
+/** The body of an inet table that applies `actions` to the traffic. `sequence` rises with each table (T4). */
+export function formatTrafficRules(traffic: Traffic, actions: readonly string[], sequence: number): string {
   const hook = (name: string, match: string): string =>
-    chain(name, [`type filter hook ${name} priority 50;`, `${match} goto classify`, "ct status dnat goto classify"]);
+    chain(name, [
+      `type filter hook ${name} priority ${firstPriority + sequence};`,
+      `${match} goto classify`,
+      "ct status dnat goto classify",
+    ]);
   return [
     ...trafficChains.map((name) => chain(name, [...(includesProbes(traffic) ? formatProbeCounters(name) : []), ...actions])),
     formatClassifier(traffic),

@@ -1,6 +1,6 @@
 // Partitions a pod, and delays, drops or limits its packets. The rules are on its node, where the pod cannot see or change them.
 import { isDeepStrictEqual } from "node:util";
-import { SystemRandom, singleFlight } from "@lenj/base";
+import { KeyedLock, SystemRandom, singleFlight } from "@lenj/base";
 import { type Fault, parsePodTarget } from "@lenj/faults";
 import { parsePeer } from "@lenj/faults/effects/peer";
 import type { QueueDetail } from "@lenj/syscalls/faults";
@@ -27,6 +27,9 @@ import type { Undo } from "./undo.js";
 type NetworkFault = Fault<"partition" | "delay" | "loss" | "bandwidth">;
 
 const random = new SystemRandom();
+/** By node: its tables are added in the order of their numbers. */
+const tableOrder = new KeyedLock();
+let tableCount = 0;
 
 function check({ type, from }: NetworkFault): void {
   const invalid = from?.split(",").find((text) => (parsePodTarget(text) ?? parsePeer(text)) === undefined);
@@ -54,7 +57,7 @@ async function addRules(fault: NetworkFault, pod: RunningPod, actions: readonly 
   const peers = from === undefined ? undefined : await Peers.find(pod.host, from);
   const enter = pod.enterNetwork("node");
   let traffic: Traffic = { addresses: pod.addresses, peers: peers?.current, direction };
-  const table = await addTable(enter, "inet", formatTrafficRules(traffic, actions), undo);
+  const table = await tableOrder.run(pod.node, () => addTable(enter, "inet", formatTrafficRules(traffic, actions, ++tableCount), undo));
   if (actions.length > 0 || includesProbes(traffic))
     undo.count(async () => {
       const sumOf = await readCounters(enter, table);

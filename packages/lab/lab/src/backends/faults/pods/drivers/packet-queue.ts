@@ -35,9 +35,11 @@ export async function shapePackets(
     await bind(queue, detail, table, chain);
   }
   // The kernel drops what is still queued when the socket closes, and the released packets cause replies.
+  // It also does when the last rule that needs IPv6 connection tracking is deleted, so the other chains must stay until then.
   undo.add(async () => {
     for (const line of lines.values()) line.open();
-    await changeUnlessGone(enter, `add table inet ${table}\nflush table inet ${table}\n`);
+    const flushes = trafficChains.map((chain) => `add chain inet ${table} ${chain}\nflush chain inet ${table} ${chain}\n`);
+    await changeUnlessGone(enter, `add table inet ${table}\n${flushes.join("")}`);
     await drain();
   });
 }
