@@ -7,6 +7,7 @@
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect } from "node:net";
+import { networkInterfaces } from "node:os";
 import { createInterface } from "node:readline";
 import { setTimeout } from "node:timers/promises";
 import { getOrInsert, messageOf } from "@lenj/base";
@@ -32,8 +33,6 @@ import { addressPlan } from "../topology/addresses.js";
 type ListedFault = DNSFaultParameters & HTTPFaultParameters & { readonly id: number };
 
 const confirmMsMax = 10_000;
-/** How long open connections may continue after the last fault has ended. */
-const drainMsMax = 60_000;
 
 const [type, port, table = ""] = process.argv.slice(2);
 const [first = 0, last = 0] = readFileSync("/proc/sys/net/ipv4/ip_local_port_range", "utf8").split(/\s+/).map(Number);
@@ -114,9 +113,9 @@ async function main(): Promise<void> {
   await undo.run();
   await applyRules(stopRedirecting(table));
   acknowledge();
-  const deadlineMs = performance.now() + drainMsMax;
+  // A stream that has reached the proxy cannot leave it, and must not end with the fault. The pod's interface ends with the pod.
   do await setTimeout(500);
-  while (sockets.clients.size + sockets.exchanges > 0 && performance.now() < deadlineMs);
+  while (sockets.clients.size + sockets.exchanges > 0 && Object.keys(networkInterfaces()).some((name) => name !== "lo"));
 }
 
 main().then(

@@ -2,7 +2,7 @@
 //
 // Owns:  the proxy processes and their nftables tables.
 // I1. A table is deleted when its proxy exits, for whatever reason, and the proxy's faults end with it.
-// I2. After its last fault a proxy gets no new connections, but finishes the requests that are in flight.
+// I2. After its last fault a proxy gets no new connections, but finishes the requests and streams that are in flight.
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
