@@ -15,3 +15,15 @@ it.each([
   const ports = { client: { list: async () => ({ items }), get: async () => ({}) }, clock: new ManualClock() };
   expect(await findBypass([{ type: "partition", target: "node-1" }], experiment as never, ports as never)).toBe(reason);
 });
+
+it.each([
+  [[], "no pod ran on node-2"],
+  [[pod("shop")], undefined],
+])("tells whether a partition is off the load's path when its other node has %j", async (others, reason) => {
+  const experiment = { namespace: "shop", requests: [{ service: "web", namespace: "shop" }], probes: [], clients: [] };
+  const list = async (_: unknown, { fieldSelector }: { fieldSelector: string }) => ({
+    items: fieldSelector.includes("node-1") ? [pod("shop")] : others,
+  });
+  const ports = { client: { list, get: async () => ({}) }, clock: new ManualClock() };
+  expect(await findBypass([{ type: "partition", target: "node-1", from: "node-2" }], experiment as never, ports as never)).toBe(reason);
+});

@@ -50,13 +50,18 @@ export async function findBypass(
     ]);
     return items.filter(({ spec, status }) => !(isLoss && spec?.hostNetwork) && !["Succeeded", "Failed"].includes(status?.phase ?? ""));
   };
-  const pods = await withDeadline(clock, listTimeoutMs, (signal) => Promise.all([...hosts].map((name) => listPods(name, signal)))).then(
-    (lists) => lists.flat(),
-    () => undefined,
-  );
+  const podsByHost = await withDeadline(clock, listTimeoutMs, (signal) =>
+    Promise.all([...hosts].map(async (name) => [name, await listPods(name, signal)] as const)),
+  ).catch(() => undefined);
+  if (podsByHost === undefined) return undefined;
   const { namespace } = experiment;
   const named = new Set([namespace, ...hostsOfLoad(experiment).flatMap((host) => host.split("."))]);
-  if (pods === undefined || pods.some(({ metadata }) => namespace === undefined || named.has(metadata?.namespace))) return undefined;
-  const which = `${pods.length > 0 ? ` of the namespace ${namespace}` : ""}${isLoss ? " with a network of its own" : ""}`;
-  return `no pod${which} ran on ${[...hosts].join(" or ")}`;
+  const idle = new Map(
+    podsByHost.filter(([, pods]) => !pods.some(({ metadata }) => namespace === undefined || named.has(metadata?.namespace))),
+  );
+  // A partition between two nodes needs pods on both.
+  if (!faults.every((fault) => hostsOf([fault]).some((name) => idle.has(name)))) return undefined;
+  const hasOthers = [...idle.values()].some((pods) => pods.length > 0);
+  const which = `${hasOthers ? ` of the namespace ${namespace}` : ""}${isLoss ? " with a network of its own" : ""}`;
+  return `no pod${which} ran on ${[...idle.keys()].join(" or ")}`;
 }
