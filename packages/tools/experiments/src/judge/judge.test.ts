@@ -168,7 +168,7 @@ describe("the verdict", () => {
     const hung = record({ clients: [{ name: "db", model: "counter", lines, timesMs: [-20, -10, 2_000, 7_000, 7_010, 7_020] }] });
     const text = reports({ record: hung, verdict: judge(hung, bounds) })[".txt"];
     expect(text).toMatch(
-      /client db: 2, 0 failed, longest outage 5.0 s.*\n {2}add: 1, 0 failed, longest outage 5.0 s\n {2}read: 1, 0 failed\n/,
+      /client db: 2, 0 failed, longest outage 5.0 s.*\n {2}add: 1, 0 failed, longest outage 5.0 s \(no response\)\n {2}read: 1, 0 failed\n/,
     );
     expect(text).toContain("2 acknowledged writes, 0 with unknown outcome, 1 read (with 1 operation before the load began)");
   });

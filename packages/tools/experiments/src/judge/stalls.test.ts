@@ -46,3 +46,11 @@ it.each([
   const clients = [{ name: "db", model: "counter" as const, lines: lines.map((line) => JSON.stringify(line)), timesMs }];
   expect(resultOf(stallMs, { clients }, { named: { "client db": { availabilityPercentMin: 100 } } })).toBe(result);
 });
+
+it.each([
+  [50, "FAILED"],
+  [300, "INCONCLUSIVE"],
+])("judges a timeout of 2.4 s among calls of 2 s, with a stall of %d ms", (stallMs, result) => {
+  const calls = Array.from({ length: 100 }, (_, at) => ({ atMs: at * 100, tookMs: 2_000, ...(at === 45 && timeout(2_400)) }));
+  expect(resultOf(stallMs, { requests: [{ name: "web", everyMs: 100, calls }] }, { failedRequestsMax: 0 })).toBe(result);
+});

@@ -10,6 +10,8 @@ const notableMsMin = 200;
 /** A long stall also delays faults and steps. A blinding one can hide an outage from any file. */
 const [longMsMin, blindingMsMin] = [1_000, 3_000];
 const stalledShareMax = 0.25;
+/** A stall can delay a call by a few times its length, because the calls that it has held up run together. */
+const backlogFactor = 4;
 /** The time to read what has arrived during a stall. */
 const catchUpMs = 20;
 
@@ -47,7 +49,7 @@ export function withoutStalls(
     const tookMs = call.tookMs - stalledMs;
     const isExcused = isClient
       ? isFailure(call) && stalledMsOf(notable, endMs - catchUpMs, endMs) > 0
-      : call.isTimeout && stalledMs > 0 && tookMs < Math.max(notableMsMin, 2 * medianMs);
+      : call.isTimeout && stalledMs > 0 && tookMs < Math.max(notableMsMin, medianMs + Math.min(medianMs, backlogFactor * stalledMs));
     return isExcused ? [] : { ...call, tookMs };
   });
 }

@@ -7,8 +7,10 @@ const generatedSuffix = /-[bcdfghjklmnpqrstvwxz24-9]{5}(?=,|$)/g;
 
 /** Rows of a label and a cell for each run: the verdict, every measurement, and the faults and steps that differ. */
 export function compareRuns(outcomes: readonly Outcome[]): string[][] {
-  const measurements = outcomes.map(({ verdict }) =>
-    verdict.measurements.map((one) => [`${one.subject}: ${one.name}`, cellOf(one)] as const),
+  const measurements = outcomes.map(({ verdict, experiment: { namespace } }) =>
+    verdict.measurements.map(
+      (one) => [`${namespace === undefined ? one.subject : one.subject.replace(` ${namespace}/`, " ")}: ${one.name}`, cellOf(one)] as const,
+    ),
   );
   const events = outcomes.map(({ record: { faults = [], steps = [] } }) => [
     ...faults.map(({ atMs, name }) => [`fault at ${seconds(atMs)}`, name.replace(generatedSuffix, "-*")] as const),

@@ -52,7 +52,7 @@ const formatFault = ({ name, fromMs, untilMs, detail }: Span): string[] =>
   detail === undefined ? [] : [`${seconds(fromMs)} to ${seconds(untilMs)}: ${name}: ${detail}`];
 
 const formatFailures = ({ requests, failed, longestOutageMs }: KindFigures): string =>
-  `${requests}, ${failed} failed${failed === 0 && longestOutageMs <= hangMsMin ? "" : `, longest outage ${seconds(longestOutageMs)}`}`;
+  `${requests}, ${failed} failed${failed === 0 && longestOutageMs <= hangMsMin ? "" : `, longest outage ${seconds(longestOutageMs)}${failed === 0 ? " (no response)" : ""}`}`;
 
 function formatSeries(figures: RequestFigures): string {
   const { requests, failed, unobserved, medianMs, p99Ms } = figures;
