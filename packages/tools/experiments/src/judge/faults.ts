@@ -69,7 +69,7 @@ function labelOf([first, ...others]: readonly FaultRecord[]): string {
 function takersOf({ type, target }: Fault): string[] {
   if (target.startsWith("serviceaccount/")) return ["throttle", "api-error"];
   if (type === "dns-fault") return [type, "partition"];
-  return hitUnitOf(type) === "packet" || type === "http-fault" ? ["partition"] : [];
+  return hitUnitOf(type) === "packet" || type === "http-fault" ? ["partition", "power-off"] : [];
 }
 
 /** A packet, lookup or request that one fault takes does not reach the next. */

@@ -215,7 +215,7 @@ export function judgeAvailability(availability: Availability, bounds: SeriesBoun
   found.measure(
     subject,
     "availability",
-    `${percent}% (${failed} of ${total} failed)`,
+    total === 0 ? "no call before the end" : `${percent}% (${failed} of ${total} failed)`,
     limit !== undefined && {
       expected: limit.expected,
       isMet: failed <= limit.count,
