@@ -7,7 +7,7 @@ load:
 duration: 40s
 faults:
   - { at: 5s, loss: store/follower, percent: 20%, for: 5s }
-  - { at: 10s, bandwidth: store/follower, rate: 1mbit, for: 5s }
+  - { at: 10s, bandwidth: store/follower, rate: 100kbit, for: 5s }
   - { at: 20s, delay: store/leader, latency: 30ms, for: 10s }
   - { at: 20s, loss: store/leader, percent: 10%, for: 10s }
 expect:

@@ -187,11 +187,17 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
         ...podOption,
         help: "bytes that may wait before packets are dropped (default: 400ms of traffic)",
       },
-      burstBytes: { name: "burst", unit: "bytes", ...podOption, help: "bytes that may pass at once after an idle time (default 32Ki)" },
+      burstBytes: {
+        name: "burst",
+        unit: "bytes",
+        ...podOption,
+        help: "bytes that may pass at once after an idle time (default: 20ms of traffic, up to 32Ki)",
+      },
       from: peers,
       direction,
     },
-    describe: ({ rateBits, ...rest }) => `has a bandwidth limit of ${rateBits / 1e6} Mbit/s${noted(...trafficNotes(rest))}`,
+    describe: ({ rateBits, ...rest }) =>
+      `has a bandwidth limit of ${rateBits < 1e6 ? `${rateBits / 1e3} kbit/s` : `${rateBits / 1e6} Mbit/s`}${noted(...trafficNotes(rest))}`,
     describeCleared: () => "has no bandwidth limit any more",
   },
   stress: {

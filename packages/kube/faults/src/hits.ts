@@ -81,10 +81,11 @@ export function explainMiss(fault: Fault): string {
         fault.patchBody !== undefined && "with a JSON body to patch",
       );
     }
+    case "bandwidth":
+      return `the traffic${fault.from === undefined ? "" : ` with ${fault.from}`} stayed within the rate and its burst`;
     case "partition":
     case "delay":
-    case "loss":
-    case "bandwidth": {
+    case "loss": {
       const tooFew =
         fault.type === "loss" &&
         fault.lossPercent < 100 &&

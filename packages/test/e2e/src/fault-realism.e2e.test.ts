@@ -152,6 +152,15 @@ describeLab("faults on real programs", () => {
     expect((await released).code).toBe(0);
   });
 
+  it.each(["pod/server", "node-1"])("a bandwidth on %s counts only the packets that exceed its rate", async (target) => {
+    const request = () => lab.must(["get", "--raw", "/api/v1/namespaces/default/pods/server:8080/proxy/"]);
+    await client.inject({ type: "bandwidth", target, rateBits: 1e10 });
+    await request();
+    expect(await hits()).toEqual([0]);
+    await client.inject({ type: "bandwidth", target, rateBits: 20_000 });
+    await eventually("a hit", async () => (await Promise.all([request(), request(), request()])) && Number((await hits())[1]) > 0);
+  });
+
   it("a dns-fault reaches an open socket, and loses no lookup when it begins or ends", async () => {
     await client.inject({ type: "delay", target: "pod/client", delayMs: 400 });
     const resolver = lab.kubectl(["exec", "client", "--", "node", "/test/lookups.cjs"]);

@@ -6,6 +6,10 @@ import { type FaultHandler, type FaultHandlers, PartialChangeError } from "./bac
 
 type LinkFault = "delay" | "loss" | "bandwidth";
 
+/** The packets that are a fault's hits. */
+export const countedPackets = { delay: "carried", loss: "lost", bandwidth: "limited" } as const;
+export type CountedPackets = (typeof countedPackets)[LinkFault];
+
 export interface Links {
   readonly targets: FaultHandler<LinkFault>["targets"];
   readonly check?: (host: string) => void;

@@ -49,7 +49,9 @@ function linkRules({ lossPercent, rateBits }: LinkQuality): string[] {
   const bad = [
     'counter comment "carried"',
     ...(lossPercent === undefined ? [] : [`${lossMatch(lossPercent)} counter drop comment "lost"`]),
-    ...(rateBits === undefined ? [] : [`limit rate over ${Math.ceil(rateBits / 8)} bytes/second burst ${burstBytes} bytes drop`]),
+    ...(rateBits === undefined
+      ? []
+      : [`limit rate over ${Math.ceil(rateBits / 8)} bytes/second burst ${burstBytes} bytes counter drop comment "limited"`]),
   ];
   return bad.flatMap((rule) => [`arrives iifname "eth0" ${rule}`, `leaves oifname "eth0" ${rule}`]);
 }

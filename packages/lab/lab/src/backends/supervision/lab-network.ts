@@ -1,6 +1,7 @@
 import type { LinkQuality } from "@lenj/faults";
 import type { HitCounters } from "../backend.js";
 import type { HostFlow } from "../namespaces/network/host-flows.js";
+import type { CountedPackets } from "../network-faults.js";
 import type { Link } from "./partitions.js";
 
 /** The network between a lab's hosts, as its supervisor controls it. */
@@ -11,8 +12,8 @@ export interface LabNetwork {
   setLink(host: string, quality: LinkQuality | undefined): Promise<void>;
   /** Counters of the packets that were dropped on blocked links. */
   countBlocked(links: readonly Link[]): Promise<HitCounters>;
-  /** Counters of the packets that a host's link has carried, or has dropped by chance. */
-  countPackets(host: string, which: "carried" | "lost"): Promise<HitCounters>;
+  /** Counters of the packets that a host's link has carried, has dropped by chance, or has held to its rate. */
+  countPackets(host: string, which: CountedPackets): Promise<HitCounters>;
   flows(): Promise<HostFlow[]>;
   /** Absent if pods have no network. */
   routePods?(podCIDRs: readonly string[], nodeAddress: string): Promise<void>;

@@ -17,7 +17,7 @@ import { Throttles, throttleNameOf } from "../../faults/nodes-and-components/dri
 import { withSkew } from "../../faults/nodes-and-components/skewed-clock.js";
 import { canThrottle } from "../../faults/nodes-and-components/throttled-users.js";
 import { finalizeObjects } from "../../finalize-objects.js";
-import { describeHeal, linkHandlers } from "../../network-faults.js";
+import { countedPackets, describeHeal, linkHandlers } from "../../network-faults.js";
 import { type ApiServers, apiFaultHandlers, countRejections } from "../../supervision/drivers/api-faults.js";
 import { everybody, healed } from "../network-rules.js";
 import { addressOf, type Container, isNode, lasting, nameOf, statusOfContainers } from "../status.js";
@@ -106,7 +106,7 @@ export class ComposeBackend implements LabBackend {
       },
       ...linkHandlers({
         targets: () => targets.hosts(),
-        countHits: async ({ type, target }) => ({ packets: await this.network.countPackets(target, type === "loss" ? "lost" : "carried") }),
+        countHits: async ({ type, target }) => ({ packets: await this.network.countPackets(target, countedPackets[type]) }),
         get: (name) => this.network.faults.links.flatMap(({ host, ...quality }) => (host === name ? [quality] : []))[0],
         set: (host, quality) =>
           this.network.change(({ cuts, links }) => ({

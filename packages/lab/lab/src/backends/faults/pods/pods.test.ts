@@ -43,6 +43,11 @@ describe("shapers", () => {
 
   it("pass a burst, queue what follows and drop the rest", () =>
     expect(waitsOf(bandwidthShaper({ rateBits: 800_000, burstBytes: 2_000, queueBytes: 2_500 }))).toEqual([0, 0, 10, 20, 30]));
+
+  it("slow the first packet of a slow link, and have no hit below the rate", () => {
+    expect(bandwidthShaper({ rateBits: 1_000 })(128, 0)).toEqual({ waitMs: 1_000 });
+    expect(bandwidthShaper({ rateBits: 1e9 })(1_500, 0)).toEqual({ waitMs: 0, isSpared: true });
+  });
 });
 
 it("matches paths", () => {

@@ -1,8 +1,9 @@
 // Decides the fate of each packet in one direction, after tc-netem(8) and tc-tbf(8). Pure.
 import type { Random } from "@lenj/base";
 import type { FaultParameters } from "@lenj/faults";
+import { burstBytesOf } from "../network/link-plan.js";
 
-/** `flipsBit` counts from the start of the packet. A packet that chance has spared is no hit. */
+/** `flipsBit` counts from the start of the packet. A packet that chance or a burst has spared is no hit. */
 export type Fate = "drop" | { readonly waitMs: number; readonly flipsBit?: number; readonly isSpared?: true };
 export type Shaper = (packetBytes: number, nowMs: number) => Fate;
 
@@ -37,13 +38,13 @@ export function lossShaper({ lossPercent, corruptPercent = 0, correlationPercent
 
 const queueMsDefault = 400;
 
-export function bandwidthShaper({ rateBits, queueBytes, burstBytes = 32 * 1024 }: FaultParameters<"bandwidth">): Shaper {
+export function bandwidthShaper({ rateBits, queueBytes, burstBytes = burstBytesOf(rateBits) }: FaultParameters<"bandwidth">): Shaper {
   const bytesPerMs = rateBits / 8_000;
   const queueMs = queueBytes === undefined ? queueMsDefault : queueBytes / bytesPerMs;
   let busyUntilMs = Number.NEGATIVE_INFINITY;
   return (bytes, nowMs) => {
     if (busyUntilMs - nowMs > queueMs) return "drop";
     busyUntilMs = Math.max(busyUntilMs, nowMs - burstBytes / bytesPerMs) + bytes / bytesPerMs;
-    return { waitMs: Math.max(0, busyUntilMs - nowMs) };
+    return busyUntilMs > nowMs ? { waitMs: busyUntilMs - nowMs } : { waitMs: 0, isSpared: true };
   };
 }

@@ -10,6 +10,7 @@ import type { LinkQuality } from "@lenj/faults";
 import { type Host, labHost } from "../../../topology/spec.js";
 import type { HitCounters } from "../../backend.js";
 import type { HostFlow } from "../../namespaces/network/host-flows.js";
+import type { CountedPackets } from "../../network-faults.js";
 import type { LabNetwork } from "../../supervision/lab-network.js";
 import type { Link } from "../../supervision/partitions.js";
 import { anyAddress, type Endpoint, isInRange, loopback, type Route } from "./redirect-sockets.js";
@@ -85,7 +86,7 @@ export class RelayNetwork implements LabNetwork {
     return Object.fromEntries(links.map(linkKeyOf).map((key) => [key, this.#counters.get(keyOf("blocked", key)) ?? 0]));
   }
 
-  async countPackets(host: string, which: "carried" | "lost"): Promise<HitCounters> {
+  async countPackets(host: string, which: CountedPackets): Promise<HitCounters> {
     return { [which]: this.#counters.get(keyOf(which, host)) ?? 0 };
   }
 
@@ -143,6 +144,7 @@ export class RelayNetwork implements LabNetwork {
         if (this.#cuts.has(key)) count("blocked", key);
         if (!isBlocked()) flow.bytes += bytes;
         for (const host of ends) if (this.links.has(host)) count("carried", host);
+        for (const host of ends) if (bytes > 0 && this.links.get(host)?.rateBits !== undefined) count("limited", host);
         return Math.max(0, ...ends.map((host) => this.#occupy(host, host === from ? "out" : "in", bytes)));
       },
     };

@@ -5,7 +5,7 @@ import type { FaultHandlers } from "../../backend.js";
 import type { Throttles } from "../../faults/nodes-and-components/drivers/throttle.js";
 import { canThrottle } from "../../faults/nodes-and-components/throttled-users.js";
 import type { SupervisedProcess } from "../../namespaces/drivers/supervised-process.js";
-import { linkHandlers } from "../../network-faults.js";
+import { countedPackets, linkHandlers } from "../../network-faults.js";
 import type { LabSupervisor } from "./lab-supervisor.js";
 
 type Power = "node" | "isPoweredOn" | "powerOff" | "powerOn";
@@ -163,9 +163,7 @@ export function commonFaultHandlers(
       },
       get: (host) => supervisor.linkOf(host),
       set: (host, quality) => unlessGone(() => supervisor.setLink(host, quality)),
-      countHits: counts
-        ? ({ type, target }) => supervisor.packets?.countPackets(target, type === "loss" ? "lost" : "carried") ?? {}
-        : undefined,
+      countHits: counts ? ({ type, target }) => supervisor.packets?.countPackets(target, countedPackets[type]) ?? {} : undefined,
     }),
     "clock-skew": {
       targets: processes,

@@ -14,7 +14,8 @@ import { addressIPv6Of, addressPlan } from "../../../../topology/addresses.js";
 import { type Host, labHost } from "../../../../topology/spec.js";
 import type { HitCounters } from "../../../backend.js";
 import { type DelayLine, startDelayLine } from "../../../faults/network/drivers/delay-line.js";
-import { isUnknownDiscipline, planShaping } from "../../../faults/network/link-plan.js";
+import { countLimited, isUnknownDiscipline, planShaping } from "../../../faults/network/link-plan.js";
+import type { CountedPackets } from "../../../network-faults.js";
 import type { Link } from "../../../supervision/partitions.js";
 import { blockedCounter, bridgePort, lossCounter } from "../filter-rules.js";
 import { type HostFlow, parseFlows } from "../host-flows.js";
@@ -160,8 +161,12 @@ export class BridgeNetwork {
     return this.#countDropped(links.map(([from, to]) => blockedCounter(this.#port(from), this.#port(to))));
   }
 
-  async countPackets(host: string, which: "carried" | "lost"): Promise<HitCounters> {
+  async countPackets(host: string, which: CountedPackets): Promise<HitCounters> {
     if (which === "lost") return await this.#countDropped([lossCounter(this.#port(host))]);
+    if (which === "limited") {
+      const read = (end: LinkEnd): Promise<string> => run("tc", at(end, ["-s", "-j", "qdisc", "show", "dev", end.device, "root"]));
+      return Object.fromEntries((await Promise.all(this.#ends(host).map(read))).map((listing, end) => [end, countLimited(listing)]));
+    }
     // Unlike /sys/class/net, this file belongs to the reader's network namespace.
     const row = readFileSync("/proc/self/net/dev", "utf8")
       .split("\n")
