@@ -38,7 +38,8 @@ export function checkSet(operations: readonly Operation[]): Findings {
     const position = known.findIndex(([element]) => !elements.has(element));
     const [element, witness] = known[position] ?? [];
     if (element !== undefined && witness !== undefined && position < countBefore(known, ([, { completed }]) => completed < earliest)) {
-      const text = `a read missed ${formatValue(JSON.parse(element))} after ${formatOperation(witness)} had completed`;
+      const later = witness.completed > read.invoked ? ", although it returned an element that was added later" : "";
+      const text = `a read missed ${formatValue(JSON.parse(element))}${later || ` after ${formatOperation(witness)} had completed`}`;
       anomalies.push({ kind: "stale read", text, operation: read, witnesses: [witness] });
     }
   }
