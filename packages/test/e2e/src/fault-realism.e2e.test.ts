@@ -119,12 +119,13 @@ describeLab("faults on real programs", () => {
 
   it("a delay holds each packet once, and delivers all when it ends, however busy its node is", async () => {
     const address = await lab.must(["get", "pod/server", "-o", "jsonpath={.status.podIP}"]);
-    const script = `const socket = dgram.createSocket("udp4");
+    const source = await lab.must(["get", "pod/client", "-o", "jsonpath={.status.podIP}"]);
+    const script = `const socket = dgram.createSocket("udp4").bind(7778);
       let received = 0;
       socket.on("message", () => ++received === 100 && process.exit());
       for (let count = 0; count < 100; count++) socket.send("x", 7777, "${address}");
       setTimeout(() => process.exit(1), 60_000);`;
-    const delay = { type: "delay", target: "pod/server", from: "pod/client", direction: "in" } as const;
+    const delay = { type: "delay", target: "pod/server", from: `${source}:7778`, direction: "in" } as const;
     const { id = "" } = await client.inject({ ...delay, delayMs: 5_000 });
     const held = lab.kubectl(["exec", "client", "--", "node", "-e", script]);
     await eventually("the packets", async () => (await hits())[0] === 100);
@@ -136,6 +137,8 @@ describeLab("faults on real programs", () => {
     const last = await client.inject({ ...delay, delayMs: 3_600_000 });
     const released = lab.kubectl(["exec", "client", "--", "node", "-e", script]);
     await eventually("the packets", async () => (await hits())[0] === 100);
+    for (const delayMs of [10, 20])
+      await client.clear({ ids: [(await client.inject({ type: "delay", target: "node-1", delayMs })).id ?? ""] });
     // The process that passes the verdicts to the kernel gets no CPU until the queue's rule is gone.
     const { pid } = await lab.process("node-1/kubelet");
     const inNode = (...command: string[]) => run("nsenter", [`--net=/proc/${pid}/ns/net`, ...command]);

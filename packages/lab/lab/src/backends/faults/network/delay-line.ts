@@ -41,13 +41,16 @@ export const tapOf = (device: string): string => `lenj-d-${device}`;
 
 export const formatDetourRemoval = (device: string): string => `add table netdev ${tapOf(device)}\ndelete table netdev ${tapOf(device)}\n`;
 
+/** Ends the detour, but keeps its hooks. */
+export const formatDetourFlush = (device: string): string => `add table netdev ${tapOf(device)}\nflush table netdev ${tapOf(device)}\n`;
+
 /** The way back stays, for the packets that are still waiting. */
 export const formatBypass = (device: string): string => `flush chain netdev ${tapOf(device)} there\n`;
 
 /** The tap takes each packet for another host's, which a loopback device would believe. */
 export function formatDetour(device: string): string {
   const tap = tapOf(device);
-  return `${formatDetourRemoval(device)}table netdev ${tap} {
+  return `${formatDetourFlush(device)}table netdev ${tap} {
   chain there { type filter hook egress device "${device}" priority 0; meta mark and ${waitedMark} == 0 fwd to "${tap}"; }
   chain back { type filter hook ingress device "${tap}" priority 0; meta pkttype set host meta mark set ${waitedMark} fwd to "${device}"; }
 }\n`;

@@ -1,9 +1,10 @@
 // Holds up what leaves an interface, on kernels without netem.
 //
 // Owns:  the program that does it, and the rules that lead there. They go with it, however it ends: the link is whole again then.
+// L1. With `isKept`, the tap and the empty table stay. Removing a hook drops the packets that faults on pods are holding in that namespace.
 import { architecture, spawnProgram } from "@lenj/syscalls/spawn";
 import { run, tryRun } from "../../../../host/drivers/run.js";
-import { assembleDelayLine, formatBypass, formatDetour, formatDetourRemoval, tapOf } from "../delay-line.js";
+import { assembleDelayLine, formatBypass, formatDetour, formatDetourFlush, formatDetourRemoval, tapOf } from "../delay-line.js";
 
 export interface DelayLine {
   /** New packets bypass the line. Those in it are still delivered. */
@@ -12,11 +13,14 @@ export interface DelayLine {
 }
 
 /** `namespace`: the name of the network namespace that has the device; default: this process's own. */
-export async function startDelayLine(device: string, delayMs: number, namespace?: string): Promise<DelayLine> {
+export async function startDelayLine(device: string, delayMs: number, namespace?: string, isKept = false): Promise<DelayLine> {
   const enter = [...(namespace === undefined ? [] : [`--net=/run/netns/${namespace}`]), "--"];
   const nft = [...enter, "nft", "-f", "-"];
+  // This fails if the tap exists already. The program reports any other cause.
+  if (isKept) await tryRun("nsenter", [...enter, "ip", "tuntap", "add", "dev", tapOf(device), "mode", "tap"]);
   const child = spawnProgram(assembleDelayLine(architecture(), device, delayMs), { through: ["nsenter", ...enter] });
-  const removeDetour = (): Promise<unknown> => tryRun("nsenter", nft, { input: formatDetourRemoval(device) });
+  const removeDetour = (): Promise<unknown> =>
+    tryRun("nsenter", nft, { input: (isKept ? formatDetourFlush : formatDetourRemoval)(device) });
   const ended = new Promise((resolve) => child.once("close", resolve).once("error", resolve)).then(removeDetour);
   const close = async (): Promise<void> => {
     await removeDetour();

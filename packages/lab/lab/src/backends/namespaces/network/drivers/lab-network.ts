@@ -238,7 +238,7 @@ export class BridgeNetwork {
       const { delayMs, ...rest } = quality;
       if (delayMs === undefined) throw new Error(`Cannot shape the link of ${name}: this host's kernel has no sch_tbf`, { cause });
       await this.#shapeEnd(name, end, rest);
-      const line = await startDelayLine(end.device, delayMs, end.namespace);
+      const line = await startDelayLine(end.device, delayMs, end.namespace, end.namespace !== undefined);
       this.#delayLines.set(name, [...(this.#delayLines.get(name) ?? []), line]);
     }
   }
