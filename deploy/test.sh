@@ -179,6 +179,14 @@ slow=$(milliseconds_to http://127.0.0.1:9500/v2/)
 [ "$slow" -ge 120 ] || { echo "a link that is 60 ms slower both ways answers after $slow ms" >&2; failed; }
 say "a slow link: $slow ms"
 expect "has its whole link again" lenj link registry
+# A rate hits only what exceeds it.
+expect "at 0.1 Mbit/s" lenj link registry --rate 100kbit
+is_limited() {
+  timeout 2 curl --silent --header "X-Padding: $(printf %08000d 0)" "http://127.0.0.1:9500/v2/?[1-50]"
+  lenj faults | grep "bandwidth.* [1-9][0-9]* packet"
+}
+eventually "hits of a bandwidth" is_limited
+expect "has its whole link again" lenj link registry
 expect "losing 10 %, at 1 Mbit/s" lenj link node-1 --loss 10% --rate 1mbit
 expect "node-1 *losing 10 %" status_table
 expect "has its whole link again" lenj link node-1
@@ -198,7 +206,7 @@ load:
 duration: 8s
 faults:
   # On a busy host, the kill can come late and end the other faults of its container.
-  - { at: 1s, slow: store/follower, loss: 10%, rate: 10mbit, for: 4s, allow: early-end }
+  - { at: 1s, slow: store/follower, loss: 10%, for: 4s, allow: early-end }
   - { at: 2s, kill: store/leader }
   - { at: 3s, pause: scheduler-1, for: 2s }
   - { at: 4s, cut: apiserver-1, from: controller-manager-1, for: 2s }
