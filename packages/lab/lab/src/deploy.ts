@@ -106,7 +106,8 @@ program
   .argument("<device>", "the interface")
   .argument("<microseconds>", "for how long", parseCount)
   .action(async (device: string, microseconds: number) => {
-    const line = await (await import("./backends/faults/network/drivers/delay-line.js")).startDelayLine(device, microseconds / 1_000);
+    const { startDelayLine } = await import("./backends/faults/network/drivers/delay-line.js");
+    const line = await startDelayLine(device, microseconds / 1_000, undefined, true);
     process.once("SIGTERM", () => void line.close());
     process.stdout.write(`${device} is slow\n`);
   });

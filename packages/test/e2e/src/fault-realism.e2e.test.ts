@@ -92,7 +92,7 @@ describeLab("faults on real programs", () => {
     expect(await inClient(`nc ${address} 8099 < /dev/null`)).toContain("Connection refused");
   });
 
-  it("a delay loses no packet when it ends, or when another fault or a Service changes the node's rules", async () => {
+  it("a delay loses no packet when it ends, or when another fault, a Service, a restart, a policy or a host port changes the node's rules", async () => {
     const address = await lab.must(["get", "pod/server", "-o", "jsonpath={.status.podIP}"]);
     const script = `const socket = dgram.createSocket("udp4");
       let [sent, received] = [0, 0];
@@ -108,6 +108,21 @@ describeLab("faults on real programs", () => {
       await lab.must(["create", "service", "clusterip", "other", "--tcp=80"]);
       const other = await lab.must(["get", "service/other", "-o", "jsonpath={.spec.clusterIP}"]);
       await eventually("its rules", async () => (await inClient(`timeout 1 nc ${other} 80 < /dev/null`)).includes("refused"));
+
+      const rules = () => lab.mustLenj("shell", "node-1", "nft", "list", "ruleset");
+      const policy = { podSelector: { matchLabels: { name: "client" } }, ingress: [{}] };
+      await lab.apply(
+        JSON.stringify({ apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy", metadata: { name: "all" }, spec: policy }),
+      );
+      await eventually("the policy", async () => (await rules()).includes("vmap @ingress"));
+      await lab.must(["delete", "networkpolicy/all"]);
+      await eventually("its end", async () => !(await rules()).includes("vmap @ingress"));
+      const spec = talker() as { containers: object[] };
+      await start("published", { ...spec, containers: [{ ...spec.containers[0], ports: [{ containerPort: 8080, hostPort: 8088 }] }] });
+      await lab.must(["delete", "pod/published"]);
+      await client.inject({ type: "kill", target: "node-1/proxy" });
+      await lab.must(["delete", "service/other"]);
+      await eventually("the proxy's new rules", async () => !(await rules()).includes(`${other} `));
       await client.clear({ ids: [id] });
       await inClient("touch /data/stop");
       await eventually("every echo", async () => expect(await inClient("cat /data/missing")).toBe("0") ?? true);

@@ -10,7 +10,7 @@ import {
 } from "@lenj/component-base";
 import { systemPeersOf } from "../core/policy/system-peers.js";
 import { listOf, type ProxyOptions, parseBindAddress, proxyFlags, validateProxyOptions } from "../options.js";
-import { feed } from "./commands.js";
+import { executeNft } from "./commands.js";
 import { kernelFamilies } from "./kernel-families.js";
 import { removeServiceRules } from "./kernel-rules.js";
 import { PolicyKeeper } from "./policy-keeper.js";
@@ -48,7 +48,7 @@ async function start(options: ProxyOptions, context: ComponentContext): Promise<
     nodeName: options.hostnameOverride,
     minSyncPeriodMs: options.nftablesMinSyncPeriod,
     families: kernelFamilies,
-    executeScript: (script) => feed("nft", ["-f", "-"], script),
+    executeScript: executeNft,
     systemPeers: systemPeersOf({ dns: listOf(options.dnsAddresses), ingress: listOf(options.ingressAddresses) }),
   });
   health.register("rules-synced", () => {

@@ -8,7 +8,7 @@ import { formatRemembered, formatRemoval } from "../core/nft-table.js";
 import { RuleLedger } from "../core/rule-ledger.js";
 import { formatFullSync, formatIncrement, planPart, type RulePlanOptions, type RuleSet, tableName } from "../core/rule-plan.js";
 import type { ServicePort } from "../core/service-map.js";
-import { feed, startWaiting } from "./commands.js";
+import { executeNft, feed, startWaiting } from "./commands.js";
 import { kernelFamilies } from "./kernel-families.js";
 
 /** With so many Services a proxy is large enough for the start of a program to take a third of a change. */
@@ -42,7 +42,7 @@ export class KernelRules {
       }
     }
     const whole = this.#ledger.whole();
-    await this.#execute(formatFullSync(whole, options) + (await this.#remembered(whole)));
+    await executeNft(formatFullSync(whole, options) + (await this.#remembered(whole)));
     this.#isInstalled = true;
     return true;
   }

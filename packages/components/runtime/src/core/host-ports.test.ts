@@ -45,8 +45,8 @@ describe("observeHostPorts()", () => {
     expect(formatHostPorts(ports, true)).toContain("tcp dport 8080 dnat to [fd00::2]:80");
   });
 
-  it("leaves no table behind when no pod has any", () => {
-    expect(formatHostPorts([]).trim().split("\n").at(-1)).toMatch(/^delete table/);
+  it("leaves no rule behind when no pod has any", () => {
+    expect(formatHostPorts([]).trim().split("\n").at(-1)).toMatch(/^flush table/);
   });
 });
 

@@ -2,6 +2,7 @@
 //
 // H1. The rules are one table, replaced as a whole: what a crash left is gone with the next change.
 // H2. Only packets from the node itself may carry its loopback addresses, although pods' links route them back.
+// H3. The table is flushed, not deleted. Removing a hook makes the kernel drop all queued packets of the node.
 // Source: the CNI plugin portmap.
 import type { Flow } from "@lenj/syscalls";
 import { mapsPorts } from "./cni/network-list.js";
@@ -70,14 +71,14 @@ export function formatHostPorts(ports: readonly HostPort[], hasIPv6 = false): st
 }
 
 function formatFamily(ports: readonly HostPort[], { ip, loopback }: { readonly ip: "ip" | "ip6"; readonly loopback: string }): string {
-  const remove = `add table ${ip} ${hostPortTable}\ndelete table ${ip} ${hostPortTable}\n`;
-  if (ports.length === 0) return remove;
+  const flush = `add table ${ip} ${hostPortTable}\nflush table ${ip} ${hostPortTable}\n`;
+  if (ports.length === 0) return flush;
   const forward = ports.map(({ podIP, protocol, containerPort, hostPort, hostIP }) => {
     const address = hostIP === undefined ? "" : `${ip} daddr ${hostIP} `;
     return `${address}${protocol} dport ${hostPort} dnat to ${isIPv6(podIP) ? `[${podIP}]` : podIP}:${containerPort}`;
   });
   const pods = [...new Set(ports.map(({ podIP }) => podIP))];
-  return `${remove}table ${ip} ${hostPortTable} {
+  return `${flush}table ${ip} ${hostPortTable} {
   chain host-ports {
     ${forward.join("\n    ")}
   }

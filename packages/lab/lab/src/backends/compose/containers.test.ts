@@ -67,7 +67,7 @@ it("has cuts and bad links in the host's own rules, both ways or one, and takes 
   const slow = { cuts: [], links: [{ host: "node-2", delayMs: 50, lossPercent: 1 }] };
   expect(delayArguments("node-2", slow).join(" ")).toBe("qdisc replace dev eth0 root netem delay 100ms");
   expect(delayArguments("node-1", slow).join(" ")).toBe("qdisc replace dev eth0 root noqueue");
-  expect(networkRules("store-2", { cuts, links }, () => "")).toBe("add table inet lenj_faults; delete table inet lenj_faults");
+  expect(networkRules("store-2", { cuts, links }, () => "")).toBe("add table inet lenj_faults; flush table inet lenj_faults");
   expect([
     healed(cuts, undefined, undefined).length,
     healed(cuts, "store-3", undefined).length,

@@ -31,7 +31,8 @@ export function networkRules(host: string, { cuts, links }: NetworkFaults, addre
     ([chain, hook]) => `add chain ${table} ${chain} { type filter hook ${hook} priority -300; }`,
   );
   const anew = rules.length === 0 ? [] : [`add table ${table}`, ...chains, ...rules.map((rule) => `add rule ${table} ${rule}`)];
-  return [`add table ${table}`, `delete table ${table}`, ...anew].join("; ");
+  // Deleting the table's hooks would drop the packets that faults on pods are holding.
+  return [`add table ${table}`, `flush table ${table}`, ...anew].join("; ");
 }
 
 /** Prints the table, so that `parseCounters` can read it. */
