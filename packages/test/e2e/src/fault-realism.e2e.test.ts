@@ -285,6 +285,21 @@ describeLab("faults on real programs", () => {
     await lab.must(["delete", "pod", "pair"]);
   });
 
+  it.each([false, true])("an io-fault and a clock-skew affect the startup of a restarted container (terminal: %s)", async (tty) => {
+    const first = ["/busybox", "sh", "-c", "exec 2>&1; /busybox date +%Y; echo > /data/file; echo started; exec /busybox sleep 3600"];
+    const spec = specOf({ app: first }, {}) as { containers: object[] };
+    await start("quick", { ...spec, containers: [{ ...spec.containers[0], tty, stdin: tty, securityContext: { runAsUser: 1000 } }] });
+    const [target, yearMs] = ["pod/quick", 366 * 24 * 3_600_000];
+    await client.inject({ type: "io-fault", target, error: "full" });
+    await client.inject({ type: "clock-skew", target, skewMs: 10 * yearMs });
+    await client.inject({ type: "kill", target });
+    await lab.must(["wait", "--for=jsonpath={.status.containerStatuses[0].restartCount}=1", "--timeout=200s", target]);
+    const log = await eventually("its start", async () => /.*started/s.exec(await lab.must(["logs", target]))?.[0]);
+    expect(Number.parseInt(log, 10)).toBeGreaterThanOrEqual(new Date().getFullYear() + 10);
+    expect(log).toContain("No space left");
+    await lab.must(["delete", target]);
+  });
+
   it("a partition follows a replaced peer, and its record says why it ended", async () => {
     const reach = (): Promise<string> => inClient("timeout 1 nc server 8080 < /dev/null && echo reached");
     await start("lonely", talker());

@@ -39,6 +39,7 @@ import {
   WAIT_ALL_CHILDREN,
 } from "@lenj/syscalls";
 import { type DeviceFilter, emitDeviceFilter } from "./device-filter.js";
+import { emitConnectStartGates, type StartGates } from "./gates.js";
 import {
   emitMountSteps,
   emitOpenOverlays,
@@ -113,6 +114,7 @@ export interface ContainerLaunch {
   readonly mounts: readonly MountStep[];
   readonly readonlyRootfs: boolean;
   readonly process: ProcessSpec;
+  readonly gates?: StartGates | undefined;
 }
 
 const masterDescriptor = 110;
@@ -244,6 +246,7 @@ function emitChild(program: Program, launch: ContainerLaunch, state: { terminalR
   emitOomScore(program, launch.oomScoreAdj);
   if (launch.newCgroupNamespace) program.call("unshare", [CLONE_NEWCGROUP], { note: "cgroup namespace" });
   program.call("setsid", []);
+  const emitWaitAtGates = launch.gates && emitConnectStartGates(program, launch.gates);
   const users = launch.users && emitOpenUsers(program, launch.users.pin);
   const sources = emitOpenSources(program, launch.mounts, users);
   emitRootPropagation(program);
@@ -260,6 +263,7 @@ function emitChild(program: Program, launch: ContainerLaunch, state: { terminalR
   else emitPlainDescriptors(program, state.pipes, input as Variable, owner);
   if (launch.process.workingDirectory !== "/") emitMakeWorkingDirectory(program, launch.process.workingDirectory);
   if (launch.readonlyRootfs) emitMountSteps(program, [{ type: "remountReadonly", target: "/", flags: 0 }], new Map());
+  emitWaitAtGates?.();
   emitDefaultSignals(program);
   if (users !== undefined) emitEnterUsers(program, users, true);
   emitProcess(program, launch.process, true);

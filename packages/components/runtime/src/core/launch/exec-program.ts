@@ -7,7 +7,6 @@
 import {
   AF_INET,
   AF_INET6,
-  AF_UNIX,
   type Architecture,
   type AssembledProgram,
   AT_FDCWD,
@@ -32,6 +31,7 @@ import {
   WAIT_ALL_CHILDREN,
 } from "@lenj/syscalls";
 import { emitOomScore, emitOpenTerminal, emitOwnDescriptors, emitUseTerminal, ownerOf } from "./container-program.js";
+import { emitConnectGate } from "./gates.js";
 import { emitAppArmor, emitProcess, type ProcessSpec } from "./process-steps.js";
 import {
   emitControlHelper,
@@ -118,15 +118,6 @@ export function assembleExec(launch: ExecLaunch): AssembledProgram {
   program.place(childFailed);
   emitFailureReport(program, 127);
   return program.assemble();
-}
-
-/** If the fault has just ended, the socket stays unconnected and nothing waits. */
-function emitConnectGate(program: Program, path: string): Variable {
-  const gate = program.variable();
-  const address = Buffer.concat([Buffer.of(AF_UNIX, 0), Buffer.from(path)]);
-  program.call("socket", [AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0], { into: gate });
-  program.call("connect", [gate, program.bytes(address), address.length], { onError: "ignore" });
-  return gate;
 }
 
 function emitStart(program: Program, shimName: string): void {

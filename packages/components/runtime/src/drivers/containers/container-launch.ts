@@ -1,6 +1,7 @@
 // From a container's record to the launcher's input: looks up on the node what the pure plans need to know.
 import { chownSync, existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { attempt } from "@lenj/base";
 import { type ContainerConfig, type LinuxContainerSecurityContext, type Mount, MountPropagation, NamespaceMode } from "@lenj/proto/cri";
 import { CLONE_NEWIPC, CLONE_NEWNET, CLONE_NEWPID, CLONE_NEWUTS } from "@lenj/syscalls";
 import { RuntimeError } from "../../core/errors.js";
@@ -14,6 +15,7 @@ import { planProcess } from "../../core/process-plan.js";
 import type { ContainerRecord, SandboxRecord } from "../../core/records.js";
 import { parseSeccompProfile, type SeccompProfile } from "../../core/seccomp/bpf.js";
 import type { Environment } from "../environment.js";
+import { startGatesOf } from "../faults.js";
 import { accountsOf, linkedDirectory, realPathOf } from "../images/image-facts.js";
 import type { StoredImage } from "../images/image-store.js";
 import { LayerStack } from "../images/layer-stack.js";
@@ -140,7 +142,14 @@ export function describeLaunch(
     mounts,
     readonlyRootfs: context?.readonlyRootfs ?? false,
     process: describeProcess(environment, config, sandbox, image),
+    gates: observeGates(record),
   };
+}
+
+function observeGates({ id, sandboxID, config }: ContainerRecord): ContainerLaunch["gates"] {
+  const directory = startGatesOf(sandboxID);
+  const paths = (attempt(() => readdirSync(directory)) ?? []).map((name) => join(directory, name));
+  return paths.length === 0 ? undefined : { paths, container: { id, name: config.metadata?.name ?? "" } };
 }
 
 function planNamespaces(

@@ -57,13 +57,18 @@ export const clockSkew: PodInjector<"clock-skew"> = {
     const own = vdsoOf(process.pid);
     if (own === undefined) throw new Error("this kernel has no vDSO");
     const original = readMemory(process.pid, BigInt(own.start), own.end - own.start);
-    await followContainers(pod, fault.container, undo, (container, own) =>
-      lock.run(container.id, async () => {
-        const clocks = getOrInsert(skewed, container.id, () => new SkewedContainer(container, original));
-        own.endsWhen(() => clocks.undo.isOver);
-        own.add(() => lock.run(container.id, () => clocks.remove(fault)));
-        await clocks.add(fault, pod);
-      }),
+    await followContainers(
+      pod,
+      fault.container,
+      undo,
+      (container, own) =>
+        lock.run(container.id, async () => {
+          const clocks = getOrInsert(skewed, container.id, () => new SkewedContainer(container, original));
+          own.endsWhen(() => clocks.undo.isOver);
+          own.add(() => lock.run(container.id, () => clocks.remove(fault)));
+          await clocks.add(fault, pod);
+        }),
+      { isGated: true },
     );
   },
 };

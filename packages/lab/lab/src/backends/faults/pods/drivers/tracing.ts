@@ -4,10 +4,6 @@
 // T1. Children are traced from their start. So are commands of `kubectl exec`: Lenj's runtime holds them at a gate until then.
 // T2. A command that another runtime starts is found by polling.
 import type { ChildProcess } from "node:child_process";
-import { once } from "node:events";
-import { mkdirSync } from "node:fs";
-import { createServer } from "node:net";
-import { dirname } from "node:path";
 import { attempt, getOrInsert, KeyedLock } from "@lenj/base";
 import { execGateOf } from "@lenj/runtime/faults";
 import { syscallNumber } from "@lenj/syscalls";
@@ -26,6 +22,7 @@ import {
 import { architecture, spawnProgram } from "@lenj/syscalls/spawn";
 import { absoluteFutexOperations, deadlineFinders } from "../deadlines.js";
 import { type FileCall, fileCalls } from "../file-calls.js";
+import { openGate } from "./gate.js";
 import { confirm, statusField, threadsOf } from "./processes.js";
 import type { RunningContainer, RunningPod } from "./running-pod.js";
 import { Undo } from "./undo.js";
@@ -68,7 +65,7 @@ export function observe(pod: RunningPod, container: RunningContainer, observer: 
         await tracer.undo.run();
       }),
     );
-    if (tracer.observers.size === 1) await tracer.openGate(`${pod.node}/root${execGateOf(container.id)}`);
+    if (tracer.observers.size === 1) await openGate(`${pod.node}/root${execGateOf(container.id)}`, () => tracer.attach("new"), tracer.undo);
     await tracer.attach("all");
   });
 }
@@ -98,16 +95,6 @@ class Tracer {
       for (unread = Buffer.concat([unread, chunk]); unread.length >= tracerReportBytes; unread = unread.subarray(tracerReportBytes))
         this.#onReport(decodeTracerReport(unread));
     });
-  }
-
-  async openGate(path: string): Promise<void> {
-    const gate = createServer((socket) => {
-      const open = (): void => void socket.destroy();
-      socket.on("error", open).once("data", () => void this.attach("new").then(open, open));
-    });
-    mkdirSync(dirname(path), { recursive: true });
-    await once(gate.listen(path), "listening");
-    this.undo.add(() => void gate.close());
   }
 
   /** Repeats until no thread has slipped through by being created meanwhile. */

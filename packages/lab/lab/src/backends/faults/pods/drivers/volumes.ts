@@ -53,13 +53,18 @@ export const ioFault: PodInjector<"io-fault"> = {
       );
     let hits = 0;
     undo.count(() => hits);
-    await followContainers(pod, [...directories.keys()].join(","), undo, (container, own) =>
-      observe(
-        pod,
-        container,
-        observerOf(fault, directories.get(container.name) ?? [], () => hits++),
-        own,
-      ),
+    await followContainers(
+      pod,
+      [...directories.keys()].join(","),
+      undo,
+      (container, own) =>
+        observe(
+          pod,
+          container,
+          observerOf(fault, directories.get(container.name) ?? [], () => hits++),
+          own,
+        ),
+      { isGated: true },
     );
   },
 };
