@@ -137,7 +137,7 @@ export function describeDNSFault({ answer = "error", names = "all names" }: DNSF
 
 export function describeHTTPFault(fault: HTTPFaultParameters): string {
   const { port, method, path, grpcStatus, delayMs } = fault;
-  const made = edits.filter((edit) => fault[edit] !== undefined).join(", ");
+  const made = edits.flatMap((edit) => (fault[edit] === undefined ? [] : edit === "setCode" ? `${edit} ${fault[edit]}` : edit)).join(", ");
   const effects = [delayMs !== undefined && `delayed by ${delayMs} ms`, made && `modified (${made})`];
   const scope = [method, path].filter(Boolean).join(" ");
   const messages = `${grpcStatus === undefined ? "HTTP" : "gRPC"} ${actsOnResponse(fault) ? "responses" : "requests"}${scope && ` for ${scope}`} on port ${port}`;

@@ -77,6 +77,36 @@ it("lists what a fault does not model, and hits that the lab cannot count, as no
     expect.stringContaining("whether dns-fault hit anything"),
   ]));
 
+describe("a fault under a load of 20 requests", () => {
+  function judgeUnder(observed: FaultRecord["observed"], middle: object = {}): Findings {
+    const calls = Array.from({ length: 20 }, (_, at) => ({ atMs: 1_000 + at * 50, tookMs: 5, ...(at === 9 && middle) }));
+    const found = new Findings();
+    judgeFaults({ faults: [{ ...draw(1), observed }], requests: [{ name: "web", calls }] } as unknown as ExperimentRecord, found);
+    return found;
+  }
+  const partition = { type: "partition", target: "pod/a/b" } as const;
+
+  it.each([
+    ["few hits and no effect", { fault: partition, hits: 5 }, {}, true],
+    ["no count and no effect", { fault: { ...partition, type: "pause" } }, {}, true],
+    ["many hits", { fault: partition, hits: 50 }, {}, false],
+    ["a failed request", { fault: partition, hits: 5 }, { error: "refused" }, false],
+    ["a slow request", { fault: partition, hits: 5 }, { tookMs: 500 }, false],
+  ] as const)("with %s", (_, observed, middle, isDoubted) =>
+    expect(judgeUnder([observed], middle).notChecked).toEqual(
+      isDoubted ? [expect.stringContaining('whether the load passed through "f"')] : [],
+    ),
+  );
+
+  it.each([
+    ["/api/*", 1],
+    ["/api/health", 0],
+  ])("that hits only the kubelet's probes on %s", (path, count) => {
+    const fault = { type: "http-fault", target: "pod/a/b", port: 80, path } as const;
+    expect(judgeUnder([{ fault, hits: 5, probeHits: 5 }]).inconclusive).toHaveLength(count);
+  });
+});
+
 describe("a client whose reads always succeed", () => {
   /** An add and a read each second. The fault lasts from 2 s to 3 s. */
   function judgeAdds(outcomes: string, pauseMs = 0): Findings {

@@ -4,11 +4,13 @@ import { describeSpared, explainMiss, type Fault, gapOf, hitUnitOf, scopeOf } fr
 import type { ExperimentRecord, FaultRecord, ObservedFault, Series } from "../record.js";
 import { abridge, type Findings, seconds } from "./findings.js";
 import { denseMsMax, remedies } from "./series.js";
+import { describeUnnoticed } from "./unnoticed.js";
 
 const shownMax = 20;
 const shadowSlackMs = 250;
 
-export function judgeFaults({ faults = [], requests = [], probes = [], clients = [] }: ExperimentRecord, found: Findings): void {
+export function judgeFaults(run: ExperimentRecord, found: Findings): void {
+  const { faults = [], requests = [], probes = [], clients = [] } = run;
   // The draws of one random choice, or the runs of a Schedule, count together.
   const entries = [
     ...groupBy(
@@ -35,6 +37,7 @@ export function judgeFaults({ faults = [], requests = [], probes = [], clients =
   const gaps = [
     ...observed.flatMap(({ fault, cuts }) => cuts?.flatMap(describeSpared) ?? gapOf(fault)),
     ...earlier.map(({ key }) => (/^power-?off$/i.test(key) ? gapOf({ type: "power-off", target: "" }) : undefined)),
+    ...abridge(entries.flatMap((draws) => (missesOf(draws, faults).length > 0 ? [] : describeUnnoticed(draws, run)))),
     ...(uncounted.size > 0 ? [`whether ${[...uncounted].join(", ")} hit anything (this lab does not count that)`] : []),
     ...(earlier.length > 0 ? ["whether the faults hit anything and lasted (the run is from an earlier release)"] : []),
   ];
@@ -107,15 +110,15 @@ function missesOf(draws: readonly FaultRecord[], all: readonly FaultRecord[]): s
     );
 }
 
-/** A fault with a path or headers is aimed at what it hit. */
+/** A fault with one exact path, or with headers, is aimed at what it hit. */
 function onlyProbesOf(draws: readonly FaultRecord[]): string[] {
   const hit = draws.flatMap(({ observed = [] }) => observed).filter(({ hits }) => hits !== 0);
   const isStray = ({ fault, hits, probeHits }: ObservedFault): boolean =>
-    (fault.type !== "http-fault" || (/^\/?\*$/.test(fault.path ?? "*") && !fault.requestHeaders)) &&
+    (fault.type !== "http-fault" || (/[*?]/.test(fault.path ?? "*") && !fault.requestHeaders)) &&
     probeHits !== undefined &&
     probeHits === hits;
   if (draws[0]?.allow?.includes("no-hits") || hit.length === 0 || !hit.every(isStray)) return [];
-  const remedy = `${hit[0]?.fault.type === "http-fault" ? "give their `path`, or " : ""}add \`allow: no-hits\``;
+  const remedy = `${hit[0]?.fault.type === "http-fault" ? "give their exact `path`, or " : ""}add \`allow: no-hits\``;
   return [`${labelOf(draws)} hit only the kubelet's probes, and none of the load. If that is expected, ${remedy}.`];
 }
 

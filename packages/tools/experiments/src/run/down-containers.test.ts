@@ -1,5 +1,5 @@
 import { ManualClock } from "@lenj/base";
-import { hasCausedOOM } from "./down-containers.js";
+import { findCausedExit } from "./down-containers.js";
 import { FaultLog } from "./fault-log.js";
 
 const exited = (second: number, reason: string) => ({ terminated: { finishedAt: new Date(second * 1_000).toISOString(), reason } });
@@ -22,7 +22,18 @@ it.each([
     () => 16_000,
     () => {},
   );
-  log.add({ injections: [{ id: "1", fault }], hasCausedOOM: await hasCausedOOM([fault], 10_000, ports) } as never);
+  log.add({ injections: [{ id: "1", fault }], causedExit: await findCausedExit([fault], 10_000, ports) } as never);
   await log.update();
   expect(log.records[0]?.miss).toBe(isMissed ? "its container was down for most of that time" : undefined);
+});
+
+it.each([
+  [12, 1, "a container exited with 1 meanwhile"],
+  [12, 137, undefined],
+  [5, 1, undefined],
+])("tells whether an exit at %d s with %d is the effect of a clock-skew from 10 s on", async (second, exitCode, expected) => {
+  const lastState = { terminated: { ...exited(second, "Error").terminated, exitCode } };
+  const client = { get: async () => ({ status: { containerStatuses: [{ name: "app", lastState }] } }) };
+  const fault = { type: "clock-skew", target: "pod/a", skewMs: 1 } as const;
+  expect(await findCausedExit([fault], 10_000, { clock: new ManualClock(), client } as never)).toBe(expected);
 });

@@ -7,19 +7,28 @@ import { withDeadline } from "./waiting.js";
 
 const readTimeoutMs = 2_000;
 
-/** Whether one of the faults is a stress that has made its container run out of memory. That the container is down is then its effect. */
-export async function hasCausedOOM(faults: readonly Fault[], sinceWallMs: number, { client, clock }: RunPorts): Promise<boolean> {
-  const hasCaused = async (fault: Fault): Promise<boolean> => {
+/** SIGKILL and SIGTERM, which other faults send. */
+const signalExitCodes = [137, 143];
+
+/** Says how a container exited under a memory stress or a clock-skew. That it is down is then the fault's effect. */
+export async function findCausedExit(
+  faults: readonly Fault[],
+  sinceWallMs: number,
+  { client, clock }: RunPorts,
+): Promise<string | undefined> {
+  const find = async (fault: Fault): Promise<string | undefined> => {
     const key = parsePodTarget(fault.target);
-    if (fault.type !== "stress" || fault.memoryBytes === undefined || key === undefined) return false;
+    const isStress = fault.type === "stress" && fault.memoryBytes !== undefined;
+    if (key === undefined || !(isStress || fault.type === "clock-skew")) return undefined;
     const { spec, status } = await withDeadline(clock, readTimeoutMs, (signal) => client.get<corev1.Pod>(resources.pods, key, { signal }));
-    const names = fault.container?.split(",") ?? [spec?.containers?.[0]?.name];
-    return (
-      [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])]
-        .flatMap(({ name, state, lastState }) => (names.includes(name) ? [state?.terminated, lastState?.terminated] : []))
-        // The API rounds times down to seconds.
-        .some((exit) => exit?.reason === "OOMKilled" && Date.parse(String(exit.finishedAt)) + 1_000 > sinceWallMs)
-    );
+    const names = fault.container?.split(",") ?? (isStress ? [spec?.containers?.[0]?.name] : undefined);
+    const exits = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])]
+      .flatMap(({ name, state, lastState }) => (names?.includes(name) === false ? [] : [state?.terminated, lastState?.terminated]))
+      // The API rounds times down to seconds.
+      .filter((exit) => Date.parse(String(exit?.finishedAt)) + 1_000 > sinceWallMs);
+    if (isStress) return exits.some((exit) => exit?.reason === "OOMKilled") ? "its container ran out of memory" : undefined;
+    const code = exits.map((exit) => exit?.exitCode ?? 0).find((one) => one !== 0 && !signalExitCodes.includes(one));
+    return code === undefined ? undefined : `a container exited with ${code} meanwhile`;
   };
-  return (await Promise.all(faults.map((fault) => hasCaused(fault).catch(() => false)))).includes(true);
+  return (await Promise.all(faults.map((fault) => find(fault).catch(() => undefined)))).find((text) => text !== undefined);
 }

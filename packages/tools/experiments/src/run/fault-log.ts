@@ -33,7 +33,7 @@ export interface LoggedFault extends Omit<FaultRecord, "fromMs" | "untilMs" | "o
   readonly injections: readonly Injection[];
   /** The run itself has cleared it. */
   isReleased?: true;
-  hasCausedOOM?: boolean;
+  causedExit?: string | undefined;
   latePeers?: string;
   bypass?: string | undefined;
   miss?: string | undefined;
@@ -88,7 +88,7 @@ export class FaultLog {
   }
 
   #recordOf(logged: LoggedFault): FaultRecord {
-    const { injections, isReleased, hasCausedOOM, bypass, miss: given, ...planned } = logged;
+    const { injections, isReleased, causedExit, bypass, miss: given, ...planned } = logged;
     const reportOf = ({ id = "" }: Injection): ActiveFault | undefined => this.#reports.get(id);
     const caveatsOf = (some: readonly Injection[]): FaultCaveats => combineCaveats(some.flatMap((one) => reportOf(one) ?? []));
     // Processes begin to die before the lab has confirmed that all are gone.
@@ -119,9 +119,11 @@ export class FaultLog {
     const idleMsOf = (one: Injection): number => reportOf(one)?.idleMs ?? 0;
     const wasIdle = (one: Injection): boolean =>
       ["stress", "clock-skew"].includes(one.fault.type) && idleMsOf(one) > Math.max(0, idleShareMax * (endOf(one) - startOf(one)));
-    const miss = given ?? (!hasCausedOOM && injections.every(wasIdle) ? "its container was down for most of that time" : undefined);
+    const miss =
+      given ?? (causedExit === undefined && injections.every(wasIdle) ? "its container was down for most of that time" : undefined);
     const detail = [
       ...effects,
+      ...(causedExit ? [causedExit] : []),
       ...(miss ? [miss] : describeCaveats(caveatsOf(injections))),
       ...(planned.latePeers ? [`missed the new ${planned.latePeers}`] : []),
       ...(interruption ? [`ended early ${interruption}`] : []),

@@ -1,6 +1,6 @@
 // Starts an experiment's faults and steps at their times or on their conditions. The lab times, observes and undoes the faults.
-import { pause, singleFlight } from "@lenj/base";
-import { type Fault, faultDescriptors, isLasting } from "@lenj/faults";
+import { messageOf, pause, singleFlight } from "@lenj/base";
+import { contradictionOf, type Fault, faultDescriptors, isLasting } from "@lenj/faults";
 import type { LabSession } from "@lenj/lab";
 import type { Check, Experiment, Step, Trigger } from "../experiment.js";
 import { abridge, seconds } from "../judge/findings.js";
@@ -10,13 +10,13 @@ import type { Actions } from "./actions.js";
 import { findBypass } from "./bypass.js";
 import { lostOverlaps } from "./caveats.js";
 import type { Checks } from "./checks.js";
-import { hasCausedOOM } from "./down-containers.js";
+import { findCausedExit } from "./down-containers.js";
 import { FaultLog, type Injection, type LoggedFault } from "./fault-log.js";
 import { watchLatePods } from "./late-pods.js";
 import type { RunPorts } from "./ports.js";
 import { chosenTarget, resolveFaults } from "./resolve-faults.js";
 import { type Kills, watchExits } from "./signalled.js";
-import { repeat, retry, withTimeout } from "./waiting.js";
+import { PermanentError, repeat, retry, withTimeout } from "./waiting.js";
 
 /** How long a fault waits for its target, which may be restarting or in an election. */
 const targetWaitMsMax = 10_000;
@@ -193,7 +193,7 @@ export class ScheduleRunner {
     if (late?.targets) this.untried.push(`${key} of ${late.targets} (not among the running pods when the fault made its selection)`);
     if (late?.isIncomplete) this.untried.push(`whether further pods came to match the fault "${name}" (the API did not always respond)`);
     if (late?.peers) logged.latePeers = late.peers;
-    logged.hasCausedOOM = await hasCausedOOM(faults, ports.clock.wallMs() - nowMs() + (injections[0]?.requestedMs ?? 0), ports);
+    logged.causedExit = await findCausedExit(faults, ports.clock.wallMs() - nowMs() + (injections[0]?.requestedMs ?? 0), ports);
     logged.miss = await miss;
     logged.bypass = (await bypass) && (await findBypass(faults, experiment, ports));
   }
@@ -224,11 +224,23 @@ export class ScheduleRunner {
       }
       if (faults.length === 0) throw new Error("it selects no target");
       const results = await Promise.allSettled(faults.filter((fault) => !injections.some((one) => one.fault === fault)).map(inject));
-      for (const result of results) if (result.status === "rejected") throw result.reason;
+      for (const result of results)
+        if (result.status === "rejected")
+          throw this.#isContradiction(planned, result.reason) ? new PermanentError(messageOf(result.reason)) : result.reason;
     });
     // Their order must not depend on the lab's speed.
     injections.sort((one, other) => faults.indexOf(one.fault) - faults.indexOf(other.fault));
     return before;
+  }
+
+  /** Waiting helps only if the other fault is late, or if chance has drawn the two together. */
+  #isContradiction({ atMs, faults, path }: PlannedFault, error: unknown): boolean {
+    const overlaps = (other: PlannedFault): boolean =>
+      other.path[0] === "faults" &&
+      other.atMs <= atMs &&
+      other.atMs + (other.forMs ?? Number.POSITIVE_INFINITY) > atMs &&
+      other.faults.some((one) => faults.some((own) => own.type === one.type && contradictionOf(own, one) !== undefined));
+    return path[0] === "faults" && messageOf(error).includes(" contradicts fault ") && this.#planned.some(overlaps);
   }
 
   async #clearWhen(until: Check, withinMs: number, logged: LoggedFault, ids: readonly string[]): Promise<void> {
