@@ -71,6 +71,12 @@ describeLab("faults on real programs", () => {
       expect(await ask("post", "2")).toBe("200 2 reused");
     });
 
+    it("leaves an upload that is under way intact, and hits the next request", async () => {
+      await ask("begin");
+      await client.inject({ type: "http-fault", target, port: 8080, path: "/2", setCode: 503 });
+      expect([await ask("finish"), await ask("post", "2")]).toEqual(["true", "503 2 reused"]);
+    });
+
     it("takes over its connections beside a fault on another port", async () => {
       await client.inject({ type: "http-fault", target, port: 8080, setCode: 503 });
       await client.inject({ type: "http-fault", target, port: 8081, path: "/shop.Cart/Add", grpcStatus: "INTERNAL" });

@@ -25,7 +25,8 @@ server.addService(service, { add: echo, list: echo, chat: (call) => call.pipe(ca
 server.bindAsync("[::]:8081", grpc.ServerCredentials.createInsecure(), () => {});
 http.createServer({ keepAliveTimeout: 0 }, (request, response) => void text(request).then((body) => response.end(body))).listen(8080);
 
-let agent, client, chat;
+const nested = "GET /nested HTTP/1.1\r\nHost: a\r\n\r\n";
+let agent, client, chat, upload;
 const calls = {
   async open(host) {
     agent?.destroy();
@@ -41,6 +42,17 @@ const calls = {
     const request = http.request({ host, port: 8080, method: "POST", path: `/${bytes}`, agent }).end("x".repeat(bytes));
     const [response] = await once(request, "response");
     return `${response.statusCode} ${(await text(response)).length} ${request.reusedSocket ? "reused" : "new"}`;
+  },
+  /** Begins an upload whose body is itself a request. */
+  async begin(host) {
+    upload = http.request({ host, port: 8080, method: "POST", headers: { "content-length": 1 + nested.length }, agent });
+    // The kernel tells who has sent last only to the tick.
+    await new Promise((resolve) => setTimeout(resolve, 50));
+    await new Promise((resolve) => upload.write(" ", resolve));
+  },
+  async finish() {
+    const [response] = await once(upload.end(nested), "response");
+    return String((await text(response)) === ` ${nested}`);
   },
   call: (_, name) => new Promise((resolve) => client[name]("OK", (error, reply) => resolve(reply ?? grpc.status[error.code]))),
   async chat() {

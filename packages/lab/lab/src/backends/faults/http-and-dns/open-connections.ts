@@ -49,6 +49,16 @@ const frameBytesMax = 2 ** 16;
 export const isHTTP1Request = (payload: Buffer): boolean =>
   /^[A-Z-]{3,20} (\/|\*|http:)[!-~]*( HTTP\/1\.[01]\r\n|$)/.test(payload.toString("latin1"));
 
+/** The connections to `port` whose client has sent data more recently than the server, as "CLIENT SERVER". `listing` is of `ss -HtniO`. */
+export function findClientsTurns(listing: string, port: number): string[] {
+  return listing.split("\n").flatMap((line) => {
+    const [, , , local = "", peer = ""] = line.replace(/\[::ffff:([\d.]+)\]/g, "$1").split(/\s+/);
+    const [sentMs = 0, receivedMs = 0] = ["snd", "rcv"].map((way) => Number(new RegExp(` last${way}:(\\d+)`).exec(line)?.[1] ?? 0));
+    if (local.endsWith(`:${port}`)) return receivedMs < sentMs ? `${peer} ${local}` : [];
+    return peer.endsWith(`:${port}`) && sentMs < receivedMs ? `${local} ${peer}` : [];
+  });
+}
+
 /** The stream that the first HEADERS frame opens, if the payload starts with HTTP/2 frames. */
 export function openedStream(payload: Buffer): number | undefined {
   for (let at = 0; at + frameHeaderBytes <= payload.length; at += frameHeaderBytes + payload.readUIntBE(at, 3)) {

@@ -110,7 +110,7 @@ describe("the HTTP/1 proxy", () => {
   });
 
   it.each<[Omit<HTTPFaultParameters, "port">, string, string]>([
-    [{ setCode: 204 }, ok, "HTTP/1.1 204 \r\nContent-Length: 2\r\n\r\n"],
+    [{ setCode: 204 }, ok, "HTTP/1.1 204 \r\n\r\n"],
     [{ setCode: 503 }, "HTTP/1.1 204 None\r\n\r\n", "HTTP/1.1 503 \r\nContent-Length: 0\r\n\r\n"],
     [{ setBody: "new", response: true }, `HTTP/1.1 200 OK\r\n${chunked}`, "HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nnew"],
   ])("keeps the connection in step after %j", async (fault, original, edited) => {

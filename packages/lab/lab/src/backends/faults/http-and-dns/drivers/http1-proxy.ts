@@ -120,6 +120,8 @@ export class HTTP1Connection {
     // After the last fault has ended, clients must reconnect to get past the proxy.
     if (this.options.hasEnded())
       received = { ...received, headers: [...withoutHeaders(received.headers, ["Connection", "Keep-Alive"]), ["Connection", "close"]] };
+    // Some clients wait for the body that these announce, whatever the status.
+    if (hasBody && !mayHaveBody(sentMethod, received.code)) received = without(received, ["Content-Length", "Transfer-Encoding"]);
     if (!mayHaveBody(clientsMethod, received.code)) await body.replace(formatHead(head, received));
     else await body.forward(head, hasBody ? received : { body: new Uint8Array(), ...received });
   }

@@ -20,6 +20,7 @@ import type { Undo } from "../../pods/drivers/undo.js";
 import {
   type Endpoint,
   endOf,
+  findClientsTurns,
   framesBefore,
   goAwayBefore,
   isHTTP1Request,
@@ -104,7 +105,10 @@ export async function takeOverConnections(
   // No other proxy in the pod has these ports, so they serve as queue numbers.
   await bind(incoming, "contents", table, openConnectionChains[0]);
   await bind(outgoing, "contents", table, openConnectionChains[1]);
-  // T2 needs the packets of both directions, and an upload that is under way must show itself first.
+  // The next bytes of a slow upload may look like a request.
+  for (const key of findClientsTurns(await run("ss", ["-HtniO"]), sockets.port))
+    getOrInsert(connections, key, (): Connection => ({})).isClientsTurn ??= true;
+  // T2 needs the packets of both directions.
   await setTimeout(watchMs);
   isWatching = true;
 }
