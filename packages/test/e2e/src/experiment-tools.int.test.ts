@@ -129,7 +129,7 @@ load:
     - { name: whole, model: counter, run: [python3, counter.py] }
     - { name: broken, model: counter, run: "python3 counter.py; exit 4" }
 steps:
-  - { at: 0, name: slow, run: "sleep 600 & echo $! > pid; wait", timeout: 2s }
+  - { at: 0, name: slow, run: "timeout 600 sleep 600 & echo $! > pid; wait", timeout: 2s }
   - { name: never, when: { run: "false" }, run: "true" }`,
     );
     expect(stdout).toMatch(/client whole.*\n {2}add: [1-9].*\n {2}read: [1-9].*\nchecked as a counter: [1-9].*; linearizable/);

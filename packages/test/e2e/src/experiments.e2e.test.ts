@@ -357,7 +357,7 @@ describeLab("experiments", () => {
   it.each(["SIGTERM", "SIGKILL"] as const)(
     "leave no host command and no cordon after %s, and report if they can",
     async (signal) => {
-      const steps = `[{ at: 0, drain: node-3 }, { at: 0, run: "sleep 600 & echo $! > ${signal}.pid; wait", timeout: 10m }]`;
+      const steps = `[{ at: 0, drain: node-3 }, { at: 0, run: "timeout 600 sleep 600 & echo $! > ${signal}.pid; wait", timeout: 10m }]`;
       const args = argsOf(signal, `name: Ended\nduration: 10m\nsteps: ${steps}`);
       const isCordoned = async (): Promise<boolean> => (await lab.must(["get", "node", "node-3"])).includes("SchedulingDisabled");
       const [program = "", ...rest] = [...lab.prefix, process.execPath, lenjProgram, "--state", lab.state, ...args];

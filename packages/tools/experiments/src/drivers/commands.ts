@@ -1,19 +1,17 @@
 // Runs the user's commands on the host or in a pod, and kubectl.
 //
-// C1. A command on the host has its own process group, which is killed when the command's signal aborts.
-// C2. A guard kills the group when this process ends, however it does. That includes what a finished command has left in the background.
-import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
-import type { Socket } from "node:net";
+// C1. A command on the host has its own session, which is killed when the command's signal aborts.
+// C2. A guard kills the session when this process ends, however it does. That includes what a finished command has left in the background.
+import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { delimiter, dirname } from "node:path";
-import { attempt } from "@lenj/base";
 import type { LabClient } from "@lenj/lab";
 import type { Command } from "../experiment.js";
 import { execArguments } from "../run/exec.js";
+import { guardSession } from "./command-guard.js";
 
 const outputLengthMax = 64 * 2 ** 20;
 const errorLengthMax = 16 * 1024;
 const quotedLengthMax = 500;
-const groupPollMs = 200;
 const hasGroups = process.platform !== "win32";
 
 export interface Tools {
@@ -74,14 +72,15 @@ export class Commands {
     const env = { ...process.env, ...this.environment.variables, KUBECONFIG: await this.environment.kubeconfig(), ...variables };
     signal.throwIfAborted();
     const child = spawn(program, args, { cwd: this.directory, env, detached: hasGroups });
-    if (hasGroups && child.pid !== undefined) guard(child.pid, child);
+    const killSession = hasGroups && child.pid !== undefined ? guardSession(child.pid, child) : undefined;
     const kill = (): void => {
       try {
         if (child.pid !== undefined) process.kill(hasGroups ? -child.pid : child.pid, "SIGKILL");
       } catch {
         // The group has exited.
       }
-      // A process that left the group may hold the pipes.
+      killSession?.();
+      // A process that left the session may hold the pipes.
       for (const stream of child.stdio) stream?.destroy();
     };
     signal.addEventListener("abort", kill);
@@ -102,19 +101,6 @@ export class Commands {
     });
     return { child, ended: ended.finally(() => signal.removeEventListener("abort", kill)), log: () => log };
   }
-}
-
-/** C2. The guard is released once the group is empty, because its ID may then be used again. */
-function guard(group: number, leader: ChildProcess): void {
-  const shell = spawn("sh", ["-c", `read -r _ || kill -9 -${group}`], { detached: true, stdio: ["pipe", "ignore", "ignore"] });
-  for (const emitter of [shell, shell.stdin]) emitter.on("error", () => {}); // The command runs unguarded.
-  shell.unref();
-  (shell.stdin as Socket).unref();
-  const release = (): void => {
-    if (attempt(() => process.kill(-group, 0))) setTimeout(release, groupPollMs).unref();
-    else shell.stdin.end("\n");
-  };
-  leader.once("exit", release);
 }
 
 async function outputOf({ child, ended }: Started): Promise<string> {
