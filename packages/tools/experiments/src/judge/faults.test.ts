@@ -79,7 +79,7 @@ it("lists what a fault does not model, and hits that the lab cannot count, as no
 
 describe("a fault under a load of 20 requests", () => {
   function judgeUnder(observed: FaultRecord["observed"], middle: object = {}): Findings {
-    const calls = Array.from({ length: 20 }, (_, at) => ({ atMs: 1_000 + at * 50, tookMs: 5, ...(at === 9 && middle) }));
+    const calls = Array.from({ length: 20 }, (_, at) => ({ atMs: 1_000 + at * 50, tookMs: 5, ...(at % 7 === 0 && middle) }));
     const found = new Findings();
     judgeFaults({ faults: [{ ...draw(1), observed }], requests: [{ name: "web", calls }] } as unknown as ExperimentRecord, found);
     return found;
@@ -89,9 +89,10 @@ describe("a fault under a load of 20 requests", () => {
   it.each([
     ["few hits and no effect", { fault: partition, hits: 5 }, {}, true],
     ["no count and no effect", { fault: { ...partition, type: "pause" } }, {}, true],
-    ["many hits", { fault: partition, hits: 50 }, {}, false],
+    ["many hits and no effect", { fault: partition, hits: 50 }, {}, true],
     ["a failed request", { fault: partition, hits: 5 }, { error: "refused" }, false],
-    ["a slow request", { fault: partition, hits: 5 }, { tookMs: 500 }, false],
+    ["a few slow requests", { fault: partition, hits: 5 }, { tookMs: 500 }, false],
+    ["the noise of a busy host", { fault: partition, hits: 5 }, { tookMs: 150 }, true],
   ] as const)("with %s", (_, observed, middle, isDoubted) =>
     expect(judgeUnder([observed], middle).notChecked).toEqual(
       isDoubted ? [expect.stringContaining('whether the load passed through "f"')] : [],

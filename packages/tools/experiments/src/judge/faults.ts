@@ -37,7 +37,10 @@ export function judgeFaults(run: ExperimentRecord, found: Findings): void {
   const gaps = [
     ...observed.flatMap(({ fault, cuts }) => cuts?.flatMap(describeSpared) ?? gapOf(fault)),
     ...earlier.map(({ key }) => (/^power-?off$/i.test(key) ? gapOf({ type: "power-off", target: "" }) : undefined)),
-    ...abridge(entries.flatMap((draws) => (missesOf(draws, faults).length > 0 ? [] : describeUnnoticed(draws, run)))),
+    ...describeUnnoticed(
+      entries.filter((draws) => missesOf(draws, faults).length === 0),
+      run,
+    ),
     ...(uncounted.size > 0 ? [`whether ${[...uncounted].join(", ")} hit anything (this lab does not count that)`] : []),
     ...(earlier.length > 0 ? ["whether the faults hit anything and lasted (the run is from an earlier release)"] : []),
   ];

@@ -39,8 +39,8 @@ it.each<[string, string, number | undefined, RegExp[]]>([
   ["a key that recovered in time", "wrWRWRWRwr", 5_000, []],
   ["a key that failed only during the fault", "wrWW      r", 1_000, []],
   ["one failure long after the fault", "wr   r    W", 1_000, []],
-  ["a key whose last operation hangs", "wrH", 5_000, [/^UNPROVEN .* blocked/, /1 operation .* never returned/, /1 key/]],
-  ["a lost connection, while others use the key", "wrH  wr", 1_000, [/1 operation .* never returned/]],
+  ["a key whose last operation hangs", "wrH", 5_000, [/^UNPROVEN 1 operation .* never returned/, /^UNPROVEN .* blocked/, /1 key/]],
+  ["a lost connection, while others use the key", "wrH  wr", 1_000, [/^UNPROVEN 1 operation .* never returned/]],
   ["a key that is not read again", "wr", undefined, [/whether 1 key of client c survived/]],
 ])("judges %s", (_, key, recoveryMsMax, expected) => {
   expect(judge([sound, key], recoveryMsMax)).toEqual(expected.map((pattern) => expect.stringMatching(pattern)));

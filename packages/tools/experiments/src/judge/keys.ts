@@ -43,7 +43,10 @@ export function judgeKeys(client: string, calls: readonly KeyedCall[], bounds: B
   const subject = `client ${client}`;
   const hung = calls.filter(hasHung);
   if (hung[0] !== undefined)
-    found.notChecked.push(`why ${plural(hung.length, "operation")} of ${subject} never returned, the first from ${seconds(hung[0].atMs)}`);
+    found.inconclusive.push(
+      `${plural(hung.length, "operation")} of ${subject} never returned, the first from ${seconds(hung[0].atMs)}. ` +
+        "The store may be stuck, or the connection lost. To tell, give the client a timeout.",
+    );
   const keys = [...groupBy(calls, ({ key }) => key).values()];
   const lastFaultMs = spans.reduce((latest, { fromMs }) => Math.max(latest, fromMs), Number.NEGATIVE_INFINITY);
   const unread = keys.filter((some) => isUnreadSince(some, lastFaultMs)).length;

@@ -1,26 +1,45 @@
-// Hits come from any source, such as a health check or the end of an idle connection. So they cannot prove that the load met a fault. Pure.
-import { plural } from "@lenj/base";
-import { scopeOf } from "@lenj/faults";
-import type { ExperimentRecord, FaultRecord } from "../record.js";
+// Hits come from any source, such as a health check or a background poll. Only an effect on the load proves that it met a fault. Pure.
+import { parseHistory } from "@lenj/consistency";
+import { faultDescriptors, scopeOf } from "@lenj/faults";
+import type { ExperimentRecord, FaultRecord, RequestRecord } from "../record.js";
+import { callsOf } from "./clients.js";
+import { abridge } from "./findings.js";
 import { calmMs, isFailure } from "./outages.js";
 
-const slowMsMin = 100;
+const [slowFactorMin, slowMsMin] = [3, 20];
 
-/** For a fault on pods that left no trace in the load, and has fewer hits than the load has calls. The draws count together. */
-export function describeUnnoticed(draws: readonly FaultRecord[], { requests = [], probes = [], clients = [] }: ExperimentRecord): string[] {
-  const observed = draws.flatMap((draw) => draw.observed ?? []);
-  const isCounted = observed.every(({ fault, hits }) => scopeOf(fault.target) === "pod" && (hits !== undefined || fault.type === "pause"));
-  if (observed.length === 0 || !isCounted || clients.length > 0 || draws[0]?.allow?.includes("no-hits")) return [];
-  let count = 0;
-  for (const { calls } of [...requests, ...probes]) {
-    const usualMs = Float64Array.from(calls, ({ tookMs }) => tookMs).sort()[calls.length >> 3] ?? 0;
-    const within = (slackMs: number): typeof calls =>
-      calls.filter(({ atMs, tookMs }) => draws.some(({ fromMs, untilMs }) => atMs + tookMs >= fromMs && atMs <= untilMs + slackMs));
-    if (within(calmMs).some((call) => isFailure(call) || call.tookMs > 2 * usualMs + slowMsMin)) return [];
-    count += within(0).length;
-  }
-  const hits = observed.reduce((sum, one) => sum + (one.hits ?? 0), 0);
-  if (hits >= count) return [];
-  const sources = hits > 0 ? `, and its ${plural(hits, "hit")} may have another source` : "";
-  return [`whether the load passed through "${draws[0]?.name}" (none of the ${count} calls meanwhile failed or was slow${sources})`];
+/** Names the faults on pods during which the load neither failed nor slowed down. The draws of an entry count together. */
+export function describeUnnoticed(entries: readonly (readonly FaultRecord[])[], run: ExperimentRecord): string[] {
+  const { requests = [], probes = [], clients = [] } = run;
+  let unnoticed = entries.filter((draws) => draws.every(isDoubtful));
+  const keepUnnoticed = (calls: readonly RequestRecord[]): void => {
+    unnoticed = unnoticed.filter((draws) => !showsEffect(calls, draws));
+  };
+  for (const { calls } of [...requests, ...probes]) keepUnnoticed(calls);
+  for (const client of clients)
+    if (unnoticed.length > 0) keepUnnoticed(callsOf(client, parseHistory(client.lines, client.model).operations));
+  if (unnoticed.length === 0 || requests.length + probes.length + clients.length === 0) return [];
+  const names = abridge(unnoticed.map(([first]) => `"${first?.name}"`)).join(", ");
+  return [`whether the load passed through ${names} (no call failed or was clearly slower meanwhile, and hits come from any source)`];
+}
+
+/** Replicas are meant to hide a kill. */
+const isDoubtful = ({ observed = [], allow }: FaultRecord): boolean =>
+  observed.length > 0 &&
+  allow?.includes("no-hits") !== true &&
+  observed.every(({ fault }) => scopeOf(fault.target) === "pod" && !faultDescriptors[fault.type].terminates);
+
+/** Percentiles, because a busy host makes single calls slow at any time. */
+function showsEffect(calls: readonly RequestRecord[], draws: readonly FaultRecord[]): boolean {
+  const isWithin = ({ atMs, tookMs }: RequestRecord, slackMs = 0): boolean =>
+    draws.some(({ fromMs, untilMs }) => atMs + tookMs >= fromMs && atMs <= untilMs + slackMs);
+  if (calls.some((call) => isFailure(call) && isWithin(call, calmMs))) return true;
+  const timesOf = (within: boolean): Float64Array =>
+    Float64Array.from(
+      calls.filter((call) => isWithin(call) === within),
+      ({ tookMs }) => tookMs,
+    ).sort();
+  const [during, otherwise] = [timesOf(true), timesOf(false)];
+  const at = (times: Float64Array, share: number): number => times[Math.floor(times.length * share)] ?? 0;
+  return [0.5, 0.9].some((share) => at(during, share) > slowFactorMin * at(otherwise, share) + (share === 0.5 ? 1 : 10) * slowMsMin);
 }
