@@ -7,6 +7,7 @@ import { abridge, contextCount, type Finding, type Findings, type OperationRow, 
 import { judgeKeys } from "./keys.js";
 import { doubtLatency } from "./latency.js";
 import { hangMsMin, isFailure, longestLingering, longestOf, longestStall, pausesOf } from "./outages.js";
+import { doubtSwaps } from "./refused-swaps.js";
 import {
   type Disturbances,
   denseMsMax,
@@ -69,6 +70,7 @@ export function judgeClient(
     return { ...call, key, f, isOpen: completed > client.timesMs.length };
   });
   judgeKeys(name, keyed, bounds, found, disturbances);
+  doubtSwaps(name, operations, keyed, disturbances, found);
   const longestOutageMs = Math.max(...[figures, ...kinds].map((one) => one.longestOutageMs));
   doubtAvailability(name, longestOutageMs, bounds, found, disturbances);
   return {

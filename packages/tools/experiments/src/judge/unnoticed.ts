@@ -3,7 +3,7 @@ import { parseHistory } from "@lenj/consistency";
 import { faultDescriptors, scopeOf } from "@lenj/faults";
 import type { ExperimentRecord, FaultRecord, RequestRecord } from "../record.js";
 import { callsOf } from "./clients.js";
-import { abridge } from "./findings.js";
+import { abridge, seconds } from "./findings.js";
 import { calmMs, isFailure } from "./outages.js";
 
 const [slowFactorMin, slowMsMin] = [3, 20];
@@ -19,7 +19,7 @@ export function describeUnnoticed(entries: readonly (readonly FaultRecord[])[], 
   for (const client of clients)
     if (unnoticed.length > 0) keepUnnoticed(callsOf(client, parseHistory(client.lines, client.model).operations));
   if (unnoticed.length === 0 || requests.length + probes.length + clients.length === 0) return [];
-  const names = abridge(unnoticed.map(([first]) => `"${first?.name}"`)).join(", ");
+  const names = abridge(unnoticed.map(([first]) => `"${first?.name}" at ${seconds(first?.fromMs ?? 0)}`)).join(", ");
   return [`whether the load passed through ${names} (no call failed or was clearly slower meanwhile, and hits come from any source)`];
 }
 

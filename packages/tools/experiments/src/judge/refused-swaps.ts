@@ -1,0 +1,28 @@
+// A refused compare-and-swap is no failure, so a store that refuses all of them after a fault would look available. Pure.
+import type { Operation } from "@lenj/consistency";
+import type { RequestRecord } from "../record.js";
+import type { Findings } from "./findings.js";
+import type { Disturbances } from "./series.js";
+
+const chanceMax = 0.01;
+
+/** `calls` has the times of `operations`. Contention can refuse several in a row, so their share of successes before the faults decides. */
+export function doubtSwaps(
+  client: string,
+  operations: readonly Operation[],
+  calls: readonly RequestRecord[],
+  { spans, firstMs }: Disturbances,
+  found: Findings,
+): void {
+  const endMs = spans.reduce((latest, { untilMs }) => Math.max(latest, untilMs), firstMs);
+  const swaps = calls.flatMap(({ atMs, tookMs }, at) =>
+    operations[at]?.f === "cas" ? { atMs, untilMs: atMs + tookMs, isDone: operations[at].outcome === "ok" } : [],
+  );
+  const [early, late] = [swaps.filter(({ untilMs }) => untilMs < firstMs), swaps.filter(({ atMs }) => atMs >= endMs)];
+  if (late.length === 0 || late.some(({ isDone }) => isDone)) return;
+  const done = early.filter(({ isDone }) => isDone).length;
+  const text = `none of the ${late.length} after the last fault or step succeeded, and ${done} of ${early.length} before the first`;
+  if ((1 - done / (early.length + 1)) ** late.length < chanceMax)
+    found.inconclusive.push(`the cas operations of client ${client} may not have recovered: ${text}`);
+  else found.notChecked.push(`whether the cas operations of client ${client} recovered (${text})`);
+}
