@@ -71,7 +71,7 @@ export class FaultLog {
         this.onEntry({
           atMs: times.endedAtMs ?? 0,
           subject: fault.target,
-          text: `lost its ${fault.type} fault early: ${endMessage}`,
+          text: `lost its ${fault.type.replace(/-fault$/, "")} fault early: ${endMessage}`,
           isFault: false,
         });
     }

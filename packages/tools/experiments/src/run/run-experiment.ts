@@ -46,6 +46,7 @@ import type { RunPorts } from "./ports.js";
 import { awaitRecovery, awaitWorkloads, isStarting, listWorkloads } from "./recovery.js";
 import { cutsDisks } from "./resolve-faults.js";
 import { ScheduleRunner } from "./schedule-runner.js";
+import { TerminatingPods } from "./terminating-pods.js";
 import { inNamespace, labEntries, readPodLogs, restartEntries, watchLab } from "./timeline.js";
 import { repeat, retry } from "./waiting.js";
 
@@ -163,22 +164,24 @@ class Run {
     const { before } = coverage;
     const workloads = observeWorkloads(before);
     const kubelets = new KubeletReports(ports, status, before, startedAt.getTime() + calmSinceMs);
+    const terminating = new TerminatingPods(before.pods, nowMs);
+    const hasLoad = experiment.requests.length + experiment.probes.length + experiment.clients.length > 0;
     const observeProblems = async (): Promise<string[]> => {
       const uncordoned = await actions.close().then(
         () => [],
         (error: Error) => [`cannot uncordon: ${error.message}`],
       );
-      return [
-        ...uncordoned,
-        ...(await this.#observeCluster(coverage, schedule, kubelets)),
-        ...(await load.observeProblems(endedMs, disturbedMs)),
-      ];
+      const ofCluster = await this.#observeCluster(coverage, schedule, kubelets);
+      if (hasLoad) terminating.onListed(this.#lastSeen?.pods ?? []);
+      return [...uncordoned, ...ofCluster, ...(await load.observeProblems(endedMs, disturbedMs))];
     };
     const waiting = {
       observeProblems,
       hasSettled: () => load.hasSettled(calmSinceMs) && !this.#hasCrashed,
       isWaiting: (fromMs: number, untilMs: number) =>
-        load.isWaiting(fromMs, untilMs) || (kubelets.unconfirmed.length > 0 && nowMs() < fromMs + confirmationMsMax),
+        load.isWaiting(fromMs, untilMs) ||
+        (terminating.isWaiting && nowMs() < endedMs + Math.max(recoveryWaitMs, confirmationMsMax)) ||
+        (kubelets.unconfirmed.length > 0 && nowMs() < fromMs + confirmationMsMax),
       clock,
       deadlineMs: endedMs + recoveryWaitMs,
       nowMs,
@@ -219,6 +222,7 @@ class Run {
       steps: schedule.steps,
       deviations: [
         ...schedule.deviations,
+        ...(recovery.healedMs === undefined ? [] : terminating.describe()),
         ...(signal.aborted ? [] : [...deviations, ...unfinished, ...jobs.unproven, ...[...actions.chaos].map(describePlainChaos)]),
       ],
       workloadsChecked: workloads.filter(isHealthy).length,

@@ -1,0 +1,26 @@
+import { ManualClock } from "@lenj/base";
+import { findSparedPods, TerminatingPods } from "./terminating-pods.js";
+
+const podOf = (name: string, state: object = { running: {} }, isDeleted = true) => ({
+  metadata: { namespace: "shop", name, uid: name, ...(isDeleted && { deletionTimestamp: "2027-01-01T00:00:00Z" }) },
+  status: { containerStatuses: [{ name: "app", state }] },
+});
+
+it("waits for the pods that were deleted during the run, and a little longer", () => {
+  let nowMs = 0;
+  const pods = new TerminatingPods([podOf("earlier"), podOf("old", undefined, false)] as never, () => nowMs);
+  pods.onListed([podOf("earlier"), podOf("exited", { terminated: {} }), podOf("new", undefined, false)] as never);
+  expect(pods.isWaiting).toBe(false);
+  pods.onListed([podOf("old")] as never);
+  expect(pods.describe()).toEqual([expect.stringContaining("pod shop/old was still Terminating")]);
+  pods.onListed([]);
+  expect([pods.isWaiting, pods.describe()]).toEqual([true, []]);
+  nowMs = 5_000;
+  expect(pods.isWaiting).toBe(false);
+});
+
+it("names the Terminating pods that a fault has spared", async () => {
+  const client = { list: async () => ({ items: [podOf("old"), podOf("hit"), podOf("new", undefined, false)] }) };
+  const faults = [{ type: "kill", target: "pod/shop/hit" }] as const;
+  expect(await findSparedPods({ selector: "app=web" }, faults, { client, clock: new ManualClock() } as never)).toEqual(["pod/shop/old"]);
+});

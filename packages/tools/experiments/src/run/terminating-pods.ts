@@ -1,0 +1,60 @@
+// A Terminating pod keeps serving its open connections, so it can hide a broken successor, or a fault on that, from the load.
+import { objectName, resources } from "@lenj/client";
+import type { Fault, PodSelection } from "@lenj/faults";
+import type { corev1 } from "@lenj/proto/k8s";
+import { abridge } from "../judge/findings.js";
+import { calmMs } from "../judge/outages.js";
+import { ownerOf } from "../workloads.js";
+import type { RunPorts } from "./ports.js";
+import { withDeadline } from "./waiting.js";
+
+const listTimeoutMs = 2_000;
+
+const isLingering = (pod: corev1.Pod): boolean =>
+  pod.metadata?.deletionTimestamp !== undefined &&
+  ownerOf(pod)?.kind !== "Job" &&
+  (pod.status?.containerStatuses ?? []).some(({ state }) => state?.running !== undefined);
+
+/** The pods that were deleted during the run, and still run. */
+export class TerminatingPods {
+  readonly #earlier: ReadonlySet<string | undefined>;
+  #names: readonly string[] = [];
+  #seenMs = Number.NEGATIVE_INFINITY;
+
+  constructor(
+    before: readonly corev1.Pod[],
+    readonly nowMs: () => number,
+  ) {
+    this.#earlier = new Set(before.filter(isLingering).map(({ metadata }) => metadata?.uid));
+  }
+
+  onListed(pods: readonly corev1.Pod[]): void {
+    this.#names = pods.filter((pod) => isLingering(pod) && !this.#earlier.has(pod.metadata?.uid)).map(objectName);
+    if (this.#names.length > 0) this.#seenMs = this.nowMs();
+  }
+
+  /** Until the load has run for a while without them. */
+  get isWaiting(): boolean {
+    return this.nowMs() < this.#seenMs + 2 * calmMs;
+  }
+
+  describe(): string[] {
+    return abridge(this.#names).map(
+      (name) =>
+        `pod ${name} was still Terminating when the run ended, and may have served the load in its successor's place. Raise \`healedWithin\`.`,
+    );
+  }
+}
+
+/** The Terminating pods that match a fault's selector, which selects none of them. Empty if the API server does not respond. */
+export async function findSparedPods(
+  { namespace = "default", selector }: PodSelection,
+  faults: readonly Fault[],
+  { client, clock }: Pick<RunPorts, "client" | "clock">,
+): Promise<string[]> {
+  const { items } = await withDeadline(clock, listTimeoutMs, (signal) =>
+    client.list<corev1.Pod>(resources.pods, { namespace, labelSelector: selector ?? "", signal }),
+  ).catch(() => ({ items: [] }));
+  const names = items.filter(isLingering).map((pod) => `pod/${objectName(pod)}`);
+  return names.filter((name) => !faults.some(({ target }) => target === name));
+}
