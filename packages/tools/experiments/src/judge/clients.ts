@@ -66,8 +66,8 @@ export function judgeClient(
   const figures = judgeSeries(seriesOf(client, operations, disturbances), "client", bounds, found, disturbances);
   const kinds = kindsOf(client, operations).flatMap((kind) => judgeKind(name, kind, bounds, found, disturbances));
   const keyed = callsOf(client, operations).map((call, at) => {
-    const { key, f, completed } = operations[at] as Operation;
-    return { ...call, key, f, isOpen: completed > client.timesMs.length };
+    const { key, f, process, completed } = operations[at] as Operation;
+    return { ...call, key, f, process, isOpen: completed > client.timesMs.length };
   });
   judgeKeys(name, keyed, bounds, found, disturbances);
   doubtSwaps(name, operations, keyed, disturbances, found);

@@ -2,11 +2,12 @@ import { Findings } from "./findings.js";
 import { judgeKeys, type KeyedCall } from "./keys.js";
 
 /** One letter each second: "r" and "w" succeed, "R" and "W" fail, "H" never returns. A fault lasts from 2 s to 4 s. */
-function judge(keys: readonly string[], recoveryMsMax?: number): string[] {
+function judge(keys: readonly string[], recoveryMsMax?: number, byProcess = false): string[] {
   const calls = keys.flatMap((text, key) =>
     [...text].flatMap((letter, at): KeyedCall | [] => {
       const call = {
-        key: `${key}`,
+        key: byProcess ? "" : `${key}`,
+        process: byProcess ? `${key}` : "0",
         f: /r/i.test(letter) ? ("read" as const) : ("add" as const),
         atMs: at * 1_000,
         tookMs: letter === "H" ? 9_000 : 10,
@@ -44,4 +45,11 @@ it.each<[string, string, number | undefined, RegExp[]]>([
   ["a key that is not read again", "wr", undefined, [/whether 1 key of client c survived/]],
 ])("judges %s", (_, key, recoveryMsMax, expected) => {
   expect(judge([sound, key], recoveryMsMax)).toEqual(expected.map((pattern) => expect.stringMatching(pattern)));
+});
+
+it.each([
+  ["wrW  W   W", [expect.stringMatching(/^UNPROVEN all 2 operations of process 1 /)]],
+  ["wrW  W   w", []],
+])("judges a process that does %s, beside a sound one", (process, expected) => {
+  expect(judge([sound, process], 5_000, true)).toEqual(expected);
 });

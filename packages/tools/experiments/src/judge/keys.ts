@@ -7,7 +7,7 @@ import { Findings, seconds } from "./findings.js";
 import { calmMs, isFailure, longestOf, wasSound } from "./outages.js";
 import { type Disturbances, doubtIntermittence } from "./series.js";
 
-export interface KeyedCall extends RequestRecord, Pick<Operation, "key" | "f"> {
+export interface KeyedCall extends RequestRecord, Pick<Operation, "key" | "f" | "process"> {
   /** The client never printed its result. */
   readonly isOpen: boolean;
 }
@@ -51,6 +51,7 @@ export function judgeKeys(client: string, calls: readonly KeyedCall[], bounds: B
   const lastFaultMs = spans.reduce((latest, { fromMs }) => Math.max(latest, fromMs), Number.NEGATIVE_INFINITY);
   const unread = keys.filter((some) => isUnreadSince(some, lastFaultMs)).length;
   if (unread > 0) found.notChecked.push(`whether ${plural(unread, "key")} of ${subject} survived the last fault or step (no later read)`);
+  found.inconclusive.push(...describeStuckProcess(subject, calls, disturbances));
   if (keys.length < 2 || !wasSound(calls, firstMs)) return;
 
   const quietSince = quietTimesOf(spans);
@@ -92,6 +93,18 @@ export function judgeKeys(client: string, calls: readonly KeyedCall[], bounds: B
     last !== undefined && (hasHung(last) || (isFailure(last) && last.atMs >= recoveredMs && before !== undefined && isFailure(before)));
   const stuck = parts.find(({ some }) => isStuck(some.slice(-2).reverse()));
   if (stuck !== undefined) found.inconclusive.push(`${stuck.about} were still failing or blocked when the run ended`);
+}
+
+/** A process that only times out makes few operations, so those of the others outweigh them. */
+function describeStuckProcess(subject: string, calls: readonly KeyedCall[], { spans, firstMs }: Disturbances): string[] {
+  const endMs = quietTimesOf(spans)(Number.POSITIVE_INFINITY);
+  const late = calls.filter(({ atMs }) => atMs >= endMs);
+  const recoveredMs = late.find((call) => !isFailure(call))?.atMs;
+  if (recoveredMs === undefined || !wasSound(calls, firstMs)) return [];
+  const stuck = [...groupBy(late, ({ process }) => process).values()].find(
+    (some) => some.length > 1 && some.every(isFailure) && some.some(({ atMs }) => atMs > recoveredMs + calmMs),
+  );
+  return stuck ? [`all ${stuck.length} operations of process ${stuck[0]?.process} of ${subject} failed after the last fault or step`] : [];
 }
 
 function isUnreadSince(calls: readonly KeyedCall[], sinceMs: number): boolean {
