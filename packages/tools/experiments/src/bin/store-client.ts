@@ -1,21 +1,21 @@
 // The built-in client of `load.stores`: adds numbers to a set until its standard input is closed, and then reads the set.
 //
 // An open connection outlives a failover and the loss of all endpoints, so the client keeps moving to a new one.
+// Its writes avoid a dead endpoint, as a real client's would, so it also reports whether new connections succeed.
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { messageOf } from "@lenj/base";
+import { successesMin } from "../judge/outages.js";
 import { etcdSet } from "../stores/drivers/etcd.js";
 import { natsSet } from "../stores/drivers/nats.js";
 import { postgresSet } from "../stores/drivers/postgres.js";
 import { redisSet } from "../stores/drivers/redis.js";
-import type { ConnectOptions, StoreAccess, StoredSet } from "../stores/store.js";
+import { type ConnectionLine, type ConnectOptions, type StoreAccess, type StoredSet, sampledConnections } from "../stores/store.js";
 
 const [addEveryMs, retryMs] = [20, 200];
 const readMsMax = 15_000;
 const [renewEveryMs, renewAttempts] = [1_000, 2];
 const readAttemptsMsMax = 40_000;
-/** They miss one of three members in less than 1% of the runs. */
-const sampledConnections = 12;
 
 const [host = "", port] = (process.env["STORE_ADDRESS"] ?? "").split(":");
 const access = JSON.parse(process.env["STORE_ACCESS"] ?? "") as StoreAccess;
@@ -78,6 +78,22 @@ async function keepRenewing(): Promise<void> {
   while (await sleep(renewEveryMs).then(() => !process.stdin.readableEnded)) await renew();
 }
 
+/** Resolves with whether it succeeded. */
+async function sampleConnection(): Promise<boolean> {
+  const [sample, sinceMs] = [create(options), performance.now()];
+  const error = await within(callMsMax, sample.connect()).then(() => undefined, messageOf);
+  sample.close();
+  report({ lenjConnectMs: Math.round(performance.now() - sinceMs), ...(error !== undefined && { error }) } satisfies ConnectionLine);
+  return error === undefined;
+}
+
+/** Samples more often after a failure, until the successes are more than chance. */
+async function keepSampling(): Promise<void> {
+  let successes = successesMin;
+  while (await sleep(successes < successesMin ? retryMs : renewEveryMs).then(() => !process.stdin.readableEnded))
+    void sampleConnection().then((isConnected) => (successes = isConnected ? successes + 1 : 0));
+}
+
 /** Throws if a sound store would refuse some of the writes, for which the verdict would blame the faults. */
 async function checkAddress(): Promise<void> {
   const roles = new Set<string | undefined>();
@@ -103,7 +119,9 @@ async function main(): Promise<void> {
   do await checkAddress();
   while (!(await perform("add", value++)) && !process.stdin.readableEnded);
   void keepRenewing();
+  void keepSampling();
   for (; !process.stdin.readableEnded; value++) if (await perform("add", value)) await sleep(addEveryMs);
+  for (let count = 0; count < sampledConnections && (await sampleConnection()); count++);
   await renew();
   const deadlineMs = performance.now() + readAttemptsMsMax;
   while (!(await perform("read")) && performance.now() < deadlineMs);

@@ -5,6 +5,7 @@ import type { ApiClient } from "@lenj/client";
 import { createHistoryReader, type Operation } from "@lenj/consistency";
 import type { ClientLoad } from "../experiment.js";
 import { callsOf, historyBytesMax } from "../judge/clients.js";
+import { connectionsOf } from "../judge/connections.js";
 import type { ClientRecord } from "../record.js";
 import type { ClientCalls, RunningClient } from "../run/ports.js";
 import { startMsMax } from "../run/recovery.js";
@@ -81,7 +82,7 @@ export class HistoryClient implements RunningClient {
     if ((this.#failure ?? problem) !== undefined) return [];
     const timesMs = this.#timesMs.map((atMs) => atMs - startMs);
     const isOpen = ({ completed }: Operation): boolean => completed > timesMs.length;
-    return [...groupBy(operations, ({ f }) => f)].map(([name, some]) => ({
+    const kinds = [...groupBy(operations, ({ f }) => f)].map(([name, some]) => ({
       name,
       calls: callsOf(
         { timesMs },
@@ -89,6 +90,8 @@ export class HistoryClient implements RunningClient {
       ),
       openSinceMs: timesMs[(some.find(isOpen)?.invoked ?? 0) - 1],
     }));
+    if (this.load.store === undefined) return kinds;
+    return [...kinds, { name: "connect", calls: connectionsOf({ lines: this.#lines, timesMs }), openSinceMs: undefined }];
   }
 
   async finish(startMs: number, signal: AbortSignal): Promise<{ record: ClientRecord; failures: string[] }> {

@@ -1,8 +1,9 @@
 // Judges the history that a client of the user's data store printed. Pure.
-import { groupBy, plural } from "@lenj/base";
+import { defined, groupBy, plural } from "@lenj/base";
 import { type Anomaly, checkConsistency, formatOperation, formatValue, type Model, type Operation, parseHistory } from "@lenj/consistency";
 import type { Bounds } from "../experiment.js";
 import type { ClientRecord, RequestRecord, Series } from "../record.js";
+import { judgeConnections } from "./connections.js";
 import { abridge, contextCount, type Finding, type Findings, type OperationRow, seconds } from "./findings.js";
 import { judgeKeys } from "./keys.js";
 import { doubtLatency } from "./latency.js";
@@ -70,6 +71,7 @@ export function judgeClient(
     return { ...call, key, f, process, isOpen: completed > client.timesMs.length };
   });
   judgeKeys(name, keyed, bounds, found, disturbances);
+  judgeConnections(client, bounds, found, disturbances);
   doubtSwaps(name, operations, keyed, disturbances, found);
   const longestOutageMs = Math.max(...[figures, ...kinds].map((one) => one.longestOutageMs));
   doubtAvailability(name, longestOutageMs, bounds, found, disturbances);
@@ -136,8 +138,11 @@ function judgeKind(
   const early = all.filter(({ atMs, tookMs }) => atMs + tookMs < firstMs);
   const isJudged = early.length === 0 || !early.every(isFailure);
   const outage = longestOf([longestStall(calls), longestLingering(calls, spans, firstMs)]);
-  judgeAvailability({ subject: `${whole} (${name})`, about, calls, outage, whole, countedUntilMs }, isJudged ? bounds : {}, found);
-  if (all.some(({ atMs }) => atMs <= (countedUntilMs ?? Infinity))) doubtLatency({ subject: whole, about, calls }, spans, bounds, found);
+  // The few attempts of a last read have no share of their own.
+  const isFinal = all.every(({ atMs }) => atMs > (countedUntilMs ?? Infinity));
+  const own = isFinal ? defined({ recoveryMsMax: bounds.recoveryMsMax }) : bounds;
+  judgeAvailability({ subject: `${whole} (${name})`, about, calls, outage, whole, countedUntilMs }, isJudged ? own : {}, found);
+  if (!isFinal) doubtLatency({ subject: whole, about, calls }, spans, bounds, found);
   if (isJudged) doubtRecovery(about, calls, bounds, found, { spans, firstMs });
   if (isJudged && outage.tookMs <= (bounds.recoveryMsMax ?? 0)) doubtIntermittence(about, calls, bounds, found, { spans, firstMs });
   if (all.every(isFailure)) found.inconclusive.push(`no ${name} operation of ${whole} succeeded`);

@@ -38,10 +38,11 @@ describeNeeding(["root", "postgres", "redis", "etcd", "nats"], "the built-in cli
     const variables = { STORE_ACCESS: JSON.stringify(access), STORE_ADDRESS: `127.0.0.1:${port}` };
     const client = start([process.execPath, programFile("experiments/dist/bin/store-client.js")], variables);
     const lines: { type: string; value?: number & number[] }[] = [];
-    createInterface({ input: client.stdout }).on("line", (line) => lines.push(JSON.parse(line)));
+    const connections: { error?: string }[] = [];
+    createInterface({ input: client.stdout }).on("line", (line) => (line.includes('"type"') ? lines : connections).push(JSON.parse(line)));
     const acknowledged = () => lines.flatMap(({ type, value }, index) => (type === "ok" && !value ? [lines[index - 1]?.value] : []));
     await eventually("writes on two connections", async () => acknowledged().length >= 70, 60_000);
-    return { client, lines, acknowledged };
+    return { client, lines, connections, acknowledged };
   }
 
   it("follows its address to no server and to another, although the first stays up", async () => {
@@ -68,6 +69,21 @@ describeNeeding(["root", "postgres", "redis", "etcd", "nats"], "the built-in cli
     service.close();
     expect(lines.at(-1)).toEqual({ type: "ok", value: expect.any(Array) });
     expect(lines.at(-1)?.value).not.toContain(acknowledged()[0]);
+  }, 120_000);
+
+  it("reports the connections that a dead endpoint refuses", async () => {
+    const [front, port] = [await freePort(), await freePort()];
+    start(`redis-server --bind 127.0.0.1 --port ${port}`.split(" ")).stdout.resume();
+    let [count, hasDied] = [0, false];
+    const service = createServer((socket) =>
+      hasDied && ++count % 3 === 0 ? socket.destroy() : pipeline(socket, connect(port, "127.0.0.1"), socket, () => {}),
+    );
+    service.listen(front, "127.0.0.1").unref();
+    const { client, connections } = await startClient({ kind: "redis" }, front);
+    hasDied = true;
+    client.stdin.end();
+    await once(client, "close").finally(() => service.close());
+    expect(connections.slice(-3)).toContainEqual({ lenjConnectMs: expect.any(Number), error: expect.any(String) });
   }, 120_000);
 
   it("gives up on a write after its timeout", async () => {

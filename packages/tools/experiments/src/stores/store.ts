@@ -19,6 +19,15 @@ export interface ConnectOptions extends StoreAccess {
   readonly name: string;
 }
 
+/** They miss one of three members in less than 1% of the runs. */
+export const sampledConnections = 12;
+
+/** The client prints it when an attempt to connect has ended. It is no part of the history. */
+export interface ConnectionLine {
+  readonly lenjConnectMs: number;
+  readonly error?: string;
+}
+
 /** A set of numbers, on one connection that never retries. */
 export interface StoredSet {
   connect(): Promise<void>;
