@@ -60,6 +60,11 @@ export function demandsEmptiness(expression: string): boolean {
   return !readsObjects && program.evaluate({ objects: [] }).value === true && program.evaluate({ objects: [{}] }).value === false;
 }
 
+/** Whether an expression says something of all its objects, and does not provide for none. */
+export const needsObjects = (expression: string): boolean =>
+  /\bobjects\s*\.\s*(all|(filter|map)\b.*\)\s*\.\s*all)\s*\(/s.test(expression) &&
+  !/\bsize\(\s*objects\s*\)\s*(==\s*0|<\s*1)\b|\bobjects\s*(\.\s*size\(\)\s*(==\s*0|<\s*1)\b|==\s*\[\s*\])/.test(expression);
+
 const quoted = String.raw`"((?:[^"\\]|\\.)*)"`;
 const matcher = String.raw`\s*(\w+)\s*(=~|!~|!=|=)\s*${quoted}\s*,?`;
 const series = String.raw`^\s*(?<name>[a-zA-Z_:][\w:]*)\s*(?:\{(?<labels>(?:${matcher})*)\s*\})?`;

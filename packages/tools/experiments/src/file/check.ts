@@ -35,7 +35,7 @@ const subjects = {
     {
       fields: {
         objects: matching("a kind such as pods", /^[\w.-]+$/).optional(
-          "The expression's list `objects`. If it is always empty, or for `objects.all` at the last check, the run is INCONCLUSIVE, unless the expression demands an empty list, as `size(objects) == 0` does.",
+          "The expression's list `objects`. If it is always empty, or for `objects.all` for longer than the bounds allow, the run is INCONCLUSIVE, unless the expression demands an empty list, as `size(objects) == 0` does.",
         ),
         selector: labelSelector.optional("A label selector for `objects`."),
       },

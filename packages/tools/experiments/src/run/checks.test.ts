@@ -1,4 +1,5 @@
 import { Checks } from "./checks.js";
+import { UnobservedError } from "./pod-checks.js";
 
 const { signal } = new AbortController();
 
@@ -45,14 +46,23 @@ it.each([
 });
 
 it.each([
-  ["objects.all(o, has(o.data))", 1],
-  ["!objects.exists(o, has(o.spec))", 0],
-])("%s on objects that vanish leaves %d blind checks", async (expression, count) => {
-  const lists = [[{ data: {} }], []];
+  ["objects.all(o, has(o.data))", "unobserved"],
+  ["size(objects) <= 3 && objects.all(o, has(o.data))", "unobserved"],
+  ["objects.filter(o, !has(o.spec)).all(o, has(o.data))", "unobserved"],
+  ["size(objects) > 0 && objects.all(o, has(o.data))", "failed"],
+  ["size(objects) == 0 || objects.all(o, has(o.data))", "noted"],
+  ["!objects.exists(o, has(o.spec))", "noted"],
+])("%s is %s while its objects are gone", async (expression, expected) => {
+  const lists = [[{ data: {} }], [], [{ data: {} }]];
   const { checks } = checksWith({ client: { list: async () => ({ items: lists.shift() }) }, discover: async () => [{ kind: "Secret" }] });
   const check = { type: "cel", resource: "secret", expression, timeoutMs: 1 };
-  while (lists.length > 0) await checks.perform(check as never, signal);
-  expect(checks.describeBlindChecks()).toHaveLength(count);
+  const perform = () =>
+    checks.perform(check as never, signal).then(
+      () => (checks.describeUnmatchedSelections().length > 0 ? "noted" : "passed"),
+      (error) => (error instanceof UnobservedError ? "unobserved" : "failed"),
+    );
+  expect([await perform(), await perform()]).toEqual(["passed", expected]);
+  await checks.perform(check as never, signal);
 });
 
 it.each([

@@ -8,6 +8,7 @@ import {
   demandsEmptiness,
   findUnknownField,
   MismatchError,
+  needsObjects,
   parseSampleValue,
 } from "../conditions.js";
 import type { Check } from "../experiment.js";
@@ -27,6 +28,8 @@ export class Checks {
   readonly #hasResponded = new Map<string, boolean>();
   #served: readonly ServedResource[] = [];
   readonly #hasSeenObjects = new Map<Check<"cel">, boolean>();
+  /** Those that passed after their objects had vanished. */
+  readonly #passedEmpty = new Set<Check<"cel">>();
   /** Undefined once the command has run. */
   readonly #startFailures = new Map<Check<"run">, string | undefined>();
   /** Undefined once the expression has held. */
@@ -86,11 +89,15 @@ export class Checks {
     return [...unstarted, ...mismatched, ...empty, ...silent];
   }
 
-  /** Of the checks that ask for an empty list and never saw another. A wrong selector gives the same. */
+  /** Of the checks that ask for an empty list and never saw another, as with a wrong selector, or that accepted an empty one at times. */
   describeUnmatchedSelections(): string[] {
-    return this.#emptyChecks
+    const unmatched = this.#emptyChecks
       .filter(({ expression }) => demandsEmptiness(expression))
       .map((check) => `whether a check for no ${describeSelection(check)} can fail (it never saw one)`);
+    const accepted = [...this.#passedEmpty].map(
+      (check) => `that there were no ${describeSelection(check)} at times (\`${check.expression}\` holds then)`,
+    );
+    return [...unmatched, ...accepted];
   }
 
   get #emptyChecks(): Check<"cel">[] {
@@ -165,10 +172,15 @@ export class Checks {
     const scope = resource.namespaced ? { namespace } : {};
     if (name !== undefined) return this.#test(check, "object", await client.get(resource, { ...scope, name }, { signal }));
     const { items } = await client.list(resource, { ...scope, labelSelector: selector, signal });
-    // Such an expression also holds once the objects have vanished.
-    const mustRemain = /^\s*objects\.all\(/.test(check.expression);
-    if (items.length > 0 || mustRemain || !this.#hasSeenObjects.has(check)) this.#hasSeenObjects.set(check, items.length > 0);
+    const hasVanished = items.length === 0 && this.#hasSeenObjects.get(check) === true;
+    if (!hasVanished) this.#hasSeenObjects.set(check, items.length > 0);
     this.#test(check, "objects", items);
+    if (!hasVanished || demandsEmptiness(check.expression)) return;
+    if (needsObjects(check.expression))
+      throw new UnobservedError(
+        `there were no ${describeSelection(check)}. Begin the expression with \`size(objects) > 0 &&\` if that is an outage, or else with \`size(objects) == 0 ||\``,
+      );
+    this.#passedEmpty.add(check);
   }
 
   /** An expression that has never fitted its object says nothing about it. */

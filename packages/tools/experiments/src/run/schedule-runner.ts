@@ -187,13 +187,14 @@ export class ScheduleRunner {
     if (Number(planned.pods?.pick) > targets.length && !this.untried.includes(shortfall)) this.untried.push(shortfall);
     const miss = allow?.includes("no-hits") ? undefined : findMiss?.();
     const ids = injections.flatMap(({ id }) => id ?? []);
-    const spared = planned.pods && findSparedPods(planned.pods, faults, ports);
+    const spared = planned.pods ? findSparedPods(planned.pods, faults, ports) : [];
     const findLatePods = ids.length > 0 ? watchLatePods(planned, faults, ports) : undefined;
     if (ids.length > 0 && until !== undefined) await this.#clearWhen(until, forMs ?? 0, logged, ids);
     else if (ids.length > 0) await this.#sleepUntil(forMs === undefined ? this.#endMs : nowMs() + forMs);
     const late = findLatePods?.();
     if (late?.targets) this.untried.push(`${key} of ${late.targets} (not among the running pods when the fault made its selection)`);
-    if (late?.isIncomplete) this.untried.push(`whether further pods came to match the fault "${name}" (the API did not always respond)`);
+    if (late?.isIncomplete || (await spared) === undefined)
+      this.untried.push(`whether further pods came to match the fault "${name}" (the API did not always respond)`);
     for (const pod of abridge((await spared) ?? [], 3)) {
       const text = `${key} of ${pod} (it was Terminating, so it was not selected, but may have served the load)`;
       if (!this.untried.includes(text)) this.untried.push(text);

@@ -46,15 +46,15 @@ export class TerminatingPods {
   }
 }
 
-/** The Terminating pods that match a fault's selector, which selects none of them. Empty if the API server does not respond. */
+/** The Terminating pods that match a fault's selector, which selects none of them. Undefined if the API server does not respond. */
 export async function findSparedPods(
   { namespace = "default", selector }: PodSelection,
   faults: readonly Fault[],
   { client, clock }: Pick<RunPorts, "client" | "clock">,
-): Promise<string[]> {
+): Promise<string[] | undefined> {
   const { items } = await withDeadline(clock, listTimeoutMs, (signal) =>
     client.list<corev1.Pod>(resources.pods, { namespace, labelSelector: selector ?? "", signal }),
-  ).catch(() => ({ items: [] }));
-  const names = items.filter(isLingering).map((pod) => `pod/${objectName(pod)}`);
-  return names.filter((name) => !faults.some(({ target }) => target === name));
+  ).catch(() => ({ items: undefined }));
+  const names = items?.filter(isLingering).map((pod) => `pod/${objectName(pod)}`);
+  return names?.filter((name) => !faults.some(({ target }) => target === name));
 }
