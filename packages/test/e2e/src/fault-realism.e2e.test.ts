@@ -46,7 +46,7 @@ describeLab("faults on real programs", () => {
     lab = await Lab.own("--compact", "--nodes", "1");
     client = await connectLab(readLab(lab.state));
     await Promise.all([start("server", talker()), start("client", talker())]);
-    await lab.must(["create", "service", "clusterip", "server", "--tcp=8080,8081"]);
+    await lab.must(["create", "service", "clusterip", "server", "--tcp=8080,8081,8082"]);
     await lab.must(["set", "selector", "service/server", "name=server"]);
   }, 300_000);
 
@@ -81,6 +81,16 @@ describeLab("faults on real programs", () => {
       await client.inject({ type: "http-fault", target, port: 8080, setCode: 503 });
       await client.inject({ type: "http-fault", target, port: 8081, path: "/shop.Cart/Add", grpcStatus: "INTERNAL" });
       expect([await ask("call", "add"), await ask("post", "1"), await ask("chat")]).toEqual(["INTERNAL", "503 1 reused", "chatting"]);
+    });
+
+    it("fails no other request on an open HTTP/2 connection", async () => {
+      await ask("get2", "a");
+      await client.inject({ type: "http-fault", target, port: 8082, path: "/b", setCode: 503 });
+      expect([await ask("get2", "a"), await ask("get2", "b"), await hits()]).toEqual(["200 x", "503 x", [1]]);
+      await client.clear({});
+      expect([await ask("get2", "b"), await ask("get2", "b")]).toEqual(["200 x", "200 x"]);
+      await client.inject({ type: "http-fault", target, port: 8082, abort: true });
+      expect(await ask("get2", "a")).toBe("ERR_HTTP2_STREAM_ERROR");
     });
 
     it("aborts the matching calls on an open gRPC channel, whose stream continues", async () => {

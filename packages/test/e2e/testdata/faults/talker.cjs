@@ -1,7 +1,8 @@
-// Serves HTTP/1 on port 8080, gRPC on 8081 and a UDP echo on 7777. On port 9000, it calls another such pod over connections that it keeps open.
+// Serves HTTP/1 on port 8080, gRPC on 8081, HTTP/2 on 8082 and a UDP echo on 7777. On port 9000, it calls another such pod over connections that it keeps open.
 const { createSocket } = require("node:dgram");
 const { once } = require("node:events");
 const http = require("node:http");
+const http2 = require("node:http2");
 const { text } = require("node:stream/consumers");
 const grpc = require("@grpc/grpc-js");
 
@@ -24,13 +25,15 @@ const server = new grpc.Server();
 server.addService(service, { add: echo, list: echo, chat: (call) => call.pipe(call) });
 server.bindAsync("[::]:8081", grpc.ServerCredentials.createInsecure(), () => {});
 http.createServer({ keepAliveTimeout: 0 }, (request, response) => void text(request).then((body) => response.end(body))).listen(8080);
+http2.createServer((_, response) => response.end("x")).listen(8082);
 
 const nested = "GET /nested HTTP/1.1\r\nHost: a\r\n\r\n";
-let agent, client, chat, upload;
+let agent, client, chat, upload, session;
 const calls = {
   async open(host) {
     agent?.destroy();
     client?.close();
+    session?.destroy();
     agent = new http.Agent({ keepAlive: true });
     client = new (grpc.makeGenericClientConstructor(service, "Cart"))(`${host}:8081`, grpc.credentials.createInsecure(), {
       "grpc.use_local_subchannel_pool": 1,
@@ -53,6 +56,13 @@ const calls = {
   async finish() {
     const [response] = await once(upload.end(nested), "response");
     return String((await text(response)) === ` ${nested}`);
+  },
+  /** It never repeats a request. */
+  async get2(host, path) {
+    if (!session || session.closed || session.destroyed) session = http2.connect(`http://${host}:8082`).on("error", () => {});
+    const stream = session.request({ ":path": `/${path}` });
+    const [headers] = await once(stream, "response");
+    return `${headers[":status"]} ${await text(stream)}`;
   },
   call: (_, name) => new Promise((resolve) => client[name]("OK", (error, reply) => resolve(reply ?? grpc.status[error.code]))),
   async chat() {

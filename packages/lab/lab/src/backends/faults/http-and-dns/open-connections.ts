@@ -41,8 +41,8 @@ export function parseSegment(packet: Buffer): Segment | undefined {
 /** The sequence number that follows it. */
 export const endOf = ({ sequence, payload }: Segment): number => (sequence + payload.length) >>> 0;
 
-const frameHeaderBytes = 9;
-const frameTypes = { headers: 1, goAway: 7, last: 9 } as const;
+const [frameHeaderBytes, defaultFrameBytes, grpcPrefixBytes] = [9, 2 ** 14, 5];
+const frameTypes = { data: 0, headers: 1, goAway: 7, last: 9 } as const;
 /** Peers rarely allow more. */
 const frameBytesMax = 2 ** 16;
 
@@ -68,6 +68,20 @@ export function openedStream(payload: Buffer): number | undefined {
   }
   return undefined;
 }
+
+/** Whether the first data of `stream` begin as a gRPC message does: with a flag for compression, and a length that fits the frame. */
+export function isGRPCCall(payload: Buffer, stream: number): boolean {
+  for (let at = 0; at + frameHeaderBytes + grpcPrefixBytes <= payload.length; at += frameHeaderBytes + payload.readUIntBE(at, 3)) {
+    if (payload[at + 3] !== frameTypes.data || payload.readUInt32BE(at + 5) !== stream) continue;
+    const [frameBytes, messageBytes] = [payload.readUIntBE(at, 3), grpcPrefixBytes + payload.readUInt32BE(at + frameHeaderBytes + 1)];
+    const isSplit = frameBytes >= defaultFrameBytes && messageBytes > frameBytes;
+    return payload.readUInt8(at + frameHeaderBytes) <= 1 && (messageBytes === frameBytes || isSplit);
+  }
+  return false;
+}
+
+/** A GOAWAY before it refuses no stream, as in a server's graceful shutdown. */
+export const beyondAllStreams = 2 ** 31 + 1;
 
 /** Tells a client that the server has not seen `stream` or any later one, so that it sends them again on a new connection. */
 export function goAwayBefore(stream: number): Buffer {

@@ -5,6 +5,8 @@
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import { setTimeout } from "node:timers/promises";
+import { aborts, actsOnResponse } from "@lenj/faults";
+import { matchesRequest } from "@lenj/faults/effects/http";
 import { relay, reset } from "../../../../host/drivers/connections.js";
 import type { ProxyPorts } from "../redirect-rules.js";
 import { HTTP1Connection } from "./http1-proxy.js";
@@ -17,6 +19,8 @@ const silenceMsMax = 200;
 export interface HTTPProxy extends ProxyPorts {
   readonly incoming: number;
   readonly serve: Serve;
+  /** Whether a fault aborts every request before it reaches the server. */
+  readonly abortsAll: () => boolean;
 }
 
 export async function serveHTTP(
@@ -45,5 +49,9 @@ export async function serveHTTP(
     client.once("data", onFirst);
     orReset(standIn());
   };
-  return { outgoing: await sockets.listen("outgoing", serve), incoming: await sockets.listen("incoming", serve), serve };
+  const abortsAll = (): boolean =>
+    faults().some(
+      (fault) => aborts(fault) && !actsOnResponse(fault) && matchesRequest(fault, { method: "", url: "", code: 0, headers: [] }),
+    );
+  return { outgoing: await sockets.listen("outgoing", serve), incoming: await sockets.listen("incoming", serve), serve, abortsAll };
 }

@@ -50,7 +50,9 @@ export async function applyFaults(given: Message, body: AsyncIterable<Buffer>, f
 /** Such a body is no JSON document, and may never end. */
 const isStream = ({ headers }: Message): boolean =>
   headers.some(
-    ([name, value]) => name.toLowerCase() === "content-type" && /^(text\/event-stream|application\/(grpc|x-ndjson))/i.test(value),
+    ([name, value]) =>
+      name.toLowerCase() === "content-type" &&
+      /^(audio\/|video\/|image\/|multipart\/|text\/event-stream|application\/(grpc|x-ndjson))/i.test(value),
   );
 
 const hasOnlyEffect = (fault: HTTPFaultParameters, effect: "setBody" | "patchBody"): boolean =>

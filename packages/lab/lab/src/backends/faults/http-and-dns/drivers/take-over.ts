@@ -4,6 +4,7 @@
 // T2. That happens only when the client has all that the server has sent. Until then, and for other protocols, the packets pass unchanged.
 // T3. HTTP/1 continues in the proxy, and the server sees an idle connection close.
 // T4. HTTP/2 cannot continue there, because its header compression has state. Open streams are relayed, and the client gets a GOAWAY.
+// T5. That refuses the new request only if the client sends it again, as gRPC does, or if a fault aborts every request. Otherwise it escapes.
 import { randomInt } from "node:crypto";
 import { on } from "node:events";
 import type { Socket } from "node:net";
@@ -18,11 +19,13 @@ import { openNetfilterSocket } from "../../pods/drivers/netfilter-socket.js";
 import { runNft } from "../../pods/drivers/nft.js";
 import type { Undo } from "../../pods/drivers/undo.js";
 import {
+  beyondAllStreams,
   type Endpoint,
   endOf,
   findClientsTurns,
   framesBefore,
   goAwayBefore,
+  isGRPCCall,
   isHTTP1Request,
   openedStream,
   parseSegment,
@@ -30,7 +33,7 @@ import {
 } from "../open-connections.js";
 import { impersonate, openConnectionChains, openConnectionRules, takeOverMark } from "../redirect-rules.js";
 import type { HTTPProxy } from "./http-proxy.js";
-import type { ProxySockets, Serve } from "./sockets.js";
+import type { ProxySockets } from "./sockets.js";
 
 const repairMsMax = 10_000;
 const watchMs = 200;
@@ -58,12 +61,8 @@ const startsRequest = (segment: Segment, { fromClient, fromServer, isClientsTurn
   (fromServer === undefined || (fromServer.isPushed && endOf(fromServer) === segment.acknowledged)) &&
   ((isClientsTurn !== true && isHTTP1Request(segment.payload)) || openedStream(segment.payload) !== undefined);
 
-export async function takeOverConnections(
-  table: string,
-  { incoming, outgoing, serve }: HTTPProxy,
-  sockets: ProxySockets,
-  undo: Undo,
-): Promise<void> {
+export async function takeOverConnections(table: string, proxy: HTTPProxy, sockets: ProxySockets, undo: Undo): Promise<void> {
+  const { incoming, outgoing } = proxy;
   const connections = new Map<string, Connection>();
   let isWatching = false;
   const running = new Set<Promise<unknown>>();
@@ -82,7 +81,7 @@ export async function takeOverConnections(
     if (isWatching && isFromClient && connection.hasFailed !== true && startsRequest(segment, connection)) {
       connection.held = [segment];
       // After a failure, TCP sends the dropped packets again.
-      const done: Promise<unknown> = takeOver(table, connection.held, packet.queue === incoming, sockets, serve)
+      const done: Promise<unknown> = takeOver(table, connection.held, packet.queue === incoming, sockets, proxy)
         .catch(() => connections.set(key, { hasFailed: true }))
         .finally(() => running.delete(done));
       running.add(done);
@@ -114,7 +113,13 @@ export async function takeOverConnections(
 }
 
 /** `held` may grow meanwhile. */
-async function takeOver(table: string, held: readonly Segment[], isIncoming: boolean, sockets: ProxySockets, serve: Serve): Promise<void> {
+async function takeOver(
+  table: string,
+  held: readonly Segment[],
+  isIncoming: boolean,
+  sockets: ProxySockets,
+  proxy: HTTPProxy,
+): Promise<void> {
   const { from: client, to: server, sequence, acknowledged, payload } = held[0] as Segment;
   const { segmentBytesMax, scales } = await (isIncoming ? optionsOf(server, client) : optionsOf(client, server));
   const swapped = scales && ([scales[1], scales[0]] as const);
@@ -132,11 +137,12 @@ async function takeOver(table: string, held: readonly Segment[], isIncoming: boo
   const stream = isHTTP1Request(payload) ? undefined : openedStream(payload);
   if (stream === undefined) {
     toServer.resume().end();
-    serve(toClient, hostOf(server));
+    proxy.serve(toClient, hostOf(server));
     return;
   }
-  toClient.write(goAwayBefore(stream));
-  const relays = [pipeline(toServer, toClient), pipeline(toClient, (chunks) => framesBefore(stream, chunks), toServer)];
+  const refused = isGRPCCall(start, stream) || proxy.abortsAll() ? stream : beyondAllStreams; // T5
+  toClient.write(goAwayBefore(refused));
+  const relays = [pipeline(toServer, toClient), pipeline(toClient, (chunks) => framesBefore(refused, chunks), toServer)];
   void Promise.allSettled(relays);
 }
 
