@@ -71,21 +71,6 @@ describeNeeding(["root", "postgres", "redis", "etcd", "nats"], "the built-in cli
     expect(lines.at(-1)?.value).not.toContain(acknowledged()[0]);
   }, 120_000);
 
-  it("reports the connections that a dead endpoint refuses", async () => {
-    const [front, port] = [await freePort(), await freePort()];
-    start(`redis-server --bind 127.0.0.1 --port ${port}`.split(" ")).stdout.resume();
-    let [count, hasDied] = [0, false];
-    const service = createServer((socket) =>
-      hasDied && ++count % 3 === 0 ? socket.destroy() : pipeline(socket, connect(port, "127.0.0.1"), socket, () => {}),
-    );
-    service.listen(front, "127.0.0.1").unref();
-    const { client, connections } = await startClient({ kind: "redis" }, front);
-    hasDied = true;
-    client.stdin.end();
-    await once(client, "close").finally(() => service.close());
-    expect(connections.slice(-3)).toContainEqual({ lenjConnectMs: expect.any(Number), error: expect.any(String) });
-  }, 120_000);
-
   it("gives up on a write after its timeout", async () => {
     const port = await freePort();
     start(`redis-server --bind 127.0.0.1 --port ${port}`.split(" ")).stdout.resume();
@@ -124,13 +109,22 @@ describeNeeding(["root", "postgres", "redis", "etcd", "nats"], "the built-in cli
     [{ kind: "etcd" }, etcd],
     [{ kind: "nats", password: "secret" }, (port) => `/usr/sbin/nats-server -a 127.0.0.1 -p ${port} -js -sd . --auth secret`.split(" ")],
   ])(
-    "reads back what it has added, from %j",
+    "reads back what it has added to %j, and reports a dead endpoint",
     async (access, commandOf) => {
-      const port = await freePort();
+      const [front, port] = [await freePort(), await freePort()];
       start(await commandOf(port)).stdout.resume();
-      const { client, lines, acknowledged } = await startClient(access, port);
+      let isDead = (): boolean => false;
+      const service = createServer((socket) =>
+        isDead() ? socket.destroy() : pipeline(socket, connect(port, "127.0.0.1"), socket, () => {}),
+      );
+      service.listen(front, "127.0.0.1").unref();
+      const { client, lines, connections, acknowledged } = await startClient(access, front);
+      let count = 0;
+      isDead = () => ++count % 3 === 0;
+      connections.length = 0;
       client.stdin.end();
-      expect(await once(client, "close")).toEqual([0, null]);
+      expect(await once(client, "close").finally(() => service.close())).toEqual([0, null]);
+      expect(connections).toContainEqual({ lenjConnectMs: expect.any(Number), error: expect.any(String) });
       expect(lines.at(-1)).toEqual({ type: "ok", value: expect.arrayContaining(acknowledged()) });
     },
     120_000,
