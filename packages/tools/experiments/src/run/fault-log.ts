@@ -54,16 +54,20 @@ export class FaultLog {
     this.#logged.push(logged);
   }
 
+  /** As of the last `update`. */
+  isActive(id: string): boolean {
+    return this.#reports.get(id)?.endedAtMs === undefined;
+  }
+
   /** Asks the lab about the faults that have not ended. If the lab has stopped, the verdict reports that. */
   async update(): Promise<void> {
     const { lab, clock } = this.ports;
-    const isOpen = (id: string): boolean => this.#reports.get(id)?.endedAtMs === undefined;
     const owners = new Map(
-      this.#logged.flatMap((logged) => logged.injections.flatMap(({ id }) => (id && isOpen(id) ? [[id, logged] as const] : []))),
+      this.#logged.flatMap((logged) => logged.injections.flatMap(({ id }) => (id && this.isActive(id) ? [[id, logged] as const] : []))),
     );
     const reports = owners.size === 0 ? [] : await lab.faults({ ids: [...owners.keys()], includeEnded: true }).catch(() => []);
     const startWallMs = clock.wallMs() - this.nowMs();
-    for (const report of reports.filter(({ id }) => isOpen(id))) {
+    for (const report of reports.filter(({ id }) => this.isActive(id))) {
       const { id, fault, injectedAtMs, endedAtMs, endMessage } = report;
       const times = defined({ injectedAtMs: injectedAtMs - startWallMs, endedAtMs: endedAtMs && endedAtMs - startWallMs });
       this.#reports.set(id, { ...report, ...times });

@@ -12,6 +12,7 @@ import { lostOverlaps } from "./caveats.js";
 import type { Checks } from "./checks.js";
 import { findCausedExit } from "./down-containers.js";
 import { FaultLog, type Injection, type LoggedFault } from "./fault-log.js";
+import { FaultOrder } from "./fault-order.js";
 import { watchLatePods } from "./late-pods.js";
 import type { RunPorts } from "./ports.js";
 import { chosenTarget, resolveFaults } from "./resolve-faults.js";
@@ -63,6 +64,7 @@ export class ScheduleRunner {
   readonly #open: Set<Step | PlannedFault>;
   readonly #activeSteps = new Map<Step, Omit<Span, "untilMs">>();
   readonly #planned: readonly PlannedFault[];
+  readonly #order: FaultOrder;
   readonly #endMs: number;
 
   constructor(readonly options: ScheduleOptions) {
@@ -71,6 +73,7 @@ export class ScheduleRunner {
       if (schedule !== undefined && !this.#planned.some((one) => one.chaos === chaos))
         this.faultsMissed.push(`${target} is not due within the run`);
     this.faults = new FaultLog(options.ports, options.nowMs, options.onEntry);
+    this.#order = new FaultOrder(this.faults, options.ports.clock);
     const drawn = new Set(this.#planned.map(({ path }) => path.join()));
     this.untried = (options.experiment.random?.choices ?? []).flatMap(({ key }, index) =>
       drawn.has(`random,choose,${index}`) ? [] : [`${key} (random.choose[${index}] was never drawn)`],
@@ -84,7 +87,7 @@ export class ScheduleRunner {
     return this.#open.size > 0 ? Number.MAX_SAFE_INTEGER : Math.max(this.#endMs, this.options.nowMs());
   }
 
-  /** Resolves when every step and timed fault is over, or `signal` aborts. A slow one does not delay the next. */
+  /** Resolves when every step and timed fault is over, or `signal` aborts. */
   async run(): Promise<void> {
     const tasks = [
       ...this.#planned.map((fault) => ({ atMs: fault.atMs, run: () => this.#runFault(fault).finally(() => this.#open.delete(fault)) })),
@@ -154,6 +157,7 @@ export class ScheduleRunner {
     const injections: Injection[] = [];
     let before: Before = {};
     try {
+      await this.#order.awaitTurn(planned, this.options.signal);
       await this.#awaitTrigger(planned);
       if (planned.when && planned.forMs === undefined && planned.faults.some(isLasting) && this.options.nowMs() >= this.#endMs)
         throw new Error("its `when` condition held only after the end of the duration, which is also its own end. Give it a `for`.");
@@ -187,6 +191,7 @@ export class ScheduleRunner {
     if (Number(planned.pods?.pick) > targets.length && !this.untried.includes(shortfall)) this.untried.push(shortfall);
     const miss = allow?.includes("no-hits") ? undefined : findMiss?.();
     const ids = injections.flatMap(({ id }) => id ?? []);
+    this.#order.onInjected(planned, ids);
     const spared = planned.pods ? findSparedPods(planned.pods, faults, ports) : [];
     const findLatePods = ids.length > 0 ? watchLatePods(planned, faults, ports) : undefined;
     if (ids.length > 0 && until !== undefined) await this.#clearWhen(until, forMs ?? 0, logged, ids);
@@ -223,8 +228,7 @@ export class ScheduleRunner {
       this.killed.add(fault.target);
       this.requested.push({ fault, wallMs });
     };
-    const isConditional = planned.when !== undefined || planned.until !== undefined;
-    await retry(ports.clock, isConditional ? targetWaitMsMax : Math.min(targetWaitMsMax, this.#endMs - nowMs()), signal, async () => {
+    const attempt = async (): Promise<void> => {
       if (injections.length === 0) {
         faults = await resolveFaults(planned, ports);
         before = { bypass: findBypass(faults, experiment, ports), findMiss: await watchExits(faults, ports, this, signal) };
@@ -234,7 +238,14 @@ export class ScheduleRunner {
       for (const result of results)
         if (result.status === "rejected")
           throw this.#isContradiction(planned, result.reason) ? new PermanentError(messageOf(result.reason)) : result.reason;
-    });
+    };
+    const isConditional = planned.when !== undefined || planned.until !== undefined;
+    await retry(ports.clock, isConditional ? targetWaitMsMax : Math.min(targetWaitMsMax, this.#endMs - nowMs()), signal, () =>
+      attempt().catch((error: unknown) => {
+        this.#order.onRefused(planned);
+        throw error;
+      }),
+    );
     // Their order must not depend on the lab's speed.
     injections.sort((one, other) => faults.indexOf(one.fault) - faults.indexOf(other.fault));
     return before;
