@@ -1,4 +1,5 @@
 import { Coverage } from "./coverage.js";
+import { temporaryAnnotation } from "./manifests.js";
 
 const podOf = (name: string, kind: string, isReady: boolean, namespace = "shop") => ({
   metadata: { namespace, name, uid: name, labels: { app: name[0] }, ownerReferences: [{ kind, uid: `of ${name}`, controller: true }] },
@@ -28,4 +29,11 @@ it.each([
   ["shop/job", 2, 0, 0],
 ])("after a fault on %s, a workload that had %d of 3 pods Ready and now has %d gives %d doubts", (pod, ready, now, count) => {
   expect(coverageOf(pod, { ready }).findUnrecoveredTargets(objectsOf(now))).toHaveLength(count);
+});
+
+it("leaves out the namespace that another run will delete, unless a fault targets it", () => {
+  const namespaces = ["other", "third"].map((name) => ({ metadata: { name, annotations: { [temporaryAnnotation]: "true" } } }));
+  const all = { ...(objectsOf(3) as object), namespaces } as never;
+  const { before } = new Coverage({} as never, { steps: [], probes: [] }, [{ type: "kill", target: "pod/other/far" }], all);
+  expect(new Set(before.pods.map(({ metadata }) => metadata?.namespace))).toEqual(new Set(["shop", "other"]));
 });

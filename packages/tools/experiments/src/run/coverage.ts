@@ -4,6 +4,7 @@ import { type Fault, parsePodTarget } from "@lenj/faults";
 import type { Experiment } from "../experiment.js";
 import { unhealthyBefore } from "../judge/outages.js";
 import { isHealthy, observeWorkloads, type WorkloadObjects } from "../workloads.js";
+import { temporaryAnnotation } from "./manifests.js";
 import type { RunPorts } from "./ports.js";
 import { listWorkloads } from "./recovery.js";
 
@@ -14,6 +15,8 @@ export class Coverage {
   readonly targets: ReadonlySet<string>;
   /** Undefined: all. */
   readonly #namespaces: ReadonlySet<string | undefined> | undefined;
+  /** Those of other runs, unless a fault targeted them. */
+  readonly #foreign: ReadonlySet<string | undefined>;
 
   /** `all` has the objects of every namespace. */
   constructor(
@@ -26,11 +29,13 @@ export class Coverage {
     this.targets = new Set(keys.map((metadata) => objectName({ metadata })));
     const { namespace } = experiment;
     this.#namespaces = namespace === undefined ? undefined : new Set([namespace, ...keys.map((key) => key.namespace)]);
+    const temporary = all.namespaces.flatMap(({ metadata }) => (metadata?.annotations?.[temporaryAnnotation] ? metadata.name : []));
+    this.#foreign = new Set(temporary.filter((name) => !keys.some((key) => key.namespace === name)));
     this.before = this.#select(all);
   }
 
   covers({ metadata }: KubeObject): boolean {
-    return this.#namespaces?.has(metadata?.namespace) ?? true;
+    return this.#namespaces?.has(metadata?.namespace) ?? !this.#foreign.has(metadata?.namespace);
   }
 
   async list(): Promise<WorkloadObjects> {

@@ -8,6 +8,8 @@ import { startMsMax } from "./recovery.js";
 import { retry, withDeadline } from "./waiting.js";
 
 const applyMsMax = 600_000;
+/** Of a namespace that a run has created, and will delete. */
+export const temporaryAnnotation = "lenj.dev/deleted-with-experiment";
 
 const lacksKind = ({ message }: Error): boolean => /no matches for kind|ensure CRDs are installed first/.test(message);
 
@@ -38,7 +40,8 @@ export async function ensureNamespace({ ports: { client, clock }, namespace: nam
     return found !== undefined;
   });
   if (exists) return;
-  const created = await client.create(resources.namespaces, { apiVersion: "v1", kind: "Namespace", metadata: { name } });
+  const metadata = { name, annotations: { [temporaryAnnotation]: "true" } };
+  const created = await client.create(resources.namespaces, { apiVersion: "v1", kind: "Namespace", metadata });
   await deleteWithSession(session, resources.namespaces, created);
   await retry(clock, startMsMax, signal, () => client.get(resources.serviceAccounts, { namespace: name, name: "default" }));
 }
