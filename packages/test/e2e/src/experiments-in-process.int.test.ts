@@ -97,6 +97,15 @@ describe("an experiment on the in-process backend", () => {
     expect([code, stdout]).toEqual([2, expect.stringMatching(/itself did not run for .*may have caused this: no write was acknowledged/s)]);
   }, 120_000);
 
+  it("leaves no earlier verdict in its report when it is killed", async () => {
+    const [file, report] = [`${files}/killed.yaml`, `${files}/killed.json`];
+    writeFileSync(file, 'name: x\nduration: 1s\nsteps: [{ at: 0, run: "test ! -e killed.json || kill -KILL $PPID" }]');
+    for (const expected of ["PASSED", "ERROR"]) {
+      await runProgram(process.execPath, [lenjProgram, "experiment", "run", file, "--backend", "in-process", "--report", report]);
+      expect(JSON.parse(readFileSync(report, "utf8")).result).toBe(expected);
+    }
+  }, 120_000);
+
   it("writes its report when the reader of its output has gone", async () => {
     writeFileSync(`${files}/piped.yaml`, "name: x\nduration: 10m\nrandom: { every: 1s, choose: [{ pause: scheduler-1, for: 100ms }] }");
     const script = '"$0" "$1" experiment run piped.yaml --backend in-process --report piped.json | head -n 1';

@@ -1,4 +1,5 @@
 // `lenj experiment run`: an experiment from its file to its verdict.
+import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { messageOf, SystemRandom } from "@lenj/base";
 import { type Environment, openLabEnvironment, startInProcessEnvironment } from "@lenj/experiments/drivers/environment";
@@ -32,6 +33,8 @@ export async function runExperimentFile(name: string, options: ExperimentOptions
   const { report = [], save } = options;
   for (const file of report) checkReportFile(file);
   const startedAt = new Date().toISOString();
+  // After a SIGKILL, an earlier verdict must not pass for this run's.
+  for (const file of report.filter(existsSync)) writeErrorReport(file, { name, startedAt, message: "The run has not finished." });
   let loaded: LoadedExperiment | undefined;
   let interrupted: SavedRun | undefined;
   let run: SavedRun;
