@@ -10,13 +10,15 @@ export interface PlannedFault extends ScheduledFault {
   /** Its entry in the file. */
   readonly path: FieldPath;
   readonly seed: number;
+  /** It is one run of a Schedule. */
+  readonly isRepeated?: boolean;
 }
 
 /** All faults of a run in order of time; random ones are drawn here. Each has its own seed, so that none changes the targets of another. */
 export function planFaults({ faults, random, durationMs }: Experiment, chance: Random, startWallMs = 0): PlannedFault[] {
   const planned = faults.flatMap(({ schedule, atMs, ...fault }, index) => {
     const offsets = schedule === undefined ? [0] : scheduleOffsets(schedule, startWallMs + atMs, durationMs - atMs);
-    return offsets.map((offsetMs) => ({ ...fault, atMs: atMs + offsetMs, path: ["faults", index] }));
+    return offsets.map((offsetMs) => ({ ...fault, atMs: atMs + offsetMs, path: ["faults", index], ...(schedule && { isRepeated: true }) }));
   });
   if (random !== undefined) {
     for (let atMs = random.fromMs; atMs < random.untilMs; atMs += random.everyMs) {

@@ -1,4 +1,4 @@
-import { foreignFaults, hostNetworkClients, lostOverlaps, probesInDefault, probesInOnePod, sharedProcesses } from "./caveats.js";
+import { foreignFaults, hostNetworkClients, probesInDefault, probesInOnePod, sharedProcesses } from "./caveats.js";
 
 test("a fault on a shared process names the other components in it", () => {
   const processes = Object.entries({ a: 7, b: 7, c: 7, alone: 8, virtual: null, too: null }).map(([name, pid]) => ({ name, pid }));
@@ -27,14 +27,6 @@ it.each([
 ])("notes whether `%s` misses the namespace %s", (command, namespace, count) => {
   const probes = [{ name: "p", check: { type: "run", argv: ["sh", "-c", command], namespace } }];
   expect(probesInDefault({ probes } as never)).toHaveLength(count);
-});
-
-it("notes a fault that began only after the one that it was to overlap with", () => {
-  const first = { name: "a", seed: 1, atMs: 4_000, fromMs: 4_000, untilMs: 7_000 };
-  const second = (fromMs: number) => ({ name: "b", seed: 2, atMs: 5_000, fromMs, untilMs: fromMs + 1_000 });
-  expect(lostOverlaps([first, second(7_100)] as never, [])).toEqual(['"b" together with "a" (it was due at 5.0 s, but began at 7.1 s)']);
-  expect(lostOverlaps([first, second(6_000)] as never, [])).toEqual([]);
-  expect(lostOverlaps([first, second(7_100)] as never, [{ seed: 2, when: {} }] as never)).toEqual([]);
 });
 
 it.each([

@@ -5,16 +5,13 @@ import { type Fault, hitUnitOf, scopeOf } from "@lenj/faults";
 import type { ActiveFault, ProcessStatus } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Experiment } from "../experiment.js";
-import { abridge, seconds } from "../judge/findings.js";
-import type { FaultRecord } from "../record.js";
-import type { PlannedFault } from "../schedule.js";
+import { abridge } from "../judge/findings.js";
 import { observeWorkloads, type WorkloadObjects } from "../workloads.js";
 import { hostsOfLoad } from "./bypass.js";
 import type { RunPorts } from "./ports.js";
 import { withDeadline } from "./waiting.js";
 
 const listTimeoutMs = 10_000;
-const punctualMsMax = 500;
 
 /** All load comes from one address, so such a Service keeps it on one pod. */
 export async function stickyServices(experiment: Experiment, { client, clock }: RunPorts): Promise<string[]> {
@@ -59,20 +56,6 @@ export function hostNetworkClients(faults: readonly Fault[], pods: readonly core
   const spared = pods.filter(({ spec }) => spec?.hostNetwork && nodes.some((node) => (node ?? spec.nodeName) === spec.nodeName));
   const names = abridge(spared.map(objectName), 3).join(", ");
   return names ? [`connections of ${names} (hostNetwork) to a pod's IP address on the same node; name such a pod in \`from\``] : [];
-}
-
-/** A fault may have to wait for its target until another, with which it was to overlap, has ended. */
-export function lostOverlaps(records: readonly FaultRecord[], planned: readonly PlannedFault[]): string[] {
-  const conditional = new Set(planned.flatMap(({ when, seed }) => (when === undefined ? [] : seed)));
-  const late = records.filter(({ seed, atMs, fromMs }) => !conditional.has(seed) && fromMs - atMs > punctualMsMax);
-  return late.flatMap(({ name, atMs, fromMs }) => {
-    const wasToLast = ({ seed }: FaultRecord): boolean =>
-      !planned.some((one) => one.seed === seed && !one.when && one.atMs + (one.forMs ?? Infinity) <= atMs);
-    const other = records.find(
-      (one) => one.fromMs <= atMs + punctualMsMax && one.untilMs > atMs + punctualMsMax && one.untilMs <= fromMs && wasToLast(one),
-    );
-    return other ? `"${name}" together with "${other.name}" (it was due at ${seconds(atMs)}, but began at ${seconds(fromMs)})` : [];
-  });
 }
 
 export const describePlainChaos = (name: string): string =>

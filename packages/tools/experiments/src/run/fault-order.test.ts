@@ -1,9 +1,13 @@
-import { FaultOrder } from "./fault-order.js";
+import { FaultOrder, findLostOverlaps } from "./fault-order.js";
 
-/** When a fault that is due at 4 s may begin. An earlier one was planned from 0 for `forMs`. */
-async function startOf(forMs: number, life: { refusedMs?: number; injectedMs?: number; endedMs?: number }): Promise<number> {
+/** When an entry that is due at 4 s may begin. A fault was planned from 0 for `forMs`. */
+async function startOf(
+  forMs: number,
+  life: { refusedMs?: number; injectedMs?: number; endedMs?: number },
+  next: object = { atMs: 4_000 },
+): Promise<number> {
   const { signal } = new AbortController();
-  const first = { atMs: 0, forMs } as never;
+  const first = { atMs: 0, forMs, faults: [{ type: "delay" }] } as never;
   let nowMs = 0;
   const advance = (ms: number) => {
     for (const untilMs = nowMs + ms; nowMs < untilMs; ) {
@@ -20,7 +24,7 @@ async function startOf(forMs: number, life: { refusedMs?: number; injectedMs?: n
   const order = new FaultOrder(log, { monotonicMs: () => nowMs, after } as never);
   await order.awaitTurn(first, signal);
   advance(4_000);
-  await order.awaitTurn({ atMs: 4_000 } as never, signal);
+  await order.awaitTurn(next as never, signal);
   return nowMs;
 }
 
@@ -30,5 +34,31 @@ it.each([
   ["was injected late", 4_000, { injectedMs: 900, endedMs: 5_000 }, 5_000],
   ["is still being injected", 1_000, { injectedMs: 5_000, endedMs: 6_000 }, 6_000],
   ["waits for its target", 1_000, { refusedMs: 100 }, 4_000],
-  ["cannot be cleared", 1_000, { injectedMs: 100 }, 11_150],
-])("a fault after one that %s", async (_, forMs, life, expected) => expect(await startOf(forMs, life)).toBe(expected));
+  ["cannot be cleared", 1_000, { injectedMs: 100 }, 11_200],
+  ["is not in effect yet", 9_000, { injectedMs: 4_500 }, 4_500],
+  ["is never confirmed", 9_000, {}, 10_025],
+])("a step after a fault that %s", async (_, forMs, life, expected) => expect(await startOf(forMs, life)).toBe(expected));
+
+it.each([
+  [{}, 4_500],
+  [{ faults: [{ type: "kill" }] }, 4_500],
+  [{ faults: [{ type: "pause" }] }, 4_000],
+])("%j with the same time as a slow injection begins at %d", async (next, expected) => {
+  expect(await startOf(9_000, { injectedMs: 4_500 }, { atMs: 0, ...next })).toBe(expected);
+});
+
+it.each([
+  [6_000, {}, 0, 0],
+  [7_100, {}, 1, 0],
+  [2_000, {}, 1, 0],
+  [6_900, { forMs: 1_000, faults: [{ type: "pause" }], path: [] }, 1, 0],
+  [7_100, { atMs: 7_000 }, 0, 0],
+  [7_100, { when: {} }, 0, 0],
+  [7_100, { faults: [], path: ["random"] }, 0, 1],
+])("an entry that begins at %d with %j leaves %d overlaps unproven, and %d not checked", (fromMs, more, ...expected) => {
+  const { unproven, notChecked } = findLostOverlaps([
+    { entry: { atMs: 4_000, forMs: 3_000, faults: [{ type: "pause" }], path: [] }, span: { fromMs: 4_000, untilMs: 7_000 } },
+    { entry: { atMs: 5_000, ...more }, span: { fromMs, untilMs: fromMs + 1_000 } },
+  ] as never);
+  expect([unproven.length, notChecked.length]).toEqual(expected);
+});

@@ -8,11 +8,10 @@ import type { Progress, Span, TimelineEntry } from "../record.js";
 import { type PlannedFault, planEndMs } from "../schedule.js";
 import type { Actions } from "./actions.js";
 import { findBypass } from "./bypass.js";
-import { lostOverlaps } from "./caveats.js";
 import type { Checks } from "./checks.js";
 import { findCausedExit } from "./down-containers.js";
 import { FaultLog, type Injection, type LoggedFault } from "./fault-log.js";
-import { FaultOrder } from "./fault-order.js";
+import { FaultOrder, findLostOverlaps, type Happened } from "./fault-order.js";
 import { watchLatePods } from "./late-pods.js";
 import type { RunPorts } from "./ports.js";
 import { chosenTarget, resolveFaults } from "./resolve-faults.js";
@@ -47,7 +46,6 @@ export interface ScheduleOptions {
 
 export class ScheduleRunner {
   readonly faults: FaultLog;
-  readonly steps: Span[] = [];
   readonly faultsMissed: string[] = [];
   readonly deviations: string[] = [];
   /** The nodes, processes and pods that a fault has killed. */
@@ -64,6 +62,7 @@ export class ScheduleRunner {
   readonly #open: Set<Step | PlannedFault>;
   readonly #activeSteps = new Map<Step, Omit<Span, "untilMs">>();
   readonly #planned: readonly PlannedFault[];
+  readonly #endedSteps = new Map<Step, Span>();
   readonly #order: FaultOrder;
   readonly #endMs: number;
 
@@ -80,6 +79,10 @@ export class ScheduleRunner {
     );
     this.#endMs = planEndMs(options.experiment.durationMs, this.#planned);
     this.#open = new Set([...options.experiment.steps, ...this.#planned.filter(({ when, until }) => (when ?? until) !== undefined)]);
+  }
+
+  get steps(): Span[] {
+    return [...this.#endedSteps.values()];
   }
 
   /** The latest time at which the schedule may end, as far as is known now. */
@@ -110,7 +113,10 @@ export class ScheduleRunner {
     const { experiment, actions, signal } = this.options;
     const injected = new Set(this.faults.records.map(({ path }) => path.join()));
     const excused = this.#missedDraws.filter(({ path }) => injected.has(path)).map(({ text }) => `a draw (${text})`);
-    this.untried.push(...abridge(excused), ...abridge(lostOverlaps(this.faults.records, this.#planned)));
+    await this.faults.update();
+    const overlaps = findLostOverlaps(this.#observeEntries());
+    this.untried.push(...abridge(excused), ...abridge(overlaps.notChecked));
+    this.deviations.push(...abridge(overlaps.unproven));
     this.faultsMissed.push(...this.#missedDraws.filter(({ path }) => !injected.has(path)).map(({ text }) => text));
     if (!signal.aborted && !actions.hasEvicted && !this.#hasFailedDrain && experiment.steps.some(({ type }) => type === "drain"))
       this.deviations.push(
@@ -127,17 +133,28 @@ export class ScheduleRunner {
     };
   }
 
+  /** In the planned order. */
+  #observeEntries(): Happened[] {
+    const spans = new Map(this.faults.records.map((span) => [`${span.path} ${span.atMs}`, span]));
+    const faults = this.#planned.flatMap((entry) => {
+      const span = spans.get(`${entry.path} ${entry.atMs}`);
+      return span === undefined ? [] : { entry, span };
+    });
+    return [...faults, ...Array.from(this.#endedSteps, ([entry, span]) => ({ entry, span }))].sort((a, b) => a.entry.atMs - b.entry.atMs);
+  }
+
   async #runStep(step: Step): Promise<void> {
     const { actions, nowMs, signal } = this.options;
     const { name } = step;
     try {
+      await this.#order.awaitTurn(step, signal);
       await this.#awaitTrigger(step);
       const fromMs = nowMs();
       this.#note(name, "started", { isStep: true });
       this.#activeSteps.set(step, { name, fromMs });
       const unchanged = await actions.perform(step, signal).finally(() => {
         this.#activeSteps.delete(step);
-        this.steps.push({ name, fromMs, untilMs: nowMs() });
+        this.#endedSteps.set(step, { name, fromMs, untilMs: nowMs() });
       });
       const isSuperseded = actions.superseded.has(step);
       this.#note(name, isSuperseded ? "ended: another change replaced its revision" : "finished");
