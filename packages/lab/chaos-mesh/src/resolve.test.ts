@@ -24,7 +24,11 @@ beforeAll(async () => {
     const [namespace = "", app = "", ordinal = ""] = key.split(/[/-]/);
     await client.create(resources.pods, {
       metadata: { namespace, name: `${app}-${ordinal}`, labels: { app }, annotations: { ordinal } },
-      spec: { nodeName: `n${ordinal}`, containers: [{ name: "main" }, { name: app }] },
+      spec: {
+        nodeName: `n${ordinal}`,
+        containers: [{ name: "main" }, { name: app }],
+        initContainers: [{ name: "init" }, { name: "side", restartPolicy: "Always" }],
+      },
       status: { phase: app === "job" ? "Succeeded" : "Running" },
     });
   }
@@ -70,6 +74,7 @@ const webs = { mode: "all", selector: { labelSelectors: { app: "web" } } };
 
 it.each<[string, object, object[]]>([
   ["PodChaos", { action: "pod-kill", gracePeriod: 0 }, [{ type: "kill", deletePod: true }]],
+  ["PodChaos", { action: "container-kill", containerNames: ["init", "side"] }, [{ type: "kill", container: "side" }]],
   ["PodChaos", { action: "pod-failure" }, [{ type: "kill", hold: true }]],
   ["PodChaos", { action: "container-kill", containerNames: ["web"] }, [{ type: "kill", container: "web" }]],
   [

@@ -35,7 +35,7 @@ export async function selectTargets(chaos: Chaos, { client, random, signal }: Re
   const idsOf = (pod: Pod): string[] =>
     containerNames === undefined
       ? [objectName(pod)]
-      : (pod.spec?.containers ?? [])
+      : [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === "Always")]
           .filter(({ name = "" }, position) => (containerNames.length === 0 ? position === 0 : containerNames.includes(name)))
           .map(({ name }) => `${objectName(pod)}/${name}`);
   const ids = (await select(chaos.selection, "spec.selector matches no pod", () => true)).flatMap(idsOf);
