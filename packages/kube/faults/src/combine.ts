@@ -79,3 +79,23 @@ export function overlaps(ended: Fault, other: Fault): boolean {
   if (other.target === target) return !mine || !theirs || scopeOf(target) === "pod" || theirs.some((peer) => mine.includes(peer));
   return theirs === undefined ? mine?.includes(other.target) === true : theirs.includes(target) && (mine?.includes(other.target) ?? true);
 }
+
+/**
+ * For a network fault that one request puts on several pods. `isMutual` tells whether a peer has it too, with this target among its own
+ * peers. A packet between two such pods would be hit at both ends, so it is left to its sender.
+ */
+export function withoutDoubleHits(fault: Fault, isMutual: (peer: string) => boolean): Fault[] {
+  if (fault.type !== "delay" && fault.type !== "loss" && fault.type !== "bandwidth") return [fault];
+  const peers = peersOf(fault) ?? [];
+  if ((fault.direction ?? "both") !== "both" || !peers.some(isMutual)) return [fault];
+  const from = peers.filter((peer) => !isMutual(peer)).join();
+  return [{ ...fault, direction: "out" }, ...(from === "" ? [] : [{ ...fault, direction: "in" as const, from }])];
+}
+
+/** `withoutDoubleHits` for all the faults of one request. */
+export function hitEachPacketOnce(faults: readonly Fault[]): Fault[] {
+  const links = new Set(faults.flatMap((fault) => peersOf(fault)?.map((peer) => `${fault.type} ${fault.target} ${peer}`) ?? []));
+  return faults.flatMap((fault) =>
+    withoutDoubleHits(fault, (peer) => peer !== fault.target && links.has(`${fault.type} ${peer} ${fault.target}`)),
+  );
+}

@@ -155,8 +155,8 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
       from: peers,
       direction,
     },
-    describe: ({ delayMs, jitterMs, ...rest }) =>
-      `has ${delayMs} ms of network delay${noted(jitterMs && `${jitterMs} ms of jitter`, ...trafficNotes(rest))}`,
+    describe: ({ delayMs, jitterMs, reorderPercent, ...rest }) =>
+      `has ${delayMs} ms of network delay${noted(jitterMs && `${jitterMs} ms of jitter`, reorderPercent && `${reorderPercent}% reordered`, ...trafficNotes(rest))}`,
     describeCleared: () => "has no network delay any more",
   },
   loss: {
@@ -266,7 +266,7 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
       container,
     },
     describe: ({ delayMs, error, errorNumber: errno, volume, path = volume, methods, percent, container: only }) =>
-      `has a disk that ${listed(error !== undefined && `is ${error}`, errno !== undefined && `fails with errno ${errno}`, delayMs !== undefined && `takes ${delayMs} ms longer`)}${noted(path, methods, percent && `${percent}% of operations`, only && `container ${only}`)}`,
+      `has a disk that ${listed(error !== undefined && `is ${error}`, errno !== undefined && `fails with errno ${errno}`, delayMs !== undefined && `takes ${delayMs} ms longer`)}${noted(path, methods, percent !== undefined && `${percent}% of operations`, only && `container ${only}`)}`,
     describeCleared: () => "has no I/O fault any more",
   },
   "dns-fault": {

@@ -151,3 +151,8 @@ it.each<[string, object, string]>([
 ])("%s %j is refused: %s", (kind, spec, message) =>
   expect(readChaos(manifest(kind, spec)).problems?.map(formatProblem)).toEqual([expect.stringContaining(message)]),
 );
+
+it("delays a packet between two pods that are each other's target only at its sender", async () => {
+  const faults = await resolve("NetworkChaos", { ...webs, action: "delay", delay: { latency: "70ms" }, direction: "both", target: webs });
+  expect(faults).toEqual(Array(3).fill(expect.objectContaining({ direction: "out" })));
+});

@@ -5,6 +5,7 @@ import {
   expandNodeSets,
   type Fault,
   hasNodeSet,
+  hitEachPacketOnce,
   type PodSelection,
   parsePodTarget,
   qualifyTarget,
@@ -55,7 +56,8 @@ export async function injectInto(
       return toFault({ ...fault, target, from: peers.join(",") || undefined });
     };
     const changes: Change[] = [];
-    for (const result of await Promise.allSettled(targets.map(faultOn).map((one) => injectAll(context, lab, [one], options.for)))) {
+    const faults = hitEachPacketOnce(targets.map(faultOn));
+    for (const result of await Promise.allSettled(faults.map((one) => injectAll(context, lab, [one], options.for)))) {
       if (result.status === "fulfilled") changes.push(...result.value);
       else {
         context.stderr(`lenj: ${(result.reason as Error).message}\n`);

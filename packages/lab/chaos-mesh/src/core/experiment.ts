@@ -1,5 +1,5 @@
 // What the specs of all chaos kinds have in common, and what each of them is read into. Pure.
-import { type Fault, type FaultParameters, type FaultType, podTarget, toFault } from "@lenj/faults";
+import { type Fault, type FaultParameters, type FaultType, podTarget, toFault, withoutDoubleHits } from "@lenj/faults";
 import { duration, listOf, type Refuse, text, unsupported } from "./fields.js";
 import { objectName, type Selection, selectionOf } from "./selection.js";
 
@@ -62,7 +62,12 @@ export function faultsOf(experiment: Experiment, { id, selectorKey }: Target, ta
   const from = [...others, ...addresses].join() || undefined;
   if (selectorKey === ".Target" || (peers !== undefined && from === undefined)) return [];
   const memory = memoryPercent !== undefined && { memoryBytes: Math.max(1, Math.round((nodeMemoryBytes * memoryPercent) / 100)) };
-  return faults.map((template) => toFault({ ...template, ...memory, target: podTarget(namespace, name), container, from }));
+  const has = (key: Target["selectorKey"], pod: string): boolean =>
+    targets.some((one) => one.selectorKey === key && `pod/${one.id}` === pod);
+  const target = podTarget(namespace, name);
+  return faults.flatMap((template) =>
+    withoutDoubleHits(toFault({ ...template, ...memory, target, container, from }), (peer) => has(".", peer) && has(".Target", target)),
+  );
 }
 
 /** The experiment's faults on a placeholder pod, for a dry run. */

@@ -1,7 +1,7 @@
 // Turns the roles and selectors of a planned fault into the targets that they mean now.
 import { SeededRandom } from "@lenj/base";
 import { resolveChaos } from "@lenj/chaos-mesh";
-import { expandNodeSets, type Fault, hasNodeSet, pickCount, sample } from "@lenj/faults";
+import { expandNodeSets, type Fault, hasNodeSet, hitEachPacketOnce, pickCount, sample } from "@lenj/faults";
 import type { FaultRecord } from "../record.js";
 import { isRole, NoTargetError, type PlannedFault, resolveTarget } from "../schedule.js";
 import type { RunPorts } from "./ports.js";
@@ -9,7 +9,7 @@ import { listTimeoutMs } from "./recovery.js";
 import { withDeadline } from "./waiting.js";
 
 export async function resolveFaults(planned: PlannedFault, ports: RunPorts): Promise<Fault[]> {
-  const faults = await resolveTargets(planned, ports);
+  const faults = hitEachPacketOnce(await resolveTargets(planned, ports));
   const status = faults.some(hasNodeSet) ? await ports.lab.status() : undefined;
   return faults
     .flatMap((fault) => (status && hasNodeSet(fault) ? expandNodeSets(fault, status) : fault))
