@@ -75,6 +75,8 @@ export interface FaultRecord extends Span {
   readonly bypass?: string;
   /** Why a fault without a count of hits had no effect. */
   readonly miss?: string;
+  /** Those of several targets on which it hit nothing, or whose container was down. */
+  readonly missedTargets?: readonly string[];
   readonly allow?: readonly Allowance[];
   /** Its entry in the file, its planned time and its seed, with which it can be repeated. */
   readonly path: FieldPath;

@@ -37,6 +37,7 @@ export function judgeFaults(run: ExperimentRecord, found: Findings): void {
   const gaps = [
     ...observed.flatMap(({ fault, cuts }) => cuts?.flatMap(describeSpared) ?? gapOf(fault)),
     ...earlier.map(({ key }) => (/^power-?off$/i.test(key) ? gapOf({ type: "power-off", target: "" }) : undefined)),
+    ...abridge(faults.flatMap(describeMissedTargets)),
     ...describeUnnoticed(
       entries.filter((draws) => missesOf(draws, faults).length === 0),
       run,
@@ -46,6 +47,11 @@ export function judgeFaults(run: ExperimentRecord, found: Findings): void {
   ];
   found.notChecked.push(...new Set(gaps.filter((gap) => gap !== undefined)));
 }
+
+const describeMissedTargets = ({ key, fromMs, missedTargets, allow }: FaultRecord): string[] =>
+  missedTargets === undefined || allow?.includes("no-hits")
+    ? []
+    : [`the ${key} at ${seconds(fromMs)} on ${abridge(missedTargets, 3).join(", ")} (it hit only its other targets)`];
 
 /** A fault without a count of hits has missed if another kept its target from running all the while. */
 function withShadow(record: FaultRecord, all: readonly FaultRecord[]): FaultRecord {

@@ -249,11 +249,19 @@ function blindSpotsOf({ calls, watches, final }: History): string[] {
   return Object.entries(seen).flatMap(([text, isSeen]) => (isSeen ? [] : [text]));
 }
 
-function notCheckedOf({ history, requests, workloadsSkipped, limits = [] }: ExperimentRecord, expect: Expectations): string[] {
+function notCheckedOf(
+  { history, requests, clients = [], workloadsSkipped, limits = [] }: ExperimentRecord,
+  expect: Expectations,
+): string[] {
   return [
     ...(history === undefined ? ["API consistency (no load.writes)"] : []),
     ...(history !== undefined && expect.writeGapMsMax === undefined ? ["the gap between writes (no expect.writeGap)"] : []),
     ...(requests.length > 0 && !hasRequestBound(expect) ? ["the number of failed requests (no expect.failedRequests)"] : []),
+    ...clients
+      .filter(
+        ({ name }) => (hasRequestBound(expect) || expect.latencyMsMax) && Object.keys(expect.named?.[`client ${name}`] ?? {}).length === 0,
+      )
+      .map(({ name }) => `bounds on client ${name} (the top-level ones apply only to load.requests; give it its own \`expect\`)`),
     ...(workloadsSkipped.length > 0 ? [`recovery of ${abridge(workloadsSkipped).join(", ")} (unhealthy before the run)`] : []),
     ...limits,
   ];

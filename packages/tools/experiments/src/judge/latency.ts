@@ -43,6 +43,10 @@ export function judgeLatency(
       },
     );
   }
+  const strictestMs = Math.min(...percentiles.flatMap((name) => latencyMsMax?.[name] ?? []));
+  const slowErrors = calls.filter((call) => isFailure(call) && !isTimed(call) && call.tookMs > strictestMs).length;
+  if (slowErrors > 0)
+    found.notChecked.push(`the latency of ${subject} in calls that ended with an error (${slowErrors} took over ${strictestMs} ms)`);
   return { medianMs: at("p50"), p99Ms: at("p99") };
 }
 

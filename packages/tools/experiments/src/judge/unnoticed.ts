@@ -8,7 +8,7 @@ import { calmMs, isFailure } from "./outages.js";
 
 const [slowFactorMin, slowMsMin] = [3, 20];
 
-/** Names the faults on pods during which the load neither failed nor slowed down. The draws of an entry count together. */
+/** Names the faults on pods and nodes during which the load neither failed nor slowed down. The draws of an entry count together. */
 export function describeUnnoticed(entries: readonly (readonly FaultRecord[])[], run: ExperimentRecord): string[] {
   const { requests = [], probes = [], clients = [] } = run;
   let unnoticed = entries.filter((draws) => draws.every(isDoubtful));
@@ -27,7 +27,9 @@ export function describeUnnoticed(entries: readonly (readonly FaultRecord[])[], 
 const isDoubtful = ({ observed = [], allow }: FaultRecord): boolean =>
   observed.length > 0 &&
   allow?.includes("no-hits") !== true &&
-  observed.every(({ fault }) => scopeOf(fault.target) === "pod" && !faultDescriptors[fault.type].terminates);
+  observed.every(
+    ({ fault }) => (scopeOf(fault.target) === "pod" || /^node-[^/]*$/.test(fault.target)) && !faultDescriptors[fault.type].terminates,
+  );
 
 /** Percentiles, because a busy host makes single calls slow at any time. */
 function showsEffect(calls: readonly RequestRecord[], draws: readonly FaultRecord[]): boolean {

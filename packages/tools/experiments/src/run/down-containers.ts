@@ -2,6 +2,7 @@
 import { resources } from "@lenj/client";
 import { type Fault, parsePodTarget } from "@lenj/faults";
 import type { corev1 } from "@lenj/proto/k8s";
+import { abridge } from "../judge/findings.js";
 import type { RunPorts } from "./ports.js";
 import { withDeadline } from "./waiting.js";
 
@@ -30,5 +31,7 @@ export async function findCausedExit(
     const code = exits.map((exit) => exit?.exitCode ?? 0).find((one) => one !== 0 && !signalExitCodes.includes(one));
     return code === undefined ? undefined : `a container exited with ${code} meanwhile`;
   };
-  return (await Promise.all(faults.map((fault) => find(fault).catch(() => undefined)))).find((text) => text !== undefined);
+  const texts = await Promise.all(faults.map((fault) => find(fault).catch(() => undefined)));
+  const each = faults.flatMap(({ target }, at) => (texts[at] === undefined ? [] : `on ${target}, ${texts[at]}`));
+  return new Set(texts).size <= 1 ? texts[0] : abridge(each, 3).join("; ");
 }

@@ -12,3 +12,17 @@ it.each([
   await log.update();
   expect(log.records.map((one) => [one.earlyEnd, one.detail])).toEqual([[earlyEnd, expect.stringContaining("Terminating for")]]);
 });
+
+it("gives each target its own peers, and names the one that it did not hit", async () => {
+  const [a, b] = ["pod/n/a", "pod/n/b"];
+  const reports = [
+    { id: "1", fault: { type: "partition", target: a, from: b }, hits: 5 },
+    { id: "2", fault: { type: "partition", target: b, from: a }, hits: 0 },
+  ];
+  const log = new FaultLog({ lab: { faults: async () => reports }, clock: new ManualClock() } as never, () => 0, jest.fn());
+  log.add({ injections: reports } as never);
+  await log.update();
+  expect(log.records).toMatchObject([
+    { missedTargets: [b], detail: `${a} partitioned from ${b}, ${b} partitioned from ${a}; hit 5 packets; hit nothing on ${b}` },
+  ]);
+});

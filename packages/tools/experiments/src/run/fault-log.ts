@@ -12,7 +12,7 @@ import {
   withoutRemedy,
 } from "@lenj/faults";
 import type { ActiveFault } from "@lenj/lab";
-import { seconds } from "../judge/findings.js";
+import { abridge, seconds } from "../judge/findings.js";
 import type { FaultRecord, ObservedFault, TimelineEntry } from "../record.js";
 import type { RunPorts } from "./ports.js";
 
@@ -116,7 +116,7 @@ export class FaultLog {
     const deletedTarget = injections.find((one) => (reportOf(one)?.terminatingMs ?? 0) > terminatingMsMax)?.fault.target;
     const earlyEnd = interruption ?? (deletedTarget && `${deletedTarget} was deleted, and then remained only as Terminating`);
     const effects = observed.flatMap(({ fault, hits, cuts = [] }) => [
-      effectOf(fault),
+      describeEffects(injections.flatMap((one) => (one.fault.type === fault.type ? one.fault : []))),
       ...(hits === undefined ? [] : [`hit ${formatHits(fault.type, hits)}`]),
       ...cuts.flatMap(describeCut),
     ]);
@@ -125,20 +125,29 @@ export class FaultLog {
       ["stress", "clock-skew"].includes(one.fault.type) && idleMsOf(one) > Math.max(0, idleShareMax * (endOf(one) - startOf(one)));
     const miss =
       given ?? (causedExit === undefined && injections.every(wasIdle) ? "its container was down for most of that time" : undefined);
+    const isMissed = (one: Injection): boolean => reportOf(one)?.hits === 0 || (causedExit === undefined && wasIdle(one));
+    const byTarget = [...groupBy(injections, ({ fault }) => fault.target)];
+    const missed = byTarget.flatMap(([target, some]) => (some.every(isMissed) ? target : []));
+    const missedTargets = missed.length > 0 && missed.length < byTarget.length ? missed : undefined;
     const detail = [
       ...effects,
+      ...(missedTargets ? [`hit nothing on ${abridge(missedTargets, 3).join(", ")}`] : []),
       ...(causedExit ? [causedExit] : []),
       ...(miss ? [miss] : describeCaveats(caveatsOf(injections))),
       ...(planned.latePeers ? [`missed the new ${planned.latePeers}`] : []),
       ...(interruption ? [`ended early ${interruption}`] : []),
     ].join("; ");
     const span = { fromMs: Math.min(...injections.map(startOf)), untilMs: Math.max(...injections.map(endOf)) };
-    return { ...planned, ...span, observed, detail, ...defined({ earlyEnd, bypass, miss }) };
+    return { ...planned, ...span, observed, detail, ...defined({ earlyEnd, bypass, miss, missedTargets }) };
   }
 }
 
 const isEarly = ({ endReason }: ActiveFault, logged: LoggedFault | undefined): boolean =>
   endReason === "Interrupted" || (endReason === "Cleared" && logged?.isReleased !== true);
 
-/** Without the command that would end it. */
-const effectOf = (fault: Fault): string => withoutRemedy(describeFault(fault));
+/** Without the command that would end them. Each target may have other peers. */
+function describeEffects(faults: readonly Fault[]): string {
+  const texts = faults.map((fault) => withoutRemedy(describeFault(fault)));
+  const each = faults.map(({ target }, at) => `${target} ${texts[at]}`);
+  return new Set(texts).size === 1 ? String(texts[0]) : abridge(each, 3).join(", ");
+}

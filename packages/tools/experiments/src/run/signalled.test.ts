@@ -33,3 +33,16 @@ it.each<[string, object, Fault | undefined, RegExp]>([
   while (result === undefined) await new Promise(setImmediate).then(() => clock.advance(1_000));
   expect(result).toMatch(outcome);
 });
+
+it("names the pod of a selection that ignores the signal", async () => {
+  const [clock, faults] = [new ManualClock(), [fault, { ...fault, target: "pod/shop/deaf" }]];
+  let status = {};
+  const ports = { clock, client: { get: async (_: unknown, { name }: { name: string }) => podOf(name === "web" ? status : {}) } };
+  const requested = faults.map((one) => ({ fault: one, wallMs: 10_500 }));
+  const findMiss = await watchExits(faults, ports as never, { signalled: new Set(), requested }, new AbortController().signal);
+  status = exited("b", 11);
+  let result: string | undefined;
+  void findMiss().then((miss) => (result = miss ?? "hit"));
+  while (result === undefined) await new Promise(setImmediate).then(() => clock.advance(1_000));
+  expect(result).toMatch(/^on pod\/shop\/deaf, no container exited/);
+});

@@ -2,7 +2,7 @@
 import { isNotFound, resources } from "@lenj/client";
 import { type Fault, parsePodTarget } from "@lenj/faults";
 import type { corev1 } from "@lenj/proto/k8s";
-import { seconds } from "../judge/findings.js";
+import { abridge, seconds } from "../judge/findings.js";
 import type { RunPorts } from "./ports.js";
 import { retry, withDeadline } from "./waiting.js";
 
@@ -17,7 +17,7 @@ export interface Kills {
   readonly requested: readonly { readonly fault: Fault; readonly wallMs: number }[];
 }
 
-/** Call it before the injection, and its result at once afterwards. That resolves with why the fault hit nothing, if it did not. */
+/** Call it before the injection, and its result at once afterwards. That resolves with why the fault missed a pod, if it did. */
 export async function watchExits(
   faults: readonly Fault[],
   { client, clock }: RunPorts,
@@ -56,7 +56,9 @@ export async function watchExits(
   };
   return async () => {
     const misses = await Promise.all(watched.map(explain));
-    return misses.includes(undefined) ? undefined : misses[0];
+    const missed = watched.flatMap(({ fault }, at) => (misses[at] === undefined ? [] : fault.target));
+    const reason = misses.find((miss) => miss !== undefined);
+    return reason === undefined || missed.length === watched.length ? reason : `on ${abridge(missed, 3).join(", ")}, ${reason}`;
   };
 }
 
