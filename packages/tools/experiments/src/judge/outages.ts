@@ -170,7 +170,8 @@ export function longestLingering(calls: readonly RequestRecord[], spans: readonl
     quietMs = Math.max(quietMs, untilMs);
     return burstsOf(calls.slice(positionOf(quietMs), positionOf(sorted[index + 1]?.fromMs ?? Infinity)), isClose).flatMap((burst) => {
       const isLate = burst.first.atMs - quietMs > lingeringGapMsMax;
-      const atMs = isLate ? burst.first.atMs : quietMs;
+      // Only if failures alternate with successes may those before the first have been luck.
+      const atMs = isLate || burst.failures === burst.calls ? burst.first.atMs : quietMs;
       return isLate && isRare(burst) ? [] : [{ ...burst.first, atMs, tookMs: burst.last.atMs - atMs }];
     });
   });

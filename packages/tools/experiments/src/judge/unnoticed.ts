@@ -36,9 +36,12 @@ function showsEffect(calls: readonly RequestRecord[], draws: readonly FaultRecor
   const isWithin = ({ atMs, tookMs }: RequestRecord, slackMs = 0): boolean =>
     draws.some(({ fromMs, untilMs }) => atMs + tookMs >= fromMs && atMs <= untilMs + slackMs);
   if (calls.some((call) => isFailure(call) && isWithin(call, calmMs))) return true;
+  // A service may stay slow after the fault, so later calls are the baseline only if there are no earlier ones.
+  const isEarly = ({ atMs, tookMs }: RequestRecord): boolean => atMs + tookMs < (draws[0]?.fromMs ?? 0);
+  const isBaseline = calls.some(isEarly) ? isEarly : (call: RequestRecord): boolean => !isWithin(call);
   const timesOf = (within: boolean): Float64Array =>
     Float64Array.from(
-      calls.filter((call) => isWithin(call) === within),
+      calls.filter((call) => (within ? isWithin(call) : isBaseline(call))),
       ({ tookMs }) => tookMs,
     ).sort();
   const [during, otherwise] = [timesOf(true), timesOf(false)];
