@@ -39,3 +39,8 @@ it("counts a repeated last read among all operations, and not as half of the rea
   expect(judge(() => false, { availabilityPercentMin: 95 }, 1).broken).toEqual([]);
   expect(judge(() => false, { availabilityPercentMin: 100 }, 1).broken).toHaveLength(1);
 });
+
+it("does not pass a slow recovery because a connection had failed before the fault", () => {
+  const { unproven } = judge((atMs) => atMs === 1_000 || oneOfThreeUntil(12_000)(atMs), { recoveryMsMax: 3_000 });
+  expect(unproven).toEqual([expect.stringContaining("had failed before the first fault")]);
+});

@@ -4,8 +4,8 @@ import type { Bounds } from "../experiment.js";
 import type { ClientRecord, RequestRecord } from "../record.js";
 import { type ConnectionLine, sampledConnections } from "../stores/store.js";
 import { type Findings, seconds } from "./findings.js";
-import { isFailure, longestLingering } from "./outages.js";
-import type { Disturbances } from "./series.js";
+import { isFailure, longestLingering, wasSound } from "./outages.js";
+import { type Disturbances, doubtRecovery } from "./series.js";
 import { withoutStalls } from "./stalls.js";
 
 /** In the order of their start. Empty for a client of the user's. */
@@ -30,12 +30,14 @@ export function judgeConnections(client: ClientRecord, bounds: Bounds, found: Fi
     `${subject} (connect)`,
     "longest outage after a fault",
     seconds(tookMs),
-    recoveryMsMax !== undefined && {
-      expected: `at most ${seconds(recoveryMsMax)}`,
-      isMet: tookMs <= recoveryMsMax,
-      findings: [{ atMs, text: `${text}; recovery may take ${seconds(recoveryMsMax)}` }],
-    },
+    recoveryMsMax !== undefined &&
+      wasSound(calls, firstMs) && {
+        expected: `at most ${seconds(recoveryMsMax)}`,
+        isMet: tookMs <= recoveryMsMax,
+        findings: [{ atMs, text: `${text}; recovery may take ${seconds(recoveryMsMax)}` }],
+      },
   );
+  doubtRecovery(`new connections of ${subject}`, calls, bounds, found, { spans, firstMs });
   const last = calls.slice(-sampledConnections).findLast(isFailure);
   if (last !== undefined)
     found.inconclusive.push(
