@@ -119,7 +119,7 @@ export function gapOf(fault: Fault): string | undefined {
   const gaps: Readonly<Partial<Record<FaultType, string>>> = {
     "io-fault": "I/O through mmap or io_uring (an io-fault affects only file system calls)",
     "http-fault":
-      "requests over TLS or within the pod (an http-fault does not see them), the next request on an open HTTP/2 connection (its client is asked to reconnect), rules on client addresses (the server sees its own, in every request), and refused outgoing connections (its proxy accepts them first)",
+      "requests over TLS or within the pod (an http-fault does not see them), the next request on an open HTTP/2 connection (its client is asked to reconnect), and refused outgoing connections (its proxy accepts them first)",
     "dns-fault":
       "cached lookups, TCP connections to the resolver that were already open, and DNS over TLS or HTTPS (a dns-fault affects only port 53)",
     "clock-skew": "file timestamps, and programs that read the clock without the vDSO (a clock-skew does not shift them)",

@@ -71,6 +71,14 @@ describeLab("faults on real programs", () => {
       expect(await ask("post", "2")).toBe("200 2 reused");
     });
 
+    it("keeps the client's address, on open and new connections and after its end", async () => {
+      const address = `::ffff:${await lab.must(["get", "pod/client", "-o", "jsonpath={.status.podIP}"])}`;
+      await client.inject({ type: "http-fault", target, port: 8080, setCode: 202 });
+      expect([await ask("source", "open"), await ask("source", "new")]).toEqual([`202 ${address}`, `202 ${address}`]);
+      await client.clear({});
+      expect(await ask("source", "open")).toBe(`200 ${address}`);
+    });
+
     it("leaves an upload that is under way intact, and hits the next request", async () => {
       await ask("begin");
       await client.inject({ type: "http-fault", target, port: 8080, path: "/2", setCode: 503 });

@@ -24,7 +24,9 @@ const echo = (call, respond) => respond(null, call.request);
 const server = new grpc.Server();
 server.addService(service, { add: echo, list: echo, chat: (call) => call.pipe(call) });
 server.bindAsync("[::]:8081", grpc.ServerCredentials.createInsecure(), () => {});
-http.createServer({ keepAliveTimeout: 0 }, (request, response) => void text(request).then((body) => response.end(body))).listen(8080);
+const respond = (request, response) =>
+  void text(request).then((body) => response.setHeader("x-client", request.socket.remoteAddress).end(body));
+http.createServer({ keepAliveTimeout: 0 }, respond).listen(8080);
 http2.createServer((_, response) => response.end("x")).listen(8082);
 
 const nested = "GET /nested HTTP/1.1\r\nHost: a\r\n\r\n";
@@ -45,6 +47,11 @@ const calls = {
     const request = http.request({ host, port: 8080, method: "POST", path: `/${bytes}`, agent }).end("x".repeat(bytes));
     const [response] = await once(request, "response");
     return `${response.statusCode} ${(await text(response)).length} ${request.reusedSocket ? "reused" : "new"}`;
+  },
+  /** The address that the server sees. */
+  async source(host, connection) {
+    const [response] = await once(http.get({ host, port: 8080, agent: connection === "open" && agent }), "response");
+    return `${response.resume().statusCode} ${response.headers["x-client"]}`;
   },
   /** Begins an upload whose body is itself a request. */
   async begin(host) {

@@ -6,6 +6,7 @@
 // R3. Traffic within the pod is left alone. So are the connections that were already open, until take-over.ts has found a request in one.
 // R4. While nothing listens on the port, the kernel refuses incoming connections as usual. That needs the module nft_socket.
 // R5. Redirected datagrams have their own conntrack zone. An open socket thus changes its route at once, and loses no response in flight.
+// R6. A connection from the proxy to a client's address and the `incoming` port reaches the pod's server, with that address as its source.
 
 export type PortRange = readonly [first: number, last: number];
 
@@ -43,7 +44,16 @@ export function redirectRules(
       udp sport ${datagrams} ct zone set ${datagrams}
       jump queries
     }`;
+  const asClient = `chain as-client {
+      type nat hook output priority -111
+      ${forFamilies((ip) => `tcp sport ${own.join("-")} tcp dport ${incoming} dnat ${ip} to ${ip} saddr : ${port}`)}
+    }
+    chain client-source {
+      type nat hook postrouting priority 91
+      ${forFamilies((ip) => `ct status dnat tcp dport ${port} ct original proto-dst ${incoming} snat ${ip} to ct original ${ip} daddr`)}
+    }`;
   return `table inet ${table} {
+    ${incoming === undefined ? "" : asClient}
     ${hasZone ? zones : "chain queries {}"}
     chain incoming {
       type nat hook prerouting priority -110

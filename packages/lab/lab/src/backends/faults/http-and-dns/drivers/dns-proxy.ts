@@ -7,7 +7,7 @@ import type { DNSFaultParameters } from "@lenj/faults";
 import { planAnswer } from "../dns-answers.js";
 import type { ProxyPorts } from "../redirect-rules.js";
 import type { Counted } from "./message-faults.js";
-import type { ProxySockets } from "./sockets.js";
+import type { ProxySockets, Route } from "./sockets.js";
 
 /** Resolvers give up after this time. */
 const responseMsMax = 5_000;
@@ -29,10 +29,10 @@ export async function serveDNS(sockets: ProxySockets, faults: () => readonly Cou
     );
   });
 
-  const serveStream = async (client: Socket, destination: string): Promise<void> => {
+  const serveStream = async (client: Socket, route: Route): Promise<void> => {
     for await (const query of messagesOf(client)) {
       const response = await answer(query, async () => {
-        const server = await sockets.connect(client, destination);
+        const server = await sockets.connect(client, route);
         server.write(framed(query));
         for await (const message of messagesOf(server)) return message;
         throw new Error("The server closed the connection");

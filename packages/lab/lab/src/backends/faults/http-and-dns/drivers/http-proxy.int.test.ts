@@ -36,7 +36,7 @@ describeNeeding(["curl"], "the HTTP fault proxy", () => {
 
   beforeAll(async () => {
     await once(server.listen(0, "127.0.0.1"), "listening");
-    port = (await serveHTTP(new ProxySockets((server.address() as AddressInfo).port, [61_000, 65_535]), () => faults)).incoming;
+    port = (await serveHTTP(new ProxySockets((server.address() as AddressInfo).port, [61_000, 65_535]), () => faults)).outgoing;
   });
   afterAll(() => void server.close());
 
@@ -130,9 +130,9 @@ describeNeeding(["curl"], "the HTTP fault proxy", () => {
   it("lets a silent client hear a server that speaks first, and resets it if there is none", async () => {
     const greeter = createTCPServer((socket) => socket.end("220 hello"));
     await once(greeter.listen(0, "127.0.0.1"), "listening");
-    const { incoming } = await serveHTTP(new ProxySockets((greeter.address() as AddressInfo).port, [61_000, 65_535]), () => faults);
-    expect(await text(connect(incoming, "127.0.0.1")).finally(() => greeter.close())).toBe("220 hello");
-    await expect(text(connect(incoming, "127.0.0.1"))).rejects.toThrow("ECONNRESET");
+    const { outgoing } = await serveHTTP(new ProxySockets((greeter.address() as AddressInfo).port, [61_000, 65_535]), () => faults);
+    expect(await text(connect(outgoing, "127.0.0.1")).finally(() => greeter.close())).toBe("220 hello");
+    await expect(text(connect(outgoing, "127.0.0.1"))).rejects.toThrow("ECONNRESET");
   });
 
   it("keeps connections alive only while it has faults", async () => {

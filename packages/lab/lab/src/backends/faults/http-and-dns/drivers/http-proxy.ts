@@ -28,8 +28,8 @@ export async function serveHTTP(
   faults: () => Faults,
   hasEnded = (): boolean => faults().length === 0,
 ): Promise<HTTPProxy> {
-  const serve: Serve = (client, destination) => {
-    const connect = (): Promise<Socket> => sockets.connect(client, destination);
+  const serve: Serve = (client, route) => {
+    const connect = (): Promise<Socket> => sockets.connect(client, route);
     const orReset = (work: Promise<unknown>): void => void work.catch(() => reset(client));
     const spoken = new AbortController();
     const onFirst = (first: Buffer): void => {

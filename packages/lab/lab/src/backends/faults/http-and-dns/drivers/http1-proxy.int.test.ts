@@ -71,7 +71,7 @@ describe("the HTTP/1 proxy", () => {
   beforeAll(async () => {
     await once(server.listen(0, "127.0.0.1"), "listening");
     direct = (server.address() as AddressInfo).port;
-    proxied = (await serveHTTP(new ProxySockets(direct, [61_000, 65_535]), () => faults)).incoming;
+    proxied = (await serveHTTP(new ProxySockets(direct, [61_000, 65_535]), () => faults)).outgoing;
   });
   afterAll(() => void server.close());
 

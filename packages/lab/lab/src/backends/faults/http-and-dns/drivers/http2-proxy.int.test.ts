@@ -13,7 +13,7 @@ import { ProxySockets } from "./sockets.js";
 let faults: HTTPFaultParameters[] = [];
 const inject = (...given: Omit<HTTPFaultParameters, "port">[]): void => void (faults = given.map((fault) => ({ ...fault, port: 0 })));
 const proxyFor = async (port: number): Promise<number> =>
-  (await serveHTTP(new ProxySockets(port, [61_000, 65_535]), () => faults)).incoming;
+  (await serveHTTP(new ProxySockets(port, [61_000, 65_535]), () => faults)).outgoing;
 
 describe("the HTTP fault proxy with gRPC", () => {
   const server = new Server();

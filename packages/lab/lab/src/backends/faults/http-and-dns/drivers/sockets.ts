@@ -9,8 +9,13 @@ const bindAttemptsMax = 64;
 /** A dual-stack socket shows IPv4 addresses in their mapped form. */
 const unmapped = (address = ""): string => address.replace(/^::ffff:(?=\d+\.)/, "");
 
-/** `destination` is the address that the connection was meant for. */
-export type Serve = (client: Socket, destination: string) => void;
+/** Where the proxy must connect to reach the server that a client meant (R1, R6). */
+export interface Route {
+  readonly host: string;
+  readonly port: number;
+}
+
+export type Serve = (client: Socket, route: Route) => void;
 
 export class ProxySockets {
   /** The connections that were accepted and are still open. */
@@ -33,17 +38,17 @@ export class ProxySockets {
   async listen(direction: "incoming" | "outgoing", serve: Serve): Promise<number> {
     const server = createServer({ noDelay: true }, (client) => {
       this.adopt(client);
-      serve(client, unmapped(direction === "incoming" ? client.localAddress : client.remoteAddress));
+      serve(client, { host: unmapped(client.remoteAddress), port: direction === "incoming" ? (client.localPort ?? 0) : this.port });
     });
     await once(server.listen(0).unref(), "listening");
     return (server.address() as AddressInfo).port;
   }
 
   /** Connects on behalf of a client, and disconnects when the client does. */
-  connect(client: Socket, host: string): Promise<Socket> {
+  connect(client: Socket, route: Route): Promise<Socket> {
     return this.#fromOwnPort(async (localPort) => {
       if (client.destroyed) throw new Error("The client has disconnected");
-      const server = connect({ host, port: this.port, localPort, noDelay: true });
+      const server = connect({ ...route, localPort, noDelay: true });
       const close = (): void => void (server.connecting ? server.destroy(new Error("The client has disconnected")) : server.destroySoon());
       client.once("close", close);
       server.on("error", () => server.destroy()).once("close", () => client.off("close", close));

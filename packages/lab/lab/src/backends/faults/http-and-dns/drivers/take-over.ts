@@ -137,7 +137,7 @@ async function takeOver(
   const stream = isHTTP1Request(payload) ? undefined : openedStream(payload);
   if (stream === undefined) {
     toServer.resume().end();
-    proxy.serve(toClient, hostOf(server));
+    proxy.serve(toClient, isIncoming ? { host: hostOf(client), port: proxy.incoming } : { host: hostOf(server), port: server.port });
     return;
   }
   const refused = isGRPCCall(start, stream) || proxy.abortsAll() ? stream : beyondAllStreams; // T5
