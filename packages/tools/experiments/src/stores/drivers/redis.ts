@@ -10,12 +10,19 @@ export function redisSet({ host, port, name, user, password }: ConnectOptions): 
     lazyConnect: true,
     retryStrategy: () => null,
     enableOfflineQueue: false,
+    enableReadyCheck: false, // It needs INFO, which proxies and hardened servers lack.
   });
   let failure: Error | undefined;
   client.on("error", (error: Error) => (failure ??= error));
+  const ping = async (): Promise<void> =>
+    void (await client.ping().catch((error: Error) => /^(NOPERM|MISCONF|ERR unknown)/.test(error.message) || Promise.reject(error)));
   return {
     // It rejects with "Connection is closed", whatever the reason.
-    connect: () => client.connect().catch((error: Error) => Promise.reject(failure ?? error)),
+    connect: () =>
+      client
+        .connect()
+        .then(ping)
+        .catch((error: Error) => Promise.reject(failure ?? error)),
     readRole: async () => {
       const info = await client.info();
       if (/^cluster_enabled:1/m.test(info)) return "Redis Cluster";
