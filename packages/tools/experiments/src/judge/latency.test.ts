@@ -46,3 +46,14 @@ it.each([
   judgeSeries({ name: "p", calls }, "probe", {}, found, { spans: [{ name: "f", fromMs: 2_000, untilMs: 4_000 }], firstMs: 2_000 });
   expect(found).toMatchObject({ notChecked, inconclusive: [], violations: [] });
 });
+
+it.each([
+  [1, []],
+  [10, [expect.stringContaining("those over 100 ms filled 50% of the run")]],
+])("notes the time of %d slow operations that a client's percentile hides", (slow, expected) => {
+  const quick = Array.from({ length: 1_000 }, (_, index) => ({ atMs: 10 * index, tookMs: 5 }));
+  const calls = [...quick, ...Array.from({ length: slow }, (_, index) => ({ atMs: 10_000 + 1_000 * index, tookMs: 1_000 }))];
+  const found = new Findings();
+  judgeSeries({ name: "c", calls }, "client", { latencyMsMax: { p95: 100 } }, found, { spans: [], firstMs: 10_000 });
+  expect([found.violations, found.notChecked]).toEqual([[], expected]);
+});

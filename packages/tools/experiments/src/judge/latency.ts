@@ -10,6 +10,9 @@ const [slowdownFactorMin, slowdownMsMin] = [5, 250];
 /** Timeouts count with the time that they waited, or a stall would improve the figures. Other failures are left out. */
 const isTimed = (call: RequestRecord): boolean => (isFailure(call) ? call.isTimeout === true : !call.isFinal);
 
+const isViolated = (subject: string, { violations }: Findings): boolean =>
+  violations.some(({ check }) => check.startsWith(`${subject}: `) && check.endsWith(" latency"));
+
 /** With a bound, each percentile is the worse of that of all calls, and that of the `counted` ones. */
 export function judgeLatency(
   subject: string,
@@ -57,7 +60,7 @@ export function doubtLatency(
   { latencyMsMax = {} }: Bounds,
   found: Findings,
 ): void {
-  if (spans.length === 0 || found.violations.some(({ check }) => check.startsWith(`${subject}: `) && check.endsWith(" latency"))) return;
+  if (spans.length === 0 || isViolated(subject, found)) return;
   const endMs = spans.reduce((latest, { untilMs }) => Math.max(latest, untilMs), 0);
   const timed = calls.filter(isTimed);
   const sinceMs = Math.min(timed.at(-lastCallsMin)?.atMs ?? 0, (timed.at(-1)?.atMs ?? 0) - calmMs);
@@ -77,4 +80,23 @@ export function doubtLatency(
     found.inconclusive.push(
       `${slow} of the last ${last.length} ${about} still took over ${limitMs} ms after the last fault or step, but earlier ones outweigh them in \`latency\`. Let the run last longer after it.`,
     );
+}
+
+/** A client makes few operations while they are slow, so a percentile of them can hide a long slowdown (coordinated omission). */
+export function noteSlowTime(subject: string, calls: readonly RequestRecord[], { latencyMsMax = {} }: Bounds, found: Findings): void {
+  if (isViolated(subject, found)) return;
+  const totalMs = calls.reduce((latest, { atMs, tookMs, isFinal }) => (isFinal ? latest : Math.max(latest, atMs + tookMs)), 0);
+  for (const name of percentiles) {
+    const limitMs = latencyMsMax[name] ?? Infinity;
+    let [slowMs, coveredMs] = [0, 0];
+    for (const { atMs, tookMs } of calls.filter((call) => isTimed(call) && call.tookMs > limitMs)) {
+      slowMs += Math.max(0, atMs + tookMs - Math.max(atMs, coveredMs));
+      coveredMs = Math.max(coveredMs, atMs + tookMs);
+    }
+    const percent = Math.round((100 * slowMs) / totalMs);
+    if (slowMs > calmMs && percent > 100 - Number(name.slice(1)))
+      found.notChecked.push(
+        `the ${name} latency of ${subject} by time (the bound counts operations, but those over ${limitMs} ms filled ${percent}% of the run; use a probe)`,
+      );
+  }
 }

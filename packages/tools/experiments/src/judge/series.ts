@@ -2,7 +2,7 @@
 import type { Bounds, Expectations } from "../experiment.js";
 import type { RequestRecord, Series, Span, Stall } from "../record.js";
 import { abridge, callsAround, type Finding, Findings, seconds } from "./findings.js";
-import { doubtLatency, judgeLatency } from "./latency.js";
+import { doubtLatency, judgeLatency, noteSlowTime } from "./latency.js";
 import {
   asIfPassed,
   calmMs,
@@ -123,7 +123,8 @@ export function judgeSeries(
     doubtIntermittence(about, calls, bounds, found, { spans, firstMs });
   judgeAvailability({ subject, about, calls, outage, countedUntilMs }, isTooSparse ? others : bounds, found);
   const latency = judgeLatency(subject, [calls, countedOf(calls, countedUntilMs)], bounds, found);
-  if (kind !== "client") doubtLatency({ subject, about, calls }, spans, bounds, found);
+  if (kind === "client") noteSlowTime(subject, calls, bounds, found);
+  else doubtLatency({ subject, about, calls }, spans, bounds, found);
   return {
     name,
     requests: calls.length,
