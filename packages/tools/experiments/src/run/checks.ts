@@ -81,7 +81,7 @@ export class Checks {
     );
     const empty = this.#emptyChecks
       .filter(({ expression }) => !demandsEmptiness(expression))
-      .map((check) => `a check saw no ${describeSelection(check)} when it last ran: \`${check.expression}\``);
+      .map((check) => `a check saw no ${describeSelection(check)}: \`${check.expression}\``);
     const silent = [...this.#hasResponded].flatMap(([address, has]) => (has ? [] : `${address} never responded. ${this.obstacle}`));
     const mismatched = [...this.#mismatches].flatMap(([{ expression }, reason]) =>
       reason ? `the expression \`${expression}\` could not be evaluated: ${reason} If a field may be absent, test it with has().` : [],

@@ -114,7 +114,7 @@ export class ScheduleRunner {
     const injected = new Set(this.faults.records.map(({ path }) => path.join()));
     const excused = this.#missedDraws.filter(({ path }) => injected.has(path)).map(({ text }) => `a draw (${text})`);
     await this.faults.update();
-    const overlaps = findLostOverlaps(this.#observeEntries());
+    const overlaps = findLostOverlaps(signal.aborted ? [] : this.#observeEntries());
     this.untried.push(...abridge(excused), ...abridge(overlaps.notChecked));
     this.deviations.push(...abridge(overlaps.unproven));
     this.faultsMissed.push(...this.#missedDraws.filter(({ path }) => !injected.has(path)).map(({ text }) => text));
