@@ -98,7 +98,7 @@ describeLab("faults on real programs", () => {
       await client.clear({});
       expect([await ask("get2", "b"), await ask("get2", "b")]).toEqual(["200 x", "200 x"]);
       await client.inject({ type: "http-fault", target, port: 8082, abort: true });
-      expect(await ask("get2", "a")).toBe("ERR_HTTP2_STREAM_ERROR");
+      expect([await ask("get2", "a"), await hits()]).toEqual(["ERR_HTTP2_STREAM_ERROR", [1]]);
     });
 
     it("aborts the matching calls on an open gRPC channel, whose stream continues", async () => {

@@ -19,8 +19,8 @@ const silenceMsMax = 200;
 export interface HTTPProxy extends ProxyPorts {
   readonly incoming: number;
   readonly serve: Serve;
-  /** Whether a fault aborts every request before it reaches the server. */
-  readonly abortsAll: () => boolean;
+  /** The faults that abort every request before it reaches the server. */
+  readonly abortingAll: () => Faults;
 }
 
 export async function serveHTTP(
@@ -49,9 +49,9 @@ export async function serveHTTP(
     client.once("data", onFirst);
     orReset(standIn());
   };
-  const abortsAll = (): boolean =>
-    faults().some(
+  const abortingAll = (): Faults =>
+    faults().filter(
       (fault) => aborts(fault) && !actsOnResponse(fault) && matchesRequest(fault, { method: "", url: "", code: 0, headers: [] }),
     );
-  return { outgoing: await sockets.listen("outgoing", serve), incoming: await sockets.listen("incoming", serve), serve, abortsAll };
+  return { outgoing: await sockets.listen("outgoing", serve), incoming: await sockets.listen("incoming", serve), serve, abortingAll };
 }

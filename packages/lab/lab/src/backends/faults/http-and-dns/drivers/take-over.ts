@@ -140,7 +140,9 @@ async function takeOver(
     proxy.serve(toClient, isIncoming ? { host: hostOf(client), port: proxy.incoming } : { host: hostOf(server), port: server.port });
     return;
   }
-  const refused = isGRPCCall(start, stream) || proxy.abortsAll() ? stream : beyondAllStreams; // T5
+  const [isRepeated, aborting] = [isGRPCCall(start, stream), proxy.abortingAll()];
+  if (!isRepeated) for (const fault of aborting) fault.onHit?.();
+  const refused = isRepeated || aborting.length > 0 ? stream : beyondAllStreams; // T5
   toClient.write(goAwayBefore(refused));
   const relays = [pipeline(toServer, toClient), pipeline(toClient, (chunks) => framesBefore(refused, chunks), toServer)];
   void Promise.allSettled(relays);
