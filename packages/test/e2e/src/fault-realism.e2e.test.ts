@@ -228,6 +228,11 @@ describeLab("faults on real programs", () => {
     expect(await hits()).toEqual([3]);
   });
 
+  it("an io-fault matches an open file by the path that it had before its deletion", async () => {
+    await client.inject({ type: "io-fault", target: "pod/client", error: "broken", methods: "write", path: "/data/*.tmp" });
+    expect(await inClient("exec 3> /data/a.tmp; rm /data/a.tmp; echo >&3")).toMatch(/Input\/output/);
+  });
+
   it("a full volume still carries data through a named pipe, but takes no new file", async () => {
     await inClient("mkfifo /data/pipe");
     await client.inject({ type: "io-fault", target: "pod/client", error: "full" });

@@ -135,7 +135,7 @@ function filesOf(tid: number, call: FileCall, args: readonly bigint[]): string[]
   const path = bytes?.toString("utf8", 0, bytes.indexOf(0)) ?? "";
   const descriptor = integerAt(args, call.descriptor) ?? AT_FDCWD;
   const base = path.startsWith("/") ? "/" : readlinkSync(`/proc/${tid}/${descriptor === AT_FDCWD ? "cwd" : `fd/${descriptor}`}`);
-  if (path === "" || !base.startsWith("/")) return base.startsWith("/") ? [base] : [];
+  if (path === "" || !base.startsWith("/")) return base.startsWith("/") ? [base.replace(/ \(deleted\)$/, "")] : [];
   const entry = posix.join(realPathOf(tid, posix.dirname(`${base}/${path}`)), posix.basename(path));
   return methodsOnLinks.includes(call.method) ? [entry] : [realPathOf(tid, entry), entry];
 }
