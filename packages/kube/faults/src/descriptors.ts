@@ -225,13 +225,13 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
       loadPercent: { name: "load", unit: "percent", ...podOption, help: "share of the time that each CPU is busy (default 100%)" },
       container: { ...container, help: "container names, comma-separated (default: the first)" },
     },
-    describe: ({ cpus, loadPercent = 100, memoryBytes, diskBytes, diskWriters }) =>
+    describe: ({ cpus, loadPercent = 100, memoryBytes, diskBytes, diskWriters, ...rest }) =>
       `is under stress: ${listed(
         cpus !== undefined && plural(cpus, "busy CPU") + noted(loadPercent < 100 && `${loadPercent}% of the time`),
         memoryBytes !== undefined && `${mebibytes(memoryBytes)} of memory in use`,
         diskBytes !== undefined && `${mebibytes(diskBytes)} of disk space in use`,
         diskWriters !== undefined && plural(diskWriters, "disk writer"),
-      )}`,
+      )}${containerNote(rest)}`,
     describeCleared: () => "is no longer under stress",
   },
   "io-fault": {
@@ -292,8 +292,8 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
       clocks: { name: "clocks", unit: "text", ...podOption, help: "clocks of clock_gettime(2), comma-separated (default CLOCK_REALTIME)" },
       container,
     },
-    describe: ({ skewMs, ...rest }) =>
-      `has a clock that is ${Math.abs(skewMs) / 1_000} s ${skewMs > 0 ? "ahead" : "behind"}${containerNote(rest)}`,
+    describe: ({ skewMs, clocks, container: only }) =>
+      `has a clock that is ${Math.abs(skewMs) / 1_000} s ${skewMs > 0 ? "ahead" : "behind"}${noted(clocks !== "CLOCK_REALTIME" && clocks, only && `container ${only}`)}`,
     describeCleared: () => "has no clock skew any more",
   },
   ...apiFaultDescriptors,

@@ -116,8 +116,9 @@ export function gapOf(fault: Fault): string | undefined {
     return "loss of unsynced writes (a power-off kills processes, but disks keep their cache)";
   if (scopeOf(fault.target) === "lab")
     return fault.type === "io-fault" ? "reads and unsynced writes (an io-fault on a component affects only fsync)" : undefined;
+  const isFull = fault.type === "io-fault" && fault.error === "full";
   const gaps: Readonly<Partial<Record<FaultType, string>>> = {
-    "io-fault": "I/O through mmap or io_uring (an io-fault affects only file system calls)",
+    "io-fault": `I/O through mmap or io_uring (an io-fault affects only file system calls)${isFull ? ", and the use of reserved or freed space (every write fails, and `df` is unchanged)" : ""}`,
     "http-fault":
       "requests over TLS or within the pod (an http-fault does not see them), the next request on an open HTTP/2 connection (its client is asked to reconnect), and refused outgoing connections (its proxy accepts them first)",
     "dns-fault":

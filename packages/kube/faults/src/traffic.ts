@@ -139,7 +139,10 @@ export function describeHTTPFault(fault: HTTPFaultParameters): string {
   const { port, method, path, grpcStatus, delayMs } = fault;
   const made = edits.flatMap((edit) => (fault[edit] === undefined ? [] : edit === "setCode" ? `${edit} ${fault[edit]}` : edit)).join(", ");
   const effects = [delayMs !== undefined && `delayed by ${delayMs} ms`, made && `modified (${made})`];
+  // The value of a header may be a credential.
+  const headers = [fault.requestHeaders, fault.responseHeaders].flatMap(parseHeaders).map(([name]) => `a matching ${name} header`);
+  const filters = [...(fault.code === undefined ? [] : [`status ${fault.code}`]), ...headers].join(" and ");
   const scope = [method, path].filter(Boolean).join(" ");
-  const messages = `${grpcStatus === undefined ? "HTTP" : "gRPC"} ${actsOnResponse(fault) ? "responses" : "requests"}${scope && ` for ${scope}`} on port ${port}`;
+  const messages = `${grpcStatus === undefined ? "HTTP" : "gRPC"} ${actsOnResponse(fault) ? "responses" : "requests"}${scope && ` for ${scope}`}${filters && ` with ${filters}`} on port ${port}`;
   return `has a fault: ${messages} are ${aborts(fault) ? `aborted${grpcStatus === undefined ? "" : ` with ${grpcStatus}`}` : effects.filter(Boolean).join(" and ")}`;
 }
