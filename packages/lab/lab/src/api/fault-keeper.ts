@@ -1,6 +1,6 @@
 // Times, observes and clears injected faults, independently of the client that asked for them.
 //
-// Owns:  every lasting fault and every object of a session, until it has been cleared; the record of the faults that have ended.
+// Owns:  every lasting fault and every object that a session has released, until it has been cleared; the record of the faults that have ended.
 // F1. A fault is cleared when its duration is over, its session ends or a client clears it, whichever comes first.
 // F2. A failed attempt is retried until it succeeds, and `failures` reports it meanwhile.
 // F3. Each fault begins and ends by itself: its target has the sum of all active faults. A contradiction is refused.
@@ -106,6 +106,10 @@ export class FaultKeeper {
     const id = String(++this.#sessionCount);
     this.#sessions.add(id);
     return id;
+  }
+
+  isOpen(session: string): boolean {
+    return this.#sessions.has(session);
   }
 
   /** Resolves after one attempt to clear each of the session's changes. */

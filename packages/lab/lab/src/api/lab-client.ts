@@ -78,6 +78,8 @@ export interface LabSession {
   inject(fault: Fault, options?: InjectOptions): Promise<Injected>;
   /** The lab deletes or patches the API object when the session ends. */
   own(object: ObjectReference): Promise<void>;
+  /** Keeps objects that another session owns until this one has ended too. Returns the UIDs of those that the lab is already deleting. */
+  use(uids: readonly string[]): Promise<string[]>;
   /** Resolves when the lab has tried once to clear each fault; it keeps retrying those that failed. Idempotent. */
   close(): Promise<void>;
 }

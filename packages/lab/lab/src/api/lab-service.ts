@@ -1,7 +1,6 @@
 // The lab API on any backend: validates requests, refuses what the backend does not declare, keeps faults and records events.
 
-import { isJSONObject } from "@lenj/apimachinery";
-import { attempt, type Clock, getOrInsert, messageOf } from "@lenj/base";
+import { type Clock, messageOf } from "@lenj/base";
 import {
   describeFault,
   durationMsMax,
@@ -42,31 +41,30 @@ import type {
   ObjectReference,
   SessionOptions,
 } from "./lab-client.js";
+import { earlierSession, type ObjectList, SessionObjects } from "./session-objects.js";
 
 const endedFaultsShown = 10;
 
 export class LabService implements LabClient {
   readonly #keeper: FaultKeeper;
   readonly #events: EventFeed;
-  readonly #clock: Clock;
-  /** By session: the objects that are deleted with it. */
-  readonly #created = new Map<string, { readonly objects: ObjectReference[]; finalized?: Promise<void> }>();
+  readonly #objects: SessionObjects;
   /** By session: what ends its request for volatile volumes. */
   readonly #volumeRequests = new Map<string, (() => void) | undefined>();
 
   constructor(
     readonly backend: LabBackend,
-    { clock, events }: { readonly clock: Clock; readonly events: EventFeed },
+    { clock, events, owned }: { readonly clock: Clock; readonly events: EventFeed; readonly owned?: ObjectList },
   ) {
     this.#events = events;
-    this.#clock = clock;
     // A virtual lab reads its own status regularly.
     this.#keeper = new FaultKeeper(clock, (change) => this.#record(change), backend.name !== "virtual");
+    this.#objects = new SessionObjects(backend, this.#keeper, owned);
   }
 
-  /** Whether a failed attempt to clear a fault or to delete an object is being retried. */
+  /** Whether a failed attempt to clear a fault is being retried, or an object is still to be deleted. */
   get isClearing(): boolean {
-    return this.#keeper.failures.length > 0;
+    return this.#keeper.failures.length > 0 || !this.#objects.isEmpty;
   }
 
   /** Unlike `faults()`, it changes nothing, so it may list a fault that something else has just ended. */
@@ -160,6 +158,7 @@ export class LabService implements LabClient {
       id: session,
       inject: (fault, options) => this.inject(fault, { ...options, session }),
       own: (object) => this.own(session, object),
+      use: (uids) => this.use(session, uids),
       close: () => this.closeSession(session),
     };
   }
@@ -167,33 +166,21 @@ export class LabService implements LabClient {
   closeSession(session: string): Promise<void> {
     this.#volumeRequests.get(session)?.();
     this.#volumeRequests.delete(session);
+    this.#objects.release(session);
     return this.#keeper.endSession(session);
   }
 
   async own(session: string, object: ObjectReference): Promise<void> {
-    if (object.uid === "") throw new LabError("INVALID_ARGUMENT", "The object's uid is missing");
-    const name = `${object.resource}/${object.name}`;
-    const { uid, undoPatch } = object;
-    if (!isJSONObject(attempt(() => JSON.parse(undoPatch ?? "{}"))))
-      throw new LabError("INVALID_ARGUMENT", "The patch must be a JSON object");
-    const [done, undone] = undoPatch === undefined ? ["created", "deleted"] : ["changed", "restored"];
-    const change = this.#record({ subject: "experiment", text: `${done} ${name}` });
-    const created = undoPatch === undefined ? getOrInsert(this.#created, session, () => ({ objects: [] })) : undefined;
-    created?.objects.push(object);
-    const clear = async (): Promise<void> => {
-      if (created !== undefined && this.backend.finalizeObjects)
-        await (created.finalized ??= this.#finalize(created.objects).catch((error: unknown) => {
-          delete created.finalized;
-          throw error;
-        }));
-      this.#created.delete(session);
-      await this.backend.deleteObject(object);
-    };
-    this.#keeper.own({ ...change, uid, clearedText: `${undone} ${name}`, clear }, session);
+    this.#objects.own(session, object);
   }
 
-  async #finalize(objects: readonly ObjectReference[]): Promise<void> {
-    for (const text of (await this.backend.finalizeObjects?.(objects, this.#clock)) ?? []) this.#record({ subject: "experiment", text });
+  async use(session: string, uids: readonly string[]): Promise<string[]> {
+    return this.#objects.use(session, uids);
+  }
+
+  /** Cleans up after the sessions that were open when the lab last stopped. */
+  closeEarlierSessions(): Promise<void> {
+    return this.closeSession(earlierSession);
   }
 
   readonly resume: LabOperations["resume"] = (target) =>
@@ -217,6 +204,7 @@ export class LabService implements LabClient {
   readonly openServiceProxy: LabOperations["openServiceProxy"] = async () => this.#operation("openServiceProxy")();
 
   close(): void {
+    this.#objects.close();
     this.#keeper.close();
   }
 

@@ -2,7 +2,7 @@
 
 export { defined } from "@lenj/base";
 export type { ActiveFault, BackendName, LabStatus, ProcessStatus } from "../api/control.js";
-export { LabError, unknownName } from "../api/errors.js";
+export { LabDownError, LabError, unknownName } from "../api/errors.js";
 export { readParameter } from "../api/fault-text.js";
 export type { Capabilities, Change, LabClient, LabSession, ServiceProxy } from "../api/lab-client.js";
 export { LabService } from "../api/lab-service.js";

@@ -27,6 +27,12 @@ export function createLabClient(channel: LabChannel): LabClient {
         const object = { ...reference, session: id };
         await (undoPatch === undefined ? channel.call(methods.ownObject, object) : channel.call(methods.ownChange, { object, undoPatch }));
       },
+      use: (uids) =>
+        channel.call(methods.useObjects, { session: id, uids: [...uids] }).then(
+          ({ deletingUids }) => deletingUids,
+          // An earlier release has started the lab.
+          (error: LabError) => (error.code === "UNIMPLEMENTED" ? [] : Promise.reject(error)),
+        ),
       close: () => {
         // The faults of a lab that is down have ended with it.
         closing ??= channel

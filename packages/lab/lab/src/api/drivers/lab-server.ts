@@ -119,6 +119,7 @@ function handlersOf(lab: LabService): Required<Handlers<LabServiceService>> {
     },
     closeSession: ({ id }) => lab.closeSession(id).then(empty),
     ownObject: ({ session, ...object }) => lab.own(session, object).then(empty),
+    useObjects: async ({ session, uids }) => ({ deletingUids: await lab.use(session, uids) }),
     ownChange: ({ object, undoPatch }) => {
       if (object === undefined) throw new LabError("INVALID_ARGUMENT", "Set object");
       const { session, ...reference } = object;

@@ -12,7 +12,7 @@ import { asLabRoot } from "../../host/drivers/user-namespace.js";
 import { quoteIfNeeded } from "../../text/shell.js";
 
 const ownEntry =
-  /^(pki|kubeconfigs|registry|component-output|hosts(\.rewound|\.before)?|forwarding-was-off|world\.pid(\.tmp)?|resolv\.conf|(kubeconfig|\.lenj-tmpdir|store-founded|store-revision|(lab|\.lenj-lab|faults|machines|merged-kubeconfig|lenj-learn)\.json)(\.tmp)?)$/;
+  /^(pki|kubeconfigs|registry|component-output|hosts(\.rewound|\.before)?|forwarding-was-off|world\.pid(\.tmp)?|resolv\.conf|(kubeconfig|\.lenj-tmpdir|store-founded|store-revision|(lab|\.lenj-lab|faults|machines|merged-kubeconfig|lenj-learn|lenj-owned)\.json)(\.tmp)?)$/;
 const ownLog =
   /^(supervisor|events|images|egress|machines|ingress|pretend-nodes|node-autoscaler|chaos-mesh|(store|apiserver|balancer|scheduler|controller-manager|dns)-\d+|.+_(kubelet|runtime|proxy|routes|pressure))\.log(\.1)?$/;
 

@@ -12,6 +12,7 @@ import { LabService } from "../../../api/lab-service.js";
 import { EventLog } from "../../../events/drivers/event-log.js";
 import { recordAnswers } from "../../../events/drivers/record-reactions.js";
 import type { Lab } from "../../../state/drivers/lab-state.js";
+import { ownedObjectsIn } from "../../../state/drivers/owned-objects.js";
 import { apiSocketOf } from "../../../topology/config.js";
 import type { ObjectFaultHandler } from "../../backend.js";
 import { ComposeBackend } from "./backend.js";
@@ -27,10 +28,11 @@ export async function serveCompose(lab: Lab): Promise<void> {
   const client = await createApiClient(await loadKubeconfig(`${paths.state}/kubeconfig`), { clock });
   const backend = new ComposeBackend(lab, client);
   const events = new EventLog(paths, clock);
-  const service = new LabService(backend, { clock, events });
+  const service = new LabService(backend, { clock, events, owned: ownedObjectsIn(paths.state) });
   if (await isListening(apiSocketOf(paths))) return;
   await adoptLinks(service, backend);
   await clearLeftovers(backend);
+  void service.closeEarlierSessions();
   let isStopped = false;
   const stop = (): object => {
     isStopped = true;

@@ -8,6 +8,7 @@ import { untilAborted } from "../../../api/drivers/grpc-serving.js";
 import { type SupervisorHandlers, serveLab, serveLabWithTLS } from "../../../api/drivers/lab-server.js";
 import type { Change, LabOperations } from "../../../api/lab-client.js";
 import { LabService } from "../../../api/lab-service.js";
+import { ownedObjectsIn } from "../../../state/drivers/owned-objects.js";
 import type { BackendStatus, HitCounters, LabBackend } from "../../backend.js";
 import { deleteObject } from "../../drivers/delete-object.js";
 import { readJournal } from "../../drivers/read-journal.js";
@@ -44,13 +45,19 @@ export interface BackendParts {
 export async function serveBackend(parts: BackendParts): Promise<() => void> {
   const { supervisor, clock, listener } = parts;
   const { paths, events } = supervisor;
-  const lab = new LabService(backendOf(parts), { clock, events });
+  const lab = new LabService(backendOf(parts), { clock, events, owned: ownedObjectsIn(paths.state) });
   const secure = listener && serveLabWithTLS(paths, lab, listener);
   const local = await serveLab(paths, lab, internalHandlersOf(parts));
+  void cleanUpAfterStart(lab, parts.progress);
   return () => {
     lab.close();
     for (const server of [secure, local]) server?.close();
   };
+}
+
+async function cleanUpAfterStart(lab: LabService, progress: Progress): Promise<void> {
+  for await (const _ of progress.follow());
+  await lab.closeEarlierSessions();
 }
 
 function backendOf(parts: BackendParts): LabBackend {
