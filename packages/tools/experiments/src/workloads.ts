@@ -21,6 +21,8 @@ export interface Workload {
   readonly hasSpec: boolean;
   /** These only with a spec. Its pods include those of other revisions. */
   readonly isRollingOut?: boolean;
+  /** The pod template in JSON, if no pod has it: the workload may be paused, or have a partition or the strategy OnDelete. */
+  readonly unusedTemplate?: string;
   readonly generation?: unknown;
   readonly pods?: readonly corev1.Pod[];
 }
@@ -54,6 +56,7 @@ export function observeWorkloads({ deployments, statefulSets, daemonSets, namesp
       generation,
       pods: own,
       isRollingOut: hasOpenRollout(owner, desired),
+      ...(own.length > 0 && countUpdated(owner) === 0 && { unusedTemplate: JSON.stringify(owner.spec?.template) }),
     };
   };
   const declared = [
@@ -74,14 +77,20 @@ export function observeWorkloads({ deployments, statefulSets, daemonSets, namesp
   return [...declared, ...others.values()];
 }
 
+function countUpdated({ status }: { readonly status?: unknown }): number {
+  const { updatedReplicas, updatedNumberScheduled } = (status ?? {}) as appsv1.DeploymentStatus & appsv1.DaemonSetStatus;
+  return updatedReplicas ?? updatedNumberScheduled ?? 0;
+}
+
+export const heldBack = "no pod got its new template. It may be paused, or have a partition or the strategy OnDelete";
+
 /** Whether pods of the newest revision are missing, or older ones remain. A rollout that the spec holds back does not count. */
 function hasOpenRollout({ metadata, spec, status }: appsv1.Deployment | appsv1.StatefulSet | appsv1.DaemonSet, desired: number): boolean {
   const { paused, updateStrategy } = (spec ?? {}) as appsv1.DeploymentSpec & appsv1.StatefulSetSpec;
-  const counts = (status ?? {}) as appsv1.DeploymentStatus & appsv1.DaemonSetStatus;
-  const { observedGeneration = 0, updatedNumberScheduled = 0, updatedReplicas = updatedNumberScheduled, replicas = 0 } = counts;
+  const { observedGeneration = 0, replicas = 0 } = (status ?? {}) as appsv1.DeploymentStatus;
   if (paused || updateStrategy?.type === "OnDelete") return false;
   const held = updateStrategy?.rollingUpdate?.partition ?? 0;
-  return Number(observedGeneration) < Number(metadata?.generation) || updatedReplicas + held < Math.max(desired, replicas);
+  return Number(observedGeneration) < Number(metadata?.generation) || countUpdated({ status }) + held < Math.max(desired, replicas);
 }
 
 /**
@@ -159,10 +168,12 @@ export function unfinishedReleases(
     pod.status?.phase !== "Failed" &&
     pod.status?.phase !== "Succeeded" &&
     (!isReady(pod) || (pod.status?.containerStatuses ?? []).some(hasJustCrashed));
-  return now.flatMap(({ name, uid, generation, pods, ready, desired, isRollingOut }) => {
+  return now.flatMap(({ name, uid, generation, pods, ready, desired, isRollingOut, unusedTemplate }) => {
     if (pods === undefined || (generations.has(uid) ? generations.get(uid) === generation : !isOwn(uid))) return [];
     const failing = pods.find(isFailing)?.metadata?.name;
-    if (failing === undefined && ready >= desired && !isRollingOut) return [];
+    const isHeldBack = unusedTemplate !== undefined && unusedTemplate !== before.find((one) => one.uid === uid)?.unusedTemplate;
+    if (failing === undefined && ready >= desired && !isRollingOut)
+      return isHeldBack ? [`${name} was changed during the run, but ${heldBack}.`] : [];
     const missing =
       ready < desired ? `only ${ready} of its ${desired} pods exist` : "its rollout did not finish, so older pods still serve";
     const reason = failing === undefined ? missing : `its pod ${failing} did not become and stay Ready`;

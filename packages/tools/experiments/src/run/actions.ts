@@ -3,7 +3,7 @@ import { resources } from "@lenj/client";
 import type { LabSession } from "@lenj/lab";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import type { Action } from "../experiment.js";
-import { applyManifests } from "./manifests.js";
+import { type Applied, type ApplyOptions, applyManifests } from "./manifests.js";
 import type { RunPorts } from "./ports.js";
 import { describeRollout } from "./recovery.js";
 import { TimeoutError, withDeadline, withTimeout } from "./waiting.js";
@@ -25,6 +25,8 @@ export class Actions {
   readonly applied = new Set<string>();
   /** The Chaos Mesh resources in those files, which the run does not follow. */
   readonly chaos = new Set<string>();
+  /** The ConfigMaps and Secrets that were changed with no rollout afterwards. */
+  readonly configured = new Set<string>();
   /** Whether a drain has evicted a pod, of the experiment's namespace if it has one. */
   hasEvicted = false;
   /** The rollouts whose template another change replaced before they had finished. */
@@ -39,8 +41,8 @@ export class Actions {
     readonly namespace?: string,
   ) {}
 
-  /** Resolves with a reason if the action changed nothing. */
-  async perform(action: Action, signal: AbortSignal): Promise<string | undefined> {
+  /** Resolves with a reason if the action changed nothing. The setup gives `onWait`. */
+  async perform(action: Action, signal: AbortSignal, onWait?: ApplyOptions["onWait"]): Promise<string | undefined> {
     const isBackground = action.type === "run" && action.argv.some((word) => /(?<![&>])&(?![&>])(?!.*\bwait\b)/s.test(word));
     const hint = isBackground
       ? ". A process in the background must redirect its output, as with `>/dev/null 2>&1 &`."
@@ -48,12 +50,22 @@ export class Actions {
         ? ". A PodDisruptionBudget or a long grace period may hold up an eviction."
         : "";
     try {
-      return await withTimeout(this.ports.clock, action.timeoutMs, signal, (own) => this.#perform(action, own));
+      return await withTimeout(this.ports.clock, action.timeoutMs, signal, (own) => this.#perform(action, own, onWait));
     } catch (cause) {
       if (!(cause instanceof TimeoutError)) throw cause;
       const reason = action.type === "rollout" ? await describeRollout(this.ports, action.namespace, action.workload) : "";
       throw new Error(`it did not finish within ${action.timeoutMs / 1_000} s${reason}${hint}`, { cause });
     }
+  }
+
+  async apply(files: readonly string[], options: ApplyOptions): Promise<Applied> {
+    const applying = applyManifests(files, options);
+    this.#applies.push(applying);
+    const applied = await applying;
+    for (const uid of applied.uids) this.applied.add(uid);
+    for (const name of applied.chaos ?? []) this.chaos.add(name);
+    for (const name of applied.configured ?? []) this.configured.add(name);
+    return applied;
   }
 
   /** An apply continues after its timeout or an interruption, and needs the session for what it creates. */
@@ -78,21 +90,18 @@ export class Actions {
     await this.objects.own({ group, version, resource, namespace: "", name, uid: metadata?.uid ?? "", undoPatch });
   }
 
-  async #perform(action: Action, signal: AbortSignal): Promise<string | undefined> {
+  async #perform(action: Action, signal: AbortSignal, onWait: ApplyOptions["onWait"]): Promise<string | undefined> {
     const { ports, objects } = this;
     const { namespace } = action;
     const kubectl = (...args: string[]): Promise<string> => ports.kubectl([...args, `--namespace=${namespace}`], signal);
     switch (action.type) {
       case "apply": {
-        const applying = applyManifests([action.file], { namespace, ports, session: objects, signal });
-        this.#applies.push(applying);
-        const { uids, isUnchanged, chaos = [] } = await applying;
-        for (const uid of uids) this.applied.add(uid);
-        for (const name of chaos) this.chaos.add(name);
+        const { isUnchanged } = await this.apply([action.file], { namespace, ports, session: objects, signal, onWait });
         return isUnchanged ? "its objects were already as in the file" : undefined;
       }
       case "rollout": {
         const { workload, image } = action;
+        this.configured.clear();
         if (image === undefined) await kubectl("rollout", "restart", workload);
         else if (
           (await kubectl("set", "image", workload, ...(await assignmentsOf(image, () => kubectl("get", workload, "--output=json"))))) === ""

@@ -11,7 +11,7 @@ import {
   formatHits,
   withoutRemedy,
 } from "@lenj/faults";
-import type { ActiveFault } from "@lenj/lab";
+import { type ActiveFault, LabDownError } from "@lenj/lab";
 import { abridge, seconds } from "../judge/findings.js";
 import type { FaultRecord, ObservedFault, TimelineEntry } from "../record.js";
 import type { RunPorts } from "./ports.js";
@@ -59,13 +59,18 @@ export class FaultLog {
     return this.#reports.get(id)?.endedAtMs === undefined;
   }
 
-  /** Asks the lab about the faults that have not ended. If the lab has stopped, the verdict reports that. */
+  /** Asks the lab about the faults that have not ended. */
   async update(): Promise<void> {
     const { lab, clock } = this.ports;
     const owners = new Map(
       this.#logged.flatMap((logged) => logged.injections.flatMap(({ id }) => (id && this.isActive(id) ? [[id, logged] as const] : []))),
     );
-    const reports = owners.size === 0 ? [] : await lab.faults({ ids: [...owners.keys()], includeEnded: true }).catch(() => []);
+    const reports =
+      owners.size === 0
+        ? []
+        : await lab
+            .faults({ ids: [...owners.keys()], includeEnded: true })
+            .catch((error) => (error instanceof LabDownError ? this.#endAll() : []));
     const startWallMs = clock.wallMs() - this.nowMs();
     for (const report of reports.filter(({ id }) => this.isActive(id))) {
       const { id, fault, injectedAtMs, endedAtMs, endMessage } = report;
@@ -79,6 +84,19 @@ export class FaultLog {
           isFault: false,
         });
     }
+  }
+
+  /** In place of the reports of a lab that has stopped. */
+  #endAll(): ActiveFault[] {
+    const endedAtMs = this.ports.clock.wallMs();
+    return this.#logged
+      .flatMap(({ injections }) => injections)
+      .flatMap(({ id, fault, confirmedMs }) => {
+        if (id === undefined) return [];
+        const last = this.#reports.get(id) ?? { id, fault, injectedAtMs: confirmedMs };
+        const injectedAtMs = endedAtMs - this.nowMs() + last.injectedAtMs;
+        return { ...last, injectedAtMs, endedAtMs, endReason: "Interrupted", endMessage: "the lab stopped" };
+      });
   }
 
   /** One for each target. */

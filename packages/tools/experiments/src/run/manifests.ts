@@ -1,16 +1,17 @@
 // Applies an experiment's manifests, and has the lab delete exactly those objects that did not exist before.
 
 import { parseAPIVersion } from "@lenj/apimachinery";
-import { type GroupVersionResource, type KubeObject, resources } from "@lenj/client";
+import { type GroupVersionResource, isAlreadyExists, type KubeObject, resources } from "@lenj/client";
 import type { LabSession } from "@lenj/lab";
 import type { RunPorts } from "./ports.js";
 import { startMsMax } from "./recovery.js";
-import { retry, withDeadline } from "./waiting.js";
+import { PermanentError, retry, withDeadline } from "./waiting.js";
 
 const applyMsMax = 600_000;
 /** Of a namespace that a run has created, and will delete. */
 export const temporaryAnnotation = "lenj.dev/deleted-with-experiment";
 
+const giveUp = (cause: Error): Promise<never> => Promise.reject(new PermanentError(cause.message, { cause }));
 const lacksKind = ({ message }: Error): boolean => /no matches for kind|ensure CRDs are installed first/.test(message);
 
 /** Has the lab delete the object when the session ends. */
@@ -29,19 +30,35 @@ export interface ApplyOptions {
   readonly ports: RunPorts;
   readonly session: LabSession;
   readonly signal: AbortSignal;
+  /** Given before the load begins. Objects that are being deleted, as after an earlier run, are then waited for. */
+  readonly onWait?: ((reason: string) => void) | undefined;
+}
+
+/** Keeps another run from deleting the objects. Rejects if one is being deleted already. */
+async function useObjects(session: LabSession, objects: readonly KubeObject[]): Promise<void> {
+  const deleting = objects.length === 0 ? [] : await session.use(objects.map(({ metadata }) => metadata?.uid ?? ""));
+  const { kind = "Namespace", metadata } =
+    objects.find(({ metadata }) => metadata?.deletionTimestamp || deleting.includes(metadata?.uid ?? "")) ?? {};
+  if (metadata === undefined) return;
+  const { name, namespace } = metadata;
+  throw new Error(
+    `${kind} ${name} is terminating. \`lenj why ${kind.toLowerCase()}/${name}${namespace ? ` -n ${namespace}` : ""}\` explains why.`,
+  );
 }
 
 /** Creates the namespace for the session unless it exists. That of an earlier run may still be terminating. */
-export async function ensureNamespace({ ports: { client, clock }, namespace: name, session, signal }: ApplyOptions): Promise<void> {
-  const exists = await retry(clock, startMsMax, signal, async () => {
-    const [found] = (await client.list(resources.namespaces, { fieldSelector: `metadata.name=${name}`, signal })).items;
-    if (found?.metadata?.deletionTimestamp)
-      throw new Error(`Namespace ${name} is terminating. \`lenj why namespace/${name}\` explains why.`);
-    return found !== undefined;
-  });
-  if (exists) return;
-  const metadata = { name, annotations: { [temporaryAnnotation]: "true" } };
-  const created = await client.create(resources.namespaces, { apiVersion: "v1", kind: "Namespace", metadata });
+export async function ensureNamespace({ ports: { client, clock }, namespace: name, session, signal, onWait }: ApplyOptions): Promise<void> {
+  const create = async (): Promise<KubeObject | undefined> => {
+    const { items } = await client.list(resources.namespaces, { fieldSelector: `metadata.name=${name}`, signal });
+    await useObjects(session, items);
+    if (items.length > 0) return undefined;
+    const metadata = { name, annotations: { [temporaryAnnotation]: "true" } };
+    return await client
+      .create(resources.namespaces, { apiVersion: "v1", kind: "Namespace", metadata })
+      .catch((error: Error) => (isAlreadyExists(error) ? Promise.reject(error) : giveUp(error)));
+  };
+  const created = await retry(clock, startMsMax, signal, create, onWait);
+  if (created === undefined) return;
   await deleteWithSession(session, resources.namespaces, created);
   await retry(clock, startMsMax, signal, () => client.get(resources.serviceAccounts, { namespace: name, name: "default" }));
 }
@@ -50,13 +67,15 @@ export interface Applied {
   /** Of all objects in the files. */
   readonly uids: ReadonlySet<string>;
   readonly isUnchanged?: boolean;
+  /** The ConfigMaps and Secrets that were changed, if nothing else was. */
+  readonly configured?: readonly string[];
   /** The Chaos Mesh resources among them, such as "NetworkChaos slow". */
   readonly chaos?: readonly string[];
 }
 
 /** The objects that it creates are deleted with `session`, even if others are refused. */
 export async function applyManifests(files: readonly string[], options: ApplyOptions): Promise<Applied> {
-  const { namespace, ports, session, signal } = options;
+  const { namespace, ports, session, signal, onWait } = options;
   if (files.length === 0) return { uids: new Set() };
   if (namespace === "default" && ports.applyDirectly !== undefined) return { uids: await ports.applyDirectly(files) };
   const flags = files.map((file) => `--filename=${ports.filenameOf(file)}`);
@@ -75,7 +94,12 @@ export async function applyManifests(files: readonly string[], options: ApplyOpt
     const objects = output.kind === "List" ? ((output as { items?: KubeObject[] }).items ?? []) : [output];
     return new Map(objects.map((object) => [object.metadata?.uid ?? "", object]));
   };
-  const before = await existing();
+  const useExisting = async (): Promise<Map<string, KubeObject>> => {
+    const found = await existing().catch(giveUp);
+    await (onWait ? useObjects(session, [...found.values()]) : session.use([...found.keys()]));
+    return found;
+  };
+  const before = await retry(ports.clock, startMsMax, signal, useExisting, onWait);
   const [applied] = await Promise.allSettled([kubectl("apply")]);
   const after = await existing();
   const served = await ports.discover();
@@ -85,6 +109,8 @@ export async function applyManifests(files: readonly string[], options: ApplyOpt
     if (!before.has(uid) && resource !== undefined) await deleteWithSession(session, resource, object);
   }
   if (applied.status === "rejected") {
+    // Another run has created one of them at the same time.
+    if (applied.reason.message.includes("(AlreadyExists)") && after.size > before.size) return await applyManifests(files, options);
     // kubectl does not know the kinds of the CRDs that it has just created.
     const defined = [...after].flatMap(([uid, { kind, metadata }]) =>
       kind === "CustomResourceDefinition" && !before.has(uid) ? `crd/${metadata?.name}` : [],
@@ -98,5 +124,12 @@ export async function applyManifests(files: readonly string[], options: ApplyOpt
   const chaos = [...after.values()].flatMap(({ apiVersion, kind, metadata }) =>
     apiVersion?.startsWith("chaos-mesh.org/") ? `${kind} ${metadata?.name}` : [],
   );
-  return { uids: new Set(after.keys()), isUnchanged: /^(.* unchanged\n)+$/.test(applied.value), chaos };
+  const changes = applied.value.split("\n").filter((line) => line !== "" && !line.endsWith(" unchanged"));
+  const configured = changes.flatMap((line) => /^((?:configmap|secret)\/\S+) configured$/.exec(line)?.[1] ?? []);
+  return {
+    uids: new Set(after.keys()),
+    isUnchanged: changes.length === 0,
+    chaos,
+    ...(configured.length === changes.length && { configured }),
+  };
 }

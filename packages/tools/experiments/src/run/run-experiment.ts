@@ -18,33 +18,18 @@ import {
   isHealthy,
   observeWorkloads,
   unfinishedReleases,
-  type Workload,
   type WorkloadObjects,
   withoutDeadContainers,
   withoutFalseCompletions,
   workloadProblems,
 } from "../workloads.js";
-import { Actions } from "./actions.js";
 import { disturbsDNS } from "./bypass.js";
-import {
-  describePlainChaos,
-  foreignFaults,
-  hostNetworkClients,
-  probesInDefault,
-  probesInOnePod,
-  sharedProcesses,
-  stickyServices,
-} from "./caveats.js";
-import { Checks } from "./checks.js";
+import { describePlainChaos, foreignFaults, hostNetworkClients, probesInDefault, probesInOnePod, sharedProcesses } from "./caveats.js";
 import { Coverage } from "./coverage.js";
-import { JobWatch } from "./jobs.js";
 import { KubeletReports } from "./kubelet-reports.js";
-import { Load } from "./load.js";
-import { applyManifests, ensureNamespace } from "./manifests.js";
-import { describePolicies } from "./policies.js";
 import type { RunPorts } from "./ports.js";
-import { awaitRecovery, awaitWorkloads, isStarting, listWorkloads } from "./recovery.js";
-import { cutsDisks } from "./resolve-faults.js";
+import { type Prepared, type PrepareOptions, prepareRun } from "./prepare.js";
+import { awaitRecovery, listWorkloads } from "./recovery.js";
 import { ScheduleRunner } from "./schedule-runner.js";
 import { TerminatingPods } from "./terminating-pods.js";
 import { inNamespace, labEntries, readPodLogs, restartEntries, watchLab } from "./timeline.js";
@@ -58,19 +43,13 @@ const recoveryMsMax = 60_000;
 /** How long a healthy cluster is watched for what only its kubelets can confirm. */
 const confirmationMsMax = 45_000;
 
-export interface RunOptions {
-  readonly experiment: Experiment;
-  readonly ports: RunPorts;
-  readonly seed: number;
+export interface RunOptions extends PrepareOptions {
   /** Called for each entry of the timeline as it happens. */
   readonly onEntry: (entry: TimelineEntry) => void;
-  /** Called now and then with what delays the start. */
-  readonly onWait: (reason: string) => void;
   /** Called when the load begins. `observe` has no side effects, and may be called at any time. */
   readonly onStart?: (observe: () => Progress) => void;
-  /** Called with what was seen, if `signal` aborts after the load has begun. */
+  /** Called with what was seen, if the run is interrupted after the load has begun. */
   readonly onInterrupted?: (record: ExperimentRecord) => void;
-  readonly signal: AbortSignal;
 }
 
 /** Throws if the lab does not accept the experiment's faults, or is unhealthy and does not recover by itself. */
@@ -82,28 +61,36 @@ export async function checkLab(file: ExperimentFile, experiment: Experiment, { l
   refuseProblems(file, await rehearseFaults(experiment, facts, lab));
 }
 
-/** Resolves with what was seen on a lab that was healthy (see `checkLab`). Throws the reason of `signal` when it aborts. */
+/** Resolves with what was seen on a lab that was healthy (see `checkLab`). Throws when `signal` aborts or the lab stops. */
 export async function runExperiment(options: RunOptions): Promise<ExperimentRecord> {
-  const run = new Run(options);
+  options.signal.throwIfAborted();
+  const interrupted = new AbortController();
+  const { signal } = interrupted;
+  const interrupt = (): void => interrupted.abort(options.signal.reason);
+  options.signal.addEventListener("abort", interrupt);
+  void abortWhenLabStops(options.ports, interrupted);
+  const run = new Run({ ...options, signal });
   try {
     return await run.execute();
   } catch (error) {
-    options.signal.throwIfAborted();
+    signal.throwIfAborted();
     throw error;
   } finally {
     await run.close();
+    options.signal.removeEventListener("abort", interrupt);
+    interrupt();
   }
 }
 
-interface Prepared {
-  readonly checks: Checks;
-  readonly actions: Actions;
-  readonly load: Load;
-  readonly jobs: JobWatch;
-  /** Of all namespaces, as they were just before the load began. */
-  readonly all: WorkloadObjects;
-  readonly workloadsNeverReady: readonly string[];
-  readonly sticky: readonly string[];
+/** The failures that follow say nothing about the service. */
+async function abortWhenLabStops({ lab, clock }: RunPorts, run: AbortController): Promise<void> {
+  try {
+    for await (const { subject, text } of lab.events({ sinceMs: clock.wallMs(), follow: true, signal: run.signal }))
+      if (subject === "lab" && text === "stops") break;
+  } catch {
+    // The stream lasts for as long as the lab.
+  }
+  run.abort(new Error("The lab has stopped. Its next start deletes the experiment's objects."));
 }
 
 type CPUTimes = ReturnType<NonNullable<RunPorts["readCPUTimes"]>>;
@@ -139,8 +126,8 @@ class Run {
     const { lab, clock, limits } = ports;
     signal.throwIfAborted();
     const status = await lab.status();
-    const prepared = await this.#prepare();
-    const { load, all, actions, workloadsNeverReady, sticky } = prepared;
+    const prepared = await prepareRun({ ...this.options, signal: this.#ended.signal }, (resource) => this.#own(resource));
+    const { load, all, actions, workloadsNeverReady } = prepared;
     const { nowMs } = load;
     // Before the load begins, because a long Schedule takes seconds to plan.
     const planned = planFaults(experiment, new SeededRandom(seed), clock.wallMs());
@@ -231,7 +218,8 @@ class Run {
       limits: [
         ...limits,
         ...(disturbsDNS(experiment) && !ports.network.useClusterDNS ? ["name lookups of the load and probes"] : []),
-        ...sticky,
+        ...prepared.notChecked,
+        ...abridge([...actions.configured]).map((name) => `whether the pods read the changed ${name} (that alone restarts none of them)`),
         ...probesInDefault(experiment),
         ...probesInOnePod(experiment, all),
         ...prepared.checks.describeUnmatchedSelections(),
@@ -269,53 +257,6 @@ class Run {
     this.options.signal.removeEventListener("abort", this.#abort);
     // A closer fails only if the lab has stopped, which has ended its faults as well.
     for (const close of this.#closers.reverse()) await close().catch(() => {});
-  }
-
-  async #prepare(): Promise<Prepared> {
-    const { experiment, ports, seed, onWait } = this.options;
-    const { signal } = this.#ended;
-    const isCutting = [...experiment.faults, ...(experiment.random?.choices ?? [])].some(({ faults }) => faults.some(cutsDisks));
-    const session = this.#own(await ports.lab.openSession(isCutting ? { volatileNamespace: experiment.namespace ?? "" } : {}));
-    this.#own(ports.network);
-    if (disturbsDNS(experiment)) ports.network.useClusterDNS?.();
-    const checks = new Checks(ports);
-    const actions = this.#own(new Actions(ports, session, experiment.namespace));
-    this.#closers.push(() => actions.awaitApplies());
-    const where = { namespace: experiment.namespace ?? "default", ports, session, signal };
-    await ensureNamespace(where);
-    const jobs = this.#own(new JobWatch(ports));
-    await jobs.start();
-    const earlier = new Map(observeWorkloads(await listWorkloads(ports)).map(({ uid, generation }) => [uid, generation]));
-    const { uids: applied, chaos = [] } = await applyManifests(experiment.manifests, where).catch((cause: Error) => {
-      const text = cause.message.replace(/You must pass '--namespace=.*/, "Remove `namespace` from the experiment, or from that object.");
-      throw new Error(`Cannot apply the experiment's manifests: ${text}`, { cause });
-    });
-    for (const uid of applied) actions.applied.add(uid);
-    for (const name of chaos) actions.chaos.add(name);
-    const load = this.#own(new Load({ experiment, checks, session, seed, onWait: (text) => onWait(checks.explain(text)), signal }));
-    const [, late] = await Promise.all([load.prepareNetwork(), awaitWorkloads(ports, ({ uid }) => applied.has(uid), signal, onWait)]);
-    for (const action of experiment.setup)
-      await actions.perform(action, signal).catch((cause: Error) => {
-        throw new Error(`The setup step "${action.name}" failed: ${cause.message}`, { cause });
-      });
-    // An operator or a setup step may have created or changed some. Those that have had their time are not waited for again.
-    const isOwn = ({ uid, name, generation }: Workload): boolean =>
-      applied.has(uid)
-        ? !late.includes(name)
-        : (!earlier.has(uid) || earlier.get(uid) !== generation) &&
-          name.includes(experiment.namespace === undefined ? "" : ` ${experiment.namespace}/`);
-    const createsObjects = experiment.manifests.length + experiment.setup.length > 0;
-    const unready = new Set([...late, ...(createsObjects ? await awaitWorkloads(ports, isOwn, signal, onWait) : [])]);
-    checks.obstacle = await describePolicies(experiment, ports);
-    await load.prepare().catch((cause: Error) => {
-      throw new Error(checks.explain(cause.message), { cause });
-    });
-    const sticky = await stickyServices(experiment, ports);
-    const all = await listWorkloads(ports);
-    const workloadsNeverReady = observeWorkloads(all)
-      .filter((workload) => unready.has(workload.name) && isStarting(workload))
-      .map((workload) => (workload.isRollingOut && isHealthy(workload) ? `the new revision of ${workload.name}` : workload.name));
-    return { checks, actions, load, jobs, workloadsNeverReady, sticky, all };
   }
 
   async #runSchedule({ load, checks, actions }: Prepared, planned: readonly PlannedFault[]): Promise<ScheduleRunner> {

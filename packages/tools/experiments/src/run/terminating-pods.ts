@@ -6,7 +6,8 @@ import { abridge } from "../judge/findings.js";
 import { calmMs } from "../judge/outages.js";
 import { ownerOf } from "../workloads.js";
 import type { RunPorts } from "./ports.js";
-import { withDeadline } from "./waiting.js";
+import { startMsMax } from "./recovery.js";
+import { retry, withDeadline } from "./waiting.js";
 
 const listTimeoutMs = 2_000;
 
@@ -14,6 +15,29 @@ const isLingering = (pod: corev1.Pod): boolean =>
   pod.metadata?.deletionTimestamp !== undefined &&
   ownerOf(pod)?.kind !== "Job" &&
   (pod.status?.containerStatuses ?? []).some(({ state }) => state?.running !== undefined);
+
+/**
+ * Waits for the pods that are Terminating now, as after an earlier run. A Service falls back to them when it has no Ready pod.
+ * Returns what is not checked because some have more time than the run can wait.
+ */
+export async function awaitEarlierPods(
+  namespaces: ReadonlySet<string | undefined>,
+  { client, clock }: Pick<RunPorts, "client" | "clock">,
+  signal: AbortSignal,
+  onWait: (reason: string) => void,
+): Promise<string[]> {
+  const deadlineMs = clock.wallMs() + startMsMax;
+  let pods: corev1.Pod[] | undefined;
+  const isAwaited = ({ metadata }: corev1.Pod): boolean =>
+    pods?.some((pod) => pod.metadata?.uid === metadata?.uid) ?? namespaces.has(metadata?.namespace);
+  const check = async (): Promise<void> => {
+    pods = (await client.list<corev1.Pod>(resources.pods, { signal })).items.filter((pod) => isLingering(pod) && isAwaited(pod));
+    const due = pods.find(({ metadata }) => Date.parse(String(metadata?.deletionTimestamp)) < deadlineMs);
+    if (due !== undefined) throw new Error(`pod ${objectName(due)} is Terminating, and could still serve the load`);
+  };
+  await retry(clock, startMsMax, signal, check, onWait).catch((error) => (pods ? signal.throwIfAborted() : Promise.reject(error)));
+  return abridge((pods ?? []).map(objectName)).map((name) => `whether pod ${name} served the load (it was Terminating when the run began)`);
+}
 
 /** The pods that were deleted during the run, and still run. */
 export class TerminatingPods {

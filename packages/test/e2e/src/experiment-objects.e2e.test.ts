@@ -1,0 +1,111 @@
+// An experiment's objects, between runs that follow each other or overlap, and when the lab stops.
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { describeLab, directoryForLab, eventually, Lab } from "./lab.js";
+
+jest.setTimeout(300_000);
+
+describeLab("an experiment", () => {
+  let lab: Lab;
+  const folder = directoryForLab("objects");
+  const save = (name: string, ...objects: object[]): string => {
+    writeFileSync(`${folder}/${name}.yaml`, objects.map((object) => JSON.stringify(object)).join("\n---\n"));
+    return `${folder}/${name}.yaml`;
+  };
+  const run = (name: string, file: object) => lab.lenj("experiment", "run", save(name, { name, duration: "1s", ...file }));
+  const exists = async (object: string) => (await lab.must(["get", "--ignore-not-found", object])) !== "";
+  /** A step that announces itself, and lasts until it is released. */
+  const gate = (name: string) => ({ at: 0, run: `touch ${name}.began; until [ -e ${name}.go ]; do sleep 0.1; done`, timeout: "3m" });
+  const began = (name: string) => eventually(`the step of ${name}`, () => existsSync(`${folder}/${name}.began`));
+
+  const labels = { app: "app" };
+  const metadata = { name: "app", labels };
+  // It ignores SIGTERM.
+  const command = ["node", "-e", "http.createServer((_, response) => response.end(process.env.TEXT)).listen(80)"];
+  const containers = [{ name: "app", image: "lenj.local/web:1", command, envFrom: [{ configMapRef: { name: "app" } }] }];
+  const template = { metadata, spec: { containers, terminationGracePeriodSeconds: 10 } };
+  const service = { apiVersion: "v1", kind: "Service", metadata, spec: { selector: labels, ports: [{ port: 80 }] } };
+  const settings = (TEXT: string) => ({ apiVersion: "v1", kind: "ConfigMap", metadata, data: { TEXT } });
+  const workload = (kind: string, spec = {}) => ({
+    apiVersion: "apps/v1",
+    kind,
+    metadata,
+    spec: { selector: { matchLabels: labels }, template, ...spec },
+  });
+
+  beforeAll(async () => {
+    lab = await Lab.own("--compact", "--nodes", "1");
+  });
+
+  afterAll(async () => {
+    await lab?.down();
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  it.each([{ apiVersion: "v1", kind: "Pod", ...template }, workload("Deployment")])(
+    "does not test the $kind of the run before it",
+    async (app) => {
+      const namespace = await lab.namespace(app.kind.toLowerCase());
+      for (const text of ["first", "second"]) {
+        const alone = { name: "alone", objects: "pods", cel: "size(objects) == 1", phases: "during" };
+        const probes = [{ name: "text", http: "http://app/", body: text }, alone];
+        expect((await run(text, { namespace, manifests: [save("app", settings(text), app, service)], probes })).stdout).toContain("PASSED");
+      }
+    },
+  );
+
+  it("waits for the namespace in its manifests that the run before it has deleted", async () => {
+    const manifests = [
+      save("namespace", { apiVersion: "v1", kind: "Namespace", metadata }, { ...service, metadata: { ...metadata, namespace: "app" } }),
+    ];
+    for (const name of ["first", "second"])
+      expect(await run(name, { manifests, steps: [{ at: 0, run: "true" }] })).toMatchObject({ code: 0 });
+  });
+
+  it("leaves what another run uses until that has ended", async () => {
+    const manifests = [save("role", { apiVersion: "rbac.authorization.k8s.io/v1", kind: "ClusterRole", metadata }, settings("a"))];
+    const creator = run("creator", { namespace: "both", manifests, steps: [gate("creator")] });
+    await began("creator");
+    const user = run("user", { namespace: "both", manifests, steps: [gate("user")] });
+    await began("user");
+    writeFileSync(`${folder}/creator.go`, "");
+    expect(await creator).toMatchObject({ code: 0 });
+    expect(await lab.must(["get", "-n", "both", "clusterrole/app", "configmap/app", "namespace/both"])).toContain("Active");
+    writeFileSync(`${folder}/user.go`, "");
+    expect(await user).toMatchObject({ code: 0 });
+    await eventually("their deletion", async () => !(await exists("clusterrole/app")) && !(await exists("namespace/both")));
+  });
+
+  it("does not vouch for a change that no pod has got", async () => {
+    const held = (version: string) => {
+      const own = { template: { ...template, metadata: { labels, annotations: { version } } } };
+      const onDelete = { ...own, updateStrategy: { type: "OnDelete" } };
+      return [
+        workload("StatefulSet", onDelete),
+        workload("DaemonSet", onDelete),
+        workload("Deployment", { ...own, paused: version === "2" }),
+      ];
+    };
+    const steps = [save("v2", ...held("2")), save("settings", settings("b"))].map((apply) => ({ at: 0, apply }));
+    const manifests = [save("v1", settings("a"), ...held("1"))];
+    const { stdout } = await run("held", { namespace: "held", manifests, steps, expect: { healedWithin: "10s" } });
+    expect(stdout.match(/UNPROVEN: \w+ held\/app was changed during the run, but no pod got its new template/g)).toHaveLength(3);
+    expect(stdout).toContain("not checked: whether the pods read the changed configmap/app");
+  });
+
+  it.each(["stops", "crashes"])("ends when the lab %s, whose next start cleans up", async (name) => {
+    // kubectl refuses to drain the pods of a DaemonSet that is gone.
+    await eventually("no pods", async () => (await lab.must(["get", "pods", "-A", "-o", "name"])) === "");
+    const faults = [{ at: 0, pause: "node-1/proxy" }];
+    const running = run(name, { namespace: name, duration: "10m", setup: [{ drain: "node-1" }], faults, steps: [gate(name)] });
+    await began(name);
+    if (name === "stops") await lab.mustLenj("down");
+    else process.kill(Number.parseInt(readFileSync(`${lab.state}/world.pid`, "utf8"), 10), "SIGKILL");
+    const { stdout, stderr } = await running;
+    expect(stderr).toContain("The lab has stopped");
+    expect(stdout).toMatch(/the run was interrupted at.*INCONCLUSIVE/s);
+    await lab.up();
+    await eventually("its namespace to go", async () => !(await exists(`namespace/${name}`)));
+    expect(await lab.must(["get", "nodes"])).not.toContain("SchedulingDisabled");
+    expect(existsSync(`${lab.state}/lenj-owned.json`)).toBe(false);
+  });
+});

@@ -1,0 +1,90 @@
+// Brings a run to its steady state: the namespace, the manifests, the setup, and the load's first successes.
+import type { Experiment } from "../experiment.js";
+import { heldBack, isHealthy, observeWorkloads, type Workload, type WorkloadObjects } from "../workloads.js";
+import { Actions } from "./actions.js";
+import { disturbsDNS, hostsOfLoad } from "./bypass.js";
+import { stickyServices } from "./caveats.js";
+import { Checks } from "./checks.js";
+import { JobWatch } from "./jobs.js";
+import { Load } from "./load.js";
+import { ensureNamespace } from "./manifests.js";
+import { describePolicies } from "./policies.js";
+import type { RunPorts } from "./ports.js";
+import { awaitWorkloads, isStarting, listWorkloads } from "./recovery.js";
+import { cutsDisks } from "./resolve-faults.js";
+import { awaitEarlierPods } from "./terminating-pods.js";
+
+export interface PrepareOptions {
+  readonly experiment: Experiment;
+  readonly ports: RunPorts;
+  readonly seed: number;
+  /** Called now and then with what delays the start. */
+  readonly onWait: (reason: string) => void;
+  readonly signal: AbortSignal;
+}
+
+export interface Prepared {
+  readonly checks: Checks;
+  readonly actions: Actions;
+  readonly load: Load;
+  readonly jobs: JobWatch;
+  /** Of all namespaces, as they were just before the load began. */
+  readonly all: WorkloadObjects;
+  readonly workloadsNeverReady: readonly string[];
+  readonly notChecked: readonly string[];
+}
+
+/** `own` gets each resource that the caller must close, also if this fails. */
+export async function prepareRun(
+  { experiment, ports, seed, onWait, signal }: PrepareOptions,
+  own: <T extends { close(): Promise<void> }>(resource: T) => T,
+): Promise<Prepared> {
+  const isCutting = [...experiment.faults, ...(experiment.random?.choices ?? [])].some(({ faults }) => faults.some(cutsDisks));
+  const session = own(await ports.lab.openSession(isCutting ? { volatileNamespace: experiment.namespace ?? "" } : {}));
+  own(ports.network);
+  if (disturbsDNS(experiment)) ports.network.useClusterDNS?.();
+  const checks = new Checks(ports);
+  const actions = own(new Actions(ports, session, experiment.namespace));
+  own({ close: () => actions.awaitApplies() });
+  const where = { namespace: experiment.namespace ?? "default", ports, session, signal, onWait };
+  await ensureNamespace(where);
+  const namespaces = new Set([where.namespace, ...hostsOfLoad(experiment).flatMap((host) => host.split(".").slice(1))]);
+  const awaitPods = (): Promise<string[]> => awaitEarlierPods(namespaces, ports, signal, onWait);
+  await awaitPods();
+  const jobs = own(new JobWatch(ports));
+  await jobs.start();
+  const earlier = new Map(observeWorkloads(await listWorkloads(ports)).map(({ uid, generation }) => [uid, generation]));
+  const { uids: applied } = await actions.apply(experiment.manifests, where).catch((cause: Error) => {
+    const text = cause.message.replace(/You must pass '--namespace=.*/, "Remove `namespace` from the experiment, or from that object.");
+    throw new Error(`Cannot apply the experiment's manifests: ${text}`, { cause });
+  });
+  const load = own(new Load({ experiment, checks, session, seed, onWait: (text) => onWait(checks.explain(text)), signal }));
+  const [, late] = await Promise.all([load.prepareNetwork(), awaitWorkloads(ports, ({ uid }) => applied.has(uid), signal, onWait)]);
+  for (const action of experiment.setup)
+    await actions.perform(action, signal, onWait).catch((cause: Error) => {
+      throw new Error(`The setup step "${action.name}" failed: ${cause.message}`, { cause });
+    });
+  // An operator or a setup step may have created or changed some. Those that have had their time are not waited for again.
+  const isOwn = ({ uid, name, generation }: Workload): boolean =>
+    applied.has(uid)
+      ? !late.includes(name)
+      : (!earlier.has(uid) || earlier.get(uid) !== generation) &&
+        name.includes(experiment.namespace === undefined ? "" : ` ${experiment.namespace}/`);
+  const createsObjects = experiment.manifests.length + experiment.setup.length > 0;
+  const unready = new Set([...late, ...(createsObjects ? await awaitWorkloads(ports, isOwn, signal, onWait) : [])]);
+  const lingering = await awaitPods();
+  checks.obstacle = await describePolicies(experiment, ports);
+  await load.prepare().catch((cause: Error) => {
+    throw new Error(checks.explain(cause.message), { cause });
+  });
+  const sticky = await stickyServices(experiment, ports);
+  const all = await listWorkloads(ports);
+  const workloadsNeverReady = observeWorkloads(all)
+    .filter((workload) => unready.has(workload.name) && isStarting(workload))
+    .map((workload) => (workload.isRollingOut && isHealthy(workload) ? `the new revision of ${workload.name}` : workload.name));
+  // A step or fault may be meant to release it.
+  const held = observeWorkloads(all)
+    .filter((workload) => workload.unusedTemplate !== undefined && isOwn(workload) && !isStarting(workload))
+    .map(({ name }) => `the newest revision of ${name} at the start (${heldBack})`);
+  return { checks, actions, load, jobs, workloadsNeverReady, notChecked: [...lingering, ...sticky, ...held], all };
+}
