@@ -64,10 +64,13 @@ export function editMessage(message: Message, fault: HTTPFaultParameters): Messa
 function editURL(url: string, { setPath, setQuery, addQuery }: HTTPFaultParameters): string {
   const [path, text] = splitURL(url);
   if (setQuery === undefined && addQuery === undefined) return (setPath ?? path) + text;
-  const query = new URLSearchParams(text);
-  for (const [name, value] of new URLSearchParams(setQuery)) query.set(name, value);
-  for (const [name, value] of new URLSearchParams(addQuery)) query.append(name, value);
-  return `${setPath ?? path}?${query}`;
+  // The other parameters keep their spelling, which need not be UTF-8.
+  const replaced = new URLSearchParams(setQuery);
+  const kept = text
+    .slice(1)
+    .split("&")
+    .filter((pair) => ![...new URLSearchParams(pair).keys()].some((name) => replaced.has(name)));
+  return `${setPath ?? path}?${[`${replaced}`, ...kept, `${new URLSearchParams(addQuery)}`].filter(Boolean).join("&")}`;
 }
 
 /** Numbers pass as marked strings, because JavaScript would round long ones. */
