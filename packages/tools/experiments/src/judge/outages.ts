@@ -71,20 +71,10 @@ export function longestStall(calls: readonly RequestRecord[]): RequestRecord {
 export const hangMsMin = 1_000;
 
 /** The longest of the calls that ended before `disturbedMs`, or if there are none, the quickest success. */
-function usualMsOf(calls: readonly RequestRecord[], disturbedMs: number): number {
+export function usualMsOf(calls: readonly RequestRecord[], disturbedMs: number): number {
   const early = calls.filter(({ atMs, tookMs }) => atMs + tookMs < disturbedMs);
   if (early.length > 0) return longestOf(early).tookMs;
   return calls.reduce((least, call) => (isFailure(call) ? least : Math.min(least, call.tookMs)), Infinity);
-}
-
-/** Of calls at a fixed rate: a call that takes longer has hung. */
-export const hangLimitOf = (calls: readonly RequestRecord[], disturbedMs: number): number =>
-  Math.max(hangMsMin, 2 * usualMsOf(calls, disturbedMs));
-
-/** Of calls at a fixed rate: the longest time after `disturbedMs` in which none was answered, although they succeeded in the end. */
-export function longestHang(calls: readonly RequestRecord[], disturbedMs: number): RequestRecord {
-  const hang = longestStall(calls.filter((call) => !isFailure(call) && call.atMs >= disturbedMs));
-  return hang.tookMs > hangLimitOf(calls, disturbedMs) ? hang : longestOf([]);
 }
 
 /**
@@ -219,7 +209,8 @@ export function countRareFailures(calls: readonly RequestRecord[]): number {
   return failed < rareShareMax * since.length ? failed : 0;
 }
 
-const [recentFailures, separateOutagesMin, chanceOfError] = [10, 3, 1e-5];
+export const chanceOfError = 1e-5;
+const [recentFailures, separateOutagesMin] = [10, 3];
 
 /** False while the successes since the last failure could be chance, because the latest failures alternated with successes. */
 export function hasSettled(calls: readonly RequestRecord[]): boolean {

@@ -2,15 +2,14 @@
 import type { Bounds, Expectations } from "../experiment.js";
 import type { RequestRecord, Series, Span, Stall } from "../record.js";
 import { abridge, callsAround, type Finding, Findings, seconds } from "./findings.js";
+import { doubtSilence, findSilences } from "./hangs.js";
 import { doubtLatency, judgeLatency, noteSlowTime } from "./latency.js";
 import {
   asIfPassed,
   calmMs,
   earlyCallsOf,
-  hangLimitOf,
   intermittencesOf,
   isFailure,
-  longestHang,
   longestLingering,
   longestOf,
   longestOutage,
@@ -101,11 +100,10 @@ export function judgeSeries(
   if (failed === calls.length) found.inconclusive.push(`no ${wording[kind].one} ${name} succeeded`);
   else if (kind !== "client" && spans.length > 0 && calls.every(({ atMs, tookMs }) => atMs + tookMs < firstMs))
     found.inconclusive.push(`the last ${wording[kind].one} ${name} was before the first fault or step, so it saw none of them`);
+  const silences = kind === "client" ? undefined : findSilences(calls, firstMs);
   // A client's lingering failures are reported for their kind of operation.
   const outage = longestOf(
-    kind === "client"
-      ? [longestOutage(calls, 0), longestStall(calls)]
-      : [longestOutage(calls, hangLimitOf(calls, firstMs)), longestLingering(calls, spans, firstMs), longestHang(calls, firstMs)],
+    silences === undefined ? [longestOutage(calls, 0), longestStall(calls)] : [silences.outage, longestLingering(calls, spans, firstMs)],
   );
   const about = `${wording[kind].many} ${name}`;
   const { recoveryMsMax = 0, ...others } = bounds;
@@ -118,6 +116,7 @@ export function judgeSeries(
       `the ${about} are ${seconds(everyMs)} apart, so they cannot show a recovery within ${seconds(recoveryMsMax)}. ${remedies[kind]}`,
     );
   else if (everyMs > denseMsMax) found.notChecked.push(`outages shorter than ${seconds(everyMs)} (the interval of the ${about})`);
+  if (!isTooSparse && outage.tookMs <= recoveryMsMax) doubtSilence(about, silences, bounds, found);
   if (kind !== "client") doubtRecovery(about, calls, bounds, found, { spans, firstMs });
   if (kind !== "client" && !isTooSparse && outage.tookMs <= recoveryMsMax)
     doubtIntermittence(about, calls, bounds, found, { spans, firstMs });

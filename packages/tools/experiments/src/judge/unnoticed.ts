@@ -4,7 +4,7 @@ import { faultDescriptors, scopeOf } from "@lenj/faults";
 import type { ExperimentRecord, FaultRecord, RequestRecord } from "../record.js";
 import { callsOf } from "./clients.js";
 import { abridge, seconds } from "./findings.js";
-import { calmMs, isFailure } from "./outages.js";
+import { calmMs, hangMsMin, isFailure } from "./outages.js";
 
 const [slowFactorMin, slowMsMin] = [3, 20];
 
@@ -46,5 +46,9 @@ function showsEffect(calls: readonly RequestRecord[], draws: readonly FaultRecor
     ).sort();
   const [during, otherwise] = [timesOf(true), timesOf(false)];
   const at = (times: Float64Array, share: number): number => times[Math.floor(times.length * share)] ?? 0;
-  return [0.5, 0.9].some((share) => at(during, share) > slowFactorMin * at(otherwise, share) + (share === 0.5 ? 1 : 10) * slowMsMin);
+  return [0.5, 0.9].some(
+    (share) =>
+      at(during, share) >
+      Math.min(slowFactorMin * at(otherwise, share), at(otherwise, share) + hangMsMin) + (share === 0.5 ? 1 : 10) * slowMsMin,
+  );
 }
