@@ -51,7 +51,13 @@ export function judgeAgain(
   { expect, report = [] }: { readonly expect?: string; readonly report?: readonly string[] },
 ): number {
   for (const file of report) checkReportFile(file);
-  return reportOutcome(judgeRun(readRun(path), expect === undefined ? undefined : loadExperiment(expect).experiment.expect), report);
+  const run = readRun(path);
+  if (expect === undefined) return reportOutcome(judgeRun(run), report);
+  const limits = [
+    ...(run.record.limits ?? []),
+    `anything in ${expect} outside \`expect\`, such as a \`status\` or \`max\` (that needs a new run)`,
+  ];
+  return reportOutcome(judgeRun({ ...run, record: { ...run.record, limits } }, loadExperiment(expect).experiment.expect), report);
 }
 
 export function compare(first: string, second: string): void {
