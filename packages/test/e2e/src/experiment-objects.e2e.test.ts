@@ -92,6 +92,19 @@ describeLab("an experiment", () => {
     expect(stdout).toContain("not checked: whether the pods read the changed configmap/app");
   });
 
+  it("does not count a slow check as its workload's time to recover", async () => {
+    const slow = {
+      ...template.spec,
+      containers: [{ ...containers[0], readinessProbe: { tcpSocket: { port: 80 }, initialDelaySeconds: 2, periodSeconds: 1 } }],
+    };
+    const manifests = [save("slow", settings("a"), workload("Deployment", { template: { metadata, spec: slow } }))];
+    const faults = [{ at: 0, kill: { pods: "app=app" }, delete: true }];
+    const probes = [{ name: "suite", run: "sleep 16", timeout: "1m", phases: "after" }];
+    expect((await run("suite", { namespace: "slow", manifests, faults, probes, expect: { healedWithin: "15s" } })).stdout).toContain(
+      "PASSED",
+    );
+  });
+
   it.each(["stops", "crashes"])("ends when the lab %s, whose next start cleans up", async (name) => {
     // kubectl refuses to drain the pods of a DaemonSet that is gone.
     await eventually("no pods", async () => (await lab.must(["get", "pods", "-A", "-o", "name"])) === "");

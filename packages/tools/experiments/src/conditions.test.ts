@@ -1,4 +1,4 @@
-import { compileSeriesSelector } from "./conditions.js";
+import { compileCondition, compileSeriesSelector, withZeroCounters } from "./conditions.js";
 
 const page = String.raw`# HELP calls 7
 calls{code="200",path="a} 9"} 10 1700000000
@@ -15,4 +15,15 @@ it.each([
   ["call", []],
 ])("%s selects %j", (selector, values) => {
   expect(compileSeriesSelector(selector)(page)).toEqual(values);
+});
+
+it("reads an omitted counter of a built-in workload as 0", () => {
+  const evaluate = (expression: string, group: string) => () =>
+    compileCondition(
+      expression,
+      "object",
+    )(withZeroCounters({ status: { replicas: 2 } }, { group, version: "v1", kind: "Deployment" }, expression));
+  expect(evaluate("object.status.unavailableReplicas == 0 && object.status.replicas == 2", "apps")).not.toThrow();
+  expect(evaluate("has(object.status.readyReplicas)", "apps")).toThrow("is not true");
+  expect(evaluate("object.status.unavailableReplicas == 0", "example.com")).toThrow("has()");
 });

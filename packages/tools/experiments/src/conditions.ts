@@ -19,7 +19,21 @@ function errorOf(message: string, input: unknown): Error {
           key,
           keysOf(input).filter((other) => /^\w+$/.test(other) && Math.abs(other.length - key.length) <= 1),
         );
-  return hint || /no such overload/.test(message) ? new MismatchError(`${message}.${hint}`) : new Error(message);
+  if (hint || /no such overload/.test(message)) return new MismatchError(`${message}.${hint}`);
+  return new Error(
+    key === undefined ? message : `${message} (the API omits many fields that are 0, false or empty; test those with has())`,
+  );
+}
+
+const counterPattern = /\.status\.(\w*[rR]eplicas|\w*[nN]umber[A-Z]\w*|active|succeeded|failed|ready|terminating)\b/g;
+
+/** The API omits the counters of a workload's status that are 0. This adds those that the expression reads and does not test with has(). */
+export function withZeroCounters(object: object, { group, kind }: GroupVersionKind, expression: string): object {
+  if (group !== "apps" && !(group === "batch" && kind === "Job")) return object;
+  const zeros = [...expression.matchAll(counterPattern)].flatMap(([, name]) =>
+    new RegExp(String.raw`has\([^()]*\.${name}\s*\)`).test(expression) ? [] : [[name, 0]],
+  );
+  return zeros.length === 0 ? object : { ...object, status: { ...Object.fromEntries(zeros), ...(object as { status?: object }).status } };
 }
 
 const compileOn = (expression: string, variable: "object" | "objects", type: CelType): Program =>

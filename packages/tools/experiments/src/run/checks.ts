@@ -1,6 +1,6 @@
 // Performs the checks of probes and conditions.
 import { delay } from "@lenj/base";
-import type { ServedResource } from "@lenj/client";
+import type { KubeObject, ServedResource } from "@lenj/client";
 import { suggest } from "@lenj/lab";
 import {
   compileCondition,
@@ -10,11 +10,13 @@ import {
   MismatchError,
   needsObjects,
   parseSampleValue,
+  withZeroCounters,
 } from "../conditions.js";
 import type { Check } from "../experiment.js";
 import { hasExited, isStartFailure, runInPod, UnobservedError } from "./pod-checks.js";
 import type { RunPorts } from "./ports.js";
-import { addressOfCheck, addressOfURL, type HTTPRequest, isExpectedStatus, isLoopback } from "./requests.js";
+import { addressOfCheck, addressOfURL, type HTTPRequest, isLoopback, methodOf } from "./requests.js";
+import { Statuses } from "./statuses.js";
 import { TimeoutError, withTimeout } from "./waiting.js";
 
 const quotedLengthMax = 100;
@@ -24,6 +26,7 @@ const sliceLength = 64 * 1_024;
 export class Checks {
   /** Why an address may never respond to the run, although its service is sound. */
   obstacle: string | undefined;
+  readonly statuses = new Statuses();
   /** By address. */
   readonly #hasResponded = new Map<string, boolean>();
   #served: readonly ServedResource[] = [];
@@ -126,7 +129,7 @@ export class Checks {
   async #fetchBody(request: HTTPRequest & Pick<Check, "namespace">, signal: AbortSignal, statuses?: readonly number[]): Promise<string> {
     const { status, body } = await this.ports.network.request(addressOfURL(request.url), request.namespace, request, signal);
     this.#hasResponded.set(addressOfURL(request.url), true);
-    if (!isExpectedStatus(status, statuses)) throw new Error(`status ${status}`);
+    this.statuses.check(`${methodOf(request)} ${request.url}`, status, statuses);
     return body;
   }
 
@@ -170,11 +173,12 @@ export class Checks {
     const { client } = this.ports;
     const resource = await this.#findResource(kind.toLowerCase());
     const scope = resource.namespaced ? { namespace } : {};
-    if (name !== undefined) return this.#test(check, "object", await client.get(resource, { ...scope, name }, { signal }));
+    const filled = (object: KubeObject): object => withZeroCounters(object, resource, check.expression);
+    if (name !== undefined) return this.#test(check, "object", filled(await client.get(resource, { ...scope, name }, { signal })));
     const { items } = await client.list(resource, { ...scope, labelSelector: selector, signal });
     const hasVanished = items.length === 0 && this.#hasSeenObjects.get(check) === true;
     if (!hasVanished) this.#hasSeenObjects.set(check, items.length > 0);
-    this.#test(check, "objects", items);
+    this.#test(check, "objects", items.map(filled));
     if (!hasVanished || demandsEmptiness(check.expression)) return;
     if (needsObjects(check.expression))
       throw new UnobservedError(

@@ -120,7 +120,7 @@ export class Load {
     for (const probe of this.#probesOf("before")) await this.#awaitProbe(probe);
     for (const load of experiment.requests)
       this.#requests.push(
-        this.#createSampler(await prepareRequests(load, nameOfLoad(load, experiment.requests), checks.ports, signal, this.options.onWait)),
+        this.#createSampler(await prepareRequests(load, nameOfLoad(load, experiment.requests), checks, signal, this.options.onWait)),
       );
     if (experiment.writes !== undefined) await this.#prepareWriters(experiment.writes);
     for (const load of experiment.clients) this.#clients.push(await checks.ports.startClient(load, signal));
@@ -163,7 +163,7 @@ export class Load {
   }
 
   /** What has not recovered since `endedMs`. A load that never succeeded is left to the judge. `disturbedMs` is when the first fault began. */
-  async observeProblems(endedMs: number, disturbedMs: number): Promise<string[]> {
+  async observeProblems(endedMs: number, disturbedMs: number, isClusterHealthy: boolean): Promise<string[]> {
     const { signal } = this.options;
     const isStalled = (succeededMs: number | undefined): boolean => succeededMs !== undefined && succeededMs < endedMs;
     await this.#catchUp(endedMs);
@@ -194,31 +194,25 @@ export class Load {
       const isUnstable = failed > before && failed < late.length && countRareFailures(late) === 0;
       return isUnstable ? [`${failed} of ${late.length} ${name} have failed since the end`] : [];
     });
-    const failing = this.#probesOf("after").map(async ({ name }) => {
-      const sampler = [...this.#probes, ...this.#lateProbes].find(({ options }) => options.name === name) as Sampler;
-      const call = await sampler.observeLatest(endedMs, signal);
-      const earlier = getOrInsert(this.#checksAfter, name, () => []);
-      if (earlier.at(-1) !== call) earlier.push(call);
-      const relapse = earlier.every(isFailure) ? "" : " (it had passed after the end, but must pass each time that it is repeated)";
-      return call.isUnobserved ? `probe ${name} ${unreachable}` : isFailure(call) ? `probe ${name} fails: ${call.error}${relapse}` : [];
-    });
     const problems = [
       ...(isStalled(this.#writers?.acknowledgedMs) ? ["no write has been acknowledged since the end"] : []),
       ...stalled.map((what) => `no ${what} has succeeded since the end`),
       ...silent.map(({ name }) => `client ${name} ${silence}`),
       ...stalledProbes.filter(isUnreachable).map(({ options }) => `probe ${options.name} ${unreachable}`),
       ...intermittent,
-      ...(await Promise.all(failing)).flat(),
     ];
+    // A slow check would delay the next observation of the other problems, and so add to the time to recover.
+    const isLast = this.nowMs() + denseMsMax > endedMs + this.options.experiment.expect.healedWithinMs;
+    if (isLast || (isClusterHealthy && problems.length === 0)) problems.push(...(await this.#checkAfter(endedMs)));
     const confirm = async (sampler: Sampler): Promise<string[]> => {
       const failure = wasSound(sampler.observe().calls, disturbedMs) ? await sampler.findFailure(signal) : undefined;
       return failure === undefined
         ? []
         : [`${this.#requests.includes(sampler) ? "requests to" : "probe"} ${sampler.options.name}: ${failure}`];
     };
-    if (problems.length === 0 && !this.#wasHealthy)
+    if (isClusterHealthy && problems.length === 0 && !this.#wasHealthy)
       problems.push(...(await Promise.all([...this.#requests, ...recovering, ...this.#lateProbes].map(confirm))).flat());
-    this.#wasHealthy = problems.length === 0;
+    this.#wasHealthy = problems.length === 0 && (isClusterHealthy || this.#wasHealthy);
     return problems;
   }
 
@@ -296,7 +290,11 @@ export class Load {
       probesBefore: this.#probesOf("before").map(({ name }) => name),
       probesAfter: this.#probesOf("after").map(({ name }) => name),
       clients: clients.map(({ record }) => record),
-      deviations: [...clients.flatMap(({ failures }) => failures), ...this.options.checks.describeBlindChecks()],
+      deviations: [
+        ...clients.flatMap(({ failures }) => failures),
+        ...this.options.checks.describeBlindChecks(),
+        ...this.options.checks.statuses.describeNewRedirects(),
+      ],
       logs: this.#clients.map((client) => ({ name: `client ${client.load.name}`, text: client.log() })),
     };
   }
@@ -321,6 +319,19 @@ export class Load {
     await retry(this.#clock, startMsMax, signal, attempt, (reason) => onWait(`probe ${name} fails: ${reason}`)).catch((cause: Error) => {
       throw new Error(`Probe ${name} fails before any fault: ${cause.message}`, { cause });
     });
+  }
+
+  /** The failures of the probes with the phase `after`. */
+  async #checkAfter(endedMs: number): Promise<string[]> {
+    const failing = this.#probesOf("after").map(async ({ name }) => {
+      const sampler = [...this.#probes, ...this.#lateProbes].find(({ options }) => options.name === name) as Sampler;
+      const call = await sampler.observeLatest(endedMs, this.options.signal);
+      const earlier = getOrInsert(this.#checksAfter, name, () => []);
+      if (earlier.at(-1) !== call) earlier.push(call);
+      const relapse = earlier.every(isFailure) ? "" : " (it had passed after the end, but must pass each time that it is repeated)";
+      return call.isUnobserved ? `probe ${name} ${unreachable}` : isFailure(call) ? `probe ${name} fails: ${call.error}${relapse}` : [];
+    });
+    return (await Promise.all(failing)).flat();
   }
 
   /** A sparse load or probe must not wait for its next turn: that would count as time to recover. */

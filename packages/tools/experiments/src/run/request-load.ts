@@ -2,9 +2,8 @@
 import { resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { RequestLoad } from "../experiment.js";
-import type { RunPorts } from "./ports.js";
+import type { Checks } from "./checks.js";
 import { startMsMax } from "./recovery.js";
-import { isExpectedStatus } from "./requests.js";
 import type { SamplerOptions } from "./sampler.js";
 import { retry, withTimeout } from "./waiting.js";
 
@@ -22,10 +21,11 @@ export function nameOfLoad(load: RequestLoad, all: readonly RequestLoad[]): stri
 export async function prepareRequests(
   load: RequestLoad,
   seriesName: string,
-  { client, clock, network }: RunPorts,
+  checks: Checks,
   signal: AbortSignal,
   onWait: (reason: string) => void,
 ): Promise<SamplerOptions> {
+  const { client, clock, network } = checks.ports;
   const { namespace, service, statuses } = load;
   const name = `${namespace}/${service}`;
   const { spec } = await client.get<corev1.Service>(resources.services, { namespace, name: service });
@@ -39,7 +39,7 @@ export async function prepareRequests(
   const request = (toleratedBelow: number): Promise<void> =>
     withTimeout(clock, load.timeoutMs, signal, async (own) => {
       const { status } = await network.request(address, namespace, { url: `http://${service}`, path: load.path }, own);
-      if (status >= toleratedBelow && !isExpectedStatus(status, statuses)) throw new Error(`status ${status}`);
+      if (status >= toleratedBelow) checks.statuses.check(`Service ${seriesName}`, status, statuses);
     });
   await network.prepare(address);
   await retry(

@@ -160,7 +160,7 @@ class Run {
       );
       const ofCluster = await this.#observeCluster(coverage, schedule, kubelets);
       if (hasLoad) terminating.onListed(this.#lastSeen?.pods ?? []);
-      return [...uncordoned, ...ofCluster, ...(await load.observeProblems(endedMs, disturbedMs))];
+      return [...uncordoned, ...ofCluster, ...(await load.observeProblems(endedMs, disturbedMs, ofCluster.length === 0))];
     };
     const waiting = {
       observeProblems,
