@@ -29,7 +29,7 @@ import { isStartFailure, UnobservedError } from "./pod-checks.js";
 import type { RunningClient } from "./ports.js";
 import { isSilent, stalledKinds, startMsMax } from "./recovery.js";
 import { nameOfLoad, openRequestsMax, prepareRequests } from "./request-load.js";
-import { methodOf } from "./requests.js";
+import { isSafe } from "./requests.js";
 import { Sampler, type SamplerOptions } from "./sampler.js";
 import { StallWatch } from "./stall-watch.js";
 import { PermanentError, retry, withTimeout } from "./waiting.js";
@@ -81,7 +81,7 @@ export class Load {
     this.#startMs = this.#clock.monotonicMs();
     const samplerOf = ({ name, check, everyMs }: Probe): Sampler => {
       const openMax = check.type === "run" ? openCommandsMax : openRequestsMax;
-      const isBalanced = check.type === "http" ? methodOf(check) === "GET" : ["tcp", "grpc", "metric"].includes(check.type);
+      const isBalanced = check.type === "http" ? isSafe(check) : ["tcp", "grpc", "metric"].includes(check.type);
       const isInPod = check.type === "run" && check.in !== undefined;
       return this.#createSampler({
         name,
@@ -244,7 +244,7 @@ export class Load {
       const calls = this.#probes.find(({ options }) => options.name === name)?.calls;
       const passes = (calls ?? this.#checksAfter.get(name) ?? []).map((call) => !isFailure(call));
       const count = passes.length - 1 - passes.lastIndexOf(false);
-      if (calls === undefined && check.type === "http" && methodOf(check) !== "GET" && count > 0 && count < successesMin)
+      if (calls === undefined && check.type === "http" && !isSafe(check) && count > 0 && count < successesMin)
         return `whether every endpoint passes probe ${name} (it passed its last ${plural(count, "check")})`;
       if (!passes.includes(false) || count >= successesMin) return [];
       if (!this.#mustRecover(name)) return `recovery of probe ${name} (it has only the phase \`during\`)`;

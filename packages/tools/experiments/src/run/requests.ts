@@ -25,5 +25,8 @@ export const isLoopback = (address: string): boolean => /^(localhost|127(\.\d+){
 
 export const methodOf = ({ method, send }: HTTPRequest): string => method ?? (send === undefined ? "GET" : "POST");
 
+/** It changes nothing, so it can be repeated (RFC 9110, 9.2.1). */
+export const isSafe = (request: HTTPRequest): boolean => /^(GET|HEAD|OPTIONS)$/i.test(methodOf(request));
+
 export const isExpectedStatus = (status: number, statuses?: readonly number[]): boolean =>
   statuses?.includes(status) ?? (status >= 200 && status < 400);
