@@ -125,6 +125,24 @@ describeLab("faults on pods", () => {
     await until("awk '/^Icmp: [0-9]/ { print $4 }' /proc/net/snmp", /^[1-9]/, "web-1");
   });
 
+  it("a duplicate does not pass the faults again", async () => {
+    const traffic = { target, from: "pod/web-1", direction: "out" } as const;
+    await client.inject({ type: "loss", ...traffic, lossPercent: 0, duplicatePercent: 100 });
+    await client.inject({ type: "delay", ...traffic, delayMs: 1 });
+    expect(await ping(5)).toMatch(/duplicates/);
+    expect((await client.faults()).map(({ hits }) => hits)).toEqual([5, 5]);
+  });
+
+  it.each([target, "node-1/proxy"])("a SIGCONT from elsewhere interrupts the pause of %s", async (paused) => {
+    const { id = "" } = await client.inject({ type: "pause", target: paused });
+    const { pid } = await lab.process("node-1/proxy");
+    if (paused === target) await inPod("kill -CONT 1");
+    else process.kill(Number(pid), "SIGCONT");
+    expect(await eventually("its end", async () => (await client.faults({ ids: [id], includeEnded: true }))[0]?.endReason)).toBe(
+      "Interrupted",
+    );
+  });
+
   it("stress counts against the container", async () => {
     const usage = async (): Promise<number[]> =>
       (

@@ -37,3 +37,6 @@ function readStatus(directory: string): string {
   // It exited after the directory was listed.
   return attempt(() => readFileSync(`${directory}/status`, "utf8")) ?? "";
 }
+
+/** A thread in state D, as in vfork(), stops before it runs any more of its program. */
+export const areStopped = (pids: readonly number[]): boolean => pids.flatMap(threadStatesOf).every((state) => "TtZXD".includes(state));

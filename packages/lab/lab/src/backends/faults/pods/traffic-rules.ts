@@ -4,6 +4,7 @@
 // T2. The rules see every packet, so they also apply to established connections.
 // T3. Connections that the node opens to the pod's own address, such as probes, are exempt unless the node is among the peers.
 // T4. A newer table has a later hook. A queued packet resumes at a position in the list of hooks, so an earlier one would queue it again.
+// T5. A duplicate starts at the output hook, untracked. Its original has already passed this node's faults, so it skips them.
 
 import type { FaultParameters } from "@lenj/faults";
 import type { Peer } from "@lenj/faults/effects/peer";
@@ -62,6 +63,7 @@ export function formatTrafficRules(traffic: Traffic, actions: readonly string[],
   const hook = (name: string, match: string): string =>
     chain(name, [
       `type filter hook ${name} priority ${firstPriority + sequence};`,
+      ...(name === "output" ? ["ct state untracked accept"] : []), // T5
       `${match} goto classify`,
       "ct status dnat goto classify",
     ]);

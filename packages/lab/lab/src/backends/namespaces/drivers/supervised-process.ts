@@ -9,6 +9,7 @@ import { constants } from "node:os";
 import { dirname } from "node:path";
 import { readFilePart } from "@lenj/base";
 import { bystanderMessage } from "@lenj/component-base";
+import { areStopped } from "../../../host/drivers/process-tree.js";
 import { lastWords } from "../../../status/log-errors.js";
 import { bystanderExit } from "../../../status/start-problems.js";
 import type { ProcessSpec } from "../../../topology/spec.js";
@@ -28,6 +29,8 @@ export interface Signals {
 }
 
 const linuxSignals: Signals = { send: (pid, signal) => void process.kill(pid, signal), observe: observeProcess };
+
+const escapeMsMax = 500;
 
 export interface ProcessOptions {
   /** Default: kill(2) and /proc. */
@@ -56,6 +59,8 @@ export class SupervisedProcess {
   #failure: { readonly exit: string; readonly culprit: string } | undefined;
   #startedAtWallMs = 0;
   #isPaused = false;
+  /** Since when it has run despite its pause. */
+  #escapedMs: number | undefined;
   readonly #signals: Signals;
 
   constructor(readonly options: ProcessOptions) {
@@ -84,6 +89,15 @@ export class SupervisedProcess {
 
   /** Whether `pause` is in effect. Unlike `phase` it does not read /proc, where a signal shows only after a while. */
   get isPaused(): boolean {
+    return this.#isPaused;
+  }
+
+  /** Like `isPaused`, but a SIGCONT from elsewhere ends the pause. A stopped process also runs briefly when a tracer attaches. */
+  observePause(): boolean {
+    if (!this.#isPaused) return false;
+    const nowMs = performance.now();
+    this.#escapedMs = this.phase === "running" && !areStopped([this.pid() ?? 0]) ? (this.#escapedMs ?? nowMs) : undefined;
+    if (nowMs - (this.#escapedMs ?? nowMs) > escapeMsMax) this.resume();
     return this.#isPaused;
   }
 
@@ -161,6 +175,7 @@ export class SupervisedProcess {
     if (pid === undefined || this.isKeptDown) throw this.#notRunning();
     this.#signals.send(pid, "SIGSTOP");
     this.#isPaused = true;
+    this.#escapedMs = undefined;
     this.#record = { ...this.#record, held: hold };
   }
 

@@ -19,7 +19,7 @@ export interface FaultTargets
   process(
     name: string,
   ): Pick<SupervisedProcess, "kill" | "start" | "pause" | "resume" | "isRunning" | "isPaused" | "isKeptDown"> &
-    Partial<Pick<SupervisedProcess, "release">>;
+    Partial<Pick<SupervisedProcess, "release" | "observePause">>;
 }
 
 /** Drops what was not synced in the volumes of a node. */
@@ -131,7 +131,8 @@ export function commonFaultHandlers(
           if (process.isRunning) process.resume();
           return freezer.keepFrozen?.(hostOf(target));
         }),
-      isActive: ({ target }) => (exists(target) ? supervisor.process(target).isPaused : freezer.isFrozen(target)),
+      isActive: ({ target }) =>
+        exists(target) ? (supervisor.process(target).observePause?.() ?? supervisor.process(target).isPaused) : freezer.isFrozen(target),
     },
     restart: { targets: processes, inject: ({ target }) => restart(target), clear: async () => {} },
     "power-off": {

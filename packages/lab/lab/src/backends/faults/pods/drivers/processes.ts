@@ -3,7 +3,7 @@
 import { closeSync, openSync, readdirSync, readFileSync, readlinkSync, readSync, writeSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { attempt } from "@lenj/base";
-import { threadStatesOf } from "../../../../host/drivers/process-tree.js";
+import { areStopped } from "../../../../host/drivers/process-tree.js";
 import type { Undo } from "./undo.js";
 
 const confirmMsMax = 30_000;
@@ -74,8 +74,8 @@ export const sendSignal = (pid: number, signal: NodeJS.Signals): void => void at
 /** How many faults keep each process stopped. */
 const stops = new Map<number, number>();
 
-/** Parents stop before their children and resume after them, so a shell never sees its job stopped. */
-export async function stopProcesses(list: () => readonly number[], undo: Undo): Promise<void> {
+/** Parents stop before their children and resume after them, so a shell never sees its job stopped. Returns the PIDs. */
+export async function stopProcesses(list: () => readonly number[], undo: Undo): Promise<number[]> {
   const seen = new Set<number>();
   for (let fresh = list(); fresh.length > 0; fresh = list().filter((pid) => !seen.has(pid))) {
     for (const pid of fresh) {
@@ -88,9 +88,9 @@ export async function stopProcesses(list: () => readonly number[], undo: Undo): 
       });
       sendSignal(pid, "SIGSTOP");
     }
-    // A thread in state D, as in vfork(), stops before it runs any more of its program.
-    await confirm("its processes to stop", () => fresh.flatMap(threadStatesOf).every((state) => "TtZXD".includes(state)));
+    await confirm("its processes to stop", () => areStopped(fresh));
   }
+  return [...seen];
 }
 
 /** Returns fewer bytes at the end of a mapping. */

@@ -5,11 +5,15 @@ import { mkdirSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { attempt, ignoring, messageOf } from "@lenj/base";
 import { isConflict, isNotFound, resources } from "@lenj/client";
 import { holdDirectoryOf } from "@lenj/kubelet/holds";
+import { areStopped } from "../../../../host/drivers/process-tree.js";
 import { followContainers } from "./follow-containers.js";
 import type { PodInjector } from "./pod-faults.js";
 import { confirm, sendSignal, stopProcesses } from "./processes.js";
 import { callMsMax, type RunningContainer, type RunningPod } from "./running-pod.js";
 import type { Undo } from "./undo.js";
+
+/** A stopped process also runs briefly when it exits, or when a tracer attaches. */
+const runningPollsMax = 2;
 
 const haveExited = (containers: readonly RunningContainer[]): boolean => containers.every(({ main }) => !main.isAlive);
 
@@ -54,7 +58,10 @@ export const pause: PodInjector<"pause"> = {
       if (undo.isOver) return;
       const guess = pod.specsOf(name)[0]?.livenessProbe ? ", perhaps after a failed liveness probe" : "";
       undo.endsWhen(() => !main.isAlive, `its container ${name} has exited${guess}`);
-      await stopProcesses(() => main.pids(), own);
+      const pids = await stopProcesses(() => main.pids(), own);
+      let runningPolls = 0;
+      own.repeat(async () => void (runningPolls = areStopped(pids) ? 0 : runningPolls + 1));
+      undo.endsWhen(() => runningPolls > runningPollsMax, `another process has resumed its container ${name} with SIGCONT`);
     });
   },
 };
