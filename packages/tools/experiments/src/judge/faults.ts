@@ -115,7 +115,7 @@ function missesOf(draws: readonly FaultRecord[], all: readonly FaultRecord[]): s
     .map((some) => (some[0] as ObservedFault).fault)
     .map(
       (fault) =>
-        `${labelOf(draws)} hit no ${hitUnitOf(fault.type)}. Most likely ${explainMiss(fault)}${rivalOf(draws, fault, all)}. ${remedy}`,
+        `${labelOf(draws)} hit no ${hitUnitOf(fault.type)}${Number(draws[0]?.observed?.length) > 1 ? ` with its ${fault.type}` : ""}. Most likely ${explainMiss(fault)}${rivalOf(draws, fault, all)}. ${remedy}`,
     );
 }
 
