@@ -92,6 +92,19 @@ describeLab("an experiment", () => {
     expect(stdout).toContain("not checked: whether the pods read the changed configmap/app");
   });
 
+  it("does not vouch for any kind of workload that a step has created and that never ran", async () => {
+    const broken = { metadata, spec: { containers: [{ name: "app", image: "lenj.local/none", imagePullPolicy: "Never" }] } };
+    const apply = save(
+      "broken",
+      { apiVersion: "v1", kind: "Pod", metadata: { name: "app" }, spec: broken.spec },
+      { apiVersion: "v1", kind: "ReplicationController", metadata, spec: { template: broken } },
+      workload("ReplicaSet", { template: broken }),
+      workload("DaemonSet", { template: { metadata, spec: { containers, nodeSelector: { no: "node" } } } }),
+    );
+    const { stdout } = await run("kinds", { namespace: "kinds", steps: [{ at: 0, apply }], expect: { healedWithin: "10s" } });
+    expect(stdout.match(/(?<=UNPROVEN: )\w+(?= kinds\/app)/g)?.sort()).toEqual(["daemonset", "pod", "replicaset", "replicationcontroller"]);
+  });
+
   it("does not count a slow check as its workload's time to recover", async () => {
     const slow = {
       ...template.spec,

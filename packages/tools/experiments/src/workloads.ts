@@ -7,6 +7,8 @@ export interface WorkloadObjects {
   readonly deployments: readonly appsv1.Deployment[];
   readonly statefulSets: readonly appsv1.StatefulSet[];
   readonly daemonSets: readonly appsv1.DaemonSet[];
+  /** Those without an owner, and ReplicationControllers in the same form. */
+  readonly replicaSets?: readonly appsv1.ReplicaSet[];
   readonly namespaces: readonly corev1.Namespace[];
   readonly pods: readonly corev1.Pod[];
 }
@@ -19,23 +21,35 @@ export interface Workload {
   readonly desired: number;
   /** False for a bare pod or the pods of an operator: `desired` is then only the number of pods that exist. */
   readonly hasSpec: boolean;
-  /** These only with a spec. Its pods include those of other revisions. */
+  /** Of all revisions. */
+  readonly pods?: readonly corev1.Pod[];
+  /** The rest only with a spec. */
   readonly isRollingOut?: boolean;
   /** The pod template in JSON, if no pod has it: the workload may be paused, or have a partition or the strategy OnDelete. */
   readonly unusedTemplate?: string;
   readonly generation?: unknown;
-  readonly pods?: readonly corev1.Pod[];
 }
 
 export const isHealthy = ({ ready, desired }: Workload): boolean => ready >= desired;
 
 /** Counts Ready pods itself: a workload's status is stale while its controller is down. Jobs are meant to end, and are left out. */
-export function observeWorkloads({ deployments, statefulSets, daemonSets, namespaces, pods }: WorkloadObjects): Workload[] {
+export function observeWorkloads({
+  deployments,
+  statefulSets,
+  daemonSets,
+  replicaSets = [],
+  namespaces,
+  pods,
+}: WorkloadObjects): Workload[] {
   const terminating = new Set(namespaces.filter(isDeleted).map(({ metadata }) => metadata?.name));
   const isKept = (object: KubeObject): boolean => !isDeleted(object) && !terminating.has(object.metadata?.namespace);
   const kept = pods.filter(isKept);
   const selected = new Set<corev1.Pod>();
-  const withSpec = (kind: string, owner: appsv1.Deployment | appsv1.StatefulSet | appsv1.DaemonSet, desired: number): Workload => {
+  const withSpec = (
+    kind: string,
+    owner: appsv1.Deployment | appsv1.StatefulSet | appsv1.DaemonSet | appsv1.ReplicaSet,
+    desired: number,
+  ): Workload => {
     const selector = compileLabelSelector(owner.spec?.selector ?? {});
     const ownerKind = kind === "Deployment" ? "ReplicaSet" : kind;
     const own = kept.filter(
@@ -47,6 +61,8 @@ export function observeWorkloads({ deployments, statefulSets, daemonSets, namesp
     for (const pod of own) selected.add(pod);
     const name = `${kind.toLowerCase()} ${objectName(owner)}`;
     const { uid = "", generation } = owner.metadata ?? {};
+    const hasRollouts = !kind.startsWith("Replica");
+    const isUnused = hasRollouts ? countUpdated(owner) === 0 : !own.some((pod) => includes(pod.spec, owner.spec?.template?.spec));
     return {
       name,
       uid,
@@ -55,26 +71,34 @@ export function observeWorkloads({ deployments, statefulSets, daemonSets, namesp
       hasSpec: true,
       generation,
       pods: own,
-      isRollingOut: hasOpenRollout(owner, desired),
-      ...(own.length > 0 && countUpdated(owner) === 0 && { unusedTemplate: JSON.stringify(owner.spec?.template) }),
+      isRollingOut: hasRollouts && hasOpenRollout(owner as appsv1.Deployment, desired),
+      ...(own.length > 0 && isUnused && { unusedTemplate: JSON.stringify(owner.spec?.template) }),
     };
   };
   const declared = [
     ...deployments.filter(isKept).map((one) => withSpec("Deployment", one, one.spec?.replicas ?? 1)),
     ...statefulSets.filter(isKept).map((one) => withSpec("StatefulSet", one, one.spec?.replicas ?? 1)),
     ...daemonSets.filter(isKept).map((one) => withSpec("DaemonSet", one, one.status?.desiredNumberScheduled ?? 0)),
+    ...replicaSets.filter(isKept).map((one) => withSpec(one.kind ?? "ReplicaSet", one, one.spec?.replicas ?? 1)),
   ];
   const others = new Map<string, Workload>();
   for (const pod of kept) {
     const owner = ownerOf(pod);
     if (selected.has(pod) || owner?.kind === "Job" || (owner !== undefined && pod.status?.phase === "Failed")) continue;
     const { uid = "", name = "", kind = "pod" } = owner ?? { ...pod.metadata, kind: "pod" };
-    const { ready = 0, desired = 0 } = others.get(uid) ?? {};
+    const { ready = 0, desired = 0, pods: siblings = [] } = others.get(uid) ?? {};
     const isFine = isReady(pod) || pod.status?.phase === "Succeeded";
     const about = `${kind.toLowerCase()} ${pod.metadata?.namespace ?? ""}/${name}`;
-    others.set(uid, { name: about, uid, ready: ready + Number(isFine), desired: desired + 1, hasSpec: false });
+    others.set(uid, { name: about, uid, ready: ready + Number(isFine), desired: desired + 1, hasSpec: false, pods: [...siblings, pod] });
   }
   return [...declared, ...others.values()];
+}
+
+/** A ReplicaSet does not record which template a pod has, and admission adds to a pod. */
+function includes(whole: unknown, part: unknown): boolean {
+  if (Array.isArray(part)) return part.every((wanted) => Array.isArray(whole) && whole.some((one) => includes(one, wanted)));
+  if (typeof part !== "object" || part === null) return whole === part;
+  return Object.entries(part).every(([key, value]) => includes((whole as Record<string, unknown> | undefined)?.[key], value));
 }
 
 function countUpdated({ status }: { readonly status?: unknown }): number {
@@ -82,7 +106,7 @@ function countUpdated({ status }: { readonly status?: unknown }): number {
   return updatedReplicas ?? updatedNumberScheduled ?? 0;
 }
 
-export const heldBack = "no pod got its new template. It may be paused, or have a partition or the strategy OnDelete";
+export const heldBack = "no pod got its new template. It may be a ReplicaSet, be paused, or have a partition or the strategy OnDelete";
 
 /** Whether pods of the newest revision are missing, or older ones remain. A rollout that the spec holds back does not count. */
 function hasOpenRollout({ metadata, spec, status }: appsv1.Deployment | appsv1.StatefulSet | appsv1.DaemonSet, desired: number): boolean {
@@ -162,14 +186,20 @@ export function unfinishedReleases(
   wallMs: number,
 ): string[] {
   const generations = new Map(before.map(({ uid, generation }) => [uid, generation]));
+  const earlierPods = new Set(before.flatMap(({ pods = [] }) => pods.map(({ metadata }) => metadata?.uid)));
   const hasJustCrashed = (container: corev1.ContainerStatus): boolean =>
     hasCrashed(container) && wallMs - Date.parse(String(container.state?.running?.startedAt)) < stableMs;
   const isFailing = (pod: corev1.Pod): boolean =>
     pod.status?.phase !== "Failed" &&
     pod.status?.phase !== "Succeeded" &&
     (!isReady(pod) || (pod.status?.containerStatuses ?? []).some(hasJustCrashed));
-  return now.flatMap(({ name, uid, generation, pods, ready, desired, isRollingOut, unusedTemplate }) => {
-    if (pods === undefined || (generations.has(uid) ? generations.get(uid) === generation : !isOwn(uid))) return [];
+  return now.flatMap(({ name, uid, generation, hasSpec, pods = [], ready, desired, isRollingOut, unusedTemplate }) => {
+    if (!hasSpec) {
+      const isNew = isOwn(uid) && desired > (before.find((one) => one.uid === uid)?.desired ?? 0);
+      const broken = pods.find((pod) => !earlierPods.has(pod.metadata?.uid) && (isFailing(pod) || pod.status?.phase === "Failed"));
+      return isNew && broken ? [`pod ${objectName(broken)} was created during the run, but did not become and stay Ready`] : [];
+    }
+    if (generations.has(uid) ? generations.get(uid) === generation : !isOwn(uid)) return [];
     const failing = pods.find(isFailing)?.metadata?.name;
     const isHeldBack = unusedTemplate !== undefined && unusedTemplate !== before.find((one) => one.uid === uid)?.unusedTemplate;
     if (failing === undefined && ready >= desired && !isRollingOut)

@@ -26,6 +26,13 @@ export function hostsOfLoad({ requests, probes, clients }: Experiment): string[]
   return hosts.flatMap(([address, namespace]) => (address ? `${address.split(":")[0]}.${namespace}.` : []));
 }
 
+/** The experiment's own, and those that its load and probes may name. */
+export function namespacesOf(experiment: Experiment): Set<string | undefined> {
+  const { namespace = "default", probes, clients } = experiment;
+  const given = [...probes.map(({ check }) => check), ...clients].map((one) => one.namespace);
+  return new Set([namespace, ...given, ...hostsOfLoad(experiment).flatMap((host) => host.split(".").slice(1))]);
+}
+
 /** Whether everything that the experiment measures depends on pods. */
 const loadsOnlyPods = ({ requests, clients, probes, writes }: Experiment): boolean =>
   writes === undefined &&

@@ -14,8 +14,8 @@ test("a fault on a shared process names the other components in it", () => {
 it("names the faults that others had in effect during a run, in its namespace or on the lab", () => {
   const pause = (target: string, more = {}) => ({ id: "1", fault: { type: "pause" as const, target }, injectedAtMs: 0, ...more });
   const unrelated = [pause("pod/shop/own", { session: "own" }), pause("pod/shop/earlier", { endedAtMs: 9 }), pause("pod/other/web")];
-  expect(foreignFaults(unrelated, "own", 10, "shop")).toEqual([]);
-  expect(foreignFaults([...unrelated, pause("node-1"), pause("pod/shop/web", { endedAtMs: 11 })], "own", 10, "shop")).toEqual([
+  expect(foreignFaults(unrelated, "own", 10, new Set(["shop"]))).toEqual([]);
+  expect(foreignFaults([...unrelated, pause("node-1"), pause("pod/shop/web", { endedAtMs: 11 })], "own", 10, new Set(["shop"]))).toEqual([
     expect.stringMatching(/: pause node-1, pause pod\/shop\/web$/),
   ]);
 });

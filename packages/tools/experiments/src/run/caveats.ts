@@ -38,8 +38,13 @@ export function sharedProcesses(faults: readonly Fault[], processes: readonly Pi
 }
 
 /** The faults that a step's command, a Chaos Mesh resource or someone else had in effect since `sinceMs`, a wall-clock time. */
-export function foreignFaults(all: readonly ActiveFault[], ownSession: string, sinceMs: number, namespace?: string): string[] {
-  const isNear = (target: string): boolean => namespace === undefined || scopeOf(target) === "lab" || target.split("/")[1] === namespace;
+export function foreignFaults(
+  all: readonly ActiveFault[],
+  ownSession: string,
+  sinceMs: number,
+  namespaces?: ReadonlySet<string | undefined>,
+): string[] {
+  const isNear = (target: string): boolean => scopeOf(target) === "lab" || (namespaces?.has(target.split("/")[1]) ?? true);
   const found = all.filter(
     ({ fault, session, endedAtMs = sinceMs }) => session !== ownSession && endedAtMs >= sinceMs && isNear(fault.target),
   );

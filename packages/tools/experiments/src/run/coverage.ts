@@ -59,11 +59,12 @@ export class Coverage {
 
   #select(objects: WorkloadObjects): WorkloadObjects {
     const select = <T extends KubeObject>(items: readonly T[]): T[] => items.filter((item) => this.covers(item));
-    const { deployments, statefulSets, daemonSets, namespaces, pods } = objects;
+    const { deployments, statefulSets, daemonSets, replicaSets = [], namespaces, pods } = objects;
     return {
       deployments: select(deployments),
       statefulSets: select(statefulSets),
       daemonSets: select(daemonSets),
+      replicaSets: select(replicaSets),
       namespaces,
       pods: select(pods),
     };

@@ -2,7 +2,7 @@
 import type { Experiment } from "../experiment.js";
 import { heldBack, isHealthy, observeWorkloads, type Workload, type WorkloadObjects } from "../workloads.js";
 import { Actions } from "./actions.js";
-import { disturbsDNS, hostsOfLoad } from "./bypass.js";
+import { disturbsDNS, namespacesOf } from "./bypass.js";
 import { stickyServices } from "./caveats.js";
 import { Checks } from "./checks.js";
 import { JobWatch } from "./jobs.js";
@@ -48,8 +48,7 @@ export async function prepareRun(
   own({ close: () => actions.awaitApplies() });
   const where = { namespace: experiment.namespace ?? "default", ports, session, signal, onWait };
   await ensureNamespace(where);
-  const namespaces = new Set([where.namespace, ...hostsOfLoad(experiment).flatMap((host) => host.split(".").slice(1))]);
-  const awaitPods = (): Promise<string[]> => awaitEarlierPods(namespaces, ports, signal, onWait);
+  const awaitPods = (): Promise<string[]> => awaitEarlierPods(namespacesOf(experiment), ports, signal, onWait);
   await awaitPods();
   const jobs = own(new JobWatch(ports));
   await jobs.start();

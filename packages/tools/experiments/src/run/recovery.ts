@@ -20,14 +20,22 @@ export const listTimeoutMs = 10_000;
 export async function listWorkloads({ client, clock }: RunPorts, namespace?: string): Promise<WorkloadObjects> {
   const list = async <T extends KubeObject>(resource: TypedResource<T>, scope = namespace ? { namespace } : {}): Promise<T[]> =>
     (await withDeadline(clock, listTimeoutMs, (signal) => client.list<T>(resource, { ...scope, signal }))).items;
-  const [deployments, statefulSets, daemonSets, namespaces, pods] = await Promise.all([
+  const [deployments, statefulSets, daemonSets, sets, controllers, namespaces, pods] = await Promise.all([
     list(resources.deployments),
     list(resources.statefulSets),
     list(resources.daemonSets),
+    list(resources.replicaSets),
+    list(resources.replicationControllers),
     list(resources.namespaces, {}),
     list(resources.pods),
   ]);
-  return { deployments, statefulSets, daemonSets, namespaces, pods };
+  const converted = controllers.map(({ metadata = {}, spec }) => ({
+    kind: "ReplicationController",
+    metadata,
+    spec: { ...spec, selector: { matchLabels: spec?.selector ?? {} } },
+  }));
+  const replicaSets = [...sets, ...converted].filter(({ metadata }) => !metadata?.ownerReferences?.length);
+  return { deployments, statefulSets, daemonSets, replicaSets, namespaces, pods };
 }
 
 /** Whether the newest revision of a workload has not run yet. A DaemonSet that matches no node has nothing to run. */

@@ -23,7 +23,7 @@ import {
   withoutFalseCompletions,
   workloadProblems,
 } from "../workloads.js";
-import { disturbsDNS } from "./bypass.js";
+import { disturbsDNS, namespacesOf } from "./bypass.js";
 import { describePlainChaos, foreignFaults, hostNetworkClients, probesInDefault, probesInOnePod, sharedProcesses } from "./caveats.js";
 import { Coverage } from "./coverage.js";
 import { KubeletReports } from "./kubelet-reports.js";
@@ -31,6 +31,7 @@ import type { RunPorts } from "./ports.js";
 import { type Prepared, type PrepareOptions, prepareRun } from "./prepare.js";
 import { awaitRecovery, listWorkloads } from "./recovery.js";
 import { ScheduleRunner } from "./schedule-runner.js";
+import { judgeShrunkWorkloads } from "./shrunk-workloads.js";
 import { TerminatingPods } from "./terminating-pods.js";
 import { inNamespace, labEntries, readPodLogs, restartEntries, watchLab } from "./timeline.js";
 import { repeat, retry } from "./waiting.js";
@@ -194,6 +195,7 @@ class Run {
     for (const entry of restarts) if (/OOMKilled|exited with code (?!(0|137|143)\b)/.test(entry.text)) this.options.onEntry(entry);
     const after = this.#lastSeen ?? before;
     const jobs = signal.aborted ? { unproven: [], notChecked: [] } : await prepared.jobs.observe(coverage, actions.applied);
+    const shrunk = judgeShrunkWorkloads(workloads, observeWorkloads(after), experiment, actions.applied);
     const record: ExperimentRecord = {
       seed,
       startedAt: startedAt.toISOString(),
@@ -209,6 +211,7 @@ class Run {
       steps: schedule.steps,
       deviations: [
         ...schedule.deviations,
+        ...abridge(shrunk.unproven),
         ...(recovery.healedMs === undefined ? [] : terminating.describe()),
         ...(signal.aborted ? [] : [...deviations, ...unfinished, ...jobs.unproven, ...[...actions.chaos].map(describePlainChaos)]),
       ],
@@ -229,13 +232,20 @@ class Run {
         ...hostNetworkClients(injected, all.pods),
         ...sharedProcesses(injected, status.processes),
         ...(await lab.faults({ includeEnded: true }).then(
-          (all) => foreignFaults(all, schedule.options.session.id, startedAt.getTime(), experiment.namespace),
+          (all) =>
+            foreignFaults(
+              all,
+              schedule.options.session.id,
+              startedAt.getTime(),
+              experiment.namespace ? namespacesOf(experiment) : undefined,
+            ),
           (error: Error) => [`whether other faults were in effect (${error.message})`],
         )),
         ...schedule.untried,
         ...(recovery.healedMs === undefined ? [] : [...abridge(kubelets.unconfirmed), ...kubelets.describeYoungest(after)]),
         ...completedSince(before, after).map((name) => `recovery of ${name}, which ran to completion`),
         ...jobs.notChecked,
+        ...abridge(shrunk.notChecked),
         ...(experiment.namespace === undefined ? [] : ["recovery of workloads in other namespaces"]),
       ],
       logs: [...logs, ...podLogs].filter(({ text }) => text !== ""),

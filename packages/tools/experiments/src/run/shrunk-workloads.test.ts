@@ -1,0 +1,18 @@
+import type { Step } from "../experiment.js";
+import { judgeShrunkWorkloads } from "./shrunk-workloads.js";
+
+const scale = { type: "scale", workload: "deploy/a", namespace: "shop", replicas: 0 };
+
+it.each([
+  ["deployment", [3], 0, [], [1, 0]],
+  ["deployment", [3], 0, [scale], [0, 0]],
+  ["deployment", [3], 0, [{ type: "apply" }], [0, 1]],
+  ["deployment", [3], 1, [], [0, 1]],
+  ["deployment", [3], 3, [], [0, 0]],
+  ["daemonset", [3], 0, [{ type: "apply" }], [1, 0]],
+  ["daemonset", [], 0, [{ type: "apply" }], [1, 0]],
+])("judges a %s that went from %j to %d pods with the steps %j", (kind, earlier, desired, steps, counts) => {
+  const at = (count: number) => ({ name: `${kind} shop/a`, uid: "1", ready: count, desired: count, hasSpec: true });
+  const found = judgeShrunkWorkloads(earlier.map(at), [at(desired)], { steps: steps as Step[], probes: [] }, new Set("1"));
+  expect([found.unproven.length, found.notChecked.length]).toEqual(counts);
+});
