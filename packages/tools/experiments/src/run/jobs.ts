@@ -50,7 +50,7 @@ export class JobWatch {
     for (const pod of coverage.before.pods) this.#onPod(pod);
     const { probes, steps } = coverage.experiment;
     const subjects = [...probes.map(({ check }) => check), ...steps].flatMap((one) =>
-      one.type === "cel" ? one.resource : one.type === "run" ? one.argv.join(" ") : [],
+      one.type === "cel" ? one.resource : one.type === "run" ? one.argv.join(" ").replace(/\bcreate\s+job\b/g, "") : [],
     );
     const targets = new Set([...coverage.targets].map((pod) => this.#owners.get(pod)));
     const isRequired = (job: batchv1.Job): boolean =>

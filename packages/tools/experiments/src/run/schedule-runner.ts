@@ -311,8 +311,15 @@ export class ScheduleRunner {
   }
 
   async #awaitTrigger({ atMs, when, withinMs }: Trigger): Promise<void> {
-    if (when !== undefined)
-      await this.#awaitCheck("when", when, withinMs ?? this.options.experiment.durationMs - atMs, withinMs !== undefined);
+    if (when === undefined) return;
+    const { attempts, tookMs } = await this.#awaitCheck(
+      "when",
+      when,
+      withinMs ?? this.options.experiment.durationMs - atMs,
+      withinMs !== undefined,
+    );
+    const text = `whether the \`when\` condition at ${seconds(atMs)} can be false (it held at its first check)`;
+    if (attempts === 1 && tookMs < atOnceMsMax && !this.untried.includes(text)) this.untried.push(text);
   }
 
   /** Unless `isStrict`, the attempt that is in flight after `withinMs` may finish. */
