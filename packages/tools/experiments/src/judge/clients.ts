@@ -19,6 +19,7 @@ import {
   type RequestFigures,
 } from "./series.js";
 import { withoutStalls } from "./stalls.js";
+import { doubtUnknownAdds } from "./unknown-adds.js";
 
 export const historyBytesMax = 128 * 2 ** 20;
 const lostShownMax = 10;
@@ -58,7 +59,9 @@ export function judgeClient(
   const findings = groups.flatMap(([kind, some]) =>
     bounds.allowsStaleReads && kind === "stale read" ? [] : findingOf(some, operations, client, disturbances.firstMs),
   );
-  const isDecided = findings.length > 0 || inconclusive.length === 0;
+  const earlierDoubts = found.inconclusive.length;
+  if (findings.length === 0) doubtUnknownAdds(client, operations, anomalies, found);
+  const isDecided = findings.length > 0 || (inconclusive.length === 0 && found.inconclusive.length === earlierDoubts);
   const expected = bounds.allowsStaleReads ? "no lost write" : "linearizable";
   found.measure(`client ${name}`, "consistency", consistency, isDecided && { expected, isMet: findings.length === 0, findings });
   found.inconclusive.push(...abridge(inconclusive).map((text) => `client ${name}: ${text}`));

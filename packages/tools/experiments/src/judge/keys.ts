@@ -51,6 +51,11 @@ export function judgeKeys(client: string, calls: readonly KeyedCall[], bounds: B
   const lastFaultMs = spans.reduce((latest, { fromMs }) => Math.max(latest, fromMs), Number.NEGATIVE_INFINITY);
   const unread = keys.filter((some) => isUnreadSince(some, lastFaultMs)).length;
   if (unread > 0) found.notChecked.push(`whether ${plural(unread, "key")} of ${subject} survived the last fault or step (no later read)`);
+  const overwritten = keys.filter((some) => !isUnreadSince(some, lastFaultMs) && isOverwrittenSince(some, lastFaultMs)).length;
+  if (overwritten > 0)
+    found.notChecked.push(
+      `whether ${plural(overwritten, "key")} of ${subject} survived the last fault or step (overwritten before a read)`,
+    );
   found.inconclusive.push(...describeStuckProcess(subject, calls, disturbances));
   if (keys.length < 2 || !wasSound(calls, firstMs)) return;
 
@@ -110,4 +115,9 @@ function describeStuckProcess(subject: string, calls: readonly KeyedCall[], { sp
 function isUnreadSince(calls: readonly KeyedCall[], sinceMs: number): boolean {
   const served = calls.filter((call) => !isFailure(call));
   return served.some(({ f, atMs }) => f !== "read" && atMs < sinceMs) && !served.some(({ f, atMs }) => f === "read" && atMs >= sinceMs);
+}
+
+function isOverwrittenSince(calls: readonly KeyedCall[], sinceMs: number): boolean {
+  const served = calls.filter((call) => !isFailure(call));
+  return served.some(({ f, atMs }) => f !== "read" && atMs < sinceMs) && served.find(({ atMs }) => atMs >= sinceMs)?.f === "write";
 }
