@@ -3,22 +3,14 @@
 
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { lenjPath } from "@lenj/base/installation";
+import { freePort } from "@lenj/base/testing";
 import { type ApiClient, createApiClient, formatKubeconfig, parseKubeconfig, resources } from "@lenj/client";
 import { createAuthority, createServiceAccountKey, issueCertificate } from "@lenj/component-base/pki";
 
 const lenj = lenjPath("packages/cli/dist/main.js");
 const days = { validDays: 1, nowMs: Date.now() };
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const { port } = server.address() as { port: number };
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
 
 /** Asks until the answer is 200, as envtest does. */
 async function healthy(url: string, process: ChildProcess): Promise<void> {
