@@ -53,3 +53,21 @@ it.each([
 ])("judges a process that does %s, beside a sound one", (process, expected) => {
   expect(judge([sound, process], 5_000, true)).toEqual(expected);
 });
+
+it.each([
+  [{ 0: "write", 5: "read" }, "no later read"],
+  [{ 0: "write", 10: "write", 11: "read" }, "overwritten before a read"],
+  [{ 0: "write", 10: "read" }, undefined],
+])("says whether the operations %j show that a key survived a step from 2 to 9", (operations, reason) => {
+  const calls = Object.entries(operations).map(([at, f]) => ({
+    atMs: Number(at),
+    tookMs: 0,
+    f: f as "read",
+    key: "a",
+    process: "0",
+    isOpen: false,
+  }));
+  const found = new Findings();
+  judgeKeys("c", calls, {}, found, { spans: [{ name: "rollout", fromMs: 2, untilMs: 9 }], firstMs: 2 });
+  expect(found.notChecked).toEqual(reason ? [expect.stringContaining(reason)] : []);
+});

@@ -49,9 +49,13 @@ export function judgeKeys(client: string, calls: readonly KeyedCall[], bounds: B
     );
   const keys = [...groupBy(calls, ({ key }) => key).values()];
   const lastFaultMs = spans.reduce((latest, { fromMs }) => Math.max(latest, fromMs), Number.NEGATIVE_INFINITY);
-  const unread = keys.filter((some) => isUnreadSince(some, lastFaultMs)).length;
+  // A rollout may destroy data at any time until its end.
+  const lastEndMs = spans.reduce((latest, { untilMs }) => Math.max(latest, untilMs), Number.NEGATIVE_INFINITY);
+  const unread = keys.filter((some) => isUnreadSince(some, lastEndMs)).length;
   if (unread > 0) found.notChecked.push(`whether ${plural(unread, "key")} of ${subject} survived the last fault or step (no later read)`);
-  const overwritten = keys.filter((some) => !isUnreadSince(some, lastFaultMs) && isOverwrittenSince(some, lastFaultMs)).length;
+  const overwritten = keys.filter(
+    (some) => !isUnreadSince(some, lastEndMs) && [lastFaultMs, lastEndMs].some((atMs) => isOverwrittenSince(some, atMs)),
+  ).length;
   if (overwritten > 0)
     found.notChecked.push(
       `whether ${plural(overwritten, "key")} of ${subject} survived the last fault or step (overwritten before a read)`,
