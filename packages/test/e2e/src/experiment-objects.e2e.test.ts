@@ -105,6 +105,13 @@ describeLab("an experiment", () => {
     expect(stdout.match(/(?<=UNPROVEN: )\w+(?= kinds\/app)/g)?.sort()).toEqual(["daemonset", "pod", "replicaset", "replicationcontroller"]);
   });
 
+  it("deletes its namespace although a workload gives each pod a finalizer", async () => {
+    const finalized = { ...template, metadata: { labels, finalizers: ["example.com/never"] } };
+    const manifests = [save("finalized", settings("a"), workload("Deployment", { template: finalized }))];
+    expect(await run("finalizer", { namespace: "finalizer", manifests, steps: [{ at: 0, run: "true" }] })).toMatchObject({ code: 0 });
+    await eventually("its namespace to go", async () => !(await exists("namespace/finalizer")));
+  });
+
   it("does not count a slow check as its workload's time to recover", async () => {
     const slow = {
       ...template.spec,

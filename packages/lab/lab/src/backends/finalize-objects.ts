@@ -1,5 +1,5 @@
 // Lets controllers finalize a session's objects before the session's controllers, permissions and namespaces are deleted.
-import { type Clock, delay, messageOf } from "@lenj/base";
+import { type Clock, delay, ignoring, messageOf } from "@lenj/base";
 import { allowListeners } from "@lenj/base/listeners";
 import { type ApiClient, type GroupVersionResource, isNotFound, type KubeObject, resources } from "@lenj/client";
 import type { ObjectReference } from "../api/lab-client.js";
@@ -22,7 +22,11 @@ interface Definition extends KubeObject {
 interface Found {
   readonly resource: GroupVersionResource;
   readonly object: KubeObject;
+  /** Its namespace is about to be deleted, with its workload. */
+  readonly isInOwnNamespace?: boolean;
 }
+
+const workloads = [resources.deployments, resources.replicaSets, resources.statefulSets, resources.daemonSets, resources.jobs];
 
 const isBuiltIn = (finalizer: string): boolean =>
   /^(foregroundDeletion$|orphan$|((batch|service|resource|customresourcecleanup\.apiextensions)\.)?(kubernetes|k8s)\.io\/)/.test(finalizer);
@@ -45,7 +49,9 @@ async function findDependents(client: ApiClient, owned: readonly ObjectReference
   );
   const isDoomed = ({ metadata }: KubeObject): boolean => uids.has(metadata?.uid ?? "") || namespaces.includes(metadata?.namespace);
   const search = async (resource: GroupVersionResource, isWanted: (object: KubeObject) => boolean): Promise<Found[]> =>
-    (await list(resource)).filter(isWanted).map((object) => ({ resource, object }));
+    (await list(resource))
+      .filter(isWanted)
+      .map((object) => ({ resource, object, isInOwnNamespace: namespaces.includes(object.metadata?.namespace) }));
   const custom = ((await list(definitions)) as Definition[]).map((definition) => {
     const { group, names, versions } = definition.spec;
     const resource = { group, version: versions.find(({ served }) => served)?.name ?? "", resource: names.plural };
@@ -58,6 +64,16 @@ async function findDependents(client: ApiClient, owned: readonly ObjectReference
     );
   const found = (await Promise.all([...custom, ...others])).flat();
   return [...new Map(found.map((one) => [one.object.metadata?.uid, one])).values()];
+}
+
+/** From the top down. They would replace a pod with another that has the same finalizer. */
+async function deleteWorkloadsOf(client: ApiClient, object: KubeObject, signal: AbortSignal): Promise<void> {
+  const { kind, name = "", uid = "" } = object.metadata?.ownerReferences?.find(({ controller }) => controller) ?? {};
+  const resource: GroupVersionResource | undefined = workloads.find((one) => one.resource === `${kind?.toLowerCase()}s`);
+  if (resource === undefined) return;
+  const key = { ...keyOf(object), name };
+  await deleteWorkloadsOf(client, await client.get(resource, key, { signal }), signal).catch(ignoring(isNotFound));
+  await client.delete(resource, key, { preconditions: { uid }, propagationPolicy: "Background", signal });
 }
 
 /** Undefined if it is gone, or waits for no controller. */
@@ -78,6 +94,8 @@ export async function finalizeObjects(client: ApiClient, owned: readonly ObjectR
   try {
     let waiting = await findDependents(client, owned, signal);
     if (waiting.every(({ object }) => awaitedBy(object).length === 0)) return [];
+    const pods = waiting.filter(({ resource, isInOwnNamespace }) => isInOwnNamespace && resource.resource === "pods");
+    await Promise.allSettled(pods.map(({ object }) => deleteWorkloadsOf(client, object, signal)));
     await Promise.allSettled(
       waiting.map(({ resource, object }) =>
         client.delete(resource, keyOf(object), {
