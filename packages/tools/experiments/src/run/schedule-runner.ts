@@ -25,6 +25,9 @@ const atOnceMsMax = 1_000;
 const lateMsMin = 500;
 const updateEveryMs = 1_000;
 
+/** Another attempt might kill another pod. */
+const hasKilled = (error: unknown): boolean => messageOf(error).includes("but its deletion failed");
+
 /** What was set up or asked before a fault, which may remove the pods that it hits. */
 interface Before {
   readonly findMiss?: Awaited<ReturnType<typeof watchExits>>;
@@ -254,7 +257,9 @@ export class ScheduleRunner {
       const results = await Promise.allSettled(faults.filter((fault) => !injections.some((one) => one.fault === fault)).map(inject));
       for (const result of results)
         if (result.status === "rejected")
-          throw this.#isContradiction(planned, result.reason) ? new PermanentError(messageOf(result.reason)) : result.reason;
+          throw hasKilled(result.reason) || this.#isContradiction(planned, result.reason)
+            ? new PermanentError(messageOf(result.reason))
+            : result.reason;
     };
     const isConditional = planned.when !== undefined || planned.until !== undefined;
     await retry(ports.clock, isConditional ? targetWaitMsMax : Math.min(targetWaitMsMax, this.#endMs - nowMs()), signal, () =>

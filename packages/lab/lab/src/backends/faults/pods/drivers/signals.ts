@@ -28,6 +28,8 @@ export const kill: PodInjector<"kill"> = {
       for (const { main } of containers)
         for (const pid of main.pids().slice(0, signal === "SIGKILL" ? undefined : 1)) sendSignal(pid, signal);
     };
+    // Admission may refuse the deletion, and a fault that is refused must have no effect.
+    if (deletePod) await forceDelete(pod, true);
     if (hold || deletePod) preventRestarts(pod, container, undo);
     const containers = await (hold || deletePod ? pod.containers(container) : pod.requireContainers(container));
     send(containers);
@@ -77,8 +79,8 @@ function preventRestarts(pod: RunningPod, container: string | undefined, undo: U
   for (const file of files) writeFileSync(file, "");
 }
 
-async function forceDelete({ host, object }: Pick<RunningPod, "host" | "object">): Promise<void> {
+async function forceDelete({ host, object }: Pick<RunningPod, "host" | "object">, dryRun = false): Promise<void> {
   const { namespace = "", name = "", uid = "" } = object.metadata ?? {};
-  const options = { gracePeriodSeconds: 0, preconditions: { uid }, signal: AbortSignal.timeout(callMsMax) };
+  const options = { dryRun, gracePeriodSeconds: 0, preconditions: { uid }, signal: AbortSignal.timeout(callMsMax) };
   await host.client.delete(resources.pods, { namespace, name }, options).catch(ignoring(isNotFound, isConflict));
 }
