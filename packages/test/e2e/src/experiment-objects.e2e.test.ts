@@ -105,10 +105,15 @@ describeLab("an experiment", () => {
     expect(stdout.match(/(?<=UNPROVEN: )\w+(?= kinds\/app)/g)?.sort()).toEqual(["daemonset", "pod", "replicaset", "replicationcontroller"]);
   });
 
-  it("deletes its namespace although a workload gives each pod a finalizer", async () => {
+  it("leaves no pod to which its workload gave a finalizer, and touches no other object", async () => {
     const finalized = { ...template, metadata: { labels, finalizers: ["example.com/never"] } };
     const manifests = [save("finalized", settings("a"), workload("Deployment", { template: finalized }))];
-    expect(await run("finalizer", { namespace: "finalizer", manifests, steps: [{ at: 0, run: "true" }] })).toMatchObject({ code: 0 });
+    const mine = await lab.namespace("mine");
+    await lab.must(["create", "-n", mine, "-f", save("other", { ...settings("a"), metadata: { ...finalized.metadata, name: "other" } })]);
+    const runs = ["finalizer", mine].map((namespace) => run(namespace, { namespace, manifests, steps: [{ at: 0, run: "true" }] }));
+    expect(await Promise.all(runs)).toMatchObject([{ code: 0 }, { code: 0 }]);
+    await eventually("its pods to go", async () => (await lab.must(["get", "pods", "-n", mine, "-o", "name"])) === "");
+    expect(await lab.must(["get", "-n", mine, "configmap/other", "-o", "yaml"])).not.toContain("deletionTimestamp");
     await eventually("its namespace to go", async () => !(await exists("namespace/finalizer")));
   });
 
@@ -123,6 +128,17 @@ describeLab("an experiment", () => {
     expect((await run("suite", { namespace: "slow", manifests, faults, probes, expect: { healedWithin: "15s" } })).stdout).toContain(
       "PASSED",
     );
+  });
+
+  it("reports a kill at the time of its signal, which waited for the runtime", async () => {
+    const manifests = [save("app", settings("a"), workload("Deployment"))];
+    const faults = [
+      { at: 0, pause: "node-1/runtime", for: "5s" },
+      { at: "1s", kill: { pods: "app=app" } },
+    ];
+    const { stdout } = await run("late", { namespace: "late", duration: "6s", manifests, faults });
+    expect(Number(/([\d.]+) s .*killed with SIGKILL/.exec(stdout)?.[1])).toBeGreaterThanOrEqual(5);
+    expect(stdout).toMatch(/was planned to overlap.*INCONCLUSIVE/s);
   });
 
   it.each(["stops", "crashes"])("ends when the lab %s, whose next start cleans up", async (name) => {

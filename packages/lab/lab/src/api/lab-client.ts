@@ -39,6 +39,8 @@ export interface InjectOptions {
 export interface Injected extends Change {
   /** Absent for a fault that ends by itself (see `isLasting`), and for a dry run. */
   readonly id?: string;
+  /** Of a kill of a pod: how long after the request its signal was sent, which waits for the API server and the runtime. */
+  readonly waitedMs?: number;
 }
 
 /** Selects the faults that match every property that is given, so `{}` selects all. An unknown ID is an error. */

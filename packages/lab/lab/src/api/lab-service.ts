@@ -112,12 +112,15 @@ export class LabService implements LabClient {
       text: durationMs === undefined ? describeFault(fault) : `${withoutRemedy(describeFault(fault))} (for ${durationMs / 1_000} s)`,
     };
     if (dryRun === true) return change;
+    const { clock } = this.#keeper;
+    const requestedAtMs = clock.wallMs();
+    const waitOf = (agoMs = handler.signalledAgoMs?.(fault)): Pick<Injected, "waitedMs"> =>
+      agoMs === undefined ? {} : { waitedMs: Math.max(0, Math.floor(clock.wallMs() - agoMs - requestedAtMs)) };
     if (!isLasting(fault)) {
-      const injectedAtMs = this.#keeper.clock.wallMs();
       await handler.inject(fault);
-      this.#keeper.note(fault, lifetime, injectedAtMs);
+      this.#keeper.note(fault, lifetime, requestedAtMs + (waitOf().waitedMs ?? 0));
       await this.#keeper.prune();
-      return this.#record(change);
+      return { ...waitOf(), ...this.#record(change) };
     }
     // Before, too: a fault that has ended unnoticed must not count as overlapping with this one.
     await this.#keeper.prune();
@@ -129,7 +132,7 @@ export class LabService implements LabClient {
     const id = await this.#keeper.apply(fault, handler, lifetime);
     const cut = this.#keeper.faults.find((one) => one.id === id)?.cut;
     const loss = cut && summarizeCut(cut);
-    return { id, ...this.#record(loss === undefined ? change : { ...change, text: `${change.text}; ${loss}` }) };
+    return { id, ...waitOf(), ...this.#record(loss === undefined ? change : { ...change, text: `${change.text}; ${loss}` }) };
   }
 
   async faults({ includeEnded = false, ids }: FaultQuery = {}): Promise<ActiveFault[]> {

@@ -47,6 +47,8 @@ export interface FaultHandler<T extends FaultType> {
   explainEnd?(fault: Fault<T>): string | undefined;
   /** As of the last `countHits`, or later. Also read after `clear`. */
   caveatsOf?(fault: Fault<T>): FaultCaveats | undefined;
+  /** After `inject`: how long ago the signal of a kill was sent. Default: at the start of `inject`. */
+  signalledAgoMs?(fault: Fault<T>): number | undefined;
   /** Whether a fault on one of these targets also affects the other. */
   isSameProcess?(one: string, other: string): boolean;
   /** What a power-off did to the node's volumes. Called once, after the fault has taken effect. */

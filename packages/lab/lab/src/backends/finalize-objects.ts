@@ -7,10 +7,11 @@ import type { ObjectReference } from "../api/lab-client.js";
 const waitMsMax = 30_000;
 const pollMs = 250;
 
-/** Besides custom resources, these are searched in a namespace that is about to be deleted. */
+/** Besides custom resources and the kinds of the owned objects, these are searched. */
 const builtIns: readonly GroupVersionResource[] = [
   ...[resources.configMaps, resources.secrets, resources.services, resources.serviceAccounts, resources.persistentVolumeClaims],
   ...[resources.pods, resources.deployments, resources.statefulSets, resources.daemonSets, resources.jobs, resources.ingresses],
+  ...[resources.replicaSets, resources.replicationControllers, resources.cronJobs],
 ];
 
 const definitions = { group: "apiextensions.k8s.io", version: "v1", resource: "customresourcedefinitions" };
@@ -22,12 +23,11 @@ interface Definition extends KubeObject {
 interface Found {
   readonly resource: GroupVersionResource;
   readonly object: KubeObject;
-  /** Its namespace is about to be deleted, with its workload. */
-  readonly isInOwnNamespace?: boolean;
+  /** Of a custom resource. */
+  readonly definition?: KubeObject | undefined;
 }
 
-const workloads = [resources.deployments, resources.replicaSets, resources.statefulSets, resources.daemonSets, resources.jobs];
-
+const uidOf = ({ metadata }: KubeObject): string => metadata?.uid ?? "";
 const isBuiltIn = (finalizer: string): boolean =>
   /^(foregroundDeletion$|orphan$|((batch|service|resource|customresourcecleanup\.apiextensions)\.)?(kubernetes|k8s)\.io\/)/.test(finalizer);
 const awaitedBy = ({ metadata }: KubeObject): string[] => (metadata?.finalizers ?? []).filter((finalizer) => !isBuiltIn(finalizer));
@@ -36,44 +36,52 @@ const keyOf = ({ metadata: { name = "", namespace } = {} }: KubeObject): { name:
   ...(namespace && { namespace }),
 });
 
-/** What goes with `owned`: the custom resources, because they may own the others, and all that has a controller's finalizer. */
-async function findDependents(client: ApiClient, owned: readonly ObjectReference[], signal: AbortSignal): Promise<Found[]> {
+/** All that goes with `owned`: in its namespaces, of its CRDs, or by garbage collection. By UID. */
+async function findDoomed(client: ApiClient, owned: readonly ObjectReference[], signal: AbortSignal): Promise<Map<string, Found>> {
   const uids = new Set(owned.map(({ uid }) => uid));
-  const list = (resource: GroupVersionResource): Promise<readonly KubeObject[]> =>
+  const list = (resource: GroupVersionResource, definition?: KubeObject): Promise<Found[]> =>
     client.list(resource, { signal }).then(
-      ({ items }) => items,
+      ({ items }) => items.map((object) => ({ resource, object, definition })),
       () => [],
     );
-  const namespaces = (await client.list(resources.namespaces, { signal })).items.flatMap(({ metadata }) =>
-    uids.has(metadata?.uid ?? "") ? [metadata?.name] : [],
+  const namespaces = (await client.list(resources.namespaces, { signal })).items.flatMap((one) =>
+    uids.has(uidOf(one)) ? [one.metadata?.name] : [],
   );
-  const isDoomed = ({ metadata }: KubeObject): boolean => uids.has(metadata?.uid ?? "") || namespaces.includes(metadata?.namespace);
-  const search = async (resource: GroupVersionResource, isWanted: (object: KubeObject) => boolean): Promise<Found[]> =>
-    (await list(resource))
-      .filter(isWanted)
-      .map((object) => ({ resource, object, isInOwnNamespace: namespaces.includes(object.metadata?.namespace) }));
-  const custom = ((await list(definitions)) as Definition[]).map((definition) => {
-    const { group, names, versions } = definition.spec;
-    const resource = { group, version: versions.find(({ served }) => served)?.name ?? "", resource: names.plural };
-    return search(resource, (object) => isDoomed(definition) || isDoomed(object));
+  const isOwned = (object?: KubeObject): boolean =>
+    object !== undefined && (uids.has(uidOf(object)) || namespaces.includes(object.metadata?.namespace));
+  const custom = (await list(definitions)).map(({ object }) => {
+    const { group, names, versions } = (object as Definition).spec;
+    return list({ group, version: versions.find(({ served }) => served)?.name ?? "", resource: names.plural }, object);
   });
-  const others = [...(namespaces.length > 0 ? builtIns : []), ...owned.filter(({ resource }) => resource !== "namespaces")]
+  const others = [...builtIns, ...owned.filter(({ resource }) => resource !== "namespaces")]
     .filter((one, index, all) => all.findIndex(({ group, resource }) => group === one.group && resource === one.resource) === index)
-    .map(({ group, version, resource }) =>
-      search({ group, version, resource }, (object) => isDoomed(object) && awaitedBy(object).length > 0),
-    );
-  const found = (await Promise.all([...custom, ...others])).flat();
-  return [...new Map(found.map((one) => [one.object.metadata?.uid, one])).values()];
+    .map(({ group, version, resource }) => list({ group, version, resource }));
+  const all = (await Promise.all([...others, ...custom])).flat();
+  const doomed = new Map<string, Found>();
+  const isCollected = ({ metadata: { ownerReferences = [] } = {} }: KubeObject): boolean =>
+    ownerReferences.length > 0 && ownerReferences.every(({ uid = "" }) => doomed.has(uid));
+  for (let size = -1; size < doomed.size; ) {
+    size = doomed.size;
+    for (const one of all)
+      if (isOwned(one.object) || isOwned(one.definition) || isCollected(one.object)) doomed.set(uidOf(one.object), one);
+  }
+  return doomed;
 }
 
-/** From the top down. They would replace a pod with another that has the same finalizer. */
-async function deleteWorkloadsOf(client: ApiClient, object: KubeObject, signal: AbortSignal): Promise<void> {
-  const { kind, name = "", uid = "" } = object.metadata?.ownerReferences?.find(({ controller }) => controller) ?? {};
-  const resource: GroupVersionResource | undefined = workloads.find((one) => one.resource === `${kind?.toLowerCase()}s`);
-  if (resource === undefined) return;
-  const key = { ...keyOf(object), name };
-  await deleteWorkloadsOf(client, await client.get(resource, key, { signal }), signal).catch(ignoring(isNotFound));
-  await client.delete(resource, key, { preconditions: { uid }, propagationPolicy: "Background", signal });
+/** Its controllers go first, from the top down. They would replace it with another that has the same finalizer. */
+async function deleteWithControllers(
+  client: ApiClient,
+  found: Found,
+  doomed: ReadonlyMap<string, Found>,
+  signal: AbortSignal,
+): Promise<void> {
+  const chain = new Set([found]);
+  for (const { object } of chain)
+    chain.add(doomed.get(object.metadata?.ownerReferences?.find(({ controller }) => controller)?.uid ?? "") ?? found);
+  for (const { resource, object } of [...chain].reverse())
+    await client
+      .delete(resource, keyOf(object), { preconditions: { uid: uidOf(object) }, propagationPolicy: "Background", signal })
+      .catch(ignoring(isNotFound));
 }
 
 /** Undefined if it is gone, or waits for no controller. */
@@ -92,19 +100,11 @@ export async function finalizeObjects(client: ApiClient, owned: readonly ObjectR
   const deadlineMs = clock.monotonicMs() + waitMsMax;
   const timer = clock.after(2 * waitMsMax, () => controller.abort());
   try {
-    let waiting = await findDependents(client, owned, signal);
+    const doomed = await findDoomed(client, owned, signal);
+    // Custom resources may stand for the others without owning them.
+    let waiting = [...doomed.values()].filter(({ object, definition }) => definition !== undefined || awaitedBy(object).length > 0);
     if (waiting.every(({ object }) => awaitedBy(object).length === 0)) return [];
-    const pods = waiting.filter(({ resource, isInOwnNamespace }) => isInOwnNamespace && resource.resource === "pods");
-    await Promise.allSettled(pods.map(({ object }) => deleteWorkloadsOf(client, object, signal)));
-    await Promise.allSettled(
-      waiting.map(({ resource, object }) =>
-        client.delete(resource, keyOf(object), {
-          preconditions: { uid: object.metadata?.uid ?? "" },
-          propagationPolicy: "Background",
-          signal,
-        }),
-      ),
-    );
+    await Promise.allSettled(waiting.map((one) => deleteWithControllers(client, one, doomed, signal)));
     while (waiting.length > 0 && clock.monotonicMs() < deadlineMs) {
       await delay(clock, pollMs, signal);
       waiting = (await Promise.all(waiting.map((one) => refresh(client, one, signal)))).flatMap((one) => one ?? []);

@@ -24,6 +24,7 @@ export interface Injection {
   readonly fault: Fault;
   /** Absent for a fault that ends by itself. */
   readonly id: string | undefined;
+  /** For a kill of a pod, when the lab sent the signal. */
   readonly requestedMs: number;
   readonly confirmedMs: number;
 }

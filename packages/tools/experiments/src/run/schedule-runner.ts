@@ -185,7 +185,7 @@ export class ScheduleRunner {
     } catch (error) {
       if (!this.options.signal.aborted) {
         const reason = (error as Error).message;
-        const outcome = `not injected${injections.length > 0 ? " into all of its targets" : ""}: ${reason}`;
+        const outcome = `not injected${hasKilled(error) ? " completely" : injections.length > 0 ? " into all of its targets" : ""}: ${reason}`;
         const text = `the fault "${key}: ${subject}"${planned.when ? "" : ` at ${seconds(atMs)}`} was ${outcome}`;
         this.#note(subject, `${key} ${outcome}`);
         if (planned.path[0] === "random") this.#missedDraws.push({ path: planned.path.join(), text });
@@ -239,14 +239,15 @@ export class ScheduleRunner {
       // A fault without `for` gets a duration too, in case this process is suspended.
       const durationMs = planned.forMs ?? Math.max(1, Math.ceil((this.#endMs - nowMs()) / 1_000)) * 1_000;
       // It takes effect before the lab confirms it, and must precede its consequences in the timeline.
-      const [requestedMs, wallMs] = [nowMs(), ports.clock.wallMs()];
-      const { id, text } = await session.inject(fault, isLasting(fault) ? { durationMs } : {});
+      const [sentMs, wallMs] = [nowMs(), ports.clock.wallMs()];
+      const { id, text, waitedMs = 0 } = await session.inject(fault, isLasting(fault) ? { durationMs } : {});
+      const requestedMs = sentMs + waitedMs;
       injections.push({ fault, id, requestedMs, confirmedMs: nowMs() });
       const isLate = !faultDescriptors[fault.type].terminates && nowMs() - requestedMs > lateMsMin;
       this.#note(fault.target, isLate ? `${text}; in effect from ${seconds(nowMs())}` : text, { atMs: requestedMs, isFault: true });
       if (!faultDescriptors[fault.type].terminates) return;
       this.killed.add(fault.target);
-      this.requested.push({ fault, wallMs });
+      this.requested.push({ fault, wallMs: wallMs + waitedMs });
     };
     const attempt = async (): Promise<void> => {
       if (injections.length === 0) {

@@ -25,6 +25,7 @@ export type AgentMessage =
       readonly key: number;
       readonly hits: HitCounters;
       readonly caveats: FaultCaveats | undefined;
+      readonly signalledAgoMs?: number | undefined;
       readonly endReason?: string | undefined;
     };
 
@@ -45,8 +46,10 @@ export async function servePodAgent(kubeconfig: string): Promise<void> {
   process.stdout.on("error", () => {}); // The server is gone.
 
   const report = async (key: number, fault: Fault): Promise<void> => {
-    const endReason = handlerOf(fault).explainEnd?.(fault);
-    send({ key, hits: (await handlerOf(fault).countHits?.(fault)) ?? {}, caveats: handlerOf(fault).caveatsOf?.(fault), endReason });
+    const handler = handlerOf(fault);
+    const endReason = handler.explainEnd?.(fault);
+    const hits = (await handler.countHits?.(fault)) ?? {};
+    send({ key, hits, caveats: handler.caveatsOf?.(fault), signalledAgoMs: handler.signalledAgoMs?.(fault), endReason });
     if (endReason !== undefined) faults.delete(key);
   };
   const handle = async (request: AgentRequest): Promise<string> => {

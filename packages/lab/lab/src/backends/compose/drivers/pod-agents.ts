@@ -11,6 +11,7 @@ import type { corev1 } from "@lenj/proto/k8s";
 import { LabError } from "../../../api/errors.js";
 import { type HitCounters, type ObjectFaultHandlers, PartialChangeError } from "../../backend.js";
 import { mapInjectors } from "../../faults/pods/drivers/injectors.js";
+import { agoMsOf } from "../../faults/pods/drivers/pod-faults.js";
 import { readPod } from "../../faults/pods/drivers/running-pod.js";
 import { selectPods } from "../../faults/pods/drivers/select-pods.js";
 import { type Container, isNode } from "../status.js";
@@ -29,6 +30,7 @@ interface Injection {
   readonly key: number;
   hits: HitCounters;
   caveats?: FaultCaveats;
+  signalledMs?: number;
   endReason?: string | undefined;
 }
 
@@ -60,6 +62,7 @@ export class PodAgents {
     isActive: (fault) => this.#injections.get(fault)?.endReason === undefined,
     explainEnd: (fault) => this.#injections.get(fault)?.endReason,
     caveatsOf: (fault) => this.#injections.get(fault)?.caveats,
+    signalledAgoMs: (fault) => agoMsOf(this.#injections.get(fault)?.signalledMs),
     countHits: (fault) => this.#injections.get(fault)?.hits ?? {},
   }));
 
@@ -141,7 +144,7 @@ class Agent {
 
   #onMessage(message: AgentMessage): void {
     if ("key" in message) {
-      Object.assign(this.injections.get(message.key) ?? {}, message);
+      Object.assign(this.injections.get(message.key) ?? {}, message, { signalledMs: agoMsOf(message.signalledAgoMs) });
       if (message.endReason !== undefined) this.injections.delete(message.key);
     } else
       this.#pending.get(message.id)?.(

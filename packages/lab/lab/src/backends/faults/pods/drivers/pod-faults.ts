@@ -15,6 +15,9 @@ import { Undo } from "./undo.js";
 
 const sweepMs = 250;
 
+/** Turns a reading of `performance.now()` into an age, or an age into a reading. */
+export const agoMsOf = (ms: number | undefined): number | undefined => (ms === undefined ? undefined : performance.now() - ms);
+
 export interface PodInjector<T extends FaultType> {
   /** Throws if the fault is invalid for any pod. */
   check?(fault: Fault<T>): void;
@@ -64,6 +67,7 @@ export class PodFaults {
         return { hits: this.#injections.get(fault)?.hits ?? 0 };
       },
       caveatsOf: (fault) => this.#injections.get(fault)?.undo.caveats,
+      signalledAgoMs: (fault) => agoMsOf(this.#injections.get(fault)?.undo.signalledMs),
     };
   }
 
@@ -79,13 +83,13 @@ export class PodFaults {
       await undo.run();
       throw error;
     });
+    this.#injections.set(fault, injection);
     if (!isLasting(fault)) return await undo.run();
     timeTermination(pod, undo);
     // The next sweep retries what fails.
     injection.sweeper = setInterval(() => {
       if (undo.isOver) lock.run("", () => end(injection)).catch(() => {});
     }, sweepMs).unref();
-    this.#injections.set(fault, injection);
   }
 }
 

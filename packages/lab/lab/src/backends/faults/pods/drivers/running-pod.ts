@@ -1,6 +1,6 @@
 // Finds a pod's processes and namespaces, through the api-server and the CRI of its node.
 
-import { Client, credentials, type MethodDefinition, type ServiceError } from "@grpc/grpc-js";
+import { Client, credentials, type MethodDefinition, type ServiceError, status as statusCodes } from "@grpc/grpc-js";
 import { resultOf } from "@lenj/base";
 import { type ApiClient, isNotFound, resources } from "@lenj/client";
 import { parsePodTarget } from "@lenj/faults";
@@ -45,7 +45,14 @@ function call<Request, Response>(
   const { path, requestSerialize, responseDeserialize } = method;
   const limit = { deadline: Date.now() + callMsMax };
   return resultOf<Response>((done) => client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, limit, done))
-    .catch((error: ServiceError) => Promise.reject(new Error(`container runtime: ${error.details}`)))
+    .catch(({ code, details }: ServiceError) => {
+      const isSilent = code === statusCodes.DEADLINE_EXCEEDED || code === statusCodes.UNAVAILABLE;
+      throw new Error(
+        isSilent
+          ? `its node's container runtime does not respond, and may be paused or down (${details})`
+          : `container runtime: ${details}`,
+      );
+    })
     .finally(() => client.close());
 }
 
@@ -100,7 +107,9 @@ export class RunningPod {
     const all = [...(this.object.spec?.containers ?? []), ...(this.object.spec?.initContainers ?? [])];
     const names = all.map(({ name = "" }) => name);
     const wanted = list?.split(",") ?? names;
-    for (const name of wanted) if (!names.includes(name)) throw unknownName("container", name, names);
+    for (const name of wanted)
+      if (!names.includes(name))
+        throw new LabError("NOT_FOUND", `${unknownName("container", name, names).message} (in pod ${this.object.metadata?.name})`);
     return all.filter(({ name = "" }) => wanted.includes(name));
   }
 

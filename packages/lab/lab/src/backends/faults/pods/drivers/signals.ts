@@ -32,6 +32,7 @@ export const kill: PodInjector<"kill"> = {
     if (deletePod) await forceDelete(pod, true);
     if (hold || deletePod) preventRestarts(pod, container, undo);
     const containers = await (hold || deletePod ? pod.containers(container) : pod.requireContainers(container));
+    undo.signalledMs = performance.now();
     send(containers);
     // A program may ignore another signal, or take long to exit. The fault's time runs meanwhile.
     if (signal === "SIGKILL") await confirm("its containers to exit after SIGKILL", () => haveExited(containers));

@@ -12,6 +12,8 @@ export class Undo {
   readonly caveats: { -readonly [Field in keyof FaultCaveats]: FaultCaveats[Field] } = {};
   /** Set by the counter of a network fault, which cannot tell how many of mixed hits were probes. */
   hasHitOnlyProbes: boolean | undefined;
+  /** Of a kill, by `performance.now()`. */
+  signalledMs: number | undefined;
   readonly #steps: (() => unknown)[] = [];
   readonly #ends: { readonly hasEnded: () => boolean; readonly reason: string | (() => string) }[] = [];
   readonly #counters: (() => number | Promise<number>)[] = [];
