@@ -165,7 +165,7 @@ class ChaosRun {
 
   async #start(chaos: Chaos, signal: AbortSignal): Promise<void> {
     const { clock, injector } = this.ports;
-    const options = { ...this.ports, signal };
+    const options = { ...this.ports, signal, onUnmatched: (part: string) => this.#event("Warning", "Unmatched", `Cannot select ${part}`) };
     await this.#setFinalizer(true, signal);
     try {
       if (this.#records.length === 0) this.#records = (await selectTargets(chaos, options)).map(newRecord);

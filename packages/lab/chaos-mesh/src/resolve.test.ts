@@ -36,6 +36,20 @@ beforeAll(async () => {
 
 describe("selection", () => {
   it.each([
+    [{}, []],
+    [{ containerNames: ["main", "sidee"] }, [["the container sidee (no selected pod has it)", true]]],
+    [{ selector: { pods: { shop: ["web-0", "web-7"] } } }, [["pod shop/web-7 (it does not exist)", true]]],
+    [{ selector: { namespaces: ["shop", "typo"] } }, [["pods in the namespace typo (none matched)", true]]],
+    [{ selector: { nodes: ["n0", "n9"] } }, [["pods on n9 (none matched)", false]]],
+    [{ mode: "fixed", value: "2" }, [["2 pods at once (only 1 matched)", false]]],
+  ])("reports the part of %j that matches nothing", async (spec, calls) => {
+    const { resource } = readChaos(manifest("PodChaos", { action: "container-kill", containerNames: ["main"], ...spec }), "shop");
+    const onUnmatched = jest.fn();
+    await resolveChaos(resource as Chaos, { client, random: new SeededRandom(1), onUnmatched });
+    expect(onUnmatched.mock.calls).toEqual(calls);
+  });
+
+  it.each([
     [{}, "db-0,job-0,web-0,web-1,web-2"],
     [{ namespaces: ["shop", "other"], labelSelectors: { app: "db" } }, "db-0,db-1"],
     [{ expressionSelectors: [{ key: "app", operator: "NotIn", values: ["web"] }] }, "db-0,job-0"],

@@ -12,6 +12,8 @@ export interface ResolveOptions {
   readonly client: ApiClient;
   readonly random: Random;
   readonly signal?: AbortSignal;
+  /** Called with each part of the selection that matched nothing, while another part did. `isSuspect`: it is likely a wrong name. */
+  readonly onUnmatched?: (text: string, isSuspect: boolean) => void;
 }
 
 /** The same seed and the same pods give the same faults. Rejects if nothing matches. */
@@ -20,7 +22,7 @@ export async function resolveChaos(chaos: Chaos, options: ResolveOptions): Promi
   return (await Promise.all(targets.map((target) => resolveTarget(chaos, target, targets, options)))).flat();
 }
 
-export async function selectTargets(chaos: Chaos, { client, random, signal }: ResolveOptions): Promise<Target[]> {
+export async function selectTargets(chaos: Chaos, { client, random, signal, onUnmatched }: ResolveOptions): Promise<Target[]> {
   const call = { ...(signal && { signal }) };
   const select = async (selection: Selection, what: string, isEligible: (pod: Pod) => boolean): Promise<Pod[]> => {
     const { selector } = selection;
@@ -29,6 +31,17 @@ export async function selectTargets(chaos: Chaos, { client, random, signal }: Re
     const nodes = selector.nodeSelectors === undefined ? [] : (await client.list<corev1.Node>(resources.nodes, call)).items;
     const pods = lists.flatMap(({ items }) => items).filter((pod) => isSelected(pod, selector, nodes) && isEligible(pod));
     if (pods.length === 0) throw new Error(`${what} in the namespace ${queries.map(({ namespace }) => namespace).join(" or ")}`);
+    const named = Object.entries(selector.pods ?? {}).flatMap(([namespace, names]) => names.map((name) => `${namespace}/${name}`));
+    const existing = new Set(lists.flatMap(({ items }) => items.map(objectName)));
+    for (const name of named) if (!existing.has(name)) onUnmatched?.(`pod ${name} (it does not exist)`, true);
+    const { namespaces = [], nodes: nodeNames = [] } = named.length > 0 ? {} : selector;
+    for (const name of namespaces)
+      if (!lists.some(({ items }) => items.some(({ metadata }) => metadata.namespace === name)))
+        onUnmatched?.(`pods in the namespace ${name} (none matched)`, true);
+    for (const name of nodeNames)
+      if (!pods.some(({ spec }) => spec?.nodeName === name)) onUnmatched?.(`pods on ${name} (none matched)`, false);
+    if (selection.mode === "fixed" && Number(selection.value) > pods.length)
+      onUnmatched?.(`${selection.value} pods at once (only ${pods.length} matched)`, false);
     return pickByMode(pods, selection, random);
   };
   const { containerNames } = chaos;
@@ -40,6 +53,8 @@ export async function selectTargets(chaos: Chaos, { client, random, signal }: Re
           .map(({ name }) => `${objectName(pod)}/${name}`);
   const ids = (await select(chaos.selection, "spec.selector matches no pod", () => true)).flatMap(idsOf);
   if (ids.length === 0) throw new Error(`no selected pod has the container ${containerNames?.join(" or ")}`);
+  for (const name of containerNames ?? [])
+    if (!ids.some((id) => id.endsWith(`/${name}`))) onUnmatched?.(`the container ${name} (no selected pod has it)`, true);
   const isOther = (pod: Pod): boolean => ids.some((id) => id !== objectName(pod));
   const peers = chaos.peers === undefined ? [] : await select(chaos.peers, "spec.target.selector matches no other pod", isOther);
   return [

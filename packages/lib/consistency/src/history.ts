@@ -102,7 +102,7 @@ function readCall({ f: given, key = "", value }: Line, model: Model): Pick<Opera
   if (f !== "read" && value === undefined) throw new Error(`${f} needs a "value"`);
   if (f === "cas" && !(Array.isArray(value) && value.length === 2)) throw new Error('the "value" of cas must be [expected, new]');
   if (f === "add" && model === "counter" && !(Number.isSafeInteger(value) && Number(value) >= 0))
-    throw new Error('the "value" of add must be an integer of at least 0');
+    throw new Error('the "value" of add must be an integer of at least 0, and below 2^53');
   return { f, key: nameOf(key ?? ""), value: f === "read" ? null : value };
 }
 
@@ -111,7 +111,7 @@ function readResult(value: unknown, model: Model): unknown {
   if (model === "register") return value;
   if (model === "set" && (value === null || Array.isArray(value))) return value ?? [];
   if (model === "counter" && (value === null || Number.isSafeInteger(value))) return value ?? 0;
-  throw new Error(`the "value" of a read must be ${model === "set" ? "a list" : "an integer"}`);
+  throw new Error(`the "value" of a read must be ${model === "set" ? "a list" : "an integer below 2^53"}`);
 }
 
 /** Equal for equal JSON values, whatever the order of their keys. */

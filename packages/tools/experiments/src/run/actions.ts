@@ -12,6 +12,10 @@ const uncordonMsMax = 30_000;
 
 const repositoryOf = (image = ""): string => image.replace(/(:[^:/@]+)?(@.*)?$/, "");
 
+/** Whether the JSON of a pod template refers to an object such as "secret/tls". */
+const mentions = (template: string, object: string): boolean =>
+  ["name", "secretName"].some((key) => template.includes(`"${key}":"${object.split("/")[1]}"`));
+
 /** The arguments of `kubectl set image`. A sidecar keeps its image. */
 async function assignmentsOf(image: string, readWorkload: () => Promise<string>): Promise<string[]> {
   if (image.includes("=")) return [image];
@@ -25,7 +29,7 @@ export class Actions {
   readonly applied = new Set<string>();
   /** The Chaos Mesh resources in those files, which the run does not follow. */
   readonly chaos = new Set<string>();
-  /** The ConfigMaps and Secrets that were changed with no rollout afterwards. */
+  /** The ConfigMaps and Secrets that were changed with no later rollout of a workload that names them. */
   readonly configured = new Set<string>();
   /** Whether a drain has evicted a pod, of the experiment's namespace if it has one. */
   hasEvicted = false;
@@ -101,7 +105,7 @@ export class Actions {
       }
       case "rollout": {
         const { workload, image } = action;
-        this.configured.clear();
+        const configured = [...this.configured];
         if (image === undefined) await kubectl("rollout", "restart", workload);
         else if (
           (await kubectl("set", "image", workload, ...(await assignmentsOf(image, () => kubectl("get", workload, "--output=json"))))) === ""
@@ -109,6 +113,7 @@ export class Actions {
           throw new Error(`${workload} already has the image ${image}`);
         const readTemplate = (): Promise<string> => kubectl("get", workload, "--output=jsonpath={.spec.template}");
         const template = await readTemplate();
+        for (const name of configured) if (mentions(template, name)) this.configured.delete(name);
         const output = await kubectl("rollout", "status", workload).catch((cause: Error) => {
           if (!cause.message.includes("only available for RollingUpdate")) throw cause;
           throw new Error(`${workload} has the strategy OnDelete. Change it and delete its pods in a \`run\` step.`, { cause });

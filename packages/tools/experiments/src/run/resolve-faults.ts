@@ -8,8 +8,10 @@ import type { RunPorts } from "./ports.js";
 import { listTimeoutMs } from "./recovery.js";
 import { withDeadline } from "./waiting.js";
 
-export async function resolveFaults(planned: PlannedFault, ports: RunPorts): Promise<Fault[]> {
-  const faults = hitEachPacketOnce(await resolveTargets(planned, ports));
+type OnUnmatched = NonNullable<Parameters<typeof resolveChaos>[1]["onUnmatched"]>;
+
+export async function resolveFaults(planned: PlannedFault, ports: RunPorts, onUnmatched: OnUnmatched = () => {}): Promise<Fault[]> {
+  const faults = hitEachPacketOnce(await resolveTargets(planned, ports, onUnmatched));
   const status = faults.some(hasNodeSet) ? await ports.lab.status() : undefined;
   return faults
     .flatMap((fault) => (status && hasNodeSet(fault) ? expandNodeSets(fault, status) : fault))
@@ -18,10 +20,12 @@ export async function resolveFaults(planned: PlannedFault, ports: RunPorts): Pro
 
 export const cutsDisks = (fault: Fault): fault is Fault<"power-off"> => fault.type === "power-off" && !fault.graceful && !fault.keepCache;
 
-async function resolveTargets(planned: PlannedFault, { lab, client, clock }: RunPorts): Promise<Fault[]> {
+async function resolveTargets(planned: PlannedFault, { lab, client, clock }: RunPorts, onUnmatched: OnUnmatched): Promise<Fault[]> {
   const { faults, pods, peers, seed, chaos } = planned;
   if (chaos !== undefined)
-    return await withDeadline(clock, listTimeoutMs, (signal) => resolveChaos(chaos, { client, random: new SeededRandom(seed), signal }));
+    return await withDeadline(clock, listTimeoutMs, (signal) =>
+      resolveChaos(chaos, { client, random: new SeededRandom(seed), signal, onUnmatched }),
+    );
   let targets = [planned.target];
   if (pods !== undefined) targets = await lab.selectPods({ ...pods, seed });
   else if (isRole(planned.target)) targets = [resolveTarget(planned.target, await lab.status(), new SeededRandom(seed))];

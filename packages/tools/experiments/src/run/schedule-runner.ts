@@ -208,7 +208,7 @@ export class ScheduleRunner {
     const logged: LoggedFault = { name, key, path, atMs, seed, injections, ...(allow && { allow }), ...chosenTarget(planned, targets) };
     this.faults.add(logged);
     const shortfall = `${key} of ${planned.pods?.pick} pods at once (only ${targets.length} matched)`;
-    if (Number(planned.pods?.pick) > targets.length && !this.untried.includes(shortfall)) this.untried.push(shortfall);
+    if (Number(planned.pods?.pick) > targets.length) this.#skip(shortfall);
     const miss = allow?.includes("no-hits") ? undefined : findMiss?.();
     const ids = injections.flatMap(({ id }) => id ?? []);
     this.#order.onInjected(planned, ids);
@@ -220,10 +220,8 @@ export class ScheduleRunner {
     if (late?.targets) this.untried.push(`${key} of ${late.targets} (not among the running pods when the fault made its selection)`);
     if (late?.isIncomplete || (await spared) === undefined)
       this.untried.push(`whether further pods came to match the fault "${name}" (the API did not always respond)`);
-    for (const pod of abridge((await spared) ?? [], 3)) {
-      const text = `${key} of ${pod} (it was Terminating, so it was not selected, but may have served the load)`;
-      if (!this.untried.includes(text)) this.untried.push(text);
-    }
+    for (const pod of abridge((await spared) ?? [], 3))
+      this.#skip(`${key} of ${pod} (it was Terminating, so it was not selected, but may have served the load)`);
     if (late?.peers) logged.latePeers = late.peers;
     logged.causedExit = await findCausedExit(faults, ports.clock.wallMs() - nowMs() + (injections[0]?.requestedMs ?? 0), ports);
     logged.miss = await miss;
@@ -251,7 +249,7 @@ export class ScheduleRunner {
     };
     const attempt = async (): Promise<void> => {
       if (injections.length === 0) {
-        faults = await resolveFaults(planned, ports);
+        faults = await resolveFaults(planned, ports, (...unmatched) => this.#onUnmatched(planned, ...unmatched));
         before = { bypass: findBypass(faults, experiment, ports), findMiss: await watchExits(faults, ports, this, signal) };
       }
       if (faults.length === 0) throw new Error("it selects no target");
@@ -325,7 +323,7 @@ export class ScheduleRunner {
       withinMs !== undefined,
     );
     const text = `whether the \`when\` condition at ${seconds(atMs)} can be false (it held at its first check)`;
-    if (attempts === 1 && tookMs < atOnceMsMax && !this.untried.includes(text)) this.untried.push(text);
+    if (attempts === 1 && tookMs < atOnceMsMax) this.#skip(text);
   }
 
   /** Unless `isStrict`, the attempt that is in flight after `withinMs` may finish. */
@@ -348,6 +346,18 @@ export class ScheduleRunner {
   async #sleepUntil(atMs: number): Promise<void> {
     const { nowMs, signal } = this.options;
     await pause(this.options.ports.clock, Math.max(0, atMs - nowMs()), signal);
+  }
+
+  /** A repeated fault may be due while a pod is being replaced. */
+  #onUnmatched({ chaos, allow, path }: PlannedFault, part: string, isSuspect: boolean): void {
+    const text = `the ${chaos?.kind} missed ${part}. If that is expected, add \`allow: no-hits\`.`;
+    const hasBeenInjected = this.faults.records.some((one) => one.path.join() === path.join());
+    if (!isSuspect || hasBeenInjected || allow?.includes("no-hits")) this.#skip(`${chaos?.kind} of ${part}`);
+    else if (!this.deviations.includes(text)) this.deviations.push(text);
+  }
+
+  #skip(text: string): void {
+    if (!this.untried.includes(text)) this.untried.push(text);
   }
 
   #note(subject: string, text: string, more: Partial<TimelineEntry> = {}): void {

@@ -16,3 +16,13 @@ it.each([
   const found = judgeShrunkWorkloads(earlier.map(at), [at(desired)], { steps: steps as Step[], probes: [] }, new Set("1"));
   expect([found.unproven.length, found.notChecked.length]).toEqual(counts);
 });
+
+it.each([
+  ["a", 0],
+  [undefined, 0],
+  ["other", 1],
+])("accepts no pods only if a probe of %s may show that", (name, count) => {
+  const at = (desired: number) => ({ name: "deployment shop/a", uid: "1", ready: desired, desired, hasSpec: true });
+  const probes = [{ check: { type: "cel", name } }] as never;
+  expect(judgeShrunkWorkloads([at(3)], [at(0)], { steps: [], probes }, new Set()).unproven).toHaveLength(count);
+});

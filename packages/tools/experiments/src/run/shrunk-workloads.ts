@@ -10,7 +10,6 @@ export function judgeShrunkWorkloads(
   applied: ReadonlySet<string>,
 ): { unproven: string[]; notChecked: string[] } {
   const found = { unproven: [] as string[], notChecked: [] as string[] };
-  const isProbed = probes.some(({ check }) => check.type === "cel");
   const mayBeRetired = steps.some(({ type }) => type === "apply" || type === "run");
   for (const { name, uid, desired } of now.filter(({ hasSpec }) => hasSpec)) {
     const isDaemonSet = name.startsWith("daemonset ");
@@ -20,6 +19,7 @@ export function judgeShrunkWorkloads(
         step.type === "scale" && step.replicas === desired && name.endsWith(` ${step.namespace}/${step.workload.split("/").at(-1)}`),
     );
     if (desired >= earlier || isScaled) continue;
+    const isProbed = probes.some(({ check }) => check.type === "cel" && (check.name === undefined || name.endsWith(`/${check.name}`)));
     const change = isDaemonSet && desired === 0 ? "matches no node" : `went from ${earlier} to ${desired} desired pods`;
     if (desired > 0 || isProbed || (mayBeRetired && !isDaemonSet)) found.notChecked.push(`why ${name} ${change}`);
     else found.unproven.push(`${name} ${change}, so nothing shows that it works. If that is expected, check it with a \`cel\` probe.`);
