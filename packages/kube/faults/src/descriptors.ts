@@ -253,7 +253,7 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
         example: "full",
         help: "fail each fsync, or the file operations of a pod: full is ENOSPC, broken is EIO",
       },
-      errorNumber: { name: "errno", unit: "count", scope: "pod", help: "fail with this error number instead" },
+      errorNumber: { name: "errno", unit: "count", scope: "pod", help: "fail with this error number instead, up to 133" },
       volume: {
         name: "volume",
         unit: "text",

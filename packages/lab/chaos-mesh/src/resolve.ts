@@ -51,10 +51,12 @@ export async function selectTargets(chaos: Chaos, { client, random, signal, onUn
       : [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === "Always")]
           .filter(({ name = "" }, position) => (containerNames.length === 0 ? position === 0 : containerNames.includes(name)))
           .map(({ name }) => `${objectName(pod)}/${name}`);
-  const ids = (await select(chaos.selection, "spec.selector matches no pod", () => true)).flatMap(idsOf);
+  const selected = await select(chaos.selection, "spec.selector matches no pod", () => true);
+  const ids = selected.flatMap(idsOf);
   if (ids.length === 0) throw new Error(`no selected pod has the container ${containerNames?.join(" or ")}`);
   for (const name of containerNames ?? [])
     if (!ids.some((id) => id.endsWith(`/${name}`))) onUnmatched?.(`the container ${name} (no selected pod has it)`, true);
+  for (const pod of selected) if (idsOf(pod).length === 0) onUnmatched?.(`pod ${objectName(pod)} (it has none of the containers)`, false);
   const isOther = (pod: Pod): boolean => ids.some((id) => id !== objectName(pod));
   const peers = chaos.peers === undefined ? [] : await select(chaos.peers, "spec.target.selector matches no other pod", isOther);
   return [

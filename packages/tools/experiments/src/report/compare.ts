@@ -3,7 +3,7 @@ import { type Measurement, seconds } from "../judge/findings.js";
 import type { Outcome } from "./report.js";
 
 /** Of a pod that has another name in each run. */
-const generatedSuffix = /-[bcdfghjklmnpqrstvwxz24-9]{5}(?=,|$)/g;
+const generatedSuffix = /-[bcdfghjklmnpqrstvwxz24-9]{5}(?=[, ]|$)/g;
 
 /** Rows of a label and a cell for each run: the verdict, every measurement, and the faults and steps that differ. */
 export function compareRuns(outcomes: readonly Outcome[]): string[][] {
@@ -14,6 +14,9 @@ export function compareRuns(outcomes: readonly Outcome[]): string[][] {
   );
   const events = outcomes.map(({ record: { faults = [], steps = [] } }) => [
     ...faults.map(({ atMs, name }) => [`fault at ${seconds(atMs)}`, name.replace(generatedSuffix, "-*")] as const),
+    ...faults.map(
+      ({ atMs, detail = "" }) => [`effect at ${seconds(atMs)}`, detail.replace(/; .*/, "").replace(generatedSuffix, "-*")] as const,
+    ),
     ...steps.map(({ name, fromMs, untilMs }) => [`step ${name}`, `took ${seconds(untilMs - fromMs)}`] as const),
   ]);
   return [
@@ -22,7 +25,7 @@ export function compareRuns(outcomes: readonly Outcome[]): string[][] {
     ["verdict", ...outcomes.map(({ verdict }) => verdict.result)],
     ...align(measurements),
     ["faults injected", ...outcomes.map(({ record }) => String(record.faultsInjected))],
-    ...align(events).filter(([, ...cells]) => new Set(cells).size > 1),
+    ...align(events).filter(([label, ...cells]) => new Set(cells).size > 1 && !(label?.startsWith("effect") && cells.includes("-"))),
   ];
 }
 

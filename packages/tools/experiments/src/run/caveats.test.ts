@@ -1,4 +1,12 @@
-import { foreignFaults, hostNetworkClients, probesInDefault, probesInOnePod, sharedProcesses } from "./caveats.js";
+import {
+  faultsElsewhere,
+  foreignFaults,
+  hostNetworkClients,
+  probesInDefault,
+  probesInOnePod,
+  sharedProcesses,
+  unwatchedService,
+} from "./caveats.js";
 
 test("a fault on a shared process names the other components in it", () => {
   const processes = Object.entries({ a: 7, b: 7, c: 7, alone: 8, virtual: null, too: null }).map(([name, pid]) => ({ name, pid }));
@@ -54,4 +62,17 @@ it.each([
   const deployments = [{ metadata: { namespace: "a", name: "web" }, spec: { replicas: 2 } }] as never;
   const probes = [{ name: "p", check: { type: "run", in: place, namespace: "a" } }] as never;
   expect(probesInOnePod({ probes }, { pods, deployments, statefulSets: [], daemonSets: [], namespaces: [] })).toHaveLength(count);
+});
+
+test("a target outside the file's namespace is named", () => {
+  const faults = ["pod/shop/a", "pod/default/a", "node-1"].map((target) => ({ type: "pause", target }) as const);
+  expect(faultsElsewhere(faults, { namespace: "shop" })).toEqual([expect.stringContaining("depends on pod/default/a (")]);
+  expect(faultsElsewhere(faults, {})).toEqual([]);
+});
+
+test.each([
+  ["before", 1],
+  ["after", 0],
+])("a run whose only probe has the phase %s gets %d notes", (phase, count) => {
+  expect(unwatchedService({ requests: [], clients: [], probes: [{ phases: [phase] }] } as never)).toHaveLength(count);
 });

@@ -94,3 +94,21 @@ export function probesInOnePod({ probes }: Pick<Experiment, "probes">, all: Work
       : [];
   });
 }
+
+/** As when a pasted Chaos Mesh resource names its own namespace. */
+export function faultsElsewhere(faults: readonly Fault[], { namespace }: Pick<Experiment, "namespace">): string[] {
+  const others = faults.flatMap(({ target }) => (scopeOf(target) === "pod" && target.split("/")[1] !== namespace ? target : []));
+  return namespace === undefined || others.length === 0
+    ? []
+    : [
+        `whether the namespace ${namespace} depends on ${abridge([...new Set(others)], 3).join(", ")} (a fault's target in another namespace)`,
+      ];
+}
+
+/** Only the readiness of pods is left to judge. */
+export const unwatchedService = ({ requests, clients, probes, writes }: Experiment): string[] =>
+  requests.length + clients.length === 0 &&
+  writes === undefined &&
+  probes.every(({ phases }) => phases.every((phase) => phase === "before"))
+    ? ["whether any service responded (no load, and no probe that runs `during` or `after`)"]
+    : [];

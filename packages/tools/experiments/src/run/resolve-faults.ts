@@ -29,6 +29,7 @@ async function resolveTargets(planned: PlannedFault, { lab, client, clock }: Run
   let targets = [planned.target];
   if (pods !== undefined) targets = await lab.selectPods({ ...pods, seed });
   else if (isRole(planned.target)) targets = [resolveTarget(planned.target, await lab.status(), new SeededRandom(seed))];
+  if (Number(pods?.pick) > targets.length) onUnmatched(`${pods?.pick} pods at once (only ${targets.length} matched)`, false);
   if (peers === undefined) return targets.flatMap((target) => faults.map((fault) => ({ ...fault, target })));
   const candidates = await lab.selectPods({ ...peers, pick: "all" });
   // The targets form one side. If they are all of the peers, each is a side of its own.
@@ -36,6 +37,8 @@ async function resolveTargets(planned: PlannedFault, { lab, client, clock }: Run
   return targets.flatMap((target) => {
     const from = pickSome(others.length > 0 ? others : candidates.filter((peer) => peer !== target), peers.pick ?? "all", seed).join();
     if (from === "") throw new NoTargetError(`\`from\` selects no pod other than ${target}`);
+    const { length } = from.split(",");
+    if (Number(peers.pick) > length) onUnmatched(`${peers.pick} peers at once (only ${length} matched)`, false);
     return faults.map((fault) => ({ ...fault, target, from }));
   });
 }

@@ -24,7 +24,16 @@ import {
   workloadProblems,
 } from "../workloads.js";
 import { disturbsDNS, namespacesOf } from "./bypass.js";
-import { describePlainChaos, foreignFaults, hostNetworkClients, probesInDefault, probesInOnePod, sharedProcesses } from "./caveats.js";
+import {
+  describePlainChaos,
+  faultsElsewhere,
+  foreignFaults,
+  hostNetworkClients,
+  probesInDefault,
+  probesInOnePod,
+  sharedProcesses,
+  unwatchedService,
+} from "./caveats.js";
 import { Coverage } from "./coverage.js";
 import { KubeletReports } from "./kubelet-reports.js";
 import type { RunPorts } from "./ports.js";
@@ -223,6 +232,8 @@ class Run {
         ...(disturbsDNS(experiment) && !ports.network.useClusterDNS ? ["name lookups of the load and probes"] : []),
         ...prepared.notChecked,
         ...abridge([...actions.configured]).map((name) => `whether the pods read the changed ${name} (that alone restarts none of them)`),
+        ...unwatchedService(experiment),
+        ...faultsElsewhere(injected, experiment),
         ...probesInDefault(experiment),
         ...probesInOnePod(experiment, all),
         ...prepared.checks.describeUnmatchedSelections(),

@@ -207,8 +207,6 @@ export class ScheduleRunner {
     );
     const logged: LoggedFault = { name, key, path, atMs, seed, injections, ...(allow && { allow }), ...chosenTarget(planned, targets) };
     this.faults.add(logged);
-    const shortfall = `${key} of ${planned.pods?.pick} pods at once (only ${targets.length} matched)`;
-    if (Number(planned.pods?.pick) > targets.length) this.#skip(shortfall);
     const miss = allow?.includes("no-hits") ? undefined : findMiss?.();
     const ids = injections.flatMap(({ id }) => id ?? []);
     this.#order.onInjected(planned, ids);
@@ -233,6 +231,7 @@ export class ScheduleRunner {
     const { experiment, ports, session, nowMs, signal } = this.options;
     let faults: readonly Fault[] = [];
     let before: Before = {};
+    const unmatched = new Map<string, boolean>();
     const inject = async (fault: Fault): Promise<void> => {
       // A fault without `for` gets a duration too, in case this process is suspended.
       const durationMs = planned.forMs ?? Math.max(1, Math.ceil((this.#endMs - nowMs()) / 1_000)) * 1_000;
@@ -249,8 +248,9 @@ export class ScheduleRunner {
     };
     const attempt = async (): Promise<void> => {
       if (injections.length === 0) {
-        faults = await resolveFaults(planned, ports, (...unmatched) => this.#onUnmatched(planned, ...unmatched));
-        before = { bypass: findBypass(faults, experiment, ports), findMiss: await watchExits(faults, ports, this, signal) };
+        unmatched.clear();
+        faults = await resolveFaults(planned, ports, (part, isSuspect) => unmatched.set(part, isSuspect));
+        before = { bypass: findBypass(faults, experiment, ports), findMiss: await watchExits(faults, ports, this, signal, planned.forMs) };
       }
       if (faults.length === 0) throw new Error("it selects no target");
       const results = await Promise.allSettled(faults.filter((fault) => !injections.some((one) => one.fault === fault)).map(inject));
@@ -267,6 +267,7 @@ export class ScheduleRunner {
         throw error;
       }),
     );
+    for (const [part, isSuspect] of unmatched) this.#onUnmatched(planned, part, isSuspect);
     // Their order must not depend on the lab's speed.
     injections.sort((one, other) => faults.indexOf(one.fault) - faults.indexOf(other.fault));
     return before;
@@ -349,10 +350,10 @@ export class ScheduleRunner {
   }
 
   /** A repeated fault may be due while a pod is being replaced. */
-  #onUnmatched({ chaos, allow, path }: PlannedFault, part: string, isSuspect: boolean): void {
+  #onUnmatched({ chaos, key, allow, path }: PlannedFault, part: string, isSuspect: boolean): void {
     const text = `the ${chaos?.kind} missed ${part}. If that is expected, add \`allow: no-hits\`.`;
     const hasBeenInjected = this.faults.records.some((one) => one.path.join() === path.join());
-    if (!isSuspect || hasBeenInjected || allow?.includes("no-hits")) this.#skip(`${chaos?.kind} of ${part}`);
+    if (!isSuspect || hasBeenInjected || allow?.includes("no-hits")) this.#skip(`${chaos?.kind ?? key} of ${part}`);
     else if (!this.deviations.includes(text)) this.deviations.push(text);
   }
 

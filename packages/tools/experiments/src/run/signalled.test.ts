@@ -15,6 +15,7 @@ const deleted = { deletionTimestamp: at(43), deletionGracePeriodSeconds: 30 };
 // The signal is sent at 10.5 s, and a rival at 13.2 s. The API has yet to show the container that runs since the exit at 2 s.
 it.each<[string, object, Fault | undefined, RegExp]>([
   ["an exit at once", podOf(exited("b", 10)), undefined, /^hit$/],
+  ["an exit after its hold", podOf(exited("b", 21)), undefined, /never held down/],
   ["no exit", podOf(exited("a", 2)), undefined, /no container exited within 35.0 s/],
   ["an earlier exit that is reported late", podOf(exited("b", 9)), undefined, /no container exited/],
   ["an exit before another kill", podOf(exited("b", 11)), { type: "kill", target: fault.target }, /^hit$/],
@@ -27,15 +28,18 @@ it.each<[string, object, Fault | undefined, RegExp]>([
   const [clock, pods] = [new ManualClock(), [podOf(exited("a", 2))]];
   const requested = [{ fault, wallMs: 10_500 }, ...(rival ? [{ fault: rival, wallMs: 13_200 }] : [])];
   const ports = { clock, client: { get: async () => pods.shift() ?? after } };
-  const findMiss = await watchExits([fault], ports as never, { signalled: new Set(), requested }, new AbortController().signal);
+  const findMiss = await watchExits([fault], ports as never, { signalled: new Set(), requested }, new AbortController().signal, 10_000);
   let result: string | undefined;
   void findMiss().then((miss) => (result = miss ?? "hit"));
   while (result === undefined) await new Promise(setImmediate).then(() => clock.advance(1_000));
   expect(result).toMatch(outcome);
 });
 
-it("names the pod of a selection that ignores the signal", async () => {
-  const [clock, faults] = [new ManualClock(), [fault, { ...fault, target: "pod/shop/deaf" }]];
+it.each([
+  [{ target: "pod/shop/deaf" }, /^on pod\/shop\/deaf, no container exited/],
+  [{ target: "pod/other/web", container: "web,logs" }, /container logs did not exit/],
+])("names the part of a selection that ignores the signal: %j", async (part, reason) => {
+  const [clock, faults] = [new ManualClock(), [fault, { ...fault, ...part }]];
   let status = {};
   const ports = { clock, client: { get: async (_: unknown, { name }: { name: string }) => podOf(name === "web" ? status : {}) } };
   const requested = faults.map((one) => ({ fault: one, wallMs: 10_500 }));
@@ -44,5 +48,5 @@ it("names the pod of a selection that ignores the signal", async () => {
   let result: string | undefined;
   void findMiss().then((miss) => (result = miss ?? "hit"));
   while (result === undefined) await new Promise(setImmediate).then(() => clock.advance(1_000));
-  expect(result).toMatch(/^on pod\/shop\/deaf, no container exited/);
+  expect(result).toMatch(reason);
 });

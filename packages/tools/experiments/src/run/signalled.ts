@@ -23,6 +23,7 @@ export async function watchExits(
   { client, clock }: RunPorts,
   { signalled, requested }: Kills,
   signal: AbortSignal,
+  holdMs: number = Number.POSITIVE_INFINITY,
 ): Promise<() => Promise<string | undefined>> {
   const read = ({ target }: Fault): Promise<corev1.Pod | undefined> =>
     withDeadline(clock, readTimeoutMs, (own) =>
@@ -46,10 +47,14 @@ export async function watchExits(
       // The API may not have shown the signalled container as running. It rounds times down to seconds.
       const exits = exitsOf(pod, fault).filter(({ id, wallMs }) => !known.has(id) && wallMs + 1_000 > sentMs);
       if (exits.length === 0) throw new Error(`no container exited within ${seconds(withinMs)} of ${fault.signal}`);
+      const survivor = fault.container?.split(",").find((container) => !exits.some(({ name }) => name === container));
+      if (survivor !== undefined) throw new Error(`its container ${survivor} did not exit within ${seconds(withinMs)} of ${fault.signal}`);
       const rivals = requested.slice(position + 1).filter((one) => mayEnd(one.fault, fault, pod));
       const rivalMs = Math.min(deletionMsOf(pod), ...rivals.map(({ wallMs }) => wallMs));
       const own = exits.filter(({ wallMs }) => wallMs + 1_000 <= rivalMs);
       for (const { id } of own) signalled.add(id);
+      if (own.length > 0 && own.every(({ wallMs }) => wallMs > sentMs + holdMs))
+        return "its container exited only after its `for`, and was never held down";
       return own.length > 0 ? undefined : "no container was seen to exit before another fault or a deletion stopped it";
     };
     return retry(clock, withinMs, signal, findMiss).catch((error: Error) => (signal.aborted ? undefined : error.message));
@@ -71,10 +76,12 @@ const statusesOf = (pod: corev1.Pod | undefined, { container }: Fault<"kill">): 
     ({ name = "" }) => container?.split(",").includes(name) ?? true,
   );
 
-const exitsOf = (pod: corev1.Pod | undefined, fault: Fault<"kill">): { id: string; wallMs: number }[] =>
-  statusesOf(pod, fault)
-    .flatMap(({ state, lastState }) => [state?.terminated ?? [], lastState?.terminated ?? []].flat())
-    .map(({ containerID = "", finishedAt }) => ({ id: containerID, wallMs: Date.parse(String(finishedAt)) }));
+const exitsOf = (pod: corev1.Pod | undefined, fault: Fault<"kill">): { id: string; name: string; wallMs: number }[] =>
+  statusesOf(pod, fault).flatMap(({ name = "", state, lastState }) =>
+    [state?.terminated ?? [], lastState?.terminated ?? []]
+      .flat()
+      .map(({ containerID = "", finishedAt }) => ({ id: containerID, name, wallMs: Date.parse(String(finishedAt)) })),
+  );
 
 /** When the deletion was requested. */
 const deletionMsOf = ({ metadata }: corev1.Pod): number =>
