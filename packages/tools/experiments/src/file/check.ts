@@ -1,13 +1,15 @@
 // A check: the body of a probe, of `when` and of `until`. Pure.
+
 import { defined } from "@lenj/lab";
 import { compileCondition, compileSeriesSelector } from "../conditions.js";
 import type { Check } from "../experiment.js";
+import { compilePattern } from "../patterns.js";
 import { command, isAddress, labelSelector, namespace, pairs, reference, status } from "./common-fields.js";
 import { duration, matching, number, parsable, readOneOf, shape, text, textThat } from "./format/index.js";
 
 const url = textThat("a URL such as http://web:8080/healthz", (given) => /^https?:\/\//.test(given) && URL.canParse(given));
 const address = textThat("HOST:PORT, such as db:5432", isAddress);
-const pattern = parsable(RegExp);
+const pattern = parsable(compilePattern);
 const headers = pairs("header names to ASCII text", (name, value) => /^[\w-]+$/.test(name) && /^[ -~]*$/.test(value));
 
 const source = shape(
@@ -53,7 +55,9 @@ const types = {
           "",
         ),
         status,
-        body: pattern.optional("A JavaScript regular expression that the response must match. `^` and `$` match at each line."),
+        body: pattern.optional(
+          "A JavaScript regular expression that the response must match. As in grep, `^` and `$` match at each line, and one line is enough.",
+        ),
         method: matching("an HTTP method such as POST", /^[A-Z]+$/).optional("Default: GET, or POST with `send`."),
         headers: headers.optional("Request headers."),
         send: text.optional("The request body."),
@@ -79,7 +83,7 @@ const types = {
       includes: [command],
       fields: {
         output: pattern.optional(
-          "A JavaScript regular expression that standard output must match. The command must also exit with 0. `^` and `$` match at each line.",
+          "A JavaScript regular expression that standard output must match. The command must also exit with 0. As in grep, `^` and `$` match at each line, and one line is enough.",
         ),
       },
     },

@@ -85,7 +85,7 @@ export function abridge(texts: readonly string[], shownMax = 5): string[] {
   return texts.length <= shownMax ? [...texts] : [...texts.slice(0, shownMax), `and ${texts.length - shownMax} more`];
 }
 
-export const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
+export const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1).replace("-0.0", "0.0")} s`;
 
 export function callsAround(calls: readonly RequestRecord[], violationMs: number): OperationRow[] {
   const position = calls.findIndex(({ atMs }) => atMs >= violationMs);

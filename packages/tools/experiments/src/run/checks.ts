@@ -13,6 +13,7 @@ import {
   withZeroCounters,
 } from "../conditions.js";
 import type { Check } from "../experiment.js";
+import { matchText } from "../patterns.js";
 import { hasExited, isStartFailure, runInPod, UnobservedError } from "./pod-checks.js";
 import type { RunPorts } from "./ports.js";
 import { addressOfCheck, addressOfURL, type HTTPRequest, isLoopback, methodOf } from "./requests.js";
@@ -37,6 +38,8 @@ export class Checks {
   readonly #startFailures = new Map<Check<"run">, string | undefined>();
   /** Undefined once the expression has held. */
   readonly #mismatches = new Map<Check<"cel">, string | undefined>();
+  /** By pattern. */
+  readonly #weakMatches = new Map<string, string>();
 
   constructor(readonly ports: RunPorts) {}
 
@@ -58,7 +61,7 @@ export class Checks {
 
   /** Rejects with the reason unless the check passes. */
   async perform(check: Check, signal: AbortSignal): Promise<void> {
-    if (check.type === "run") return checkText("output", await this.#run(check, signal), check.output);
+    if (check.type === "run") return this.#checkText("output", await this.#run(check, signal), check.output);
     const address = addressOfCheck(check) ?? "localhost:";
     try {
       if (check.type === "metric") await this.#checkMetric(check, signal);
@@ -92,7 +95,7 @@ export class Checks {
     return [...unstarted, ...mismatched, ...empty, ...silent];
   }
 
-  /** Of the checks that ask for an empty list and never saw another, as with a wrong selector, or that accepted an empty one at times. */
+  /** Of the checks that ask for an empty list and never saw another, as with a wrong selector, or that accepted an empty one or a weak match. */
   describeUnmatchedSelections(): string[] {
     const unmatched = this.#emptyChecks
       .filter(({ expression }) => demandsEmptiness(expression))
@@ -100,11 +103,18 @@ export class Checks {
     const accepted = [...this.#passedEmpty].map(
       (check) => `that there were no ${describeSelection(check)} at times (\`${check.expression}\` holds then)`,
     );
-    return [...unmatched, ...accepted];
+    return [...unmatched, ...accepted, ...this.#weakMatches.values()];
   }
 
   get #emptyChecks(): Check<"cel">[] {
     return [...this.#hasSeenObjects].flatMap(([check, hasSeen]) => (hasSeen ? [] : check));
+  }
+
+  #checkText(what: string, text: string, pattern: string | undefined): void {
+    if (pattern === undefined) return;
+    const [match, quoted] = [matchText(pattern, text), `the ${what} ${JSON.stringify(text.trim().slice(0, quotedLengthMax))}`];
+    if (match === "no") throw new Error(`${quoted} does not match ${pattern}`);
+    if (match === "weak") this.#weakMatches.set(pattern, `the lines of ${quoted} that do not match ${pattern} (one line is enough)`);
   }
 
   /** A command that has never started says nothing about the service. */
@@ -151,7 +161,7 @@ export class Checks {
   async #perform(check: Exclude<Check, Check<"run" | "metric">>, signal: AbortSignal): Promise<void> {
     switch (check.type) {
       case "http":
-        return checkText("body", await this.#fetchBody(check, signal, check.statuses), check.body);
+        return this.#checkText("body", await this.#fetchBody(check, signal, check.statuses), check.body);
       case "grpc":
       case "tcp":
         return await this.ports.network.checkPort(check, signal);
@@ -213,11 +223,6 @@ export class Checks {
 
 const describeSelection = ({ resource, selector, namespace }: Check<"cel">): string =>
   `${resource}${selector ? ` with ${selector}` : ""} in the namespace ${namespace}`;
-
-function checkText(what: string, text: string, pattern: string | undefined): void {
-  if (pattern !== undefined && !new RegExp(pattern, "m").test(text))
-    throw new Error(`the ${what} ${JSON.stringify(text.trim().slice(0, quotedLengthMax))} does not match ${pattern}`);
-}
 
 function checkRange(name: string, values: readonly number[], range: Check<"metric" | "promql">): void {
   const { min = Number.NEGATIVE_INFINITY, max = Number.POSITIVE_INFINITY } = range;
