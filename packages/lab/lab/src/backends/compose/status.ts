@@ -24,10 +24,18 @@ export const gatewayPorts = { http: 20080, https: 20443, tunnel: 20000, firstPub
 export interface Container {
   readonly Id: string;
   readonly RestartCount: number;
-  readonly State: { readonly Status: string; readonly Pid: number; readonly ExitCode: number; readonly StartedAt?: string };
+  readonly State: {
+    readonly Status: string;
+    readonly Pid: number;
+    readonly ExitCode: number;
+    readonly StartedAt?: string;
+    readonly Health?: { readonly Log?: readonly { readonly End: string }[] | null };
+  };
   readonly Config: {
     readonly Image: string;
     readonly Hostname: string;
+    /** In nanoseconds. */
+    readonly Healthcheck?: { readonly Interval?: number };
     readonly Cmd?: readonly string[] | null;
     readonly Labels: Readonly<Record<string, string>>;
   };

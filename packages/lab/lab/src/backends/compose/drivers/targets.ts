@@ -4,6 +4,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import { unknownName } from "../../../api/errors.js";
 import { shutdownSeconds } from "../../../topology/nodes.js";
 import { type Container, isNode, lasting, nameOf } from "../status.js";
@@ -12,12 +13,20 @@ import type { ContainerNetwork } from "./network.js";
 
 const nodeProcesses = ["kubelet", "runtime", "proxy"];
 const stopGraceSeconds = 10;
+const execStartMsMax = 750;
 const isProcess = (target: string): boolean => target.includes("/");
 const isUp = (container: Container | undefined): boolean => ["running", "paused"].includes(container?.State.Status ?? "");
 const holdFileOf = (target: string): string => `/dev/shm/lenj-hold-${componentOf(target)}`;
 
 /** "kubelet" for node-1/kubelet, "store" for store-1. */
 export const componentOf = (target: string): string => target.replace(/^.*\/|-\d+$/, "");
+
+/** If a pause freezes a health check while that is starting, `docker unpause` hangs until the check's timeout. */
+async function avoidHealthCheck({ State, Config }: Container): Promise<void> {
+  const dueInMs =
+    Date.parse(State.Health?.Log?.at(-1)?.End ?? State.StartedAt ?? "") + Number(Config.Healthcheck?.Interval) / 1e6 - Date.now();
+  if (Math.abs(dueInMs) < execStartMsMax) await setTimeout(dueInMs + execStartMsMax);
+}
 
 export class Targets {
   /** The PIDs, in their containers, of the node processes that are paused. */
@@ -120,7 +129,7 @@ export class Targets {
 
   async pause(target: string): Promise<void> {
     const container = await this.find(target);
-    if (!isProcess(target)) return void (await this.engine.docker("pause", container.Id));
+    if (!isProcess(target)) return void (await avoidHealthCheck(container).then(() => this.engine.docker("pause", container.Id)));
     const pid = await this.pidOf(container, target);
     await this.#shell(container, `kill -STOP ${pid}`);
     this.#paused.set(target, pid);
