@@ -69,6 +69,8 @@ export interface FaultRecord extends Span {
   readonly observed?: readonly ObservedFault[];
   /** Why it did not last as planned. */
   readonly earlyEnd?: string;
+  /** How much longer than its duration it lasted, if that is notable. */
+  readonly overrunMs?: number;
   /** The pods that came to match `from` while it lasted, beside the peers that it had. */
   readonly latePeers?: string;
   /** Why the load cannot have passed through it. */

@@ -91,3 +91,16 @@ it("names every fault as a possible cause of a failure to recover", () => {
   const { violations } = judge({ ...healthy, timeline, healedMs: undefined, problems: ["pod a is gone"] }, { healedWithinMs: 3_000 });
   expect(violations.map(({ causes }) => causes)).toEqual([timeline]);
 });
+
+it.each([
+  [undefined, "FAILED"],
+  [19_000, "INCONCLUSIVE"],
+])("judges a failed request during a fault with the overrun %j as %s", (overrunMs, result) => {
+  const faults = [{ name: "f", key: "pause", path: [], fromMs: 1_000, untilMs: 22_000, overrunMs }];
+  const calls = [
+    { atMs: 0, tookMs: 1 },
+    { atMs: 2_000, tookMs: 1, error: "refused" },
+  ];
+  const record = { ...healthy, faults, requests: [{ name: "web", calls }] } as never;
+  expect(judge(record, { healedWithinMs: 3_000, failedRequestsMax: 0 }).result).toBe(result);
+});

@@ -48,6 +48,14 @@ export function judgeFaults(run: ExperimentRecord, found: Findings): void {
   found.notChecked.push(...new Set(gaps.filter((gap) => gap !== undefined)));
 }
 
+/** The file's bounds assume its durations. A service that never recovers has no such excuse. */
+export function doubtOverruns({ faults = [] }: ExperimentRecord, found: Findings): void {
+  const late = faults.find(({ overrunMs }) => overrunMs !== undefined);
+  if (late === undefined) return;
+  const reason = `${labelOf([late])} lasted ${seconds(late.overrunMs ?? 0)} longer than planned, because the lab could not clear it in time. Repeat the run.`;
+  found.withdraw(reason, ({ subject }) => subject !== "cluster");
+}
+
 const describeMissedTargets = ({ key, fromMs, missedTargets, allow }: FaultRecord): string[] =>
   missedTargets === undefined || allow?.includes("no-hits")
     ? []

@@ -6,7 +6,7 @@ import type { CounterWrite, ExperimentRecord, FaultRecord, History, Span, Stall,
 import { checkHistory } from "./check-history.js";
 import { type ClientFigures, judgeClient } from "./clients.js";
 import { withHeldUpChecks, withoutBlurredBounds } from "./exec-path.js";
-import { judgeFaults } from "./faults.js";
+import { doubtOverruns, judgeFaults } from "./faults.js";
 import { abridge, type Finding, Findings, type Measurement, seconds } from "./findings.js";
 import { doubtHost } from "./host.js";
 import { calmMs, silence, unhealthyBefore, unreachable } from "./outages.js";
@@ -74,6 +74,7 @@ export function judge(record: ExperimentRecord, given: Expectations, isTimeUp: (
     judgeLoad(bestCase, relaxed, own, () => true, record.stalls);
     return own;
   });
+  doubtOverruns(record, found);
   doubtHost(record, found);
   const { inconclusive } = found;
   const violations = found.violations

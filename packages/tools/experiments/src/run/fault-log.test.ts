@@ -26,3 +26,14 @@ it("gives each target its own peers, and names the one that it did not hit", asy
     { missedTargets: [b], detail: `${a} partitioned from ${b}, ${b} partitioned from ${a}; hit 5 packets; hit nothing on ${b}` },
   ]);
 });
+
+it.each([
+  [2_500, undefined],
+  [21_000, 19_000],
+])("a pause of 2 s that ends after %d ms has the overrun %j", async (endedAtMs, overrunMs) => {
+  const report = { id: "1", fault: { type: "pause", target: "apiserver-1" }, durationMs: 2_000, injectedAtMs: 0, endedAtMs };
+  const log = new FaultLog({ lab: { faults: async () => [report] }, clock: new ManualClock() } as never, () => 0, jest.fn());
+  log.add({ injections: [report] } as never);
+  await log.update();
+  expect(log.records.map((one) => one.overrunMs)).toEqual([overrunMs]);
+});

@@ -18,6 +18,8 @@ import type { RunPorts } from "./ports.js";
 
 const idleShareMax = 0.75;
 const terminatingMsMax = 1_000;
+/** A host's delay takes three seconds to deliver what it holds. */
+const overrunMsMax = 4_000;
 
 /** One fault on one target, which the lab has accepted. */
 export interface Injection {
@@ -156,8 +158,12 @@ export class FaultLog {
       ...(planned.latePeers ? [`missed the new ${planned.latePeers}`] : []),
       ...(interruption ? [`ended early ${interruption}`] : []),
     ].join("; ");
+    // The end of the others includes the start of their target.
+    const timed = injections.filter(({ fault }) => !faultDescriptors[fault.type].terminates && fault.type !== "clock-skew");
+    const excessMs = Math.max(...timed.map((one) => endOf(one) - startOf(one) - (reportOf(one)?.durationMs ?? Number.POSITIVE_INFINITY)));
+    const overrunMs = excessMs > overrunMsMax ? excessMs : undefined;
     const span = { fromMs: Math.min(...injections.map(startOf)), untilMs: Math.max(...injections.map(endOf)) };
-    return { ...planned, ...span, observed, detail, ...defined({ earlyEnd, bypass, miss, missedTargets }) };
+    return { ...planned, ...span, observed, detail, ...defined({ earlyEnd, overrunMs, bypass, miss, missedTargets }) };
   }
 }
 
