@@ -3,4 +3,4 @@ export { formatProblem, type Problem } from "./core/fields.js";
 export { apiVersion as chaosAPIVersion, pauseAnnotation } from "./core/kinds.js";
 export { type Chaos, type ReadResult, readChaos, type Schedule } from "./core/read.js";
 export { scheduleOffsets } from "./core/schedule-times.js";
-export { type ResolveOptions, resolveChaos } from "./resolve.js";
+export { listMatchingPods, type ResolveOptions, resolveChaos } from "./resolve.js";

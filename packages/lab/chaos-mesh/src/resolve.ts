@@ -22,21 +22,32 @@ export async function resolveChaos(chaos: Chaos, options: ResolveOptions): Promi
   return (await Promise.all(targets.map((target) => resolveTarget(chaos, target, targets, options)))).flat();
 }
 
-export async function selectTargets(chaos: Chaos, { client, random, signal, onUnmatched }: ResolveOptions): Promise<Target[]> {
+/** Before the mode picks among them. `namespace` is the resource's. */
+export async function listMatchingPods(
+  { selector }: Selection,
+  namespace: string,
+  { client, signal }: Omit<ResolveOptions, "random">,
+): Promise<Pod[]> {
   const call = { ...(signal && { signal }) };
+  const lists = await Promise.all(queriesOf(selector, namespace).map((query) => client.list<Pod>(resources.pods, { ...query, ...call })));
+  const nodes = selector.nodeSelectors === undefined ? [] : (await client.list<corev1.Node>(resources.nodes, call)).items;
+  return lists.flatMap(({ items }) => items).filter((pod) => isSelected(pod, selector, nodes));
+}
+
+export async function selectTargets(chaos: Chaos, options: ResolveOptions): Promise<Target[]> {
+  const { random, onUnmatched } = options;
   const select = async (selection: Selection, what: string, isEligible: (pod: Pod) => boolean): Promise<Pod[]> => {
     const { selector } = selection;
     const queries = queriesOf(selector, chaos.namespace);
-    const lists = await Promise.all(queries.map((query) => client.list<Pod>(resources.pods, { ...query, ...call })));
-    const nodes = selector.nodeSelectors === undefined ? [] : (await client.list<corev1.Node>(resources.nodes, call)).items;
-    const pods = lists.flatMap(({ items }) => items).filter((pod) => isSelected(pod, selector, nodes) && isEligible(pod));
+    const matching = await listMatchingPods(selection, chaos.namespace, options);
+    const pods = matching.filter(isEligible);
     if (pods.length === 0) throw new Error(`${what} in the namespace ${queries.map(({ namespace }) => namespace).join(" or ")}`);
     const named = Object.entries(selector.pods ?? {}).flatMap(([namespace, names]) => names.map((name) => `${namespace}/${name}`));
-    const existing = new Set(lists.flatMap(({ items }) => items.map(objectName)));
+    const existing = new Set(matching.map(objectName));
     for (const name of named) if (!existing.has(name)) onUnmatched?.(`pod ${name} (it does not exist)`, true);
     const { namespaces = [], nodes: nodeNames = [] } = named.length > 0 ? {} : selector;
     for (const name of namespaces)
-      if (!lists.some(({ items }) => items.some(({ metadata }) => metadata.namespace === name)))
+      if (!matching.some(({ metadata }) => metadata.namespace === name))
         onUnmatched?.(`pods in the namespace ${name} (none matched)`, true);
     for (const name of nodeNames)
       if (!pods.some(({ spec }) => spec?.nodeName === name)) onUnmatched?.(`pods on ${name} (none matched)`, false);

@@ -3,13 +3,13 @@ import type { GroupVersionKind } from "@lenj/apimachinery";
 import { type CelType, compile, createEnvironment, dynType, formatType, listType, type Program } from "@lenj/apimachinery/cel";
 import { suggest } from "@lenj/lab";
 
-/** The expression does not fit the object: it mixes types, or seems to misspell a key. */
+/** The expression does not fit the object: it mixes types, seems to misspell a key, or expects a zero that is omitted. */
 export class MismatchError extends Error {}
 
 const keysOf = (value: unknown): string[] =>
   typeof value === "object" && value !== null ? Object.entries(value).flatMap(([key, one]) => [key, ...keysOf(one)]) : [];
 
-function errorOf(message: string, input: unknown): Error {
+function errorOf(message: string, input: unknown, expression: string): Error {
   // A field that is 0 or empty is absent, as `availableReplicas` may be beside `unavailableReplicas`.
   const key = /no such key: ([a-z]+)$/i.exec(message)?.[1];
   const hint =
@@ -20,9 +20,12 @@ function errorOf(message: string, input: unknown): Error {
           keysOf(input).filter((other) => /^\w+$/.test(other) && Math.abs(other.length - key.length) <= 1),
         );
   if (hint || /no such overload/.test(message)) return new MismatchError(`${message}.${hint}`);
-  return new Error(
-    key === undefined ? message : `${message} (the API omits many fields that are 0, false or empty; test those with has())`,
-  );
+  if (key === undefined) return new Error(message);
+  const omission = "the API omits many fields that are 0, false or empty; test those with has()";
+  const acceptsZero = new RegExp(
+    String.raw`![\w.]+\.${key}\b|\.${key}(\)|\.size\(\))?\s*(==\s*(0|false|""|''|\[\]|null)|!=\s*true|<)`,
+  ).test(expression);
+  return acceptsZero ? new MismatchError(`${message} (${omission}).`) : new Error(`${message} (${omission})`);
 }
 
 const counterPattern = /\.status\.(\w*[rR]eplicas|\w*[nN]umber[A-Z]\w*|active|succeeded|failed|ready|terminating)\b/g;
@@ -63,7 +66,7 @@ export function compileCondition(expression: string, variable: "object" | "objec
   if (type !== "bool" && type !== "dyn") throw new Error(`it must evaluate to bool, not ${type}`);
   return (input) => {
     const { value, error } = program.evaluate({ [variable]: input });
-    if (value !== true) throw error ? errorOf(error.message, input) : new Error(`${expression} is not true`);
+    if (value !== true) throw error ? errorOf(error.message, input, expression) : new Error(`${expression} is not true`);
   };
 }
 

@@ -23,7 +23,7 @@ export function judgeFaults(run: ExperimentRecord, found: Findings): void {
       entries.flatMap((draws) => [
         ...missesOf(draws, faults),
         ...(requests.length + probes.length + clients.length > 0 ? onlyProbesOf(draws) : []),
-        ...earlyEndOf(draws),
+        ...(run.isInterrupted ? [] : earlyEndOf(draws)),
         ...latePeersOf(draws),
         ...requests.flatMap((series) => unseenBy(series, draws, `request to ${series.name}`, remedies.requests)),
         ...probes.flatMap((series) => unseenBy(series, draws, `check of probe ${series.name}`, remedies.probe)),
@@ -149,7 +149,7 @@ function latePeersOf(draws: readonly FaultRecord[]): string[] {
   const [first] = draws;
   if (first === undefined || first.allow?.includes("early-end") || draws.some(({ latePeers }) => latePeers === undefined)) return [];
   return [
-    `${labelOf(draws)} did not cover all of \`from\` to its end: ${first.latePeers} came to match it later. If that is expected, add \`allow: early-end\`.`,
+    `${labelOf(draws)} did not cover all of \`${first.key === "chaos" ? "target" : "from"}\` to its end: ${first.latePeers} came to match it later. If that is expected, add \`allow: early-end\`.`,
   ];
 }
 

@@ -36,6 +36,8 @@ it.each([
   ["object.status.redyReplicas == 1", /Did you mean "readyReplicas"/],
   ["object.status.readyReplicas > '0'", /no such overload/],
   ["object.status.availableReplicas == 1", /^$/],
+  ["!object.status.paused", /the API omits/],
+  ["size(object.status.conditions) == 0", /the API omits/],
   ["object.status.readyReplicas == 2", /^$/],
 ])("tells whether %s is mistaken or false", async (expression, expected) => {
   const client = { get: async () => ({ status: { readyReplicas: 1, unavailableReplicas: 1 } }) };
@@ -90,4 +92,15 @@ it.each([
   const { checks } = checksWith({ client: { list: async () => ({ items: [] }) }, discover: async () => [{ kind: "Pod" }] });
   await checks.perform({ type: "cel", resource: "pod", expression, timeoutMs: 1 } as never, signal);
   expect([checks.describeBlindChecks().length, checks.describeUnmatchedSelections().length]).toEqual(isBlind ? [1, 0] : [0, 1]);
+});
+
+it.each([
+  [{ max: 0 }, 1],
+  [{ min: 1 }, 0],
+])("a metric with %j that never has a sample leaves %d blind checks", async (range, count) => {
+  const { checks } = checksWith({ network: { request: async () => ({ status: 200, body: "calls 1" }) } });
+  await expect(
+    checks.perform({ type: "metric", url: "http://web/", series: "errors", timeoutMs: 1, ...range } as never, signal),
+  ).rejects.toThrow("has no sample");
+  expect(checks.describeBlindChecks()).toHaveLength(count);
 });

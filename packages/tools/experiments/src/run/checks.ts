@@ -38,6 +38,8 @@ export class Checks {
   readonly #startFailures = new Map<Check<"run">, string | undefined>();
   /** Undefined once the expression has held. */
   readonly #mismatches = new Map<Check<"cel">, string | undefined>();
+  /** By series or query. */
+  readonly #hasSeenSamples = new Map<string, boolean>();
   /** By pattern. */
   readonly #weakMatches = new Map<string, string>();
 
@@ -90,9 +92,14 @@ export class Checks {
       .map((check) => `a check saw no ${describeSelection(check)}: \`${check.expression}\``);
     const silent = [...this.#hasResponded].flatMap(([address, has]) => (has ? [] : `${address} never responded. ${this.obstacle}`));
     const mismatched = [...this.#mismatches].flatMap(([{ expression }, reason]) =>
-      reason ? `the expression \`${expression}\` could not be evaluated: ${reason} If a field may be absent, test it with has().` : [],
+      reason
+        ? `the expression \`${expression}\` could not be evaluated: ${reason}${reason.includes("has()") ? "" : " If a field may be absent, test it with has()."}`
+        : [],
     );
-    return [...unstarted, ...mismatched, ...empty, ...silent];
+    const absent = [...this.#hasSeenSamples].flatMap(([name, has]) =>
+      has ? [] : `${name} never had a sample. Check its name and labels.`,
+    );
+    return [...unstarted, ...absent, ...mismatched, ...empty, ...silent];
   }
 
   /** Of the checks that ask for an empty list and never saw another, as with a wrong selector, or that accepted an empty one or a weak match. */
@@ -108,6 +115,16 @@ export class Checks {
 
   get #emptyChecks(): Check<"cel">[] {
     return [...this.#hasSeenObjects].flatMap(([check, hasSeen]) => (hasSeen ? [] : check));
+  }
+
+  /** Many programs export a counter only once it is above 0. */
+  #checkSamples(name: string, values: readonly number[], range: Check<"metric" | "promql">): void {
+    if (values.length > 0) this.#hasSeenSamples.set(name, true);
+    if (this.#hasSeenSamples.get(name) || Number(range.min) > 0) checkRange(name, values, range);
+    else {
+      this.#hasSeenSamples.set(name, false);
+      throw new UnobservedError(`${name} has no sample`);
+    }
   }
 
   #checkText(what: string, text: string, pattern: string | undefined): void {
@@ -155,7 +172,7 @@ export class Checks {
       for (const value of select(page.slice(from, until))) sum = (sum ?? 0) + value;
       from = until;
     }
-    checkRange(check.series, sum === undefined ? [] : [sum], check);
+    this.#checkSamples(check.series, sum === undefined ? [] : [sum], check);
   }
 
   async #perform(check: Exclude<Check, Check<"run" | "metric">>, signal: AbortSignal): Promise<void> {
@@ -169,7 +186,7 @@ export class Checks {
         return await this.#evaluate(check, signal);
       case "promql": {
         const url = `${check.url.replace(/\/$/, "")}/api/v1/query?query=${encodeURIComponent(check.query)}`;
-        return checkRange(
+        return this.#checkSamples(
           check.query,
           valuesOfQuery(await this.#fetchBody({ url, namespace: check.namespace }, signal, [200, 400, 422])),
           check,

@@ -8,7 +8,7 @@ it.each([
   ["a short overlap", {}, ["a", "a b", "b", "b"], ""],
   ["a selection that includes the target", {}, ["a t", "a t", "a t"], ""],
   ["a selection of one", { pick: "one" }, ["a b", "a b", "a b"], ""],
-])("finds the late peers in %s", async (_, more, polls, expected) => {
+])("finds the late peers in %s", async (what, more, polls, expected) => {
   const clock = new ManualClock();
   const answers = polls.map((text) => text.match(/\w/g) ?? []);
   const lab = { selectPods: async () => answers.shift() ?? [] };
@@ -20,7 +20,12 @@ it.each([
     await new Promise((resolve) => setImmediate(resolve));
     clock.advance(1_000);
   }
-  expect(finish()).toEqual({ targets: "", peers: expected, isIncomplete: false });
+  expect(finish()).toEqual({
+    targets: "",
+    peers: expected,
+    replacements: /replacement|overlap/.test(what) ? "b" : "",
+    isIncomplete: false,
+  });
 });
 
 it.each([
@@ -34,4 +39,22 @@ it.each([
     clock.advance(1_000);
   }
   expect(finish()).toMatchObject({ isIncomplete });
+});
+
+it("finds the late targets and peers of a Chaos Mesh resource", async () => {
+  const [clock, names] = [new ManualClock(), ["a1", "b1"]];
+  const list = async (_: unknown, { labelSelector }: { labelSelector: string }) => ({
+    items: names
+      .filter((name) => name.startsWith(labelSelector))
+      .map((name) => ({ metadata: { namespace: "n", name }, status: { phase: "Running" } })),
+  });
+  const [selection, peers] = ["a", "b"].map((labelSelector) => ({ mode: "all", selector: { labelSelector } }));
+  const finish = watchLatePods(
+    { chaos: { namespace: "n", selection, peers } } as never,
+    [{ type: "partition", target: "pod/n/a1", from: "pod/n/b1" }],
+    { client: { list }, clock } as never,
+  );
+  names.push("a2", "b2");
+  for (let second = 0; second < 4; second++) await new Promise(setImmediate).then(() => clock.advance(1_000));
+  expect(finish()).toMatchObject({ targets: "pod/n/a2", peers: "pod/n/b2" });
 });

@@ -215,11 +215,16 @@ export class ScheduleRunner {
     if (ids.length > 0 && until !== undefined) await this.#clearWhen(until, forMs ?? 0, logged, ids);
     else if (ids.length > 0) await this.#sleepUntil(forMs === undefined ? this.#endMs : nowMs() + forMs);
     const late = findLatePods?.();
-    if (late?.targets) this.untried.push(`${key} of ${late.targets} (not among the running pods when the fault made its selection)`);
+    if (late?.targets)
+      this.untried.push(`${planned.chaos?.kind ?? key} of ${late.targets} (not among the running pods when the fault made its selection)`);
     if (late?.isIncomplete || (await spared) === undefined)
       this.untried.push(`whether further pods came to match the fault "${name}" (the API did not always respond)`);
     for (const pod of abridge((await spared) ?? [], 3))
       this.#skip(`${key} of ${pod} (it was Terminating, so it was not selected, but may have served the load)`);
+    if (late && (planned.peers?.where?.length || planned.peers?.namedBy?.length))
+      this.#skip(`whether other pods came to match the \`from\` of the fault "${name}" (its command ran only once)`);
+    if (late?.replacements)
+      this.#skip(`the first second of the new peer ${late.replacements} (the fault "${name}" takes that long to follow it)`);
     if (late?.peers) logged.latePeers = late.peers;
     logged.causedExit = await findCausedExit(faults, ports.clock.wallMs() - nowMs() + (injections[0]?.requestedMs ?? 0), ports);
     logged.miss = await miss;
