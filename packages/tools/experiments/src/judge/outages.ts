@@ -173,6 +173,20 @@ const luckySuccessesMax = 6;
 /** A fault has effects before the lab confirms it. */
 const startSlackMs = 500;
 
+/** Whether a burst is several outages, each of which began with a fault or step, after more successes than luck explains. */
+function isSeparate(burst: Burst, calls: readonly RequestRecord[], spans: readonly Span[]): boolean {
+  const first = calls.indexOf(burst.first);
+  const own = calls.slice(first, first + burst.calls);
+  return (
+    burst.failures < burst.calls &&
+    own.every((call, at) => {
+      const before = own.slice(Math.max(0, at - luckySuccessesMax - 1), at).map(isFailure);
+      if (!isFailure(call) || before.at(-1)) return true;
+      return !before.includes(true) && spans.some(({ fromMs }) => Math.abs(call.atMs - fromMs) <= startSlackMs);
+    })
+  );
+}
+
 /** Intermittent failures. `suspect` is a fault or step that they outlasted, and that may be their cause. */
 export interface Intermittence extends Omit<Span, "name"> {
   readonly suspect?: Span | undefined;
@@ -189,7 +203,7 @@ export function intermittencesOf(calls: readonly RequestRecord[], spans: readonl
   return burstsOf(calls, isClose).flatMap((burst) => {
     const [fromMs, untilMs] = [burst.first.atMs, burst.last.atMs];
     const earlier = spans.filter((span) => span.fromMs <= untilMs);
-    if (isRare(burst) || untilMs - fromMs <= limitMs || earlier.length === 0) return [];
+    if (isRare(burst) || untilMs - fromMs <= limitMs || earlier.length === 0 || isSeparate(burst, calls, earlier)) return [];
     const recent = earlier.filter((span) => span.fromMs >= fromMs - lingeringGapMsMax);
     const hasTrigger = recent.some((span) => span.fromMs <= fromMs + burst.first.tookMs + startSlackMs);
     const outlasted = (hasTrigger ? recent : earlier).filter((span) => untilMs - span.untilMs > limitMs);

@@ -72,11 +72,11 @@ export function restartEntries(before: readonly corev1.Pod[], now: readonly core
       })),
     );
   const earlier = new Map(containersOf(before).map(({ key, container }) => [key, container.restartCount]));
-  return containersOf(now).flatMap(({ key, subject, container: { name, restartCount = 0, lastState } }) => {
-    const { finishedAt, reason, exitCode = 0 } = lastState?.terminated ?? {};
+  return containersOf(now).flatMap(({ key, subject, container: { name, restartCount = 0, state, lastState } }) => {
+    const { finishedAt, reason, exitCode = 0 } = state?.terminated ?? lastState?.terminated ?? {};
     const [restarts, atMs] = [restartCount - (earlier.get(key) ?? 0), Date.parse(String(finishedAt)) + 999 - sinceMs];
     const text = `container ${name} exited with code ${exitCode} (${reason}); ${plural(restarts, "restart")} by the end of the run`;
-    return restarts > 0 && atMs >= 0 ? { atMs, subject, text, isFault: false } : [];
+    return (restarts > 0 || (state?.terminated && exitCode !== 0)) && atMs >= 0 ? { atMs, subject, text, isFault: false } : [];
   });
 }
 
