@@ -75,6 +75,18 @@ describeLab("an experiment", () => {
     await eventually("their deletion", async () => !(await exists("clusterrole/app")) && !(await exists("namespace/both")));
   });
 
+  it("does not fail for a workload that went with another run", async () => {
+    const manifests = [save("app", settings("a"), workload("Deployment"))];
+    const owner = run("owner", { namespace: "beside", manifests, steps: [gate("owner")] });
+    await began("owner");
+    const bystander = run("bystander", { namespace: "beside", steps: [gate("bystander")], expect: { healedWithin: "5s" } });
+    await began("bystander");
+    writeFileSync(`${folder}/owner.go`, "");
+    await owner;
+    writeFileSync(`${folder}/bystander.go`, "");
+    expect((await bystander).stdout).toMatch(/app is gone, and an overlapping run has deleted.*INCONCLUSIVE/s);
+  });
+
   it("does not vouch for a change that no pod has got", async () => {
     const held = (version: string) => {
       const own = { template: { ...template, metadata: { labels, annotations: { version } } } };

@@ -184,7 +184,7 @@ describeLab("experiments", () => {
       const { stdout } = await run("dns", file.join("\n"));
       expect(stdout).toMatch(/^healthy .*BROKEN: \d+ of \d+ requests to no-dns\/web failed/ms);
       expect(stdout).toMatch(/BROKEN: .*full name.*cluster DNS does not respond/);
-      expect(stdout).toContain("the other pods of Service no-dns/web (its sessionAffinity kept all load on one)");
+      expect(stdout).toContain("the other pods of Service no-dns/web (its sessionAffinity keeps all load on one at a time)");
     } finally {
       await lab.must(["delete", "namespace", namespace, "--wait=false"]);
     }

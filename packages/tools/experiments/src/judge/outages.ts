@@ -14,6 +14,7 @@ export const silence = "has tried no operation since the end";
 export const unreachable = "could not run after the end";
 /** Likewise for a workload. */
 export const unhealthyBefore = "but was not healthy before the run either";
+export const cleanedUp = "and an overlapping run has deleted one of that name";
 
 export const isFailure = ({ error }: RequestRecord): boolean => error !== undefined;
 /** The best case for the calls that could not be made. */

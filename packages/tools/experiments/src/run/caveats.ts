@@ -23,7 +23,10 @@ export async function stickyServices(experiment: Experiment, { client, clock }: 
       ({ metadata, spec }) =>
         spec?.sessionAffinity === "ClientIP" && used.some((host) => host.startsWith(`${metadata?.name}.${metadata?.namespace}.`)),
     )
-    .map(({ metadata }) => `the other pods of Service ${metadata?.namespace}/${metadata?.name} (its sessionAffinity kept all load on one)`);
+    .map(
+      ({ metadata }) =>
+        `the other pods of Service ${metadata?.namespace}/${metadata?.name} (its sessionAffinity keeps all load on one at a time)`,
+    );
 }
 
 /** In a compact lab, a fault on a process hits every component in it. */

@@ -2,7 +2,7 @@
 import { type KubeObject, objectName } from "@lenj/client";
 import { type Fault, parsePodTarget } from "@lenj/faults";
 import type { Experiment } from "../experiment.js";
-import { unhealthyBefore } from "../judge/outages.js";
+import { cleanedUp, unhealthyBefore } from "../judge/outages.js";
 import { isHealthy, observeWorkloads, type WorkloadObjects } from "../workloads.js";
 import { temporaryAnnotation } from "./manifests.js";
 import type { RunPorts } from "./ports.js";
@@ -55,6 +55,17 @@ export class Coverage {
         const isBack = ready >= Math.min(desired, Math.max(1, earlier.ready));
         return isBack ? [] : `${earlier.name}, the target of a fault, has ${ready} of ${desired} pods Ready, ${unhealthyBefore}`;
       });
+  }
+
+  /** Marks the workloads that are gone because the run that created them has ended. The objects in `applied` cannot be. */
+  async explainLosses(problems: readonly string[], applied: ReadonlySet<string>, sinceMs: number): Promise<string[]> {
+    const lost = observeWorkloads(this.before).filter(({ name, uid }) => !applied.has(uid) && problems.includes(`${name} is gone`));
+    const cleaned = new Set<string>();
+    if (lost.length > 0)
+      for await (const { subject, text } of this.ports.lab.events({ sinceMs }))
+        for (const { name } of lost)
+          if (subject === "experiment" && text === `deleted ${name.replace(/ .*\//, "s/")}`) cleaned.add(`${name} is gone`);
+    return problems.map((text) => (cleaned.has(text) ? `${text}, ${cleanedUp}` : text));
   }
 
   #select(objects: WorkloadObjects): WorkloadObjects {

@@ -211,7 +211,7 @@ class Run {
       endedMs,
       recoveryWaitMs,
       ...(busyPercents.length > 0 && { hostBusyPercent: Math.max(...busyPercents) }),
-      problems: recovery.problems,
+      problems: await coverage.explainLosses(recovery.problems, actions.applied, startedAt.getTime()).catch(() => recovery.problems),
       healedMs: recovery.healedMs === undefined ? undefined : load.correctHealedMs(recovery.healedMs, endedMs, disturbedMs),
       ...measured,
       faults,
