@@ -97,3 +97,18 @@ it.each([
     expect(hasCrashedSince(objects(1), objects(restarts))).toBe(expected);
   },
 );
+
+test("a workload does not borrow the Ready pods of another with the same selector", () => {
+  const names = ["web", "web-canary"];
+  const deployments = names.map((name) => ({ metadata: { namespace: "n", name }, spec: { selector: { matchLabels: { app: "web" } } } }));
+  const pods = names.map((name) => ({
+    metadata: {
+      namespace: "n",
+      labels: { app: "web", "pod-template-hash": "5f" },
+      ownerReferences: [{ kind: "ReplicaSet", name: `${name}-5f`, controller: true }],
+    },
+    status: { phase: "Running", conditions: [{ type: "Ready", status: name === "web" ? "True" : "False" }] },
+  }));
+  const found = observeWorkloads({ deployments, pods, statefulSets: [], daemonSets: [], namespaces: [] } as never);
+  expect(found.map(({ ready }) => ready)).toEqual([1, 0]);
+});

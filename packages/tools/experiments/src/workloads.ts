@@ -45,6 +45,14 @@ export function observeWorkloads({
   const isKept = (object: KubeObject): boolean => !isDeleted(object) && !terminating.has(object.metadata?.namespace);
   const kept = pods.filter(isKept);
   const selected = new Set<corev1.Pod>();
+  const byUID = new Map([...statefulSets, ...daemonSets, ...replicaSets].map((one) => [one.metadata?.uid, one]));
+  const byName = new Map(deployments.map((one) => [objectName(one), one]));
+  /** Selectors may overlap, as with a canary. Undefined for a ReplicaSet that a Deployment has adopted. */
+  const workloadOf = (pod: corev1.Pod): object | undefined => {
+    const { kind, name = "", uid = "" } = controllerOf(pod) ?? {};
+    const deployment = name.replace(`-${pod.metadata?.labels?.["pod-template-hash"]}`, "");
+    return byUID.get(uid) ?? (kind === "ReplicaSet" ? byName.get(`${pod.metadata?.namespace}/${deployment}`) : undefined);
+  };
   const withSpec = (
     kind: string,
     owner: appsv1.Deployment | appsv1.StatefulSet | appsv1.DaemonSet | appsv1.ReplicaSet,
@@ -56,7 +64,8 @@ export function observeWorkloads({
       (pod) =>
         pod.metadata?.namespace === owner.metadata?.namespace &&
         controllerOf(pod)?.kind === ownerKind &&
-        selector.matches(pod.metadata?.labels),
+        selector.matches(pod.metadata?.labels) &&
+        (workloadOf(pod) ?? owner) === owner,
     );
     for (const pod of own) selected.add(pod);
     const name = `${kind.toLowerCase()} ${objectName(owner)}`;
