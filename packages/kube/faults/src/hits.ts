@@ -33,17 +33,21 @@ export interface FaultCaveats {
   readonly terminatingMs?: number;
   /** How many hits were the kubelet's probes. A network fault reports that only if it has hit nothing else. */
   readonly probeHits?: number;
+  /** Of a network fault on a pod: the pods that it has taken as peers in place of deleted ones, separated by commas. */
+  readonly newPeers?: string;
 }
 
-/** The longest times and the total hits, without those that are 0. */
+/** The longest times, the total hits and all peers, without those that are 0 or empty. */
 export function combineCaveats(all: readonly FaultCaveats[]): FaultCaveats {
-  const longest = (field: keyof FaultCaveats): number => Math.max(0, ...all.map((one) => one[field] ?? 0));
+  const longest = (field: "idleMs" | "terminatingMs"): number => Math.max(0, ...all.map((one) => one[field] ?? 0));
   const probeHits = all.reduce((sum, one) => sum + (one.probeHits ?? 0), 0);
-  const combined = { idleMs: longest("idleMs"), terminatingMs: longest("terminatingMs"), probeHits };
-  return Object.fromEntries(Object.entries(combined).filter(([, value]) => value > 0));
+  const newPeers = [...new Set(all.flatMap((one) => one.newPeers?.split(",") ?? []))].join();
+  const combined = { newPeers, idleMs: longest("idleMs"), terminatingMs: longest("terminatingMs"), probeHits };
+  return Object.fromEntries(Object.entries(combined).filter(([, value]) => value));
 }
 
-export const describeCaveats = ({ idleMs, terminatingMs, probeHits }: FaultCaveats): string[] => [
+export const describeCaveats = ({ idleMs, terminatingMs, probeHits, newPeers }: FaultCaveats): string[] => [
+  ...(newPeers ? [`followed ${plural(newPeers.split(",").length, "replaced peer")}`] : []),
   ...(probeHits ? [`${plural(probeHits, "hit")} came from the kubelet's probes`] : []),
   ...(idleMs ? [`a container was down for ${(idleMs / 1_000).toFixed(1)} s`] : []),
   ...(terminatingMs ? [`its pod was deleted, and Terminating for ${(terminatingMs / 1_000).toFixed(1)} s`] : []),

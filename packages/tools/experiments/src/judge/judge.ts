@@ -9,7 +9,7 @@ import { withHeldUpChecks, withoutBlurredBounds } from "./exec-path.js";
 import { doubtOverruns, judgeFaults } from "./faults.js";
 import { abridge, type Finding, Findings, type Measurement, seconds } from "./findings.js";
 import { doubtHost } from "./host.js";
-import { calmMs, cleanedUp, silence, unhealthyBefore, unreachable } from "./outages.js";
+import { calmMs, cleanedUp, isFailure, silence, unhealthyBefore, unreachable } from "./outages.js";
 import { doubtOverload, judgeAtRate } from "./rate.js";
 import { judgeProbe, judgeSeries, type RequestFigures } from "./series.js";
 import { doubtStalls } from "./stalls.js";
@@ -132,6 +132,8 @@ function judgeLoad(
   );
   const probes = (record.probes ?? []).map((series) => {
     const bounds = boundsOf(`probe ${series.name}`);
+    if (Object.keys(bounds).length === 0 && !record.isInterrupted && series.calls.some(isFailure))
+      found.notChecked.push(`the failures of probe ${series.name} (the file has no bound on them)`);
     return judgeAtRate(withHeldUpChecks(series, record), "probe", found, disturbances, (made, own) =>
       judgeProbe(made, bounds, own, disturbances),
     );

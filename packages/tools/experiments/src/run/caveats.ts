@@ -1,7 +1,7 @@
 // What the shape of a lab or a Service keeps an experiment from showing. These are listed under "not checked".
 import { parseLabelSelector } from "@lenj/apimachinery";
 import { objectName, resources } from "@lenj/client";
-import { type Fault, hitUnitOf, scopeOf } from "@lenj/faults";
+import { type Fault, hitUnitOf, qualifyTarget, scopeOf } from "@lenj/faults";
 import type { ActiveFault, ProcessStatus } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Experiment } from "../experiment.js";
@@ -57,13 +57,18 @@ export function foreignFaults(
 
 /** A pod's network fault cannot tell these connections from the kubelet's probes. `pods` are those of all namespaces. */
 export function hostNetworkClients(faults: readonly Fault[], pods: readonly corev1.Pod[]): string[] {
-  const nodes = faults
-    .filter((fault) => hitUnitOf(fault.type) === "packet" && scopeOf(fault.target) === "pod" && !("from" in fault))
-    .map(({ target }) => pods.find((pod) => `pod/${objectName(pod)}` === target)?.spec?.nodeName);
-  // A target that was created during the run may have been on any node.
-  const spared = pods.filter(({ spec }) => spec?.hostNetwork && nodes.some((node) => (node ?? spec.nodeName) === spec.nodeName));
+  const spares = (fault: Fault, client: corev1.Pod): boolean => {
+    if (hitUnitOf(fault.type) !== "packet" || scopeOf(fault.target) !== "pod") return false;
+    const isPeer = (peer: string): boolean => qualifyTarget(peer) === `pod/${objectName(client)}` || peer === client.status?.podIP;
+    // A target that was created during the run may have been on any node.
+    const target = pods.find((pod) => `pod/${objectName(pod)}` === fault.target) ?? client;
+    return target.spec?.nodeName === client.spec?.nodeName && (!("from" in fault) || fault.from.split(",").some(isPeer));
+  };
+  const spared = pods.filter((pod) => pod.spec?.hostNetwork && faults.some((fault) => spares(fault, pod)));
   const names = abridge(spared.map(objectName), 3).join(", ");
-  return names ? [`connections of ${names} (hostNetwork) to a pod's IP address on the same node; name such a pod in \`from\``] : [];
+  return names
+    ? [`connections of ${names} (hostNetwork) to a pod's IP address on the same node, which a fault spares like the kubelet's probes`]
+    : [];
 }
 
 export const describePlainChaos = (name: string): string =>
@@ -115,3 +120,38 @@ export const unwatchedService = ({ requests, clients, probes, writes }: Experime
   probes.every(({ phases }) => phases.every((phase) => phase === "before"))
     ? ["whether any service responded (no load, and no probe that runs `during` or `after`)"]
     : [];
+
+/** A node that forwards such a connection replaces its source address, so a fault cannot tell its peer. */
+export async function masqueradedPaths(
+  faults: readonly Fault[],
+  pods: readonly corev1.Pod[],
+  { client, clock }: RunPorts,
+): Promise<string[]> {
+  const ends = new Set(
+    faults.flatMap((fault) =>
+      scopeOf(fault.target) === "pod" && "from" in fault && !/\/0(,|$)/.test(fault.from)
+        ? [fault.target, ...fault.from.split(",").map((peer) => qualifyTarget(peer))]
+        : [],
+    ),
+  );
+  if (ends.size === 0) return [];
+  const { items } = await withDeadline(clock, listTimeoutMs, (signal) => client.list<corev1.Service>(resources.services, { signal }));
+  const exposed = items.filter(({ spec }) => spec?.type === "NodePort" || spec?.type === "LoadBalancer" || spec?.externalIPs?.length);
+  const paths = pods
+    .filter((pod) => ends.has(`pod/${objectName(pod)}`))
+    .flatMap((pod) => [
+      ...exposed
+        .filter((service) => mayServe(pod, service))
+        .map((service) => `a node port or external address of Service ${objectName(service)}`),
+      ...(pod.spec?.containers?.some(({ ports }) => ports?.some(({ hostPort }) => hostPort))
+        ? [`the host port of pod ${objectName(pod)}`]
+        : []),
+    ]);
+  return abridge([...new Set(paths)]).map(
+    (path) => `traffic through ${path} (a node hides its source, so it can bypass a fault with peers)`,
+  );
+}
+
+const mayServe = ({ metadata }: corev1.Pod, service: corev1.Service): boolean =>
+  metadata?.namespace === service.metadata?.namespace &&
+  Object.entries(service.spec?.selector ?? {}).every(([key, value]) => metadata?.labels?.[key] === value);

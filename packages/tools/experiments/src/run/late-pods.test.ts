@@ -5,14 +5,18 @@ it.each([
   ["a scale-up", {}, ["a", "a b", "a b"], "b"],
   ["a surge", {}, ["a", "a b", "a b", "b"], "b"],
   ["a replacement", {}, ["a", "", "b", "b", "b"], ""],
+  ["a moved label", {}, ["a", "b", "b", "b"], "b"],
   ["a short overlap", {}, ["a", "a b", "b", "b"], ""],
   ["a selection that includes the target", {}, ["a t", "a t", "a t"], ""],
   ["a selection of one", { pick: "one" }, ["a b", "a b", "a b"], ""],
 ])("finds the late peers in %s", async (what, more, polls, expected) => {
   const clock = new ManualClock();
   const answers = polls.map((text) => text.match(/\w/g) ?? []);
-  const lab = { selectPods: async () => answers.shift() ?? [] };
-  const finish = watchLatePods({ peers: { selector: "x", ...more } }, [{ type: "partition", target: "t", from: "a" }], {
+  const lab = {
+    selectPods: async () => answers.shift() ?? [],
+    faults: async () => [{ newPeers: /replacement|overlap/.test(what) ? "b" : undefined }],
+  };
+  const finish = watchLatePods({ peers: { selector: "x", ...more } }, [{ type: "partition", target: "t", from: "a" }], ["1"], {
     lab,
     clock,
   } as never);
@@ -33,7 +37,10 @@ it.each([
   ["FAILED_PRECONDITION", true],
 ])("after selections that fail with %s, the result is incomplete: %s", async (code, isIncomplete) => {
   const clock = new ManualClock();
-  const finish = watchLatePods({ peers: { selector: "x" } }, [], { lab: { selectPods: () => Promise.reject({ code }) }, clock } as never);
+  const finish = watchLatePods({ peers: { selector: "x" } }, [], [], {
+    lab: { selectPods: () => Promise.reject({ code }) },
+    clock,
+  } as never);
   for (let second = 0; second < 5; second++) {
     await new Promise((resolve) => setImmediate(resolve));
     clock.advance(1_000);
@@ -52,6 +59,7 @@ it("finds the late targets and peers of a Chaos Mesh resource", async () => {
   const finish = watchLatePods(
     { chaos: { namespace: "n", selection, peers } } as never,
     [{ type: "partition", target: "pod/n/a1", from: "pod/n/b1" }],
+    [],
     { client: { list }, clock } as never,
   );
   names.push("a2", "b2");

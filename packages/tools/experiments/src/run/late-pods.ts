@@ -32,34 +32,36 @@ function chaosListerOf(selection: Chaos["peers"], namespace: string, { client, c
     );
 }
 
-/** Returns a function that ends the watch, with the names of the pods that `list` has gained beyond those that are `known`. */
-function watchSelection(
-  list: Lister,
-  known: ReadonlySet<string>,
-  { clock }: Ports,
-): () => { additional: string; all: string; isIncomplete: boolean } {
-  const [late, all] = [new Set<string>(), new Set<string>()];
+interface LatePods {
+  readonly missed: string;
+  readonly followed: string;
+  readonly isIncomplete: boolean;
+}
+
+/** Returns a function that ends the watch, with the pods that `list` has gained beyond those that are `known`. */
+function watchSelection(list: Lister, known: ReadonlySet<string>, ids: readonly string[], { lab, clock }: Ports): () => LatePods {
+  const [missed, followed] = [new Set<string>(), new Set<string>()];
   let previous: readonly string[] = [];
-  let knownCount: number | undefined;
   let [seenMs, unseenMs] = [clock.monotonicMs(), 0];
   const poll = singleFlight(async () => {
-    const pods = await list();
-    if (pods === undefined) return;
+    const fresh = (await list())?.filter((pod) => !known.has(pod) && !followed.has(pod));
+    if (fresh === undefined) return;
     [seenMs, unseenMs] = [clock.monotonicMs(), Math.max(unseenMs, clock.monotonicMs() - seenMs)];
-    knownCount = Math.max(knownCount ?? 0, pods.filter((pod) => known.has(pod)).length);
-    for (const pod of pods) if (!known.has(pod)) all.add(pod);
+    const reports = fresh.length > 0 && ids.length > 0 ? await lab.faults({ ids, includeEnded: true }).catch(() => []) : [];
     // The lab hands a deleted peer's part to its replacement, within about one interval.
-    const fresh = pods.length > knownCount ? pods.filter((pod) => !known.has(pod)) : [];
-    for (const pod of fresh) if (previous.includes(pod)) late.add(pod);
+    for (const pod of fresh)
+      if (reports.some(({ newPeers }) => newPeers?.split(",").includes(pod))) followed.add(pod);
+      else if (previous.includes(pod)) missed.add(pod);
     previous = fresh;
   });
   void poll();
   const timer = repeat(clock, pollMs, poll);
+  const describe = (pods: readonly string[]): string => abridge(pods, 3).join(", ");
   return () => {
     timer.cancel();
     return {
-      additional: abridge([...late], 3).join(", "),
-      all: abridge([...all], 3).join(", "),
+      missed: describe([...missed]),
+      followed: describe([...followed].filter((pod) => !missed.has(pod))),
       isIncomplete: Math.max(unseenMs, clock.monotonicMs() - seenMs) > unseenMsMax,
     };
   };
@@ -69,19 +71,20 @@ function watchSelection(
 export function watchLatePods(
   { pods, peers, chaos }: Pick<PlannedFault, "pods" | "peers" | "chaos">,
   faults: readonly Fault[],
+  ids: readonly string[],
   ports: Ports,
 ): () => { targets: string; peers: string; replacements: string; isIncomplete: boolean } {
   const known = new Set(faults.flatMap((fault) => [fault.target, ...(("from" in fault && fault.from?.split(",")) || [])]));
   const listers = chaos
     ? [chaos.selection, chaos.peers].map((one) => chaosListerOf(one, chaos.namespace, ports))
     : [listerOf(pods, "one", ports), listerOf(peers, "all", ports)];
-  const [ofTargets, ofPeers] = listers.map((list) => list && watchSelection(list, known, ports));
+  const [ofTargets, ofPeers] = listers.map((list, at) => list && watchSelection(list, known, at === 0 ? [] : ids, ports));
   return () => {
     const found = [ofTargets?.(), ofPeers?.()];
     return {
-      targets: found[0]?.all ?? "",
-      peers: found[1]?.additional ?? "",
-      replacements: found[1]?.additional === "" ? found[1].all : "",
+      targets: found[0]?.missed ?? "",
+      peers: found[1]?.missed ?? "",
+      replacements: found[1]?.followed ?? "",
       isIncomplete: found.some((one) => one?.isIncomplete),
     };
   };

@@ -29,6 +29,7 @@ import {
   faultsElsewhere,
   foreignFaults,
   hostNetworkClients,
+  masqueradedPaths,
   probesInDefault,
   probesInOnePod,
   sharedProcesses,
@@ -241,6 +242,11 @@ class Run {
         ...load.describeExtras(endedMs),
         ...load.describeLateFailures(endedMs, calmSinceMs),
         ...hostNetworkClients(injected, all.pods),
+        ...(signal.aborted
+          ? []
+          : await masqueradedPaths(injected, [...all.pods, ...after.pods], ports).catch((error: Error) => [
+              `whether a node port bypassed a fault (${error.message})`,
+            ])),
         ...sharedProcesses(injected, status.processes),
         ...(await lab.faults({ includeEnded: true }).then(
           (all) =>

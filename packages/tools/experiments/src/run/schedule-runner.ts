@@ -211,7 +211,7 @@ export class ScheduleRunner {
     const ids = injections.flatMap(({ id }) => id ?? []);
     this.#order.onInjected(planned, ids);
     const spared = planned.pods ? findSparedPods(planned.pods, faults, ports) : [];
-    const findLatePods = ids.length > 0 ? watchLatePods(planned, faults, ports) : undefined;
+    const findLatePods = ids.length > 0 ? watchLatePods(planned, faults, ids, ports) : undefined;
     if (ids.length > 0 && until !== undefined) await this.#clearWhen(until, forMs ?? 0, logged, ids);
     else if (ids.length > 0) await this.#sleepUntil(forMs === undefined ? this.#endMs : nowMs() + forMs);
     const late = findLatePods?.();
@@ -224,7 +224,7 @@ export class ScheduleRunner {
     if (late && (planned.peers?.where?.length || planned.peers?.namedBy?.length))
       this.#skip(`whether other pods came to match the \`from\` of the fault "${name}" (its command ran only once)`);
     if (late?.replacements)
-      this.#skip(`the first second of the new peer ${late.replacements} (the fault "${name}" takes that long to follow it)`);
+      this.#skip(`the first second of the new peer ${late.replacements} (the fault "${name}" may take that long to follow it)`);
     if (late?.peers) logged.latePeers = late.peers;
     logged.causedExit = await findCausedExit(faults, ports.clock.wallMs() - nowMs() + (injections[0]?.requestedMs ?? 0), ports);
     logged.miss = await miss;

@@ -47,6 +47,8 @@ export interface FaultStatus {
   readonly terminatingMs?: number | undefined;
   /** How many hits were the kubelet's probes. A network fault reports that only if it has hit nothing else. */
   readonly probeHits?: number | undefined;
+  /** Of a network fault on a pod: the pods that it has taken as peers in place of deleted ones, separated by commas. */
+  readonly newPeers?: string | undefined;
   /** Milliseconds since 1970. */
   readonly injectedAtMs: number;
   /** These three are absent while it is in effect. */
@@ -167,7 +169,7 @@ function faultMethods(channel: ServiceChannel, session: string, namespace: strin
       const { faults } = await channel.unary(methods.listFaults, { includeEnded: true, ids: [] });
       return faults
         .filter((one) => one.session === session)
-        .map(({ fault, hits, idleMs, terminatingMs, probeHits, injectedAtMs, endedAtMs, endReason, endMessage }) => {
+        .map(({ fault, hits, idleMs, terminatingMs, probeHits, newPeers, injectedAtMs, endedAtMs, endReason, endMessage }) => {
           const type = fault?.type?.$case.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`) ?? "";
           return {
             type,
@@ -176,6 +178,7 @@ function faultMethods(channel: ServiceChannel, session: string, namespace: strin
             idleMs,
             terminatingMs,
             probeHits,
+            newPeers,
             injectedAtMs,
             endedAtMs,
             endReason,

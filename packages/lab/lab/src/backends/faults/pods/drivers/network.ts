@@ -66,12 +66,16 @@ async function addRules(fault: NetworkFault, pod: RunningPod, actions: readonly 
     });
   if (peers === undefined || peers.named.length === 0) return table;
   let isEnded = false;
+  const followed = new Set<string>();
   const follow = singleFlight(async () => {
     await peers.update();
     const next = { ...traffic, peers: peers.current };
-    if (isEnded || isDeepStrictEqual(next, traffic)) return;
-    await runNft(enter, formatPeerChange(table, next));
+    const { successors } = peers;
+    if (isEnded) return;
+    if (!isDeepStrictEqual(next, traffic)) await runNft(enter, formatPeerChange(table, next));
     traffic = next;
+    for (const name of successors) followed.add(name);
+    if (followed.size > 0) undo.caveats.newPeers = [...followed].join();
   });
   // Clearing must not wait for the API server.
   undo.repeat(async () => follow());

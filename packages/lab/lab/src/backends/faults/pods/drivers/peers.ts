@@ -1,5 +1,5 @@
 // The addresses of a network fault's peers. They follow pods that are restarted or replaced.
-import { resources } from "@lenj/client";
+import { objectName, resources } from "@lenj/client";
 import { type Peer, parsePeer } from "@lenj/faults/effects/peer";
 import type { corev1 } from "@lenj/proto/k8s";
 import { successorsOf } from "../successors.js";
@@ -44,6 +44,12 @@ export class Peers {
 
   get current(): Peer[] {
     return [...this.ranges, ...this.#pods.flatMap((pod) => this.#addressesOf(pod)).flatMap((address) => parsePeer(address) ?? [])];
+  }
+
+  /** The pods of `current` that have another name than those at the injection. */
+  get successors(): string[] {
+    const names = new Set(this.named.map(objectName));
+    return this.#pods.flatMap((pod) => (names.has(objectName(pod)) || this.#addressesOf(pod).length === 0 ? [] : `pod/${objectName(pod)}`));
   }
 
   /** Cheap while every peer runs. Without the API server, the addresses stay as they are. */
