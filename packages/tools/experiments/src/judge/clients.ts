@@ -1,4 +1,5 @@
 // Judges the history that a client of the user's data store printed. Pure.
+
 import { defined, groupBy, plural } from "@lenj/base";
 import { type Anomaly, checkConsistency, formatOperation, formatValue, type Model, type Operation, parseHistory } from "@lenj/consistency";
 import type { Bounds } from "../experiment.js";
@@ -6,7 +7,7 @@ import type { ClientRecord, RequestRecord, Series } from "../record.js";
 import { judgeConnections } from "./connections.js";
 import { abridge, contextCount, type Finding, type Findings, type OperationRow, seconds } from "./findings.js";
 import { judgeKeys } from "./keys.js";
-import { doubtLatency } from "./latency.js";
+import { doubtLatency, namesTimeout } from "./latency.js";
 import { hangMsMin, isFailure, longestLingering, longestOf, longestStall, pausesOf } from "./outages.js";
 import { doubtSwaps } from "./refused-swaps.js";
 import {
@@ -213,7 +214,7 @@ export const callsOf = (client: Pick<ClientRecord, "timesMs">, operations: reado
     return {
       atMs,
       tookMs: timeOf(completed, client) - atMs,
-      ...(!isServed && { error: error ?? outcome, isTimeout: outcome === "unknown" }),
+      ...(!isServed && { error: error ?? outcome, isTimeout: outcome === "unknown" || namesTimeout(error) }),
     };
   });
 

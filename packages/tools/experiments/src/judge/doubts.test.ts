@@ -104,3 +104,12 @@ it.each([
   const record = { ...healthy, faults, requests: [{ name: "web", calls }] } as never;
   expect(judge(record, { healedWithinMs: 3_000, failedRequestsMax: 0 }).result).toBe(result);
 });
+
+it.each([
+  ["9 of 30 requests have failed since the end", 10, "INCONCLUSIVE"],
+  ["9 of 30 requests have failed since the end", 2, "FAILED"],
+  ["pod a/b is gone", 10, "FAILED"],
+])("judges %j beside %d short stalls as %s", (problem, length, result) => {
+  const stalls = Array.from({ length }, (_, at) => ({ fromMs: 10_000 + 200 * at, untilMs: 10_050 + 200 * at }));
+  expect(judge({ ...healthy, healedMs: undefined, problems: [problem], stalls }, { healedWithinMs: 3_000 }).result).toBe(result);
+});

@@ -3,7 +3,7 @@ import { scopeOf } from "@lenj/faults";
 import type { ExperimentRecord } from "../record.js";
 import type { Findings } from "./findings.js";
 
-const saturatedPercentMin = 95;
+const [busyPercentMin, saturatedPercentMin] = [85, 95];
 const apiOutageMsMax = 10_000;
 
 function apiOutageMsOf({ timeline, endedMs, healedMs, recoveryWaitMs = 0 }: ExperimentRecord): number {
@@ -17,10 +17,10 @@ function apiOutageMsOf({ timeline, endedMs, healedMs, recoveryWaitMs = 0 }: Expe
 
 export function doubtHost(record: ExperimentRecord, found: Findings): void {
   const { hostBusyPercent = 0, faults = [] } = record;
-  if (hostBusyPercent < saturatedPercentMin) return;
+  if (hostBusyPercent < busyPercentMin) return;
   const load = `its CPUs were ${hostBusyPercent}% busy`;
   const sparesLab = faults.every(({ observed }) => observed?.every(({ fault }) => scopeOf(fault.target) !== "lab"));
-  if (sparesLab && apiOutageMsOf(record) > apiOutageMsMax)
+  if (hostBusyPercent >= saturatedPercentMin && sparesLab && apiOutageMsOf(record) > apiOutageMsMax)
     found.withdraw(
       `the host was most likely overloaded: ${load}, and the API stopped responding although no fault of the file was on the cluster`,
     );

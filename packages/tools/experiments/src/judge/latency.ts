@@ -10,6 +10,15 @@ const [slowdownFactorMin, slowdownMsMin] = [5, 250];
 /** Timeouts count with the time that they waited, or a stall would improve the figures. Other failures are left out. */
 const isTimed = (call: RequestRecord): boolean => (isFailure(call) ? call.isTimeout === true : !call.isFinal);
 
+/** A client also reports a reset as an unknown outcome. */
+export const namesTimeout = (error = ""): boolean => /no response|timed? ?out|deadline/i.test(error);
+
+/** Whether a percentile would exceed the limit if the calls that timed out before it had waited longer. */
+function isCensored(calls: readonly RequestRecord[], name: Percentile, limitMs: number): boolean {
+  const quick = calls.filter(({ tookMs, error }) => tookMs <= limitMs && !namesTimeout(error)).length;
+  return calls.length > 0 && quick <= Math.floor((calls.length * Number(name.slice(1))) / 100);
+}
+
 const isViolated = (subject: string, { violations }: Findings): boolean =>
   violations.some(({ check }) => check.startsWith(`${subject}: `) && check.endsWith(" latency"));
 
@@ -29,6 +38,13 @@ export function judgeLatency(
     if (timed.length === 0 || (limitMs === undefined && name !== "p50" && name !== "p99")) continue;
     const measured = `${Math.ceil(at(name))} ms`;
     const { atMs = 0 } = timed.find(({ tookMs }) => tookMs > (limitMs ?? 0)) ?? {};
+    if (limitMs !== undefined && at(name) <= limitMs && [timed, counted.filter(isTimed)].some((some) => isCensored(some, name, limitMs))) {
+      found.measure(subject, `${name} latency`, `at least ${measured}`);
+      found.inconclusive.push(
+        `the ${name} latency of ${subject} is unknown: too many calls timed out before ${limitMs} ms. Run it with a longer timeout.`,
+      );
+      continue;
+    }
     found.measure(
       subject,
       `${name} latency`,

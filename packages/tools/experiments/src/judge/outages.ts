@@ -15,6 +15,8 @@ export const unreachable = "could not run after the end";
 /** Likewise for a workload. */
 export const unhealthyBefore = "but was not healthy before the run either";
 export const cleanedUp = "and an overlapping run has deleted one of that name";
+/** Follows the counts of a load that has not stopped failing. */
+export const failsAtTimes = "have failed since the end";
 
 export const isFailure = ({ error }: RequestRecord): boolean => error !== undefined;
 /** The best case for the calls that could not be made. */

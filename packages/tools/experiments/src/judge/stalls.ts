@@ -3,13 +3,15 @@ import { countBefore, defined } from "@lenj/base";
 import type { Bounds, Expectations } from "../experiment.js";
 import type { ExperimentRecord, RequestRecord, Stall } from "../record.js";
 import { type Findings, seconds } from "./findings.js";
-import { isFailure } from "./outages.js";
+import { failsAtTimes, isFailure } from "./outages.js";
 
 /** Shorter stalls are common on a busy host, and break no client's timeout. */
 const notableMsMin = 200;
 /** A long stall also delays faults and steps. A blinding one can hide an outage from any file. */
 const [longMsMin, blindingMsMin] = [1_000, 3_000];
 const stalledShareMax = 0.25;
+/** Of all stalls, which add up to timeouts in some of the calls. */
+const starvedShareMax = 0.1;
 /** A stall can delay a call by a few times its length, because the calls that it has held up run together. */
 const backlogFactor = 4;
 /** The time to read what has arrived during a stall. */
@@ -94,6 +96,12 @@ export function doubtStalls(
   const notable = stalls.filter((stall) => lengthOf(stall) >= notableMsMin);
   // The run has counted the timeouts of that time against the recovery.
   const isRecoveryBlurred = stalledMsOf(notable, endedMs, endedMs + recoveryWaitMs) > stalledShareMax * recoveryWaitMs;
+  const starvedShare = stalledMsOf(stalls, endedMs, endedMs + recoveryWaitMs) / recoveryWaitMs;
+  if (starvedShare > starvedShareMax && record.problems.every((text) => text.endsWith(failsAtTimes)))
+    found.withdraw(
+      `the host had no CPU for Lenj itself in ${Math.round(100 * starvedShare)}% of the time to recover. Repeat the run.`,
+      ({ subject }) => subject === "cluster",
+    );
   found.withdraw(
     reason,
     ({ subject, name }) =>

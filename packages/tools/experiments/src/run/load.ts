@@ -12,6 +12,7 @@ import {
   asIfPassed,
   calmMs,
   countRareFailures,
+  failsAtTimes,
   findRelapse,
   hasSettled,
   heldUntilMs,
@@ -192,7 +193,7 @@ export class Load {
       const [failed, before] = [late.filter(isFailure).length, this.#lateFailures.get(name) ?? 0];
       this.#lateFailures.set(name, failed);
       const isUnstable = failed > before && failed < late.length && countRareFailures(late) === 0;
-      return isUnstable ? [`${failed} of ${late.length} ${name} have failed since the end`] : [];
+      return isUnstable ? [`${failed} of ${late.length} ${name} ${failsAtTimes}`] : [];
     });
     const problems = [
       ...(isStalled(this.#writers?.acknowledgedMs) ? ["no write has been acknowledged since the end"] : []),
