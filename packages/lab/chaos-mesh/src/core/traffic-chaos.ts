@@ -51,7 +51,16 @@ const code = integer(200, 999);
 const base64Text = parsed("UTF-8 text in Base64 (binary bodies are not supported)", (given) =>
   new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(Uint8Array.from(atob(given), (one) => one.charCodeAt(0))),
 );
-const mergePatch = object({ type: oneOf("JSON"), value: parsed("JSON", (given) => JSON.stringify(JSON.parse(given))) }, {});
+const mergePatch = object(
+  {
+    type: oneOf("JSON"),
+    value: parsed("JSON", (given) => {
+      JSON.parse(given);
+      return given;
+    }),
+  },
+  {},
+);
 const urlPath = matching("a URL-encoded path that starts with /", /^\/[!-~]*$/);
 
 export const httpChaos = refine(
