@@ -223,9 +223,9 @@ describeLab("faults on real programs", () => {
     await client.inject({ type: "io-fault", target: "pod/client", error: "broken", path: "/link/*" });
     expect(await hits()).toEqual([0]);
     expect(await inClient("echo > /data/other; echo > /data/out/file")).toBe("");
-    for (const path of ["/link/a", "/data/real/b", "/data/real/../real/c"])
-      expect(await inClient(`echo > ${path}`)).toMatch(/Input\/output/);
-    expect(await hits()).toEqual([3]);
+    for (const path of ["/link/a", "/data/real/b", "/data/real/../real/c", "/proc/self/fd/3/real/d"])
+      expect(await inClient(`exec 3< /data; echo > ${path}`)).toMatch(/Input\/output/);
+    expect(await hits()).toEqual([4]);
   });
 
   it("an io-fault matches an open file by the path that it had before its deletion", async () => {

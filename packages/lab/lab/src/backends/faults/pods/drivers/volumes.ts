@@ -128,11 +128,18 @@ const isRefusedAsExisting = ({ method }: FileCall, hostPath: string): boolean =>
 const integerAt = (args: readonly bigint[], position: number | undefined): number | undefined =>
   position === undefined ? undefined : Number(BigInt.asIntN(32, args[position] ?? 0n));
 
+/** /proc/self would mean the tracer. */
+function withoutOwnLink(tid: number, path: string, { method }: FileCall): string {
+  const [, link, rest = ""] = /^\/(?:proc\/(?:thread-)?self|dev(?=\/fd))\/(fd\/\d+|cwd|root)(\/.*)?$/s.exec(path) ?? [];
+  const target = link && (rest || !methodsOnLinks.includes(method)) ? attempt(() => readlinkSync(`/proc/${tid}/${link}`)) : undefined;
+  return target?.startsWith("/") ? target + rest : path;
+}
+
 /** Real paths in the container: a symbolic link, and its target if the call follows it. None for a socket or pipe. */
 function filesOf(tid: number, call: FileCall, args: readonly bigint[]): string[] {
   const address = call.path === undefined ? undefined : args[call.path];
   const bytes = address ? readMemory(tid, address, PATH_MAX) : undefined;
-  const path = bytes?.toString("utf8", 0, bytes.indexOf(0)) ?? "";
+  const path = withoutOwnLink(tid, bytes?.toString("utf8", 0, bytes.indexOf(0)) ?? "", call);
   const descriptor = integerAt(args, call.descriptor) ?? AT_FDCWD;
   const base = path.startsWith("/") ? "/" : readlinkSync(`/proc/${tid}/${descriptor === AT_FDCWD ? "cwd" : `fd/${descriptor}`}`);
   if (path === "" || !base.startsWith("/")) return base.startsWith("/") ? [base.replace(/ \(deleted\)$/, "")] : [];
