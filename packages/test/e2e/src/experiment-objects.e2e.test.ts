@@ -117,12 +117,23 @@ describeLab("an experiment", () => {
     expect(stdout.match(/(?<=UNPROVEN: )\w+(?= kinds\/app)/g)?.sort()).toEqual(["daemonset", "pod", "replicaset", "replicationcontroller"]);
   });
 
-  it("leaves no pod to which its workload gave a finalizer, and touches no other object", async () => {
+  it("leaves no pod to which its workload gave a finalizer, despite its own policy, and touches no other object", async () => {
     const finalized = { ...template, metadata: { labels, finalizers: ["example.com/never"] } };
-    const manifests = [save("finalized", settings("a"), workload("Deployment", { template: finalized }))];
+    const guardsOf = (name: string) => {
+      const common = { apiVersion: "admissionregistration.k8s.io/v1", metadata: { name } };
+      const resourceRules = [{ apiGroups: [""], apiVersions: ["v1"], operations: ["DELETE"], resources: ["pods"] }];
+      const validations = [{ expression: `request.namespace != '${name}'` }];
+      return [
+        { ...common, kind: "ValidatingAdmissionPolicy", spec: { matchConstraints: { resourceRules }, validations } },
+        { ...common, kind: "ValidatingAdmissionPolicyBinding", spec: { policyName: name, validationActions: ["Deny"] } },
+      ];
+    };
+    const app = save("finalized", settings("a"), workload("Deployment", { template: finalized }));
     const mine = await lab.namespace("mine");
     await lab.must(["create", "-n", mine, "-f", save("other", { ...settings("a"), metadata: { ...finalized.metadata, name: "other" } })]);
-    const runs = ["finalizer", mine].map((namespace) => run(namespace, { namespace, manifests, steps: [{ at: 0, run: "true" }] }));
+    const runs = ["finalizer", mine].map((namespace) =>
+      run(namespace, { namespace, manifests: [app, save(`${namespace}-guards`, ...guardsOf(namespace))], steps: [{ at: 0, run: "true" }] }),
+    );
     expect(await Promise.all(runs)).toMatchObject([{ code: 0 }, { code: 0 }]);
     await eventually("its pods to go", async () => (await lab.must(["get", "pods", "-n", mine, "-o", "name"])) === "");
     expect(await lab.must(["get", "-n", mine, "configmap/other", "-o", "yaml"])).not.toContain("deletionTimestamp");

@@ -78,9 +78,13 @@ export class SessionObjects {
         throw error;
       }));
     for (const object of released) {
+      let attempts = 0;
       const clear = async (): Promise<void> => {
         if (object.undoPatch === undefined && this.backend.finalizeObjects) await finalize();
+        attempts++;
         await this.backend.deleteObject(object);
+        // Its controller was not asked while its deletion was refused.
+        if (attempts > 1 && object.undoPatch === undefined) await this.#finalize([object]);
         this.#owners.delete(object);
         this.#save();
       };

@@ -6,6 +6,7 @@ import type { ObjectReference } from "../api/lab-client.js";
 
 const waitMsMax = 30_000;
 const pollMs = 250;
+const admissionLagMs = 3_000;
 
 /** Besides custom resources and the kinds of the owned objects, these are searched. */
 const builtIns: readonly GroupVersionResource[] = [
@@ -104,10 +105,16 @@ export async function finalizeObjects(client: ApiClient, owned: readonly ObjectR
     // Custom resources may stand for the others without owning them.
     let waiting = [...doomed.values()].filter(({ object, definition }) => definition !== undefined || awaitedBy(object).length > 0);
     if (waiting.every(({ object }) => awaitedBy(object).length === 0)) return [];
-    await Promise.allSettled(waiting.map((one) => deleteWithControllers(client, one, doomed, signal)));
+    const guards = [...doomed.values()].filter(({ resource }) => resource.group === "admissionregistration.k8s.io");
+    const deleteAll = (some: readonly Found[]): Promise<unknown> =>
+      Promise.allSettled(some.map((one) => deleteWithControllers(client, one, doomed, signal)));
+    await deleteAll(waiting);
     while (waiting.length > 0 && clock.monotonicMs() < deadlineMs) {
       await delay(clock, pollMs, signal);
       waiting = (await Promise.all(waiting.map((one) => refresh(client, one, signal)))).flatMap((one) => one ?? []);
+      // The session's own policies and webhooks may refuse a deletion, or later the removal of a finalizer.
+      const refused = waiting.filter(({ object }) => !object.metadata?.deletionTimestamp);
+      if (refused.length > 0 || clock.monotonicMs() > deadlineMs - admissionLagMs) await deleteAll([...guards.splice(0), ...refused]);
     }
     // No controller was asked to finalize an object whose deletion failed.
     const stuck = waiting.filter(({ object }) => object.metadata?.deletionTimestamp);

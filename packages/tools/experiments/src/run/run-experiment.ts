@@ -336,7 +336,8 @@ class Run {
       },
       (error: Error) => [`cannot list the workloads: ${error.message}`],
     );
-    return [...ofLab, ...ofWorkloads];
+    // This run's objects are not being deleted yet, so such a retry is another run's.
+    return [...ofLab.filter((text) => !text.startsWith('cannot undo "experiment ')), ...ofWorkloads];
   }
 
   #own<T extends { close(): Promise<void> }>(resource: T): T {

@@ -4,6 +4,7 @@ import { type Clock, delay, ignoring, type Logger, messageOf, plural } from "@le
 import { type ApiClient, isNotFound, resources } from "@lenj/client";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
 import type { Condition } from "../../../api/control.js";
+import { ownedObjectsIn } from "../../../state/drivers/owned-objects.js";
 import { recordRevision } from "../../../state/drivers/store-revision.js";
 import { type Component, isSinceStart } from "../../../status/component-flags.js";
 import { readPage } from "../../../status/drivers/read-page.js";
@@ -15,6 +16,7 @@ import type { LabConfig } from "../../../topology/config.js";
 import { ingressObjects } from "../../../topology/ingress-objects.js";
 import { nodesOf } from "../../../topology/nodes.js";
 import { announceLocalRegistry } from "../../drivers/announce-registry.js";
+import { deleteObject } from "../../drivers/delete-object.js";
 import { ensureObject } from "../../drivers/ensure-object.js";
 import type { LabSupervisor } from "../../supervision/drivers/lab-supervisor.js";
 import { readStores, type StatusObserver } from "../../supervision/drivers/observe-status.js";
@@ -62,7 +64,7 @@ export async function bringUp(options: BringUpOptions): Promise<void> {
   progress.step(`store: ${count === config.storeReplicas ? all : `${count} of ${all} so far`}, leader ${leader}`);
   await serving;
   progress.step("api-server: serving");
-  await Promise.all([releaseStaleLeases(options), ensureClusterObjects(options), removeFormerNodes(options)]);
+  await Promise.all([releaseStaleLeases(options), ensureClusterObjects(options), removeFormerNodes(options), undoCordons(options)]);
   const hasServices = config.backend !== "process";
   if (hasServices) void keepDNSEndpoints(config.dnsReplicas ?? 1, options);
   progress.step(`cluster: ${hasServices ? "DNS service" : "storage class"} and roles in place`);
@@ -145,6 +147,12 @@ async function ensureClusterObjects(options: BringUpOptions): Promise<void> {
   const { registry } = config.ports;
   if (registry !== undefined) writes.push(() => announceLocalRegistry(client, registry));
   await Promise.all(writes.map((write) => until(options, () => succeeds(options, "create the lab's objects", write))));
+}
+
+/** An interrupted experiment's cordon would keep the lab from being ready. The cleanup after the start retries what fails here. */
+async function undoCordons({ client, supervisor }: BringUpOptions): Promise<void> {
+  const owned = ownedObjectsIn(supervisor.paths.state).read();
+  await Promise.allSettled(owned.filter(({ undoPatch }) => undoPatch !== undefined).map((object) => deleteObject(client, object)));
 }
 
 async function removeFormerNodes(options: BringUpOptions): Promise<void> {
