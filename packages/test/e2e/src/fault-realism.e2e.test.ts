@@ -79,6 +79,23 @@ describeLab("faults on real programs", () => {
       expect(await ask("source", "open")).toBe(`200 ${address}`);
     });
 
+    it("resets no connection that is in its handshake", async () => {
+      const address = await lab.must(["get", "pod/server", "-o", "jsonpath={.status.podIP}"]);
+      await client.inject({ type: "delay", target: "pod/client", from: "pod/server", delayMs: 1_500 });
+      const script = `const results = [];
+        const get = (done) => http.get("http://${address}:8080/1", { agent: false }, (one) => one.resume().on("end", () => done("ok"))).on("error", ({ code }) => done(code));
+        const timer = setInterval(() => {
+          if (results.push(new Promise(get)) === 20) fs.writeFileSync("/data/opening", "");
+          if (results.length < 50) return;
+          clearInterval(timer);
+          Promise.all(results).then((all) => console.log([...new Set(all)].join()));
+        }, 100);`;
+      const results = lab.must(["exec", "client", "--", "node", "-e", script]);
+      await eventually("handshakes", async () => (await inClient("rm /data/opening")) === "");
+      await client.inject({ type: "http-fault", target, port: 8080, path: "/never", setCode: 503 });
+      expect((await results).trim()).toBe("ok");
+    });
+
     it("leaves an upload that is under way intact, and hits the next request", async () => {
       await ask("begin");
       await client.inject({ type: "http-fault", target, port: 8080, path: "/2", setCode: 503 });

@@ -24,10 +24,13 @@ import {
   redirectOnlyToListeners,
   redirectRules,
   sourcePortsOutside,
+  spareHandshakes,
+  startTracking,
   stopRedirecting,
 } from "../backends/faults/http-and-dns/redirect-rules.js";
 import { runNft } from "../backends/faults/pods/drivers/nft.js";
 import { Undo } from "../backends/faults/pods/drivers/undo.js";
+import { tryRun } from "../host/drivers/run.js";
 import { addressPlan } from "../topology/addresses.js";
 
 type ListedFault = DNSFaultParameters & HTTPFaultParameters & { readonly id: number };
@@ -51,12 +54,17 @@ async function applyRules(input: string): Promise<void> {
 }
 
 /** Not every kernel has conntrack zones. */
-async function startRedirecting(ports: ProxyPorts): Promise<void> {
-  await applyRules(redirectRules(table, sockets.port, ports, sockets.sourcePorts, hasZone)).catch((error: unknown) => {
+async function startRedirecting(ports: ProxyPorts, exceptions: string): Promise<void> {
+  await applyRules(redirectRules(table, sockets.port, ports, sockets.sourcePorts, hasZone) + exceptions).catch((error: unknown) => {
     if (!hasZone) throw error;
     hasZone = false;
-    return startRedirecting(ports);
+    return startRedirecting(ports, exceptions);
   });
+}
+
+async function findExceptions(): Promise<string> {
+  await runNft([], startTracking(table));
+  return spareHandshakes(table, sockets.port, (await tryRun("ss", ["-Htn", "state", "syn-sent", "state", "syn-recv"])).stdout);
 }
 
 /** Connects as the pod would, and waits until the connection arrives here. */
@@ -94,10 +102,11 @@ async function main(): Promise<void> {
     const listed = JSON.parse(line) as ListedFault[];
     for (const [id, end] of ends) if (!listed.some((fault) => fault.id === id) && ends.delete(id)) end.abort();
     if (listed.length === 0) break;
-    if (isFirst) await startRedirecting(ports).then(confirm);
+    const exceptions = isFirst && http !== undefined ? await findExceptions() : "";
+    if (isFirst) await startRedirecting(ports, exceptions).then(confirm);
     if (isFirst && http !== undefined) {
       // Without these kernel modules, the fault still affects new connections.
-      await runNft([], redirectOnlyToListeners(table, sockets.port, http.incoming)).catch(() => {});
+      await runNft([], redirectOnlyToListeners(table, sockets.port, http.incoming) + exceptions).catch(() => {});
       await takeOverConnections(table, http, sockets, undo).catch(() => undo.run());
     }
     // Not earlier: a fault's span and duration count from its acknowledgement.

@@ -7,6 +7,7 @@
 // R4. While nothing listens on the port, the kernel refuses incoming connections as usual. That needs the module nft_socket.
 // R5. Redirected datagrams have their own conntrack zone. An open socket thus changes its route at once, and loses no response in flight.
 // R6. A connection from the proxy to a client's address and the `incoming` port reaches the pod's server, with that address as its source.
+// R7. A connection that is in its handshake counts as open. If only its repeated SYN were redirected, two servers would answer.
 
 export type PortRange = readonly [first: number, last: number];
 
@@ -72,6 +73,22 @@ export function redirectRules(
   }\n`;
 }
 
+/** R7. Conntrack knows the handshakes that begin after this. */
+export const startTracking = (table: string): string =>
+  `table inet ${table} {\nchain track {\ntype nat hook output priority -109\nct state new accept\n}\n}\n`;
+
+/** R7, for the earlier ones. `listing` is of `ss -Htn` with several states. A later connection from such a port is taken over (R3). */
+export function spareHandshakes(table: string, port: number, listing: string): string {
+  const rules = listing.split("\n").flatMap((line) => {
+    const [local, peer] = line
+      .split(/\s+/)
+      .slice(3)
+      .map((endpoint) => Number(endpoint.split(":").at(-1)));
+    return local === port ? `incoming tcp sport ${peer}` : peer === port ? `outgoing tcp sport ${local}` : [];
+  });
+  return rules.map((rule) => `insert rule inet ${table} ${rule} return\n`).join("");
+}
+
 /** R4. The match fails if no socket would receive the packet. */
 export const redirectOnlyToListeners = (table: string, port: number, incoming: number): string => `flush chain inet ${table} incoming
   add rule inet ${table} incoming ${openingOf(port)} socket transparent 0 redirect to :${incoming}\n`;
@@ -81,23 +98,31 @@ export const openConnectionChains = ["open-input", "open-output"] as const;
 /** The lower 24 bits of a mark identify one socket that has taken over an end of a connection, among those of all proxies in the pod. */
 export const takeOverMark = 0x4c00_0000;
 
-/** The packets of the connections that were already open reach the end of these chains. */
+/** With IPv6 and timestamps. */
+const bareAckBytesMax = 72;
+
+/**
+ * The packets of the connections that were already open reach the end of these chains.
+ * Conntrack may not know such a connection yet, and two of its packets in a queue then clash. Before source NAT, the second would get
+ * another port and cause a reset; after it, it is only sent again. The end of a handshake is not queued, so its request cannot clash.
+ */
 export function openConnectionRules(table: string, port: number, own: PortRange): string {
   const chain = (name: string, hook: string, device: string, localPort: string): string => `chain ${name} {
       ${device} lo return
       ct status & (snat | dnat) != 0 return
+      ct status & confirmed == 0 tcp flags == ack meta length <= ${bareAckBytesMax} return
       meta mark & 0xff000000 == ${takeOverMark} return
       tcp ${localPort} ${own.join("-")} tcp ${localPort} != ${port} return
     }
     chain ${hook}-port {
-      type filter hook ${hook} priority 0
+      type filter hook ${hook} priority 101
       tcp sport ${port} goto ${name}
       tcp dport ${port} goto ${name}
     }`;
   const [input, output] = openConnectionChains;
   return `table inet ${table} {
     ${chain(input, "input", "iifname", "dport")}
-    ${chain(output, "output", "oifname", "sport")}
+    ${chain(output, "postrouting", "oifname", "sport")}
   }\n`;
 }
 
