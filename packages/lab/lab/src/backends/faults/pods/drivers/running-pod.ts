@@ -46,7 +46,8 @@ function call<Request, Response>(
   const limit = { deadline: Date.now() + callMsMax };
   return resultOf<Response>((done) => client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, limit, done))
     .catch(({ code, details }: ServiceError) => {
-      const isSilent = code === statusCodes.DEADLINE_EXCEEDED || code === statusCodes.UNAVAILABLE;
+      // The runtime itself reports a command's timeout with that code.
+      const isSilent = (code === statusCodes.DEADLINE_EXCEEDED && path !== cri.execSync.path) || code === statusCodes.UNAVAILABLE;
       throw new Error(
         isSilent
           ? `its node's container runtime does not respond, and may be paused or down (${details})`
