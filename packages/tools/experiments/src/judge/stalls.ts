@@ -97,9 +97,9 @@ export function doubtStalls(
   // The run has counted the timeouts of that time against the recovery.
   const isRecoveryBlurred = stalledMsOf(notable, endedMs, endedMs + recoveryWaitMs) > stalledShareMax * recoveryWaitMs;
   const starvedShare = stalledMsOf(stalls, endedMs, endedMs + recoveryWaitMs) / recoveryWaitMs;
-  if (starvedShare > starvedShareMax && record.problems.every((text) => text.endsWith(failsAtTimes)))
+  if (healedMs === undefined && starvedShare > starvedShareMax && record.problems.every((text) => text.endsWith(failsAtTimes)))
     found.withdraw(
-      `the host had no CPU for Lenj itself in ${Math.round(100 * starvedShare)}% of the time to recover. Repeat the run.`,
+      `Lenj itself did not run for ${Math.round(100 * starvedShare)}% of the time to recover, most likely on a busy host. Repeat the run.`,
       ({ subject }) => subject === "cluster",
     );
   found.withdraw(

@@ -38,8 +38,7 @@ export class Checks {
   readonly #startFailures = new Map<Check<"run">, string | undefined>();
   /** Undefined once the expression has held. */
   readonly #mismatches = new Map<Check<"cel">, string | undefined>();
-  /** By series or query. */
-  readonly #hasSeenSamples = new Map<string, boolean>();
+  readonly #hasSeenSamples = new Map<Check<"metric" | "promql">, boolean>();
   /** By pattern. */
   readonly #weakMatches = new Map<string, string>();
 
@@ -96,8 +95,8 @@ export class Checks {
         ? `the expression \`${expression}\` could not be evaluated: ${reason}${reason.includes("has()") ? "" : " If a field may be absent, test it with has()."}`
         : [],
     );
-    const absent = [...this.#hasSeenSamples].flatMap(([name, has]) =>
-      has ? [] : `${name} never had a sample. Check its name and labels.`,
+    const absent = [...this.#hasSeenSamples].flatMap(([check, has]) =>
+      has ? [] : `${check.type === "metric" ? check.series : check.query} never had a sample. Check its name and labels.`,
     );
     return [...unstarted, ...absent, ...mismatched, ...empty, ...silent];
   }
@@ -119,10 +118,10 @@ export class Checks {
 
   /** Many programs export a counter only once it is above 0. */
   #checkSamples(name: string, values: readonly number[], range: Check<"metric" | "promql">): void {
-    if (values.length > 0) this.#hasSeenSamples.set(name, true);
-    if (this.#hasSeenSamples.get(name) || Number(range.min) > 0) checkRange(name, values, range);
+    if (values.length > 0) this.#hasSeenSamples.set(range, true);
+    if (this.#hasSeenSamples.get(range) || Number(range.min) > 0) checkRange(name, values, range);
     else {
-      this.#hasSeenSamples.set(name, false);
+      this.#hasSeenSamples.set(range, false);
       throw new UnobservedError(`${name} has no sample`);
     }
   }

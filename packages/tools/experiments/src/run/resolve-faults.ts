@@ -1,6 +1,6 @@
 // Turns the roles and selectors of a planned fault into the targets that they mean now.
 import { SeededRandom } from "@lenj/base";
-import { resolveChaos } from "@lenj/chaos-mesh";
+import { type ResolveOptions, resolveChaos } from "@lenj/chaos-mesh";
 import { expandNodeSets, type Fault, hasNodeSet, hitEachPacketOnce, pickCount, sample } from "@lenj/faults";
 import type { FaultRecord } from "../record.js";
 import { isRole, NoTargetError, type PlannedFault, resolveTarget } from "../schedule.js";
@@ -8,7 +8,7 @@ import type { RunPorts } from "./ports.js";
 import { listTimeoutMs } from "./recovery.js";
 import { withDeadline } from "./waiting.js";
 
-type OnUnmatched = NonNullable<Parameters<typeof resolveChaos>[1]["onUnmatched"]>;
+type OnUnmatched = NonNullable<ResolveOptions["onUnmatched"]>;
 
 export async function resolveFaults(planned: PlannedFault, ports: RunPorts, onUnmatched: OnUnmatched = () => {}): Promise<Fault[]> {
   const faults = hitEachPacketOnce(await resolveTargets(planned, ports, onUnmatched));
