@@ -127,6 +127,16 @@ describeLab("faults on real programs", () => {
     });
   });
 
+  it("an http-fault resets no connection that is in its handshake when it ends", async () => {
+    const address = await lab.must(["get", "pod/server", "-o", "jsonpath={.status.podIP}"]);
+    const { id = "" } = await client.inject({ type: "http-fault", target: "pod/server", port: 8080, path: "/never", setCode: 503 });
+    await client.inject({ type: "delay", target: "pod/server", from: "pod/client", direction: "out", delayMs: 3_000 });
+    const result = inClient(`wget -qO /dev/null ${address}:8080/1 && echo ok`);
+    await eventually("a delayed SYN-ACK", async () => Number((await hits())[1]) > 0);
+    await client.clear({ ids: [id] });
+    expect(await result).toBe("ok");
+  });
+
   it("an http-fault accepts no connection for a port on which nothing listens", async () => {
     await client.inject({ type: "http-fault", target: "pod/server", port: 8099, setCode: 503 });
     const address = await lab.must(["get", "pod/server", "-o", "jsonpath={.status.podIP}"]);

@@ -27,6 +27,7 @@ import {
   spareHandshakes,
   startTracking,
   stopRedirecting,
+  unsettledSockets,
 } from "../backends/faults/http-and-dns/redirect-rules.js";
 import { runNft } from "../backends/faults/pods/drivers/nft.js";
 import { Undo } from "../backends/faults/pods/drivers/undo.js";
@@ -123,8 +124,11 @@ async function main(): Promise<void> {
   await applyRules(stopRedirecting(table));
   acknowledge();
   // A stream that has reached the proxy cannot leave it, and must not end with the fault. The pod's interface ends with the pod.
+  const hasSockets = (): boolean => sockets.clients.size + sockets.exchanges > 0;
+  const isNeeded = async (): Promise<boolean> =>
+    hasSockets() || (await tryRun("ss", unsettledSockets(ports, sockets.sourcePorts))).stdout.trim() !== "" || hasSockets();
   do await setTimeout(500);
-  while (sockets.clients.size + sockets.exchanges > 0 && Object.keys(networkInterfaces()).some((name) => name !== "lo"));
+  while ((await isNeeded()) && Object.keys(networkInterfaces()).some((name) => name !== "lo"));
 }
 
 main().then(

@@ -134,5 +134,12 @@ export const impersonate = (table: string, mark: number, endpoint: string): stri
 export const stopRedirecting = (table: string): string =>
   ["incoming", "outgoing", "queries"].map((chain) => `flush chain inet ${table} ${chain}\n`).join("");
 
+/** The arguments of `ss` for the connections that need the table although the proxy has not accepted them yet, or has closed them. */
+export const unsettledSockets = ({ outgoing, incoming = outgoing }: ProxyPorts, [first, last]: PortRange): string[] => [
+  "-Htn",
+  ...["syn-recv", "fin-wait-1", "closing", "last-ack"].flatMap((state) => ["state", state]),
+  `sport = :${outgoing} or sport = :${incoming} or ( sport >= :${first} and sport <= :${last} ) or fwmark = ${takeOverMark}/0xff000000`,
+];
+
 /** Succeeds if the table does not exist. */
 export const removeRedirect = (table: string): string => `add table inet ${table}\ndelete table inet ${table}\n`;
