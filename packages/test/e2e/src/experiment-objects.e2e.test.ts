@@ -61,6 +61,16 @@ describeLab("an experiment", () => {
       expect(await run(name, { manifests, steps: [{ at: 0, run: "true" }] })).toMatchObject({ code: 0 });
   });
 
+  it("refuses a workload that would adopt, and later delete, the user's pod", async () => {
+    const namespace = await lab.namespace("adoption");
+    await lab.must(["apply", "-n", namespace, "-f", save("own", settings("a"), { apiVersion: "v1", kind: "Pod", ...template })]);
+    const runWith = (kind: string) =>
+      run(kind, { namespace, manifests: [save("app", workload(kind), service)], steps: [{ at: 0, run: "true" }] });
+    expect((await runWith("ReplicaSet")).stderr).toContain(`would adopt the existing pod ${namespace}/app`);
+    expect(await runWith("Deployment")).toMatchObject({ code: 0 });
+    expect(await lab.must(["get", "-n", namespace, "pod/app"])).toContain("Running");
+  });
+
   it("leaves what another run uses until that has ended", async () => {
     const manifests = [save("role", { apiVersion: "rbac.authorization.k8s.io/v1", kind: "ClusterRole", metadata }, settings("a"))];
     const creator = run("creator", { namespace: "both", manifests, steps: [gate("creator")] });

@@ -3,6 +3,7 @@
 import { parseAPIVersion } from "@lenj/apimachinery";
 import { type GroupVersionResource, isAlreadyExists, type KubeObject, resources } from "@lenj/client";
 import type { LabSession } from "@lenj/lab";
+import { findAdoption, isOrphan } from "./adoption.js";
 import type { RunPorts } from "./ports.js";
 import { startMsMax } from "./recovery.js";
 import { PermanentError, retry, withDeadline } from "./waiting.js";
@@ -63,6 +64,29 @@ export async function ensureNamespace({ ports: { client, clock }, namespace: nam
   await retry(clock, startMsMax, signal, () => client.get(resources.serviceAccounts, { namespace: name, name: "default" }));
 }
 
+function parseObjects(json: string): KubeObject[] {
+  const output = JSON.parse(json.trim() || '{"kind":"List"}') as KubeObject;
+  return output.kind === "List" ? ((output as { items?: KubeObject[] }).items ?? []) : [output];
+}
+
+/** `render` prints the manifests in JSON. If it fails, applying them reports why. */
+async function refuseAdoptions(render: () => Promise<string>, { ports: { client }, signal }: ApplyOptions): Promise<void> {
+  const list = async (resource: GroupVersionResource): Promise<KubeObject[]> => (await client.list(resource, { signal })).items;
+  const temporary = (await list(resources.namespaces)).flatMap(({ metadata }) =>
+    metadata?.annotations?.[temporaryAnnotation] ? metadata.name : [],
+  );
+  const orphansOf = async (resource: GroupVersionResource): Promise<KubeObject[]> =>
+    (await list(resource)).filter((one) => isOrphan(one) && !temporary.includes(one.metadata?.namespace));
+  const [pods, replicaSets] = await Promise.all([orphansOf(resources.pods), orphansOf(resources.replicaSets)]);
+  if (pods.length + replicaSets.length === 0) return;
+  const manifests = await render().then(parseObjects, () => []);
+  const problem = findAdoption(
+    manifests.filter(({ metadata }) => metadata?.uid === undefined),
+    { pods, replicaSets },
+  );
+  if (problem !== undefined) throw new Error(problem);
+}
+
 export interface Applied {
   /** Of all objects in the files. */
   readonly uids: ReadonlySet<string>;
@@ -90,9 +114,7 @@ export async function applyManifests(files: readonly string[], options: ApplyOpt
     const text = await get()
       .catch(getTwice)
       .catch((error: Error & { output?: string }) => (lacksKind(error) ? (error.output ?? "") : Promise.reject(error)));
-    const output = JSON.parse(text.trim() || '{"kind":"List"}') as KubeObject;
-    const objects = output.kind === "List" ? ((output as { items?: KubeObject[] }).items ?? []) : [output];
-    return new Map(objects.map((object) => [object.metadata?.uid ?? "", object]));
+    return new Map(parseObjects(text).map((object) => [object.metadata?.uid ?? "", object]));
   };
   const useExisting = async (): Promise<Map<string, KubeObject>> => {
     const found = await existing().catch(giveUp);
@@ -100,6 +122,7 @@ export async function applyManifests(files: readonly string[], options: ApplyOpt
     return found;
   };
   const before = await retry(ports.clock, startMsMax, signal, useExisting, onWait);
+  if (onWait) await refuseAdoptions(() => kubectl("apply", "--dry-run=client", "--output=json"), options);
   const [applied] = await Promise.allSettled([kubectl("apply")]);
   const after = await existing();
   const served = await ports.discover();
