@@ -35,18 +35,27 @@ export interface FaultCaveats {
   readonly probeHits?: number;
   /** Of a network fault on a pod: the pods that it has taken as peers in place of deleted ones, separated by commas. */
   readonly newPeers?: string;
+  /** Of a network fault with peers on a pod: the packets that it spared although a node's address in them may stand for a peer. */
+  readonly maskedPackets?: number;
 }
 
-/** The longest times, the total hits and all peers, without those that are 0 or empty. */
+/** The longest times, the total counts and all peers, without those that are 0 or empty. */
 export function combineCaveats(all: readonly FaultCaveats[]): FaultCaveats {
   const longest = (field: "idleMs" | "terminatingMs"): number => Math.max(0, ...all.map((one) => one[field] ?? 0));
-  const probeHits = all.reduce((sum, one) => sum + (one.probeHits ?? 0), 0);
+  const total = (field: "probeHits" | "maskedPackets"): number => all.reduce((sum, one) => sum + (one[field] ?? 0), 0);
   const newPeers = [...new Set(all.flatMap((one) => one.newPeers?.split(",") ?? []))].join();
-  const combined = { newPeers, idleMs: longest("idleMs"), terminatingMs: longest("terminatingMs"), probeHits };
+  const combined = {
+    newPeers,
+    idleMs: longest("idleMs"),
+    terminatingMs: longest("terminatingMs"),
+    probeHits: total("probeHits"),
+    maskedPackets: total("maskedPackets"),
+  };
   return Object.fromEntries(Object.entries(combined).filter(([, value]) => value));
 }
 
-export const describeCaveats = ({ idleMs, terminatingMs, probeHits, newPeers }: FaultCaveats): string[] => [
+export const describeCaveats = ({ idleMs, terminatingMs, probeHits, newPeers, maskedPackets }: FaultCaveats): string[] => [
+  ...(maskedPackets ? [`spared ${plural(maskedPackets, "packet")} with a node's address, which can hide a peer`] : []),
   ...(newPeers ? [`followed ${plural(newPeers.split(",").length, "replaced peer")}`] : []),
   ...(probeHits ? [`${plural(probeHits, "hit")} came from the kubelet's probes`] : []),
   ...(idleMs ? [`a container was down for ${(idleMs / 1_000).toFixed(1)} s`] : []),

@@ -54,6 +54,59 @@ describeLab("experiments", () => {
     expect(await namespacesAreEnding()).toBe(true);
   }, 300_000);
 
+  it.each([
+    ["the cluster IP", "server", {}, /FAILED/],
+    ["a host port", "10.200.1.1:18099", {}, /UNPROVEN: .* the host port of pod/],
+    ["a node port", "10.200.1.2:31099", {}, /UNPROVEN: .* a node port/],
+    [
+      "the node's network",
+      "direct:8080",
+      { nodeName: "node-1", hostNetwork: true, dnsPolicy: "ClusterFirstWithHostNet" },
+      /UNPROVEN: .*hostNetwork/,
+    ],
+  ])(
+    "do not pass if a peer that is cut off connects through %s",
+    async (_, address, placement, expected) => {
+      const podOf = (name: string, script: string, ports: object[], spec: object) => ({
+        apiVersion: "v1",
+        kind: "Pod",
+        metadata: { name, labels: { name } },
+        spec: {
+          terminationGracePeriodSeconds: 0,
+          containers: [{ name, image: "lenj.local/web:1", command: ["node", "-e", script], ports }],
+          ...spec,
+        },
+      });
+      const serviceOf = (name: string, spec: object) => ({
+        apiVersion: "v1",
+        kind: "Service",
+        metadata: { name },
+        spec: { selector: { name: "server" }, ...spec },
+      });
+      const items = [
+        podOf("server", "http.createServer((_, response) => response.end()).listen(8080)", [{ containerPort: 8080, hostPort: 18099 }], {
+          nodeName: "node-1",
+        }),
+        // Its own requests give the fault hits.
+        podOf("client", "setInterval(() => fetch('http://server').catch(() => {}), 200)", [], { nodeName: "node-2", ...placement }),
+        serviceOf("server", { type: "NodePort", ports: [{ port: 80, targetPort: 8080, nodePort: 31099 }] }),
+        serviceOf("direct", { clusterIP: "None" }),
+      ];
+      writeFileSync(`${folder}/peers.json`, JSON.stringify({ apiVersion: "v1", kind: "List", items }));
+      const get = ["node", "-e", `fetch("http://${address}", { signal: AbortSignal.timeout(2000) })`];
+      const probes = [{ name: "get", in: "pod/client", run: get, timeout: "10s" }];
+      const faults = [{ at: 0, partition: "pod/server", from: "pod/client", for: "5s" }];
+      const { stdout, code } = await run(
+        "hidden",
+        JSON.stringify({ name: "hidden", namespace: "hidden", duration: "5s", manifests: ["peers.json"], probes, faults }),
+      );
+      expect(stdout).toMatch(expected);
+      expect(code).not.toBe(0);
+      expect(stdout.includes("spared")).toBe(address !== "server");
+    },
+    180_000,
+  );
+
   it("name a NetworkPolicy that blocks a probe, and a rule that admits it", async () => {
     const runWith = async (rule: string): Promise<string> => {
       const head = "apiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: { name: closed }";

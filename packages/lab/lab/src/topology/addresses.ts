@@ -38,6 +38,8 @@ export const clusterAddress = ({ apiservers = 1 }: Pick<LabConfig, "apiservers">
   apiservers === 1 ? apiserverAddress(1) : balancerAddress;
 export const balancerAddress = "10.200.0.20";
 export const nodeAddress = (ordinal: number): string => `10.200.1.${ordinal}`;
+/** Of all real nodes, in both families. */
+export const nodeRanges = [`${nodeAddress(0)}/24`, `${addressPlan.prefixIPv6}1:0/112`];
 export const schedulerAddress = "10.200.0.31";
 export const controllerManagerAddress = "10.200.0.41";
 export const dnsAddress = (ordinal: number): string => `10.200.0.${52 + ordinal}`;

@@ -1,14 +1,4 @@
-import { ManualClock } from "@lenj/base";
-import {
-  faultsElsewhere,
-  foreignFaults,
-  hostNetworkClients,
-  masqueradedPaths,
-  probesInDefault,
-  probesInOnePod,
-  sharedProcesses,
-  unwatchedService,
-} from "./caveats.js";
+import { faultsElsewhere, foreignFaults, probesInDefault, probesInOnePod, sharedProcesses, unwatchedService } from "./caveats.js";
 
 test("a fault on a shared process names the other components in it", () => {
   const processes = Object.entries({ a: 7, b: 7, c: 7, alone: 8, virtual: null, too: null }).map(([name, pid]) => ({ name, pid }));
@@ -40,22 +30,6 @@ it.each([
 });
 
 it.each([
-  [{}, true, 1],
-  [{ target: "pod/a/far" }, true, 0],
-  [{ target: "pod/a/new" }, true, 1],
-  [{ from: "pod/other/edge" }, true, 1],
-  [{ from: "0.0.0.0/0" }, true, 0],
-  [{}, false, 0],
-])("a partition %j beside a pod with hostNetwork %s has %d notes", (peers, hostNetwork, count) => {
-  const pods = [
-    { metadata: { namespace: "other", name: "edge" }, spec: { hostNetwork, nodeName: "node-1", containers: [] } },
-    { metadata: { namespace: "a", name: "b" }, spec: { nodeName: "node-1", containers: [] } },
-    { metadata: { namespace: "a", name: "far" }, spec: { nodeName: "node-2", containers: [] } },
-  ];
-  expect(hostNetworkClients([{ type: "partition", target: "pod/a/b", ...peers }], pods)).toHaveLength(count);
-});
-
-it.each([
   ["deploy/web", 1],
   [{ selector: "app=web" }, 1],
   ["pod/web-1", 0],
@@ -78,23 +52,4 @@ test.each([
   ["after", 0],
 ])("a run whose only probe has the phase %s gets %d notes", (phase, count) => {
   expect(unwatchedService({ requests: [], clients: [], probes: [{ phases: [phase] }] } as never)).toHaveLength(count);
-});
-
-test.each([
-  ["pod/n/b", ["Service n/LoadBalancer", "pod n/b"]],
-  ["0.0.0.0/0,::/0", []],
-])("a partition from %s can be bypassed through %j", async (from, paths) => {
-  const metadataOf = (name: string) => ({ namespace: "n", name, labels: { name } });
-  const pods = Object.entries({ a: 0, b: 80, c: 80 }).map(([name, hostPort]) => ({
-    metadata: metadataOf(name),
-    spec: { containers: [{ name, ports: [{ hostPort, containerPort: 80 }] }] },
-  }));
-  const items = Object.entries({ LoadBalancer: "a", ClusterIP: "a", NodePort: "c" }).map(([type, name]) => ({
-    metadata: metadataOf(type),
-    spec: { type, selector: { name } },
-  }));
-  const ports = { client: { list: async () => ({ items }) }, clock: new ManualClock() };
-  expect(await masqueradedPaths([{ type: "partition", target: "pod/n/a", from }], pods, ports as never)).toEqual(
-    paths.map((path) => expect.stringContaining(path)),
-  );
 });

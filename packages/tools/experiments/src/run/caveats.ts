@@ -1,7 +1,7 @@
 // What the shape of a lab or a Service keeps an experiment from showing. These are listed under "not checked".
 import { parseLabelSelector } from "@lenj/apimachinery";
-import { objectName, resources } from "@lenj/client";
-import { type Fault, hitUnitOf, qualifyTarget, scopeOf } from "@lenj/faults";
+import { resources } from "@lenj/client";
+import { type Fault, scopeOf } from "@lenj/faults";
 import type { ActiveFault, ProcessStatus } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Experiment } from "../experiment.js";
@@ -13,12 +13,14 @@ import { withDeadline } from "./waiting.js";
 
 const listTimeoutMs = 10_000;
 
+export const listServices = async ({ client, clock }: RunPorts): Promise<corev1.Service[]> =>
+  (await withDeadline(clock, listTimeoutMs, (signal) => client.list<corev1.Service>(resources.services, { signal }))).items;
+
 /** All load comes from one address, so such a Service keeps it on one pod. */
-export async function stickyServices(experiment: Experiment, { client, clock }: RunPorts): Promise<string[]> {
+export async function stickyServices(experiment: Experiment, ports: RunPorts): Promise<string[]> {
   const used = hostsOfLoad(experiment);
   if (used.length === 0) return [];
-  const { items } = await withDeadline(clock, listTimeoutMs, (signal) => client.list<corev1.Service>(resources.services, { signal }));
-  return items
+  return (await listServices(ports))
     .filter(
       ({ metadata, spec }) =>
         spec?.sessionAffinity === "ClientIP" && used.some((host) => host.startsWith(`${metadata?.name}.${metadata?.namespace}.`)),
@@ -53,22 +55,6 @@ export function foreignFaults(
   );
   const names = abridge([...new Set(found.map(({ fault }) => `${fault.type} ${fault.target}`))]);
   return names.length === 0 ? [] : [`faults that were in effect but are not in the file's \`faults\`: ${names.join(", ")}`];
-}
-
-/** A pod's network fault cannot tell these connections from the kubelet's probes. `pods` are those of all namespaces. */
-export function hostNetworkClients(faults: readonly Fault[], pods: readonly corev1.Pod[]): string[] {
-  const spares = (fault: Fault, client: corev1.Pod): boolean => {
-    if (hitUnitOf(fault.type) !== "packet" || scopeOf(fault.target) !== "pod") return false;
-    const isPeer = (peer: string): boolean => qualifyTarget(peer) === `pod/${objectName(client)}` || peer === client.status?.podIP;
-    // A target that was created during the run may have been on any node.
-    const target = pods.find((pod) => `pod/${objectName(pod)}` === fault.target) ?? client;
-    return target.spec?.nodeName === client.spec?.nodeName && (!("from" in fault) || fault.from.split(",").some(isPeer));
-  };
-  const spared = pods.filter((pod) => pod.spec?.hostNetwork && faults.some((fault) => spares(fault, pod)));
-  const names = abridge(spared.map(objectName), 3).join(", ");
-  return names
-    ? [`connections of ${names} (hostNetwork) to a pod's IP address on the same node, which a fault spares like the kubelet's probes`]
-    : [];
 }
 
 export const describePlainChaos = (name: string): string =>
@@ -120,38 +106,3 @@ export const unwatchedService = ({ requests, clients, probes, writes }: Experime
   probes.every(({ phases }) => phases.every((phase) => phase === "before"))
     ? ["whether any service responded (no load, and no probe that runs `during` or `after`)"]
     : [];
-
-/** A node that forwards such a connection replaces its source address, so a fault cannot tell its peer. */
-export async function masqueradedPaths(
-  faults: readonly Fault[],
-  pods: readonly corev1.Pod[],
-  { client, clock }: RunPorts,
-): Promise<string[]> {
-  const ends = new Set(
-    faults.flatMap((fault) =>
-      scopeOf(fault.target) === "pod" && "from" in fault && !/\/0(,|$)/.test(fault.from)
-        ? [fault.target, ...fault.from.split(",").map((peer) => qualifyTarget(peer))]
-        : [],
-    ),
-  );
-  if (ends.size === 0) return [];
-  const { items } = await withDeadline(clock, listTimeoutMs, (signal) => client.list<corev1.Service>(resources.services, { signal }));
-  const exposed = items.filter(({ spec }) => spec?.type === "NodePort" || spec?.type === "LoadBalancer" || spec?.externalIPs?.length);
-  const paths = pods
-    .filter((pod) => ends.has(`pod/${objectName(pod)}`))
-    .flatMap((pod) => [
-      ...exposed
-        .filter((service) => mayServe(pod, service))
-        .map((service) => `a node port or external address of Service ${objectName(service)}`),
-      ...(pod.spec?.containers?.some(({ ports }) => ports?.some(({ hostPort }) => hostPort))
-        ? [`the host port of pod ${objectName(pod)}`]
-        : []),
-    ]);
-  return abridge([...new Set(paths)]).map(
-    (path) => `traffic through ${path} (a node hides its source, so it can bypass a fault with peers)`,
-  );
-}
-
-const mayServe = ({ metadata }: corev1.Pod, service: corev1.Service): boolean =>
-  metadata?.namespace === service.metadata?.namespace &&
-  Object.entries(service.spec?.selector ?? {}).every(([key, value]) => metadata?.labels?.[key] === value);

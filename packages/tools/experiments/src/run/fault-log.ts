@@ -107,6 +107,13 @@ export class FaultLog {
     return this.#logged.flatMap(({ injections }) => injections.map(({ fault }) => fault));
   }
 
+  /** Those that may have spared the packets of a peer, unless the file expects that. */
+  get masked(): Fault[] {
+    return this.#logged
+      .flatMap(({ injections, allow }) => (allow?.includes("no-hits") ? [] : injections))
+      .flatMap(({ id = "", fault }) => (this.#reports.get(id)?.maskedPackets ? fault : []));
+  }
+
   /** A fault that is still in effect lasts until now. */
   get records(): FaultRecord[] {
     return this.#logged.map((logged) => this.#recordOf(logged)).sort((one, other) => one.fromMs - other.fromMs);

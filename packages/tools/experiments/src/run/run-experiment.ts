@@ -28,14 +28,14 @@ import {
   describePlainChaos,
   faultsElsewhere,
   foreignFaults,
-  hostNetworkClients,
-  masqueradedPaths,
+  listServices,
   probesInDefault,
   probesInOnePod,
   sharedProcesses,
   unwatchedService,
 } from "./caveats.js";
 import { Coverage } from "./coverage.js";
+import { hasPeers, judgeHiddenPeers } from "./hidden-peers.js";
 import { KubeletReports } from "./kubelet-reports.js";
 import type { RunPorts } from "./ports.js";
 import { type Prepared, type PrepareOptions, prepareRun } from "./prepare.js";
@@ -206,6 +206,8 @@ class Run {
     const after = this.#lastSeen ?? before;
     const jobs = signal.aborted ? { unproven: [], notChecked: [] } : await prepared.jobs.observe(coverage, actions.applied);
     const shrunk = judgeShrunkWorkloads(workloads, observeWorkloads(after), experiment, actions.applied);
+    const services = injected.some(hasPeers) && !signal.aborted ? await listServices(ports).catch(() => undefined) : [];
+    const hidden = judgeHiddenPeers(schedule.faults, { pods: [...all.pods, ...after.pods], services });
     const record: ExperimentRecord = {
       seed,
       startedAt: startedAt.toISOString(),
@@ -222,6 +224,7 @@ class Run {
       deviations: [
         ...schedule.deviations,
         ...abridge(shrunk.unproven),
+        ...hidden.unproven,
         ...(recovery.healedMs === undefined ? [] : terminating.describe()),
         ...(signal.aborted ? [] : [...deviations, ...unfinished, ...jobs.unproven, ...[...actions.chaos].map(describePlainChaos)]),
       ],
@@ -241,12 +244,7 @@ class Run {
         ...load.describeUnconfirmed(),
         ...load.describeExtras(endedMs),
         ...load.describeLateFailures(endedMs, calmSinceMs),
-        ...hostNetworkClients(injected, all.pods),
-        ...(signal.aborted
-          ? []
-          : await masqueradedPaths(injected, [...all.pods, ...after.pods], ports).catch((error: Error) => [
-              `whether a node port bypassed a fault (${error.message})`,
-            ])),
+        ...hidden.notChecked,
         ...sharedProcesses(injected, status.processes),
         ...(await lab.faults({ includeEnded: true }).then(
           (all) =>

@@ -49,6 +49,8 @@ export interface FaultStatus {
   readonly probeHits?: number | undefined;
   /** Of a network fault on a pod: the pods that it has taken as peers in place of deleted ones, separated by commas. */
   readonly newPeers?: string | undefined;
+  /** Of a network fault with peers on a pod: the packets that it spared although a node's address in them may stand for a peer. */
+  readonly maskedPackets?: number | undefined;
   /** Milliseconds since 1970. */
   readonly injectedAtMs: number;
   /** These three are absent while it is in effect. */
@@ -169,22 +171,25 @@ function faultMethods(channel: ServiceChannel, session: string, namespace: strin
       const { faults } = await channel.unary(methods.listFaults, { includeEnded: true, ids: [] });
       return faults
         .filter((one) => one.session === session)
-        .map(({ fault, hits, idleMs, terminatingMs, probeHits, newPeers, injectedAtMs, endedAtMs, endReason, endMessage }) => {
-          const type = fault?.type?.$case.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`) ?? "";
-          return {
-            type,
-            target: fault?.target ?? "",
-            hits,
-            idleMs,
-            terminatingMs,
-            probeHits,
-            newPeers,
-            injectedAtMs,
-            endedAtMs,
-            endReason,
-            endMessage,
-          };
-        });
+        .map(
+          ({ fault, hits, idleMs, terminatingMs, probeHits, newPeers, maskedPackets, injectedAtMs, endedAtMs, endReason, endMessage }) => {
+            const type = fault?.type?.$case.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`) ?? "";
+            return {
+              type,
+              target: fault?.target ?? "",
+              hits,
+              idleMs,
+              terminatingMs,
+              probeHits,
+              newPeers,
+              maskedPackets,
+              injectedAtMs,
+              endedAtMs,
+              endReason,
+              endMessage,
+            };
+          },
+        );
     },
     selectPods: async ({ where = [], namedBy = [], ...rest }) => {
       const { targets } = await channel.unary(methods.selectPods, { namespace, ...rest, where: [...where], namedBy: [...namedBy] });

@@ -5,12 +5,17 @@
 // T3. Connections that the node opens to the pod's own address, such as probes, are exempt unless the node is among the peers.
 // T4. A newer table has a later hook. A queued packet resumes at a position in the list of hooks, so an earlier one would queue it again.
 // T5. A duplicate starts at the output hook, untracked. Its original has already passed this node's faults, so it skips them.
+// T6. A node replaces an address on the way through a node port, host port or load balancer, and a hostNetwork peer on the pod's own node
+//     looks like a probe. Such packets cannot be attributed to a peer, so they are only counted.
 
 import type { FaultParameters } from "@lenj/faults";
 import type { Peer } from "@lenj/faults/effects/peer";
+import { nodeRanges } from "../../../topology/addresses.js";
 
 export interface Traffic {
   readonly addresses: readonly string[];
+  /** Of the pod's node. */
+  readonly hostIP: string | undefined;
   /** Undefined: all. */
   readonly peers: readonly Peer[] | undefined;
   readonly direction: NonNullable<FaultParameters<"partition">["direction"]>;
@@ -25,14 +30,32 @@ const firstPriority = 50;
 const familyOf = (address: string): string => (address.includes(":") ? "ip6" : "ip");
 
 const sides = {
-  out: { chain: "sent", pod: "s", peer: "d", asClient: "original" },
-  in: { chain: "received", pod: "d", peer: "s", asClient: "reply" },
+  out: { chain: "sent", pod: "s", peer: "d", asClient: "original", local: "meta oif 0" },
+  in: { chain: "received", pod: "d", peer: "s", asClient: "reply", local: "meta iif 0" },
 } as const;
 
 const chain = (name: string, lines: readonly string[]): string => `chain ${name} {\n${lines.join("\n")}\n}\n`;
 
-function formatClassifier({ addresses, peers, direction }: Traffic): string {
-  const rules = (direction === "both" ? [sides.out, sides.in] : [sides[direction]]).flatMap(({ chain, pod, peer, asClient }) =>
+type Side = (typeof sides)[keyof typeof sides];
+const sidesOf = (direction: Traffic["direction"]): Side[] => (direction === "both" ? [sides.out, sides.in] : [sides[direction]]);
+
+/** T6. The name of a chain, and the comment of its counter. */
+export const maskedCounter = "masked";
+
+function formatMaskedRules({ addresses, hostIP, peers = [], direction }: Traffic): string[] {
+  const hasLocalPeer = peers.some(({ range }) => range.replace(/\/32$/, "") === hostIP);
+  return sidesOf(direction).flatMap(({ pod, peer, local }) =>
+    addresses.flatMap((address) => {
+      const ip = familyOf(address);
+      const matches = [`${ip} ${peer}addr ${nodeRanges.find((range) => familyOf(range) === ip)}`, ...(hasLocalPeer ? [local] : [])];
+      return matches.map((match) => `${ip} ${pod}addr ${address} ${match} goto ${maskedCounter}`);
+    }),
+  );
+}
+
+function formatClassifier(traffic: Traffic): string {
+  const { addresses, peers, direction } = traffic;
+  const rules = sidesOf(direction).flatMap(({ chain, pod, peer, asClient }) =>
     addresses.flatMap((address) => {
       const ip = familyOf(address);
       const matchesOf = ({ range, port }: Peer): string[] => {
@@ -43,11 +66,11 @@ function formatClassifier({ addresses, peers, direction }: Traffic): string {
       return (peers?.flatMap(matchesOf) ?? [""]).map((match) => `${ip} ${pod}addr ${address} ${match} goto ${chain}`);
     }),
   );
-  return chain("classify", ["icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept", ...rules]);
+  return chain("classify", ["icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept", ...rules, ...formatMaskedRules(traffic)]);
 }
 
 /** Whether the kubelet's probes are among the packets, although the fault is not aimed at them. */
-export const includesProbes = ({ peers = [] }: Traffic): boolean => peers.some(({ range }) => range.endsWith("/0"));
+const includesProbes = ({ peers = [] }: Traffic): boolean => peers.some(({ range }) => range.endsWith("/0"));
 
 /** The comments of the counters that such a table has beside those of its hits. */
 export const [selectedCounter, probeCounter] = ["selected", "probe"];
@@ -69,6 +92,7 @@ export function formatTrafficRules(traffic: Traffic, actions: readonly string[],
     ]);
   return [
     ...trafficChains.map((name) => chain(name, [...(includesProbes(traffic) ? formatProbeCounters(name) : []), ...actions])),
+    chain(maskedCounter, [`counter comment "${maskedCounter}"`]),
     formatClassifier(traffic),
     hook("forward", ""),
     hook("input", traffic.peers === undefined ? "ct direction original" : ""),

@@ -11,8 +11,8 @@ import {
   formatDuplication,
   formatPeerChange,
   formatTrafficRules,
-  includesProbes,
   markForDuplication,
+  maskedCounter,
   probeCounter,
   selectedCounter,
   type Traffic,
@@ -56,12 +56,13 @@ async function addRules(fault: NetworkFault, pod: RunningPod, actions: readonly 
   const { from, direction = "oneWay" in fault ? "out" : "both" } = fault;
   const peers = from === undefined ? undefined : await Peers.find(pod.host, from);
   const enter = pod.enterNetwork("node");
-  let traffic: Traffic = { addresses: pod.addresses, peers: peers?.current, direction };
+  let traffic: Traffic = { addresses: pod.addresses, hostIP: pod.object.status?.hostIP, peers: peers?.current, direction };
   const table = await tableOrder.run(pod.node, () => addTable(enter, "inet", formatTrafficRules(traffic, actions, ++tableCount), undo));
-  if (actions.length > 0 || includesProbes(traffic))
+  if (actions.length > 0 || peers !== undefined)
     undo.count(async () => {
       const sumOf = await readCounters(enter, table);
       undo.hasHitOnlyProbes = sumOf(probeCounter) > 0 && sumOf(probeCounter) === sumOf(selectedCounter);
+      undo.caveats.maskedPackets = sumOf(maskedCounter);
       return sumOf();
     });
   if (peers === undefined || peers.named.length === 0) return table;
