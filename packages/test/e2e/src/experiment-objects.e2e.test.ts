@@ -71,6 +71,19 @@ describeLab("an experiment", () => {
     expect(await lab.must(["get", "-n", namespace, "pod/app"])).toContain("Running");
   });
 
+  it.each([
+    ["partition", /partition pod\/app-0, pod\/app-1/],
+    ["pause", /UNPROVEN: the fault "pause pod\/app-1" missed pod\/pause\/app-0, which had no running container/],
+  ])("does not let a pod that is down escape a %s of all pods", async (type, expected) => {
+    const manifests = [save("app", settings("a"), workload("StatefulSet", { replicas: 2 }))];
+    const when = { object: "pod/app-0", cel: "!has(object.status.containerStatuses[0].state.running)" };
+    const faults = [
+      { at: 0, kill: "pod/app-0", for: "4s" },
+      { when, [type]: { pods: "app=app", pick: "all" }, for: "12s" },
+    ];
+    expect((await run(type, { namespace: type, duration: "5s", manifests, faults })).stdout).toMatch(expected);
+  });
+
   it("leaves what another run uses until that has ended", async () => {
     const manifests = [save("role", { apiVersion: "rbac.authorization.k8s.io/v1", kind: "ClusterRole", metadata }, settings("a"))];
     const creator = run("creator", { namespace: "both", manifests, steps: [gate("creator")] });

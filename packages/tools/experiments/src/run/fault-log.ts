@@ -162,7 +162,7 @@ export class FaultLog {
       ...(missedTargets ? [`hit nothing on ${abridge(missedTargets, 3).join(", ")}`] : []),
       ...(causedExit ? [causedExit] : []),
       ...(miss ? [miss] : describeCaveats(caveatsOf(injections))),
-      ...(planned.latePeers ? [`missed the new ${planned.latePeers}`] : []),
+      ...(planned.latePeers ? [`missed the later peer ${planned.latePeers}`] : []),
       ...(interruption ? [`ended early ${interruption}`] : []),
     ].join("; ");
     // The end of the others includes the start of their target.

@@ -6,6 +6,7 @@ import type { Fault, PodSelection } from "@lenj/faults";
 import type { LabError } from "@lenj/lab";
 import { abridge } from "../judge/findings.js";
 import type { PlannedFault } from "../schedule.js";
+import { hasCommand, takesAll } from "./down-pods.js";
 import type { RunPorts } from "./ports.js";
 import { repeat, withDeadline } from "./waiting.js";
 
@@ -18,8 +19,7 @@ type Lister = () => Promise<readonly string[] | undefined>;
 
 /** These two are undefined unless the selection takes all pods that match. */
 function listerOf(selection: PodSelection | undefined, pick: string, { lab }: Ports): Lister | undefined {
-  if (!selection || !["all", "100%"].includes(selection.pick ?? pick) || selection.where?.length || selection.namedBy?.length)
-    return undefined;
+  if (!selection || !takesAll({ pick, ...selection }) || hasCommand(selection)) return undefined;
   return () => lab.selectPods({ ...selection, pick: "all" }).catch(({ code }: LabError) => (code === "NOT_FOUND" ? [] : undefined));
 }
 
@@ -65,6 +65,13 @@ function watchSelection(list: Lister, known: ReadonlySet<string>, ids: readonly 
       isIncomplete: Math.max(unseenMs, clock.monotonicMs() - seenMs) > unseenMsMax,
     };
   };
+}
+
+/** Its result ends the watch, and names those of the `skipped` pods that have run meanwhile. */
+export function watchSkippedPods(selection: PodSelection, skipped: readonly string[], ports: Ports): () => string {
+  const list = listerOf({ ...selection, where: [], namedBy: [] }, "all", ports);
+  const finish = watchSelection(async () => (await list?.())?.filter((pod) => skipped.includes(pod)), new Set(), [], ports);
+  return () => finish().missed;
 }
 
 /** Call it when `faults` have been injected, and its result when they end. */

@@ -4,14 +4,19 @@ import { type ResolveOptions, resolveChaos } from "@lenj/chaos-mesh";
 import { expandNodeSets, type Fault, hasNodeSet, hitEachPacketOnce, pickCount, sample } from "@lenj/faults";
 import type { FaultRecord } from "../record.js";
 import { isRole, NoTargetError, type PlannedFault, resolveTarget } from "../schedule.js";
+import { needsContainer, selectWithDownPods, takesAll } from "./down-pods.js";
 import type { RunPorts } from "./ports.js";
 import { listTimeoutMs } from "./recovery.js";
 import { withDeadline } from "./waiting.js";
 
-type OnUnmatched = NonNullable<ResolveOptions["onUnmatched"]>;
+interface Listeners {
+  readonly onUnmatched?: NonNullable<ResolveOptions["onUnmatched"]>;
+  /** Gets the pods that are no targets only because they had no running container. */
+  readonly onSkipped?: (pods: readonly string[]) => void;
+}
 
-export async function resolveFaults(planned: PlannedFault, ports: RunPorts, onUnmatched: OnUnmatched = () => {}): Promise<Fault[]> {
-  const faults = hitEachPacketOnce(await resolveTargets(planned, ports, onUnmatched));
+export async function resolveFaults(planned: PlannedFault, ports: RunPorts, listeners: Listeners = {}): Promise<Fault[]> {
+  const faults = hitEachPacketOnce(await resolveTargets(planned, ports, listeners));
   const status = faults.some(hasNodeSet) ? await ports.lab.status() : undefined;
   return faults
     .flatMap((fault) => (status && hasNodeSet(fault) ? expandNodeSets(fault, status) : fault))
@@ -20,18 +25,22 @@ export async function resolveFaults(planned: PlannedFault, ports: RunPorts, onUn
 
 export const cutsDisks = (fault: Fault): fault is Fault<"power-off"> => fault.type === "power-off" && !fault.graceful && !fault.keepCache;
 
-async function resolveTargets(planned: PlannedFault, { lab, client, clock }: RunPorts, onUnmatched: OnUnmatched): Promise<Fault[]> {
+async function resolveTargets(planned: PlannedFault, ports: RunPorts, { onUnmatched = () => {}, onSkipped }: Listeners): Promise<Fault[]> {
+  const { lab, client, clock } = ports;
   const { faults, pods, peers, seed, chaos } = planned;
   if (chaos !== undefined)
     return await withDeadline(clock, listTimeoutMs, (signal) =>
       resolveChaos(chaos, { client, random: new SeededRandom(seed), signal, onUnmatched }),
     );
   let targets = [planned.target];
-  if (pods !== undefined) targets = await lab.selectPods({ ...pods, seed });
-  else if (isRole(planned.target)) targets = [resolveTarget(planned.target, await lab.status(), new SeededRandom(seed))];
+  if (pods !== undefined) {
+    const { names, skipped } = await selectWithDownPods({ ...pods, seed }, faults.some(needsContainer), ports);
+    targets = names;
+    onSkipped?.(skipped);
+  } else if (isRole(planned.target)) targets = [resolveTarget(planned.target, await lab.status(), new SeededRandom(seed))];
   if (Number(pods?.pick) > targets.length) onUnmatched(`${pods?.pick} pods at once (only ${targets.length} matched)`, false);
   if (peers === undefined) return targets.flatMap((target) => faults.map((fault) => ({ ...fault, target })));
-  const candidates = await lab.selectPods({ ...peers, pick: "all" });
+  const { names: candidates } = await selectWithDownPods({ ...peers, pick: "all" }, !takesAll({ pick: "all", ...peers }), ports);
   // The targets form one side. If they are all of the peers, each is a side of its own.
   const others = candidates.filter((peer) => !targets.includes(peer));
   return targets.flatMap((target) => {

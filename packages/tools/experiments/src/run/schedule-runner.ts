@@ -12,11 +12,10 @@ import type { Checks } from "./checks.js";
 import { findCausedExit } from "./down-containers.js";
 import { FaultLog, type Injection, type LoggedFault } from "./fault-log.js";
 import { FaultOrder, findLostOverlaps, type Happened } from "./fault-order.js";
-import { watchLatePods } from "./late-pods.js";
 import type { RunPorts } from "./ports.js";
 import { chosenTarget, resolveFaults } from "./resolve-faults.js";
+import { watchSelectionGaps } from "./selection-gaps.js";
 import { type Kills, watchExits } from "./signalled.js";
-import { findSparedPods } from "./terminating-pods.js";
 import { PermanentError, repeat, retry, withTimeout } from "./waiting.js";
 
 /** How long a fault waits for its target, which may be restarting or in an election. */
@@ -31,6 +30,7 @@ const hasKilled = (error: unknown): boolean => messageOf(error).includes("but it
 /** What was set up or asked before a fault, which may remove the pods that it hits. */
 interface Before {
   readonly findMiss?: Awaited<ReturnType<typeof watchExits>>;
+  readonly skipped?: readonly string[];
   readonly bypass?: Promise<string | undefined>;
 }
 
@@ -196,7 +196,7 @@ export class ScheduleRunner {
   }
 
   /** Resolves when the fault is due to end. */
-  async #follow(planned: PlannedFault, injections: readonly Injection[], { findMiss, bypass }: Before): Promise<void> {
+  async #follow(planned: PlannedFault, injections: readonly Injection[], { findMiss, bypass, skipped = [] }: Before): Promise<void> {
     const { experiment, ports, nowMs } = this.options;
     const { key, path, atMs, seed, forMs, until, allow } = planned;
     const faults = injections.map(({ fault }) => fault);
@@ -210,22 +210,13 @@ export class ScheduleRunner {
     const miss = allow?.includes("no-hits") ? undefined : findMiss?.();
     const ids = injections.flatMap(({ id }) => id ?? []);
     this.#order.onInjected(planned, ids);
-    const spared = planned.pods ? findSparedPods(planned.pods, faults, ports) : [];
-    const findLatePods = ids.length > 0 ? watchLatePods(planned, faults, ids, ports) : undefined;
+    const findGaps = watchSelectionGaps(planned, { name, faults, ids, skipped }, ports);
     if (ids.length > 0 && until !== undefined) await this.#clearWhen(until, forMs ?? 0, logged, ids);
     else if (ids.length > 0) await this.#sleepUntil(forMs === undefined ? this.#endMs : nowMs() + forMs);
-    const late = findLatePods?.();
-    if (late?.targets)
-      this.untried.push(`${planned.chaos?.kind ?? key} of ${late.targets} (not among the running pods when the fault made its selection)`);
-    if (late?.isIncomplete || (await spared) === undefined)
-      this.untried.push(`whether further pods came to match the fault "${name}" (the API did not always respond)`);
-    for (const pod of abridge((await spared) ?? [], 3))
-      this.#skip(`${key} of ${pod} (it was Terminating, so it was not selected, but may have served the load)`);
-    if (late && (planned.peers?.where?.length || planned.peers?.namedBy?.length))
-      this.#skip(`whether other pods came to match the \`from\` of the fault "${name}" (its command ran only once)`);
-    if (late?.replacements)
-      this.#skip(`the first second of the new peer ${late.replacements} (the fault "${name}" may take that long to follow it)`);
-    if (late?.peers) logged.latePeers = late.peers;
+    const { notChecked, unproven, latePeers } = await findGaps();
+    for (const text of notChecked) this.#skip(text);
+    this.deviations.push(...unproven);
+    if (latePeers) logged.latePeers = latePeers;
     logged.causedExit = await findCausedExit(faults, ports.clock.wallMs() - nowMs() + (injections[0]?.requestedMs ?? 0), ports);
     logged.miss = await miss;
     logged.bypass = (await bypass) && (await findBypass(faults, experiment, ports));
@@ -254,8 +245,16 @@ export class ScheduleRunner {
     const attempt = async (): Promise<void> => {
       if (injections.length === 0) {
         unmatched.clear();
-        faults = await resolveFaults(planned, ports, (part, isSuspect) => unmatched.set(part, isSuspect));
-        before = { bypass: findBypass(faults, experiment, ports), findMiss: await watchExits(faults, ports, this, signal, planned.forMs) };
+        const skipped: string[] = [];
+        faults = await resolveFaults(planned, ports, {
+          onUnmatched: (part, isSuspect) => unmatched.set(part, isSuspect),
+          onSkipped: (pods) => skipped.push(...pods),
+        });
+        before = {
+          skipped,
+          bypass: findBypass(faults, experiment, ports),
+          findMiss: await watchExits(faults, ports, this, signal, planned.forMs),
+        };
       }
       if (faults.length === 0) throw new Error("it selects no target");
       const results = await Promise.allSettled(faults.filter((fault) => !injections.some((one) => one.fault === fault)).map(inject));
