@@ -418,6 +418,12 @@ describeLab("experiments", () => {
       try {
         const pid = await eventually("the command", () => Number(readFileSync(`${folder}/${signal}.pid`, "utf8")) || undefined);
         await eventually("the cordon", isCordoned);
+        // As `timeout` does, it sends the signal twice.
+        command.kill(signal);
+        await eventually(
+          "its delivery",
+          () => !/ShdPnd:\s0*[^0\s]/.test(attempt(() => readFileSync(`/proc/${command.pid}/status`, "utf8")) ?? ""),
+        );
         await stop(command, signal);
         await eventually("the command's child to exit", () => !attempt(() => readFileSync(`/proc/${pid}/cmdline`, "utf8")));
         await eventually("the cordon to end", async () => !(await isCordoned()));

@@ -1,7 +1,9 @@
 // `lenj check-operator`: a campaign from its file to its reports.
+
 import { type CampaignOptions, type Progress, runCampaign } from "@lenj/operator-check/drivers/campaign";
 import { loadCheck } from "@lenj/operator-check/file/drivers/load-check";
 import { prepareReports, publishReports, type ReportOptions } from "@lenj/operator-check/report/drivers/report-files";
+import { onInterruption } from "./interruptions.js";
 
 export interface CheckOptions extends ReportOptions, Pick<CampaignOptions, "jobs" | "faults" | "replay" | "lab"> {
   /** In milliseconds. */
@@ -9,7 +11,6 @@ export interface CheckOptions extends ReportOptions, Pick<CampaignOptions, "jobs
   readonly list?: boolean;
 }
 
-const interruptions = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 const barWidth = 20;
 const clearLine = "\r\x1b[K";
 
@@ -27,7 +28,7 @@ export async function checkOperator(file: string, options: CheckOptions): Promis
   prepareReports(options);
   const check = await loadCheck(file);
   const interrupted = new AbortController();
-  for (const name of interruptions) process.once(name, () => interrupted.abort());
+  onInterruption(() => interrupted.abort());
   const { budget: budgetMs, list: isDryRun } = options;
   const campaign = runCampaign(check, { ...options, budgetMs, isDryRun, onProgress: showProgress, signal: interrupted.signal });
   const result = await campaign.finally(() => process.stderr.isTTY && process.stderr.write(clearLine));

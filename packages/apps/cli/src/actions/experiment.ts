@@ -13,6 +13,7 @@ import type { BackendName } from "@lenj/lab";
 import { connectLab, readOwnLab } from "@lenj/lab/drivers";
 import { backendOf } from "../up-options.js";
 import { exitCodes, reportOutcome, say } from "./experiment-files.js";
+import { onInterruption } from "./interruptions.js";
 
 export interface ExperimentOptions {
   readonly state: string;
@@ -25,8 +26,6 @@ export interface ExperimentOptions {
   /** A copy of the run, beside the one in the lab's state directory. */
   readonly save?: string;
 }
-
-const interruptions = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /** Resolves with the exit code for the verdict. */
 export async function runExperimentFile(name: string, options: ExperimentOptions): Promise<number> {
@@ -73,7 +72,7 @@ export function saveAndReport(run: SavedRun, { report = [], save, state }: Exper
 export async function interruptibly<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const interrupted = new AbortController();
   const onSignal = (): void => interrupted.abort(new Error("Interrupted. The lab undoes the experiment's faults."));
-  for (const signal of interruptions) process.once(signal, onSignal);
+  const stopListening = onInterruption(onSignal);
   // A closed pipe is an interruption, too, so the reports are still written.
   process.stdout.on("error", onSignal);
   process.exitCode = exitCodes.INCONCLUSIVE;
@@ -81,7 +80,8 @@ export async function interruptibly<T>(work: (signal: AbortSignal) => Promise<T>
   try {
     return await work(interrupted.signal);
   } finally {
-    for (const signal of [...interruptions, "exit"]) process.off(signal, onSignal);
+    stopListening();
+    process.off("exit", onSignal);
   }
 }
 
