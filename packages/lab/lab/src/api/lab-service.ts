@@ -114,8 +114,9 @@ export class LabService implements LabClient {
     if (dryRun === true) return change;
     const { clock } = this.#keeper;
     const requestedAtMs = clock.wallMs();
-    const waitOf = (agoMs = handler.signalledAgoMs?.(fault)): Pick<Injected, "waitedMs"> =>
-      agoMs === undefined ? {} : { waitedMs: Math.max(0, Math.floor(clock.wallMs() - agoMs - requestedAtMs)) };
+    // In this order, a stall between the two readings cannot date the signal after its effects.
+    const waitOf = (nowMs = clock.wallMs(), agoMs = handler.signalledAgoMs?.(fault)): Pick<Injected, "waitedMs"> =>
+      agoMs === undefined ? {} : { waitedMs: Math.max(0, Math.floor(nowMs - agoMs - requestedAtMs)) };
     if (!isLasting(fault)) {
       await handler.inject(fault);
       this.#keeper.note(fault, lifetime, requestedAtMs + (waitOf().waitedMs ?? 0));
