@@ -84,6 +84,27 @@ describeLab("an experiment", () => {
     expect((await run(type, { namespace: type, duration: "5s", manifests, faults })).stdout).toMatch(expected);
   });
 
+  it("keeps the user's PVC from a StatefulSet that deletes its claims", async () => {
+    const namespace = await lab.namespace("claims");
+    const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Mi" } } };
+    const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "data-app-0" }, spec };
+    await lab.must(["apply", "-n", namespace, "-f", save("claim", settings("a"), claim)]);
+    const setOf = (whenDeleted: string) =>
+      save(
+        whenDeleted,
+        workload("StatefulSet", {
+          volumeClaimTemplates: [{ metadata: { name: "data" }, spec }],
+          persistentVolumeClaimRetentionPolicy: { whenDeleted },
+        }),
+      );
+    const steps = [{ at: 0, apply: setOf("Delete") }];
+    expect((await run("refused", { namespace, steps })).stdout).toMatch(/UNPROVEN: .* would adopt the existing PVC/);
+    const probes = [{ name: "adopted", object: "pvc/data-app-0", cel: "has(object.metadata.ownerReferences)", phases: "after" }];
+    expect(await run("adopted", { namespace, manifests: [setOf("Retain")], steps, probes })).toMatchObject({ code: 0 });
+    await eventually("the pod's deletion", async () => (await lab.must(["get", "-n", namespace, "statefulsets,pods"])) === "");
+    expect(await lab.must(["get", "-n", namespace, "pvc/data-app-0", "-o", "yaml"])).not.toMatch(/ownerReferences|deletionTimestamp/);
+  });
+
   it("leaves what another run uses until that has ended", async () => {
     const manifests = [save("role", { apiVersion: "rbac.authorization.k8s.io/v1", kind: "ClusterRole", metadata }, settings("a"))];
     const creator = run("creator", { namespace: "both", manifests, steps: [gate("creator")] });

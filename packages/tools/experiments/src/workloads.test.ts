@@ -42,6 +42,11 @@ describe("workloads", () => {
     expect(before.map(({ name }) => name)).toEqual(["deployment shop/web", "cluster shop/db", "pod shop/bare"]);
   });
 
+  test("a bare pod is not gone when a controller has adopted it", () => {
+    const problemsIf = (isReady: boolean) => workloadProblems(before.slice(2), observe(0, pod("bare", isReady, "Cluster")));
+    expect([problemsIf(true), problemsIf(false)]).toEqual([[], ["pod shop/bare has 0 of 1 pods Ready"]]);
+  });
+
   test("have recovered when other pods have taken their place", () => {
     expect(workloadProblems(before, observe(1, pod("web-b", true, "ReplicaSet"), pod("db-2", true, "Cluster"), pod("bare", true)))).toEqual(
       [],

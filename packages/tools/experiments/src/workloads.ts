@@ -177,6 +177,8 @@ export function workloadProblems(before: readonly Workload[], now: readonly Work
   return before.flatMap(({ name, uid, desired, hasSpec }) => {
     // An operator or a step may have created it again.
     const current = byUID.get(uid) ?? now.find((other) => other.name === name);
+    const adopted = current ? undefined : now.flatMap(({ pods = [] }) => pods).find(({ metadata }) => metadata?.uid === uid);
+    if (adopted !== undefined) return isReady(adopted) ? [] : [`${name} has 0 of 1 pods Ready`];
     if (current === undefined) return [`${name} ${hasSpec || name.startsWith("pod ") ? "is gone" : "has no pods left"}`];
     // An autoscaler may have changed a spec meanwhile.
     const needed = hasSpec ? current.desired : desired;

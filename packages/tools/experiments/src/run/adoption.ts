@@ -3,15 +3,24 @@ import { compileLabelMap, compileLabelSelector } from "@lenj/apimachinery";
 import { type KubeObject, objectName } from "@lenj/client";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 
-export type Orphans = Readonly<Record<"pods" | "replicaSets", readonly KubeObject[]>>;
+export type Orphans = Readonly<Record<"pods" | "replicaSets" | "claims", readonly KubeObject[]>>;
 
 export const isOrphan = ({ metadata }: KubeObject): boolean =>
   !metadata?.deletionTimestamp && !metadata?.ownerReferences?.some(({ controller }) => controller);
 
+/** A name without its ordinal. */
+const stemOf = (name = ""): string => /^(.*)-\d+$/.exec(name)?.[1] ?? "";
+
 function candidatesOf({ apiVersion, kind = "", metadata }: KubeObject, { pods, replicaSets }: Orphans): readonly KubeObject[] {
   if (apiVersion !== "apps/v1" && kind !== "ReplicationController") return [];
-  if (kind === "StatefulSet") return pods.filter((pod) => /^(.*)-\d+$/.exec(pod.metadata?.name ?? "")?.[1] === metadata?.name);
+  if (kind === "StatefulSet") return pods.filter((pod) => stemOf(pod.metadata?.name) === metadata?.name);
   return kind === "Deployment" ? replicaSets : pods;
+}
+
+function findClaim({ kind, metadata, spec }: appsv1.StatefulSet, { claims }: Orphans): KubeObject | undefined {
+  if (kind !== "StatefulSet" || spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted !== "Delete") return undefined;
+  const stems = spec.volumeClaimTemplates?.map((one) => `${metadata?.namespace}/${one.metadata?.name}-${metadata?.name}`);
+  return claims.find((claim) => stems?.includes(stemOf(objectName(claim))));
 }
 
 /** A sentence about the first object that one of `manifests` would adopt. */
@@ -26,9 +35,11 @@ export function findAdoption(manifests: readonly KubeObject[], orphans: Orphans)
       return metadata?.namespace === owner.metadata?.namespace && selector.matches(metadata?.labels);
     };
     const adopted = candidatesOf(owner, orphans).find(matches);
-    if (adopted === undefined) continue;
-    const what = `${owner.kind === "Deployment" ? "ReplicaSet" : "pod"} ${objectName(adopted)}`;
-    return `${owner.kind} ${objectName(owner)} would adopt the existing ${what}, which would then be deleted with the run. Change its labels, or use another namespace.`;
+    const claim = findClaim(owner as appsv1.StatefulSet, orphans);
+    const describe = (kind: string, object: KubeObject, remedy: string): string =>
+      `${owner.kind} ${objectName(owner)} would adopt the existing ${kind} ${objectName(object)}, which could then be deleted. ${remedy}, or use another namespace.`;
+    if (adopted) return describe(owner.kind === "Deployment" ? "ReplicaSet" : "pod", adopted, "Change its labels");
+    if (claim) return describe("PVC", claim, "Set `whenDeleted: Retain`");
   }
   return undefined;
 }

@@ -77,12 +77,16 @@ async function refuseAdoptions(render: () => Promise<string>, { ports: { client 
   );
   const orphansOf = async (resource: GroupVersionResource): Promise<KubeObject[]> =>
     (await list(resource)).filter((one) => isOrphan(one) && !temporary.includes(one.metadata?.namespace));
-  const [pods, replicaSets] = await Promise.all([orphansOf(resources.pods), orphansOf(resources.replicaSets)]);
-  if (pods.length + replicaSets.length === 0) return;
+  const [pods, replicaSets, claims] = await Promise.all([
+    orphansOf(resources.pods),
+    orphansOf(resources.replicaSets),
+    orphansOf(resources.persistentVolumeClaims),
+  ]);
+  if (pods.length + replicaSets.length + claims.length === 0) return;
   const manifests = await render().then(parseObjects, () => []);
   const problem = findAdoption(
     manifests.filter(({ metadata }) => metadata?.uid === undefined),
-    { pods, replicaSets },
+    { pods, replicaSets, claims },
   );
   if (problem !== undefined) throw new Error(problem);
 }
@@ -122,7 +126,7 @@ export async function applyManifests(files: readonly string[], options: ApplyOpt
     return found;
   };
   const before = await retry(ports.clock, startMsMax, signal, useExisting, onWait);
-  if (onWait) await refuseAdoptions(() => kubectl("apply", "--dry-run=client", "--output=json"), options);
+  await refuseAdoptions(() => kubectl("apply", "--dry-run=client", "--output=json"), options);
   const [applied] = await Promise.allSettled([kubectl("apply")]);
   const after = await existing();
   const served = await ports.discover();
