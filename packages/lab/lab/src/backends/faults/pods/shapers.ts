@@ -21,7 +21,8 @@ export function delayShaper(
   random: Random,
 ): Shaper {
   const next = correlated(random, correlationPercent);
-  return () => ({ waitMs: random.next() * 100 < reorderPercent ? 0 : Math.max(0, delayMs + (2 * next() - 1) * jitterMs) });
+  return () =>
+    random.next() * 100 < reorderPercent ? { waitMs: 0, isSpared: true } : { waitMs: Math.max(0, delayMs + (2 * next() - 1) * jitterMs) };
 }
 
 /** The node's kernel has validated the IP header already and relies on it, so corruption spares the length of an IPv6 header. */
