@@ -105,6 +105,56 @@ describeLab("an experiment", () => {
     expect(await lab.must(["get", "-n", namespace, "pvc/data-app-0", "-o", "yaml"])).not.toMatch(/ownerReferences|deletionTimestamp/);
   });
 
+  describe("on what a custom resource owns", () => {
+    const owner = { apiVersion: "example.com/v1", kind: "Pool" };
+    const resize = `kubectl -n $LENJ_NAMESPACE patch pool/app --type merge -p '{"spec":{"size":1}}'`;
+    const remove = "kubectl -n $LENJ_NAMESPACE delete pod/b --grace-period=1";
+    const probe = { name: "size", object: "pool/app", cel: "object.spec.size == 1", phases: "after" };
+
+    beforeAll(async () => {
+      const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
+      const spec = {
+        group: "example.com",
+        scope: "Namespaced",
+        names: { kind: "Pool", plural: "pools" },
+        versions: [{ name: "v1", served: true, storage: true, schema }],
+      };
+      await lab.apply(
+        JSON.stringify({
+          apiVersion: "apiextensions.k8s.io/v1",
+          kind: "CustomResourceDefinition",
+          metadata: { name: "pools.example.com" },
+          spec,
+        }),
+      );
+      await lab.must(["wait", "--for=condition=Established", "crd/pools.example.com"]);
+    });
+
+    it.each([
+      ["lost", { run: remove }, [], /pool \S+ has 1 of 2 pods Ready.*FAILED/s],
+      ["resized", { run: `${resize}; ${remove}` }, [], /UNPROVEN: .* custom resource has changed/],
+      ["probed", { run: `${resize}; ${remove}` }, [probe], /PASSED/],
+      ["retired", { scale: "replicaset/app", replicas: 0 }, [], /PASSED/],
+    ])("judges a pod that was %s", async (name, step, probes, expected) => {
+      const namespace = await lab.namespace(name);
+      const uid = await lab.must([
+        "create",
+        "-n",
+        namespace,
+        "-f",
+        save("pool", { ...owner, metadata, spec: { size: 2 } }),
+        "-o",
+        "jsonpath={.metadata.uid}",
+      ]);
+      const owned = (own: string) => ({ metadata: { name: own, ownerReferences: [{ ...owner, name: "app", uid, controller: true }] } });
+      const pods = ["a", "b"].map((own) => ({ apiVersion: "v1", kind: "Pod", ...template, ...owned(own) }));
+      const manifests = [save("owned", settings("a"), ...pods, { ...workload("ReplicaSet"), ...owned("app") })];
+      expect(
+        (await run(name, { namespace, manifests, steps: [{ at: 0, ...step }], probes, expect: { healedWithin: "3s" } })).stdout,
+      ).toMatch(expected);
+    });
+  });
+
   it("leaves what another run uses until that has ended", async () => {
     const manifests = [save("role", { apiVersion: "rbac.authorization.k8s.io/v1", kind: "ClusterRole", metadata }, settings("a"))];
     const creator = run("creator", { namespace: "both", manifests, steps: [gate("creator")] });

@@ -42,6 +42,15 @@ describe("workloads", () => {
     expect(before.map(({ name }) => name)).toEqual(["deployment shop/web", "cluster shop/db", "pod shop/bare"]);
   });
 
+  test("that an operator has replaced are judged by their successors", () => {
+    const of = (name: string, ready: number, desired: number, uid = "rollout") =>
+      ({ name: `replicaset shop/${name}`, uid: name, ready, desired, hasSpec: true, owner: { uid } }) as Workload;
+    const problemsOf = (...now: Workload[]) => workloadProblems([of("old", 0, 0), of("a", 2, 2)], now);
+    expect(problemsOf(of("b", 2, 2))).toEqual([]);
+    expect(problemsOf(of("a", 0, 0), of("b", 1, 2))).toEqual(["replicaset shop/b has 1 of 2 pods Ready"]);
+    expect(problemsOf(of("b", 2, 2, "other"))).toEqual(["replicaset shop/a is gone"]);
+  });
+
   test("a bare pod is not gone when a controller has adopted it", () => {
     const problemsIf = (isReady: boolean) => workloadProblems(before.slice(2), observe(0, pod("bare", isReady, "Cluster")));
     expect([problemsIf(true), problemsIf(false)]).toEqual([[], ["pod shop/bare has 0 of 1 pods Ready"]]);

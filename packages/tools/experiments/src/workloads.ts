@@ -7,7 +7,7 @@ export interface WorkloadObjects {
   readonly deployments: readonly appsv1.Deployment[];
   readonly statefulSets: readonly appsv1.StatefulSet[];
   readonly daemonSets: readonly appsv1.DaemonSet[];
-  /** Those without an owner, and ReplicationControllers in the same form. */
+  /** Those without a Deployment, and ReplicationControllers in the same form. */
   readonly replicaSets?: readonly appsv1.ReplicaSet[];
   readonly namespaces: readonly corev1.Namespace[];
   readonly pods: readonly corev1.Pod[];
@@ -21,6 +21,8 @@ export interface Workload {
   readonly desired: number;
   /** False for a bare pod or the pods of an operator: `desired` is then only the number of pods that exist. */
   readonly hasSpec: boolean;
+  /** What an operator manages it for. Without a spec, that is the owner of the pods. */
+  readonly owner?: metav1.OwnerReference | undefined;
   /** Of all revisions. */
   readonly pods?: readonly corev1.Pod[];
   /** The rest only with a spec. */
@@ -78,6 +80,7 @@ export function observeWorkloads({
       ready: own.filter(isReady).length,
       desired,
       hasSpec: true,
+      owner: ownerOf(owner),
       generation,
       pods: own,
       isRollingOut: hasRollouts && hasOpenRollout(owner as appsv1.Deployment, desired),
@@ -98,7 +101,15 @@ export function observeWorkloads({
     const { ready = 0, desired = 0, pods: siblings = [] } = others.get(uid) ?? {};
     const isFine = isReady(pod) || pod.status?.phase === "Succeeded";
     const about = `${kind.toLowerCase()} ${pod.metadata?.namespace ?? ""}/${name}`;
-    others.set(uid, { name: about, uid, ready: ready + Number(isFine), desired: desired + 1, hasSpec: false, pods: [...siblings, pod] });
+    others.set(uid, {
+      name: about,
+      uid,
+      ready: ready + Number(isFine),
+      desired: desired + 1,
+      hasSpec: false,
+      owner,
+      pods: [...siblings, pod],
+    });
   }
   return [...declared, ...others.values()];
 }
@@ -171,18 +182,41 @@ export function hasCrashedSince(before: WorkloadObjects, now: WorkloadObjects): 
   return crashesOf(now).some((crash) => !known.has(crash));
 }
 
-/** One sentence for each workload of `before` that has not recovered. */
-export function workloadProblems(before: readonly Workload[], now: readonly Workload[]): string[] {
+/** The workloads of the same kind that its owner has started since, as in a blue-green release. */
+export const successorsOf = ({ name, owner, hasSpec }: Workload, before: readonly Workload[], now: readonly Workload[]): Workload[] =>
+  now.filter(
+    (other) =>
+      hasSpec &&
+      owner !== undefined &&
+      other.owner?.uid === owner.uid &&
+      other.name.split(" ")[0] === name.split(" ")[0] &&
+      other.desired > 0 &&
+      !before.find(({ uid }) => uid === other.uid)?.desired,
+  );
+
+const describeUnready = ({ name, ready, desired }: Workload): string[] =>
+  ready >= desired ? [] : [`${name} has ${ready} of ${desired} pods Ready`];
+
+/** One sentence for each workload of `before` that has not recovered. `explain` rewrites those that may be an operator's intention. */
+export function workloadProblems(
+  before: readonly Workload[],
+  now: readonly Workload[],
+  explain = (_earlier: Workload, _podsLeft: number, text: string): string[] => [text],
+): string[] {
   const byUID = new Map(now.map((workload) => [workload.uid, workload]));
-  return before.flatMap(({ name, uid, desired, hasSpec }) => {
+  return before.flatMap((earlier) => {
+    const { name, uid, desired, hasSpec, owner } = earlier;
     // An operator or a step may have created it again.
     const current = byUID.get(uid) ?? now.find((other) => other.name === name);
     const adopted = current ? undefined : now.flatMap(({ pods = [] }) => pods).find(({ metadata }) => metadata?.uid === uid);
     if (adopted !== undefined) return isReady(adopted) ? [] : [`${name} has 0 of 1 pods Ready`];
-    if (current === undefined) return [`${name} ${hasSpec || name.startsWith("pod ") ? "is gone" : "has no pods left"}`];
+    if (owner !== undefined && desired === 0 && !current?.desired) return [];
+    const successors = current?.desired ? [] : successorsOf(earlier, before, now);
+    if (successors.length > 0) return successors.flatMap(describeUnready);
+    if (current === undefined) return explain(earlier, 0, `${name} ${hasSpec || name.startsWith("pod ") ? "is gone" : "has no pods left"}`);
     // An autoscaler may have changed a spec meanwhile.
-    const needed = hasSpec ? current.desired : desired;
-    return current.ready >= needed ? [] : [`${name} has ${current.ready} of ${needed} pods Ready`];
+    const problems = describeUnready(hasSpec ? current : { ...current, desired });
+    return isHealthy(current) ? problems.flatMap((text) => explain(earlier, current.ready, text)) : problems;
   });
 }
 
@@ -226,7 +260,8 @@ export function unfinishedReleases(
 export const isServing = (pod: corev1.Pod): boolean => isReady(pod) && !isDeleted(pod) && controllerOf(pod)?.kind !== "Job";
 
 /** Some operators do not mark themselves as the controller. */
-export const ownerOf = (pod: corev1.Pod): metav1.OwnerReference | undefined => controllerOf(pod) ?? pod.metadata?.ownerReferences?.[0];
+export const ownerOf = (object: KubeObject): metav1.OwnerReference | undefined =>
+  controllerOf(object) ?? object.metadata?.ownerReferences?.[0];
 
 const isDeleted = ({ metadata }: KubeObject): boolean => metadata?.deletionTimestamp !== undefined;
 const controllerOf = ({ metadata }: KubeObject): metav1.OwnerReference | undefined =>

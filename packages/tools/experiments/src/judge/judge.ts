@@ -9,7 +9,7 @@ import { withHeldUpChecks, withoutBlurredBounds } from "./exec-path.js";
 import { doubtOverruns, judgeFaults } from "./faults.js";
 import { abridge, type Finding, Findings, type Measurement, seconds } from "./findings.js";
 import { doubtHost } from "./host.js";
-import { calmMs, cleanedUp, isFailure, silence, unhealthyBefore, unreachable } from "./outages.js";
+import { calmMs, cleanedUp, isFailure, ownerChanged, silence, unhealthyBefore, unreachable } from "./outages.js";
 import { doubtOverload, judgeAtRate } from "./rate.js";
 import { judgeProbe, judgeSeries, type RequestFigures } from "./series.js";
 import { doubtStalls } from "./stalls.js";
@@ -227,7 +227,8 @@ function doubtsAboutRecovery({ problems, recoveryWaitMs }: ExperimentRecord, hea
     return [
       `the run waited only ${seconds(recoveryWaitMs)} of the ${seconds(healedWithinMs)} allowed for recovery: ${problems.join("; ")}`,
     ];
-  if (!problems.every((text) => [silence, cleanedUp, unreachable, unhealthyBefore].some((doubt) => text.endsWith(doubt)))) return [];
+  if (!problems.every((text) => [silence, cleanedUp, ownerChanged, unreachable, unhealthyBefore].some((doubt) => text.endsWith(doubt))))
+    return [];
   return [...new Set(problems)].map(
     (text) => `${text}, so recovery is unproven.${text.endsWith(silence) ? " Keep it working until its standard input closes." : ""}`,
   );

@@ -14,6 +14,7 @@ export const silence = "has tried no operation since the end";
 export const unreachable = "could not run after the end";
 /** Likewise for a workload. */
 export const unhealthyBefore = "but was not healthy before the run either";
+export const ownerChanged = "but the spec of its custom resource has changed, and no `cel` probe checks that";
 export const cleanedUp = "and an overlapping run has deleted one of that name";
 /** Follows the counts of a load that has not stopped failing. */
 export const failsAtTimes = "have failed since the end";

@@ -8,6 +8,7 @@ import { Checks } from "./checks.js";
 import { JobWatch } from "./jobs.js";
 import { Load } from "./load.js";
 import { ensureNamespace } from "./manifests.js";
+import { Owners } from "./owners.js";
 import { describePolicies } from "./policies.js";
 import type { RunPorts } from "./ports.js";
 import { awaitWorkloads, isStarting, listWorkloads } from "./recovery.js";
@@ -28,6 +29,7 @@ export interface Prepared {
   readonly actions: Actions;
   readonly load: Load;
   readonly jobs: JobWatch;
+  readonly owners: Owners;
   /** Of all namespaces, as they were just before the load began. */
   readonly all: WorkloadObjects;
   readonly workloadsNeverReady: readonly string[];
@@ -78,6 +80,8 @@ export async function prepareRun(
   });
   const sticky = await stickyServices(experiment, ports);
   const all = await listWorkloads(ports);
+  const owners = new Owners(experiment, ports);
+  await owners.start(observeWorkloads(all));
   const workloadsNeverReady = observeWorkloads(all)
     .filter((workload) => unready.has(workload.name) && isStarting(workload))
     .map((workload) => (workload.isRollingOut && isHealthy(workload) ? `the new revision of ${workload.name}` : workload.name));
@@ -85,5 +89,5 @@ export async function prepareRun(
   const held = observeWorkloads(all)
     .filter((workload) => workload.unusedTemplate !== undefined && isOwn(workload) && !isStarting(workload))
     .map(({ name }) => `the newest revision of ${name} at the start (${heldBack})`);
-  return { checks, actions, load, jobs, workloadsNeverReady, notChecked: [...lingering, ...sticky, ...held], all };
+  return { checks, actions, load, jobs, owners, workloadsNeverReady, notChecked: [...lingering, ...sticky, ...held], all };
 }

@@ -34,7 +34,9 @@ export async function listWorkloads({ client, clock }: RunPorts, namespace?: str
     metadata,
     spec: { ...spec, selector: { matchLabels: spec?.selector ?? {} } },
   }));
-  const replicaSets = [...sets, ...converted].filter(({ metadata }) => !metadata?.ownerReferences?.length);
+  const replicaSets = [...sets, ...converted].filter(
+    ({ metadata }) => !metadata?.ownerReferences?.some(({ kind }) => kind === "Deployment"),
+  );
   return { deployments, statefulSets, daemonSets, replicaSets, namespaces, pods };
 }
 

@@ -169,7 +169,7 @@ class Run {
         () => [],
         (error: Error) => [`cannot uncordon: ${error.message}`],
       );
-      const ofCluster = await this.#observeCluster(coverage, schedule, kubelets);
+      const ofCluster = await this.#observeCluster(coverage, schedule, kubelets, prepared);
       if (hasLoad) terminating.onListed(this.#lastSeen?.pods ?? []);
       return [...uncordoned, ...ofCluster, ...(await load.observeProblems(endedMs, disturbedMs, ofCluster.length === 0))];
     };
@@ -260,6 +260,7 @@ class Run {
         ...(recovery.healedMs === undefined ? [] : [...abridge(kubelets.unconfirmed), ...kubelets.describeYoungest(after)]),
         ...completedSince(before, after).map((name) => `recovery of ${name}, which ran to completion`),
         ...jobs.notChecked,
+        ...abridge(prepared.owners.describeUnchecked()),
         ...abridge(shrunk.notChecked),
         ...(experiment.namespace === undefined ? [] : ["recovery of workloads in other namespaces"]),
       ],
@@ -319,18 +320,24 @@ class Run {
     return unfinished;
   }
 
-  async #observeCluster(coverage: Coverage, { killed, signalled }: ScheduleRunner, kubelets: KubeletReports): Promise<string[]> {
+  async #observeCluster(
+    coverage: Coverage,
+    { killed, signalled }: ScheduleRunner,
+    kubelets: KubeletReports,
+    { owners }: Prepared,
+  ): Promise<string[]> {
     const { ports } = this.options;
     const { before } = coverage;
     const ofLab = await ports.lab.status().then(problemsOf, (error: Error) => [`cannot check health: ${error.message}`]);
     const healthy = observeWorkloads(before).filter(isHealthy);
     const ofWorkloads = await coverage.list().then(
       async (listed) => {
+        await owners.update(healthy);
         const now = withoutFalseCompletions(await kubelets.observe(listed), signalled);
         this.#hasCrashed = hasCrashedSince(before, now);
         this.#lastSeen = now;
         const alive = withoutDeadContainers(now, before, killed);
-        return [...workloadProblems(healthy, observeWorkloads(alive)), ...coverage.findUnrecoveredTargets(alive)];
+        return [...workloadProblems(healthy, observeWorkloads(alive), owners.explain), ...coverage.findUnrecoveredTargets(alive)];
       },
       (error: Error) => [`cannot list the workloads: ${error.message}`],
     );
