@@ -117,7 +117,15 @@ describeLab("an experiment", () => {
         group: "example.com",
         scope: "Namespaced",
         names: { kind: "Pool", plural: "pools" },
-        versions: [{ name: "v1", served: true, storage: true, schema }],
+        versions: [
+          {
+            name: "v1",
+            served: true,
+            storage: true,
+            schema,
+            subresources: { scale: { specReplicasPath: ".spec.size", statusReplicasPath: ".status.size" } },
+          },
+        ],
       };
       await lab.apply(
         JSON.stringify({
@@ -134,6 +142,7 @@ describeLab("an experiment", () => {
       ["lost", { run: remove }, [], /pool \S+ has 1 of 2 pods Ready.*FAILED/s],
       ["resized", { run: `${resize}; ${remove}` }, [], /UNPROVEN: .* custom resource has changed/],
       ["probed", { run: `${resize}; ${remove}` }, [probe], /PASSED/],
+      ["requested", { scale: "pool/app", replicas: 5 }, [], /UNPROVEN: pool \S+ has 3 of 5 pods Ready/],
       ["retired", { scale: "replicaset/app", replicas: 0 }, [], /PASSED/],
     ])("judges a pod that was %s", async (name, step, probes, expected) => {
       const namespace = await lab.namespace(name);

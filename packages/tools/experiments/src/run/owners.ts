@@ -6,7 +6,7 @@ import { ownerChanged } from "../judge/outages.js";
 import type { Workload } from "../workloads.js";
 import type { RunPorts } from "./ports.js";
 import { listTimeoutMs } from "./recovery.js";
-import { isProbed, isScaledTo } from "./shrunk-workloads.js";
+import { isProbed, scalesOf } from "./shrunk-workloads.js";
 import { withDeadline } from "./waiting.js";
 
 interface Owner {
@@ -62,8 +62,18 @@ export class Owners {
     const name = this.#changed.get(owner?.uid);
     if (name === undefined) return [text];
     const { steps, probes } = this.experiment;
-    return isScaledTo(name, podsLeft, steps) || isProbed(name, probes) ? [] : [`${text}, ${ownerChanged}`];
+    return scalesOf(name, steps).at(-1) === podsLeft || isProbed(name, probes) ? [] : [`${text}, ${ownerChanged}`];
   };
+
+  /** One sentence for each owner that has fewer Ready pods than its last `scale` step asked for. */
+  findShortfalls(now: readonly Workload[]): string[] {
+    const { steps, probes } = this.experiment;
+    return [...this.#changed].flatMap(([uid, name]) => {
+      const ready = now.reduce((sum, one) => sum + (one.owner?.uid === uid ? one.ready : 0), 0);
+      const replicas = scalesOf(name, steps).at(-1) ?? 0;
+      return ready >= replicas || isProbed(name, probes) ? [] : `${name} has ${ready} of ${replicas} pods Ready, ${ownerChanged}`;
+    });
+  }
 
   describeUnchecked(): string[] {
     return [...this.#changed.values()].map(

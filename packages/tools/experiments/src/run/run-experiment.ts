@@ -337,7 +337,12 @@ class Run {
         this.#hasCrashed = hasCrashedSince(before, now);
         this.#lastSeen = now;
         const alive = withoutDeadContainers(now, before, killed);
-        return [...workloadProblems(healthy, observeWorkloads(alive), owners.explain), ...coverage.findUnrecoveredTargets(alive)];
+        const current = observeWorkloads(alive);
+        return [
+          ...workloadProblems(healthy, current, owners.explain),
+          ...owners.findShortfalls(current),
+          ...coverage.findUnrecoveredTargets(alive),
+        ];
       },
       (error: Error) => [`cannot list the workloads: ${error.message}`],
     );

@@ -2,10 +2,13 @@
 import type { Experiment } from "../experiment.js";
 import { successorsOf, type Workload } from "../workloads.js";
 
-export const isScaledTo = (name: string, replicas: number, steps: Experiment["steps"]): boolean =>
-  steps.some(
-    (step) => step.type === "scale" && step.replicas === replicas && name.endsWith(` ${step.namespace}/${step.workload.split("/").at(-1)}`),
-  );
+/** The replicas that the steps give a workload or custom resource, in their planned order. */
+export const scalesOf = (name: string, steps: Experiment["steps"]): number[] =>
+  steps
+    .toSorted((a, b) => a.atMs - b.atMs)
+    .flatMap((step) =>
+      step.type === "scale" && name.endsWith(` ${step.namespace}/${step.workload.split("/").at(-1)}`) ? step.replicas : [],
+    );
 
 export const isProbed = (name: string, probes: Experiment["probes"]): boolean =>
   probes.some(({ check }) => check.type === "cel" && (check.name === undefined || name.endsWith(`/${check.name}`)));
@@ -23,7 +26,7 @@ export function judgeShrunkWorkloads(
     const { name, uid, desired } = workload;
     const isDaemonSet = name.startsWith("daemonset ");
     const earlier = before.find((one) => one.name === name)?.desired ?? Number(isDaemonSet && applied.has(uid));
-    if (desired >= earlier || isScaledTo(name, desired, steps)) continue;
+    if (desired >= earlier || scalesOf(name, steps).includes(desired)) continue;
     const isReplaced = successorsOf(workload, before, now).length > 0;
     const change = isDaemonSet && desired === 0 ? "matches no node" : `went from ${earlier} to ${desired} desired pods`;
     if (desired > 0 || isReplaced || isProbed(name, probes) || (mayBeRetired && !isDaemonSet))
