@@ -24,7 +24,7 @@ export function checkSet(operations: readonly Operation[]): Findings {
       if (added < read.completed) earliest = Math.max(earliest, added);
       else if (!reported.has(element)) {
         reported.add(element);
-        const text = `a read returned ${formatValue(JSON.parse(element))}, which was never added or whose add failed`;
+        const text = `a read returned ${formatValue(JSON.parse(element))}, which was ${adds.has(element) ? "added only later" : "never added or whose add failed"}`;
         anomalies.push({ kind: "unexpected value", text, operation: read, witnesses: [] });
       }
     }

@@ -10,7 +10,15 @@ import { etcdSet } from "../stores/drivers/etcd.js";
 import { natsSet } from "../stores/drivers/nats.js";
 import { postgresSet } from "../stores/drivers/postgres.js";
 import { redisSet } from "../stores/drivers/redis.js";
-import { type ConnectionLine, type ConnectOptions, type StoreAccess, type StoredSet, sampledConnections } from "../stores/store.js";
+import {
+  type ConnectionLine,
+  type ConnectOptions,
+  removedNote,
+  type StoreAccess,
+  type StoredSet,
+  sampledConnections,
+  writingNote,
+} from "../stores/store.js";
 
 const [addEveryMs, retryMs] = [20, 200];
 const readMsMax = 15_000;
@@ -23,6 +31,7 @@ const { timeoutMs: callMsMax = 3_000 } = access;
 const options: ConnectOptions = { ...access, host, port: Number(port), name: `lenj_${randomUUID().slice(0, 8)}` };
 const create = { postgres: postgresSet, redis: redisSet, etcd: etcdSet, nats: natsSet }[access.kind];
 const report = (line: object): boolean => process.stdout.write(`${JSON.stringify(line)}\n`);
+const log = (text: string): boolean => process.stderr.write(`${text}\n`);
 let set: StoredSet | undefined;
 /** Takes the place of `set` before the next operation. Without a connection, that operation must connect by itself. */
 let successor: { readonly set?: StoredSet } | undefined;
@@ -118,6 +127,7 @@ async function main(): Promise<void> {
   let value = 1;
   do await checkAddress();
   while (!(await perform("add", value++)) && !process.stdin.readableEnded);
+  log(writingNote + options.name);
   void keepRenewing();
   void keepSampling();
   for (; !process.stdin.readableEnded; value++) if (await perform("add", value)) await sleep(addEveryMs);
@@ -126,7 +136,7 @@ async function main(): Promise<void> {
   const deadlineMs = performance.now() + readAttemptsMsMax;
   while (!(await perform("read")) && performance.now() < deadlineMs);
   // What it leaves behind does not change the verdict.
-  if (set !== undefined) await within(callMsMax, set.remove()).catch(() => {});
+  log(set === undefined ? "no connection" : await within(callMsMax, set.remove()).then(() => removedNote + options.name, messageOf));
 }
 
 // Connections that hang must not keep it running.

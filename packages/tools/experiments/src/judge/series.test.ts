@@ -279,3 +279,12 @@ it.each([
   expect(found.measurements[0]?.isMet).toBe({ PASSED: true, FAILED: false }[result]);
   expect(found.violations.length > 0 ? "FAILED" : found.inconclusive.length > 0 ? "INCONCLUSIVE" : "PASSED").toBe(result);
 });
+
+it.each([
+  ["...xxx", 1],
+  ["..xxx.", 0],
+])("a probe with the checks %s leaves %d doubts about a longer recovery bound", (text, count) => {
+  const found = new Findings();
+  judgeSeries({ name: "p", calls: callsOf(text) }, "probe", { recoveryMsMax: 10_000 }, found, { spans: [], firstMs: 1_500 });
+  expect(found.inconclusive).toHaveLength(count);
+});

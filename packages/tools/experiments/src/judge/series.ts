@@ -86,6 +86,10 @@ export function judgeProbe(series: Series, bounds: SeriesBounds, found: Findings
   return { ...figures, unobserved: unobserved.length };
 }
 
+/** A run does not wait for every probe, and may be judged later by other bounds. */
+const endsInOutage = (calls: readonly RequestRecord[]): boolean =>
+  calls.every((call) => isFailure(call) || call.atMs < (calls.at(-1)?.atMs ?? 0) - calmMs / 2) && !calls.every(isFailure);
+
 export function judgeSeries(
   series: Series,
   kind: keyof typeof wording,
@@ -117,6 +121,8 @@ export function judgeSeries(
     );
   else if (everyMs > denseMsMax) found.notChecked.push(`outages shorter than ${seconds(everyMs)} (the interval of the ${about})`);
   if (!isTooSparse && outage.tookMs <= recoveryMsMax) doubtSilence(about, silences, bounds, found);
+  if (kind === "probe" && recoveryMsMax > 0 && outage.tookMs <= recoveryMsMax && endsInOutage(calls))
+    found.inconclusive.push(`the ${about} were still failing when the run ended, so the length of that outage is unknown`);
   if (kind !== "client") doubtRecovery(about, calls, bounds, found, { spans, firstMs });
   if (kind !== "client" && !isTooSparse && outage.tookMs <= recoveryMsMax)
     doubtIntermittence(about, calls, bounds, found, { spans, firstMs });

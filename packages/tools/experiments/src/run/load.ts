@@ -24,6 +24,7 @@ import {
 } from "../judge/outages.js";
 import { denseMsMax, isBeyondBounds } from "../judge/series.js";
 import type { ExperimentRecord, Progress, RequestRecord, Series } from "../record.js";
+import { describeLeftover } from "../stores/store.js";
 import type { Checks } from "./checks.js";
 import { deleteWithSession } from "./manifests.js";
 import { isStartFailure, UnobservedError } from "./pod-checks.js";
@@ -248,10 +249,16 @@ export class Load {
       if (calls === undefined && check.type === "http" && !isSafe(check) && count > 0 && count < successesMin)
         return `whether every endpoint passes probe ${name} (it passed its last ${plural(count, "check")})`;
       if (!passes.includes(false) || count >= successesMin) return [];
-      if (!this.#mustRecover(name)) return `recovery of probe ${name} (it has only the phase \`during\`)`;
+      if (!this.#mustRecover(name))
+        return `recovery of probe ${name} (it has only the phase \`during\`)${count === 0 ? ", which was still failing at the end" : ""}`;
       const isOpen = check.type === "run" && count > 0;
       return isOpen ? `whether probe ${name} still fails at times (it passed its last ${plural(count, "check")})` : [];
     });
+  }
+
+  /** After `finish`. */
+  describeLeftovers(): string[] {
+    return this.#clients.flatMap((client) => (client.load.store ? describeLeftover(client.load.name, client.log()) : []));
   }
 
   /** A sparse series that failed again after it had recovered may have met a rate limit. */

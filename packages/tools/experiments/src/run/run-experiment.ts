@@ -242,6 +242,7 @@ class Run {
         ...probesInOnePod(experiment, all),
         ...prepared.checks.describeUnmatchedSelections(),
         ...load.describeUnconfirmed(),
+        ...load.describeLeftovers(),
         ...load.describeExtras(endedMs),
         ...load.describeLateFailures(endedMs, calmSinceMs),
         ...hidden.notChecked,

@@ -8,7 +8,7 @@ import { pipeline } from "node:stream";
 import { promisify } from "node:util";
 import { programFile } from "@lenj/base/programs";
 import { describeNeeding, eventually, freeMemberAddress, freePort, memberFlags, stop, temporaryDirectory } from "@lenj/base/testing";
-import type { StoreAccess } from "./store.js";
+import { describeLeftover, type StoreAccess } from "./store.js";
 
 describeNeeding(["root", "postgres", "redis", "etcd", "nats"], "the built-in client", () => {
   const directory = temporaryDirectory("stores");
@@ -44,6 +44,18 @@ describeNeeding(["root", "postgres", "redis", "etcd", "nats"], "the built-in cli
     await eventually("writes on two connections", async () => acknowledged().length >= 70, 60_000);
     return { client, lines, connections, acknowledged };
   }
+
+  it.each([
+    ["+del", []],
+    ["-del", [expect.stringMatching(/removal of lenj_\w+, .*NOPERM/)]],
+  ])("with the permission %s, reports what it leaves behind", async (rule, expected) => {
+    const port = await freePort();
+    start(`redis-server --bind 127.0.0.1 --port ${port} --user default on nopass ~* +@all ${rule}`.split(" ")).stdout.resume();
+    const env = { STORE_ACCESS: '{"kind":"redis"}', STORE_ADDRESS: `127.0.0.1:${port}` };
+    const client = promisify(execFile)(process.execPath, [programFile("experiments/dist/bin/store-client.js")], { env });
+    client.child.stderr?.once("data", () => client.child.stdin?.end());
+    expect(describeLeftover("db", (await client).stderr)).toEqual(expected);
+  });
 
   it("follows its address to no server and to another, although the first stays up", async () => {
     const [front, first, second] = [await freePort(), await freePort(), await freePort()];

@@ -22,6 +22,18 @@ export interface ConnectOptions extends StoreAccess {
 /** They miss one of three members in less than 1% of the runs. */
 export const sampledConnections = 12;
 
+/** The client logs the first when it has begun to write, and the second when it has removed what it wrote. */
+export const [writingNote, removedNote] = ["Writing to ", "Removed "];
+
+/** From the log of a built-in client. */
+export function describeLeftover(client: string, log: string): string[] {
+  const lines = log.trim().split("\n");
+  const name = lines.find((line) => line.startsWith(writingNote))?.slice(writingNote.length);
+  if (name === undefined || lines.includes(removedNote + name)) return [];
+  const reason = lines.at(-1) === writingNote + name ? "the client did not finish" : lines.at(-1);
+  return [`the removal of ${name}, which client ${client} wrote and may have left in the store (${reason})`];
+}
+
 /** The client prints it when an attempt to connect has ended. It is no part of the history. */
 export interface ConnectionLine {
   readonly lenjConnectMs: number;
