@@ -306,8 +306,13 @@ export const describeFault = <T extends FaultType>(fault: Fault<T>): string => f
 /** Removes from a description the command that ends the fault, for a fault that ends by itself. */
 export const withoutRemedy = (description: string): string => description.replace(/ until `lenj [^`]*`/, "");
 /** A fault that ends by itself, or has ended, needs no command to end it. */
-export function describeInjected({ fault, durationMs, endedAtMs }: { fault: Fault; durationMs?: number; endedAtMs?: number }): string {
-  return (durationMs ?? endedAtMs) === undefined ? describeFault(fault) : withoutRemedy(describeFault(fault));
+export function describeInjected(injected: { fault: Fault; durationMs?: number; endedAtMs?: number; wasDown?: boolean }): string {
+  const { fault, durationMs, endedAtMs, wasDown } = injected;
+  const text =
+    wasDown && fault.type === "kill"
+      ? `was already down${containerNote(fault)}; it stays down until \`lenj start ${fault.target}\``
+      : describeFault(fault);
+  return (durationMs ?? endedAtMs) === undefined ? text : withoutRemedy(text);
 }
 
 export const describeCleared = <T extends FaultType>(fault: Fault<T>): string => faultDescriptors[fault.type].describeCleared(fault);

@@ -37,6 +37,8 @@ export interface FaultCaveats {
   readonly newPeers?: string;
   /** Of a network fault with peers on a pod: the packets that it spared although a node's address in them may stand for a peer. */
   readonly maskedPackets?: number;
+  /** Of a kill that holds a pod down: none of its containers was running, so none was killed. */
+  readonly wasDown?: boolean;
 }
 
 /** The longest times, the total counts and all peers, without those that are 0 or empty. */
@@ -46,6 +48,7 @@ export function combineCaveats(all: readonly FaultCaveats[]): FaultCaveats {
   const newPeers = [...new Set(all.flatMap((one) => one.newPeers?.split(",") ?? []))].join();
   const combined = {
     newPeers,
+    wasDown: all.length > 0 && all.every((one) => one.wasDown),
     idleMs: longest("idleMs"),
     terminatingMs: longest("terminatingMs"),
     probeHits: total("probeHits"),

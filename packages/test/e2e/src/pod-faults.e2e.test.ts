@@ -214,8 +214,17 @@ describeLab("faults on pods", () => {
     await reader.type("lenj kill pod/web-0 --for 30s", { "30s": "1h" });
     await eventually("the container to be held", async () => (await container())?.state?.waiting?.reason === "FaultInjected");
     expect(await container()).toMatchObject({ ready: false, lastState: { terminated: { exitCode: 137 } } });
+    expect((await client.inject({ type: "kill", target, hold: true })).text).toMatch(/^was already down/);
     await client.start(target);
     await until(get("web-0"), /hello/, "web-1");
+  });
+
+  it("a hold that is too short for the kubelet to see causes no backoff", async () => {
+    for (const restartCount of [1, 2, 3]) {
+      await client.inject({ type: "kill", target: "pod/web-2", hold: true }, { durationMs: 1 });
+      await eventually("a restart", async () => (await statusOf("web-2")).containerStatuses?.[0]?.restartCount === restartCount);
+    }
+    expect(await lab.must(["get", "events", "--field-selector=involvedObject.name=web-2,reason=BackOff"])).toBe("");
   });
 
   it("nothing remains after the supervisor is killed", async () => {

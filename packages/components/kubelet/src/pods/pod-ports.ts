@@ -111,6 +111,8 @@ export interface PodFiles {
   removeLog(pod: PodIdentity, container: { readonly name: string; readonly id: string; readonly logPath: string }): Promise<void>;
   /** The names of the containers that an injected fault keeps down. */
   heldContainers?(uid: string): readonly string[];
+  /** Those that such a fault has killed since the last call. */
+  takeKilledContainers?(uid: string): readonly string[];
   /** Of a pod that is gone. */
   removeLogs(pod: PodIdentity): Promise<void>;
   /** Also finds those of pods that the runtime never knew. */

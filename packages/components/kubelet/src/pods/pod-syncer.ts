@@ -103,7 +103,7 @@ export class PodSyncer {
     const nowMs = ports.clock.wallMs();
     const { runtime, findings, backoff, applied } = input;
     // A held container returns when its fault ends, however often it was killed before.
-    for (const name of this.ports.files.heldContainers?.(podUID(pod)) ?? []) {
+    for (const name of [...(ports.files.heldContainers?.(podUID(pod)) ?? []), ...(ports.files.takeKilledContainers?.(podUID(pod)) ?? [])]) {
       const found = findPodContainer(pod, name);
       if (found !== undefined) backoff.reset(backoffKey(pod, found.container));
     }

@@ -2,7 +2,7 @@
 
 import { type Clock, messageOf } from "@lenj/base";
 import {
-  describeFault,
+  describeInjected,
   durationMsMax,
   type Fault,
   type FaultType,
@@ -18,7 +18,6 @@ import {
   type TargetScope,
   toFault,
   withDuration,
-  withoutRemedy,
 } from "@lenj/faults";
 import type { LabBackend, ObjectFaultHandler, ObjectFaultHandlers } from "../backends/backend.js";
 import type { EventFeed } from "../events/event-feed.js";
@@ -107,10 +106,11 @@ export class LabService implements LabClient {
     const handler = this.#handlerOf(fault.type, fault.target);
     await handler.check?.(fault);
     if (scopeOf(fault.target) === "lab") checkTargets(fault, await this.#targetsOf(fault.type));
-    const change = {
-      subject: fault.target,
-      text: durationMs === undefined ? describeFault(fault) : `${withoutRemedy(describeFault(fault))} (for ${durationMs / 1_000} s)`,
-    };
+    const describe = (wasDown = false): string =>
+      durationMs === undefined
+        ? describeInjected({ fault, wasDown })
+        : `${describeInjected({ fault, wasDown, durationMs })} (for ${durationMs / 1_000} s)`;
+    const change = { subject: fault.target, text: describe() };
     if (dryRun === true) return change;
     const { clock } = this.#keeper;
     const requestedAtMs = clock.wallMs();
@@ -131,9 +131,9 @@ export class LabService implements LabClient {
       await this.#keeper.clear(earlier.map(({ id }) => id));
     }
     const id = await this.#keeper.apply(fault, handler, lifetime);
-    const cut = this.#keeper.faults.find((one) => one.id === id)?.cut;
+    const { cut, wasDown } = this.#keeper.faults.find((one) => one.id === id) ?? {};
     const loss = cut && summarizeCut(cut);
-    return { id, ...waitOf(), ...this.#record(loss === undefined ? change : { ...change, text: `${change.text}; ${loss}` }) };
+    return { id, ...waitOf(), ...this.#record({ ...change, text: loss === undefined ? describe(wasDown) : `${change.text}; ${loss}` }) };
   }
 
   async faults({ includeEnded = false, ids }: FaultQuery = {}): Promise<ActiveFault[]> {

@@ -37,3 +37,18 @@ it.each([
   await log.update();
   expect(log.records.map((one) => one.overrunMs)).toEqual([overrunMs]);
 });
+
+it.each([
+  [1_000, "it found no running container to kill"],
+  [6_000, undefined],
+])("a kill at 5 s of a container that is down, and was held until %d ms, has the miss %j", async (endedAtMs, miss) => {
+  const fault = { type: "kill", target: "pod/a/b", hold: true };
+  const reports = [
+    { id: "1", fault, requestedMs: 0, confirmedMs: 0, endedAtMs },
+    { id: "2", fault, requestedMs: 5_000, confirmedMs: 5_000, endedAtMs: 9_000, wasDown: true },
+  ];
+  const log = new FaultLog({ lab: { faults: async () => reports }, clock: { wallMs: () => 0 } } as never, () => 0, jest.fn());
+  for (const report of reports) log.add({ injections: [report] } as never);
+  await log.update();
+  expect([log.records[1]?.miss, log.records[1]?.detail]).toEqual([miss, expect.stringMatching(/^was already down/)]);
+});

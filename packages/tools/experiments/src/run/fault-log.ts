@@ -4,7 +4,7 @@ import {
   combineCaveats,
   describeCaveats,
   describeCut,
-  describeFault,
+  describeInjected,
   type Fault,
   type FaultCaveats,
   faultDescriptors,
@@ -17,6 +17,7 @@ import type { FaultRecord, ObservedFault, TimelineEntry } from "../record.js";
 import type { RunPorts } from "./ports.js";
 
 const idleShareMax = 0.75;
+const restartMsMax = 1_000;
 const terminatingMsMax = 1_000;
 /** A host's delay takes three seconds to deliver what it holds. */
 const overrunMsMax = 4_000;
@@ -144,16 +145,32 @@ export class FaultLog {
     const deletedTarget = injections.find((one) => (reportOf(one)?.terminatingMs ?? 0) > terminatingMsMax)?.fault.target;
     const earlyEnd = interruption ?? (deletedTarget && `${deletedTarget} was deleted, and then remained only as Terminating`);
     const effects = observed.flatMap(({ fault, hits, cuts = [] }) => [
-      describeEffects(injections.flatMap((one) => (one.fault.type === fault.type ? one.fault : []))),
+      describeEffects(injections.flatMap((one) => (one.fault.type === fault.type ? { ...reportOf(one), fault: one.fault } : []))),
       ...(hits === undefined ? [] : [`hit ${formatHits(fault.type, hits)}`]),
       ...cuts.flatMap(describeCut),
     ]);
     const idleMsOf = (one: Injection): number => reportOf(one)?.idleMs ?? 0;
     const wasIdle = (one: Injection): boolean =>
       ["stress", "clock-skew"].includes(one.fault.type) && idleMsOf(one) > Math.max(0, idleShareMax * (endOf(one) - startOf(one)));
+    // It does have an effect if it prolongs another kill's hold.
+    const isProlonging = (one: Injection): boolean =>
+      this.#logged
+        .flatMap((other) => other.injections)
+        .some(
+          (other) =>
+            other !== one &&
+            other.fault.type === "kill" &&
+            other.fault.target === one.fault.target &&
+            startOf(other) <= one.confirmedMs &&
+            endOf(other) + restartMsMax >= startOf(one) &&
+            other.id !== undefined,
+        );
+    const killedNothing = (one: Injection): boolean => reportOf(one)?.wasDown === true && !isProlonging(one);
     const miss =
-      given ?? (causedExit === undefined && injections.every(wasIdle) ? "its container was down for most of that time" : undefined);
-    const isMissed = (one: Injection): boolean => reportOf(one)?.hits === 0 || (causedExit === undefined && wasIdle(one));
+      (injections.every(killedNothing) ? "it found no running container to kill" : given) ??
+      (causedExit === undefined && injections.every(wasIdle) ? "its container was down for most of that time" : undefined);
+    const isMissed = (one: Injection): boolean =>
+      reportOf(one)?.hits === 0 || killedNothing(one) || (causedExit === undefined && wasIdle(one));
     const byTarget = [...groupBy(injections, ({ fault }) => fault.target)];
     const missed = byTarget.flatMap(([target, some]) => (some.every(isMissed) ? target : []));
     const missedTargets = missed.length > 0 && missed.length < byTarget.length ? missed : undefined;
@@ -178,8 +195,8 @@ const isEarly = ({ endReason }: ActiveFault, logged: LoggedFault | undefined): b
   endReason === "Interrupted" || (endReason === "Cleared" && logged?.isReleased !== true);
 
 /** Without the command that would end them. Each target may have other peers. */
-function describeEffects(faults: readonly Fault[]): string {
-  const texts = faults.map((fault) => withoutRemedy(describeFault(fault)));
-  const each = faults.map(({ target }, at) => `${target} ${texts[at]}`);
+function describeEffects(faults: readonly Pick<ActiveFault, "fault" | "wasDown">[]): string {
+  const texts = faults.map((one) => withoutRemedy(describeInjected(one)));
+  const each = faults.map(({ fault }, at) => `${fault.target} ${texts[at]}`);
   return new Set(texts).size === 1 ? String(texts[0]) : abridge(each, 3).join(", ");
 }

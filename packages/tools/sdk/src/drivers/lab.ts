@@ -51,6 +51,8 @@ export interface FaultStatus {
   readonly newPeers?: string | undefined;
   /** Of a network fault with peers on a pod: the packets that it spared although a node's address in them may stand for a peer. */
   readonly maskedPackets?: number | undefined;
+  /** Of a kill that holds a pod down: none of its containers was running, so none was killed. */
+  readonly wasDown?: boolean | undefined;
   /** Milliseconds since 1970. */
   readonly injectedAtMs: number;
   /** These three are absent while it is in effect. */
@@ -172,7 +174,20 @@ function faultMethods(channel: ServiceChannel, session: string, namespace: strin
       return faults
         .filter((one) => one.session === session)
         .map(
-          ({ fault, hits, idleMs, terminatingMs, probeHits, newPeers, maskedPackets, injectedAtMs, endedAtMs, endReason, endMessage }) => {
+          ({
+            fault,
+            hits,
+            idleMs,
+            terminatingMs,
+            probeHits,
+            newPeers,
+            maskedPackets,
+            wasDown,
+            injectedAtMs,
+            endedAtMs,
+            endReason,
+            endMessage,
+          }) => {
             const type = fault?.type?.$case.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`) ?? "";
             return {
               type,
@@ -183,6 +198,7 @@ function faultMethods(channel: ServiceChannel, session: string, namespace: strin
               probeHits,
               newPeers,
               maskedPackets,
+              wasDown,
               injectedAtMs,
               endedAtMs,
               endReason,

@@ -8,7 +8,7 @@ import { removeFile, removeTree } from "@lenj/component-base";
 import { containerLogPath } from "../../cri/core/container-config.js";
 import { podLogDirectory } from "../core/identity.js";
 import type { PodFiles, PodIdentity } from "../pod-ports.js";
-import { heldContainers } from "./holds.js";
+import { heldContainers, takeKilledContainers } from "./holds.js";
 
 export interface PodFilesOptions {
   readonly rootDirectory: string;
@@ -74,6 +74,7 @@ export function openPodFiles({ rootDirectory, podLogRoot, containerLogRoot, logg
         if (`${file}.`.startsWith(`${basename(logPath)}.`)) removeFile(join(dirname(logPath), file));
     },
     heldContainers,
+    takeKilledContainers,
     removeLogs: async (pod) => removeTree(logsOf(pod)),
 
     // Upstream: evictPodLogsDirectories in pkg/kubelet/kuberuntime/kuberuntime_gc.go.

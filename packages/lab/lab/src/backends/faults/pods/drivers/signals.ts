@@ -4,7 +4,7 @@ import { randomUUID } from "node:crypto";
 import { mkdirSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { attempt, ignoring, messageOf } from "@lenj/base";
 import { isConflict, isNotFound, resources } from "@lenj/client";
-import { holdDirectoryOf } from "@lenj/kubelet/holds";
+import { holdDirectoryOf, killsDirectoryOf } from "@lenj/kubelet/holds";
 import { areStopped } from "../../../../host/drivers/process-tree.js";
 import { followContainers } from "./follow-containers.js";
 import type { PodInjector } from "./pod-faults.js";
@@ -32,6 +32,8 @@ export const kill: PodInjector<"kill"> = {
     if (deletePod) await forceDelete(pod, true);
     if (hold || deletePod) preventRestarts(pod, container, undo);
     const containers = await (hold || deletePod ? pod.containers(container) : pod.requireContainers(container));
+    undo.caveats.wasDown = containers.length === 0;
+    if (hold) waiveBackoff(pod, containers);
     undo.signalledMs = performance.now();
     send(containers);
     // A program may ignore another signal, or take long to exit. The fault's time runs meanwhile.
@@ -68,6 +70,12 @@ export const pause: PodInjector<"pause"> = {
     });
   },
 };
+
+function waiveBackoff(pod: RunningPod, containers: readonly RunningContainer[]): void {
+  const directory = `${pod.node}/root${killsDirectoryOf(pod.uid)}`;
+  mkdirSync(directory, { recursive: true });
+  for (const { name } of containers) writeFileSync(`${directory}/${name}`, "");
+}
 
 function preventRestarts(pod: RunningPod, container: string | undefined, undo: Undo): void {
   const directory = `${pod.node}/root${holdDirectoryOf(pod.uid)}`;
