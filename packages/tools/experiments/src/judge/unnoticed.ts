@@ -6,14 +6,15 @@ import { callsOf } from "./clients.js";
 import { abridge, seconds } from "./findings.js";
 import { calmMs, hangMsMin, isFailure } from "./outages.js";
 
+const earlierFaultsMax = 20;
 const [slowFactorMin, slowMsMin] = [3, 20];
 
 /** Names the faults on pods and nodes during which the load neither failed nor slowed down. The draws of an entry count together. */
 export function describeUnnoticed(entries: readonly (readonly FaultRecord[])[], run: ExperimentRecord): string[] {
-  const { requests = [], probes = [], clients = [] } = run;
+  const { requests = [], probes = [], clients = [], faults = [] } = run;
   let unnoticed = entries.filter((draws) => draws.every(isDoubtful));
   const keepUnnoticed = (calls: readonly RequestRecord[]): void => {
-    unnoticed = unnoticed.filter((draws) => !showsEffect(calls, draws));
+    unnoticed = unnoticed.filter((draws) => !showsEffect(calls, draws) && !showsEffect(withoutEarlierFaults(calls, draws, faults), draws));
   };
   for (const { calls } of [...requests, ...probes]) keepUnnoticed(calls);
   for (const client of clients)
@@ -21,6 +22,16 @@ export function describeUnnoticed(entries: readonly (readonly FaultRecord[])[], 
   if (unnoticed.length === 0 || requests.length + probes.length + clients.length === 0) return [];
   const names = abridge(unnoticed.map(([first]) => `"${first?.name}" at ${seconds(first?.fromMs ?? 0)}`)).join(", ");
   return [`whether the load passed through ${names} (no call failed or was clearly slower meanwhile, and hits come from any source)`];
+}
+
+/** The calls that those have slowed down are no baseline. */
+function withoutEarlierFaults(
+  calls: readonly RequestRecord[],
+  [first]: readonly FaultRecord[],
+  all: readonly FaultRecord[],
+): RequestRecord[] {
+  const earlier = all.filter(({ untilMs }) => untilMs < (first?.fromMs ?? 0)).slice(-earlierFaultsMax);
+  return calls.filter(({ atMs, tookMs }) => !earlier.some(({ fromMs, untilMs }) => atMs + tookMs >= fromMs && atMs <= untilMs));
 }
 
 /** Replicas are meant to hide a kill. */
