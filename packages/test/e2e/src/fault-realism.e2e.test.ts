@@ -1,10 +1,10 @@
 // Faults against real programs: open HTTP and gRPC connections, timed waits in five languages, symbolic links, and replaced peers.
-import { chmodSync, cpSync, readlinkSync, realpathSync, rmSync } from "node:fs";
+import { chmodSync, cpSync, readFileSync, readlinkSync, realpathSync, rmSync } from "node:fs";
 import { attempt } from "@lenj/base";
 import { findProgram } from "@lenj/base/programs";
 import type { Fault } from "@lenj/faults";
 import type { LabClient } from "@lenj/lab";
-import { connectLab, readLab } from "@lenj/lab/drivers";
+import { connectLab, descendantsOf, readLab, readLabPid } from "@lenj/lab/drivers";
 import { describeLab, directoryForLab, eventually, Lab, repository, run } from "./lab.js";
 import { Reader } from "./reader.js";
 
@@ -135,6 +135,38 @@ describeLab("faults on real programs", () => {
     await eventually("a delayed SYN-ACK", async () => Number((await hits())[1]) > 0);
     await client.clear({ ids: [id] });
     expect(await result).toBe("ok");
+  });
+
+  it("an http-fault resets no later connection whose port its proxy has used", async () => {
+    const address = await lab.must(["get", "pod/server", "-o", "jsonpath={.status.podIP}"]);
+    await client.inject({ type: "http-fault", target: "pod/server", port: 8080, path: "/never", setCode: 503 });
+    // The first connection keeps the proxy running until the third has been opened.
+    const script = `const [first, third] = [0, 1].map(() => new http.Agent({ keepAlive: true }));
+      const get = (options) => new Promise((done) => http.get("http://${address}:8080/", options, (one) => one.resume().on("end", () => done(one.headers["x-port"]))));
+      const meet = async (name) => { for (fs.writeFileSync(name, ""); fs.existsSync(name); ) await timers.promises.setTimeout(50); };
+      (async () => {
+        await get({ agent: first });
+        const options = { agent: third, localPort: Number(await get({ agent: false })) };
+        await meet("/data/cleared");
+        const seen = await get(options);
+        first.destroy();
+        await meet("/data/exited");
+        console.log(seen === (await get(options)));
+        process.exit();
+      })();`;
+    const result = lab.kubectl(["exec", "client", "--", "node", "-e", script]);
+    const reached = (file: string) => eventually(file, async () => (await inClient(`cat /data/${file}`)) === "");
+    await reached("cleared");
+    await client.clear({});
+    await inClient("rm /data/cleared");
+    await reached("exited");
+    const commandOf = ({ pid }: { pid: number }) => attempt(() => readFileSync(`/proc/${pid}/cmdline`, "utf8")) ?? "";
+    await eventually(
+      "the proxy's exit",
+      () => !descendantsOf(readLabPid(readLab(lab.state)) as number).some((one) => /intercept.*\W8080\W|nft/.test(commandOf(one))),
+    );
+    await inClient("rm /data/exited");
+    expect(await result).toMatchObject({ stdout: "true\n" });
   });
 
   it("an http-fault accepts no connection for a port on which nothing listens", async () => {

@@ -64,7 +64,7 @@ async function startRedirecting(ports: ProxyPorts, exceptions: string): Promise<
 }
 
 async function findExceptions(): Promise<string> {
-  await runNft([], startTracking(table));
+  await runNft([], startTracking);
   return spareHandshakes(table, sockets.port, (await tryRun("ss", ["-Htn", "state", "syn-sent", "state", "syn-recv"])).stdout);
 }
 

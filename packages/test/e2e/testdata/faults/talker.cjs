@@ -25,7 +25,12 @@ const server = new grpc.Server();
 server.addService(service, { add: echo, list: echo, chat: (call) => call.pipe(call) });
 server.bindAsync("[::]:8081", grpc.ServerCredentials.createInsecure(), () => {});
 const respond = (request, response) =>
-  void text(request).then((body) => response.setHeader("x-client", request.socket.remoteAddress).end(body));
+  void text(request).then((body) =>
+    response
+      .setHeader("x-client", request.socket.remoteAddress)
+      .setHeader("x-port", request.socket.remotePort ?? 0)
+      .end(body),
+  );
 http.createServer({ keepAliveTimeout: 0 }, respond).listen(8080);
 http2.createServer((_, response) => response.end("x")).listen(8082);
 

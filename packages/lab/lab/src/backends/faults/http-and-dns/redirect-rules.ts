@@ -8,6 +8,8 @@
 // R5. Redirected datagrams have their own conntrack zone. An open socket thus changes its route at once, and loses no response in flight.
 // R6. A connection from the proxy to a client's address and the `incoming` port reaches the pod's server, with that address as its source.
 // R7. A connection that is in its handshake counts as open. If only its repeated SYN were redirected, two servers would answer.
+// R8. The kernel also changes the port of a connection that is not redirected, if it clashes with one of R6. That needs a NAT chain for as
+//     long as it is open, so one without any effect of its own stays until the pod ends.
 
 export type PortRange = readonly [first: number, last: number];
 
@@ -73,9 +75,11 @@ export function redirectRules(
   }\n`;
 }
 
-/** R7. Conntrack knows the handshakes that begin after this. */
-export const startTracking = (table: string): string =>
-  `table inet ${table} {\nchain track {\ntype nat hook output priority -109\nct state new accept\n}\n}\n`;
+/** R8, and R7: conntrack knows the handshakes that begin after this. */
+export const startTracking = `add table inet lenj-tracking
+add chain inet lenj-tracking track { type nat hook output priority -109; }
+flush chain inet lenj-tracking track
+add rule inet lenj-tracking track ct state new accept\n`;
 
 /** R7, for the earlier ones. `listing` is of `ss -Htn` with several states. A later connection from such a port is taken over (R3). */
 export function spareHandshakes(table: string, port: number, listing: string): string {

@@ -69,16 +69,17 @@ async function start(fault: Fault<"dns-fault" | "http-fault">, pod: RunningPod, 
   const id = ++faultCount;
   proxy.faults.set(id, fault);
   undo.endsWhen(() => proxy.hasExited, "its proxy has exited");
-  undo.count(async () => {
-    await proxy.update();
+  const readHits = (): number => {
     const { all = 0, probes = 0 } = proxy.hits[id] ?? {};
     undo.caveats.probeHits = probes;
     return all;
-  });
-  undo.add(() => {
+  };
+  undo.count(() => proxy.update().then(readHits));
+  undo.add(async () => {
     proxy.faults.delete(id);
     if (proxy.faults.size === 0 && proxies.get(key) === proxy) proxies.delete(key);
-    return proxy.update();
+    await proxy.update();
+    undo.finalHits = readHits();
   });
   const failure = await proxy.update();
   if (failure !== undefined) throw new Error(failure);

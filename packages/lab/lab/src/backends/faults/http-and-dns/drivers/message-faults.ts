@@ -29,7 +29,9 @@ export function selectFaults(faults: Faults, request: Message): Faults {
 }
 
 /** `body` is read only for a patch. Rejects with AbortError. */
-export async function applyFaults(given: Message, body: AsyncIterable<Buffer>, faults: Faults): Promise<Message> {
+export async function applyFaults(given: Message, body: AsyncIterable<Buffer>, selected: Faults): Promise<Message> {
+  // A response may come after the end of a fault that has selected its request.
+  const faults = selected.filter(({ ended }) => ended?.aborted !== true);
   let message = given;
   const isBodiless = given.code !== 0 && !mayHaveBody(given.method, given.code);
   for (const fault of faults) if (!onlyPatches(fault) && !(isBodiless && hasOnlyEffect(fault, "setBody"))) fault.onHit?.();

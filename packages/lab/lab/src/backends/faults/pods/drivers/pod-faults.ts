@@ -102,5 +102,6 @@ async function end(injection: Injection): Promise<void> {
   await count(injection);
   if (!injection.isEnding) Object.assign(injection, { isEnding: true, endReason: injection.undo.endReason });
   await injection.undo.run();
+  injection.hits = Math.max(injection.hits, injection.undo.finalHits);
   clearInterval(injection.sweeper);
 }

@@ -12,6 +12,8 @@ export class Undo {
   readonly caveats: { -readonly [Field in keyof FaultCaveats]: FaultCaveats[Field] } = {};
   /** Set by the counter of a network fault, which cannot tell how many of mixed hits were probes. */
   hasHitOnlyProbes: boolean | undefined;
+  /** Set by a step, where the count outlasts the fault and so includes its last moments. */
+  finalHits = 0;
   /** Of a kill, by `performance.now()`. */
   signalledMs: number | undefined;
   readonly #steps: (() => unknown)[] = [];
