@@ -1,5 +1,7 @@
 // An experiment's objects, between runs that follow each other or overlap, and when the lab stops.
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { attempt } from "@lenj/base";
+import { descendantsOf, readLab, readLabPid } from "@lenj/lab/drivers";
 import { describeLab, directoryForLab, eventually, Lab } from "./lab.js";
 
 jest.setTimeout(300_000);
@@ -162,6 +164,22 @@ describeLab("an experiment", () => {
         (await run(name, { namespace, manifests, steps: [{ at: 0, ...step }], probes, expect: { healedWithin: "3s" } })).stdout,
       ).toMatch(expected);
     });
+  });
+
+  it("does not blame a service for a stall of the lab's relay", async () => {
+    const { pid } =
+      descendantsOf(readLabPid(readLab(lab.state)) as number).findLast((one) =>
+        attempt(() => readFileSync(`/proc/${one.pid}/cmdline`, "utf8").includes("supervise.js")),
+      ) ?? {};
+    const steps = [{ at: "1s", run: `kill -STOP ${pid}; sleep 4; kill -CONT ${pid}` }];
+    const manifests = [save("app", settings("a"), workload("Deployment"), service)];
+    const { stdout } = await run("relay", {
+      namespace: "relay",
+      manifests,
+      steps,
+      probes: [{ name: "app", http: "http://app/", every: "200ms", timeout: "1s" }],
+    });
+    expect(stdout).toMatch(/UNPROVEN: Lenj could not keep up.*INCONCLUSIVE/s);
   });
 
   it("leaves what another run uses until that has ended", async () => {

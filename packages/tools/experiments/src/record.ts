@@ -188,6 +188,8 @@ export interface ExperimentRecord {
   readonly hostBusyPercent?: number;
   /** Only under a heavy load: round trips to the lab's relay, which all requests pass before they enter its network. */
   readonly controls?: readonly RequestRecord[];
+  /** Those of any other load, of which only the failures count. */
+  readonly lightControls?: readonly RequestRecord[];
   /** In order. Absent in a simulation, and in the runs of earlier releases. */
   readonly stalls?: readonly Stall[];
   /** What the backend cannot check. */

@@ -143,7 +143,7 @@ function judgeLoad(
   );
   const writes = record.history && judgeWrites(record.history, expect, found);
   const healedAfterMs = record.isInterrupted ? undefined : judgeRecovery(record, expect, found);
-  doubtOverload(record.controls ?? [], found, disturbances);
+  doubtOverload(record.controls ?? (record.lightControls ?? []).map((call) => ({ ...call, tookMs: 0 })), found, disturbances);
   // Possible when a saved run is judged by another file.
   const absent = [
     ...[...unused].flatMap(([subject, bounds]) => (Object.keys(bounds).length > 0 || subject.startsWith("client ") ? [subject] : [])),

@@ -21,7 +21,9 @@ export function describeUnnoticed(entries: readonly (readonly FaultRecord[])[], 
     if (unnoticed.length > 0) keepUnnoticed(callsOf(client, parseHistory(client.lines, client.model).operations));
   if (unnoticed.length === 0 || requests.length + probes.length + clients.length === 0) return [];
   const names = abridge(unnoticed.map(([first]) => `"${first?.name}" at ${seconds(first?.fromMs ?? 0)}`)).join(", ");
-  return [`whether the load passed through ${names} (no call failed or was clearly slower meanwhile, and hits come from any source)`];
+  return [
+    `whether the load passed through ${names} (no call failed meanwhile, latency did not clearly triple, and hits come from any source)`,
+  ];
 }
 
 /** The calls that those have slowed down are no baseline. */

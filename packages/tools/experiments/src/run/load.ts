@@ -40,9 +40,9 @@ import { Writers } from "./write-load.js";
 const openCommandsMax = 20;
 /** How long a kind or a command that a probe needs may be missing after the setup. */
 const installMsMax = 10_000;
-/** From this rate of all requests and checks on, the run measures how much it delays them itself. */
+/** From this rate of all requests and checks on, the run measures how much it delays them itself. Below it, only whether its relay responds. */
 const heavyPerSecondMin = 100;
-const [controlEveryMs, controlTimeoutMs] = [100, 1_000];
+const [controlEveryMs, lightControlEveryMs, controlTimeoutMs] = [100, 500, 1_000];
 
 export interface LoadOptions {
   readonly experiment: Experiment;
@@ -138,9 +138,10 @@ export class Load {
     // A simulation has neither a relay nor stalls.
     if (ping === undefined) return;
     this.#stalls = new StallWatch(this.#clock, this.nowMs);
-    if (samplers.reduce((sum, { options }) => sum + 1_000 / options.everyMs, 0) < heavyPerSecondMin) return;
+    const isHeavy = samplers.reduce((sum, { options }) => sum + 1_000 / options.everyMs, 0) >= heavyPerSecondMin;
+    const [name, everyMs] = isHeavy ? ["controls", controlEveryMs] : ["lightControls", lightControlEveryMs];
     const attempt = (): Promise<void> => withTimeout(this.#clock, controlTimeoutMs, signal, ping);
-    this.#controls = this.#createSampler({ name: "controls", everyMs: controlEveryMs, openMax: openRequestsMax, attempt });
+    this.#controls = this.#createSampler({ name, everyMs, openMax: openRequestsMax, attempt });
     this.#controls.start();
   }
 
@@ -250,7 +251,7 @@ export class Load {
         return `whether every endpoint passes probe ${name} (it passed its last ${plural(count, "check")})`;
       if (!passes.includes(false) || count >= successesMin) return [];
       if (!this.#mustRecover(name))
-        return `recovery of probe ${name} (it has only the phase \`during\`)${count === 0 ? ", which was still failing at the end" : ""}`;
+        return `recovery of probe ${name} (it has only the phase \`during\`)${count === 0 && !calls?.at(-1)?.isUnobserved ? ", which was still failing at the end" : ""}`;
       const isOpen = check.type === "run" && count > 0;
       return isOpen ? `whether probe ${name} still fails at times (it passed its last ${plural(count, "check")})` : [];
     });
@@ -291,7 +292,7 @@ export class Load {
     ]);
     return {
       ...(history && { history }),
-      ...(this.#controls && { controls: (await this.#controls.close()).calls }),
+      ...(this.#controls && { [this.#controls.options.name]: (await this.#controls.close()).calls }),
       ...(this.#stalls && { stalls: this.#stalls.close() }),
       requests,
       probes,
