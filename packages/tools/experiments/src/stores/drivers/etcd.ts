@@ -5,12 +5,14 @@ import type { ConnectOptions, StoredSet } from "../store.js";
 
 const { KVService: kv, MaintenanceService, PutRequest, RangeRequest, DeleteRangeRequest } = etcdserverpb;
 
-/** Each element is a key. Libraries for etcd retry their calls, which would hide a dead endpoint, so this uses gRPC directly. */
+/**
+ * Each element is a key. Libraries for etcd retry their calls, which would hide a dead endpoint, so this uses gRPC directly.
+ * That repeats only a call which the server has refused unseen, as in a graceful shutdown or at the start of an http-fault.
+ */
 export function etcdSet({ host, port, name }: ConnectOptions): StoredSet {
   const client = new Client(`${host}:${port}`, credentials.createInsecure(), {
     "grpc.enable_channelz": 0,
     "grpc.enable_http_proxy": 0,
-    "grpc.enable_retries": 0,
     "grpc.max_receive_message_length": -1,
     "grpc.use_local_subchannel_pool": 1,
   });
