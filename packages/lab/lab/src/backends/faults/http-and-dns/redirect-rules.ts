@@ -104,6 +104,7 @@ export const takeOverMark = 0x4c00_0000;
 
 /** With IPv6 and timestamps. */
 const bareAckBytesMax = 72;
+const unknownBareAck = `ct status & confirmed == 0 tcp flags == ack meta length <= ${bareAckBytesMax}`;
 
 /**
  * The packets of the connections that were already open reach the end of these chains.
@@ -114,7 +115,7 @@ export function openConnectionRules(table: string, port: number, own: PortRange)
   const chain = (name: string, hook: string, device: string, localPort: string): string => `chain ${name} {
       ${device} lo return
       ct status & (snat | dnat) != 0 return
-      ct status & confirmed == 0 tcp flags == ack meta length <= ${bareAckBytesMax} return
+      ${unknownBareAck} return
       meta mark & 0xff000000 == ${takeOverMark} return
       tcp ${localPort} ${own.join("-")} tcp ${localPort} != ${port} return
     }
@@ -129,6 +130,13 @@ export function openConnectionRules(table: string, port: number, own: PortRange)
     ${chain(output, "postrouting", "oifname", "sport")}
   }\n`;
 }
+
+/** During a take-over, a delayed ACK that passed the queue would make conntrack reserve the connection's ports again. */
+export const dropBareAcks = (table: string, clientPort: number): string =>
+  openConnectionChains
+    .flatMap((chain) => ["sport", "dport"].map((side) => `insert rule inet ${table} ${chain} tcp ${side} ${clientPort}`))
+    .map((rule) => `${rule} ct status & (snat | dnat) == 0 ${unknownBareAck} drop\n`)
+    .join("");
 
 /** The socket with this mark appears to be `endpoint`, an IP address with a port. */
 export const impersonate = (table: string, mark: number, endpoint: string): string =>

@@ -31,7 +31,7 @@ import {
   parseSegment,
   type Segment,
 } from "../open-connections.js";
-import { impersonate, openConnectionChains, openConnectionRules, takeOverMark } from "../redirect-rules.js";
+import { dropBareAcks, impersonate, openConnectionChains, openConnectionRules, takeOverMark } from "../redirect-rules.js";
 import type { HTTPProxy } from "./http-proxy.js";
 import type { ProxySockets } from "./sockets.js";
 
@@ -124,7 +124,10 @@ async function takeOver(
   const { segmentBytesMax, scales } = await (isIncoming ? optionsOf(server, client) : optionsOf(client, server));
   const swapped = scales && ([scales[1], scales[0]] as const);
   const [asServer, asClient] = [server, client].map(() => takeOverMark + randomInt(2 ** 24)) as [number, number];
-  await runNft([], impersonate(table, asServer, format(server)) + impersonate(table, asClient, format(client)));
+  await runNft(
+    [],
+    impersonate(table, asServer, format(server)) + impersonate(table, asClient, format(client)) + dropBareAcks(table, client.port),
+  );
   await forgetFlows(familyOf(client), [{ tuple: tcpTupleOf(client, server) }]);
   const start = Buffer.concat(held.map((segment) => segment.payload));
   const receiveNext = (sequence + start.length) >>> 0;
