@@ -53,11 +53,14 @@ export function judgeAgain(
   for (const file of report) checkReportFile(file);
   const run = readRun(path);
   if (expect === undefined) return reportOutcome(judgeRun(run), report);
+  const bounds = loadExperiment(expect).experiment.expect;
+  const dropped = Object.keys(run.experiment.expect.named ?? {}).filter((subject) => bounds.named?.[subject] === undefined);
   const limits = [
     ...(run.record.limits ?? []),
+    ...dropped.map((subject) => `the bounds of ${subject} (${expect} has none for it)`),
     `anything in ${expect} outside \`expect\`, such as a \`status\` or \`max\` (that needs a new run)`,
   ];
-  return reportOutcome(judgeRun({ ...run, record: { ...run.record, limits } }, loadExperiment(expect).experiment.expect), report);
+  return reportOutcome(judgeRun({ ...run, record: { ...run.record, limits } }, bounds), report);
 }
 
 export function compare(first: string, second: string): void {
