@@ -71,6 +71,7 @@ describeLab("an experiment", () => {
     expect((await runWith("ReplicaSet")).stderr).toContain(`would adopt the existing pod ${namespace}/app`);
     expect(await runWith("Deployment")).toMatchObject({ code: 0 });
     expect(await lab.must(["get", "-n", namespace, "pod/app"])).toContain("Running");
+    await lab.must(["delete", "-n", namespace, "pod/app", "--grace-period=1"]);
   });
 
   it.each([
