@@ -173,39 +173,21 @@ function faultMethods(channel: ServiceChannel, session: string, namespace: strin
       const { faults } = await channel.unary(methods.listFaults, { includeEnded: true, ids: [] });
       return faults
         .filter((one) => one.session === session)
-        .map(
-          ({
-            fault,
-            hits,
-            idleMs,
-            terminatingMs,
-            probeHits,
-            newPeers,
-            maskedPackets,
-            wasDown,
-            injectedAtMs,
-            endedAtMs,
-            endReason,
-            endMessage,
-          }) => {
-            const type = fault?.type?.$case.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`) ?? "";
-            return {
-              type,
-              target: fault?.target ?? "",
-              hits,
-              idleMs,
-              terminatingMs,
-              probeHits,
-              newPeers,
-              maskedPackets,
-              wasDown,
-              injectedAtMs,
-              endedAtMs,
-              endReason,
-              endMessage,
-            };
-          },
-        );
+        .map((one) => ({
+          type: one.fault?.type?.$case.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`) ?? "",
+          target: one.fault?.target ?? "",
+          hits: one.hits,
+          idleMs: one.idleMs,
+          terminatingMs: one.terminatingMs,
+          probeHits: one.probeHits,
+          newPeers: one.newPeers,
+          maskedPackets: one.maskedPackets,
+          wasDown: one.wasDown,
+          injectedAtMs: one.injectedAtMs,
+          endedAtMs: one.endedAtMs,
+          endReason: one.endReason,
+          endMessage: one.endMessage,
+        }));
     },
     selectPods: async ({ where = [], namedBy = [], ...rest }) => {
       const { targets } = await channel.unary(methods.selectPods, { namespace, ...rest, where: [...where], namedBy: [...namedBy] });
