@@ -37,6 +37,7 @@ export async function protectAdopted(
         ownerReferences.filter(({ uid }) => uid !== anchor.uid),
       ));
     }
+    throw new Error(`it was kept, but still lists its adopter and the namespace ${name} as owners`);
   };
   const describe = ({ resource, object }: Found): string => `the older ${resource.resource} ${objectName(object)}, which had been adopted`;
   return () =>
