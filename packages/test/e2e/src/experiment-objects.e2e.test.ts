@@ -69,6 +69,8 @@ describeLab("an experiment", () => {
     const runWith = (kind: string) =>
       run(kind, { namespace, manifests: [save("app", workload(kind), service)], steps: [{ at: 0, run: "true" }] });
     expect((await runWith("ReplicaSet")).stderr).toContain(`would adopt the existing pod ${namespace}/app`);
+    const unknown = save("later", { apiVersion: "example.com/v1", kind: "Later", metadata }, workload("ReplicaSet"), service);
+    expect((await run("unknown", { namespace, manifests: [unknown], steps: [{ at: 0, run: "true" }] })).stderr).toContain("would adopt");
     expect(await runWith("Deployment")).toMatchObject({ code: 0 });
     expect(await lab.must(["get", "-n", namespace, "pod/app"])).toContain("Running");
     await lab.must(["delete", "-n", namespace, "pod/app", "--grace-period=1"]);
@@ -139,6 +141,20 @@ describeLab("an experiment", () => {
         }),
       );
       await lab.must(["wait", "--for=condition=Established", "crd/pools.example.com"]);
+    });
+
+    it("keeps the user's pod that it has adopted", async () => {
+      const namespace = await lab.namespace("taken");
+      await lab.must(["apply", "-n", namespace, "-f", save("own", settings("a"), { apiVersion: "v1", kind: "Pod", ...template })]);
+      const createdMs = Date.now();
+      await eventually("a later creationTimestamp", () => Date.now() > createdMs + 1_000);
+      const patch = JSON.stringify({ metadata: { ownerReferences: [{ ...owner, name: "app", uid: "'$uid'", controller: true }] } });
+      const adopt = `uid=$(kubectl -n ${namespace} get pool/app -o jsonpath={.metadata.uid}); kubectl -n ${namespace} patch pod/app -p '${patch}'`;
+      const manifests = [save("pool", { ...owner, metadata })];
+      expect(await run("taken", { namespace, manifests, steps: [{ at: 0, run: adopt }] })).toMatchObject({ code: 0 });
+      expect(await lab.must(["get", "-n", namespace, "pools"])).toBe("");
+      expect(await lab.must(["get", "-n", namespace, "pod/app", "-o", "yaml"])).not.toMatch(/ownerReferences|deletionTimestamp/);
+      await lab.must(["delete", "-n", namespace, "pod/app", "--grace-period=1"]);
     });
 
     it.each([

@@ -29,6 +29,11 @@ export const keyOf = ({ metadata: { name = "", namespace } = {} }: KubeObject): 
   ...(namespace && { namespace }),
 });
 
+/** Built-in controllers create these throughout a session, and they look older if the API server's clock was set back. */
+const isReplaceable = ({ resource, object }: Found): boolean =>
+  ["pods", "replicasets", "jobs"].includes(resource.resource) &&
+  !object.metadata?.ownerReferences?.some(({ apiVersion }) => apiVersion?.includes("."));
+
 export interface Doomed {
   /** All that goes with the session's objects: in its namespaces, of its CRDs, or by garbage collection. By UID. */
   readonly doomed: ReadonlyMap<string, Found>;
@@ -41,7 +46,8 @@ export async function findDoomed(client: ApiClient, owned: readonly ObjectRefere
   const list = (resource: GroupVersionResource, definition?: KubeObject): Promise<Found[]> =>
     client.list(resource, { signal }).then(
       ({ items }) => items.map((object) => ({ resource, object, definition })),
-      () => [],
+      // A conversion webhook or an aggregated API may stay down. Otherwise cleanup must wait, or it could take an adopted object.
+      (error: unknown) => (builtIns.includes(resource) || resource === definitions ? Promise.reject(error) : []),
     );
   const namespaces = (await client.list(resources.namespaces, { signal })).items.flatMap((one) =>
     uids.has(uidOf(one)) ? [one.metadata?.name] : [],
@@ -54,15 +60,13 @@ export async function findDoomed(client: ApiClient, owned: readonly ObjectRefere
   });
   const others = [...builtIns, ...owned.filter(({ resource }) => resource !== "namespaces")]
     .filter((one, index, all) => all.findIndex(({ group, resource }) => group === one.group && resource === one.resource) === index)
-    .map(({ group, version, resource }) => list({ group, version, resource }));
+    .map((one) => list(builtIns.includes(one) ? one : { group: one.group, version: one.version, resource: one.resource }));
   const all = (await Promise.all([...others, ...custom])).flat();
   const doomed = new Map<string, Found>();
   const isCollected = ({ metadata: { ownerReferences = [] } = {} }: KubeObject): boolean =>
     ownerReferences.length > 0 && ownerReferences.every(({ uid = "" }) => doomed.has(uid));
   const createdMsOf = ({ object }: Found): number => Date.parse(String(object.metadata?.creationTimestamp));
   const firstMs = Math.min(...all.filter(({ object }) => uids.has(uidOf(object))).map(createdMsOf));
-  // Controllers create these throughout a session, and they look older if the API server's clock was set back.
-  const isReplaceable = ({ resource }: Found): boolean => ["pods", "replicasets", "jobs"].includes(resource.resource);
   const isOlder = (one: Found): boolean => !isReplaceable(one) && Number.isFinite(firstMs) && createdMsOf(one) < firstMs;
   for (let size = -1; size < doomed.size; ) {
     size = doomed.size;

@@ -1,7 +1,7 @@
 // Applies an experiment's manifests, and has the lab delete exactly those objects that did not exist before.
 
 import { parseAPIVersion } from "@lenj/apimachinery";
-import { type GroupVersionResource, isAlreadyExists, type KubeObject, resources } from "@lenj/client";
+import { type GroupVersionResource, isAlreadyExists, type KubeObject, objectName, resources } from "@lenj/client";
 import type { LabSession } from "@lenj/lab";
 import { findAdoption, isOrphan } from "./adoption.js";
 import type { RunPorts } from "./ports.js";
@@ -69,8 +69,12 @@ function parseObjects(json: string): KubeObject[] {
   return output.kind === "List" ? ((output as { items?: KubeObject[] }).items ?? []) : [output];
 }
 
-/** `render` prints the manifests in JSON. If it fails, applying them reports why. */
-async function refuseAdoptions(render: () => Promise<string>, { ports: { client }, signal }: ApplyOptions): Promise<void> {
+/** `render` prints the manifests in JSON, one after another, also beside one of an unknown kind. Applying them reports its errors. */
+async function refuseAdoptions(
+  render: () => Promise<string>,
+  existing: readonly KubeObject[],
+  { ports: { client }, signal }: ApplyOptions,
+): Promise<void> {
   const list = async (resource: GroupVersionResource): Promise<KubeObject[]> => (await client.list(resource, { signal })).items;
   const temporary = (await list(resources.namespaces)).flatMap(({ metadata }) =>
     metadata?.annotations?.[temporaryAnnotation] ? metadata.name : [],
@@ -83,9 +87,10 @@ async function refuseAdoptions(render: () => Promise<string>, { ports: { client 
     orphansOf(resources.persistentVolumeClaims),
   ]);
   if (pods.length + replicaSets.length + claims.length === 0) return;
-  const manifests = await render().then(parseObjects, () => []);
+  const text = await render().catch(({ output = "" }: { output?: string }) => output);
+  const manifests = text.split(/(?<=^\})\n/m).flatMap(parseObjects);
   const problem = findAdoption(
-    manifests.filter(({ metadata }) => metadata?.uid === undefined),
+    manifests.filter((one) => !existing.some((other) => other.kind === one.kind && objectName(other) === objectName(one))),
     { pods, replicaSets, claims },
   );
   if (problem !== undefined) throw new Error(problem);
@@ -126,7 +131,7 @@ export async function applyManifests(files: readonly string[], options: ApplyOpt
     return found;
   };
   const before = await retry(ports.clock, startMsMax, signal, useExisting, onWait);
-  await refuseAdoptions(() => kubectl("apply", "--dry-run=client", "--output=json"), options);
+  await refuseAdoptions(() => kubectl("create", "--dry-run=client", "--output=json"), [...before.values()], options);
   const [applied] = await Promise.allSettled([kubectl("apply")]);
   const after = await existing();
   const served = await ports.discover();
