@@ -101,8 +101,12 @@ export function formatJUnit({ experiment, record, verdict }: Outcome): string {
   const failures = verdict.violations.map(
     (violation) => `    <failure message="${escapeXML(violation.text)}">${escapeXML(formatViolation(violation).join("\n"))}</failure>`,
   );
-  const errors = verdict.inconclusive.map((text) => `    <error type="INCONCLUSIVE" message="${escapeXML(text)}"/>`);
-  const output = `    <system-out>${escapeXML(formatFigures(verdict).join("\n"))}</system-out>`;
+  // Some readers count a test case with both elements as an error, and not as a failure.
+  const errors = (verdict.result === "FAILED" ? [] : verdict.inconclusive).map(
+    (text) => `    <error type="INCONCLUSIVE" message="${escapeXML(text)}"/>`,
+  );
+  const lines = [...formatFigures(verdict), ...verdict.inconclusive.map((text) => `UNPROVEN: ${text}`)];
+  const output = `    <system-out>${escapeXML(lines.join("\n"))}</system-out>`;
   const name = escapeXML(experiment.name);
   const testcase = [
     `  <testcase classname="lenj.experiment" name="${name}" time="${time}">`,
