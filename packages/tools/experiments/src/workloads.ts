@@ -30,6 +30,8 @@ export interface Workload {
   /** The pod template in JSON, if no pod has it: the workload may be paused, or have a partition or the strategy OnDelete. */
   readonly unusedTemplate?: string;
   readonly generation?: unknown;
+  /** Why its controller cannot create pods, such as a quota. */
+  readonly refusal?: string | undefined;
 }
 
 export const isHealthy = ({ ready, desired }: Workload): boolean => ready >= desired;
@@ -83,6 +85,7 @@ export function observeWorkloads({
       owner: ownerOf(owner),
       generation,
       pods: own,
+      refusal: owner.status?.conditions?.find(({ type }) => type === "ReplicaFailure")?.message,
       isRollingOut: hasRollouts && hasOpenRollout(owner as appsv1.Deployment, desired),
       ...(own.length > 0 && isUnused && { unusedTemplate: JSON.stringify(owner.spec?.template) }),
     };
@@ -194,8 +197,8 @@ export const successorsOf = ({ name, owner, hasSpec }: Workload, before: readonl
       !before.find(({ uid }) => uid === other.uid)?.desired,
   );
 
-const describeUnready = ({ name, ready, desired }: Workload): string[] =>
-  ready >= desired ? [] : [`${name} has ${ready} of ${desired} pods Ready`];
+const describeUnready = ({ name, ready, desired, refusal }: Workload): string[] =>
+  ready >= desired ? [] : [`${name} has ${ready} of ${desired} pods Ready${refusal ? ` (${refusal})` : ""}`];
 
 /** One sentence for each workload of `before` that has not recovered. `explain` rewrites those that may be an operator's intention. */
 export function workloadProblems(
@@ -238,7 +241,7 @@ export function unfinishedReleases(
     pod.status?.phase !== "Failed" &&
     pod.status?.phase !== "Succeeded" &&
     (!isReady(pod) || (pod.status?.containerStatuses ?? []).some(hasJustCrashed));
-  return now.flatMap(({ name, uid, generation, hasSpec, pods = [], ready, desired, isRollingOut, unusedTemplate }) => {
+  return now.flatMap(({ name, uid, generation, hasSpec, pods = [], ready, desired, isRollingOut, unusedTemplate, refusal }) => {
     if (!hasSpec) {
       const isNew = isOwn(uid) && desired > (before.find((one) => one.uid === uid)?.desired ?? 0);
       const broken = pods.find((pod) => !earlierPods.has(pod.metadata?.uid) && (isFailing(pod) || pod.status?.phase === "Failed"));
@@ -252,7 +255,7 @@ export function unfinishedReleases(
     const missing =
       ready < desired ? `only ${ready} of its ${desired} pods exist` : "its rollout did not finish, so older pods still serve";
     const reason = failing === undefined ? missing : `its pod ${failing} did not become and stay Ready`;
-    return [`${name} was ${generations.has(uid) ? "changed" : "created"} during the run, but ${reason}`];
+    return [`${name} was ${generations.has(uid) ? "changed" : "created"} during the run, but ${reason}${refusal ? ` (${refusal})` : ""}`];
   });
 }
 

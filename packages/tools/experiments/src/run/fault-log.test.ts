@@ -52,3 +52,22 @@ it.each([
   await log.update();
   expect([log.records[1]?.miss, log.records[1]?.detail]).toEqual([miss, expect.stringMatching(/^was already down/)]);
 });
+
+it.each([
+  [true, 3],
+  [false, 0],
+])("of three overlapping holds, the first with wasDown %j, %d are misses", async (wasDown, misses) => {
+  const fault = { type: "kill", target: "pod/a/b", hold: true };
+  const reports = [0, 4_000, 8_000].map((ms) => ({
+    id: `${ms}`,
+    fault,
+    requestedMs: ms,
+    confirmedMs: ms,
+    endedAtMs: ms + 5_000,
+    wasDown: wasDown || ms > 0,
+  }));
+  const log = new FaultLog({ lab: { faults: async () => reports }, clock: { wallMs: () => 0 } } as never, () => 0, jest.fn());
+  for (const report of reports) log.add({ injections: [report] } as never);
+  await log.update();
+  expect(log.records.filter(({ miss }) => miss)).toHaveLength(misses);
+});

@@ -163,7 +163,8 @@ export class FaultLog {
             other.fault.target === one.fault.target &&
             startOf(other) <= one.confirmedMs &&
             endOf(other) + restartMsMax >= startOf(one) &&
-            other.id !== undefined,
+            other.id !== undefined &&
+            (!reportOf(other)?.wasDown || (startOf(other) < startOf(one) && isProlonging(other))),
         );
     const killedNothing = (one: Injection): boolean => reportOf(one)?.wasDown === true && !isProlonging(one);
     const miss =

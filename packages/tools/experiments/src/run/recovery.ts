@@ -44,13 +44,14 @@ export async function listWorkloads({ client, clock }: RunPorts, namespace?: str
 export const isStarting = (workload: Workload): boolean =>
   !isHealthy(workload) || workload.isRollingOut === true || (workload.name.startsWith("daemonset ") && workload.desired === 0);
 
-function describeStarting({ name, ready, desired, pods = [], isRollingOut }: Workload): string {
+function describeStarting({ name, ready, desired, pods = [], isRollingOut, refusal }: Workload): string {
   const reasons = pods.flatMap(({ status }) => [
     ...(status?.conditions ?? []).flatMap(({ type, reason }) => (type === "PodScheduled" && reason ? [reason] : [])),
     ...[...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].flatMap(
       ({ state }) => (state?.waiting ?? state?.terminated)?.reason ?? [],
     ),
   ]);
+  if (refusal) reasons.push(refusal);
   if (desired === 0 && !isRollingOut && name.startsWith("daemonset "))
     return `${name} matches no node. If that is intended, leave it out of the experiment.`;
   const state = isRollingOut && ready >= desired ? "has not finished its rollout" : `has ${ready} of ${desired} pods Ready`;

@@ -18,11 +18,28 @@ it.each([
 });
 
 it.each([
-  ["a", 0],
-  [undefined, 0],
-  ["other", 1],
-])("accepts no pods only if a probe of %s may show that", (name, count) => {
+  ["a", "shop", "after", 0],
+  ["a", "shop", "before", 1],
+  [undefined, "shop", "during", 0],
+  [undefined, "other", "during", 1],
+  ["other", "shop", "after", 1],
+])("accepts no pods only if a probe of %s in %s, %s, may show that", (name, namespace, phase, count) => {
   const at = (desired: number) => ({ name: "deployment shop/a", uid: "1", ready: desired, desired, hasSpec: true });
-  const probes = [{ check: { type: "cel", name } }] as never;
+  const probes = [{ check: { type: "cel", name, namespace }, phases: [phase] }] as never;
   expect(judgeShrunkWorkloads([at(3)], [at(0)], { steps: [], probes }, new Set()).unproven).toHaveLength(count);
+});
+
+it.each([
+  [3, []],
+  [1, ["why the successor of deployment shop/blue has 1 instead of 3 desired pods"]],
+])("notes a successor with %d pods of 3", (count, notes) => {
+  const one = (uid: string, desired: number) => ({
+    name: `deployment shop/${uid}`,
+    uid,
+    ready: desired,
+    desired,
+    hasSpec: true,
+    owner: { uid: "o" } as never,
+  });
+  expect(judgeShrunkWorkloads([one("blue", 3)], [one("green", count)], { steps: [], probes: [] }, new Set()).notChecked).toEqual(notes);
 });

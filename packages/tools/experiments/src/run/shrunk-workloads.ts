@@ -10,8 +10,14 @@ export const scalesOf = (name: string, steps: Experiment["steps"]): number[] =>
       step.type === "scale" && name.endsWith(` ${step.namespace}/${step.workload.split("/").at(-1)}`) ? step.replicas : [],
     );
 
+/** Whether a `cel` probe may have checked the workload or custom resource after the run began. */
 export const isProbed = (name: string, probes: Experiment["probes"]): boolean =>
-  probes.some(({ check }) => check.type === "cel" && (check.name === undefined || name.endsWith(`/${check.name}`)));
+  probes.some(
+    ({ check, phases }) =>
+      check.type === "cel" &&
+      phases.some((phase) => phase !== "before") &&
+      (check.name === undefined ? name.includes(` ${check.namespace}/`) : name.endsWith(`/${check.name}`)),
+  );
 
 /** `applied` has the UIDs of the objects in the run's files. */
 export function judgeShrunkWorkloads(
@@ -32,6 +38,11 @@ export function judgeShrunkWorkloads(
     if (desired > 0 || isReplaced || isProbed(name, probes) || (mayBeRetired && !isDaemonSet))
       found.notChecked.push(`why ${name} ${change}`);
     else found.unproven.push(`${name} ${change}, so nothing shows that it works. If that is expected, check it with a \`cel\` probe.`);
+  }
+  for (const gone of before.filter(({ name }) => !now.some((one) => one.name === name))) {
+    const desired = successorsOf(gone, before, now).reduce((sum, one) => sum + one.desired, 0);
+    if (desired > 0 && desired < gone.desired)
+      found.notChecked.push(`why the successor of ${gone.name} has ${desired} instead of ${gone.desired} desired pods`);
   }
   return found;
 }
