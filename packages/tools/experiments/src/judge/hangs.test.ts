@@ -32,3 +32,12 @@ it("sees a hang that is shorter than one early response", () => {
 it("cannot judge a silence that was usual before the fault", () => {
   expect(judge([5, 5, 5, 5, 3_100, 3_100, 3_100, 3_100], 0, 1_500, 1_000)).toBe("INCONCLUSIVE");
 });
+
+it.each([
+  [[5], 900, 300, "INCONCLUSIVE"],
+  [[5], 900, 950, "PASSED"],
+  [[5], 200, 100, "PASSED"],
+  [[5, 600, 600, 600, 600, 600], 0, 300, "PASSED"],
+])("with responses in %j ms, a pause of %d ms and a recovery of %d ms is %s", (latenciesMs, pauseMs, recoveryMsMax, verdict) => {
+  expect(judge(latenciesMs, pauseMs, recoveryMsMax)).toBe(verdict);
+});

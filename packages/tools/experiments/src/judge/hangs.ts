@@ -12,10 +12,14 @@ export interface Silences {
   readonly outage: RequestRecord;
   /** The longest silence after the first fault or step, if it may be a usual one. */
   readonly doubtful?: RequestRecord;
+  /** Likewise, if it is unusual, but too short to tell from slow responses. */
+  readonly brief?: RequestRecord;
 }
 
 /** A shorter response time is below the precision of an outage. */
 const baseMsMin = 100;
+/** A busy host causes shorter silences. */
+const briefMsMin = 250;
 
 const endOf = ({ atMs, tookMs }: RequestRecord): number => atMs + tookMs;
 
@@ -36,7 +40,8 @@ export function findSilences(calls: readonly RequestRecord[], disturbedMs: numbe
     return { ...call, atMs, tookMs: endOf(call) + baseMs - atMs };
   });
   const silence = longestStall(since);
-  if (silence.tookMs <= hangMsMin) return { outage: failing };
+  if (silence.tookMs <= hangMsMin)
+    return { outage: failing, ...(silence.tookMs > Math.max(briefMsMin, 2 * (usualMs - baseMs)) && { brief: silence }) };
   const heldMs = longestOf(late.filter((call) => call.atMs <= endOf(silence) && endOf(call) >= silence.atMs)).tookMs - usualMs;
   const usual = early.map(withoutBase);
   const isUnusual =
@@ -55,9 +60,14 @@ function chanceOf(silence: RequestRecord, calls: readonly RequestRecord[], usual
 
 /** For calls that have met their bound on recovery. */
 export function doubtSilence(about: string, silences: Silences | undefined, { recoveryMsMax = Infinity }: Bounds, found: Findings): void {
-  const { atMs = 0, tookMs = 0 } = silences?.doubtful ?? {};
-  if (tookMs > recoveryMsMax)
+  const { atMs = 0, tookMs = 0 } = silences?.doubtful ?? silences?.brief ?? {};
+  if (tookMs <= recoveryMsMax) return;
+  const text = `the ${about} had no response for ${seconds(tookMs)} from ${seconds(atMs)}`;
+  if (silences?.doubtful)
     found.inconclusive.push(
-      `the ${about} had no response for ${seconds(tookMs)} from ${seconds(atMs)}, but some were also slow before the first fault or step. Send them more often, or raise \`recovery\`.`,
+      `${text}, but some were also slow before the first fault or step. Send them more often, or raise \`recovery\`.`,
     );
+  else if (recoveryMsMax === 0) found.notChecked.push(`that ${text} (below a second, only \`latency\` bounds that)`);
+  else
+    found.inconclusive.push(`${text}. Below a second, that may be an outage or just slow. Lower their \`timeout\`, or raise \`recovery\`.`);
 }
