@@ -199,6 +199,12 @@ describeLab("an experiment", () => {
     expect(stdout).toMatch(/UNPROVEN: Lenj could not keep up.*INCONCLUSIVE/s);
   });
 
+  it("says which check keeps it from ending", async () => {
+    const probes = [{ name: "slow", run: "sleep 60", timeout: "22s", phases: "after" }];
+    const { stdout, stderr } = await run("hanging", { probes, expect: { healedWithin: "1s" } });
+    expect(stdout + stderr).toContain("a check of probe slow has no response yet");
+  });
+
   it("leaves what another run uses until that has ended", async () => {
     const manifests = [save("role", { apiVersion: "rbac.authorization.k8s.io/v1", kind: "ClusterRole", metadata }, settings("a"))];
     const creator = run("creator", { namespace: "both", manifests, steps: [gate("creator")] });

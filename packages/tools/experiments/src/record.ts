@@ -184,6 +184,8 @@ export interface ExperimentRecord {
   readonly workloadsNeverReady?: readonly string[];
   /** The run was cut short, so its figures prove nothing. */
   readonly isInterrupted?: boolean;
+  /** The interruption came after `endedMs`. */
+  readonly wasRecovering?: true;
   /** How busy the host's CPUs were until `endedMs`, or during the recovery if they were busier then. */
   readonly hostBusyPercent?: number;
   /** Only under a heavy load: round trips to the lab's relay, which all requests pass before they enter its network. */

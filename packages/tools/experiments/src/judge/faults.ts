@@ -95,12 +95,15 @@ function takersOf({ type, target }: Fault): string[] {
 /** A packet, lookup or request that one fault takes does not reach the next. */
 function rivalOf(draws: readonly FaultRecord[], missed: Fault, all: readonly FaultRecord[]): string {
   const takers = takersOf(missed);
+  const stops = ({ type, target }: Fault): boolean => ["pause", "kill"].includes(type) && target === missed.target;
   const rival = all.find(
     (other) =>
       !draws.includes(other) &&
       other.observed?.some(
         ({ fault, hits }) =>
-          takers.includes(fault.type) && hits !== 0 && (scopeOf(fault.target) !== "service account" || fault.target === missed.target),
+          (takers.includes(fault.type) || stops(fault)) &&
+          hits !== 0 &&
+          (scopeOf(fault.target) !== "service account" || fault.target === missed.target),
       ) &&
       draws.every(({ fromMs, untilMs }) => other.fromMs <= fromMs + shadowSlackMs && other.untilMs >= untilMs - shadowSlackMs),
   );

@@ -64,7 +64,9 @@ export function judge(record: ExperimentRecord, given: Expectations, isTimeUp: (
   const found = new Findings();
   const expect = record.isInterrupted ? withoutBounds(given) : given;
   if (record.isInterrupted)
-    found.inconclusive.push(`the run was interrupted at ${seconds(record.endedMs)}, so bounds and recovery were not judged`);
+    found.inconclusive.push(
+      `the run was interrupted ${record.wasRecovering ? "while it waited for recovery" : `at ${seconds(record.endedMs)}`}, so bounds and recovery were not judged`,
+    );
   found.inconclusive.push(...abridge(record.workloadsNeverReady ?? []).map((name) => `${name} never became ready, so it was not tested`));
   judgeFaults(record, found);
   found.inconclusive.push(...abridge([...record.faultsMissed, ...(record.deviations ?? [])], breachesShownMax));

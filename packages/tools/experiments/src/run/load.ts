@@ -241,6 +241,13 @@ export class Load {
     return [...this.#requests, ...this.#probes].some((sampler) => sampler.isWaiting(fromMs, untilMs));
   }
 
+  /** Names the requests and checks that have been in flight for longer than `ageMs`. */
+  findHanging(ageMs: number): string[] {
+    const namesOf = (samplers: readonly Sampler[], what: string): string[] =>
+      samplers.flatMap((sampler) => (sampler.isWaiting(0, this.nowMs() - ageMs) ? `a ${what} ${sampler.options.name}` : []));
+    return [...namesOf(this.#requests, "request to"), ...namesOf([...this.#probes, ...this.#lateProbes], "check of probe")];
+  }
+
   /** The probes that have failed, and whose recovery was not required or is not certain. The run does not wait for 30 commands. */
   describeUnconfirmed(): string[] {
     return this.options.experiment.probes.flatMap(({ name, check }) => {

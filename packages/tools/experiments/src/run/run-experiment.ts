@@ -44,7 +44,7 @@ import { ScheduleRunner } from "./schedule-runner.js";
 import { judgeShrunkWorkloads } from "./shrunk-workloads.js";
 import { TerminatingPods } from "./terminating-pods.js";
 import { inNamespace, labEntries, readPodLogs, restartEntries, watchLab } from "./timeline.js";
-import { repeat, retry } from "./waiting.js";
+import { repeat, reportEveryMs, retry } from "./waiting.js";
 
 const abortCheckMs = 500;
 /** How long calls in flight and clients get to finish after an interruption. */
@@ -153,6 +153,7 @@ class Run {
     );
     const schedule = await this.#runSchedule(prepared, planned);
     const endedMs = nowMs();
+    this.#reportHangingCalls(prepared);
     const cpu = ports.readCPUTimes?.();
     const recoveryWaitMs = experiment.expect.healedWithinMs;
     const disturbedMs = firstDisturbanceMs(this.#timeline);
@@ -185,6 +186,7 @@ class Run {
       nowMs,
       signal,
     };
+    const isCutShort = signal.aborted;
     const unknown = { healedMs: undefined, problems: [] };
     const recovery = signal.aborted
       ? unknown
@@ -272,7 +274,7 @@ class Run {
         ...restarts,
       ].sort((a, b) => a.atMs - b.atMs),
     };
-    if (signal.aborted) this.options.onInterrupted?.({ ...record, isInterrupted: true });
+    if (signal.aborted) this.options.onInterrupted?.({ ...record, isInterrupted: true, ...(!isCutShort && { wasRecovering: true }) });
     signal.throwIfAborted();
     return record;
   }
@@ -305,6 +307,15 @@ class Run {
     await session.close();
     await schedule.faults.update();
     return schedule;
+  }
+
+  /** A long timeout can keep the run from ending for minutes. */
+  #reportHangingCalls({ load }: Prepared): void {
+    const timer = repeat(this.options.ports.clock, reportEveryMs, () => {
+      for (const call of load.findHanging(reportEveryMs))
+        this.options.onWait(`${call} has no response yet, and may take its whole \`timeout\``);
+    });
+    this.#own({ close: async () => timer.cancel() });
   }
 
   /** Waits for the workloads that were changed or created during the run. Returns one sentence for each that never ran properly. */

@@ -2,7 +2,7 @@
 import { type Clock, delay, startDeadline, type Timer } from "@lenj/base";
 
 export const pollMs = 250;
-const reportEveryMs = 10_000;
+export const reportEveryMs = 10_000;
 
 export class TimeoutError extends Error {
   override readonly name = "TimeoutError";

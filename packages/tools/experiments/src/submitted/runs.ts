@@ -70,7 +70,7 @@ export class SubmittedRuns {
       });
       const verdict = judge(record, experiment.expect);
       const plots = plotDataOf(record, verdict.violations[0]?.atMs);
-      return { phase: "Finished", verdict, plots, timeline: record.timeline.slice(-timelineEntriesMax) };
+      return { phase: "Finished", message: "", verdict, plots, timeline: record.timeline.slice(-timelineEntriesMax) };
     };
     this.#run = run;
     this.#ended = execute()
