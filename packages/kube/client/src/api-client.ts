@@ -120,6 +120,8 @@ export interface Patch {
 }
 
 export interface DeleteOptions extends CallOptions {
+  /** Runs admission and checks the preconditions, but deletes nothing. Default: false. */
+  readonly dryRun?: boolean;
   /** Time for a graceful termination; 0 deletes immediately. Default: the object's own setting, such as a pod's 30 s. */
   readonly gracePeriodSeconds?: number;
   /** Whether dependents are kept, deleted afterwards, or deleted first. Default: the resource's own, usually Background. */

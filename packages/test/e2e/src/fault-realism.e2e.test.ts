@@ -1,5 +1,5 @@
 // Faults against real programs: open HTTP and gRPC connections, timed waits in five languages, symbolic links, and replaced peers.
-import { chmodSync, cpSync, readFileSync, readlinkSync, realpathSync, rmSync } from "node:fs";
+import { chmodSync, cpSync, existsSync, readFileSync, readlinkSync, realpathSync, rmSync } from "node:fs";
 import { attempt } from "@lenj/base";
 import { findProgram } from "@lenj/base/programs";
 import type { Fault } from "@lenj/faults";
@@ -386,6 +386,16 @@ describeLab("faults on real programs", () => {
     expect(Number.parseInt(log, 10)).toBeGreaterThanOrEqual(new Date().getFullYear() + 10);
     expect(log).toContain("No space left");
     await lab.must(["delete", target]);
+  });
+
+  it("a kill with deletion gives the program no SIGTERM first", async () => {
+    chmodSync(programs, 0o777);
+    const script = "trap 'echo > /test/term' TERM; echo > /test/trapped; while :; do /busybox sleep 1 & wait; done";
+    await start("graceful", specOf({ app: ["/busybox", "sh", "-c", script] }, {}));
+    await eventually("its handler", () => existsSync(`${programs}/trapped`));
+    await client.inject({ type: "kill", target: "pod/graceful", deletePod: true });
+    expect(await lab.must(["get", "--ignore-not-found", "pod/graceful"])).toBe("");
+    expect(existsSync(`${programs}/term`)).toBe(false);
   });
 
   it("a partition follows a replaced peer, and its record says why it ended", async () => {

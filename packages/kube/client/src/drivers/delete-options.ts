@@ -8,5 +8,6 @@ export function encodeDeleteOptions(options: DeleteOptions): string {
     kind: "DeleteOptions",
     apiVersion: "v1",
     ...defined({ gracePeriodSeconds, propagationPolicy, preconditions }),
+    ...(options.dryRun === true && { dryRun: ["All"] }),
   });
 }

@@ -104,6 +104,7 @@ describe("FakeApiClient's write options", () => {
     expect(await client.update(resources.pods, pod("a", body), { dryRun })).toMatchObject(body);
     expect(await client.patch(resources.pods, key, { type: "merge", body }, { dryRun })).toMatchObject(body);
     await client.create(resources.pods, { metadata: key }, { subresource: "eviction", dryRun });
+    await client.delete(resources.pods, key, { dryRun });
     expect(client.objects(resources.pods)).toEqual([stored]);
     await client.delete(resources.pods, key);
     expect(client.objects(resources.pods)).toEqual([]);

@@ -273,6 +273,7 @@ class MemoryObjects implements ApiClient {
     if (preconditions?.resourceVersion !== undefined && preconditions.resourceVersion !== resourceVersion) {
       throw this.#conflict(gvr, key, `Precondition failed: ResourceVersion in precondition: ${preconditions.resourceVersion}`);
     }
+    if (options.dryRun === true) return;
     const finalizers = new Set(current.metadata?.finalizers ?? []);
     if (options.propagationPolicy === "Foreground") finalizers.add("foregroundDeletion").delete("orphan");
     if (options.propagationPolicy === "Orphan") finalizers.add("orphan").delete("foregroundDeletion");

@@ -3,7 +3,7 @@
 import { randomUUID } from "node:crypto";
 import { mkdirSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { attempt, ignoring, messageOf } from "@lenj/base";
-import { isConflict, isNotFound, resources } from "@lenj/client";
+import { type DeleteOptions, isConflict, isNotFound, resources } from "@lenj/client";
 import { holdDirectoryOf, killsDirectoryOf } from "@lenj/kubelet/holds";
 import { areStopped } from "../../../../host/drivers/process-tree.js";
 import { followContainers } from "./follow-containers.js";
@@ -90,6 +90,6 @@ function preventRestarts(pod: RunningPod, container: string | undefined, undo: U
 
 async function forceDelete({ host, object }: Pick<RunningPod, "host" | "object">, dryRun = false): Promise<void> {
   const { namespace = "", name = "", uid = "" } = object.metadata ?? {};
-  const options = { dryRun, gracePeriodSeconds: 0, preconditions: { uid }, signal: AbortSignal.timeout(callMsMax) };
+  const options: DeleteOptions = { dryRun, gracePeriodSeconds: 0, preconditions: { uid }, signal: AbortSignal.timeout(callMsMax) };
   await host.client.delete(resources.pods, { namespace, name }, options).catch(ignoring(isNotFound, isConflict));
 }
