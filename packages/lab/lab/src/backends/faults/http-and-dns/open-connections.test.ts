@@ -1,6 +1,6 @@
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
-import { framesBefore, isHTTP1Request, openedStream } from "./open-connections.js";
+import { endsWithFrame, extendTail, framesBefore, isHTTP1Request, openedStream, type Segment } from "./open-connections.js";
 
 const frame = (type: number, stream: number, bytes = 4): Buffer =>
   Buffer.concat([Buffer.of(0, 0, bytes, type, 0, 0, 0, 0, stream), Buffer.alloc(bytes)]);
@@ -28,4 +28,17 @@ it("drops the frames of refused streams, wherever the chunks end", async () => {
     expect(await buffer(framesBefore(5, Readable.from([all.subarray(0, at), all.subarray(at)])))).toEqual(
       Buffer.concat([frame(data, 3), frame(ping, 0, 8), frame(data, 1, 0)]),
     );
+});
+
+it("does not take the rest of a body of zeros for frames", () => {
+  for (let bytes = 1; bytes < 30; bytes++) expect(openedStream(Buffer.concat([Buffer.alloc(bytes), frame(headers, 5)]))).toBeUndefined();
+});
+
+it("knows whether a side has stopped between two frames, also after a retransmission and a wrap of the sequence", () => {
+  const all = Buffer.concat([frame(data, 3, 40), frame(ping, 0, 8)]);
+  const segmentOf = (from: number, until: number) => ({ sequence: (from - 10) >>> 0, payload: all.subarray(from, until) }) as Segment;
+  const ends = Array.from(all.keys(), (at) => at + 1).filter(
+    (end) => end > 5 && endsWithFrame([segmentOf(0, 5), segmentOf(5, end), segmentOf(0, 5)].reduce(extendTail, [])),
+  );
+  expect(ends).toEqual([49, 66]);
 });

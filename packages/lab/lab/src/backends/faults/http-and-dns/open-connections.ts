@@ -40,11 +40,16 @@ export function parseSegment(packet: Buffer): Segment | undefined {
 
 /** The sequence number that follows it. */
 export const endOf = ({ sequence, payload }: Segment): number => (sequence + payload.length) >>> 0;
+/** Of sequence numbers, which wrap around. */
+export const isAfter = (one: number, other: number): boolean => ((one - other) | 0) > 0;
 
 const [frameHeaderBytes, defaultFrameBytes, grpcPrefixBytes] = [9, 2 ** 14, 5];
-const frameTypes = { data: 0, headers: 1, goAway: 7, last: 9 } as const;
+const frameTypes = { data: 0, headers: 1, settings: 4, ping: 6, goAway: 7, windowUpdate: 8, last: 9 } as const;
+/** All that are defined. */
+const frameFlags = 0x2d;
 /** Peers rarely allow more. */
 const frameBytesMax = 2 ** 16;
+const tailSegmentsMax = 64;
 
 export const isHTTP1Request = (payload: Buffer): boolean =>
   /^[A-Z-]{3,20} (\/|\*|http:)[!-~]*( HTTP\/1\.[01]\r\n|$)/.test(payload.toString("latin1"));
@@ -59,12 +64,39 @@ export function findClientsTurns(listing: string, port: number): string[] {
   });
 }
 
+/** The types that belong to the connection. WINDOW_UPDATE may belong to either, and the rest belong to a stream. */
+const connectionFrames: readonly number[] = [frameTypes.settings, frameTypes.ping, frameTypes.goAway];
+
+/** A body, for example one of zeros, must not pass for frames. */
+function isFrameHeader(bytes: Buffer, at: number): boolean {
+  const [length, type, stream] = [bytes.readUIntBE(at, 3), bytes.readUInt8(at + 3), bytes.readInt32BE(at + 5)];
+  if (length > frameBytesMax || type > frameTypes.last || (bytes.readUInt8(at + 4) & ~frameFlags) !== 0) return false;
+  if (type === frameTypes.windowUpdate) return length === 4;
+  return connectionFrames.includes(type) ? stream === 0 : stream % 2 === 1;
+}
+
+/** The end of what one side has sent: its latest segments in order, and enough of them to hold a frame. */
+export function extendTail(tail: readonly Segment[], segment: Segment): readonly Segment[] {
+  const last = tail.at(-1);
+  if (last !== undefined && !isAfter(endOf(segment), endOf(last))) return tail;
+  const earlier = last !== undefined && endOf(last) === segment.sequence ? tail.slice(-tailSegmentsMax) : [];
+  return [...earlier.filter((one) => isAfter(endOf(one) + frameBytesMax + frameHeaderBytes, endOf(segment))), segment];
+}
+
+/** TCP also pushes in the middle of a frame, where no other can be inserted. */
+export function endsWithFrame(tail: readonly Segment[]): boolean {
+  const bytes = Buffer.concat(tail.map(({ payload }) => payload));
+  for (let length = 0, at = bytes.length - frameHeaderBytes; at >= 0; length++, at--)
+    if (bytes.readUIntBE(at, 3) === length && isFrameHeader(bytes, at)) return true;
+  return false;
+}
+
 /** The stream that the first HEADERS frame opens, if the payload starts with HTTP/2 frames. */
 export function openedStream(payload: Buffer): number | undefined {
   for (let at = 0; at + frameHeaderBytes <= payload.length; at += frameHeaderBytes + payload.readUIntBE(at, 3)) {
     const [bytes, type, stream] = [payload.readUIntBE(at, 3), payload.readUInt8(at + 3), payload.readInt32BE(at + 5)];
-    if (bytes > frameBytesMax || type > frameTypes.last || stream < 0 || (stream > 0 && stream % 2 === 0)) return undefined;
-    if (type === frameTypes.headers) return stream > 0 && bytes > 0 ? stream : undefined;
+    if (!isFrameHeader(payload, at)) return undefined;
+    if (type === frameTypes.headers) return bytes > 0 ? stream : undefined;
   }
   return undefined;
 }

@@ -107,9 +107,21 @@ describe("the HTTP fault proxy with the streams of HTTP/2", () => {
   });
   afterAll(() => void server.close());
 
+  beforeAll(() => once(server.listen(0, "127.0.0.1"), "listening"));
+
+  it("asks a client to reconnect after the fault, with a GOAWAY that refuses no request", async () => {
+    inject();
+    const session = connect(`http://127.0.0.1:${await proxyFor((server.address() as AddressInfo).port)}`);
+    session
+      .request({ ":path": "/cut" })
+      .on("error", () => {})
+      .resume();
+    expect((await once(session, "goaway")).slice(0, 2)).toEqual([constants.NGHTTP2_NO_ERROR, 2 ** 31 - 1]);
+    session.destroy();
+  });
+
   it("passes reset codes, interim responses and trailers", async () => {
     inject({ delayMs: 1 });
-    await once(server.listen(0, "127.0.0.1"), "listening");
     const session = connect(`http://127.0.0.1:${await proxyFor((server.address() as AddressInfo).port)}`);
     const eventsOf = (path: string): Promise<unknown[]> =>
       new Promise((resolve) => {

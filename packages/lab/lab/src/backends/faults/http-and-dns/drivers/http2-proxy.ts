@@ -3,7 +3,9 @@
 // G1. An abort or a failure ends one stream. The others on its connection continue.
 // G2. The client's connection and the one to the server end together.
 // G3. The server's resets keep their code, because clients retry a stream that was refused.
+// G4. A GOAWAY must not refuse the requests that are on their way, because few clients repeat them (RFC 9113, section 6.8).
 import { once } from "node:events";
+import { writeSync } from "node:fs";
 import {
   type ClientHttp2Session,
   connect,
@@ -15,14 +17,21 @@ import {
   type ServerHttp2Stream,
 } from "node:http2";
 import type { Socket } from "node:net";
-import { groupBy } from "@lenj/base";
+import { attempt, groupBy } from "@lenj/base";
 import { actsOnResponse, grpcStatuses, type Header } from "@lenj/faults";
 import { isGRPC, type Message, matchesResponse, withoutHeaders } from "@lenj/faults/effects/http";
+import { beyondAllStreams, goAwayBefore } from "../open-connections.js";
 import { AbortError, applyFaults, type Faults, headersToDrop, selectFaults } from "./message-faults.js";
 
 const { NGHTTP2_CANCEL, NGHTTP2_FLAG_END_STREAM, NGHTTP2_REFUSED_STREAM } = constants;
 const limits = { maxSessionMemory: 1_024, maxHeaderListPairs: 10_000, maxSendHeaderBlockLength: 2 ** 20 };
 const ignore = (): void => {}; // The stream or session closes after its error.
+
+/** G4. Node.js ignores new streams after any GOAWAY of its own. It writes whole frames, so one fits in while nothing is queued. */
+function announceShutdown(client: Socket): boolean {
+  const { fd = -1, writeQueueSize } = (client as { _handle?: { fd: number; writeQueueSize: number } })._handle ?? {};
+  return writeQueueSize === 0 && attempt(() => writeSync(fd, goAwayBefore(beyondAllStreams))) !== undefined;
+}
 
 export function serveHTTP2(client: Socket, server: Socket, faults: () => Faults, hasEnded: () => boolean): void {
   const upstream = connect("http://pod", { ...limits, createConnection: () => server, settings: { enablePush: false } }).on(
@@ -32,9 +41,14 @@ export function serveHTTP2(client: Socket, server: Socket, faults: () => Faults,
   const front = createServer(limits).on("session", (session) => {
     session.on("error", ignore).once("close", () => upstream.destroy());
     upstream.once("goaway", () => session.close()).once("close", () => session.close());
+    let isAnnounced = false;
     session.on("stream", (stream, headers) => {
-      // After the last fault has ended, clients must reconnect to get past the proxy.
-      if (hasEnded()) session.close();
+      // After the last fault has ended, clients must reconnect to get past the proxy. By then, they have its SETTINGS.
+      stream.once("close", () => {
+        if (isAnnounced || !hasEnded() || session.closed || session.destroyed || !announceShutdown(client)) return;
+        isAnnounced = true;
+        session.ping(() => session.close());
+      });
       stream.on("error", ignore);
       exchange(stream, headers, upstream, faults()).catch((error: unknown) => fail(stream, messageOf(headers), error));
     });

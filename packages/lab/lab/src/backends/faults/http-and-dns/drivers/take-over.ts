@@ -1,7 +1,7 @@
 // Brings the connections that were open before an HTTP fault into its proxy, without closing them.
 //
 // T1. Their packets pass through a queue. At the start of a request, two new sockets take over: one appears to be the server, one the client.
-// T2. That happens only when the client has all that the server has sent. Until then, and for other protocols, the packets pass unchanged.
+// T2. That happens only when each side has all that the other has sent. Until then, and for other protocols, the packets pass unchanged.
 // T3. HTTP/1 continues in the proxy, and the server sees an idle connection close.
 // T4. HTTP/2 cannot continue there, because its header compression has state. Open streams are relayed, and the client gets a GOAWAY.
 // T5. That refuses the new request only if the client sends it again, as gRPC does, or if a fault aborts every request. Otherwise it escapes.
@@ -22,9 +22,12 @@ import {
   beyondAllStreams,
   type Endpoint,
   endOf,
+  endsWithFrame,
+  extendTail,
   findClientsTurns,
   framesBefore,
   goAwayBefore,
+  isAfter,
   isGRPCCall,
   isHTTP1Request,
   openedStream,
@@ -37,11 +40,14 @@ import type { ProxySockets } from "./sockets.js";
 
 const repairMsMax = 10_000;
 const watchMs = 200;
+const [acknowledgeMsMax, pollMs] = [3_000, 5];
 
 interface Connection {
-  /** The latest with a payload from each side. */
-  fromClient?: Segment;
-  fromServer?: Segment;
+  /** The tail of each side. */
+  fromClient?: readonly Segment[];
+  fromServer?: readonly Segment[];
+  /** The end of the client's data, until the server has acknowledged it. */
+  unacknowledged?: number | undefined;
   /** While it is being taken over: the client's segments in order, from the start of its request. */
   held?: Segment[];
   /** The latest payload came from the client, so an HTTP/1 request may be incomplete. */
@@ -55,16 +61,23 @@ const format = (endpoint: Endpoint): string =>
   `${familyOf(endpoint) === "IPv4" ? hostOf(endpoint) : `[${hostOf(endpoint)}]`}:${endpoint.port}`;
 
 /** T2 */
-const startsRequest = (segment: Segment, { fromClient, fromServer, isClientsTurn }: Connection): boolean =>
-  !segment.isControl &&
-  (fromClient === undefined || (fromClient.isPushed && endOf(fromClient) === segment.sequence)) &&
-  (fromServer === undefined || (fromServer.isPushed && endOf(fromServer) === segment.acknowledged)) &&
-  ((isClientsTurn !== true && isHTTP1Request(segment.payload)) || openedStream(segment.payload) !== undefined);
+function startsRequest(segment: Segment, { fromClient = [], fromServer = [], isClientsTurn }: Connection): boolean {
+  const endsAt = (tail: readonly Segment[], end: number): boolean => tail.slice(-1).every((last) => last.isPushed && endOf(last) === end);
+  if (segment.isControl || !endsAt(fromClient, segment.sequence) || !endsAt(fromServer, segment.acknowledged)) return false;
+  if (isHTTP1Request(segment.payload)) return isClientsTurn !== true;
+  return openedStream(segment.payload) !== undefined && [fromClient, fromServer].every((tail) => tail.length === 0 || endsWithFrame(tail));
+}
+
+/** T2. After the take-over, nobody would send a lost segment again. */
+async function awaitAcknowledgement(connection: Connection): Promise<void> {
+  for (const sinceMs = performance.now(); connection.unacknowledged !== undefined; await setTimeout(pollMs))
+    if (performance.now() > sinceMs + acknowledgeMsMax) throw new Error("The server has not acknowledged the client's earlier data");
+}
 
 export async function takeOverConnections(table: string, proxy: HTTPProxy, sockets: ProxySockets, undo: Undo): Promise<void> {
   const { incoming, outgoing } = proxy;
   const connections = new Map<string, Connection>();
-  let isWatching = false;
+  let [seesBothSides, isWatching] = [false, false];
   const running = new Set<Promise<unknown>>();
 
   const onPacket = (packet: QueuedPacket): "accept" | "drop" => {
@@ -73,15 +86,20 @@ export async function takeOverConnections(table: string, proxy: HTTPProxy, socke
     const isFromClient = segment.to.port === sockets.port;
     const key = (isFromClient ? [segment.from, segment.to] : [segment.to, segment.from]).map(format).join(" ");
     const connection = getOrInsert(connections, key, (): Connection => ({}));
+    const { unacknowledged } = connection;
+    if (!isFromClient && !isAfter(unacknowledged ?? 0, segment.acknowledged)) connection.unacknowledged = undefined;
     const last = connection.held?.at(-1);
     if (last !== undefined) {
+      if (isFromClient && unacknowledged !== undefined && !isAfter(endOf(segment), unacknowledged)) return "accept";
       if (isFromClient && segment.sequence === endOf(last)) connection.held?.push(segment);
       return "drop";
     }
     if (isWatching && isFromClient && connection.hasFailed !== true && startsRequest(segment, connection)) {
-      connection.held = [segment];
+      const held = [segment];
+      connection.held = held;
       // After a failure, TCP sends the dropped packets again.
-      const done: Promise<unknown> = takeOver(table, connection.held, packet.queue === incoming, sockets, proxy)
+      const done: Promise<unknown> = awaitAcknowledgement(connection)
+        .then(() => takeOver(table, held, packet.queue === incoming, sockets, proxy))
         .catch(() => connections.set(key, { hasFailed: true }))
         .finally(() => running.delete(done));
       running.add(done);
@@ -89,7 +107,10 @@ export async function takeOverConnections(table: string, proxy: HTTPProxy, socke
     }
     if (segment.isControl) connections.delete(key);
     else if (segment.payload.length > 0) {
-      connection[isFromClient ? "fromClient" : "fromServer"] = segment;
+      const side = isFromClient ? "fromClient" : "fromServer";
+      const tail = extendTail(connection[side] ?? [], segment);
+      connection[side] = tail;
+      if (isFromClient && seesBothSides && tail.at(-1) === segment) connection.unacknowledged = endOf(segment);
       connection.isClientsTurn = isFromClient;
     }
     return "accept";
@@ -104,6 +125,7 @@ export async function takeOverConnections(table: string, proxy: HTTPProxy, socke
   // No other proxy in the pod has these ports, so they serve as queue numbers.
   await bind(incoming, "contents", table, openConnectionChains[0]);
   await bind(outgoing, "contents", table, openConnectionChains[1]);
+  seesBothSides = true;
   // The next bytes of a slow upload may look like a request.
   for (const key of findClientsTurns(await run("ss", ["-HtniO"]), sockets.port))
     getOrInsert(connections, key, (): Connection => ({})).isClientsTurn ??= true;
