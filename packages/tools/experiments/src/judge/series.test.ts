@@ -173,6 +173,11 @@ describe("one dead endpoint of three since a step at 40 s", () => {
     }),
   );
 
+  it("is inconclusive if far fewer calls were failing before, although only their share is bounded", () =>
+    expect(judge(`${".".repeat(30)}x`, { availabilityPercentMin: 50 }).inconclusive).toEqual([
+      expect.stringContaining("but only 1 of 40"),
+    ]));
+
   it("is not checked if calls were failing before, and only their share is bounded", () =>
     expect(judge("x...".repeat(10), { availabilityPercentMin: 50 })).toMatchObject({
       violations: [],

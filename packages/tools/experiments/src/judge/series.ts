@@ -139,6 +139,13 @@ export function judgeSeries(
   };
 }
 
+/** Whether the share of failures has risen by more than three standard errors. */
+function isWorse(late: readonly RequestRecord[], early: readonly RequestRecord[]): boolean {
+  const shareOf = (calls: readonly RequestRecord[]): number => calls.filter(isFailure).length / calls.length;
+  const pooled = shareOf([...early, ...late]);
+  return shareOf(late) - shareOf(early) > 3 * Math.sqrt(pooled * (1 - pooled) * (1 / late.length + 1 / early.length));
+}
+
 /** If calls were failing before the first fault, intermittent failures after it prove neither a recovery nor the lack of one. */
 export function doubtRecovery(
   about: string,
@@ -152,6 +159,9 @@ export function doubtRecovery(
   const reason = `${early.filter(isFailure).length} of ${early.length} had failed before the first fault or step`;
   const sinceMs = Math.max((calls.at(-1)?.atMs ?? 0) - calmMs, ...spans.map(({ untilMs }) => untilMs));
   const isStillFailing = calls.some((call) => isFailure(call) && call.atMs >= sinceMs);
+  const since = calls.filter(({ atMs }) => spans.every(({ untilMs }) => atMs >= untilMs));
+  // The first half is left to the recovery.
+  const late = since.slice(since.length / 2);
   const { recoveryMsMax } = bounds;
   const isUnproven =
     recoveryMsMax === undefined
@@ -162,6 +172,10 @@ export function doubtRecovery(
   if (isUnproven)
     found.inconclusive.push(
       `some ${about} kept failing after the faults, but ${reason}. Begin those after ${successesMin} successes in a row, or bound only \`availability\`.`,
+    );
+  else if (isStillFailing && isWorse(late, early))
+    found.inconclusive.push(
+      `${late.filter(isFailure).length} of the last ${late.length} ${about} failed, but only ${reason}. They may not have recovered.`,
     );
   else found.notChecked.push(`intermittent failures of the ${about} (${reason})`);
 }

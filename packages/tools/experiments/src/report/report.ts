@@ -17,7 +17,7 @@ export interface Outcome {
 
 const faultsShownMax = 20;
 
-export const formatMoment = (atMs: number): string => `${(atMs / 1_000).toFixed(1).padStart(6)} s`;
+export const formatMoment = (atMs: number): string => `${(atMs / 1_000).toFixed(1).replace("-0.0", "0.0").padStart(6)} s`;
 
 export function formatEntry({ atMs, subject, text }: TimelineEntry): string {
   return `${formatMoment(atMs)}  ${subject} ${text}`;
