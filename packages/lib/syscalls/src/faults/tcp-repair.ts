@@ -26,7 +26,10 @@ export interface RepairedSocket {
   readonly scales?: readonly [theirs: number, own: number] | undefined;
 }
 
-/** `channel` is the descriptor of the parent's IPC channel. A socket is sent after each byte on standard input. */
+/**
+ * `channel` is the descriptor of the parent's IPC channel. A socket is sent after each byte on standard input.
+ * The sockets send nothing before one more byte, and can be used once the program has exited.
+ */
 export function assembleRepair(architecture: Architecture, sockets: readonly RepairedSocket[], channel: number): AssembledProgram {
   const program = new Program(architecture);
   const end = program.label();
@@ -41,6 +44,9 @@ export function assembleRepair(architecture: Architecture, sockets: readonly Rep
     program.call("read", [0, program.buffer(8), 1]);
     program.call("sendmsg", [channel, program.words([0, 0, text, 1, message, 24, 0]), 0]);
   }
+  program.call("read", [0, program.buffer(8), 1]);
+  // This sends a window probe.
+  for (const message of rights) program.call("setsockopt", [variableAt(message, 16), tcp.level, tcp.repair, program.words([0]), 4]);
   program.place(end);
   program.failure = undefined;
   program.call("exit_group", [0]);
@@ -67,6 +73,4 @@ function emitRepair(program: Program, socket: RepairedSocket, descriptor: Variab
   program.call("connect", [descriptor, program.bytes(peer), bytes]);
   set(tcp.repairOptions, optionMSS, segmentBytesMax, optionWindowScale, scales === undefined ? 0 : scales[0] + scales[1] * 2 ** 16);
   set(tcp.repairWindow, receiveNext, windowBytes, windowBytes, windowBytes, receiveNext);
-  // This sends a window probe.
-  set(tcp.repair, 0);
 }

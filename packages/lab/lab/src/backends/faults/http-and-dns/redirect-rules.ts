@@ -124,19 +124,25 @@ export function openConnectionRules(table: string, port: number, own: PortRange)
       tcp sport ${port} goto ${name}
       tcp dport ${port} goto ${name}
     }`;
+  const unknown = `ct status & confirmed == 0 tcp flags & syn == 0 meta mark & 0xff000000 != ${takeOverMark}`;
+  const guard = (hook: string): string => `chain guard-${hook} {
+      type filter hook ${hook} priority -150
+      tcp sport ${port} tcp dport @guarded ${unknown} drop
+      tcp dport ${port} tcp sport @guarded ${unknown} drop
+    }`;
   const [input, output] = openConnectionChains;
   return `table inet ${table} {
+    set guarded { type inet_service; }
+    ${guard("prerouting")}
+    ${guard("output")}
     ${chain(input, "input", "iifname", "dport")}
     ${chain(output, "postrouting", "oifname", "sport")}
   }\n`;
 }
 
-/** During a take-over, a delayed ACK that passed the queue would make conntrack reserve the connection's ports again. */
-export const dropBareAcks = (table: string, clientPort: number): string =>
-  openConnectionChains
-    .flatMap((chain) => ["sport", "dport"].map((side) => `insert rule inet ${table} ${chain} tcp ${side} ${clientPort}`))
-    .map((rule) => `${rule} ct status & (snat | dnat) == 0 ${unknownBareAck} drop\n`)
-    .join("");
+/** Between the old conntrack entry and the two new ones, any packet of the connection would reserve its ports again. */
+export const guardPorts = (table: string, clientPort: number): string => `add element inet ${table} guarded { ${clientPort} }\n`;
+export const releasePorts = (table: string, clientPort: number): string => `delete element inet ${table} guarded { ${clientPort} }\n`;
 
 /** The socket with this mark appears to be `endpoint`, an IP address with a port. */
 export const impersonate = (table: string, mark: number, endpoint: string): string =>
