@@ -127,6 +127,20 @@ describeLab("faults on real programs", () => {
     });
   });
 
+  it("an http-fault takes over the connections of a pod that has recently used all its ports", async () => {
+    await start("narrow", { ...talker(), securityContext: { sysctls: [{ name: "net.ipv4.ip_local_port_range", value: "40000 40007" }] } });
+    const get = (path: string) =>
+      lab.must(["get", "--request-timeout=30s", "--raw", `/api/v1/namespaces/default/pods/narrow:9000/proxy/get2/server/${path}`]);
+    await eventually("a connection", async () => (await get("a")) === "200 x");
+    // This turns on connection tracking. The server then closes each connection first.
+    await client.inject({ type: "http-fault", target: "pod/narrow", port: 1, abort: true });
+    const script = `const use = (left) => left && net.connect(8082, "server").on("error", () => {}).on("close", () => use(left - 1)).resume().write("x".repeat(24)); use(100)`;
+    await lab.must(["exec", "narrow", "--", "node", "-e", script]);
+    await client.inject({ type: "http-fault", target: "pod/narrow", port: 8082, path: "/b", setCode: 503 });
+    expect([await get("a"), await get("b")]).toEqual(["200 x", "503 x"]);
+    await lab.must(["delete", "pod/narrow"]);
+  });
+
   it("an http-fault resets no connection that is in its handshake when it ends", async () => {
     const address = await lab.must(["get", "pod/server", "-o", "jsonpath={.status.podIP}"]);
     const { id = "" } = await client.inject({ type: "http-fault", target: "pod/server", port: 8080, path: "/never", setCode: 503 });
