@@ -40,6 +40,12 @@ describe("FaultKeeper", () => {
     expect([...active]).toEqual(["b"]);
   });
 
+  it("does not take a fault for injected because the same one has just failed", async () => {
+    const fail = () => Promise.reject(new PartialChangeError(new Error("no module")));
+    const results = await Promise.allSettled([apply("a", {}, fail), apply("a", {}, fail)]);
+    expect(results.map(({ status }) => status)).toEqual(["rejected", "rejected"]);
+  });
+
   it("undoes the faults of a session when it ends, and only those", async () => {
     const [session, other] = [keeper.openSession(), keeper.openSession()];
     await apply("a", { session });

@@ -12,6 +12,8 @@ export const groupOf = (fault: Fault): unknown => (scopeOf(fault.target) === "po
 
 export class FaultSettings {
   readonly #applied = new Map<unknown, Fault>();
+  /** The groups whose last injection failed, so that their state is unknown. */
+  readonly #unsure = new Set<unknown>();
 
   /** False while the faults of the group cancel each other out. */
   isApplied(fault: Fault): boolean {
@@ -25,6 +27,7 @@ export class FaultSettings {
       if (others.length === 0 && !(error instanceof PartialChangeError)) throw error;
       // The former sum may have been taken down already.
       this.#applied.set(groupOf(fault), sum ?? fault);
+      this.#unsure.add(groupOf(fault));
       throw error instanceof PartialChangeError ? error : new PartialChangeError(error);
     });
   }
@@ -46,9 +49,10 @@ export class FaultSettings {
     if (sum === undefined) {
       if (applied !== undefined) await handler.clear(applied);
       this.#applied.delete(group);
-    } else if (!semanticEqual(sum, applied)) {
+    } else if (this.#unsure.has(group) || !semanticEqual(sum, applied)) {
       await handler.inject(sum);
       this.#applied.set(group, sum);
     }
+    this.#unsure.delete(group);
   }
 }

@@ -12,7 +12,7 @@ export type CountedPackets = (typeof countedPackets)[LinkFault];
 
 export interface Links {
   readonly targets: FaultHandler<LinkFault>["targets"];
-  readonly check?: (host: string) => void;
+  readonly check?: (fault: Fault<LinkFault>) => void | Promise<void>;
   readonly countHits?: FaultHandler<LinkFault>["countHits"];
   readonly get: (host: string) => LinkQuality | undefined;
   /** Undefined restores the link. */
@@ -35,7 +35,7 @@ export function linkHandlers({ targets, check, countHits, get, set }: Links): Fa
   const handler = (field: keyof LinkQuality): FaultHandler<LinkFault> => ({
     targets,
     countHits,
-    check: ({ target }) => check?.(target),
+    check: (fault) => check?.(fault),
     inject: (fault: Fault<LinkFault> & LinkQuality) =>
       update(fault.target, field, fault[field]).catch((error: unknown) => {
         throw new PartialChangeError(error);

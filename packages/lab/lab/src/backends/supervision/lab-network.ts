@@ -10,6 +10,8 @@ export interface LabNetwork {
   /** Replaces all blocked links. */
   setBlocked(links: readonly Link[]): Promise<void>;
   setLink(host: string, quality: LinkQuality | undefined): Promise<void>;
+  /** Rejects if this host cannot delay a link. An attempt on a real link would disturb its other faults. */
+  checkDelay?(): Promise<void>;
   /** Counters of the packets that were dropped on blocked links. */
   countBlocked(links: readonly Link[]): Promise<HitCounters>;
   /** Counters of the packets that a host's link has carried, has dropped by chance, or has held to its rate. */

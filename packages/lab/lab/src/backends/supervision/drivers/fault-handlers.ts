@@ -158,9 +158,10 @@ export function commonFaultHandlers(
     },
     ...linkHandlers({
       targets: hosts,
-      check: (host) => {
+      check: async ({ type, target: host }) => {
         if (supervisor.hosts.some(({ name, kind }) => name === host && kind === "machine"))
           throw new Error(`${host} is on a remote host: inject the fault there`);
+        if (type === "delay") await supervisor.packets?.checkDelay?.();
       },
       get: (host) => supervisor.linkOf(host),
       set: (host, quality) => unlessGone(() => supervisor.setLink(host, quality)),

@@ -118,7 +118,7 @@ export abstract class LabSupervisor {
   }
 
   /** Undefined until the network is created. */
-  get packets(): Pick<LabNetwork, "countBlocked" | "countPackets"> | undefined {
+  get packets(): Pick<LabNetwork, "countBlocked" | "countPackets" | "checkDelay"> | undefined {
     return this.network;
   }
 

@@ -45,6 +45,7 @@ export class BridgeNetwork {
   readonly #attached = new Set<string>();
   readonly #links = new Map<string, LinkQuality>();
   #rehearsals = 0;
+  #delayCheck: Promise<void> | undefined;
   readonly #delayLines = new Map<string, DelayLine[]>();
 
   private constructor(
@@ -205,6 +206,14 @@ export class BridgeNetwork {
       lossPercent === undefined ? [] : [[this.#interface(host), lossPercent] as const],
     );
     await this.filter.setLoss(new Map(losses));
+  }
+
+  checkDelay(): Promise<void> {
+    this.#delayCheck ??= this.#rehearse("", { delayMs: 1 }).catch((error: unknown) => {
+      this.#delayCheck = undefined; // The user may load the module.
+      throw error;
+    });
+    return this.#delayCheck;
   }
 
   /** Links that are worse than they were made. */
