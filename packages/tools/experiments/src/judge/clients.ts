@@ -141,9 +141,12 @@ function judgeKind(
   const [whole, about] = [`client ${client}`, `${name} operations of client ${client}`];
   const early = all.filter(({ atMs, tookMs }) => atMs + tookMs < firstMs);
   const isJudged = early.length === 0 || !early.every(isFailure);
-  const outage = longestOf([longestStall(calls), longestLingering(calls, spans, firstMs)]);
   // The few attempts of a last read have no share of their own.
   const isFinal = all.every(({ atMs }) => atMs > (countedUntilMs ?? Infinity));
+  const outage = longestOf([longestStall(isFinal ? calls.map(asFinal) : calls), longestLingering(calls, spans, firstMs)]);
+  const { tookMs } = longestOf(calls.filter((call) => isFinal && !isFailure(call)));
+  if (tookMs > Math.max(hangMsMin, bounds.recoveryMsMax ?? Infinity))
+    found.notChecked.push(`why the last ${name} of ${whole} took ${seconds(tookMs)} (no earlier one shows its usual time)`);
   const own = isFinal ? defined({ recoveryMsMax: bounds.recoveryMsMax }) : bounds;
   judgeAvailability({ subject: `${whole} (${name})`, about, calls, outage, whole, countedUntilMs }, isJudged ? own : {}, found);
   if (!isFinal) doubtLatency({ subject: whole, about, calls }, spans, bounds, found);
@@ -218,12 +221,13 @@ export const callsOf = (client: Pick<ClientRecord, "timesMs">, operations: reado
     };
   });
 
+/** A read of all data takes longer after a longer run, which is no outage. */
+const asFinal = (call: RequestRecord): RequestRecord => ({ ...call, isFinal: true, ...(!isFailure(call) && { tookMs: 0 }) });
+
 /** The operations since the load began. */
 function seriesOf(client: ClientRecord, operations: readonly Operation[], { countedUntilMs = Infinity }: Disturbances): Series {
   const usual = new Set(operations.flatMap(({ f, invoked }) => (timeOf(invoked, client) <= countedUntilMs ? f : [])));
-  const calls = callsOf(client, operations).map((call, at) =>
-    usual.has((operations[at] as Operation).f) ? call : { ...call, isFinal: true },
-  );
+  const calls = callsOf(client, operations).map((call, at) => (usual.has((operations[at] as Operation).f) ? call : asFinal(call)));
   return { name: client.name, calls: calls.filter(({ atMs }) => atMs >= 0) };
 }
 

@@ -2,9 +2,9 @@ import { judgeClient } from "./clients.js";
 import { Findings } from "./findings.js";
 
 /** A write succeeds every 200 ms for 20 s, beside a new connection. A fault lasts from 2 s to 6 s. */
-function judge(isRefused: (atMs: number) => boolean, bounds: object, failedReads = 0) {
+function judge(isRefused: (atMs: number) => boolean, bounds: object, failedReads = 0, readMs = 0) {
   const values = Array.from({ length: 100 }, (_, at) => at * 200);
-  const read = (result: object) => [{ type: "invoke", f: "read" }, result].map((line) => ({ line, atMs: 20_000 }));
+  const read = (result: object) => [{ type: "invoke", f: "read" }, result].map((line, at) => ({ line, atMs: 20_000 + at * readMs }));
   const printed = [
     ...values.flatMap((atMs) =>
       [{ type: "invoke", f: "add", value: atMs }, { type: "ok" }, { lenjConnectMs: 0, ...(isRefused(atMs) && { error: "refused" }) }].map(
@@ -43,4 +43,8 @@ it("counts a repeated last read among all operations, and not as half of the rea
 it("does not pass a slow recovery because a connection had failed before the fault", () => {
   const { unproven } = judge((atMs) => atMs === 1_000 || oneOfThreeUntil(12_000)(atMs), { recoveryMsMax: 3_000 });
   expect(unproven).toEqual([expect.stringContaining("had failed before the first fault")]);
+});
+
+it.each([{ recoveryMsMax: 1_000 }, { availabilityPercentMin: 100 }])("does not take a long last read for an outage with %j", (bounds) => {
+  expect(judge(() => false, bounds, 0, 5_000)).toEqual({ broken: [], unproven: [] });
 });
