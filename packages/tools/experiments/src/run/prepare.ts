@@ -15,6 +15,9 @@ import { awaitWorkloads, isStarting, listWorkloads } from "./recovery.js";
 import { cutsDisks } from "./resolve-faults.js";
 import { awaitEarlierPods } from "./terminating-pods.js";
 
+/** For the load, if the run has just waited in vain for a workload. */
+const lastChanceMs = 20_000;
+
 export interface PrepareOptions {
   readonly experiment: Experiment;
   readonly ports: RunPorts;
@@ -75,7 +78,7 @@ export async function prepareRun(
   const unready = new Set([...late, ...(createsObjects ? await awaitWorkloads(ports, isOwn, signal, onWait) : [])]);
   const lingering = await awaitPods();
   checks.obstacle = await describePolicies(experiment, ports);
-  await load.prepare().catch((cause: Error) => {
+  await load.prepare(late.length > 0 && experiment.setup.length === 0 ? lastChanceMs : undefined).catch((cause: Error) => {
     throw new Error(checks.explain(cause.message), { cause });
   });
   const sticky = await stickyServices(experiment, ports);

@@ -3,7 +3,6 @@ import { resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { RequestLoad } from "../experiment.js";
 import type { Checks } from "./checks.js";
-import { startMsMax } from "./recovery.js";
 import type { SamplerOptions } from "./sampler.js";
 import { retry, withTimeout } from "./waiting.js";
 
@@ -21,9 +20,8 @@ export function nameOfLoad(load: RequestLoad, all: readonly RequestLoad[]): stri
 export async function prepareRequests(
   load: RequestLoad,
   seriesName: string,
-  checks: Checks,
-  signal: AbortSignal,
-  onWait: (reason: string) => void,
+  withinMs: number,
+  { checks, signal, onWait }: { readonly checks: Checks; readonly signal: AbortSignal; readonly onWait: (reason: string) => void },
 ): Promise<SamplerOptions> {
   const { client, clock, network } = checks.ports;
   const { namespace, service, statuses } = load;
@@ -44,7 +42,7 @@ export async function prepareRequests(
   await network.prepare(address);
   await retry(
     clock,
-    startMsMax,
+    withinMs,
     signal,
     () => request(500),
     (reason) => onWait(`requests to ${name} fail: ${reason}`),
