@@ -1,21 +1,4 @@
-import { compileCondition, compileSeriesSelector, withZeroCounters } from "./conditions.js";
-
-const page = String.raw`# HELP calls 7
-calls{code="200",path="a} 9"} 10 1700000000
-calls{code="500",path="\"q\""} 2e0
-calls{code="503",} +Inf
-calls_sum 4`;
-
-it.each([
-  ["calls", [10, 2, Number.POSITIVE_INFINITY]],
-  ['calls{code=~"5..", path!=""}', [2]],
-  ['calls{code!~"5..|2"}', [10]],
-  [String.raw`calls{path="\"q\""}`, [2]],
-  ["calls_sum", [4]],
-  ["call", []],
-])("%s selects %j", (selector, values) => {
-  expect(compileSeriesSelector(selector)(page)).toEqual(values);
-});
+import { compileCondition, withZeroCounters } from "./conditions.js";
 
 it("reads an omitted counter of a built-in workload as 0", () => {
   const evaluate = (expression: string, group: string) => () =>

@@ -1,4 +1,4 @@
-// Evaluates CEL conditions on objects, and selects samples from Prometheus' text format. Pure.
+// Evaluates CEL conditions on objects. Pure.
 import type { GroupVersionKind } from "@lenj/apimachinery";
 import { type CelType, compile, createEnvironment, dynType, formatType, listType, type Program } from "@lenj/apimachinery/cel";
 import { suggest } from "@lenj/lab";
@@ -81,38 +81,3 @@ export function demandsEmptiness(expression: string): boolean {
 export const needsObjects = (expression: string): boolean =>
   /\bobjects\s*\.\s*(all|(filter|map)\b.*\)\s*\.\s*all)\s*\(/s.test(expression) &&
   !/\bsize\(\s*objects\s*\)\s*(==\s*0|<\s*1)\b|\bobjects\s*(\.\s*size\(\)\s*(==\s*0|<\s*1)\b|==\s*\[\s*\])/.test(expression);
-
-const quoted = String.raw`"((?:[^"\\]|\\.)*)"`;
-const matcher = String.raw`\s*(\w+)\s*(=~|!~|!=|=)\s*${quoted}\s*,?`;
-const series = String.raw`^\s*(?<name>[a-zA-Z_:][\w:]*)\s*(?:\{(?<labels>(?:${matcher})*)\s*\})?`;
-const samplePattern = new RegExp(String.raw`${series}\s+(?<value>\S+)`);
-
-const matcherPattern = new RegExp(matcher, "g");
-
-const matchersOf = (labels: string): { label: string; operator: string; text: string }[] =>
-  [...labels.matchAll(matcherPattern)].map(([, label = "", operator = "", text = ""]) => ({
-    label,
-    operator,
-    text: text.replace(/\\(.)/g, (_, letter: string) => (letter === "n" ? "\n" : letter)),
-  }));
-
-export const parseSampleValue = (text: string): number => Number(text.replace("Inf", "Infinity"));
-
-/** `selector` is as in PromQL: `requests_total{code=~"5.."}`. The returned function gives the values of the matching samples. */
-export function compileSeriesSelector(selector: string): (exposition: string) => number[] {
-  const { name, labels = "" } = new RegExp(`${series}$`).exec(selector.trim())?.groups ?? {};
-  if (name === undefined) throw new Error('it must be a metric name with optional labels, such as requests_total{code="500"}');
-  const tests = matchersOf(labels).map(({ label, operator, text }) => {
-    const pattern = operator.endsWith("~") ? new RegExp(`^(?:${text})$`) : undefined;
-    const literal = operator === "=" && /^[^"\\\n]+$/.test(text) ? `"${text}"` : "";
-    return { label, literal, accepts: (value = "") => (pattern?.test(value) ?? value === text) !== operator.startsWith("!") };
-  });
-  return (exposition) =>
-    exposition.split("\n").flatMap((line) => {
-      const mayMatch = line.includes(name) && tests.every(({ literal }) => line.includes(literal));
-      const sample = mayMatch ? samplePattern.exec(line)?.groups : undefined;
-      if (sample?.["name"] !== name) return [];
-      const found = new Map(matchersOf((tests.length > 0 && sample["labels"]) || "").map(({ label, text }) => [label, text]));
-      return tests.every(({ label, accepts }) => accepts(found.get(label))) ? [parseSampleValue(sample["value"] ?? "")] : [];
-    });
-}

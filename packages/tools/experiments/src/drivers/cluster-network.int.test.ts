@@ -21,6 +21,8 @@ describe.each(["192.0.2.1", "127.0.0.1"])("a request to %s", (host) => {
     "/complete": (socket) => socket.write("HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nall", () => socket.resetAndDestroy()),
     "/early": (socket) => socket.end("HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nall", () => socket.destroy()),
     "/empty": (socket) => socket.write("HTTP/1.1 204 None\r\n\r\n", () => socket.resetAndDestroy()),
+    "/bom": (socket) => socket.end("HTTP/1.1 200 OK\r\n\r\n\ufeffprêt"),
+    "/latin": (socket) => socket.end("HTTP/1.1 200 OK\r\nContent-Type: text/plain; charset=ISO-8859-1\r\n\r\nprêt", "latin1"),
     "/upgrade": (socket) => socket.write("HTTP/1.1 101 Yes\r\nConnection: Upgrade\r\nUpgrade: echo\r\n\r\n"),
   };
   const server = createServer((request, response) => {
@@ -51,6 +53,8 @@ describe.each(["192.0.2.1", "127.0.0.1"])("a request to %s", (host) => {
     await network.close();
     for (const one of [server, tunnel]) one.close().closeAllConnections();
   });
+
+  it.each(["/bom", "/latin"])("decodes the text of %s", async (path) => expect((await request(path)).body).toBe("prêt"));
 
   it.each(["/reset", "/late-reset", "/short", "/no-last-chunk"])("fails if the body of %s is cut off", (path) =>
     expect(request(path)).rejects.toThrow("before the end of the response"),

@@ -1,4 +1,5 @@
 // One HTTP request or gRPC health check on a connection that is already open.
+import { isUtf8 } from "node:buffer";
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import { connect as connectHTTP2, type IncomingHttpHeaders } from "node:http2";
@@ -59,7 +60,11 @@ async function readBody(response: IncomingMessage, failureOf: () => Error | unde
   }
   const body = Buffer.concat(chunks);
   const decode = Object.hasOwn(decoders, encoding) ? decoders[encoding] : undefined;
-  return `${attempt(() => decode?.(body, { maxOutputLength: bodyLengthMax })) ?? body}`;
+  const charset = /charset="?([\w-]+)/i.exec(response.headers["content-type"] ?? "")?.[1];
+  const content = attempt(() => decode?.(body, { maxOutputLength: bodyLengthMax })) ?? body;
+  // Servers also label UTF-8 as Latin-1.
+  const isPlain = isUtf8(content) && !/^utf-16/i.test(charset ?? "");
+  return (attempt(() => new TextDecoder(isPlain ? undefined : charset)) ?? new TextDecoder()).decode(content);
 }
 
 /** Rejects unless grpc.health.v1.Health/Check says SERVING. */

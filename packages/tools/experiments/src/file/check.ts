@@ -1,8 +1,9 @@
 // A check: the body of a probe, of `when` and of `until`. Pure.
 
 import { defined } from "@lenj/lab";
-import { compileCondition, compileSeriesSelector } from "../conditions.js";
+import { compileCondition } from "../conditions.js";
 import type { Check } from "../experiment.js";
+import { compileSeriesSelector } from "../metrics.js";
 import { compilePattern } from "../patterns.js";
 import { command, isAddress, labelSelector, namespace, pairs, reference, status } from "./common-fields.js";
 import { duration, matching, number, parsable, readOneOf, shape, text, textThat } from "./format/index.js";

@@ -2,17 +2,9 @@
 import { delay } from "@lenj/base";
 import type { KubeObject, ServedResource } from "@lenj/client";
 import { suggest } from "@lenj/lab";
-import {
-  compileCondition,
-  compileSeriesSelector,
-  demandsEmptiness,
-  findUnknownField,
-  MismatchError,
-  needsObjects,
-  parseSampleValue,
-  withZeroCounters,
-} from "../conditions.js";
+import { compileCondition, demandsEmptiness, findUnknownField, MismatchError, needsObjects, withZeroCounters } from "../conditions.js";
 import type { Check } from "../experiment.js";
+import { compileSeriesSelector, UnreadableError, valuesOfQuery } from "../metrics.js";
 import { matchText } from "../patterns.js";
 import { hasExited, isStartFailure, runInPod, UnobservedError } from "./pod-checks.js";
 import type { RunPorts } from "./ports.js";
@@ -39,6 +31,8 @@ export class Checks {
   /** Undefined once the expression has held. */
   readonly #mismatches = new Map<Check<"cel">, string | undefined>();
   readonly #hasSeenSamples = new Map<Check<"metric" | "promql">, boolean>();
+  /** Until the check passes. */
+  readonly #unreadable = new Map<Check, string>();
   /** By pattern. */
   readonly #weakMatches = new Map<string, string>();
 
@@ -68,7 +62,12 @@ export class Checks {
       if (check.type === "metric") await this.#checkMetric(check, signal);
       else await withTimeout(this.ports.clock, check.timeoutMs, signal, (own) => this.#perform(check, own));
       this.#hasResponded.set(address, true);
+      this.#unreadable.delete(check);
     } catch (error) {
+      if (error instanceof UnreadableError) {
+        this.#unreadable.set(check, `a ${check.type} check could not be evaluated: ${error.message}`);
+        throw new UnobservedError(error.message);
+      }
       if (this.obstacle === undefined || isLoopback(address) || this.#hasResponded.get(address)) throw error;
       if (!(error instanceof TimeoutError)) throw error;
       this.#hasResponded.set(address, false);
@@ -98,7 +97,7 @@ export class Checks {
     const absent = [...this.#hasSeenSamples].flatMap(([check, has]) =>
       has ? [] : `${check.type === "metric" ? check.series : check.query} never had a sample. Check its name and labels.`,
     );
-    return [...unstarted, ...absent, ...mismatched, ...empty, ...silent];
+    return [...unstarted, ...absent, ...this.#unreadable.values(), ...mismatched, ...empty, ...silent];
   }
 
   /** Of the checks that ask for an empty list and never saw another, as with a wrong selector, or that accepted an empty one or a weak match. */
@@ -245,17 +244,4 @@ function checkRange(name: string, values: readonly number[], range: Check<"metri
   if (values.length === 0) throw new Error(`${name} has no sample`);
   const wrong = values.find((value) => !(value >= min && value <= max));
   if (wrong !== undefined) throw new Error(`${name} is ${wrong}${wrong < min ? `, below ${min}` : wrong > max ? `, above ${max}` : ""}`);
-}
-
-type Sample = readonly [number, string];
-interface QueryResponse {
-  readonly error?: string;
-  readonly data?: { resultType: "scalar"; result: Sample } | { resultType: "vector"; result: { value: Sample }[] };
-}
-
-function valuesOfQuery(body: string): number[] {
-  const { error, data } = JSON.parse(body) as QueryResponse;
-  if (data?.resultType === "scalar") return [parseSampleValue(data.result[1])];
-  if (data?.resultType === "vector") return data.result.map(({ value }) => parseSampleValue(value[1]));
-  throw new Error(error ?? "the query must return an instant vector or a scalar");
 }

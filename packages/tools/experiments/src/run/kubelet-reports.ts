@@ -4,8 +4,8 @@
 import { objectName } from "@lenj/client";
 import type { LabStatus } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
-import { compileSeriesSelector } from "../conditions.js";
 import { seconds } from "../judge/findings.js";
+import { compileSeriesSelector } from "../metrics.js";
 import { isServing, stableMs, type WorkloadObjects } from "../workloads.js";
 import type { RunPorts } from "./ports.js";
 import { withTimeout } from "./waiting.js";
