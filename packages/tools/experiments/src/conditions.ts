@@ -5,6 +5,8 @@ import { suggest } from "@lenj/lab";
 
 /** The expression does not fit the object: it mixes types, seems to misspell a key, or expects a zero that is omitted. */
 export class MismatchError extends Error {}
+/** It might hold if the omitted field read as zero or empty. */
+export class OmissionError extends MismatchError {}
 
 const keysOf = (value: unknown): string[] =>
   typeof value === "object" && value !== null ? Object.entries(value).flatMap(([key, one]) => [key, ...keysOf(one)]) : [];
@@ -23,9 +25,9 @@ function errorOf(message: string, input: unknown, expression: string): Error {
   if (key === undefined) return new Error(message);
   const omission = "the API omits many fields that are 0, false or empty; test those with has()";
   const acceptsZero = new RegExp(
-    String.raw`![\w.]+\.${key}\b|\.${key}(\)|\.size\(\))?\s*(==\s*(0|false|""|''|\[\]|null)|!=\s*true|<)`,
+    String.raw`![\w.]+\.${key}\b|\.${key}\.all\(|\.${key}(\[\d+\]|\.\w+)*(\(?\))?\s*(==\s*(0|false|""|''|\[\]|null)|!=\s*true|<)`,
   ).test(expression);
-  return acceptsZero ? new MismatchError(`${message} (${omission}).`) : new Error(`${message} (${omission})`);
+  return acceptsZero ? new OmissionError(`${message} (${omission}).`) : new Error(`${message} (${omission})`);
 }
 
 const counterPattern = /\.status\.(\w*[rR]eplicas|\w*[nN]umber[A-Z]\w*|active|succeeded|failed|ready|terminating)\b/g;

@@ -2,7 +2,15 @@
 import { delay } from "@lenj/base";
 import type { KubeObject, ServedResource } from "@lenj/client";
 import { suggest } from "@lenj/lab";
-import { compileCondition, demandsEmptiness, findUnknownField, MismatchError, needsObjects, withZeroCounters } from "../conditions.js";
+import {
+  compileCondition,
+  demandsEmptiness,
+  findUnknownField,
+  MismatchError,
+  needsObjects,
+  OmissionError,
+  withZeroCounters,
+} from "../conditions.js";
 import type { Check } from "../experiment.js";
 import { compileSeriesSelector, UnreadableError, valuesOfQuery } from "../metrics.js";
 import { matchText } from "../patterns.js";
@@ -218,8 +226,9 @@ export class Checks {
       compileCondition(check.expression, variable)(value);
       this.#mismatches.set(check, undefined);
     } catch (error) {
-      if (!(error instanceof MismatchError) || (this.#mismatches.has(check) && this.#mismatches.get(check) === undefined)) throw error;
-      this.#mismatches.set(check, error.message);
+      const hasHeld = this.#mismatches.has(check) && this.#mismatches.get(check) === undefined;
+      if (!(error instanceof (hasHeld ? OmissionError : MismatchError))) throw error;
+      if (!hasHeld) this.#mismatches.set(check, error.message);
       throw new UnobservedError(error.message);
     }
   }
