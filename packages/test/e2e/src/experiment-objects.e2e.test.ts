@@ -143,6 +143,23 @@ describeLab("an experiment", () => {
       await lab.must(["wait", "--for=condition=Established", "crd/pools.example.com"]);
     });
 
+    it("does not vouch for a scale that no operator has seen", async () => {
+      const file = {
+        manifests: [save("pool", { ...owner, metadata, spec: { size: 1 } })],
+        steps: [{ at: 0, scale: "pool/app", replicas: 2 }],
+      };
+      const { stdout } = await run("unseen", { namespace: "unseen", ...file, expect: { healedWithin: "1s" } });
+      expect(stdout).toContain("UNPROVEN: pool unseen/app has 0 of 2 pods Ready");
+    });
+
+    it("waits for a Service that an operator creates late", async () => {
+      const setup = [{ run: `(sleep 3; kubectl -n $LENJ_NAMESPACE apply -f ${save("service", service)}) > /dev/null 2>&1 &` }];
+      const manifests = [save("app", settings("a"), workload("Deployment"))];
+      expect(await run("late", { namespace: "late", manifests, setup, load: { requests: [{ service: "app" }] } })).toMatchObject({
+        code: 0,
+      });
+    });
+
     it("keeps the user's pod that it has adopted", async () => {
       const namespace = await lab.namespace("taken");
       await lab.must(["apply", "-n", namespace, "-f", save("own", settings("a"), { apiVersion: "v1", kind: "Pod", ...template })]);

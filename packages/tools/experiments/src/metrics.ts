@@ -25,7 +25,7 @@ function matchersOf({ name, labels = "" }: Record<string, string | undefined> = 
   }));
 }
 
-const parseValue = (text: string): number => Number(text.replace(/inf(inity)?/i, "Infinity"));
+export const parseSampleValue = (text: string): number => Number(text.replace(/inf(inity)?/i, "Infinity"));
 
 /** `selector` is as in PromQL: `requests_total{code=~"5.."}`. The returned function gives the values of the matching samples. */
 export function compileSeriesSelector(selector: string): (exposition: string) => number[] {
@@ -43,7 +43,7 @@ export function compileSeriesSelector(selector: string): (exposition: string) =>
       const sample = samplePattern.exec(line)?.groups;
       const found = new Map(matchersOf(sample).map(({ label, text }) => [label, text]));
       if (!found.has(nameLabel)) throw new UnreadableError(`cannot parse the sample \`${line.trim().slice(0, quotedLengthMax)}\``);
-      return tests.every(({ label, accepts }) => accepts(found.get(label))) ? [parseValue(sample?.["value"] ?? "")] : [];
+      return tests.every(({ label, accepts }) => accepts(found.get(label))) ? [parseSampleValue(sample?.["value"] ?? "")] : [];
     });
 }
 
@@ -56,6 +56,6 @@ interface QueryResponse {
 export function valuesOfQuery(body: string): number[] {
   const { error, data } = JSON.parse(body) as QueryResponse;
   const samples = data?.resultType === "scalar" ? [data.result] : data?.resultType === "vector" && data.result.map(({ value }) => value);
-  if (samples !== false && samples.every((sample) => sample !== undefined)) return samples.map(([, value]) => parseValue(value));
+  if (samples !== false && samples.every((sample) => sample !== undefined)) return samples.map(([, value]) => parseSampleValue(value));
   throw new UnreadableError(error ?? "the query must return a scalar, or an instant vector of numbers");
 }

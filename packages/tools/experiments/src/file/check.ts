@@ -59,7 +59,7 @@ const types = {
         body: pattern.optional(
           "A JavaScript regular expression that the response must match. As in grep, `^` and `$` match at each line, and one line is enough.",
         ),
-        method: matching("an HTTP method such as POST", /^[A-Z]+$/).optional("Default: GET, or POST with `send`."),
+        method: matching("an HTTP method in upper case, such as POST", /^[A-Z]+$/).optional("Default: GET, or POST with `send`."),
         headers: headers.optional("Request headers."),
         send: text.optional("The request body."),
       },

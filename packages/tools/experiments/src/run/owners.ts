@@ -9,6 +9,8 @@ import { listTimeoutMs } from "./recovery.js";
 import { isProbed, scalesOf } from "./shrunk-workloads.js";
 import { withDeadline } from "./waiting.js";
 
+const builtIn = /^(deploy|sts|rs|rc|(deployment|statefulset|replicaset|replicationcontroller)s?)(\.v1)?(\.apps)?\//i;
+
 interface Owner {
   /** Such as "cluster shop/db". */
   readonly name: string;
@@ -65,14 +67,19 @@ export class Owners {
     return scalesOf(name, steps).at(-1) === podsLeft || isProbed(name, probes) ? [] : [`${text}, ${ownerChanged}`];
   };
 
-  /** One sentence for each owner that has fewer Ready pods than its last `scale` step asked for. */
+  /** One sentence for each custom resource that has fewer Ready pods than its last `scale` step asked for. It may never have had any. */
   findShortfalls(now: readonly Workload[]): string[] {
     const { steps, probes } = this.experiment;
-    return [...this.#changed].flatMap(([uid, name]) => {
-      const ready = now.reduce((sum, one) => sum + (one.owner?.uid === uid ? one.ready : 0), 0);
+    const texts = steps.flatMap((step) => {
+      if (step.type !== "scale" || builtIn.test(step.workload)) return [];
+      const [kind = "", own] = step.workload.split("/");
+      const name = `${kind.toLowerCase()} ${step.namespace}/${own}`;
+      const owned = now.filter((one) => one.owner?.name === own && one.name.includes(` ${step.namespace}/`));
+      const ready = owned.reduce((sum, one) => sum + one.ready, 0);
       const replicas = scalesOf(name, steps).at(-1) ?? 0;
       return ready >= replicas || isProbed(name, probes) ? [] : `${name} has ${ready} of ${replicas} pods Ready, ${ownerChanged}`;
     });
+    return [...new Set(texts)];
   }
 
   describeUnchecked(): string[] {

@@ -7,6 +7,7 @@ import type { SamplerOptions } from "./sampler.js";
 import { retry, withTimeout } from "./waiting.js";
 
 export const openRequestsMax = 500;
+const ownGroups = /(^|\.)(k8s\.io|lenj\.dev|chaos-mesh\.org)$/;
 
 /** A load's name identifies its series, so loads on one Service also have their port and path, and then their position. */
 export function nameOfLoad(load: RequestLoad, all: readonly RequestLoad[]): string {
@@ -16,7 +17,10 @@ export function nameOfLoad(load: RequestLoad, all: readonly RequestLoad[]): stri
   return unique?.(load) ?? `${long(load)} (${all.indexOf(load) + 1})`;
 }
 
-/** Waits until the Service responds. A status of 500 or above that is not expected means that it is still starting. Throws Error. */
+/**
+ * Waits until the Service responds, which an operator may still have to create. Throws Error.
+ * A status of 500 or above that is not expected means that it is still starting.
+ */
 export async function prepareRequests(
   load: RequestLoad,
   seriesName: string,
@@ -26,7 +30,11 @@ export async function prepareRequests(
   const { client, clock, network } = checks.ports;
   const { namespace, service, statuses } = load;
   const name = `${namespace}/${service}`;
-  const { spec } = await client.get<corev1.Service>(resources.services, { namespace, name: service });
+  const read = (): Promise<corev1.Service> => client.get<corev1.Service>(resources.services, { namespace, name: service });
+  const { spec } = await read().catch(async () => {
+    const mayHaveOperator = (await checks.ports.discover()).some(({ group }) => group.includes(".") && !ownGroups.test(group));
+    return await retry(clock, mayHaveOperator ? withinMs : 0, signal, read, onWait);
+  });
   const ports = (spec?.ports ?? []).map(({ port }) => port);
   if ((spec?.clusterIP || "None") === "None")
     throw new Error(`Service ${name} has no cluster IP to send requests to. Use an \`http\` probe.`);
