@@ -7,6 +7,7 @@ import type { ClientRecord, RequestRecord, Series } from "../record.js";
 import { judgeConnections } from "./connections.js";
 import { abridge, contextCount, type Finding, type Findings, type OperationRow, seconds } from "./findings.js";
 import { judgeKeys } from "./keys.js";
+import { doubtLapses } from "./lapses.js";
 import { doubtLatency, namesTimeout } from "./latency.js";
 import { hangMsMin, isFailure, longestLingering, longestOf, longestStall, pausesOf } from "./outages.js";
 import { doubtSwaps } from "./refused-swaps.js";
@@ -75,6 +76,7 @@ export function judgeClient(
     return { ...call, key, f, process, isOpen: completed > client.timesMs.length };
   });
   judgeKeys(name, keyed, bounds, found, disturbances);
+  doubtLapses(name, keyed, bounds, found, disturbances);
   judgeConnections(client, bounds, found, disturbances);
   doubtSwaps(name, operations, keyed, disturbances, found);
   const longestOutageMs = Math.max(...[figures, ...kinds].map((one) => one.longestOutageMs));
