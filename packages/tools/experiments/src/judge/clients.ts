@@ -7,19 +7,11 @@ import type { ClientRecord, RequestRecord, Series } from "../record.js";
 import { judgeConnections } from "./connections.js";
 import { abridge, contextCount, type Finding, type Findings, type OperationRow, seconds } from "./findings.js";
 import { judgeKeys } from "./keys.js";
-import { doubtLapses } from "./lapses.js";
+import { doubtLapses, silenceOf } from "./lapses.js";
 import { doubtLatency, namesTimeout } from "./latency.js";
-import { hangMsMin, isFailure, longestLingering, longestOf, longestStall, pausesOf } from "./outages.js";
+import { hangMsMin, isFailure, longestLingering, longestOf, longestStall } from "./outages.js";
 import { doubtSwaps } from "./refused-swaps.js";
-import {
-  type Disturbances,
-  denseMsMax,
-  doubtIntermittence,
-  doubtRecovery,
-  judgeAvailability,
-  judgeSeries,
-  type RequestFigures,
-} from "./series.js";
+import { type Disturbances, doubtIntermittence, doubtRecovery, judgeAvailability, judgeSeries, type RequestFigures } from "./series.js";
 import { withoutStalls } from "./stalls.js";
 import { doubtUnknownAdds } from "./unknown-adds.js";
 
@@ -78,7 +70,7 @@ export function judgeClient(
   judgeKeys(name, keyed, bounds, found, disturbances);
   doubtLapses(name, keyed, bounds, found, disturbances);
   judgeConnections(client, bounds, found, disturbances);
-  doubtSwaps(name, operations, keyed, disturbances, found);
+  doubtSwaps(name, operations, keyed, disturbances, found, bounds.recoveryMsMax);
   const longestOutageMs = Math.max(...[figures, ...kinds].map((one) => one.longestOutageMs));
   doubtAvailability(name, longestOutageMs, bounds, found, disturbances);
   return {
@@ -109,25 +101,6 @@ function doubtAvailability(client: string, outageMs: number, bounds: Bounds, fou
     found.inconclusive.push(
       `client ${client} had an outage of ${seconds(outageMs)}, ${Math.ceil(percent)}% of the run, but too few operations failed to violate \`availability\`. Add a \`recovery\` bound.`,
     );
-}
-
-/** A client that waits for its store without printing an operation hides the outage from its bounds. */
-function silenceOf(client: string, calls: readonly RequestRecord[], bounds: Bounds, { spans }: Disturbances): string[] {
-  const { recoveryMsMax = Number.POSITIVE_INFINITY, availabilityPercentMin } = bounds;
-  for (const { fromMs, untilMs } of pausesOf(calls)) {
-    const hidden = spans.find((span) => {
-      const overlapMs = Math.min(untilMs, span.untilMs) - Math.max(fromMs, span.fromMs);
-      const isMostOfIt = span.untilMs - span.fromMs > denseMsMax && overlapMs > 0.8 * (span.untilMs - span.fromMs);
-      return (
-        overlapMs >= 0 && (untilMs - Math.max(fromMs, span.fromMs) > recoveryMsMax || (availabilityPercentMin !== undefined && isMostOfIt))
-      );
-    });
-    if (hidden !== undefined)
-      return [
-        `client ${client} had no operation in flight from ${seconds(fromMs)} to ${seconds(untilMs)}, around "${hidden.name}", so its bounds are unproven. Print \`invoke\` before connecting or retrying.`,
-      ];
-  }
-  return [];
 }
 
 /** A store that serves reads and refuses writes is not available. */

@@ -1,11 +1,12 @@
-// Finds the operations that a client stopped trying while it continued with others, as when one of its threads waits or dies. Pure.
+// Finds the operations that a client stopped trying, as when one of its threads waits or dies. Pure.
 import { countBefore, groupBy } from "@lenj/base";
 import { formatValue } from "@lenj/consistency";
 import type { Bounds } from "../experiment.js";
+import type { RequestRecord } from "../record.js";
 import { type Findings, seconds } from "./findings.js";
 import type { KeyedCall } from "./keys.js";
 import { calmMs, chanceOfError, isFailure, pausesOf } from "./outages.js";
-import type { Disturbances } from "./series.js";
+import { type Disturbances, denseMsMax } from "./series.js";
 
 /** Fewer calls show no rhythm. */
 const callsMin = 3;
@@ -36,7 +37,7 @@ export function doubtLapses(
   calls: readonly KeyedCall[],
   bounds: Bounds,
   found: Findings,
-  { spans, firstMs }: Disturbances,
+  { spans, firstMs, countedUntilMs = Infinity }: Disturbances,
 ): void {
   const endMs = calls.at(-1)?.atMs ?? 0;
   const servedMs = calls.flatMap((call) => (isFailure(call) ? [] : call.atMs));
@@ -49,7 +50,7 @@ export function doubtLapses(
   };
   const describe = ([what, some]: [string, KeyedCall[]]): string[] =>
     lapsesOf(some, servedMs, firstMs, endMs).flatMap(({ fromMs, untilMs, usualMs }) => {
-      const cause = spans.find((span) => fromMs + usualMs + calmMs / 2 >= span.fromMs && fromMs <= span.untilMs + calmMs);
+      const cause = spans.findLast((span) => fromMs + usualMs + calmMs / 2 >= span.fromMs && fromMs < countedUntilMs - calmMs / 2);
       const limitMs = bounds.recoveryMsMax ?? (bounds.availabilityPercentMin === undefined ? Infinity : calmMs);
       if (cause === undefined || (untilMs < endMs && untilMs - Math.max(fromMs, cause.fromMs) <= limitMs)) return [];
       return `client ${client} tried no ${what} from ${seconds(fromMs)} to ${seconds(untilMs)}, around "${cause.name}"`;
@@ -66,4 +67,27 @@ export function doubtLapses(
   for (const [what, some] of kinds)
     if (some.every(({ atMs, tookMs }) => atMs + tookMs < calmSinceMs))
       found.notChecked.push(`recovery of the ${what}s of client ${client} (it tried none after the last fault or step)`);
+}
+
+/** A client that waits for its store without printing an operation hides the outage from its bounds. */
+export function silenceOf(
+  client: string,
+  calls: readonly RequestRecord[],
+  bounds: Bounds,
+  { spans, countedUntilMs = Infinity }: Disturbances,
+): string[] {
+  const { recoveryMsMax = Number.POSITIVE_INFINITY, availabilityPercentMin } = bounds;
+  // It may wait before its last read.
+  for (const { fromMs, untilMs } of pausesOf(calls).filter((pause) => pause.fromMs < countedUntilMs - calmMs / 2)) {
+    const hidden = spans.findLast((span) => {
+      const overlapMs = Math.min(untilMs, span.untilMs) - Math.max(fromMs, span.fromMs);
+      const isMostOfIt = span.untilMs - span.fromMs > denseMsMax && overlapMs > 0.8 * (span.untilMs - span.fromMs);
+      return untilMs - Math.max(fromMs, span.fromMs) > recoveryMsMax || (availabilityPercentMin !== undefined && isMostOfIt);
+    });
+    if (hidden !== undefined)
+      return [
+        `client ${client} had no operation in flight from ${seconds(fromMs)} to ${seconds(untilMs)}, around "${hidden.name}", so its bounds are unproven. Print \`invoke\` before connecting or retrying.`,
+      ];
+  }
+  return [];
 }

@@ -7,10 +7,12 @@ it.each([
   ["....xxxxxx", 1, 0],
   [".xxxxxxxxx", 0, 1],
   ["....x", 0, 0],
+  ["....xxxxxxxxxxxx.", 1, 0],
+  [".xxxxxxxxxxxxxxx.", 0, 0],
 ])("judges %s", (outcomes, inconclusive, notChecked) => {
   const operations = [...outcomes].map((letter) => ({ f: "cas", outcome: letter === "." ? "ok" : "fail" }));
   const calls = operations.map((_, at) => ({ atMs: at * 1_000, tookMs: 1 }));
   const found = new Findings();
-  doubtSwaps("c", operations as never, calls, { spans: [{ name: "f", fromMs: 4_000, untilMs: 5_000 }], firstMs: 4_000 }, found);
+  doubtSwaps("c", operations as never, calls, { spans: [{ name: "f", fromMs: 4_000, untilMs: 5_000 }], firstMs: 4_000 }, found, 5_000);
   expect([found.inconclusive.length, found.notChecked.length]).toEqual([inconclusive, notChecked]);
 });
