@@ -27,7 +27,7 @@ it.each<[string, FaultRecord[], RegExp[]]>([
   ["an expected miss", [draw(0, { allow: ["no-hits"] })], []],
   ["a hit by one draw of two", [draw(0), draw(3)], []],
   ["a hit by only one entry of two", [draw(0), draw(3, { path: ["faults", 1] })], [/hit no lookup/]],
-  ["a signal that was ignored", [draw(undefined, { miss: "no container exited" })], [/had no effect: no container exited/]],
+  ["a signal that was ignored", [draw(undefined, { miss: "no container exited" })], [/did not work as planned: no container exited/]],
   ["hits that were not the load's", [draw(9, { bypass: "no pod ran on node-1" })], [/not in the load's path: no pod ran on node-1/]],
   [
     "requests that another fault refused",
@@ -46,7 +46,7 @@ it.each<[string, FaultRecord[], RegExp[]]>([
 );
 
 it.each([
-  ["node-1", 9_000, [expect.stringContaining('had no effect: its target did not run meanwhile, because of the fault "off"')]],
+  ["node-1", 9_000, [expect.stringContaining('did not work as planned: its target did not run meanwhile, because of the fault "off"')]],
   ["node-1", 1_500, []],
   ["node-10", 9_000, []],
 ])("judges a clock skew of node-1/kubelet from 1 s to 2 s, while %s is off until %d ms", (target, untilMs, expected) => {

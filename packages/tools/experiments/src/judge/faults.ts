@@ -113,7 +113,7 @@ function rivalOf(draws: readonly FaultRecord[], missed: Fault, all: readonly Fau
 function missesOf(draws: readonly FaultRecord[], all: readonly FaultRecord[]): string[] {
   if (draws[0]?.allow?.includes("no-hits")) return [];
   const remedy = "If that is expected, add `allow: no-hits`.";
-  if (draws.every(({ miss }) => miss !== undefined)) return [`${labelOf(draws)} had no effect: ${draws[0]?.miss}. ${remedy}`];
+  if (draws.every(({ miss }) => miss !== undefined)) return [`${labelOf(draws)} did not work as planned: ${draws[0]?.miss}. ${remedy}`];
   if (draws.every(({ bypass }) => bypass !== undefined))
     return [`${labelOf(draws)} was most likely not in the load's path: ${draws[0]?.bypass}. ${remedy}`];
   return [

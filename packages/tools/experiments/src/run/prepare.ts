@@ -13,6 +13,7 @@ import { describePolicies } from "./policies.js";
 import type { RunPorts } from "./ports.js";
 import { awaitWorkloads, isStarting, listWorkloads } from "./recovery.js";
 import { cutsDisks } from "./resolve-faults.js";
+import { explainStartFailure } from "./start-failure.js";
 import { awaitEarlierPods } from "./terminating-pods.js";
 
 /** For the load, if the run has just waited in vain for a workload. */
@@ -44,6 +45,7 @@ export async function prepareRun(
   { experiment, ports, seed, onWait, signal }: PrepareOptions,
   own: <T extends { close(): Promise<void> }>(resource: T) => T,
 ): Promise<Prepared> {
+  const sinceWallMs = ports.clock.wallMs();
   const isCutting = [...experiment.faults, ...(experiment.random?.choices ?? [])].some(({ faults }) => faults.some(cutsDisks));
   const session = own(await ports.lab.openSession(isCutting ? { volatileNamespace: experiment.namespace ?? "" } : {}));
   own(ports.network);
@@ -78,8 +80,9 @@ export async function prepareRun(
   const unready = new Set([...late, ...(createsObjects ? await awaitWorkloads(ports, isOwn, signal, onWait) : [])]);
   const lingering = await awaitPods();
   checks.obstacle = await describePolicies(experiment, ports);
-  await load.prepare(late.length > 0 && experiment.setup.length === 0 ? lastChanceMs : undefined).catch((cause: Error) => {
-    throw new Error(checks.explain(cause.message), { cause });
+  await load.prepare(late.length > 0 && experiment.setup.length === 0 ? lastChanceMs : undefined).catch(async (cause: Error) => {
+    const details = signal.aborted ? "" : await explainStartFailure(where.namespace, sinceWallMs, ports).catch(() => "");
+    throw new Error(checks.explain(cause.message) + details, { cause });
   });
   const sticky = await stickyServices(experiment, ports);
   const all = await listWorkloads(ports);

@@ -1,0 +1,41 @@
+// Why a service did not start. The objects and events that tell are deleted with the run.
+import { resources } from "@lenj/client";
+import type { corev1 } from "@lenj/proto/k8s";
+import { abridge } from "../judge/findings.js";
+import type { RunPorts } from "./ports.js";
+import { listTimeoutMs } from "./recovery.js";
+import { withDeadline } from "./waiting.js";
+
+const lengthMax = 300;
+
+/** Indented lines: the newest warning of each reason since `sinceWallMs`, and the Services without endpoints. */
+export async function explainStartFailure(
+  namespace: string,
+  sinceWallMs: number,
+  { client, clock }: Pick<RunPorts, "client" | "clock">,
+): Promise<string> {
+  const [events, endpoints] = await withDeadline(clock, listTimeoutMs, (signal) =>
+    Promise.all([
+      client.list<corev1.Event>(resources.events, { namespace, signal }),
+      client.list<corev1.Endpoints>(resources.endpoints, { namespace, signal }),
+    ]),
+  );
+  // The API rounds times down to seconds.
+  const timeOf = (event: corev1.Event): number =>
+    Date.parse(String(event.series?.lastObservedTime ?? event.lastTimestamp ?? event.eventTime)) + 1_000;
+  const warnings = events.items
+    .filter((event) => event.type === "Warning" && timeOf(event) > sinceWallMs)
+    .sort((a, b) => timeOf(a) - timeOf(b));
+  const lines = [
+    ...Array.from(
+      new Map(warnings.map((event) => [event.reason, event])).values(),
+      ({ involvedObject: { kind, name }, message = "" }) => `${kind} ${name}: ${message.replace(/\s+/g, " ").slice(0, lengthMax)}`,
+    ),
+    ...endpoints.items.flatMap(({ metadata, subsets = [] }) =>
+      subsets.length > 0 ? [] : `Service ${metadata?.name} has no endpoints: no started pod matches its selector and its \`targetPort\`.`,
+    ),
+  ];
+  return abridge(lines)
+    .map((line) => `\n  ${line}`)
+    .join("");
+}
