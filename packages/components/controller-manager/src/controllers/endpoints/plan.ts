@@ -59,6 +59,7 @@ export function planEndpoints(service: corev1.Service, pods: readonly corev1.Pod
         ...(appProtocol === undefined ? {} : { appProtocol }),
       }),
     );
+    if (ports.length === 0 && service.spec?.ports?.length) continue;
     const key = JSON.stringify(ports);
     const subset = getOrInsert(subsets, key, () => ({ ports, addresses: [], notReadyAddresses: [] }));
     (withUnready || isPodReady(pod) ? subset.addresses : subset.notReadyAddresses).push(addressFor(pod, service));

@@ -217,6 +217,11 @@ describe("planEndpoints()", () => {
     ]);
   });
 
+  it("leaves out a pod that has none of the named ports, but not if the Service has no ports", () => {
+    expect(planEndpoints(service({ ports: [{ port: 80, targetPort: "http" }] }), [pod("a")]).subsets).toEqual([]);
+    expect(planEndpoints(service({ clusterIP: "None", ports: [] }), [pod("a")]).subsets).toHaveLength(1);
+  });
+
   it("publishes all where the Service says so, and cuts off at a thousand", () => {
     const published = planEndpoints(service({ publishNotReadyAddresses: true }), [pod("a", { ready: false })]);
     expect(published.subsets?.[0]?.addresses).toHaveLength(1);
