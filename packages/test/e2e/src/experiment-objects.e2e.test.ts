@@ -216,6 +216,12 @@ describeLab("an experiment", () => {
     expect(stdout).toMatch(/UNPROVEN: Lenj could not keep up.*INCONCLUSIVE/s);
   });
 
+  it("names each invalid object of its manifests", async () => {
+    const names = ["First_", "Second_", "Third_"];
+    const manifests = [save("names", ...names.map((name) => ({ ...settings("a"), metadata: { name } })))];
+    expect((await run("invalid", { manifests, steps: [{ at: 0, run: "true" }] })).stderr).toMatch(new RegExp(names.join(".*")));
+  });
+
   it("says which check keeps it from ending", async () => {
     const probes = [{ name: "slow", run: "sleep 60", timeout: "22s", phases: "after" }];
     const { stdout, stderr } = await run("hanging", { probes, expect: { healedWithin: "1s" } });

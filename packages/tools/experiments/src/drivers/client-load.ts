@@ -57,11 +57,12 @@ export class HistoryClient implements RunningClient {
     commands: Commands,
     network: ClusterNetwork,
     signal: AbortSignal,
+    onWait?: (reason: string) => void,
   ): Promise<HistoryClient> {
     const { argv, variables } = await programOfClient(load, api, signal);
     for (const [name, address] of Object.entries(load.forward)) variables[name] = await network.forward(address, load.namespace);
     const client = new HistoryClient(load, await commands.start({ ...load, argv }, variables, signal));
-    await retry(clock, startMsMax, signal, async () => {
+    const check = async (): Promise<void> => {
       const { operations, problem } = client.#read(client.#lines);
       if (problem !== undefined) throw new PermanentError(`The output of client ${load.name} is invalid in ${problem}`);
       if (client.#failure !== undefined) throw new PermanentError(`Client ${load.name} ${client.#failure}`);
@@ -69,7 +70,8 @@ export class HistoryClient implements RunningClient {
         throw new Error(
           `Client ${load.name} completed no operation before any fault. Its last line: ${client.#lines.at(-1) ?? "none (does it flush?)"}`,
         );
-    });
+    };
+    await retry(clock, startMsMax, signal, check, onWait);
     return client;
   }
 

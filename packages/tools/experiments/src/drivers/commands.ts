@@ -11,7 +11,8 @@ import { guardSession } from "./command-guard.js";
 
 const outputLengthMax = 64 * 2 ** 20;
 const errorLengthMax = 16 * 1024;
-const quotedLengthMax = 500;
+/** kubectl names an invalid object and its fields in the middle of a long message. */
+const [quotedLengthMax, kubectlLengthMax] = [500, 4_000];
 const hasGroups = process.platform !== "win32";
 
 export interface Tools {
@@ -41,7 +42,7 @@ export class Commands {
 
   /** Standard output. Rejects with the end of standard error if kubectl fails. */
   async kubectl(args: readonly string[], signal: AbortSignal): Promise<string> {
-    return await outputOf(await this.#spawn([await this.environment.kubectl(), ...args], {}, signal));
+    return await outputOf(await this.#spawn([await this.environment.kubectl(), ...args], {}, signal, kubectlLengthMax));
   }
 
   async run(command: Command & { readonly namespace: string }, signal: AbortSignal): Promise<string> {
@@ -68,7 +69,12 @@ export class Commands {
     return await this.#spawn([await this.environment.kubectl(), ...args], {}, signal);
   }
 
-  async #spawn([program = "", ...args]: readonly string[], variables: NodeJS.ProcessEnv, signal: AbortSignal): Promise<Started> {
+  async #spawn(
+    [program = "", ...args]: readonly string[],
+    variables: NodeJS.ProcessEnv,
+    signal: AbortSignal,
+    lengthMax = quotedLengthMax,
+  ): Promise<Started> {
     const env = { ...process.env, ...this.environment.variables, KUBECONFIG: await this.environment.kubeconfig(), ...variables };
     signal.throwIfAborted();
     const child = spawn(program, args, { cwd: this.directory, env, detached: hasGroups });
@@ -95,7 +101,7 @@ export class Commands {
       );
       child.once("close", (code, name) => {
         const all = log.trim().replace(/\p{Cc}+/gu, " ");
-        const words = all.length > quotedLengthMax ? `${all.slice(0, quotedLengthMax / 2)} ... ${all.slice(-quotedLengthMax / 2)}` : all;
+        const words = all.length > lengthMax ? `${all.slice(0, lengthMax / 2)} ... ${all.slice(-lengthMax / 2)}` : all;
         resolve(code === 0 && !signal.aborted ? undefined : `${name ?? `exit code ${code}`}${words && `: ${words}`}`);
       });
     });

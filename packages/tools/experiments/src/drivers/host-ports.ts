@@ -33,7 +33,7 @@ export function createHostPorts(environment: Environment, directory: string): Ru
     // kubectl reads the value as CSV.
     filenameOf: (file) => `"${resolve(directory, file).replaceAll('"', '""')}"`,
     applyDirectly: applyDirectly && ((files) => applyDirectly(files.map((file) => resolve(directory, file)))),
-    startClient: (load, signal) => HistoryClient.start(load, client, commands, network, signal),
+    startClient: (load, signal, onWait) => HistoryClient.start(load, client, commands, network, signal, onWait),
   };
 }
 

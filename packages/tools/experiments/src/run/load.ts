@@ -123,7 +123,7 @@ export class Load {
     for (const load of experiment.requests)
       this.#requests.push(this.#createSampler(await prepareRequests(load, nameOfLoad(load, experiment.requests), withinMs, this.options)));
     if (experiment.writes !== undefined) await this.#prepareWriters(experiment.writes);
-    for (const load of experiment.clients) this.#clients.push(await checks.ports.startClient(load, signal));
+    for (const load of experiment.clients) this.#clients.push(await checks.ports.startClient(load, signal, this.options.onWait));
   }
 
   start(): void {

@@ -27,7 +27,7 @@ export interface RunPorts {
   /** For a cluster that ends with the run: applies files to the default namespace without kubectl, and returns their objects' UIDs. */
   readonly applyDirectly?: ((files: readonly string[]) => Promise<ReadonlySet<string>>) | undefined;
   /** Resolves after the client's first successful operation. The client is killed when `signal` aborts. */
-  startClient(load: ClientLoad, signal: AbortSignal): Promise<RunningClient>;
+  startClient(load: ClientLoad, signal: AbortSignal, onWait?: (reason: string) => void): Promise<RunningClient>;
 }
 
 /** An address is HOST:PORT, as a pod in `namespace` would write it. */
