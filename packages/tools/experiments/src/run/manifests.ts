@@ -14,6 +14,8 @@ export const temporaryAnnotation = "lenj.dev/deleted-with-experiment";
 
 const giveUp = (cause: Error): Promise<never> => Promise.reject(new PermanentError(cause.message, { cause }));
 const lacksKind = ({ message }: Error): boolean => /no matches for kind|ensure CRDs are installed first/.test(message);
+const keepPartialOutput = (error: Error & { output?: string }): Promise<string> =>
+  lacksKind(error) ? Promise.resolve(error.output ?? "") : Promise.reject(error);
 
 /** Has the lab delete the object when the session ends. */
 export function deleteWithSession(
@@ -69,7 +71,7 @@ function parseObjects(json: string): KubeObject[] {
   return output.kind === "List" ? ((output as { items?: KubeObject[] }).items ?? []) : [output];
 }
 
-/** `render` prints the manifests in JSON, one after another, also beside one of an unknown kind. Applying them reports its errors. */
+/** `render` prints the manifests in JSON, one after another, also beside one of an unknown kind. */
 async function refuseAdoptions(
   render: () => Promise<string>,
   existing: readonly KubeObject[],
@@ -87,7 +89,7 @@ async function refuseAdoptions(
     orphansOf(resources.persistentVolumeClaims),
   ]);
   if (pods.length + replicaSets.length + claims.length === 0) return;
-  const text = await render().catch(({ output = "" }: { output?: string }) => output);
+  const text = await render().catch(keepPartialOutput);
   const manifests = text.split(/(?<=^\})\n/m).flatMap(parseObjects);
   const problem = findAdoption(
     manifests.filter((one) => !existing.some((other) => other.kind === one.kind && objectName(other) === objectName(one))),
@@ -120,9 +122,7 @@ export async function applyManifests(files: readonly string[], options: ApplyOpt
     const get = (...more: string[]): Promise<string> => kubectl("get", "--ignore-not-found", "--output=json", ...more);
     // Beside an unknown kind, kubectl prints the other objects only if it was given several files.
     const getTwice = (error: Error): Promise<string> => (lacksKind(error) ? get(...flags.slice(0, 1)) : Promise.reject(error));
-    const text = await get()
-      .catch(getTwice)
-      .catch((error: Error & { output?: string }) => (lacksKind(error) ? (error.output ?? "") : Promise.reject(error)));
+    const text = await get().catch(getTwice).catch(keepPartialOutput);
     return new Map(parseObjects(text).map((object) => [object.metadata?.uid ?? "", object]));
   };
   const useExisting = async (): Promise<Map<string, KubeObject>> => {
