@@ -111,7 +111,7 @@ export class Load {
   }
 
   /** Waits for the steady state. Throws Error if it is not reached. */
-  async prepare(withinMs = startMsMax): Promise<void> {
+  async prepare(): Promise<void> {
     const { experiment, checks, signal } = this.options;
     // Otherwise the kind may be installed during the run, by a step or an operator that it starts.
     if (!experiment.steps.some(({ type }) => type === "apply" || type === "run"))
@@ -119,9 +119,11 @@ export class Load {
         await retry(this.#clock, installMsMax, signal, () => checks.requireKind(check)).catch((cause: Error) => {
           throw new Error(`Probe ${name} cannot run: ${cause.message}`, { cause });
         });
-    for (const probe of this.#probesOf("before")) await this.#awaitProbe(probe, withinMs);
+    for (const probe of this.#probesOf("before")) await this.#awaitProbe(probe);
     for (const load of experiment.requests)
-      this.#requests.push(this.#createSampler(await prepareRequests(load, nameOfLoad(load, experiment.requests), withinMs, this.options)));
+      this.#requests.push(
+        this.#createSampler(await prepareRequests(load, nameOfLoad(load, experiment.requests), checks, signal, this.options.onWait)),
+      );
     if (experiment.writes !== undefined) await this.#prepareWriters(experiment.writes);
     for (const load of experiment.clients) this.#clients.push(await checks.ports.startClient(load, signal, this.options.onWait));
   }
@@ -322,7 +324,7 @@ export class Load {
     return new Sampler(options, { clock: this.#clock, nowMs: this.nowMs });
   }
 
-  async #awaitProbe({ name, check }: Probe, withinMs: number): Promise<void> {
+  async #awaitProbe({ name, check }: Probe): Promise<void> {
     const { checks, onWait, signal } = this.options;
     const sinceMs = this.nowMs();
     const attempt = (): Promise<void> =>
@@ -330,7 +332,7 @@ export class Load {
         const isMissing = cause instanceof UnobservedError && isStartFailure(cause.message) && this.nowMs() - sinceMs > installMsMax;
         throw isMissing ? new PermanentError(cause.message, { cause }) : cause;
       });
-    await retry(this.#clock, withinMs, signal, attempt, (reason) => onWait(`probe ${name} fails: ${reason}`)).catch((cause: Error) => {
+    await retry(this.#clock, startMsMax, signal, attempt, (reason) => onWait(`probe ${name} fails: ${reason}`)).catch((cause: Error) => {
       throw new Error(`Probe ${name} fails before any fault: ${cause.message}`, { cause });
     });
   }

@@ -16,9 +16,6 @@ import { cutsDisks } from "./resolve-faults.js";
 import { explainStartFailure } from "./start-failure.js";
 import { awaitEarlierPods } from "./terminating-pods.js";
 
-/** For the load, if the run has just waited in vain for a workload. */
-const lastChanceMs = 20_000;
-
 export interface PrepareOptions {
   readonly experiment: Experiment;
   readonly ports: RunPorts;
@@ -80,7 +77,7 @@ export async function prepareRun(
   const unready = new Set([...late, ...(createsObjects ? await awaitWorkloads(ports, isOwn, signal, onWait) : [])]);
   const lingering = await awaitPods();
   checks.obstacle = await describePolicies(experiment, ports);
-  await load.prepare(late.length > 0 && experiment.setup.length === 0 ? lastChanceMs : undefined).catch(async (cause: Error) => {
+  await load.prepare().catch(async (cause: Error) => {
     const details = signal.aborted ? "" : await explainStartFailure(where.namespace, sinceWallMs, ports).catch(() => "");
     throw new Error(checks.explain(cause.message) + details, { cause });
   });

@@ -3,6 +3,7 @@ import { resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { RequestLoad } from "../experiment.js";
 import type { Checks } from "./checks.js";
+import { startMsMax } from "./recovery.js";
 import type { SamplerOptions } from "./sampler.js";
 import { retry, withTimeout } from "./waiting.js";
 
@@ -24,8 +25,9 @@ export function nameOfLoad(load: RequestLoad, all: readonly RequestLoad[]): stri
 export async function prepareRequests(
   load: RequestLoad,
   seriesName: string,
-  withinMs: number,
-  { checks, signal, onWait }: { readonly checks: Checks; readonly signal: AbortSignal; readonly onWait: (reason: string) => void },
+  checks: Checks,
+  signal: AbortSignal,
+  onWait: (reason: string) => void,
 ): Promise<SamplerOptions> {
   const { client, clock, network } = checks.ports;
   const { namespace, service, statuses } = load;
@@ -33,7 +35,7 @@ export async function prepareRequests(
   const read = (): Promise<corev1.Service> => client.get<corev1.Service>(resources.services, { namespace, name: service });
   const { spec } = await read().catch(async () => {
     const mayHaveOperator = (await checks.ports.discover()).some(({ group }) => group.includes(".") && !ownGroups.test(group));
-    return await retry(clock, mayHaveOperator ? withinMs : 0, signal, read, onWait);
+    return await retry(clock, mayHaveOperator ? startMsMax : 0, signal, read, onWait);
   });
   const ports = (spec?.ports ?? []).map(({ port }) => port);
   if ((spec?.clusterIP || "None") === "None")
@@ -50,7 +52,7 @@ export async function prepareRequests(
   await network.prepare(address);
   await retry(
     clock,
-    withinMs,
+    startMsMax,
     signal,
     () => request(500),
     (reason) => onWait(`requests to ${name} fail: ${reason}`),
