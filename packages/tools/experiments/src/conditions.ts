@@ -3,7 +3,7 @@ import type { GroupVersionKind } from "@lenj/apimachinery";
 import { type CelType, compile, createEnvironment, dynType, formatType, listType, type Program } from "@lenj/apimachinery/cel";
 import { suggest } from "@lenj/lab";
 
-/** @deprecated Import these from metrics.js. */
+/** @deprecated Only for programs of earlier releases. */
 export { compileSeriesSelector, parseSampleValue } from "./metrics.js";
 
 /** The expression does not fit the object: it mixes types, seems to misspell a key, or expects a zero that is omitted. */

@@ -11,6 +11,7 @@ it.each([
   ['calls{code=~"5..", path!=""}', [2]],
   ['calls{code!~"5..|2"}', [10]],
   [String.raw`calls{path="\"q\""}`, [2]],
+  ['calls{code=~"5.." path!=""}', [2]],
   ["calls_sum", [4]],
   ["call", []],
 ])("%s selects %j", (selector, values) => {

@@ -8,7 +8,7 @@ const nameLabel = "__name__";
 
 const quoted = String.raw`"(?:[^"\\]|\\.)*"`;
 /** A label with its value, or the name of the metric. Since Prometheus 3, names in quotes may have any character. */
-const matcher = String.raw`\s*(?:(\w+|${quoted})\s*(=~|!~|!=|=)\s*)?(${quoted})\s*(?:,|(?=\}|$))`;
+const matcher = String.raw`\s*(?:(\w+|${quoted})\s*(=~|!~|!=|=)\s*)?(${quoted})(?:\s*,)?`;
 const series = String.raw`^\s*(?<name>[a-zA-Z_:][\w:]*(?![^\s{]))?\s*(?:\{(?<labels>(?:${matcher})*)\s*\})?`;
 const [selectorPattern, samplePattern] = [new RegExp(`${series}$`), new RegExp(String.raw`${series}\s*(?<value>[^\s{]+)(?!\S)`)];
 const matcherPattern = new RegExp(matcher, "g");
