@@ -32,7 +32,9 @@ export async function explainStartFailure(
       ({ involvedObject: { kind, name }, message = "" }) => `${kind} ${name}: ${message.replace(/\s+/g, " ").slice(0, lengthMax)}`,
     ),
     ...endpoints.items.flatMap(({ metadata, subsets = [] }) =>
-      subsets.length > 0 ? [] : `Service ${metadata?.name} has no endpoints: no started pod matches its selector and its \`targetPort\`.`,
+      subsets.length > 0
+        ? []
+        : `Service ${metadata?.name} has no endpoints. Most likely no started pod matches its selector and its \`targetPort\`.`,
     ),
   ];
   return abridge(lines)
