@@ -92,7 +92,6 @@ expect: { abort: true }`;
       [`http: "${url}/-/ready", body: Busy`]: "does not match Busy",
       [`${metric}, max: 0`]: "above 0",
       [`url: "${url}", promql: missing, min: 1`]: "missing has no sample",
-      [`url: "${url}", promql: "(", max: 0`]: "parse error",
       [`run: "echo ${"a".repeat(80)}!", output: '^(a+)+$'`]: "does not match",
       'run: "echo sorry >&2; exit 3"': "exit code 3: sorry",
       [`grpc: "${address}"`]: "",
@@ -100,6 +99,7 @@ expect: { abort: true }`;
     const probes = [
       ...passing.map((one) => `${one}, timeout: 30s`),
       `url: "${url}", promql: errors, max: 0, timeout: 30s, phases: during`,
+      `url: "${url}", promql: "(", max: 0, timeout: 30s, phases: during`,
       ...Object.keys(failing).map((one) => `${one}, timeout: 30s, phases: during`),
     ];
     try {
@@ -108,6 +108,7 @@ expect: { abort: true }`;
         `duration: 1ms\nprobes:\n${probes.map((one, n) => `  - { name: p${n}, ${one} }\n`).join("")}`,
       );
       expect(stdout).toContain("UNPROVEN: errors never had a sample");
+      expect(stdout).toMatch(/UNPROVEN: a promql check could not be evaluated: .*parse error/);
       expect(stdout.match(/BROKEN.*/g)).toEqual(Object.values(failing).map((text) => expect.stringContaining(text)));
     } finally {
       await stop(prometheus);
