@@ -4,9 +4,11 @@
 // W1. When the kernel writes the sentinel back, everything is synced: after a sync, and also when the page has expired.
 // W2. Changes wait until the sentinel is dirty again, so no sync can go unnoticed.
 // W3. After `halt`, changes and fsyncs wait until their callers are interrupted.
-import { type BigIntStats, readSync } from "node:fs";
+// W4. An fsync saves nothing until it returns, so a cut during it can still tear its data.
+import { type BigIntStats, fdatasyncSync, fsyncSync, readSync } from "node:fs";
 import { constants } from "node:os";
 import { receiveMessageOnPort, workerData } from "node:worker_threads";
+import { DiskCache } from "../core/disk-cache.js";
 import { pageBytes } from "../core/unsynced-file.js";
 import { encodeEntry, encodeStat, FileSystem, needsDisk, type Response } from "../drivers/file-system.js";
 import {
@@ -23,14 +25,22 @@ import {
   rootID,
   writeBytesMax,
 } from "../drivers/protocol.js";
-import type { Command, Notice, WorkerOptions } from "../drivers/worker-protocol.js";
+import { errorOf } from "../drivers/system-calls.js";
+import type { Command, Notice, Outcome, Synced, WorkerOptions } from "../drivers/worker-protocol.js";
 
 /** Mapped pages that arrive this soon after the sentinel, or after the previous such page, belong to the same writeback. */
 const [firstPageMsMax, nextPageMsMax] = [1_000, 250];
+/** After an fsync as fast as this, the next runs in this thread unless much was written. Handing it over would take as long. */
+const [inlineMsMax, inlineBytesMax] = [1, 2 ** 20];
 
 const { directory, device, sentinel, port } = workerData as WorkerOptions;
-const fileSystem = new FileSystem(directory);
-const { cache, inodes } = fileSystem;
+let writtenBackMs: number | undefined;
+let haltedMs = Number.POSITIVE_INFINITY;
+const cache = new DiskCache(() => (writtenBackMs = performance.now()));
+const fileSystem = new FileSystem(directory, cache);
+const { inodes } = fileSystem;
+/** By node ID: the files whose writebacks fail. */
+const failing = new Map<number, { readonly errno: number; hasFailed?: true }>();
 const sentinelID = 2 ** 40;
 const sentinelStats = {
   ...inodes.get(rootID).stat(),
@@ -42,19 +52,61 @@ const sentinelStats = {
 } as BigIntStats;
 const notify = (notice: Notice): void => port.postMessage(notice);
 const waiting = new Map<bigint, Request>();
+/** The node ID of each fsync in progress. */
+const syncing = new Map<bigint, number>();
+/** The kernel interrupts a request only once. */
+const interrupted = new Set<bigint>();
+let [lastSyncMs, bytesSinceSync] = [0, 0];
 let state: "running" | "halted" | "closed" = "running";
 /** How often the sentinel was written back and has not been dirtied again. */
 let cleanings = 0;
 let writebackUntilMs = 0;
 
 function runCommands(): void {
-  for (let next = receiveMessageOnPort(port); next !== undefined && state !== "closed"; next = receiveMessageOnPort(port)) {
-    const command = next.message as Command;
-    if (command.type === "dirtied") cleanings--;
-    else if (command.type === "syncAll") cache.syncAll();
-    else state = command.type === "halt" ? "halted" : "closed";
-    notify({ type: "done", ...(command.type === "cut" && { loss: cache.cut(command.seed, command.mode) }) });
+  for (let next = receiveMessageOnPort(port); next !== undefined && state !== "closed"; next = receiveMessageOnPort(port))
+    if (next.message.type === "synced") onSynced(next.message as Synced);
+    else notify({ type: "done", ...run(next.message as Command) });
+  for (const unique of interrupted) interrupt(unique);
+}
+
+function onSynced({ unique, tookMs }: Omit<Synced, "type">): void {
+  cache.sync(inodes.get(syncing.get(unique) as number)); // W4
+  syncing.delete(unique);
+  lastSyncMs = tookMs;
+}
+
+function startSync({ unique, nodeID }: Request, sync: NonNullable<Response["sync"]>): void {
+  const [isInline, sinceMs] = [lastSyncMs < inlineMsMax && bytesSinceSync < inlineBytesMax, performance.now()];
+  bytesSinceSync = 0;
+  if (isInline) (sync.isDataOnly ? fdatasyncSync : fsyncSync)(sync.fd);
+  else notify({ type: "fsync", unique, ...sync });
+  syncing.set(unique, nodeID);
+  runCommands();
+  if (!isInline || state !== "running") return;
+  onSynced({ unique, tookMs: performance.now() - sinceMs });
+  reply(device, unique, []);
+}
+
+function run(command: Command): Outcome {
+  if (command.type === "fail" || command.type === "drop") return runOnFile(command);
+  if (command.type === "dirtied") cleanings--;
+  else if (command.type === "syncAll") cache.syncAll();
+  else [state, haltedMs] = [command.type === "halt" ? "halted" : "closed", Math.min(haltedMs, performance.now())];
+  if (command.type !== "cut") return {};
+  const age = writtenBackMs === undefined ? {} : { writtenBackAgoMs: Math.max(0, Math.round(haltedMs - writtenBackMs)) };
+  return { loss: { ...cache.cut(command.seed, command.mode), ...age } };
+}
+
+function runOnFile(command: Extract<Command, { inode: bigint }>): Outcome {
+  const file = inodes.find(command.inode);
+  if (file === undefined) return {};
+  if (command.type === "fail") {
+    if (cache.isDirty(file)) failing.set(file.id, { errno: command.errno });
+    return { isDirty: failing.has(file.id) };
   }
+  const { hasFailed } = failing.get(file.id) ?? {};
+  failing.delete(file.id);
+  return hasFailed ? { droppedBytes: cache.drop(file) } : {};
 }
 
 function forget(id: number, count: number): void {
@@ -77,7 +129,13 @@ function serveSentinel({ opcode, body }: Request): Response {
 }
 
 function serveFile(request: Request): Response {
+  const failed = isWriteback(request) && failing.get(request.nodeID);
+  if (failed) {
+    failed.hasFailed = true;
+    throw errorOf("writeback", failed.errno);
+  }
   const response = fileSystem.serve(request);
+  if (request.opcode === opcodes.write) bytesSinceSync += request.body.length;
   if (isWriteback(request) && performance.now() < writebackUntilMs) {
     cache.sync(inodes.get(request.nodeID));
     writebackUntilMs = Math.max(writebackUntilMs, performance.now() + nextPageMsMax);
@@ -86,7 +144,9 @@ function serveFile(request: Request): Response {
 }
 
 function interrupt(unique: bigint): void {
-  if (state === "halted" && waiting.delete(unique)) reply(device, unique, constants.errno.EINTR);
+  if (state === "halted" && (waiting.delete(unique) || syncing.delete(unique))) reply(device, unique, constants.errno.EINTR);
+  if (waiting.has(unique) || syncing.has(unique)) interrupted.add(unique);
+  else interrupted.delete(unique);
 }
 
 const isHolding = (): boolean => state !== "running" || cleanings > 0;
@@ -108,7 +168,7 @@ function serve(request: Request): Response | undefined {
 function respondTo(request: Request): void {
   try {
     const response = serve(request);
-    if (response?.sync) notify({ type: "fsync", unique: request.unique, ...response.sync });
+    if (response?.sync) startSync(request, response.sync);
     else if (response) reply(device, request.unique, response.parts);
   } catch (error) {
     // A failed rollback must not pass for a cut.
@@ -137,8 +197,8 @@ const isOpen = (): boolean => state !== "closed";
 
 while (isOpen()) {
   const request = receive();
-  if (request !== undefined) respondTo(request);
-  if (waiting.size === 0 || isHolding()) continue;
-  for (const held of waiting.values()) respondTo(held);
-  waiting.clear();
+  // The request may follow the reply to one of them.
+  if (syncing.size > 0) runCommands();
+  if (request !== undefined && isOpen()) respondTo(request);
+  for (const [unique, held] of waiting) if (!isHolding() && waiting.delete(unique)) respondTo(held);
 }

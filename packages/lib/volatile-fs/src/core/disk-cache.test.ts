@@ -99,3 +99,25 @@ it("writes everything back at its limit, and lets go of the files", () => {
   cache.resize(large, 0, () => large.resize(0));
   expect([small.holds, large.holds, cache.cut(1, "all").files, small.size()]).toEqual([0, 0, [], 1]);
 });
+
+it("can tear a file whose creation is unsynced, or lose it", () => {
+  const outcomes = seeds.map((seed) => {
+    const [cache, file] = [new DiskCache(), new MemoryFile("a")];
+    cache.record({ files: [file], describe: () => "creation", undo: () => {} });
+    write(cache, file, 0, Buffer.alloc(8_192, 1));
+    const { mode, changes } = cache.cut(seed, "torn");
+    return [mode, file.size(), ...changes].join();
+  });
+  expect(new Set(outcomes)).toEqual(new Set(["torn,4096", "all,0,creation"]));
+});
+
+it("keeps the size and the synced data of a file whose writeback has failed", () => {
+  for (const seed of seeds) {
+    const cache = new DiskCache();
+    for (const { file, versions } of runWorkload(cache, seed, false)) {
+      const expected = Buffer.concat(versions.slice(0, 1), file.size());
+      expect([seed, cache.drop(file) > 0, file.bytes.equals(expected), file.holds]).toEqual([seed, versions.length > 1, true, 0]);
+    }
+    expect(cache.cut(seed).files).toEqual([]);
+  }
+});

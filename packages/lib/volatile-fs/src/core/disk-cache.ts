@@ -43,12 +43,17 @@ export interface Loss {
   readonly files: readonly { readonly path: string; readonly lostBytes: number }[];
   /** Oldest first. */
   readonly changes: readonly string[];
+  /** How long before the disk stopped everything was last written back. */
+  readonly writtenBackAgoMs?: number;
 }
 
 export class DiskCache {
   readonly #files = new Map<File, UnsyncedFile>();
   readonly #journal: Change[] = [];
   #savedBytes = 0;
+
+  /** `onWriteback` is called when writes are saved without a sync of their file. */
+  constructor(private readonly onWriteback: () => void = () => {}) {}
 
   beforeWrite(file: File, offset: number, length: number): void {
     this.#makeRoom(length);
@@ -82,11 +87,26 @@ export class DiskCache {
 
   /** D2 */
   sync(file: File): void {
-    this.#commit(this.#journal.findLastIndex(({ files }) => files.includes(file)) + 1);
+    this.#commitChangesOf(file);
     this.#discard(file);
   }
 
+  isDirty(file: File): boolean {
+    return this.#files.get(file)?.isWritten === true;
+  }
+
+  /** A writeback has failed. The file keeps its size, but loses its unsynced data. Returns how many bytes that were. */
+  drop(file: File): number {
+    this.#commitChangesOf(file);
+    const size = file.size();
+    const lostBytes = this.#files.get(file)?.rollBack().lostBytes ?? 0;
+    file.resize(size);
+    this.#discard(file);
+    return lostBytes;
+  }
+
   syncAll(): void {
+    if (this.#journal.length + this.#files.size > 0) this.onWriteback();
     this.#commit(this.#journal.length);
     for (const file of this.#files.keys()) this.#discard(file);
   }
@@ -109,7 +129,7 @@ export class DiskCache {
       return text;
     });
     return {
-      mode: losses.some(({ keptBytes }) => keptBytes > 0) ? "torn" : keptChanges > 0 ? "data" : "all",
+      mode: keptChanges > 0 || losses.some(({ keptBytes }) => keptBytes > 0) ? mode : "all",
       files: losses.flatMap(({ file, path = file.path(), lostBytes }) => (path !== undefined && lostBytes > 0 ? { path, lostBytes } : [])),
       changes: changes.reverse(),
     };
@@ -118,13 +138,18 @@ export class DiskCache {
   /** Every mode loses something if anything is unsynced. */
   #planPrefix(mode: LossMode, random: Random): number {
     if (mode === "all" || this.#journal.length === 0) return 0;
-    if (mode === "torn") return random.below(this.#journal.length);
-    return this.#journal.findLastIndex(({ files: [file] }) => file?.path() !== undefined && this.#files.get(file)?.isWritten) + 1;
+    const untilData = this.#journal.findLastIndex(({ files: [file] }) => file?.path() !== undefined && this.isDirty(file)) + 1;
+    // By D3, a new file is torn only with that prefix.
+    return mode === "data" || (untilData > 0 && random.below(2) === 0) ? untilData : random.below(this.#journal.length);
   }
 
   #append(change: Change): void {
     for (const file of change.files) file.hold();
     this.#journal.push(change);
+  }
+
+  #commitChangesOf(file: File): void {
+    this.#commit(this.#journal.findLastIndex(({ files }) => files.includes(file)) + 1);
   }
 
   #commit(count: number): void {

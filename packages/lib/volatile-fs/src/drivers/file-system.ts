@@ -3,7 +3,7 @@
 // Not:   OPEN and FLUSH. After ENOSYS, the kernel sends neither again, and keeps a file's pages between opens.
 import * as fs from "node:fs";
 import { constants } from "node:os";
-import { DiskCache } from "../core/disk-cache.js";
+import type { DiskCache } from "../core/disk-cache.js";
 import { Changes } from "./changes.js";
 import { type Inode, Inodes, type Name, statName } from "./inodes.js";
 import {
@@ -30,7 +30,7 @@ const attribute = { mode: 1, uid: 2, gid: 4, size: 8, atime: 16, mtime: 32 };
 const [keepSize, punchHole, zeroRange] = [1, 2, 16];
 const [keepCache, renameNoReplace] = [2, 1];
 
-/** The body of the reply. With `sync` it is empty, and that file must reach the host's disk first. */
+/** The body of the reply. With `sync` it is empty, and the caller must first sync that file, on the host's disk and in the cache. */
 export interface Response {
   readonly parts: readonly Uint8Array[];
   readonly sync?: { readonly fd: number; readonly isDataOnly: boolean };
@@ -68,7 +68,6 @@ export const needsDisk = (request: Request): boolean =>
     : diskOpcodes.includes(request.opcode) && !isWriteback(request);
 
 export class FileSystem {
-  readonly cache = new DiskCache();
   readonly inodes: Inodes;
   readonly #changes: Changes;
   /** By handle: the names that an open directory had when it was last read from its start. */
@@ -76,7 +75,10 @@ export class FileSystem {
   readonly #readBuffer = Buffer.allocUnsafe(writeBytesMax);
   #lastHandle = 0;
 
-  constructor(directory: string) {
+  constructor(
+    directory: string,
+    private readonly cache: DiskCache,
+  ) {
     this.inodes = new Inodes(directory);
     this.#changes = new Changes(this.inodes, this.cache);
   }
@@ -158,7 +160,6 @@ export class FileSystem {
       }
       case opcodes.fsync:
       case opcodes.fsyncdir:
-        this.cache.sync(inode);
         return { parts: [], sync: { fd: inode.fd, isDataOnly: (body.readUInt32LE(8) & 1) === 1 } };
       case opcodes.fallocate:
         this.#allocate(inode, body.readUInt32LE(24), readLong(body, 8), readLong(body, 16));

@@ -9,8 +9,8 @@ import { channelDescriptor, spawnProgram } from "@lenj/syscalls/spawn";
 import { pageBytes } from "../core/unsynced-file.js";
 import { assemble, errorOf } from "./system-calls.js";
 
-const fileSystemType = "fuse.lenj-volatile";
-const [readAndWrite, mapShared] = [3, 1];
+export const fileSystemType = "fuse.lenj-volatile";
+const [readAndWrite, mapShared, dontNeed, populateWrite] = [3, 1, 4, 23];
 const commands = { dirty: 1, wake: 2 };
 /** Any directory serves in the holder's own mount namespace. */
 const mountPoint = "/sys";
@@ -34,6 +34,28 @@ export const mountAgain = (device: number, target: string, through: readonly str
       { file: device, through },
     ),
   );
+
+function runOnFile(name: string, path: string, emit: (program: Program, file: ReturnType<Program["variable"]>) => void): Promise<void> {
+  const whole = assemble((program) => {
+    const file = program.variable();
+    program.call("openat", [AT_FDCWD, program.text(path), constants.O_RDWR], { into: file });
+    emit(program, file);
+  });
+  return run(name, spawnProgram(whole, {}));
+}
+
+/** Has the kernel write back a file's pages, and forget those that are not mapped. */
+export const evict = (path: string): Promise<void> =>
+  runOnFile("fadvise", path, (program, file) => program.call("fadvise64", [file, 0, 0, dontNeed]));
+
+/** Has the kernel write back a file's first page, unchanged. */
+export const rewritePage = (path: string): Promise<void> =>
+  runOnFile("madvise", path, (program, file) => {
+    const page = program.variable();
+    program.call("mmap", [0, pageBytes, readAndWrite, mapShared, file, 0], { into: page });
+    program.call("madvise", [page, pageBytes, populateWrite]);
+    program.call("fdatasync", [file], { onError: "ignore" });
+  });
 
 export class Holder {
   readonly #child: ChildProcess;

@@ -141,6 +141,11 @@ export class Inodes {
     return inode;
   }
 
+  /** By the number that stat reports. */
+  find(number: bigint): Inode | undefined {
+    return this.#byNumber.get(`${this.get(rootID).stat().dev}:${number}`);
+  }
+
   /** The caller must release it. */
   acquire(name: Name, stats: BigIntStats): Inode {
     const key = `${stats.dev}:${stats.ino}`;

@@ -51,6 +51,7 @@ export class VolumeServer {
       mount: (...args) => call("mount", ...args),
       drain: () => call("drain"),
       sync: () => call("sync"),
+      failWriteback: (...args) => call("failWriteback", ...args),
       halt: () => call("halt"),
       cut: (...args) => call<never>("cut", ...args).finally(release),
       close: () => call<void>("close").finally(release),

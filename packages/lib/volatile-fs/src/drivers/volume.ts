@@ -9,9 +9,9 @@ import { promisify } from "node:util";
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from "node:worker_threads";
 import { programFile } from "@lenj/base/programs";
 import type { Loss, LossMode } from "../core/disk-cache.js";
-import { Holder, mountAgain } from "./holder.js";
+import { evict, Holder, mountAgain, rewritePage } from "./holder.js";
 import { errorNumberOf, reply } from "./protocol.js";
-import type { Command, Notice, WorkerOptions } from "./worker-protocol.js";
+import type { Command, Notice, Outcome, Synced, WorkerOptions } from "./worker-protocol.js";
 
 export interface VolatileVolume {
   /** `through` is a command that enters another mount namespace, such as nsenter. */
@@ -20,6 +20,11 @@ export interface VolatileVolume {
   drain(): Promise<void>;
   /** Makes all that has been written survive a cut. */
   sync(): Promise<void>;
+  /**
+   * Drops the unsynced data of a file, whose path is in a mount of the volume. The kernel then fails the next fsync of each descriptor that
+   * is open. Returns the dropped bytes, or undefined if nothing was unsynced. One call at a time.
+   */
+  failWriteback(path: string, inode: bigint, errno: number): Promise<number | undefined>;
   /** Stops the disk: no change or fsync completes any more. Call it before the users are killed. */
   halt(): Promise<void>;
   /** Call it when the users are gone. Drops what they have not synced, and closes the volume. The seed chooses the mode, unless it is given. */
@@ -36,9 +41,10 @@ export class LocalVolume implements VolatileVolume {
   readonly #holder: Holder;
   readonly #port: MessagePort;
   readonly #exited: Promise<unknown>;
-  readonly #commands: { resolve(loss: Loss | undefined): void; reject(error: Error): void }[] = [];
+  readonly #commands: { resolve(outcome: Outcome): void; reject(error: Error): void }[] = [];
   /** The fsync calls on backing files, whose descriptors belong to the worker. */
   readonly #syncs = new Set<Promise<unknown>>();
+  #isHalted = false;
   #isClosed = false;
 
   private constructor(directory: string) {
@@ -74,19 +80,30 @@ export class LocalVolume implements VolatileVolume {
     await this.#run({ type: "syncAll" });
   }
 
+  async failWriteback(path: string, inode: bigint, errno: number): Promise<number | undefined> {
+    await evict(path);
+    if (!(await this.#run({ type: "fail", inode, errno })).isDirty) return undefined;
+    // The file may be gone by now. The worker knows whether the kernel has got the error.
+    await rewritePage(path).catch(() => {});
+    const { droppedBytes } = await this.#run({ type: "drop", inode });
+    await evict(path).catch(() => {});
+    return droppedBytes;
+  }
+
   async halt(): Promise<void> {
+    this.#isHalted = true;
     await this.#run({ type: "halt" });
   }
 
   async cut(seed: number, mode?: LossMode): Promise<Loss> {
-    return (await this.#end({ type: "cut", seed, mode })) as Loss;
+    return (await this.#end({ type: "cut", seed, mode })).loss as Loss;
   }
 
   async close(): Promise<void> {
     await this.#end({ type: "close" });
   }
 
-  async #end(command: Command): Promise<Loss | undefined> {
+  async #end(command: Command): Promise<Outcome> {
     const result = this.halt()
       .then(() => Promise.all(this.#syncs))
       .then(() => this.#run(command));
@@ -97,9 +114,9 @@ export class LocalVolume implements VolatileVolume {
     return await result;
   }
 
-  #run(command: Command): Promise<Loss | undefined> {
+  #run(command: Command): Promise<Outcome> {
     if (this.#isClosed) return Promise.reject(new Error("the volume is closed"));
-    const done = new Promise<Loss | undefined>((resolve, reject) => this.#commands.push({ resolve, reject }));
+    const done = new Promise<Outcome>((resolve, reject) => this.#commands.push({ resolve, reject }));
     this.#port.postMessage(command);
     // If the holder is gone, the worker looks for commands by itself once the last mount is gone too.
     this.#holder.send("wake").catch(() => {});
@@ -107,18 +124,21 @@ export class LocalVolume implements VolatileVolume {
   }
 
   #onNotice(notice: Notice): void {
-    if (notice.type === "done") this.#commands.shift()?.resolve(notice.loss);
+    if (notice.type === "done") this.#commands.shift()?.resolve(notice);
     else if (notice.type === "writeback")
       this.#holder
         .send("dirty")
         .then(() => this.#run({ type: "dirtied" }))
         .catch(() => {}); // The volume has been closed.
     else {
+      const sinceMs = performance.now();
       const synced: Promise<void> = (notice.isDataOnly ? syncData : syncFile)(notice.fd)
         .then(() => [], errorNumberOf)
         .then((result) => {
           this.#syncs.delete(synced);
-          if (!this.#isClosed) reply(this.#device, notice.unique, result);
+          if (this.#isHalted || this.#isClosed) return;
+          this.#port.postMessage({ type: "synced", unique: notice.unique, tookMs: performance.now() - sinceMs } satisfies Synced);
+          reply(this.#device, notice.unique, result);
         });
       this.#syncs.add(synced);
     }

@@ -14,9 +14,26 @@ export interface WorkerOptions {
 
 export type Command =
   | { readonly type: "dirtied" | "syncAll" | "halt" | "close" }
-  | { readonly type: "cut"; readonly seed: number; readonly mode: LossMode | undefined };
+  | { readonly type: "cut"; readonly seed: number; readonly mode: LossMode | undefined }
+  /** If the file has unsynced data, its writebacks fail until `drop`. */
+  | { readonly type: "fail"; readonly inode: bigint; readonly errno: number }
+  | { readonly type: "drop"; readonly inode: bigint };
+
+/** Sent before the reply to an fsync. It gets no notice. */
+export interface Synced {
+  readonly type: "synced";
+  readonly unique: bigint;
+  readonly tookMs: number;
+}
+
+export interface Outcome {
+  readonly loss?: Loss;
+  readonly isDirty?: boolean;
+  /** Absent if no writeback has failed. */
+  readonly droppedBytes?: number;
+}
 
 export type Notice =
   | ({ readonly type: "fsync"; readonly unique: bigint } & NonNullable<Response["sync"]>)
   | { readonly type: "writeback" }
-  | { readonly type: "done"; readonly loss?: Loss };
+  | ({ readonly type: "done" } & Outcome);
