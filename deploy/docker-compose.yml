@@ -38,6 +38,9 @@ x-node: &node
   environment: &outbound
     LENJ_EGRESS: ${LENJ_EGRESS:-}
     LENJ_REGISTRY_MIRRORS: ${LENJ_REGISTRY_MIRRORS:-}
+    LENJ_VOLATILE_VOLUMES: ${LENJ_VOLATILE_VOLUMES:-}
+  # /dev/fuse. Unlike `devices`, this does not fail on a host without it.
+  device_cgroup_rules: ["c 10:229 rwm"]
   cap_add: [SYS_ADMIN, NET_ADMIN, SYS_PTRACE]
   security_opt: [seccomp=unconfined, apparmor=unconfined]
   sysctls:

@@ -76,6 +76,10 @@ keep() {
   done
 }
 
+# For volatile volumes. Where the engine refuses the device, a power-off reports them as spared.
+[ -e /dev/fuse ] || mknod -m 600 /dev/fuse c 10 229 || true
+keep dist/programs/lab-volume-agent.js &
+volumes=$!
 keep packages/runtime/dist/main.js \
   --listen=unix:///run/lenj/runtime.sock \
   --root=/var/lib/lenj/runtime \
@@ -84,6 +88,8 @@ keep packages/runtime/dist/main.js \
   --docker-hub-mirror="${mirrors#none}" \
   --health-port=10351 &
 runtime=$!
+# The kubelet announces volumes only if the socket is there.
+until [ -S /run/lenj/volumes.sock ]; do sleep 0.05; done
 # The disk is the host's: how full it is must not evict pods.
 keep packages/kubelet/dist/main.js \
   --kubeconfig="/credentials/kubeconfigs/$name" \
@@ -117,3 +123,4 @@ proxy=$!
 
 trap 'kill "$kubelet" "$proxy" "$runtime" 2> /dev/null || true' TERM INT
 wait "$kubelet" "$proxy" "$runtime" || wait "$kubelet" "$proxy" "$runtime" || true
+kill "$volumes" && wait "$volumes" || true

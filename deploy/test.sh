@@ -239,6 +239,17 @@ eventually "the Deployment after node-2 was killed" is_available
 eventually "an answer after node-2 was killed" from_pod "$address"
 say "node-2 killed and back"
 
+# An experiment gets volatile volumes by itself.
+sh "$here/../examples/chaos/image.sh" redis > "$work/redis.tar"
+expect "redis" lenj image load "$work/redis.tar"
+expect "" kubectl label nodes --all topology.kubernetes.io/zone=a
+cp -r "$here/../examples/chaos/power-loss" "$work"
+sed -i 's|node/all|zone/a|' "$work/power-loss/redis.yaml"
+expect "BROKEN: client fast: [0-9]* lost write" fails lenj experiment run "$work/power-loss/redis.yaml"
+cat "$work/out"
+[ "$(grep -c 'BROKEN\|UNPROVEN\|loss of unsynced' "$work/out")" = 1 ] || failed
+say "a power-off of a zone lost unsynced writes only"
+
 # The contract of every backend. All of it takes minutes, so only LENJ_CONTRACT=1 includes the faults that are tested above.
 cases='^(stress|io-fault|clock-skew|throttle) '
 [ "${LENJ_CONTRACT:-}" != 1 ] || cases=.
@@ -282,7 +293,7 @@ export LENJ_EGRESS=off
 [ "${LENJ_CONTRACT:-}" = 1 ] || export LENJ_IMAGE=lenj:local
 export KUBECONFIG="$PWD/.lenj/kubeconfig"
 expect "does not support --compact" fails lenj up --backend compose --compact
-expect "lab is ready" lenj up --backend compose --nodes 1 --store-replicas 1 --publish 8080:web
+expect "lab is ready" lenj up --backend compose --nodes 1 --store-replicas 1 --publish 8080:web --volatile-volumes
 node=$(docker ps --quiet --filter=label=com.docker.compose.service=node-1)
 expect "^unreachable 169.254.0.0/16" docker exec "$node" ip route
 expect "" test -z "$(docker exec "$node" ip route show default)"
@@ -336,6 +347,19 @@ eventually "another write" write after
 expect "lab is ready" lenj rewind good
 eventually "the data of the snapshot" holds before
 say "rewound to a snapshot"
+
+expect "truncated /scratch/file from 7 to 4 bytes" lenj kill pod/mine --damage '/scratch/*' --truncate 3
+eventually "a write after the damage" write before
+expect "" lenj io-fault pod/mine --drop-dirty
+expect "Input/output error" fails kubectl exec mine -- sh -c 'for n in 1 2 3; do echo x >> /data/log; sync /data/log || exit; done'
+expect "dropped 2 unsynced bytes in /data/log" lenj faults
+expect "" lenj clear --all
+expect "" kubectl exec mine -- sh -c 'sync /data/file /scratch/file; while sleep 0.01; do echo x >> /data/log; done > /dev/null 2>&1 &'
+expect "paused" lenj pause node-1
+expect "resumed" lenj resume node-1
+expect "pvc/default/data lost .* bytes in log" lenj power-off node-1 --lose all --for 1s
+eventually "the synced data after a power-off" holds before
+say "disk faults on volatile volumes"
 
 if [ "${LENJ_CONTRACT:-}" = 1 ]; then
   expect "Lab is down" lenj down

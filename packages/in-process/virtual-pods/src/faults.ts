@@ -7,7 +7,16 @@ import type { VirtualNode } from "./virtual-node.js";
 export const podFaultTypes = ["kill", "pause", "partition", "delay", "loss", "dns-fault", "http-fault", "stress", "clock-skew"] as const;
 
 /** The simulation has no packet contents, packet order or disk usage. */
-const unsupportedParameters = ["reorderPercent", "correlationPercent", "duplicatePercent", "corruptPercent", "diskBytes", "clocks"];
+const unsupportedParameters = [
+  "reorderPercent",
+  "correlationPercent",
+  "duplicatePercent",
+  "corruptPercent",
+  "diskBytes",
+  "clocks",
+  "damage",
+  "dropDirty",
+];
 
 type ContainerFault = Fault<"kill" | "pause" | "stress" | "clock-skew">;
 type Pod = ReturnType<typeof findPod>;

@@ -35,4 +35,5 @@ export * from "./portable.js";
 export function limitHeapGrowth(): void {}
 /** @deprecated Does nothing. Pass V8's flags to Node.js. */
 export function optimiseLate(): void {}
+export * from "./drivers/volume-client.js";
 export * from "./volume-socket.js";

@@ -19,9 +19,15 @@ export interface VolumeUse {
   readonly obstacle?: string | undefined;
 }
 
-export type VolumeMessage = ({ readonly type: "use" } & VolumeUse) | { readonly type: "release"; readonly podUID: string };
+export type VolumeMessage =
+  | ({ readonly type: "use" } & VolumeUse)
+  | { readonly type: "release"; readonly podUID: string }
+  /** From an io-fault. `path` leads to an open file, through the lab's /proc. */
+  | { readonly type: "failWriteback"; readonly path: string; readonly errno: number };
 
 export interface VolumeResponse {
   readonly isMounted?: boolean;
+  /** Absent if the file had no unsynced data, or is not on a volatile volume. */
+  readonly droppedBytes?: number | undefined;
   readonly error?: string;
 }

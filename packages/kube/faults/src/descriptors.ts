@@ -71,6 +71,15 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
       hold: { name: "hold", unit: "flag", help: "keep the process down until the fault is cleared" },
       deletePod: { name: "delete", unit: "flag", ...podOption, help: "delete the pod with no grace period" },
       container,
+      damage: {
+        name: "damage",
+        unit: "text",
+        ...podOption,
+        help: "while the pod is down, damage one file that matches, such as /data/**/*.wal",
+      },
+      flipBits: { name: "flip", unit: "count", ...podOption, help: "number of bits to flip in that file (default 1)" },
+      truncateBytes: { name: "truncate", unit: "bytes", ...podOption, help: "cut this much data from the end of that file instead" },
+      seed: { name: "seed", unit: "count", ...podOption, help: "make the damage repeatable" },
     },
     describe: ({ target, signal = "SIGKILL", hold, deletePod, ...rest }) => {
       if (deletePod)
@@ -264,9 +273,15 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
       methods: { name: "methods", unit: "text", ...podOption, help: "affect only these FUSE operations, such as read,write,fsync" },
       percent: { name: "percent", unit: "percent", ...podOption, help: "share of operations to affect (default 100%)" },
       container,
+      dropDirty: {
+        name: "dropDirty",
+        unit: "flag",
+        scope: "pod",
+        help: "fail only an fsync of unsynced data, and drop that data; needs a volatile volume",
+      },
     },
-    describe: ({ delayMs, error, errorNumber: errno, volume, path = volume, methods, percent, container: only }) =>
-      `has a disk that ${listed(error !== undefined && `is ${error}`, errno !== undefined && `fails with errno ${errno}`, delayMs !== undefined && `takes ${delayMs} ms longer`)}${noted(path, methods, percent !== undefined && `${percent}% of operations`, only && `container ${only}`)}`,
+    describe: ({ delayMs, error, errorNumber: errno, dropDirty = false, volume, path = volume, methods, percent, container: only }) =>
+      `has a disk that ${listed(error !== undefined && `is ${error}`, errno !== undefined && `fails with errno ${errno}`, delayMs !== undefined && `takes ${delayMs} ms longer`, dropDirty && "drops the data of a failed fsync")}${noted(path, methods, percent !== undefined && `${percent}% of operations`, only && `container ${only}`)}`,
     describeCleared: () => "has no I/O fault any more",
   },
   "dns-fault": {
@@ -310,7 +325,7 @@ export function describeInjected(injected: { fault: Fault; durationMs?: number; 
   const { fault, durationMs, endedAtMs, wasDown } = injected;
   const text =
     wasDown && fault.type === "kill"
-      ? `was already down${containerNote(fault)}; it stays down until \`lenj start ${fault.target}\``
+      ? `was already down${containerNote(fault)}${fault.hold ? `; it stays down until \`lenj start ${fault.target}\`` : ""}`
       : describeFault(fault);
   return (durationMs ?? endedAtMs) === undefined ? text : withoutRemedy(text);
 }
@@ -338,6 +353,9 @@ const exclusiveFields: readonly (readonly string[])[] = [
   ["error", "errorNumber"],
   ["graceful", "lose"],
   ["keepCache", "lose"],
+  ["flipBits", "truncateBytes"],
+  ...["signal", "deletePod", "container"].map((field) => ["damage", field]),
+  ...["methods", "delayMs"].map((field) => ["dropDirty", field]),
 ];
 
 export class InvalidFaultError extends Error {
@@ -373,6 +391,8 @@ export function toFault({ type: givenType, target, ...values }: Readonly<Record<
       throw invalid(`${parameter.name} must be ${expectationOf(parameter)}`);
     if (parameter.unit === "host" && value === target) throw invalid(`${parameter.name} must not be ${target} itself`);
   }
+  if ((values["flipBits"] ?? values["truncateBytes"]) !== undefined && values["damage"] === undefined)
+    throw invalid("flip and truncate need damage, a pattern for the file");
   const effects = parameters.filter(({ isModifier }) => !isModifier);
   if (faultDescriptors[type].needsParameter && !effects.some(isGiven))
     throw invalid(`needs at least one of ${effects.map(({ name }) => name).join(", ")}`);

@@ -18,10 +18,12 @@ export const directions = ["both", "out", "in"] as const;
 type Traffic = { from?: string; direction?: (typeof directions)[number] };
 /** A comma-separated list of container names. */
 type Containers = { container?: string };
+/** `damage` is a glob pattern for the absolute path of a file. */
+type Damage = { damage?: string; flipBits?: number; truncateBytes?: number; seed?: number };
 
 /** The fields of each `Fault`. Experiment files and the SDK's `inject` spell some differently, such as `latency` for `delayMs`. */
 interface ParametersByType extends ApiFaultParameters {
-  kill: { signal?: (typeof signals)[number]; hold?: boolean; deletePod?: boolean } & Containers;
+  kill: { signal?: (typeof signals)[number]; hold?: boolean; deletePod?: boolean } & Damage & Containers;
   pause: { hold?: boolean } & Containers;
   restart: Record<never, never>;
   "power-off": { graceful?: boolean; keepCache?: boolean; lose?: (typeof lossModes)[number]; seed?: number };
@@ -45,6 +47,7 @@ interface ParametersByType extends ApiFaultParameters {
     path?: string;
     methods?: string;
     percent?: number;
+    dropDirty?: boolean;
   } & Containers;
   "dns-fault": DNSFaultParameters;
   "http-fault": HTTPFaultParameters;
@@ -69,7 +72,7 @@ export const withDuration = (fault: Fault): Fault => (fault.type === "kill" && !
 /** Faults on a pod or service account that differ in one of these select different things. */
 const selectionFields: readonly string[] = [
   ...["type", "target", "container", "from", "direction", "oneWay", "volume", "path", "methods", "clocks", "verbs", "resources"],
-  ...["names", "port", "method", "requestHeaders", "response", "code", "responseHeaders"],
+  ...["names", "port", "method", "requestHeaders", "response", "code", "responseHeaders", "dropDirty"],
 ];
 
 /** Equal for faults of one type that select the same thing. `combineFaults` gives their joint effect. */

@@ -25,7 +25,7 @@ export const hitUnitOf = (type: FaultType): string | undefined => hitUnits[type]
 /** "12 packets" */
 export const formatHits = (type: FaultType, hits: number): string => plural(hits, hitUnitOf(type) ?? "hit");
 
-/** What limited the effect of a fault on a pod. */
+/** What the lab has observed of a fault on a pod, besides its hits. */
 export interface FaultCaveats {
   /** Of a pause, stress, clock-skew or io-fault on a pod: for how long it could not affect one of its containers, which was down. */
   readonly idleMs?: number;
@@ -39,6 +39,8 @@ export interface FaultCaveats {
   readonly maskedPackets?: number;
   /** Of a kill that holds a pod down: none of its containers was running, so none was killed. */
   readonly wasDown?: boolean;
+  /** Of a kill with `damage`, or an io-fault with `dropDirty`: what it did to which files, in words. */
+  readonly damage?: string;
 }
 
 /** The longest times, the total counts and all peers, without those that are 0 or empty. */
@@ -48,6 +50,7 @@ export function combineCaveats(all: readonly FaultCaveats[]): FaultCaveats {
   const newPeers = [...new Set(all.flatMap((one) => one.newPeers?.split(",") ?? []))].join();
   const combined = {
     newPeers,
+    damage: all.flatMap((one) => one.damage ?? []).join("; "),
     wasDown: all.length > 0 && all.every((one) => one.wasDown),
     idleMs: longest("idleMs"),
     terminatingMs: longest("terminatingMs"),
@@ -57,7 +60,8 @@ export function combineCaveats(all: readonly FaultCaveats[]): FaultCaveats {
   return Object.fromEntries(Object.entries(combined).filter(([, value]) => value));
 }
 
-export const describeCaveats = ({ idleMs, terminatingMs, probeHits, newPeers, maskedPackets }: FaultCaveats): string[] => [
+export const describeCaveats = ({ idleMs, terminatingMs, probeHits, newPeers, maskedPackets, damage }: FaultCaveats): string[] => [
+  ...(damage ? [damage] : []),
   ...(maskedPackets ? [`spared ${plural(maskedPackets, "packet")} with a node's address, which can hide a peer`] : []),
   ...(newPeers ? [`followed ${plural(newPeers.split(",").length, "replaced peer")}`] : []),
   ...(probeHits ? [`${plural(probeHits, "hit")} came from the kubelet's probes`] : []),
@@ -74,6 +78,8 @@ export function explainMiss(fault: Fault): string {
     case "io-fault": {
       if (scopeOf(fault.target) === "lab") return "the process did not call fsync";
       const { methods, error, volume = "its volumes", path = volume } = fault;
+      if (fault.dropDirty)
+        return `the pod called no fsync with unsynced data on ${path}${byChance || ""}, or that is not on a volatile volume`;
       return `the pod made no ${methods ?? (error === "full" ? "write" : "file")} call on ${path}${byChance || ""}`;
     }
     case "dns-fault":
@@ -132,6 +138,8 @@ export function gapOf(fault: Fault): string | undefined {
     return "loss of unsynced writes (a power-off kills processes, but disks keep their cache)";
   if (scopeOf(fault.target) === "lab")
     return fault.type === "io-fault" ? "reads and unsynced writes (an io-fault on a component affects only fsync)" : undefined;
+  if (fault.type === "io-fault" && fault.dropDirty)
+    return "failures of msync, O_SYNC, io_uring and directory syncs (dropDirty fails only fsync and fdatasync of files on volatile volumes)";
   const isFull = fault.type === "io-fault" && fault.error === "full";
   const gaps: Readonly<Partial<Record<FaultType, string>>> = {
     "io-fault": `I/O through mmap or io_uring (an io-fault affects only file system calls)${isFull ? ", and the use of reserved or freed space (every write fails, and `df` is unchanged)" : ""}`,

@@ -1,6 +1,7 @@
 // What a power-off did to the volumes of a node, and how to say it. Pure.
 import { plural } from "@lenj/base";
 
+/** What one volume lost, or why it lost nothing. */
 export interface VolumeCut {
   /** "pvc/NAMESPACE/NAME", or "pod/NAMESPACE/NAME/VOLUME". */
   readonly volume: string;
@@ -15,8 +16,11 @@ export interface VolumeCut {
   /** The creations, renames, deletions and resizes that were undone: the last `listedMax`, oldest first. */
   readonly changes: readonly string[];
   readonly changeCount: number;
+  /** How long before the cut a sync, the kernel's writeback or a full cache last saved unsynced writes. Absent if none did. */
+  readonly writtenBackAgoMs?: number | undefined;
 }
 
+/** What a power-off did to the volumes that the node's pods could write to. */
 export interface PowerCut {
   readonly seed: number;
   readonly volumes: readonly VolumeCut[];
@@ -24,14 +28,16 @@ export interface PowerCut {
 
 export const listedMax = 100;
 const namedMax = 3;
+/** Many stores sync once a second, so an earlier writeback hides nothing of their loss. */
+const recentMsMax = 2_000;
 
 const modeNotes: Readonly<Record<string, string>> = {
   all: "all that was not synced",
   data: "the data of unsynced files, but not their names",
-  torn: "a part of what was not synced",
+  torn: "a part of what was not synced (torn)",
 };
 
-const listSome = (items: readonly string[], count: number): string =>
+export const listSome = (items: readonly string[], count: number): string =>
   items.slice(0, namedMax).join(", ") + (count > namedMax ? ` and ${count - namedMax} more` : "");
 
 function describeVolume({ volume, mode, lostBytes, files, fileCount, changes, changeCount }: VolumeCut): string {
@@ -56,9 +62,12 @@ export function summarizeCut({ volumes }: PowerCut): string | undefined {
   return cut.length === 0 ? undefined : `${plural(cut.length, "volume")} lost ${loss}`;
 }
 
-/** One entry of "not checked" for each volume that was not cut. */
+/** One entry of "not checked" for each volume that was not cut, or had just been written back. */
 export const describeSpared = ({ volumes }: PowerCut): string[] =>
-  volumes.flatMap(({ volume, spared }) => (spared === undefined ? [] : `loss of unsynced writes in ${volume} (${spared})`));
+  volumes.flatMap(({ volume, spared, writtenBackAgoMs: agoMs = recentMsMax }) => {
+    if (spared !== undefined) return `loss of unsynced writes in ${volume} (${spared})`;
+    return agoMs < recentMsMax ? `loss of writes older than ${agoMs} ms in ${volume} (a sync or a writeback had just saved them)` : [];
+  });
 
 /** One clause for each volume. */
 export const describeLosses = (cut: PowerCut): string[] => [...describeCut(cut), ...describeSpared(cut).map((text) => `no ${text}`)];

@@ -69,6 +69,35 @@ describeLab("volatile volumes", () => {
     expect(await lab.mustLenj("faults", "--all")).toContain("no loss of unsynced writes in pod/default/writer/logs (it is a hostPath)");
   }, 300_000);
 
+  it("drop the data of a failed fsync, and report the error once to each open descriptor", async () => {
+    const program = `const [one, other] = ["w+", "r"].map((flags) => fs.openSync("/data/wal", flags));
+      const sync = (fd) => { try { fs.fsyncSync(fd); return "ok"; } catch ({ code }) { return code; } };
+      let first;
+      for (let tries = 0; tries < 5 && first !== "EIO"; tries++) { fs.ftruncateSync(one); fs.writeSync(one, Buffer.alloc(8192, 1), 0, 8192, 0); first = sync(one); }
+      console.log(first, sync(one), sync(other), sync(other), fs.readFileSync("/data/wal").equals(Buffer.alloc(8192)));`;
+    await lab.apply(`{ apiVersion: v1, kind: Pod, metadata: { name: db-0 }, spec: { terminationGracePeriodSeconds: 0, volumes: [{ name: data, emptyDir: {} }],
+      containers: [{ name: db, image: "lenj.local/web:1", volumeMounts: [{ name: data, mountPath: /data }] }] } }`);
+    await lab.must(["wait", "--for=condition=Ready", "pod/db-0", "--timeout=120s"]);
+    await reader.type("lenj io-fault pod/db-0 --drop-dirty --for 5s", { "5s": "5m" });
+    expect(await lab.must(["exec", "db-0", "--", "node", "-e", program])).toBe("EIO ok EIO ok true\n");
+    expect(await lab.mustLenj("faults")).toMatch(/1 call .*dropped 8192 unsynced bytes in \/data\/wal/);
+    await lab.must(["delete", "pod", "db-0"]);
+  }, 300_000);
+
+  it("have a file damaged while their pod is down, but none behind a link or in a hostPath", async () => {
+    await execOnceUp("echo 0123456789 > /data/a.wal; echo 1 > /logs/lenj-test; ln -s /logs /data/link");
+    expect((await lab.lenj("kill", "pod/writer", "--damage", "**/lenj-test")).stderr).toContain("no file with data matches");
+    await lab.mustLenj("kill", "pod/writer", "--hold");
+    const own = { "db-0": "writer" };
+    const flipped = await reader.type("lenj kill pod/db-0 --damage '/data/**/*.wal' --flip 3 --seed 7", own);
+    expect(flipped).toMatch(/was already down; flipped 3 bits of \/data\/a.wal, at offset \d/);
+    await lab.mustLenj("start", "pod/writer");
+    expect(await execOnceUp("cat /data/a.wal")).not.toContain("0123456789\n");
+    await reader.type("lenj kill pod/db-0 --damage '/data/**/*.wal' --truncate 100", { ...own, "100": "4" });
+    expect(await lab.mustLenj("faults", "--all")).toContain("truncated /data/a.wal from 11 to 7 bytes");
+    expect(await execOnceUp("wc -c < /data/a.wal")).toBe("7\n");
+  }, 300_000);
+
   it("lose nothing with --keep-cache, and are gone with their pod", async () => {
     await execOnceUp("echo unsynced > /data/new");
     expect(await lab.mustLenj("power-off", "node/all", "--keep-cache", "--for", "1s")).toBe("node-1 powered off (for 1 s)\n");

@@ -30,7 +30,7 @@ const selectionOptions: readonly OptionSyntax[] = [
   { usage: "--pick <amount>", help: "one (default), all, a number, or a percentage such as 30%" },
   { usage: "--where <command>", help: "only pods in which this command succeeds: shell text, or a JSON array", parse: parseCommand },
   { usage: "--named-by <command>", help: "only the pod whose name or address this command prints in the pods", parse: parseCommand },
-  { usage: "--seed <number>", help: "make the pick repeatable", parse: parseWholeNumber },
+  { usage: "--seed <number>", help: "make random choices repeatable", parse: parseWholeNumber },
 ].map((option) => ({ ...option, heading: 'Options that select pods, with the target "pods":' }));
 
 export const faultCommands: readonly Runnable<LabContext>[] = [
@@ -114,7 +114,10 @@ function faultCommand(type: FaultType): Runnable<LabContext> {
   const positional = parameters.filter(({ isPositional }) => isPositional);
   const scopes = scopesOf(type);
   const forms = { lab: `a ${target}`, pod: 'pod/NAME, or "pods" with a selector', "service account": "serviceaccount/NAME" };
-  const options = parameters.filter(({ isPositional }) => !isPositional).map(optionOf);
+  // Pods have the seed among their `selectionOptions`.
+  const options = parameters
+    .filter(({ isPositional, field, scope }) => !isPositional && !(field === "seed" && scope === "pod"))
+    .map(optionOf);
   if (isLasting({ type, target: "", hold: true } as never))
     options.push({ usage: "--for <duration>", help: "clear the fault after this time", parse: parseMilliseconds });
   if (scopes.some((scope) => scope !== "lab")) options.push(namespaceOption("the target"));

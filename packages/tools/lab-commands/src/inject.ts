@@ -2,9 +2,7 @@
 import {
   describeCut,
   describeLosses,
-  expandNodeSets,
   type Fault,
-  hasNodeSet,
   hitEachPacketOnce,
   type PodSelection,
   parsePodTarget,
@@ -13,7 +11,7 @@ import {
   toFault,
   withDuration,
 } from "@lenj/faults";
-import { type Change, defined, type LabClient } from "@lenj/lab";
+import { type Change, defined, injectMembers, type LabClient } from "@lenj/lab";
 import { changeLab, type LabContext } from "./context.js";
 
 export interface TargetOptions extends PodSelection {
@@ -28,15 +26,15 @@ export async function injectInto(
   values: Readonly<Record<string, unknown>>,
   options: TargetOptions,
 ): Promise<void> {
-  // A power-off has a seed of its own.
-  const { selector, pick, where, namedBy, seed, fromSelector } = "seed" in values ? ({} as TargetOptions) : options;
-  const selection = defined({ selector, pick, where, namedBy, seed });
+  const { selector, pick, where, namedBy, seed, fromSelector } = options;
   const isSelection = name === "pods";
+  const isSeeded = values["type"] === "power-off" || values["damage"] !== undefined;
+  const selection = defined({ selector, pick, where, namedBy, seed: isSeeded && !isSelection ? undefined : seed });
   if (!isSelection && Object.keys(selection).length > 0) throw new Error(`To select pods, use the target "pods" instead of "${name}"`);
   const defaultNamespace = options.namespace ?? (await context.namespace());
   const named = qualifyTarget(isSelection ? "pod/any" : name, defaultNamespace);
   // Invalid parameters are reported before any command runs in a pod.
-  const fault = toFault({ ...values, target: named });
+  const fault = toFault({ ...values, target: named, ...(!isSeeded && { seed: undefined }) });
   if (fromSelector !== undefined && scopeOf(named) !== "pod") throw new Error("--from-selector applies only to pods");
   if (options.namespace !== undefined && scopeOf(named) === "lab")
     throw new Error(`${name} is in no namespace. For a pod, write pod/${name}.`);
@@ -79,10 +77,7 @@ export async function injectAll(context: LabContext, lab: LabClient, faults: rea
   const session = durationMs > 0 && (await lab.capabilities()).backend === "compose" ? await lab.openSession() : undefined;
   const changes: Change[] = [];
   for (const fault of faults) {
-    const members = hasNodeSet(fault) ? expandNodeSets(fault, await lab.status()) : [fault];
-    // Nothing is injected unless the lab accepts every member.
-    if (members.length > 1) await Promise.all(members.map((member) => lab.inject(member, { ...options, dryRun: true })));
-    const injected = await Promise.all(members.map((member) => (session ?? lab).inject(member, options)));
+    const injected = await injectMembers(lab, fault, options, session);
     changes.push(...injected, ...(fault.type === "power-off" ? await readLosses(lab, injected) : []));
   }
   if (session === undefined) return changes;

@@ -34,7 +34,9 @@ export function planComposeFile(template: string, { config, paths }: Lab, image:
       environment: { LENJ_STORE_MEMBERS: members.join() },
       ports: [publish(ports.stores[n - 1], storePorts.client)],
     })),
-    ...replicas("node", config.nodes, nodeAddress, () => outbound),
+    ...replicas("node", config.nodes, nodeAddress, () => ({
+      environment: { ...outbound.environment, ...(config.hasVolatileVolumes && { LENJ_VOLATILE_VOLUMES: "true" }) },
+    })),
   ];
   const taints = evictionAfterSeconds === undefined ? [] : ["not-ready", "unreachable"];
   const state = { type: "bind", source: paths.state.split("$").join("$$"), target: "/host" };

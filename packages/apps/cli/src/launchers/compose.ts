@@ -32,6 +32,7 @@ const supportedFlags = [
   "publish",
   "evictionAfter",
   "egress",
+  "volatileVolumes",
 ];
 /** Other flags are accepted with the value that every Compose lab has. */
 const fixedValues: Readonly<Record<string, unknown>> = {
@@ -44,7 +45,6 @@ const fixedValues: Readonly<Record<string, unknown>> = {
   ipFamilies: ["ipv4"],
   allowHostPort: [],
   isolateNodes: true,
-  volatileVolumes: false,
   pullThrough: true,
 } satisfies UpFlags;
 

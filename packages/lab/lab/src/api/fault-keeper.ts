@@ -13,6 +13,7 @@ import {
   describeCleared,
   describeFault,
   type Fault,
+  type FaultCaveats,
   hitUnitOf,
   overlaps,
   type PowerCut,
@@ -140,8 +141,8 @@ export class FaultKeeper {
   }
 
   /** Records a fault that has ended by itself. */
-  note(fault: Fault, lifetime: Lifetime, injectedAtMs: number): void {
-    this.#record({ id: "", fault, injectedAtMs, ...lifetime }, "Completed", "it ends by itself");
+  note(fault: Fault, facts: Lifetime & FaultCaveats, injectedAtMs: number): void {
+    this.#record({ id: "", fault, injectedAtMs, ...facts }, "Completed", "it ends by itself");
   }
 
   /** The object exists already, so it is cleared even if its session has just ended. */

@@ -37,13 +37,15 @@ export interface InjectOptions {
 }
 
 export interface Injected extends Change {
-  /** Absent for a fault that ends by itself (see `isLasting`), and for a dry run. */
+  /** Absent for a fault that ends by itself (see `isLasting`), and for a dry run. For a set of nodes, several with commas. */
   readonly id?: string;
   /** Of a kill of a pod: how long after the request its signal was sent, which waits for the API server and the runtime. */
   readonly waitedMs?: number;
+  /** Of a kill with `damage`: what it did to which file, in words. */
+  readonly damage?: string;
 }
 
-/** Selects the faults that match every property that is given, so `{}` selects all. An unknown ID is an error. */
+/** Selects the faults that match every property that is given, so `{}` selects all. An unknown ID is an error, and so is a set of IDs that are all unknown. */
 export interface FaultSelector {
   readonly ids?: readonly string[];
   readonly types?: readonly FaultType[];

@@ -2,12 +2,14 @@
 
 import { type Clock, messageOf } from "@lenj/base";
 import {
+  combineCaveats,
   describeInjected,
   durationMsMax,
   type Fault,
   type FaultType,
   faultDescriptors,
   faultTypes,
+  hasNodeSet,
   isLasting,
   parametersOf,
   qualifyTarget,
@@ -25,6 +27,7 @@ import { isReady, problemsOf } from "../status/problems.js";
 import type { ActiveFault, LabStatus } from "./control.js";
 import { LabError, unknownName } from "./errors.js";
 import { FaultKeeper } from "./fault-keeper.js";
+import { injectMembers, joinMembers, splitIDs } from "./inject-members.js";
 import type {
   Capabilities,
   Change,
@@ -103,6 +106,7 @@ export class LabService implements LabClient {
   async inject(given: Fault, { dryRun, ...lifetime }: InjectOptions & { readonly session?: string } = {}): Promise<Injected> {
     const { durationMs } = lifetime;
     const fault = validate(given, durationMs);
+    if (hasNodeSet(fault)) return joinMembers(fault, await injectMembers(this, fault, { ...lifetime, dryRun: dryRun === true }));
     const handler = this.#handlerOf(fault.type, fault.target);
     await handler.check?.(fault);
     if (scopeOf(fault.target) === "lab") checkTargets(fault, await this.#targetsOf(fault.type));
@@ -117,11 +121,18 @@ export class LabService implements LabClient {
     // In this order, a stall between the two readings cannot date the signal after its effects.
     const waitOf = (nowMs = clock.wallMs(), agoMs = handler.signalledAgoMs?.(fault)): Pick<Injected, "waitedMs"> =>
       agoMs === undefined ? {} : { waitedMs: Math.max(0, Math.floor(nowMs - agoMs - requestedAtMs)) };
+    const damageOf = (damage = handler.caveatsOf?.(fault)?.damage): Pick<Injected, "damage"> => (damage === undefined ? {} : { damage });
+    const confirm = (text: string, loss = damageOf().damage): Injected => ({
+      ...waitOf(),
+      ...damageOf(),
+      ...this.#record({ ...change, text: loss === undefined ? text : `${text}; ${loss}` }),
+    });
     if (!isLasting(fault)) {
       await handler.inject(fault);
-      this.#keeper.note(fault, lifetime, requestedAtMs + (waitOf().waitedMs ?? 0));
+      const caveats = damageOf().damage === undefined ? {} : combineCaveats([handler.caveatsOf?.(fault) ?? {}]);
+      this.#keeper.note(fault, { ...lifetime, ...caveats }, requestedAtMs + (waitOf().waitedMs ?? 0));
       await this.#keeper.prune();
-      return { ...waitOf(), ...this.#record(change) };
+      return confirm(describe(caveats.wasDown));
     }
     // Before, too: a fault that has ended unnoticed must not count as overlapping with this one.
     await this.#keeper.prune();
@@ -132,11 +143,11 @@ export class LabService implements LabClient {
     }
     const id = await this.#keeper.apply(fault, handler, lifetime);
     const { cut, wasDown } = this.#keeper.faults.find((one) => one.id === id) ?? {};
-    const loss = cut && summarizeCut(cut);
-    return { id, ...waitOf(), ...this.#record({ ...change, text: loss === undefined ? describe(wasDown) : `${change.text}; ${loss}` }) };
+    return { id, ...confirm(describe(wasDown), cut && summarizeCut(cut)) };
   }
 
-  async faults({ includeEnded = false, ids }: FaultQuery = {}): Promise<ActiveFault[]> {
+  async faults({ includeEnded = false, ids: given }: FaultQuery = {}): Promise<ActiveFault[]> {
+    const ids = splitIDs(given);
     await Promise.all([this.#keeper.prune(), this.#keeper.countHits(ids)]);
     return [...(includeEnded ? this.#keeper.ended : []), ...this.#keeper.faults]
       .filter(({ id }) => ids?.includes(id) ?? true)
@@ -145,19 +156,21 @@ export class LabService implements LabClient {
 
   async clear({ ids, types, target }: FaultSelector): Promise<Change[]> {
     const active = await this.#activeFaults();
-    const unknown = ids?.find((id) => !active.some((one) => one.id === id));
+    const unknown = ids?.find((id) => !active.some((one) => id.split(",").includes(one.id)));
     if (unknown !== undefined)
       throw new LabError("NOT_FOUND", `No active fault has the ID ${JSON.stringify(unknown)}. \`lenj faults\` lists them.`);
     const selected = active.filter(
       ({ id, fault }) =>
-        (ids?.includes(id) ?? true) && (types?.includes(fault.type) ?? true) && qualifyTarget(target ?? fault.target) === fault.target,
+        (splitIDs(ids)?.includes(id) ?? true) &&
+        (types?.includes(fault.type) ?? true) &&
+        qualifyTarget(target ?? fault.target) === fault.target,
     );
     return await this.#keeper.clear(selected.map(({ id }) => id));
   }
 
   async openSession({ volatileNamespace }: SessionOptions = {}): Promise<LabSession> {
     const session = this.#keeper.openSession();
-    if (volatileNamespace !== undefined) this.#volumeRequests.set(session, this.backend.requestVolatileVolumes?.(volatileNamespace));
+    if (volatileNamespace !== undefined) this.#volumeRequests.set(session, await this.backend.requestVolatileVolumes?.(volatileNamespace));
     return {
       id: session,
       inject: (fault, options) => this.inject(fault, { ...options, session }),

@@ -18,7 +18,7 @@ export interface LabBackend {
   /** Deletes or patches an API object if it still has that UID. Succeeds if the object is gone. */
   deleteObject(object: ObjectReference): Promise<void>;
   /** Gives volatile volumes to the pods that start in a namespace, or in all for "", until the result is called. */
-  requestVolatileVolumes?: ((namespace: string) => () => void) | undefined;
+  requestVolatileVolumes?: ((namespace: string) => (() => void) | Promise<() => void>) | undefined;
   /** Runs before these objects are deleted. Returns a sentence for each finalizer that had to be removed. */
   finalizeObjects?(objects: readonly ObjectReference[], clock: Clock): Promise<string[]>;
 }

@@ -4,6 +4,7 @@ export { defined } from "@lenj/base";
 export type { ActiveFault, BackendName, LabStatus, ProcessStatus } from "../api/control.js";
 export { LabDownError, LabError, unknownName } from "../api/errors.js";
 export { readParameter } from "../api/fault-text.js";
+export { injectMembers } from "../api/inject-members.js";
 export type { Capabilities, Change, LabClient, LabSession, ServiceProxy } from "../api/lab-client.js";
 export { LabService } from "../api/lab-service.js";
 export type {

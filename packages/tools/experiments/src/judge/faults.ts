@@ -38,6 +38,7 @@ export function judgeFaults(run: ExperimentRecord, found: Findings): void {
     ...observed.flatMap(({ fault, cuts }) => cuts?.flatMap(describeSpared) ?? gapOf(fault)),
     ...earlier.map(({ key }) => (/^power-?off$/i.test(key) ? gapOf({ type: "power-off", target: "" }) : undefined)),
     ...abridge(faults.flatMap(describeMissedTargets)),
+    ...describeUnreadDrops(faults),
     ...describeUnnoticed(
       entries.filter((draws) => missesOf(draws, faults).length === 0),
       run,
@@ -54,6 +55,14 @@ export function doubtOverruns({ faults = [] }: ExperimentRecord, found: Findings
   if (late === undefined) return;
   const reason = `${labelOf([late])} lasted ${seconds(late.overrunMs ?? 0)} longer than planned, because the lab could not clear it in time. Repeat the run.`;
   found.withdraw(reason, ({ subject }) => subject !== "cluster");
+}
+
+function describeUnreadDrops(faults: readonly FaultRecord[]): string[] {
+  const has = ({ observed = [] }: FaultRecord, matches: (fault: Fault) => boolean): boolean => observed.some(({ fault }) => matches(fault));
+  const last = faults.findLast((record) => has(record, (fault) => "dropDirty" in fault));
+  const restartsPod = ({ type, target }: Fault): boolean => type === "power-off" || (type === "kill" && scopeOf(target) === "pod");
+  if (last === undefined || faults.some((other) => other.fromMs > last.fromMs && has(other, restartsPod))) return [];
+  return ["the loss of what dropDirty dropped, unless the store restarted by itself (it may answer from memory; add a later `kill`)"];
 }
 
 const describeMissedTargets = ({ key, fromMs, missedTargets, allow }: FaultRecord): string[] =>

@@ -30,6 +30,7 @@ export interface Injection {
   /** For a kill of a pod, when the lab sent the signal. */
   readonly requestedMs: number;
   readonly confirmedMs: number;
+  readonly damage?: string | undefined;
 }
 
 /** The injections of one planned fault. */
@@ -123,7 +124,8 @@ export class FaultLog {
   #recordOf(logged: LoggedFault): FaultRecord {
     const { injections, isReleased, causedExit, bypass, miss: given, ...planned } = logged;
     const reportOf = ({ id = "" }: Injection): ActiveFault | undefined => this.#reports.get(id);
-    const caveatsOf = (some: readonly Injection[]): FaultCaveats => combineCaveats(some.flatMap((one) => reportOf(one) ?? []));
+    const caveatsOf = (some: readonly Injection[]): FaultCaveats =>
+      combineCaveats(some.flatMap((one) => reportOf(one) ?? (one.damage ? { damage: one.damage } : [])));
     // Processes begin to die before the lab has confirmed that all are gone.
     const startOf = (one: Injection): number =>
       faultDescriptors[one.fault.type].terminates ? one.requestedMs : (reportOf(one)?.injectedAtMs ?? one.confirmedMs);
@@ -166,7 +168,7 @@ export class FaultLog {
             other.id !== undefined &&
             (!reportOf(other)?.wasDown || (startOf(other) < startOf(one) && isProlonging(other))),
         );
-    const killedNothing = (one: Injection): boolean => reportOf(one)?.wasDown === true && !isProlonging(one);
+    const killedNothing = (one: Injection): boolean => reportOf(one)?.wasDown === true && one.damage === undefined && !isProlonging(one);
     const miss =
       (injections.every(killedNothing) ? "it found no running container to kill" : given) ??
       (causedExit === undefined && injections.every(wasIdle) ? "its container was down for most of that time" : undefined);

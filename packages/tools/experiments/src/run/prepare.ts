@@ -12,7 +12,7 @@ import { Owners } from "./owners.js";
 import { describePolicies } from "./policies.js";
 import type { RunPorts } from "./ports.js";
 import { awaitWorkloads, isStarting, listWorkloads } from "./recovery.js";
-import { cutsDisks } from "./resolve-faults.js";
+import { needsVolatileVolumes } from "./resolve-faults.js";
 import { explainStartFailure } from "./start-failure.js";
 import { awaitEarlierPods } from "./terminating-pods.js";
 
@@ -43,8 +43,8 @@ export async function prepareRun(
   own: <T extends { close(): Promise<void> }>(resource: T) => T,
 ): Promise<Prepared> {
   const sinceWallMs = ports.clock.wallMs();
-  const isCutting = [...experiment.faults, ...(experiment.random?.choices ?? [])].some(({ faults }) => faults.some(cutsDisks));
-  const session = own(await ports.lab.openSession(isCutting ? { volatileNamespace: experiment.namespace ?? "" } : {}));
+  const isVolatile = [...experiment.faults, ...(experiment.random?.choices ?? [])].some(({ faults }) => faults.some(needsVolatileVolumes));
+  const session = own(await ports.lab.openSession(isVolatile ? { volatileNamespace: experiment.namespace ?? "" } : {}));
   own(ports.network);
   if (disturbsDNS(experiment)) ports.network.useClusterDNS?.();
   const checks = new Checks(ports);

@@ -20,10 +20,12 @@ export async function resolveFaults(planned: PlannedFault, ports: RunPorts, list
   const status = faults.some(hasNodeSet) ? await ports.lab.status() : undefined;
   return faults
     .flatMap((fault) => (status && hasNodeSet(fault) ? expandNodeSets(fault, status) : fault))
-    .map((fault) => (cutsDisks(fault) ? { seed: planned.seed + 1, ...fault } : fault));
+    .map((fault) => (cutsDisks(fault) || (fault.type === "kill" && fault.damage) ? { seed: planned.seed + 1, ...fault } : fault));
 }
 
-export const cutsDisks = (fault: Fault): fault is Fault<"power-off"> => fault.type === "power-off" && !fault.graceful && !fault.keepCache;
+export const needsVolatileVolumes = (fault: Fault): boolean => (fault.type === "io-fault" ? fault.dropDirty === true : cutsDisks(fault));
+
+const cutsDisks = (fault: Fault): fault is Fault<"power-off"> => fault.type === "power-off" && !fault.graceful && !fault.keepCache;
 
 async function resolveTargets(planned: PlannedFault, ports: RunPorts, { onUnmatched = () => {}, onSkipped }: Listeners): Promise<Fault[]> {
   const { lab, client, clock } = ports;

@@ -233,9 +233,9 @@ export class ScheduleRunner {
       const durationMs = planned.forMs ?? Math.max(1, Math.ceil((this.#endMs - nowMs()) / 1_000)) * 1_000;
       // It takes effect before the lab confirms it, and must precede its consequences in the timeline.
       const [sentMs, wallMs] = [nowMs(), ports.clock.wallMs()];
-      const { id, text, waitedMs = 0 } = await session.inject(fault, isLasting(fault) ? { durationMs } : {});
+      const { id, text, waitedMs = 0, damage } = await session.inject(fault, isLasting(fault) ? { durationMs } : {});
       const requestedMs = sentMs + waitedMs;
-      injections.push({ fault, id, requestedMs, confirmedMs: nowMs() });
+      injections.push({ fault, id, requestedMs, confirmedMs: nowMs(), damage });
       const isLate = !faultDescriptors[fault.type].terminates && nowMs() - requestedMs > lateMsMin;
       this.#note(fault.target, isLate ? `${text}; in effect from ${seconds(nowMs())}` : text, { atMs: requestedMs, isFault: true });
       if (!faultDescriptors[fault.type].terminates) return;

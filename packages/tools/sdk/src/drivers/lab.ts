@@ -8,7 +8,7 @@ import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { resources } from "@lenj/client";
 import { ServiceChannel } from "@lenj/client/service-channel";
-import type { FaultType, PodSelection } from "@lenj/faults";
+import type { FaultType, PodSelection, PowerCut } from "@lenj/faults";
 import { LabServiceService as methods } from "@lenj/proto/lab";
 import { type Client, connect } from "./client.js";
 
@@ -53,6 +53,10 @@ export interface FaultStatus {
   readonly maskedPackets?: number | undefined;
   /** Of a kill that holds a pod down: none of its containers was running, so none was killed. */
   readonly wasDown?: boolean | undefined;
+  /** Of a kill with `damage`, or an io-fault with `dropDirty`: what it did to which files, in words. */
+  readonly damage?: string | undefined;
+  /** What a power-off did to the node's volumes. Absent if they kept their cache. */
+  readonly cut?: PowerCut | undefined;
   /** Milliseconds since 1970. */
   readonly injectedAtMs: number;
   /** These three are absent while it is in effect. */
@@ -183,6 +187,8 @@ function faultMethods(channel: ServiceChannel, session: string, namespace: strin
           newPeers: one.newPeers,
           maskedPackets: one.maskedPackets,
           wasDown: one.wasDown,
+          damage: one.damage,
+          cut: one.cut,
           injectedAtMs: one.injectedAtMs,
           endedAtMs: one.endedAtMs,
           endReason: one.endReason,

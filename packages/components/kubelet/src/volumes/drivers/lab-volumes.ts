@@ -1,22 +1,11 @@
 // Announces the volumes that outlast a power-off to the node's lab, which may mount a volatile view of each.
-import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { mkdir, realpath } from "node:fs/promises";
-import { type IncomingMessage, request } from "node:http";
-import { json } from "node:stream/consumers";
-import { type VolumeMessage, type VolumeResponse, volumeSocket } from "@lenj/component-base";
+import { sendVolumeMessage, volumeSocket } from "@lenj/component-base";
 import { podContainers } from "../../pods/core/containers.js";
 import { podName, podNamespace, podUID } from "../../pods/core/identity.js";
 import type { ReadyVolume } from "../../pods/pod-ports.js";
 import type { VolumePlugin, VolumeRequest } from "../plugin.js";
-
-async function send(message: VolumeMessage): Promise<boolean> {
-  const call = request({ socketPath: volumeSocket, method: "POST", agent: false }).end(JSON.stringify(message));
-  const [response] = (await once(call, "response")) as [IncomingMessage];
-  const { isMounted = false, error } = (await json(response)) as VolumeResponse;
-  if (error !== undefined) throw new Error(error);
-  return isMounted;
-}
 
 function obstacleOf({ volume, facts: { pod } }: VolumeRequest, { claim }: ReadyVolume): string | undefined {
   if (volume.hostPath !== undefined) return "it is a hostPath";
@@ -32,7 +21,7 @@ async function announce(given: VolumeRequest, ready: ReadyVolume): Promise<Ready
   const obstacle = obstacleOf(given, ready);
   const mounts = podContainers(pod).flatMap(({ container }) => container.volumeMounts?.filter(({ name }) => name === volume.name) ?? []);
   if (obstacle === undefined) await mkdir(directory, { recursive: true, mode: 0o750 });
-  const isMounted = await send({
+  const { isMounted } = await sendVolumeMessage({
     type: "use",
     podUID: podUID(pod),
     namespace,
@@ -57,5 +46,5 @@ export const announcing = (plugin: VolumePlugin): VolumePlugin => ({
 /** Call it before the pod's volumes are unmounted, because a volatile view keeps its directory busy. */
 export async function releaseVolumes(uid: string, volumesDirectory: string): Promise<void> {
   const hasAny = ["claim", "empty-dir", "host-path", "csi"].some((plugin) => existsSync(`${volumesDirectory}/kubernetes.io~${plugin}`));
-  if (hasAny && existsSync(volumeSocket)) await send({ type: "release", podUID: uid });
+  if (hasAny && existsSync(volumeSocket)) await sendVolumeMessage({ type: "release", podUID: uid });
 }

@@ -11,11 +11,10 @@ import { createServer, type IncomingMessage, type Server } from "node:http";
 import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { KeyedLock, messageOf } from "@lenj/base";
-import { type VolumeMessage, type VolumeUse, volumeSocket } from "@lenj/component-base";
+import { type VolumeMessage, type VolumeResponse, type VolumeUse, volumeSocket } from "@lenj/component-base";
 import { type Fault, listedMax, type PowerCut, type VolumeCut } from "@lenj/faults";
 import { type Loss, type VolatileVolume, VolumeServer } from "@lenj/volatile-fs";
-import type { VolumePower } from "../../../supervision/drivers/fault-handlers.js";
-import { observeProcess } from "./node-sandbox.js";
+import type { VolumePower } from "../supervision/drivers/fault-handlers.js";
 
 /** A process in an uninterruptible sleep may never exit. */
 const exitMsMax = 5_000;
@@ -43,10 +42,26 @@ interface Directory {
   readonly users: Set<Use>;
   /** Or why it is not volatile. */
   readonly volume: VolatileVolume | string;
+  /** Of the volatile volume's mounts. */
+  device?: number;
+  readonly free: (() => void) | undefined;
+}
+
+export interface VolumeOptions {
+  readonly areAllVolatile: boolean;
+  /** Whether the pods of a node that is powered off can write no more. */
+  readonly isGone: (initPid: number) => boolean;
+  /** Namespaces as for `request`, from another process. */
+  readonly readRequests?: () => readonly string[];
+  /** U2, for nodes that another process serves. Rejects if one of them is in the way, and else resolves with what ends the use. */
+  readonly reserve?: (use: VolumeUse, key: string, isVolatile: boolean) => Promise<() => void>;
 }
 
 const notAskedFor = "it is not volatile; create its pod in the experiment, or use `lenj up --volatile-volumes`";
+const ignore = (): undefined => undefined;
 const nothingLost = { mode: "", lostBytes: 0, files: [], fileCount: 0, changes: [], changeCount: 0 };
+
+export const spareAll = (node: string, spared: string): VolumeCut => ({ ...nothingLost, volume: `the volumes of ${node}`, spared });
 
 export class NodeVolumes implements VolumePower {
   readonly #server = new VolumeServer();
@@ -54,10 +69,15 @@ export class NodeVolumes implements VolumePower {
   readonly #directories = new Map<string, Directory>();
   readonly #requests = new Set<{ readonly namespace: string }>();
   readonly #cuts = new Map<string, PowerCut>();
-  /** By node, and by directory. */
+  /** By node, by directory, and by device. */
   readonly #lock = new KeyedLock();
 
-  constructor(private readonly areAllVolatile: boolean) {}
+  constructor(private readonly options: VolumeOptions) {}
+
+  /** Of the volatile volumes' mounts. */
+  get devices(): number[] {
+    return [...this.#directories.values()].flatMap(({ device }) => device ?? []);
+  }
 
   /** Until the result is called, new pods of this namespace get volatile volumes where that is possible. "" means all namespaces. */
   request(namespace: string): () => void {
@@ -70,14 +90,14 @@ export class NodeVolumes implements VolumePower {
   async onPoweredOn(name: string, initPid: number, hasOwnKubelet: boolean): Promise<void> {
     const server = createServer((request, response) => {
       this.#serve(node, request).then(
-        (isMounted) => response.end(JSON.stringify({ isMounted })),
+        (body) => response.end(JSON.stringify(body)),
         (error: unknown) => response.end(JSON.stringify({ error: messageOf(error) })),
       );
     });
     const node: Node = { name, initPid, server, uses: new Map(), obstacle: hasOwnKubelet ? undefined : "its kubelet is not Lenj's" };
     this.#nodes.set(name, node);
     await once(server.listen(`/proc/${initPid}/root${volumeSocket}`), "listening").catch((error: unknown) => {
-      if (this.areAllVolatile) throw error;
+      if (this.options.areAllVolatile) throw error;
       node.obstacle = `its kubelet cannot announce them: ${messageOf(error)}`;
     });
   }
@@ -106,12 +126,11 @@ export class NodeVolumes implements VolumePower {
     await this.#lock.run(name, async () => {
       const { cut, initPid, obstacle } = node;
       const directories = directoriesOf(node);
-      // The init of a PID namespace is the last of its processes to end.
       const deadlineMs = performance.now() + (directories.some(({ volume }) => typeof volume !== "string") ? exitMsMax : 0);
-      while (performance.now() < deadlineMs && observeProcess(initPid) !== "gone") await sleep(2);
+      while (performance.now() < deadlineMs && !this.options.isGone(initPid)) await sleep(2);
       const seedOf = (index: number): number => createHash("sha256").update(`${cut?.seed} ${name} ${index}`).digest().readUInt32LE();
       const volumes = await Promise.all(directories.map((directory, index) => this.#leave(node, directory, seedOf(index))));
-      const unknown = obstacle === undefined ? [] : [{ ...nothingLost, volume: `the volumes of ${name}`, spared: obstacle }];
+      const unknown = obstacle === undefined ? [] : [spareAll(name, obstacle)];
       if (cut !== undefined) this.#cuts.set(name, { seed: cut.seed, volumes: [...volumes.flat(), ...unknown] });
     });
   }
@@ -121,15 +140,22 @@ export class NodeVolumes implements VolumePower {
     await Promise.all([...this.#directories.values()].map(({ volume }) => typeof volume !== "string" && volume.drain()));
   }
 
-  /** Resolves with whether a volatile volume is mounted at the target. */
-  async #serve(node: Node, request: IncomingMessage): Promise<boolean> {
+  async #serve(node: Node, request: IncomingMessage): Promise<VolumeResponse> {
     const message = (await json(request)) as VolumeMessage;
+    if (message.type === "failWriteback") return { droppedBytes: await this.#failWriteback(message.path, message.errno) };
     return await this.#lock.run(node.name, async () => {
       if (this.#nodes.get(node.name) !== node) throw new Error(`${node.name} is powered off`);
-      if (message.type === "use") return typeof (await this.#use(node, message)).directory.volume !== "string";
+      if (message.type === "use") return { isMounted: typeof (await this.#use(node, message)).directory.volume !== "string" };
       for (const use of node.uses.values()) if (use.podUID === message.podUID) await this.#release([use]);
-      return false;
+      return {};
     });
+  }
+
+  async #failWriteback(path: string, errno: number): Promise<number | undefined> {
+    const stats = await stat(path, { bigint: true });
+    const { volume } = [...this.#directories.values()].find(({ device }) => device === Number(stats.dev)) ?? {};
+    if (typeof volume !== "object" || !stats.isFile()) return undefined;
+    return await this.#lock.run(`device ${stats.dev}`, () => volume.failWriteback(path, stats.ino, errno));
   }
 
   async #use(node: Node, given: VolumeUse): Promise<Use> {
@@ -138,7 +164,7 @@ export class NodeVolumes implements VolumePower {
     const path = `/proc/${node.initPid}/root${given.path}`;
     const key = given.obstacle === undefined ? await stat(path).then(({ dev, ino }) => `${dev}:${ino}`) : `${node.name}:${given.target}`;
     const use = await this.#lock.run(key, async (): Promise<Use> => {
-      const directory = this.#directories.get(key) ?? { key, users: new Set(), volume: await this.#open(path, given) }; // U2
+      const directory = this.#directories.get(key) ?? (await this.#add(key, path, given)); // U2
       const added = { ...given, node, directory };
       directory.users.add(added);
       this.#directories.set(key, directory);
@@ -146,19 +172,30 @@ export class NodeVolumes implements VolumePower {
     });
     node.uses.set(use.target, use);
     const { volume } = use.directory;
-    if (typeof volume !== "string")
-      await volume.mount(use.target, ["nsenter", `--target=${node.initPid}`, "--mount", "--pid", "--"]).catch(async (error: unknown) => {
-        await this.#release([use]);
-        throw new Error(`cannot mount a volatile volume, which needs Linux 5.15: ${messageOf(error)}`, { cause: error });
-      });
+    if (typeof volume === "string") return use;
+    await volume.mount(use.target, ["nsenter", `--target=${node.initPid}`, "--mount", "--pid", "--"]).catch(async (error: unknown) => {
+      await this.#release([use]);
+      throw new Error(`cannot mount a volatile volume, which needs Linux 5.15: ${messageOf(error)}`, { cause: error });
+    });
+    use.directory.device ??= (await stat(`/proc/${node.initPid}/root${use.target}`)).dev;
     return use;
+  }
+
+  async #add(key: string, path: string, given: VolumeUse): Promise<Directory> {
+    const volume = await this.#open(path, given);
+    const free = await this.options.reserve?.(given, key, typeof volume !== "string").catch(async (error: unknown) => {
+      if (typeof volume !== "string") await volume.close();
+      throw error;
+    });
+    return { key, users: new Set(), volume, free };
   }
 
   /** A volume that the user has asked for must not silently be a plain one. */
   async #open(path: string, { obstacle, isVolatile, namespace }: VolumeUse): Promise<Directory["volume"]> {
     if (obstacle !== undefined) return obstacle;
-    const isRequired = isVolatile || this.areAllVolatile;
-    if (!isRequired && ![...this.#requests].some((request) => ["", namespace].includes(request.namespace))) return notAskedFor;
+    const isRequired = isVolatile || this.options.areAllVolatile;
+    const requested = [...[...this.#requests].map((request) => request.namespace), ...(this.options.readRequests?.() ?? [])];
+    if (!isRequired && !requested.some((one) => ["", namespace].includes(one))) return notAskedFor;
     return await this.#server.open(path).catch((cause: unknown) => {
       const reason = `a volatile volume needs read and write access to /dev/fuse: ${messageOf(cause)}`;
       if (isRequired) throw new Error(reason, { cause });
@@ -168,7 +205,7 @@ export class NodeVolumes implements VolumePower {
 
   /** Removes users of one directory. `end` gets its volume after the last one; by default, nothing is lost. */
   #release<T>(uses: readonly Use[], end?: (volume: VolatileVolume) => Promise<T>): Promise<T | undefined> {
-    const { key, users, volume } = (uses[0] as Use).directory;
+    const { key, users, volume, free } = (uses[0] as Use).directory;
     return this.#lock.run(key, async () => {
       for (const use of uses) {
         users.delete(use);
@@ -176,9 +213,9 @@ export class NodeVolumes implements VolumePower {
       }
       if (users.size > 0) return undefined;
       this.#directories.delete(key);
-      if (typeof volume === "string") return undefined;
+      if (typeof volume === "string") return void free?.();
       // A volume that has failed has nothing left to close.
-      return end === undefined ? void (await volume.close().catch(() => {})) : await end(volume);
+      return await (end?.(volume) ?? volume.close().then(ignore, ignore)).finally(free);
     });
   }
 
@@ -212,9 +249,9 @@ const directoriesOf = ({ uses }: Node): Directory[] => [
 /** A node that uses the directory and is not being cut. */
 const survivorOf = ({ users }: Directory): string | undefined => [...users].find(({ node }) => node.cut === undefined)?.node.name;
 
-const summarize = (volume: string, { mode, files, changes }: Loss): VolumeCut => ({
+const summarize = (volume: string, { files, changes, ...rest }: Loss): VolumeCut => ({
   volume,
-  mode,
+  ...rest,
   lostBytes: files.reduce((sum, { lostBytes }) => sum + lostBytes, 0),
   files: files.toSorted((one, other) => other.lostBytes - one.lostBytes).slice(0, listedMax),
   fileCount: files.length,

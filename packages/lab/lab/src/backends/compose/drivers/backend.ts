@@ -8,6 +8,7 @@ import type { Lab } from "../../../state/drivers/lab-state.js";
 import { ConditionObserver } from "../../../status/drivers/conditions.js";
 import { readPage } from "../../../status/drivers/read-page.js";
 import { isNodeReady } from "../../../status/node-ready.js";
+import { NodeZones } from "../../../status/node-zones.js";
 import { parseStoreStatus, type StoreStatus } from "../../../status/store-status.js";
 import { storePorts } from "../../../topology/addresses.js";
 import type { FaultHandlers, LabBackend, ObjectFaultHandler, ObjectFaultHandlers } from "../../backend.js";
@@ -30,6 +31,7 @@ import { PodAgents } from "./pod-agents.js";
 import { snapshotOperations } from "./snapshots.js";
 import { componentOf, Targets } from "./targets.js";
 import { findTunnel, readPageInside } from "./tunnel.js";
+import { ContainerVolumes } from "./volumes.js";
 
 const apiMsMax = 2_000;
 const componentsWithClock = ["apiserver", "scheduler", "controller-manager", "dns", "kubelet", "runtime", "proxy"];
@@ -40,9 +42,11 @@ export class ComposeBackend implements LabBackend {
   readonly podFaults: LabBackend["podFaults"];
   readonly serviceAccountFaults: ObjectFaultHandlers;
   readonly operations: LabBackend["operations"];
+  readonly requestVolatileVolumes: LabBackend["requestVolatileVolumes"];
   readonly network: ContainerNetwork;
   readonly #engine: ContainerEngine;
   readonly #conditions: ConditionObserver;
+  readonly #zones = new NodeZones();
 
   constructor(
     readonly lab: Lab,
@@ -52,7 +56,9 @@ export class ComposeBackend implements LabBackend {
     this.#conditions = new ConditionObserver(client);
     this.network = new ContainerNetwork(this.#engine, new FaultFile(lab.paths.state));
     const targets = new Targets(this.#engine, this.network);
-    this.faults = { ...lifecycleFaults(targets), ...this.#networkFaults(targets), ...this.#componentFaults(targets) };
+    const volumes = new ContainerVolumes(this.#engine);
+    this.requestVolatileVolumes = (namespace) => volumes.request(namespace);
+    this.faults = { ...lifecycleFaults(targets, volumes), ...this.#networkFaults(targets), ...this.#componentFaults(targets) };
     const agents = new PodAgents(this.#engine, client);
     this.podFaults = agents.handlers;
     this.serviceAccountFaults = this.#apiFaults();
@@ -76,7 +82,12 @@ export class ComposeBackend implements LabBackend {
     ]);
     const readyNodes = nodes && new Set(nodes.filter(isNodeReady).map(({ metadata }) => metadata?.name ?? ""));
     const status = statusOfContainers(this.lab.config.id, { containers, stores, readyNodes, ...this.network.faults });
-    return { ...status, conditions, processes: await Promise.all(status.processes.map((process) => withLastWords(containers, process))) };
+    return {
+      ...status,
+      conditions,
+      nodes: this.#zones.addTo(status.nodes, nodes),
+      processes: await Promise.all(status.processes.map((process) => withLastWords(containers, process))),
+    };
   };
 
   readonly readStores: ReadStores = async (onRead) => this.#readStores(await this.#engine.containers(), onRead);
@@ -229,7 +240,7 @@ export class ComposeBackend implements LabBackend {
   }
 }
 
-function lifecycleFaults(targets: Targets): FaultHandlers {
+function lifecycleFaults(targets: Targets, volumes: ContainerVolumes): FaultHandlers {
   return {
     kill: {
       targets: () => targets.all(),
@@ -248,10 +259,12 @@ function lifecycleFaults(targets: Targets): FaultHandlers {
     restart: { targets: () => targets.all(), inject: ({ target }) => targets.restart(target), clear: async () => {} },
     "power-off": {
       targets: () => targets.hosts(isNode),
-      inject: async ({ target, graceful }) => {
-        if (graceful) await targets.shutDownPods(target);
-        await targets.kill(target, "SIGKILL", true);
+      inject: async (fault) => {
+        if (fault.graceful) await targets.shutDownPods(fault.target);
+        await volumes.powerOff(fault, targets.find(fault.target));
+        await targets.kill(fault.target, "SIGKILL", true);
       },
+      takeCut: (fault) => volumes.takeCut(fault),
       clear: ({ target }) => targets.release(target),
       isActive: ({ target }) => targets.isHeld(target),
     },

@@ -1,5 +1,8 @@
 // The containers of one compose project, by the `docker` command.
 import type { ChildProcess } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { run } from "../../../host/drivers/run.js";
 import type { Lab } from "../../../state/drivers/lab-state.js";
@@ -25,6 +28,17 @@ export class ContainerEngine {
 
   docker(...args: string[]): Promise<string> {
     return run("docker", args);
+  }
+
+  /** Unlike `docker exec`, this works on a stopped container. */
+  async writeFile({ Id }: Container, path: string, text: string): Promise<void> {
+    const directory = mkdtempSync(join(tmpdir(), "lenj-file-"));
+    try {
+      writeFileSync(join(directory, "file"), text);
+      await this.docker("cp", join(directory, "file"), `${Id}:${path}`);
+    } finally {
+      rmSync(directory, { recursive: true, force: true });
+    }
   }
 
   async #findProject(): Promise<string> {

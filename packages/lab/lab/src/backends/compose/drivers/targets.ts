@@ -1,9 +1,6 @@
 // Stops, pauses and starts the targets of faults: containers, and the processes in a node's container, such as "node-1/kubelet".
 //
 // Owns:  which of them a fault keeps down or paused, and the files that deploy/run.sh reads.
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { unknownName } from "../../../api/errors.js";
 import { shutdownSeconds } from "../../../topology/nodes.js";
@@ -152,14 +149,7 @@ export class Targets {
   async setFlag(target: string, flag: string): Promise<void> {
     const container = await this.lookUp(target);
     if (container === undefined) return;
-    const directory = mkdtempSync(join(tmpdir(), "lenj-flag-"));
-    try {
-      // Unlike `docker exec`, this works on a stopped container.
-      writeFileSync(join(directory, "flag"), flag);
-      await this.engine.docker("cp", join(directory, "flag"), `${container.Id}:/etc/lenj-flag-${componentOf(target)}`);
-    } finally {
-      rmSync(directory, { recursive: true, force: true });
-    }
+    await this.engine.writeFile(container, `/etc/lenj-flag-${componentOf(target)}`, flag);
     if (isUp(container)) await this.restart(target);
   }
 

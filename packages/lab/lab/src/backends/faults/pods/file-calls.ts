@@ -1,4 +1,5 @@
 // The system calls that an I/O fault affects, under the names of FUSE operations that Chaos Mesh uses. Pure.
+import { attempt } from "@lenj/base";
 
 /** The positions of the arguments that name a file: a descriptor, a path, or a path relative to a descriptor. */
 export interface FileArguments {
@@ -68,3 +69,5 @@ export function compileGlob(pattern: string): RegExp {
   const wildcards: Readonly<Record<string, string>> = { "**/": "(?:.*/)?", "**": ".*", "*": "[^/]*", "?": "[^/]", "[!": "[^" };
   return new RegExp(`^${pattern.replace(/\*\*\/?|\[!|[*?.+^$(){}|\\]/g, (token) => wildcards[token] ?? `\\${token}`)}$`, "s");
 }
+
+export const isPathPattern = (pattern: string): boolean => /^(\/|\*\*)/.test(pattern) && attempt(() => compileGlob(pattern)) !== undefined;

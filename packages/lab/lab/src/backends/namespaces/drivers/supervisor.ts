@@ -19,6 +19,7 @@ import { allocatorEnvironmentOf } from "../../../topology/node-flags.js";
 import { nodesOf, shutdownSeconds } from "../../../topology/nodes.js";
 import type { Host, ProcessSpec } from "../../../topology/spec.js";
 import { planTopology } from "../../../topology/topology.js";
+import { NodeVolumes } from "../../drivers/node-volumes.js";
 import { Hardships } from "../../faults/nodes-and-components/drivers/process-faults.js";
 import { type Command, LabSupervisor, logFileOf, stopGraceMs } from "../../supervision/drivers/lab-supervisor.js";
 import { Gateway } from "../network/drivers/gateway.js";
@@ -28,8 +29,7 @@ import { mountResolvConf } from "../network/drivers/lab-resolver.js";
 import { type CgroupLayout, detectCgroups, recordHierarchies } from "../nodes/drivers/cgroups.js";
 import { writeContainerdConfig } from "../nodes/drivers/containerd.js";
 import { prepareNodeDisk } from "../nodes/drivers/node-disk.js";
-import { NodeSandbox } from "../nodes/drivers/node-sandbox.js";
-import { NodeVolumes } from "../nodes/drivers/node-volumes.js";
+import { NodeSandbox, observeProcess } from "../nodes/drivers/node-sandbox.js";
 import { discardSingleOwnerImages, prepareWritableLayers } from "../nodes/drivers/runtime-storage.js";
 import { SupervisedProcess } from "./supervised-process.js";
 
@@ -37,7 +37,11 @@ export class Supervisor extends LabSupervisor {
   readonly #sandboxes = new Map<string, NodeSandbox>();
   readonly #cgroups: CgroupLayout | undefined = detectCgroups();
   readonly hardships: Hardships;
-  readonly volumes = new NodeVolumes(this.config.hasVolatileVolumes === true);
+  readonly volumes = new NodeVolumes({
+    areAllVolatile: this.config.hasVolatileVolumes === true,
+    // The init of a PID namespace is the last of its processes to end.
+    isGone: (initPid) => observeProcess(initPid) === "gone",
+  });
   readonly gateway: Gateway;
   readonly ingress: Gateway;
   #network: BridgeNetwork | undefined;

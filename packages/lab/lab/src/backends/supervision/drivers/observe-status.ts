@@ -1,6 +1,5 @@
 // The status of a supervisor's lab, as observed now.
 import { existsSync, readdirSync } from "node:fs";
-import { defined } from "@lenj/base";
 import { type ApiClient, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Condition, LabStatus } from "../../../api/control.js";
@@ -10,6 +9,7 @@ import { ConditionObserver } from "../../../status/drivers/conditions.js";
 import { connectDirectly, probeMsMax } from "../../../status/drivers/probes.js";
 import { readPage } from "../../../status/drivers/read-page.js";
 import { isNodeReady } from "../../../status/node-ready.js";
+import { NodeZones } from "../../../status/node-zones.js";
 import { parseStoreStatus, type StoreStatus } from "../../../status/store-status.js";
 import { ordinals, storeAddress, storePorts } from "../../../topology/addresses.js";
 import type { LabConfig } from "../../../topology/config.js";
@@ -22,7 +22,7 @@ import type { Progress } from "./progress.js";
 export class StatusObserver {
   readonly conditions: ConditionObserver;
   /** By node. They are kept while the API server does not respond. */
-  #zones: ReadonlyMap<string | undefined, string | undefined> = new Map();
+  readonly #zones = new NodeZones();
 
   constructor(
     private readonly supervisor: LabSupervisor,
@@ -36,9 +36,8 @@ export class StatusObserver {
   readonly summary = async (nodes = this.#readNodes()): Promise<LabStatus> => {
     const [stores, found] = await Promise.all([readStores(this.supervisor.config), nodes]);
     const ready = found && new Set(found.filter(isNodeReady).map(({ metadata }) => metadata?.name ?? ""));
-    if (found) this.#zones = new Map(found.map(({ metadata }) => [metadata?.name, metadata?.labels?.["topology.kubernetes.io/zone"]]));
     const status = this.supervisor.status(this.progress.phase, stores, ready);
-    return { ...status, nodes: status.nodes.map((node) => ({ ...node, ...defined({ zone: this.#zones.get(node.name) }) })) };
+    return { ...status, nodes: this.#zones.addTo(status.nodes, found) };
   };
 
   readonly readStores: ReadStores = (onRead) => readStores(this.supervisor.config, onRead);

@@ -4,7 +4,7 @@ import { Client, credentials, type MethodDefinition, type ServiceError, status a
 import { resultOf } from "@lenj/base";
 import { type ApiClient, isNotFound, resources } from "@lenj/client";
 import { parsePodTarget } from "@lenj/faults";
-import { ContainerState, RuntimeServiceService as cri, PodSandboxState } from "@lenj/proto/cri";
+import { ContainerState, RuntimeServiceService as cri, type Mount, PodSandboxState } from "@lenj/proto/cri";
 import type { corev1 } from "@lenj/proto/k8s";
 import { LabError, unknownName } from "../../../../api/errors.js";
 import { MainProcess } from "./processes.js";
@@ -140,6 +140,14 @@ export class RunningPod {
       found.push({ id, name: metadata.name, main: mainProcessOf(`${this.node}/root`, info) });
     }
     return found.filter(({ main }) => main.isAlive);
+  }
+
+  /** The mounts of a container, also of one that has exited. */
+  async mountsOf(name: string): Promise<Mount[]> {
+    const filter = { id: "", podSandboxId: this.sandboxID, state: undefined, labelSelector: { "io.kubernetes.container.name": name } };
+    const { containers } = await call(this.#socket, cri.listContainers, { filter });
+    const [latest] = containers.sort((one, other) => Number(other.createdAt - one.createdAt));
+    return (latest && (await call(this.#socket, cri.containerStatus, { containerId: latest.id, verbose: false })).status?.mounts) ?? [];
   }
 
   /** Throws if none is running. */

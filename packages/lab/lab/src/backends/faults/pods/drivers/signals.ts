@@ -6,6 +6,7 @@ import { attempt, ignoring, messageOf } from "@lenj/base";
 import { type DeleteOptions, isConflict, isNotFound, resources } from "@lenj/client";
 import { holdDirectoryOf, killsDirectoryOf } from "@lenj/kubelet/holds";
 import { areStopped } from "../../../../host/drivers/process-tree.js";
+import { checkDamage, prepareDamage } from "./damage.js";
 import { followContainers } from "./follow-containers.js";
 import type { PodInjector } from "./pod-faults.js";
 import { confirm, sendSignal, stopProcesses } from "./processes.js";
@@ -18,11 +19,13 @@ const runningPollsMax = 2;
 const haveExited = (containers: readonly RunningContainer[]): boolean => containers.every(({ main }) => !main.isAlive);
 
 export const kill: PodInjector<"kill"> = {
+  check: checkDamage,
   async startOnIdle({ deletePod = false }, object, host) {
     if (deletePod) await forceDelete({ host, object });
     return deletePod;
   },
-  async start({ signal = "SIGKILL", hold = false, deletePod = false, container }, pod, undo) {
+  async start(fault, pod, undo) {
+    const { signal = "SIGKILL", hold = false, deletePod = false, container } = fault;
     const send = (containers: readonly RunningContainer[]): void => {
       // A signal that can be handled goes only to the main process, as with `docker kill`.
       for (const { main } of containers)
@@ -30,14 +33,20 @@ export const kill: PodInjector<"kill"> = {
     };
     // Admission may refuse the deletion, and a fault that is refused must have no effect.
     if (deletePod) await forceDelete(pod, true);
-    if (hold || deletePod) preventRestarts(pod, container, undo);
-    const containers = await (hold || deletePod ? pod.containers(container) : pod.requireContainers(container));
+    const damage = fault.damage === undefined ? undefined : await prepareDamage(fault, pod);
+    const staysDown = hold || deletePod || damage !== undefined;
+    if (staysDown) preventRestarts(pod, container, undo);
+    const containers = await (staysDown ? pod.containers(container) : pod.requireContainers(container));
     undo.caveats.wasDown = containers.length === 0;
     if (hold) waiveBackoff(pod, containers);
     undo.signalledMs = performance.now();
     send(containers);
     // A program may ignore another signal, or take long to exit. The fault's time runs meanwhile.
     if (signal === "SIGKILL") await confirm("its containers to exit after SIGKILL", () => haveExited(containers));
+    if (damage !== undefined)
+      undo.caveats.damage = await damage().catch((cause: unknown) => {
+        throw new Error(`its containers were killed, but the damage failed: ${messageOf(cause)}`, { cause });
+      });
     if (deletePod)
       await forceDelete(pod).catch((cause: unknown) => {
         throw new Error(`its containers got ${signal}, but its deletion failed: ${messageOf(cause)}`, { cause });

@@ -31,6 +31,8 @@ export interface CallOutcome {
   readonly delayMs: number;
   /** 0 lets the call run. */
   readonly errorNumber: number;
+  /** The call also waits for this, which must not reject. */
+  readonly pending?: Promise<unknown>;
 }
 
 export interface ArgumentChange {
@@ -145,15 +147,21 @@ class Tracer {
   #onCall({ type, tid, number, args }: TracerReport): void {
     let [delayMs, errorNumber] = [0, 0];
     const by = new Set<Observer>();
+    const pending: Promise<unknown>[] = [];
     for (const observer of this.observers) {
       const { onExec, onFileCall } = observer;
       const outcome = attempt(() => (type === "exec" ? void onExec?.(tid) : onFileCall?.(tid, this.#calls.get(number) ?? [], args)));
       delayMs += outcome?.delayMs ?? 0;
       errorNumber ||= outcome?.errorNumber ?? 0;
-      if (outcome !== undefined) by.add(observer);
+      if (outcome?.pending) pending.push(outcome.pending);
+      else if (outcome !== undefined) by.add(observer);
     }
-    if (delayMs === 0) this.#resume(tid, errorNumber);
-    else this.#delayed.set(tid, { timer: setTimeout(() => this.#resume(tid, errorNumber), delayMs), by });
+    const proceed = (): void => {
+      if (delayMs === 0) this.#resume(tid, errorNumber);
+      else this.#delayed.set(tid, { timer: setTimeout(() => this.#resume(tid, errorNumber), delayMs), by });
+    };
+    if (pending.length === 0) proceed();
+    else void Promise.all(pending).then(proceed);
   }
 
   #resume(tid: number, errorNumber: number): void {

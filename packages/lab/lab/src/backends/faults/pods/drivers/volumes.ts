@@ -1,4 +1,4 @@
-// Delays and fails a container's system calls on the files of its volumes. The volume itself is never changed.
+// Delays and fails a container's system calls on the files of its volumes. Only `dropDirty` changes the volume itself.
 
 import { constants, existsSync, lstatSync, readlinkSync } from "node:fs";
 import { posix } from "node:path";
@@ -8,11 +8,22 @@ import type { corev1 } from "@lenj/proto/k8s";
 import { resolveInRoot } from "@lenj/runtime/faults";
 import { AT_FDCWD } from "@lenj/syscalls";
 import { LabError } from "../../../../api/errors.js";
-import { compileGlob, type FileCall, fileMethods, literalPrefixOf, methodsNeedingSpace, methodsOnLinks } from "../file-calls.js";
+import {
+  compileGlob,
+  type FileCall,
+  fileMethods,
+  isPathPattern,
+  literalPrefixOf,
+  methodsNeedingSpace,
+  methodsOnLinks,
+} from "../file-calls.js";
+import { FailedWritebacks, requireVolatileVolume } from "./failed-writebacks.js";
 import { followContainers } from "./follow-containers.js";
 import type { PodInjector } from "./pod-faults.js";
 import { readMemory } from "./processes.js";
 import { type Observer, observe } from "./tracing.js";
+
+type OnFileCall = NonNullable<Observer["onFileCall"]>;
 
 const errorNumbers = { full: 28, broken: 5 } as const;
 const errorNumberMax = 133;
@@ -22,7 +33,7 @@ const [PATH_MAX, AT_REMOVEDIR] = [4096, 0x200];
 /** With O_DIRECTORY, it is O_TMPFILE. */
 const tmpfileFlag = 0o20000000;
 
-const methodsOf = ({ methods, error }: Fault<"io-fault">): readonly string[] =>
+const methodsOf = ({ dropDirty, methods = dropDirty ? "fsync" : undefined, error }: Fault<"io-fault">): readonly string[] =>
   methods?.toLowerCase().split(",") ?? (error === "full" ? methodsNeedingSpace : fileMethods);
 
 export const ioFault: PodInjector<"io-fault"> = {
@@ -32,11 +43,11 @@ export const ioFault: PodInjector<"io-fault"> = {
     const unknown = methodsOf(fault).find((method) => !fileMethods.includes(method));
     if (unknown !== undefined) throw invalid(`method ${JSON.stringify(unknown)} must be one of ${fileMethods.join(", ")}`);
     if (errorNumber > errorNumberMax) throw invalid(`errno must be at most ${errorNumberMax}`);
-    if (!/^(\/|\*\*)/.test(path) || attempt(() => compileGlob(path)) === undefined)
-      throw invalid("path must be a pattern for absolute paths, such as /data/**/*.log");
+    if (!isPathPattern(path)) throw invalid("path must be a pattern for absolute paths, such as /data/**/*.log");
   },
   async start(fault, pod, undo) {
-    const { volume } = fault;
+    const { volume, delayMs = 0, percent = 100, dropDirty, error = dropDirty ? "broken" : undefined } = fault;
+    const { errorNumber = error === undefined ? 0 : errorNumbers[error] } = fault;
     const directories = new Map<string, string[]>();
     const running = await pod.requireContainers(fault.container);
     for (const spec of pod.unfinishedSpecsOf(fault.container)) {
@@ -53,19 +64,25 @@ export const ioFault: PodInjector<"io-fault"> = {
       );
     let hits = 0;
     undo.count(() => hits);
+    if (dropDirty) requireVolatileVolume(running);
+    const writebacks = dropDirty ? new FailedWritebacks(pod, errorNumber, undo) : undefined;
+    const onMatch: OnFileCall = (tid, [call], args) => {
+      const isDrawn = Math.random() * 100 < percent;
+      if (writebacks !== undefined) {
+        const shouldFail = isDrawn && ["fsync", "fdatasync"].includes(call?.name ?? "");
+        return { delayMs: 0, errorNumber: 0, pending: writebacks.beforeSync(tid, integerAt(args, 0) ?? -1, shouldFail) };
+      }
+      if (isDrawn) hits++;
+      return isDrawn ? { delayMs, errorNumber } : undefined;
+    };
     await followContainers(
       pod,
       [...directories.keys()].join(","),
       undo,
-      (container, own) =>
-        observe(
-          pod,
-          container,
-          observerOf(fault, directories.get(container.name) ?? [], () => hits++),
-          own,
-        ),
+      (container, own) => observe(pod, container, observerOf(fault, directories.get(container.name) ?? [], onMatch), own),
       { isGated: true },
     );
+    undo.add(() => writebacks?.close());
   },
 };
 
@@ -85,8 +102,8 @@ const realPathOf = (tid: number, path: string): string => resolveInRoot(`/proc/$
 const isWithin = (directory: string, file: string): boolean => directory === "/" || `${file}/`.startsWith(`${directory}/`);
 
 /** Files are compared by their real paths, such as /run for /var/run. So are the directories, and the pattern up to its first wildcard. */
-function observerOf(fault: Fault<"io-fault">, directories: readonly string[], onHit: () => void): Observer {
-  const { delayMs = 0, error, errorNumber = error === undefined ? 0 : errorNumbers[error], percent = 100, path = "**" } = fault;
+function observerOf(fault: Fault<"io-fault">, directories: readonly string[], onMatch: OnFileCall): Observer {
+  const { error, path = "**" } = fault;
   const [methods, pattern, prefix] = [methodsOf(fault), compileGlob(path), literalPrefixOf(path)];
   let real = { atMs: Number.NEGATIVE_INFINITY, directories, prefix };
   const isAffected = (tid: number, file: string): boolean => {
@@ -108,9 +125,7 @@ function observerOf(fault: Fault<"io-fault">, directories: readonly string[], on
       const matches = calls.some((call) =>
         filesOf(tid, call, args).some((file) => isAffected(tid, file) && isHit(call, `/proc/${tid}/root${file}`)),
       );
-      if (!matches || Math.random() * 100 >= percent) return undefined;
-      onHit();
-      return { delayMs, errorNumber };
+      return matches ? onMatch(tid, calls, args) : undefined;
     },
   };
 }
