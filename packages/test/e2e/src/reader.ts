@@ -1,10 +1,10 @@
 // A reader of the manual, who types its commands as they stand there: in a folder with the examples, with the lab in `.lenj`.
 //
 // Owns:  the folder, with a home of its own, and the labs that were made there. `walked.int.test.ts` finds each command of the manual among those that tests let a reader type.
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { eventually, Lab, repository, run } from "./lab.js";
+import { asOrdinaryUser, eventually, Lab, repository, run } from "./lab.js";
 
 /** What stands in the manual, and what it is here: a name for NAME, a free port for 8080. */
 export type Given = Readonly<Record<string, string | number>>;
@@ -17,6 +17,7 @@ export class Reader {
   timeoutMs = 180_000;
   /** Each shell begins with them. */
   readonly #settings: string[] = [];
+  #prefix: readonly string[] = [];
 
   /** Without a lab the reader brings one up. */
   constructor(lab?: Lab) {
@@ -25,15 +26,23 @@ export class Reader {
     mkdirSync(`${this.folder}/home`);
   }
 
+  /** With LENJ_E2E_ROOTLESS=1, an ordinary user types the commands. */
+  rootlessIfRequested(): this {
+    if (process.env["LENJ_E2E_ROOTLESS"] !== "1") return this;
+    execFileSync("chown", ["nobody:", this.folder]);
+    this.#prefix = asOrdinaryUser(`${this.folder}/home`);
+    return this;
+  }
+
   /** The lab that the reader brought up. */
   get lab(): Lab {
-    return new Lab(`${this.folder}/.lenj`);
+    return this.#labAt(`${this.folder}/.lenj`);
   }
 
   /** Types a command, and `then` others in the same shell; returns what they said. Throws Error unless they end well. */
   async type(command: string, given: Given = {}, then = ""): Promise<string> {
     const typed = `${fill(command, given)}\n${then}`;
-    const { code, stdout, stderr } = await run("bash", ["-ec", this.#script(typed)], { ...this.#place, timeoutMs: this.timeoutMs });
+    const { code, stdout, stderr } = await run(...this.#shell(typed), { ...this.#place, timeoutMs: this.timeoutMs });
     if (code !== 0) throw new Error(`${typed} ended with ${code}:\n${stdout}${stderr}`);
     if (command.startsWith("export ")) this.#settings.push(typed);
     return stdout + stderr;
@@ -41,7 +50,7 @@ export class Reader {
 
   /** Types a command that goes on, waits for what it is to say, and presses Ctrl-C. */
   async watch(command: string, expected: RegExp, given: Given = {}): Promise<void> {
-    const child = spawn("bash", ["-ec", this.#script(fill(command, given))], { ...this.#place, detached: true });
+    const child = spawn(...this.#shell(fill(command, given)), { ...this.#place, detached: true });
     let said = "";
     for (const output of [child.stdout, child.stderr]) output.setEncoding("utf8").on("data", (text: string) => (said += text));
     const ended = new Promise<void>((resolve) => child.once("close", () => resolve()));
@@ -67,12 +76,17 @@ export class Reader {
     const named = `${this.folder}/home/.local/state/lenj/named`;
     const own = lstatSync(this.lab.state, { throwIfNoEntry: false })?.isDirectory() === true ? [this.lab.state] : [];
     for (const state of [...own, ...(existsSync(named) ? readdirSync(named).map((name) => `${named}/${name}`) : [])])
-      await new Lab(state).down();
+      await this.#labAt(state).down();
     rmSync(this.folder, { recursive: true, force: true });
   }
 
-  #script(command: string): string {
-    return [...this.#settings, command].join("\n");
+  #labAt(state: string): Lab {
+    return Object.assign(new Lab(state), { prefix: this.#prefix });
+  }
+
+  #shell(command: string): [program: string, args: string[]] {
+    const [program = "", ...args] = [...this.#prefix, "bash", "-ec", [...this.#settings, command].join("\n")];
+    return [program, args];
   }
 
   get #place(): { readonly cwd: string; readonly env: NodeJS.ProcessEnv } {
