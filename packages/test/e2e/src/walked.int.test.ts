@@ -11,6 +11,7 @@ const pages = [
   "docs/quick-start.md",
   "docs/how-to/consistency.md",
   "docs/how-to/power-loss.md",
+  "docs/how-to/chart-durability.md",
   "docs/how-to/chaos-mesh.md",
   "docs/how-to/api-faults.md",
   "docs/concepts/differences.md",

@@ -21,7 +21,7 @@ const refusalOf = (value: unknown): string => {
 it("accepts every example", () => {
   const examples = new URL("../../../../../examples/", import.meta.url);
   const names = readdirSync(examples, { recursive: true, encoding: "utf8" }).filter((name) =>
-    /^(chaos|experiments)\/.*(?<!manifests)\.yaml$/.test(name),
+    /^(chaos|experiments)\/(?!.*\/chart\/).*(?<!manifests)\.yaml$/.test(name),
   );
   expect(names.length).toBeGreaterThan(14);
   for (const name of names) {

@@ -1,0 +1,3 @@
+image: lenj.local/chaos/redis:1
+# When Redis calls fsync on its append-only file: always or everysec.
+appendfsync: everysec
