@@ -25,7 +25,7 @@ it("writes drawn faults with their times, seeds and chosen targets", () => {
   const shrunk = parseExperiment({ name: "y", text: withFaults(file, records, 3_000) });
   expect(planFaults(shrunk, new SeededRandom(2))).toMatchObject([
     { ...planned[1], path: ["faults", 0] },
-    { atMs: 2_500, target: "pod/default/db-1", forMs: 1_000 },
+    { atMs: 2_500, target: "pod/default/db-1", forMs: 1_000, seed: planned[2]?.seed },
   ]);
 });
 

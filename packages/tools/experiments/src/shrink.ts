@@ -44,12 +44,12 @@ export function withFaults(file: ExperimentFile, faults: readonly FaultRecord[],
   const document = readDocument(file) as Mapping;
   const entries = faults.map(({ path, atMs, key, seed, chosen }) => {
     const entry = path.reduce((value, step) => value[step] as Mapping, document);
-    const isFixed = chosen !== undefined && typeof entry["from"] !== "object";
     return {
       ...(path[0] === "random" && { at: `${atMs / 1_000}s` }),
       ...entry,
       ...(chosen !== undefined && { [key]: chosen }),
-      ...(!isFixed && { seed }),
+      // Also with a fixed target: it chooses the peers, and what a power-off loses.
+      seed,
     };
   });
   const duration = `${Math.max(durationMs, ...faults.map(({ atMs }) => atMs)) / 1_000}s`;
