@@ -2,6 +2,7 @@
 import { plural, SystemRandom } from "@lenj/base";
 import { type LoadedExperiment, loadExperiment } from "@lenj/experiments/drivers/experiment-file";
 import { judgeRun, type SavedRun } from "@lenj/experiments/drivers/saved-run";
+import { countGaps } from "@lenj/experiments/report/gaps";
 import type { BackendName } from "@lenj/lab";
 import { type Attempts, fromSnapshot } from "./attempts.js";
 import { recordRun, saveAndReport } from "./experiment.js";
@@ -16,6 +17,14 @@ interface ExploreOptions extends ShrinkOptions {
   readonly seed?: number;
 }
 
+interface Exploration {
+  readonly failed?: SavedRun;
+  readonly passed: number;
+  readonly undecided: number;
+  /** Of each run that did not fail. */
+  readonly notChecked: readonly (readonly string[])[];
+}
+
 const barWidth = 30;
 const redrawEveryMs = 500;
 
@@ -23,8 +32,9 @@ const redrawEveryMs = 500;
 export async function explore(name: string, options: ExploreOptions): Promise<number> {
   const loaded = loadExperiment(name);
   return await fromSnapshot("explore", options.backend === "in-process" ? undefined : options.state, async (attempts) => {
-    const { failed, passed, undecided } = await findFailure(loaded, options, attempts);
+    const { failed, passed, undecided, notChecked } = await findFailure(loaded, options, attempts);
     if (failed === undefined) {
+      for (const { text, runs } of countGaps(notChecked)) say(`not checked in ${plural(runs, "run")}: ${text}`);
       say(`\nNo failure in ${plural(passed + undecided, "run")}: ${passed} PASSED, ${undecided} INCONCLUSIVE`);
       return undecided === 0 ? exitCodes.PASSED : exitCodes.INCONCLUSIVE;
     }
@@ -35,14 +45,10 @@ export async function explore(name: string, options: ExploreOptions): Promise<nu
   });
 }
 
-async function findFailure(
-  loaded: LoadedExperiment,
-  options: ExploreOptions,
-  { rewind, signal }: Attempts,
-): Promise<{ failed?: SavedRun; passed: number; undecided: number }> {
+async function findFailure(loaded: LoadedExperiment, options: ExploreOptions, { rewind, signal }: Attempts): Promise<Exploration> {
   const startMs = performance.now();
   const firstSeed = options.seed ?? loaded.experiment.seed ?? 1 + new SystemRandom().below(2 ** 30);
-  const counts = { passed: 0, undecided: 0 };
+  const counts = { passed: 0, undecided: 0, notChecked: [] as (readonly string[])[] };
   const shareUsed = (): number => Math.min(1, (performance.now() - startMs) / options.budget);
   const draw = (text: string): unknown => process.stderr.isTTY && process.stderr.write(`\r\x1b[K${text}`);
   let seed = firstSeed;
@@ -52,15 +58,17 @@ async function findFailure(
   }, redrawEveryMs);
   try {
     do {
-      if (seed > firstSeed) await rewind();
+      // Also before the first run: a rewind restarts every container, and shrinking must start from the same state.
+      await rewind();
       const run = await recordRun(loaded, { ...options, seed }, signal, () => {});
-      const { result, inconclusive } = judgeRun(run).verdict;
+      const { result, inconclusive, notChecked } = judgeRun(run).verdict;
       draw("");
       say(
         `Seed ${seed++}, ${plural(run.record.faultsInjected, "fault")}: ${result}${result === "INCONCLUSIVE" ? `: ${inconclusive[0]}` : ""}`,
       );
       if (result === "FAILED") return { ...counts, failed: run };
       counts[result === "PASSED" ? "passed" : "undecided"]++;
+      counts.notChecked.push(notChecked);
     } while (shareUsed() < 1);
     return counts;
   } finally {
