@@ -1,5 +1,8 @@
 // The one place that names the LevelDB library.
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { dirname } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { removeDurably, syncAll } from "@lenj/base/durable";
 import { Level } from "level";
 import { type LevelDatabaseOptions, operationsPerTurn, type StorageEngine, type WriteOperation, workOf } from "./storage-engine.js";
 
@@ -50,7 +53,18 @@ class PlainLevel extends Level<Uint8Array, Uint8Array> {
   }
 }
 
+/**
+ * LevelDB 1.20 never syncs a database's first manifest (DBImpl::NewDB), so after a power cut CURRENT may name an empty file.
+ * Without CURRENT, it writes that manifest again and replays its write-ahead logs. It would delete tables, so there must be none.
+ */
+function restartCreation(location: string): void {
+  const current = `${location}/CURRENT`;
+  if (!existsSync(current) || readFileSync(current, "utf8") !== "MANIFEST-000001\n") return;
+  if (!readdirSync(location).some((name) => name.endsWith(".ldb"))) removeDurably(current);
+}
+
 export async function openLevelEngine(location: string, options: LevelDatabaseOptions): Promise<StorageEngine> {
+  restartCreation(location);
   const db = new PlainLevel(location, {
     keyEncoding: "buffer",
     valueEncoding: "buffer",
@@ -59,6 +73,11 @@ export async function openLevelEngine(location: string, options: LevelDatabaseOp
     compression: true,
   });
   await db.open();
+  // LevelDB syncs neither the rename that switches CURRENT to the new manifest, nor the name of its directory.
+  await syncAll([location, dirname(location)]).catch(async (error: unknown) => {
+    await db.close();
+    throw error;
+  });
   // The library declares what its browser twin has, too; on disk it offers all of this.
   return Object.assign(db, { batch: db.writePlain.bind(db), nextTurn }) as unknown as StorageEngine;
 }

@@ -90,15 +90,17 @@ interface LogPosition {
 
 /** Index -1 for a state that cannot be read: any other is better. */
 async function appliedIn(folder: DataFolder, name: "state" | "incoming"): Promise<LogPosition> {
-  const database = await folder.open(name);
+  let database: LevelDatabase | undefined;
   try {
+    // A crash may have interrupted its deletion.
+    database = await folder.open(name);
     const stored = database.get(appliedRow(0, 0).key);
     return stored === undefined ? { index: 0, term: 0 } : decodeApplied(stored);
   } catch (error) {
     if (isStoreError(error, "DATA_DAMAGED")) return { index: -1, term: 0 };
     throw error;
   } finally {
-    await database.close();
+    await database?.close();
   }
 }
 
