@@ -153,6 +153,14 @@ it("lists under not checked only the volumes that a power-off has spared", () =>
     findingsOf([draw(undefined, { observed: [{ fault: { type: "power-off", target: "node-1" }, ...more }] })]).notChecked;
   expect(notChecked({ cuts: [{ seed: 1, volumes }] })).toEqual(["loss of unsynced writes in pvc/a/shared (node-2 uses it too)"]);
   expect(notChecked({})).toEqual([expect.stringContaining("disks keep their cache")]);
+  const savedBefore = (writtenBackAgoMs: number) => notChecked({ cuts: [{ seed: 1, volumes: [{ ...volumes[0], writtenBackAgoMs }] }] });
+  expect([savedBefore(40), savedBefore(9_000)]).toEqual([[expect.stringContaining("writes older than 40 ms in pvc/a/cut")], []]);
+});
+
+it("says that a store may answer from memory, unless a kill follows a failed fsync", () => {
+  const drop = draw(1, { observed: [{ fault: { type: "io-fault", target: "pod/a/db", dropDirty: true }, hits: 1 }] });
+  const kill = draw(undefined, { fromMs: drop.untilMs, observed: [{ fault: { type: "kill", target: "pod/a/db" } }] });
+  expect([[drop], [drop, kill]].map((faults) => findingsOf(faults).notChecked.join().includes("from memory"))).toEqual([true, false]);
 });
 
 it.each([
