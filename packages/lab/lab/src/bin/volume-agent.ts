@@ -58,7 +58,8 @@ function listUsers(devices: readonly number[]): number[] {
 async function powerOff(fault: Fault<"power-off">): Promise<PowerCut> {
   const { devices } = volumes;
   if (!fault.graceful && !fault.keepCache) await volumes.beginCut({ ...fault, target: node });
-  const stopped = await stopProcesses(() => listUsers(devices), new Undo()); // A1
+  // A1. The signals are sent first, but a thread that waits for the disk takes its signal only when it is released.
+  const [stopped] = await Promise.all([stopProcesses(() => listUsers(devices), new Undo()), volumes.onUnplugged(node)]);
   setTimeout(() => {
     for (const pid of [...stopped, process.pid]) sendSignal(pid, "SIGKILL");
   }, afterCutMsMax);

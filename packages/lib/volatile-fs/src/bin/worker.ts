@@ -3,7 +3,7 @@
 // FUSE does not tell its server about sync and syncfs. The holder therefore keeps one page of a hidden file dirty, the sentinel.
 // W1. When the kernel writes the sentinel back, everything is synced: after a sync, and also when the page has expired.
 // W2. Changes wait until the sentinel is dirty again, so no sync can go unnoticed.
-// W3. After `halt`, changes and fsyncs wait until their callers are interrupted.
+// W3. After `halt`, changes and fsyncs wait. They fail on a signal only after `release`, because a real disk never returns EINTR.
 // W4. An fsync saves nothing until it returns, so a cut during it can still tear its data.
 import { type BigIntStats, fdatasyncSync, fsyncSync, readSync } from "node:fs";
 import { constants } from "node:os";
@@ -35,7 +35,7 @@ const [inlineMsMax, inlineBytesMax] = [1, 2 ** 20];
 
 const { directory, device, sentinel, port } = workerData as WorkerOptions;
 let writtenBackMs: number | undefined;
-let haltedMs = Number.POSITIVE_INFINITY;
+let haltedMs = 0;
 const cache = new DiskCache(() => (writtenBackMs = performance.now()));
 const fileSystem = new FileSystem(directory, cache);
 const { inodes } = fileSystem;
@@ -57,7 +57,7 @@ const syncing = new Map<bigint, number>();
 /** The kernel interrupts a request only once. */
 const interrupted = new Set<bigint>();
 let [lastSyncMs, bytesSinceSync] = [0, 0];
-let state: "running" | "halted" | "closed" = "running";
+let state: "running" | "halted" | "released" | "closed" = "running";
 /** How often the sentinel was written back and has not been dirtied again. */
 let cleanings = 0;
 let writebackUntilMs = 0;
@@ -91,7 +91,9 @@ function run(command: Command): Outcome {
   if (command.type === "fail" || command.type === "drop") return runOnFile(command);
   if (command.type === "dirtied") cleanings--;
   else if (command.type === "syncAll") cache.syncAll();
-  else [state, haltedMs] = [command.type === "halt" ? "halted" : "closed", Math.min(haltedMs, performance.now())];
+  else if (command.type === "cut" || command.type === "close") state = "closed";
+  else if (command.type === "halt" && state === "running") [state, haltedMs] = ["halted", performance.now()];
+  else if (command.type === "release" && state === "halted") state = "released";
   if (command.type !== "cut") return {};
   const age = writtenBackMs === undefined ? {} : { writtenBackAgoMs: Math.max(0, Math.round(haltedMs - writtenBackMs)) };
   return { loss: { ...cache.cut(command.seed, command.mode), ...age } };
@@ -144,7 +146,7 @@ function serveFile(request: Request): Response {
 }
 
 function interrupt(unique: bigint): void {
-  if (state === "halted" && (waiting.delete(unique) || syncing.delete(unique))) reply(device, unique, constants.errno.EINTR);
+  if (state === "released" && (waiting.delete(unique) || syncing.delete(unique))) reply(device, unique, constants.errno.EINTR);
   if (waiting.has(unique) || syncing.has(unique)) interrupted.add(unique);
   else interrupted.delete(unique);
 }

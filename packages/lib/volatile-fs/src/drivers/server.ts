@@ -53,6 +53,7 @@ export class VolumeServer {
       sync: () => call("sync"),
       failWriteback: (...args) => call("failWriteback", ...args),
       halt: () => call("halt"),
+      release: () => call("release"),
       cut: (...args) => call<never>("cut", ...args).finally(release),
       close: () => call<void>("close").finally(release),
     };

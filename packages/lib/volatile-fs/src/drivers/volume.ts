@@ -27,6 +27,8 @@ export interface VolatileVolume {
   failWriteback(path: string, inode: bigint, errno: number): Promise<number | undefined>;
   /** Stops the disk: no change or fsync completes any more. Call it before the users are killed. */
   halt(): Promise<void>;
+  /** Lets a signal end the calls that wait for a halted disk, so that their users can die. Call it once no client can hear of that. */
+  release(): Promise<void>;
   /** Call it when the users are gone. Drops what they have not synced, and closes the volume. The seed chooses the mode, unless it is given. */
   cut(seed: number, mode?: LossMode): Promise<Loss>;
   /** Loses nothing. */
@@ -93,6 +95,10 @@ export class LocalVolume implements VolatileVolume {
   async halt(): Promise<void> {
     this.#isHalted = true;
     await this.#run({ type: "halt" });
+  }
+
+  async release(): Promise<void> {
+    await this.#run({ type: "release" });
   }
 
   async cut(seed: number, mode?: LossMode): Promise<Loss> {

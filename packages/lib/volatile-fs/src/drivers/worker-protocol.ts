@@ -13,7 +13,7 @@ export interface WorkerOptions {
 }
 
 export type Command =
-  | { readonly type: "dirtied" | "syncAll" | "halt" | "close" }
+  | { readonly type: "dirtied" | "syncAll" | "halt" | "release" | "close" }
   | { readonly type: "cut"; readonly seed: number; readonly mode: LossMode | undefined }
   /** If the file has unsynced data, its writebacks fail until `drop`. */
   | { readonly type: "fail"; readonly inode: bigint; readonly errno: number }

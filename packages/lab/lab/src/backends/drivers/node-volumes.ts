@@ -111,6 +111,13 @@ export class NodeVolumes implements VolumePower {
     await Promise.allSettled(stopping.map(({ volume }) => typeof volume !== "string" && volume.halt()));
   }
 
+  /** Call it when nothing that the node's pods do can be seen any more. */
+  async onUnplugged(name: string): Promise<void> {
+    const node = this.#nodes.get(name);
+    if (node !== undefined)
+      await Promise.allSettled(directoriesOf(node).map(({ volume }) => typeof volume !== "string" && volume.release()));
+  }
+
   takeCut(node: string): PowerCut {
     const cut = this.#cuts.get(node) ?? { seed: 0, volumes: [] };
     this.#cuts.delete(node);
