@@ -1,0 +1,3 @@
+import { runCommand } from "./drivers/command.js";
+
+process.exitCode = await runCommand();
