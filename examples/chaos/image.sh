@@ -10,6 +10,7 @@ case $name in
   redis) packages=redis-server programs='usr/bin/redis-server usr/bin/redis-cli' ;;
   etcd) packages=etcd-server programs=usr/bin/etcd ;;
   nats) packages=nats-server programs=usr/sbin/nats-server ;;
+  sqlite) packages='sqlite3 socat' programs='usr/bin/sqlite3 usr/bin/socat' ;;
   web) packages=nginx programs=usr/sbin/nginx ;;
   postgres)
     packages=postgresql data='usr/share/postgresql usr/share/zoneinfo/UTC' programs=
@@ -17,7 +18,7 @@ case $name in
       programs="$programs usr/lib/postgresql/*/$file"
     done
     ;;
-  *) echo "Usage: $0 redis|postgres|etcd|nats|web > FILE" >&2 && exit 2 ;;
+  *) echo "Usage: $0 redis|postgres|etcd|nats|sqlite|web > FILE" >&2 && exit 2 ;;
 esac
 command -v apt-get > /dev/null || { echo "$0 needs Debian or Ubuntu" >&2 && exit 1; }
 programs="$programs bin/sh bin/sleep bin/cat bin/grep usr/bin/timeout"
