@@ -37,7 +37,7 @@ describeLab("volatile volumes", () => {
   };
 
   beforeAll(async () => {
-    reader = new Reader();
+    reader = new Reader().rootlessIfRequested();
     lab = await reader.bringUp(["lenj up --compact"], "--nodes 1");
   }, 300_000);
   afterAll(() => reader.close(), 120_000);

@@ -75,6 +75,8 @@ export interface FaultRecord extends Span {
   readonly latePeers?: string;
   /** Why the load cannot have passed through it. */
   readonly bypass?: string;
+  /** Of a fault that loses or damages data: the clients with no affected pod behind their addresses. */
+  readonly sparedClients?: readonly string[];
   /** Why a fault without a count of hits had no effect. */
   readonly miss?: string;
   /** Those of several targets on which it hit nothing, or whose container was down. */

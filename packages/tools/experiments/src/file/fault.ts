@@ -72,7 +72,7 @@ const typeOfUnit: Readonly<Partial<Record<Unit, (parameter: Parameter) => Pick<V
   offset: () => signedDuration,
   percent: () => percent,
   bitrate: () => bitsPerSecond,
-  bytes: ({ name }) => (name === "burst" || name === "queue" ? bufferBytes : bytes),
+  bytes: ({ name }) => (["burst", "queue", "truncate"].includes(name) ? bufferBytes : bytes),
   count: ({ name }) => integer(...(ranges[name] ?? [1, Number.MAX_SAFE_INTEGER])),
   flag: () => flag,
   choice: ({ choices = [] }) => oneOf(choices),

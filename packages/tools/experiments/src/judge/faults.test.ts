@@ -157,6 +157,11 @@ it("lists under not checked only the volumes that a power-off has spared", () =>
   expect([savedBefore(40), savedBefore(9_000)]).toEqual([[expect.stringContaining("writes older than 40 ms in pvc/a/cut")], []]);
 });
 
+it("names the clients whose stores every cut has spared", () => {
+  const { notChecked } = findingsOf([draw(1, { sparedClients: ["a", "b"] }), draw(1, {}), draw(1, { sparedClients: ["b"] })]);
+  expect(notChecked.join().match(/behind client \w/g)).toEqual(["behind client b"]);
+});
+
 it("says that a store may answer from memory, unless a kill follows a failed fsync", () => {
   const drop = draw(1, { observed: [{ fault: { type: "io-fault", target: "pod/a/db", dropDirty: true }, hits: 1 }] });
   const kill = draw(undefined, { fromMs: drop.untilMs, observed: [{ fault: { type: "kill", target: "pod/a/db" } }] });

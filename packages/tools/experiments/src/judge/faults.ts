@@ -39,6 +39,7 @@ export function judgeFaults(run: ExperimentRecord, found: Findings): void {
     ...earlier.map(({ key }) => (/^power-?off$/i.test(key) ? gapOf({ type: "power-off", target: "" }) : undefined)),
     ...abridge(faults.flatMap(describeMissedTargets)),
     ...describeUnreadDrops(faults),
+    ...describeSparedClients(faults),
     ...describeUnnoticed(
       entries.filter((draws) => missesOf(draws, faults).length === 0),
       run,
@@ -55,6 +56,13 @@ export function doubtOverruns({ faults = [] }: ExperimentRecord, found: Findings
   if (late === undefined) return;
   const reason = `${labelOf([late])} lasted ${seconds(late.overrunMs ?? 0)} longer than planned, because the lab could not clear it in time. Repeat the run.`;
   found.withdraw(reason, ({ subject }) => subject !== "cluster");
+}
+
+function describeSparedClients(faults: readonly FaultRecord[]): string[] {
+  const [first = [], ...others] = faults.flatMap(({ sparedClients }) => (sparedClients === undefined ? [] : [sparedClients]));
+  return first
+    .filter((name) => others.every((some) => some.includes(name)))
+    .map((name) => `durability of the pods behind client ${name} (no power-off or damage hit one of them)`);
 }
 
 function describeUnreadDrops(faults: readonly FaultRecord[]): string[] {

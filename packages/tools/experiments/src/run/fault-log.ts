@@ -40,6 +40,7 @@ export interface LoggedFault extends Omit<FaultRecord, "fromMs" | "untilMs" | "o
   isReleased?: true;
   causedExit?: string | undefined;
   latePeers?: string;
+  sparedClients?: readonly string[];
   bypass?: string | undefined;
   miss?: string | undefined;
 }

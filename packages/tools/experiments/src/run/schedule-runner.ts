@@ -16,6 +16,7 @@ import type { RunPorts } from "./ports.js";
 import { chosenTarget, resolveFaults } from "./resolve-faults.js";
 import { watchSelectionGaps } from "./selection-gaps.js";
 import { type Kills, watchExits } from "./signalled.js";
+import { findSparedStores } from "./spared-stores.js";
 import { PermanentError, repeat, retry, withTimeout } from "./waiting.js";
 
 /** How long a fault waits for its target, which may be restarting or in an election. */
@@ -25,12 +26,13 @@ const lateMsMin = 500;
 const updateEveryMs = 1_000;
 
 /** Another attempt might kill another pod. */
-const hasKilled = (error: unknown): boolean => messageOf(error).includes("but its deletion failed");
+const hasKilled = (error: unknown): boolean => /but (its deletion|the damage) failed/.test(messageOf(error));
 
 /** What was set up or asked before a fault, which may remove the pods that it hits. */
 interface Before {
   readonly findMiss?: Awaited<ReturnType<typeof watchExits>>;
   readonly skipped?: readonly string[];
+  readonly stores?: ReturnType<typeof findSparedStores>;
   readonly bypass?: Promise<string | undefined>;
 }
 
@@ -196,7 +198,11 @@ export class ScheduleRunner {
   }
 
   /** Resolves when the fault is due to end. */
-  async #follow(planned: PlannedFault, injections: readonly Injection[], { findMiss, bypass, skipped = [] }: Before): Promise<void> {
+  async #follow(
+    planned: PlannedFault,
+    injections: readonly Injection[],
+    { findMiss, bypass, stores, skipped = [] }: Before,
+  ): Promise<void> {
     const { experiment, ports, nowMs } = this.options;
     const { key, path, atMs, seed, forMs, until, allow } = planned;
     const faults = injections.map(({ fault }) => fault);
@@ -219,7 +225,9 @@ export class ScheduleRunner {
     if (latePeers) logged.latePeers = latePeers;
     logged.causedExit = await findCausedExit(faults, ports.clock.wallMs() - nowMs() + (injections[0]?.requestedMs ?? 0), ports);
     logged.miss = await miss;
-    logged.bypass = (await bypass) && (await findBypass(faults, experiment, ports));
+    const spared = await stores;
+    if (spared !== undefined) logged.sparedClients = spared.sparedClients;
+    logged.bypass = ((await bypass) && (await findBypass(faults, experiment, ports))) ?? spared?.bypass;
   }
 
   /** The targets are chosen again until the first injection succeeds. */
@@ -253,6 +261,7 @@ export class ScheduleRunner {
         before = {
           skipped,
           bypass: findBypass(faults, experiment, ports),
+          stores: findSparedStores(faults, experiment, ports),
           findMiss: await watchExits(faults, ports, this, signal, planned.forMs),
         };
       }

@@ -149,7 +149,7 @@ export class PowerCuts {
   async #cut(): Promise<void> {
     // A signal arrives sooner than `halt`.
     for (const name of this.#names) void this.cluster.signal(name, "SIGSTOP");
-    await Promise.all([...this.#volumes.values()].map((volume) => volume.halt()));
+    await Promise.all([...this.#volumes.values()].map((volume) => volume.halt().then(() => volume.release())));
     this.#count("cuts", 1);
     const losses = await this.#stop(async (volume, name) => {
       const loss = await volume.cut(this.random.below(2 ** 31), "torn");

@@ -1,0 +1,21 @@
+import { sparedStoresOf } from "./spared-stores.js";
+
+const pod = (app: string, ordinal: number, nodeName: string) => ({
+  metadata: { name: `${app}-${ordinal}`, namespace: "a", labels: { app }, ownerReferences: [{ uid: app }] },
+  spec: { nodeName, hostname: `${app}-${ordinal}`, subdomain: app, volumes: app === "db" ? [{ persistentVolumeClaim: {} }] : [] },
+});
+const pods = [pod("db", 0, "node-1"), pod("db", 1, "node-2"), pod("proxy", 0, "node-3")];
+const services = ["db", "proxy"].map((app) => ({ metadata: { name: app, namespace: "a" }, spec: { selector: { app } } }));
+
+it.each([
+  ["node-1", "db", [], false],
+  ["pod/a/db-1", "db.a.svc", [], false],
+  ["node-3", "db", ["mine"], true],
+  ["node-2", "db-0.db", ["mine"], false],
+  ["node-1", "proxy", ["mine"], false],
+  ["node-1", "unknown", [], false],
+])("a cut of %s, with a client of %s, spares %j and bypasses the load: %s", (target, host, spared, isBypassed) => {
+  const experiment = { requests: [], probes: [], clients: [{ name: "mine", namespace: "a", forward: { A: `${host}:1` }, store: {} }] };
+  const { sparedClients, bypass } = sparedStoresOf([target], experiment as never, pods as never, services);
+  expect([sparedClients, bypass !== undefined]).toEqual([spared, isBypassed]);
+});

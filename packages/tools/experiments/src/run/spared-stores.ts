@@ -1,0 +1,70 @@
+// Which clients' stores a power-off, a damaged file or a failed fsync does not reach.
+import { resources } from "@lenj/client";
+import type { Fault } from "@lenj/faults";
+import type { corev1 } from "@lenj/proto/k8s";
+import type { ClientLoad, Experiment } from "../experiment.js";
+import type { RunPorts } from "./ports.js";
+import { needsVolatileVolumes } from "./resolve-faults.js";
+import { withDeadline } from "./waiting.js";
+
+const listTimeoutMs = 10_000;
+
+export interface SparedStores {
+  /** The clients with no affected pod behind their addresses. */
+  readonly sparedClients: readonly string[];
+  /** Why the faults are off the path of the whole load. */
+  readonly bypass: string | undefined;
+}
+
+/** Undefined for other faults, and if the API server does not respond. */
+export async function findSparedStores(
+  faults: readonly Fault[],
+  experiment: Experiment,
+  { client, clock }: RunPorts,
+): Promise<SparedStores | undefined> {
+  const targets = faults.flatMap((fault) => (needsVolatileVolumes(fault) || "damage" in fault ? fault.target : []));
+  if (targets.length === 0 || experiment.clients.length === 0) return undefined;
+  const lists = await withDeadline(clock, listTimeoutMs, (signal) =>
+    Promise.all([client.list<corev1.Pod>(resources.pods, { signal }), client.list<corev1.Service>(resources.services, { signal })]),
+  ).catch(() => undefined);
+  return lists && sparedStoresOf(targets, experiment, lists[0].items, lists[1].items);
+}
+
+export function sparedStoresOf(
+  targets: readonly string[],
+  { clients, requests, probes, writes }: Experiment,
+  pods: readonly corev1.Pod[],
+  services: readonly corev1.Service[],
+): SparedStores {
+  const hit = pods.filter(({ metadata, spec }) =>
+    targets.some((one) => [spec?.nodeName, `pod/${metadata?.namespace}/${metadata?.name}`].includes(one)),
+  );
+  const spared = clients
+    .map((load) => ({ name: load.name, behind: podsBehind(load, pods, services) }))
+    .filter(({ behind }) => behind.length > 0 && !behind.some((pod) => hit.includes(pod)));
+  // A pod without a claim may be a proxy, and one with the same owner a replica.
+  const isApart = (pod: corev1.Pod): boolean =>
+    pod.spec?.volumes?.some((one) => one.persistentVolumeClaim ?? one.ephemeral) === true &&
+    !hit.some((other) => ownerOf(other) === ownerOf(pod));
+  const isOnlyStores = writes === undefined && requests.length + probes.length === 0 && clients.every(({ store }) => store !== undefined);
+  const isBypassed = isOnlyStores && spared.length === clients.length && spared.every(({ behind }) => behind.every(isApart));
+  const sparedClients = spared.map(({ name }) => name);
+  return { sparedClients, bypass: isBypassed ? `it hit no pod behind the address of ${sparedClients.join(" or ")}` : undefined };
+}
+
+const ownerOf = ({ metadata }: corev1.Pod): string | undefined => metadata?.ownerReferences?.[0]?.uid ?? metadata?.uid;
+
+/** Empty unless every address names a pod, or a Service with a selector. */
+function podsBehind({ forward, namespace }: ClientLoad, pods: readonly corev1.Pod[], services: readonly corev1.Service[]): corev1.Pod[] {
+  const found = Object.values(forward).map((address) => {
+    const host = `${address.split(":")[0]}.${namespace}.`;
+    const service = services.find(({ metadata }) => host.startsWith(`${metadata?.name}.${metadata?.namespace}.`));
+    const labels = Object.entries(service?.spec?.selector ?? {});
+    return pods.filter(({ metadata, spec }) =>
+      labels.length > 0
+        ? metadata?.namespace === service?.metadata?.namespace && labels.every(([key, value]) => metadata?.labels?.[key] === value)
+        : host.startsWith(`${spec?.hostname}.${spec?.subdomain}.${metadata?.namespace}.`),
+    );
+  });
+  return found.every((some) => some.length > 0) ? found.flat() : [];
+}
