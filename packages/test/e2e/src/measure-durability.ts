@@ -64,7 +64,11 @@ async function measure(lab: Lab, stores: readonly Store[]): Promise<void> {
 try {
   for (const stores of groupBy(selected, batchOf).values()) {
     const lab = await Lab.own("--compact", "--volatile-volumes", "--nodes", String(stores[0]?.replicas ?? 1));
-    await measure(lab, stores).finally(() => lab.down());
+    try {
+      await measure(lab, stores);
+    } finally {
+      await lab.down();
+    }
   }
 } finally {
   rmSync(scratch, { recursive: true, force: true });
