@@ -177,10 +177,10 @@ describe("the backend contract", () => {
 
 it("takes a set of nodes in the lab API, and its ID in other calls", async () => {
   const own = await startVirtualLab({ seed: 1 });
-  const api = own.observer.lab;
+  const api = own.user.lab;
   await expect(own.finish(api.inject({ type: "power-off", target: "node-1,node-9" }))).rejects.toMatchObject({ code: "NOT_FOUND" });
   const { id = "" } = await own.finish(api.inject({ type: "power-off", target: "node-1,node-3" }));
-  expect((await api.faults({ ids: [id] })).map(({ fault }) => fault.target).sort()).toEqual(["node-1", "node-3"]);
+  expect((await own.observer.lab.faults({ ids: [id] })).map(({ fault }) => fault.target).sort()).toEqual(["node-1", "node-3"]);
   await own.finish(api.powerOn("node-1"));
   expect(await own.finish(api.clear({ ids: [id] }))).toEqual([{ subject: "node-3", text: "powered on" }]);
   await own.close();

@@ -85,8 +85,8 @@ describeLab("volatile volumes", () => {
   }, 300_000);
 
   it("have a file damaged while their pod is down, but none behind a link or in a hostPath", async () => {
-    await execOnceUp("echo 0123456789 > /data/a.wal; echo 1 > /logs/lenj-test; ln -s /logs /data/link");
-    expect((await lab.lenj("kill", "pod/writer", "--damage", "**/lenj-test")).stderr).toContain("no file with data matches");
+    await execOnceUp("echo 0123456789 > /data/a.wal; echo 1 > /logs/lenj-test; ln -s /logs /data/link; truncate -s 9 /data/lenj-test");
+    expect((await lab.lenj("kill", "pod/writer", "--damage", "**/lenj-test")).stderr).toContain("no file with data");
     await lab.mustLenj("kill", "pod/writer", "--hold");
     const own = { "db-0": "writer" };
     const flipped = await reader.type("lenj kill pod/db-0 --damage '/data/**/*.wal' --flip 3 --seed 7", own);

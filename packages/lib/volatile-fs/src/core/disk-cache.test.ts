@@ -121,3 +121,9 @@ it("keeps the size and the synced data of a file whose writeback has failed", ()
     expect(cache.cut(seed).files).toEqual([]);
   }
 });
+
+it("does not count a hole as lost", () => {
+  const [cache, file] = [new DiskCache(), new MemoryFile("a")];
+  write(cache, file, 100_000, Buffer.of(1));
+  expect(cache.cut(1, "all").files).toEqual([{ path: "a", lostBytes: 1 }]);
+});

@@ -27,6 +27,8 @@ export class UnsyncedFile {
   #validBytes: number;
   /** The end of the highest write that the file still has. */
   #writtenBytes = 0;
+  /** The sum of all writes. The holes between them are no loss. */
+  #totalBytes = 0;
   #lastPage: number | undefined;
   /** By offset. */
   readonly #saved = new Map<number, Uint8Array>();
@@ -51,6 +53,7 @@ export class UnsyncedFile {
   beforeWrite(offset: number, length: number): void {
     const last = offset + length - 1;
     this.#writtenBytes = Math.max(this.#writtenBytes, last + 1);
+    this.#totalBytes += length;
     this.#lastPage = last - (last % pageBytes);
     this.#save(offset, last + 1);
   }
@@ -76,7 +79,7 @@ export class UnsyncedFile {
     const firstBoundary = Math.floor(valid / pageBytes) + 1;
     const boundaries = Math.ceil(this.#writtenBytes / pageBytes) - firstBoundary;
     const keptUntil = random !== undefined && boundaries > 0 ? (firstBoundary + random.below(boundaries)) * pageBytes : valid;
-    let [lostBytes, keptBytes] = [Math.max(0, this.#writtenBytes - keptUntil), keptUntil - valid];
+    let [lostBytes, keptBytes] = [Math.min(this.#totalBytes, Math.max(0, this.#writtenBytes - keptUntil)), keptUntil - valid];
     const presentBytes = this.content.size();
     this.content.resize(keptUntil);
     for (const [offset, page] of this.#saved) {

@@ -1,5 +1,5 @@
 // Flips bits in a file, or truncates it. Stores preallocate files, so sectors of zeros and zeros at the end do not count as data.
-import { constants } from "node:fs";
+import { constants, createReadStream } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { plural, type Random } from "@lenj/base";
 import { type Fault, listSome } from "@lenj/faults";
@@ -45,6 +45,11 @@ export async function damageFile(
   } finally {
     await file.close();
   }
+}
+
+export async function hasData({ hostPath }: PodFile): Promise<boolean> {
+  for await (const chunk of createReadStream(hostPath)) if (!Buffer.alloc(chunk.length).equals(chunk)) return true;
+  return false;
 }
 
 const byteOf = (bit: number): number => Math.floor(bit / 8);

@@ -9,7 +9,7 @@ import { type Fault, listSome } from "@lenj/faults";
 import { resolveInRoot } from "@lenj/runtime/faults";
 import { LabError } from "../../../../api/errors.js";
 import { compileGlob, isPathPattern } from "../file-calls.js";
-import { damageFile, flipBitsMax, type PodFile } from "./damage-file.js";
+import { damageFile, flipBitsMax, hasData, type PodFile } from "./damage-file.js";
 import type { RunningPod } from "./running-pod.js";
 
 export function checkDamage({ damage = "/", flipBits = 1 }: Fault<"kill">): void {
@@ -24,9 +24,14 @@ export async function prepareDamage(fault: Fault<"kill">, pod: RunningPod): Prom
   const [pattern, mounts] = [compileGlob(damage), await findMounts(pod)];
   if (mounts.length === 0) throw new Error("it mounts no writable PVC or emptyDir, and only their files can be damaged");
   const listAll = async (): Promise<PodFile[]> => (await Promise.all(mounts.map(listFiles))).flat();
-  const paths = (await listAll()).map(({ path }) => path);
-  if (!paths.some((path) => pattern.test(path)))
-    throw new Error(`no file with data matches ${damage}. Its PVCs and emptyDirs have ${listSome(paths, paths.length) || "none"}.`);
+  const all = await listAll();
+  const paths = all.map(({ path }) => path);
+  let isFound = false;
+  for (const file of all) isFound ||= pattern.test(file.path) && (await hasData(file).catch(() => false));
+  if (!isFound)
+    throw new Error(
+      `no file with data other than zeros matches ${damage}. Its PVCs and emptyDirs have ${listSome(paths, paths.length) || "none"}.`,
+    );
   return async () => {
     // Replicas with equal files get different damage. Other pods have another name in each run.
     const ordinal = /-\d{1,3}$/.exec(target)?.[0];
