@@ -107,5 +107,6 @@ describeLab("volatile volumes", () => {
     expect(isMounted()).toBe(true);
     await lab.must(["delete", "pod", "writer"]);
     await eventually("the volumes to be unmounted", async () => !isMounted());
+    expect(await lab.mustLenj("power-off", "node-1", "--lose", "all")).toContain("in pvc/default/data (it was unmounted");
   }, 300_000);
 }, ["fuse", "busybox", "redis"]);

@@ -162,6 +162,17 @@ it("names the clients whose stores every cut has spared", () => {
   expect(notChecked.join().match(/behind client \w/g)).toEqual(["behind client b"]);
 });
 
+it.each([
+  [4_500, false],
+  [3_000, true],
+])("with a last success at %d ms and a cut at 5 s, doubts the latest writes: %s", (atMs, isDoubted) => {
+  const lines = ["invoke", "ok"].map((type) => JSON.stringify({ type, f: "add", value: 1 }));
+  const cut = draw(undefined, { fromMs: 5_000, observed: [{ fault: { type: "power-off", target: "node-1" }, cuts: [] }] });
+  const found = new Findings();
+  judgeFaults({ faults: [cut], clients: [{ name: "db", model: "set", lines, timesMs: [atMs, atMs] }] } as never, found);
+  expect(found.notChecked.join().includes("latest writes of client db")).toBe(isDoubted);
+});
+
 it("says that a store may answer from memory, unless a kill follows a failed fsync", () => {
   const drop = draw(1, { observed: [{ fault: { type: "io-fault", target: "pod/a/db", dropDirty: true }, hits: 1 }] });
   const kill = draw(undefined, { fromMs: drop.untilMs, observed: [{ fault: { type: "kill", target: "pod/a/db" } }] });

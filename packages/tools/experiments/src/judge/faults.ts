@@ -4,7 +4,7 @@ import { describeSpared, explainMiss, type Fault, gapOf, hitUnitOf, scopeOf } fr
 import type { ExperimentRecord, FaultRecord, ObservedFault, Series } from "../record.js";
 import { abridge, type Findings, seconds } from "./findings.js";
 import { denseMsMax, remedies } from "./series.js";
-import { describeUnnoticed } from "./unnoticed.js";
+import { describeIdleClients, describeUnnoticed } from "./unnoticed.js";
 
 const shownMax = 20;
 const shadowSlackMs = 250;
@@ -40,6 +40,7 @@ export function judgeFaults(run: ExperimentRecord, found: Findings): void {
     ...abridge(faults.flatMap(describeMissedTargets)),
     ...describeUnreadDrops(faults),
     ...describeSparedClients(faults),
+    ...describeIdleClients(run),
     ...describeUnnoticed(
       entries.filter((draws) => missesOf(draws, faults).length === 0),
       run,

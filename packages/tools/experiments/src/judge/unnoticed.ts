@@ -6,6 +6,8 @@ import { callsOf } from "./clients.js";
 import { abridge, seconds } from "./findings.js";
 import { calmMs, hangMsMin, isFailure } from "./outages.js";
 
+/** Many stores sync once a second. */
+const beforeCutMs = 1_000;
 const earlierFaultsMax = 20;
 const [slowFactorMin, slowMsMin] = [3, 20];
 
@@ -24,6 +26,20 @@ export function describeUnnoticed(entries: readonly (readonly FaultRecord[])[], 
   return [
     `whether the load passed through ${names} (no call failed meanwhile, latency did not clearly triple, and hits come from any source)`,
   ];
+}
+
+/** A store that was down or idle before each power-off had nothing to lose in it. */
+export function describeIdleClients({ clients = [], faults = [] }: ExperimentRecord): string[] {
+  const cuts = faults.filter(({ observed }) => observed?.some((one) => one.cuts !== undefined));
+  const isJustBefore = (ms: number): boolean => cuts.some(({ fromMs }) => ms <= fromMs && ms > fromMs - beforeCutMs);
+  return (cuts.length === 0 ? [] : clients)
+    .filter(
+      (client) =>
+        !callsOf(client, parseHistory(client.lines, client.model).operations).some(
+          (call) => !isFailure(call) && isJustBefore(call.atMs + call.tookMs),
+        ),
+    )
+    .map(({ name }) => `loss of the latest writes of client ${name} (none of its operations succeeded in the second before a power-off)`);
 }
 
 /** The calls that those have slowed down are no baseline. */

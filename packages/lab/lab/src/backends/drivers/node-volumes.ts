@@ -18,6 +18,8 @@ import type { VolumePower } from "../supervision/drivers/fault-handlers.js";
 
 /** A process in an uninterruptible sleep may never exit. */
 const exitMsMax = 5_000;
+/** After this time, a kernel with default settings would have written a volume back without an unmount. */
+const writebackMs = 30_000;
 const seedMax = 2 ** 31;
 
 interface Node {
@@ -28,6 +30,8 @@ interface Node {
   readonly server: Server;
   /** By target. */
   readonly uses: Map<string, Use>;
+  /** By name: when a volatile PVC lost its last user, which saved its writes. */
+  readonly unmountedMs: Map<string, number>;
   cut?: Fault<"power-off"> & { readonly seed: number };
 }
 
@@ -94,7 +98,14 @@ export class NodeVolumes implements VolumePower {
         (error: unknown) => response.end(JSON.stringify({ error: messageOf(error) })),
       );
     });
-    const node: Node = { name, initPid, server, uses: new Map(), obstacle: hasOwnKubelet ? undefined : "its kubelet is not Lenj's" };
+    const node: Node = {
+      name,
+      initPid,
+      server,
+      uses: new Map(),
+      unmountedMs: new Map(),
+      obstacle: hasOwnKubelet ? undefined : "its kubelet is not Lenj's",
+    };
     this.#nodes.set(name, node);
     await once(server.listen(`/proc/${initPid}/root${volumeSocket}`), "listening").catch((error: unknown) => {
       if (this.options.areAllVolatile) throw error;
@@ -132,13 +143,13 @@ export class NodeVolumes implements VolumePower {
     node.server.close().closeAllConnections();
     await this.#lock.run(name, async () => {
       const { cut, initPid, obstacle } = node;
-      const directories = directoriesOf(node);
+      const [directories, unmounted] = [directoriesOf(node), listUnmounted(node)];
       const deadlineMs = performance.now() + (directories.some(({ volume }) => typeof volume !== "string") ? exitMsMax : 0);
       while (performance.now() < deadlineMs && !this.options.isGone(initPid)) await sleep(2);
       const seedOf = (index: number): number => createHash("sha256").update(`${cut?.seed} ${name} ${index}`).digest().readUInt32LE();
       const volumes = await Promise.all(directories.map((directory, index) => this.#leave(node, directory, seedOf(index))));
       const unknown = obstacle === undefined ? [] : [spareAll(name, obstacle)];
-      if (cut !== undefined) this.#cuts.set(name, { seed: cut.seed, volumes: [...volumes.flat(), ...unknown] });
+      if (cut !== undefined) this.#cuts.set(name, { seed: cut.seed, volumes: [...volumes.flat(), ...unmounted, ...unknown] });
     });
   }
 
@@ -221,6 +232,7 @@ export class NodeVolumes implements VolumePower {
       if (users.size > 0) return undefined;
       this.#directories.delete(key);
       if (typeof volume === "string") return void free?.();
+      for (const { node, name } of uses) if (name.startsWith("pvc/")) node.unmountedMs.set(name, performance.now());
       // A volume that has failed has nothing left to close.
       return await (end?.(volume) ?? volume.close().then(ignore, ignore)).finally(free);
     });
@@ -247,6 +259,14 @@ export class NodeVolumes implements VolumePower {
     }
   }
 }
+
+const listUnmounted = ({ unmountedMs, uses }: Node): VolumeCut[] =>
+  [...unmountedMs].flatMap(([volume, atMs]) => {
+    const agoMs = performance.now() - atMs;
+    const isInUse = [...uses.values()].some(({ name }) => name === volume);
+    const spared = `it was unmounted ${(agoMs / 1_000).toFixed(1)} s earlier, when its pod was removed, and that saved its writes`;
+    return agoMs < writebackMs && !isInUse ? { ...nothingLost, volume, spared } : [];
+  });
 
 /** In an order that does not depend on timing. */
 const directoriesOf = ({ uses }: Node): Directory[] => [
