@@ -1,4 +1,5 @@
 // Steps, probes, clients and saved runs, on the in-process backend and with servers on this host.
+// @jest-quiet: a stall of a second makes a verdict INCONCLUSIVE.
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,4 +1,5 @@
 // `lenj experiment run --backend in-process` needs no lab and no root.
+// @jest-quiet: a stall of a second makes a verdict INCONCLUSIVE.
 import { execFile } from "node:child_process";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { temporaryDirectory } from "@lenj/base/testing";
