@@ -26,6 +26,8 @@ export interface PowerCut {
   readonly volumes: readonly VolumeCut[];
 }
 
+/** How `spared` begins if the volume may be in any state. */
+export const failedCut = "the cut failed: ";
 export const listedMax = 100;
 const namedMax = 3;
 /** Many stores sync once a second, so an earlier writeback hides nothing of their loss. */

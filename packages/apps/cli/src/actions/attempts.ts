@@ -28,7 +28,7 @@ export async function fromSnapshot<T>(purpose: string, state: string | undefined
     try {
       return await work({ rewind: () => lenj("rewind", snapshot), signal });
     } finally {
-      if (signal.aborted && state !== undefined) say(`Rewinding the lab. If you interrupt that, the snapshot ${snapshot} remains.`);
+      if (signal.aborted && state !== undefined) say(`Rewinding the lab. If you interrupt again, the snapshot ${snapshot} remains.`);
       await lenj("rewind", snapshot);
       await lenj("snapshot", "remove", snapshot);
     }

@@ -192,3 +192,11 @@ it.each([
   judgeFaults({ faults: [draw(4, { observed })], requests: [{ calls: [] }] } as never, found);
   expect(found.inconclusive).toEqual(Array(count).fill(expect.stringContaining("hit only the kubelet's probes")));
 });
+
+it.each([
+  ["the cut failed: ENOSPC", 1],
+  ["node-2 uses it too", 0],
+])("is inconclusive only if a cut has failed: %s", (spared, count) => {
+  const observed = [{ fault: { type: "power-off", target: "node-1" }, cuts: [{ seed: 1, volumes: [{ volume: "pvc/a/b", spared }] }] }];
+  expect(findingsOf([draw(undefined, { observed } as never)]).inconclusive).toHaveLength(count);
+});

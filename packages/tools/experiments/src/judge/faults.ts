@@ -1,6 +1,6 @@
 // Judges whether an experiment's faults happened, from what the lab observed. Pure.
 import { groupBy } from "@lenj/base";
-import { describeSpared, explainMiss, type Fault, gapOf, hitUnitOf, scopeOf } from "@lenj/faults";
+import { describeSpared, explainMiss, type Fault, failedCut, gapOf, hitUnitOf, scopeOf } from "@lenj/faults";
 import type { ExperimentRecord, FaultRecord, ObservedFault, Series } from "../record.js";
 import { abridge, type Findings, seconds } from "./findings.js";
 import { denseMsMax, remedies } from "./series.js";
@@ -32,6 +32,8 @@ export function judgeFaults(run: ExperimentRecord, found: Findings): void {
     ),
   );
   const observed = faults.flatMap((record) => record.observed ?? []);
+  for (const { volume, spared } of observed.flatMap(({ cuts = [] }) => cuts.flatMap(({ volumes }) => volumes)))
+    if (spared?.startsWith(failedCut)) found.inconclusive.push(`${volume} may not be as a power failure leaves it, because ${spared}`);
   const uncounted = new Set(observed.flatMap(({ fault, hits }) => (hits === undefined && hitUnitOf(fault.type) ? [fault.type] : [])));
   const earlier = faults.filter((record) => record.observed === undefined);
   const gaps = [

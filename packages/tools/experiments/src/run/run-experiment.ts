@@ -43,7 +43,7 @@ import { awaitRecovery, listWorkloads } from "./recovery.js";
 import { ScheduleRunner } from "./schedule-runner.js";
 import { judgeShrunkWorkloads } from "./shrunk-workloads.js";
 import { TerminatingPods } from "./terminating-pods.js";
-import { inNamespace, labEntries, readPodLogs, restartEntries, watchLab } from "./timeline.js";
+import { inNamespace, labEntries, readLastOutputs, readPodLogs, restartEntries, watchLab } from "./timeline.js";
 import { repeat, reportEveryMs, retry } from "./waiting.js";
 
 const abortCheckMs = 500;
@@ -206,6 +206,7 @@ class Run {
     // The others follow from what the console has already shown.
     for (const entry of restarts) if (/OOMKilled|exited with code (?!(0|137|143)\b)/.test(entry.text)) this.options.onEntry(entry);
     const after = this.#lastSeen ?? before;
+    if (recovery.problems.length > 0) for (const entry of await readLastOutputs(after.pods, ports, nowMs())) this.#note(entry);
     const jobs = signal.aborted ? { unproven: [], notChecked: [] } : await prepared.jobs.observe(coverage, actions.applied);
     const shrunk = judgeShrunkWorkloads(workloads, observeWorkloads(after), experiment, actions.applied);
     const services = injected.some(hasPeers) && !signal.aborted ? await listServices(ports).catch(() => undefined) : [];

@@ -1,5 +1,6 @@
+import { ManualClock } from "@lenj/base";
 import type { LabClient } from "@lenj/lab";
-import { labEntries, restartEntries } from "./timeline.js";
+import { labEntries, readLastOutputs, restartEntries } from "./timeline.js";
 
 it("leaves out what happened to the pods of other namespaces", async () => {
   const events = async function* () {
@@ -24,5 +25,17 @@ it("notes the last exit of each container that was restarted during the run", ()
       text: "container c1 exited with code 137 (OOMKilled); 2 restarts by the end of the run",
       isFault: false,
     },
+  ]);
+});
+
+it.each([
+  ["starting\nBad file format\n", '"Bad file format"'],
+  ["panic: no \u001b page\n\nmain.main()\n", '"panic: no \\u001b page"'],
+])("quotes why a container that is still down has failed: %j", async (log, quoted) => {
+  const exited = (name: string, exitCode: number, ready = false) => ({ name, ready, lastState: { terminated: { exitCode } } });
+  const containerStatuses = [exited("failed", 1), exited("killed", 137), exited("back", 1, true)];
+  const pods = [{ metadata: { namespace: "shop", name: "db" }, status: { containerStatuses } }];
+  expect(await readLastOutputs(pods as never, { clock: new ManualClock(), kubectl: async () => log } as never, 5)).toEqual([
+    { atMs: 5, subject: "pod/shop/db", text: `container failed logged before it exited: ${quoted}`, isFault: false },
   ]);
 });

@@ -13,6 +13,9 @@ const apiSlowMs = 1_000;
 const logLines = 100;
 const logLengthMax = 2 ** 20;
 const logTimeoutMs = 10_000;
+const [quotedContainersMax, quotedLengthMax] = [5, 300];
+/** Success, SIGKILL, SIGTERM, and the loss of the node. */
+const unremarkableCodes = [0, 137, 143, 255];
 
 /** Leaves out the experiment's own namespace, and how to end a fault by hand. */
 export function inNamespace(entry: TimelineEntry, namespace = "default"): TimelineEntry {
@@ -78,6 +81,25 @@ export function restartEntries(before: readonly corev1.Pod[], now: readonly core
     const text = `container ${name} exited with code ${exitCode} (${reason}); ${plural(restarts, "restart")} by the end of the run`;
     return (restarts > 0 || (state?.terminated && exitCode !== 0)) && atMs >= 0 ? { atMs, subject, text, isFault: false } : [];
   });
+}
+
+/** A line from the log of the first few containers that are down after an error. It mostly says why a store refuses its files. */
+export async function readLastOutputs(pods: readonly corev1.Pod[], { clock, kubectl }: RunPorts, atMs: number): Promise<TimelineEntry[]> {
+  const failing = pods.flatMap(({ metadata: { namespace = "", name: pod = "" } = {}, status }) =>
+    [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].flatMap(({ name, ready, state, lastState }) => {
+      const { exitCode = 0 } = state?.terminated ?? lastState?.terminated ?? {};
+      return ready || unremarkableCodes.includes(exitCode) ? [] : { namespace, pod, name, isRunning: state?.running !== undefined };
+    }),
+  );
+  const read = failing.slice(0, quotedContainersMax).map(async ({ namespace, pod, name, isRunning }) => {
+    const args = ["logs", `--namespace=${namespace}`, pod, `--container=${name}`, `--previous=${isRunning}`, `--tail=${logLines}`];
+    const lines = (await withDeadline(clock, logTimeoutMs, (signal) => kubectl(args, signal)).catch(() => "")).trim().split("\n");
+    // A stack trace or a farewell may follow the reason.
+    const line = lines.findLast((one) => /\b(fatal|panic):/i.test(one)) ?? lines.at(-1) ?? "";
+    const text = `container ${name} logged before it exited: ${JSON.stringify(line.slice(0, quotedLengthMax))}`;
+    return line === "" ? [] : { atMs, subject: podTarget(namespace, pod), text, isFault: false };
+  });
+  return (await Promise.all(read)).flat();
 }
 
 export async function readPodLogs(namespace: string, ports: RunPorts): Promise<{ name: string; text: string }> {

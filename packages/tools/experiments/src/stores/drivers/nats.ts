@@ -9,6 +9,9 @@ const readsAtOnceMax = 100;
 const explainSilence = (cause: Error): Promise<never> =>
   Promise.reject(cause.message === "jetstream is not enabled" ? new Error("no leader of the stream responded", { cause }) : cause);
 
+const explainClosing = (cause: Error): Promise<never> =>
+  Promise.reject(cause.message.includes("an undefined error") ? new Error("the connection was closed", { cause }) : cause);
+
 /** Each element is a message of a JetStream stream on disk. It has three replicas in a cluster. */
 export function natsSet({ host, port, name, user, password }: ConnectOptions): StoredSet {
   const credentials = password === undefined ? {} : user === undefined ? { token: password } : { user, pass: password };
@@ -17,7 +20,7 @@ export function natsSet({ host, port, name, user, password }: ConnectOptions): S
   let manager: JetStreamManager;
   return {
     connect: async () => {
-      manager = await jetstreamManager(await connected, { checkAPI: false });
+      manager = await jetstreamManager(await connected.catch(explainClosing), { checkAPI: false });
     },
     create: async () => {
       const connection = await connected;
