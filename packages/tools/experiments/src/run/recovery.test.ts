@@ -33,3 +33,17 @@ it("does not take an endpoint that hangs for recovered, although its first timeo
 it("does not count the wait for slow responses as time to recover", async () => {
   expect(await recover(async () => {})).toEqual({ healedMs: 0, problems: [] });
 });
+
+it.each([8_100, 40_100, 59_600])("asks less often in a long wait, yet dates a recovery at %d ms within 5%% and in time", async (trueMs) => {
+  const [clock, { signal }] = [new ManualClock(), new AbortController()];
+  const nowMs = () => clock.monotonicMs();
+  let [rounds, healedMs] = [0, 0];
+  const observeProblems = async () => (nowMs() < trueMs ? [`round ${++rounds}`] : []);
+  void awaitRecovery({ observeProblems, clock, deadlineMs: 60_000, nowMs, signal }).then((one) => (healedMs = one.healedMs ?? Infinity));
+  while (healedMs === 0) {
+    await new Promise(setImmediate);
+    clock.takeNext(Number.POSITIVE_INFINITY)?.();
+  }
+  expect(healedMs).toBeLessThanOrEqual(Math.min(60_000, 1.05 * trueMs));
+  expect(rounds).toBeLessThan(100);
+});

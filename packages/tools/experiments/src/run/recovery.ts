@@ -11,6 +11,8 @@ import { pollMs, retry, withDeadline } from "./waiting.js";
 /** How long everything must stay healthy after failures that alternated with successes, or after a crash. */
 const settleMsMax = 20_000;
 const calmPollMs = 1_000;
+/** The share by which a long recovery may be overestimated. */
+const healedErrorMax = 0.05;
 /** How long a client gets to try again a kind of operation whose last attempt failed. */
 const retryMsMax = 10_000;
 /** How long workloads, probes and clients may take to become ready before a run. */
@@ -117,6 +119,7 @@ export interface RecoveryOptions {
 /** `healedMs` is when everything became healthy and stayed so; undefined if problems remain after the deadline. */
 export async function awaitRecovery(options: RecoveryOptions): Promise<{ healedMs: number | undefined; problems: string[] }> {
   const { observeProblems, clock, deadlineMs, nowMs, signal } = options;
+  const sinceMs = nowMs();
   let healedMs: number | undefined;
   for (;;) {
     const atMs = nowMs();
@@ -127,7 +130,9 @@ export async function awaitRecovery(options: RecoveryOptions): Promise<{ healedM
     const neededMs = options.hasSettled?.() === false ? settleMsMax : calmMs;
     if (healedMs === undefined ? nowMs() > deadlineMs : atMs - healedMs >= neededMs && !wasWaiting && !isWaiting())
       return { healedMs, problems };
-    // Each round makes dozens of requests to the lab under test.
-    await delay(clock, healedMs !== undefined && atMs - healedMs > calmMs ? calmPollMs : pollMs, signal);
+    // Each round makes dozens of requests to the lab under test, and so takes CPU time from what is recovering.
+    const patientMs = Math.min(calmPollMs, (atMs - sinceMs) * healedErrorMax, (deadlineMs - nowMs()) / 2);
+    const pauseMs = healedMs === undefined ? patientMs : atMs - healedMs > calmMs ? calmPollMs : 0;
+    await delay(clock, Math.max(pollMs, pauseMs), signal);
   }
 }

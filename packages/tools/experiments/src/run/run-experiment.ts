@@ -204,7 +204,8 @@ class Run {
       inNamespace(one, experiment.namespace),
     );
     // The others follow from what the console has already shown.
-    for (const entry of restarts) if (/OOMKilled|exited with code (?!(0|137|143)\b)/.test(entry.text)) this.options.onEntry(entry);
+    for (const entry of restarts)
+      if (/OOMKilled|exited with code (?!(0|137|143|255 \(Unknown)\b)/.test(entry.text)) this.options.onEntry(entry);
     const after = this.#lastSeen ?? before;
     if (recovery.problems.length > 0) for (const entry of await readLastOutputs(after.pods, ports, nowMs())) this.#note(entry);
     const jobs = signal.aborted ? { unproven: [], notChecked: [] } : await prepared.jobs.observe(coverage, actions.applied);

@@ -13,7 +13,7 @@ const apiSlowMs = 1_000;
 const logLines = 100;
 const logLengthMax = 2 ** 20;
 const logTimeoutMs = 10_000;
-const [quotedContainersMax, quotedLengthMax] = [5, 300];
+const [quotedContainersMax, quotedLengthMax, searchedLines] = [5, 300, 2_000];
 /** Success, SIGKILL, SIGTERM, and the loss of the node. */
 const unremarkableCodes = [0, 137, 143, 255];
 
@@ -92,10 +92,10 @@ export async function readLastOutputs(pods: readonly corev1.Pod[], { clock, kube
     }),
   );
   const read = failing.slice(0, quotedContainersMax).map(async ({ namespace, pod, name, isRunning }) => {
-    const args = ["logs", `--namespace=${namespace}`, pod, `--container=${name}`, `--previous=${isRunning}`, `--tail=${logLines}`];
+    const args = ["logs", `--namespace=${namespace}`, pod, `--container=${name}`, `--previous=${isRunning}`, `--tail=${searchedLines}`];
     const lines = (await withDeadline(clock, logTimeoutMs, (signal) => kubectl(args, signal)).catch(() => "")).trim().split("\n");
     // A stack trace or a farewell may follow the reason.
-    const line = lines.findLast((one) => /\b(fatal|panic):/i.test(one)) ?? lines.at(-1) ?? "";
+    const line = lines.findLast((one) => /\b(fatal|fatal error|panic)[:"]/i.test(one)) ?? lines.at(-1) ?? "";
     const text = `container ${name} logged before it exited: ${JSON.stringify(line.slice(0, quotedLengthMax))}`;
     return line === "" ? [] : { atMs, subject: podTarget(namespace, pod), text, isFault: false };
   });
