@@ -135,7 +135,7 @@ export function explainMiss(fault: Fault): string {
 /** What the real failure would affect, and the fault does not. For a power-off, that holds only if the lab reports no `PowerCut`. */
 export function gapOf(fault: Fault): string | undefined {
   if (fault.type === "power-off" && fault.graceful !== true)
-    return "loss of unsynced writes (a power-off kills processes, but disks keep their cache)";
+    return `loss of unsynced writes (a power-off ${fault.keepCache ? "with keepCache " : ""}kills processes, but disks keep their cache)`;
   if (scopeOf(fault.target) === "lab")
     return fault.type === "io-fault" ? "reads and unsynced writes (an io-fault on a component affects only fsync)" : undefined;
   if (fault.type === "io-fault" && fault.dropDirty)

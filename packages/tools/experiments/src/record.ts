@@ -77,6 +77,8 @@ export interface FaultRecord extends Span {
   readonly bypass?: string;
   /** Of a fault that loses or damages data: the clients with no affected pod behind their addresses. */
   readonly sparedClients?: readonly string[];
+  /** Those with several pods behind their addresses, of which it hit some. */
+  readonly replicatedClients?: readonly string[];
   /** Why a fault without a count of hits had no effect. */
   readonly miss?: string;
   /** Those of several targets on which it hit nothing, or whose container was down. */

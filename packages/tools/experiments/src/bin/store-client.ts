@@ -24,6 +24,7 @@ const [addEveryMs, retryMs] = [20, 200];
 const readMsMax = 15_000;
 const [renewEveryMs, renewAttempts] = [1_000, 2];
 const readAttemptsMsMax = 40_000;
+const [searchMsMax, catchUpMsMax] = [5_000, 10_000];
 
 const [host = "", port] = (process.env["STORE_ADDRESS"] ?? "").split(":");
 const access = JSON.parse(process.env["STORE_ACCESS"] ?? "") as StoreAccess;
@@ -32,6 +33,8 @@ const options: ConnectOptions = { ...access, host, port: Number(port), name: `le
 const create = { postgres: postgresSet, redis: redisSet, etcd: etcdSet, nats: natsSet }[access.kind];
 const report = (line: object): boolean => process.stdout.write(`${JSON.stringify(line)}\n`);
 const log = (text: string): boolean => process.stderr.write(`${text}\n`);
+const acknowledged: number[] = [];
+let lastRead: readonly number[] = [];
 let set: StoredSet | undefined;
 /** Takes the place of `set` before the next operation. Without a connection, that operation must connect by itself. */
 let successor: { readonly set?: StoredSet } | undefined;
@@ -72,7 +75,9 @@ async function perform(f: "add" | "read", value?: number): Promise<boolean> {
       await within(callMsMax, set.connect().then(set.create));
     }
     isSent = true;
-    report({ type: "ok", value: value === undefined ? await within(readMsMax, set.read()) : await within(callMsMax, set.add(value)) });
+    if (value === undefined) lastRead = await within(readMsMax, set.read());
+    else await within(callMsMax, set.add(value)).then(() => acknowledged.push(value));
+    report({ type: "ok", ...(value === undefined && { value: lastRead }) });
     return true;
   } catch (error) {
     report({ type: isSent && f === "add" ? "unknown" : "fail", error: messageOf(error) });
@@ -122,6 +127,37 @@ async function checkAddress(): Promise<void> {
   if (other) throw new Error(`its address leads to ${other}. Name a Service that selects only the primary.`);
 }
 
+const isComplete = (values: readonly number[], found = new Set(values)): boolean => acknowledged.every((value) => found.has(value));
+
+/** A replica that only lags gets time to catch up. */
+async function staysIncomplete(sample: StoredSet): Promise<boolean> {
+  await within(callMsMax, sample.connect().then(sample.create));
+  for (const deadlineMs = performance.now() + catchUpMsMax; performance.now() < deadlineMs; await sleep(retryMs))
+    if (isComplete(await within(readMsMax, sample.read()))) return false;
+  return true;
+}
+
+async function findIncompleteMember(): Promise<StoredSet | undefined> {
+  const deadlineMs = performance.now() + searchMsMax;
+  for (let count = 0; count < 2 * sampledConnections && performance.now() < deadlineMs; count++) {
+    const sample = create(options);
+    if (await staysIncomplete(sample).catch(() => false)) return sample;
+    sample.close();
+  }
+  return undefined;
+}
+
+/** One read proves only what one member has. If another lacks a write, the last read of the history is from that one. */
+async function readBack(): Promise<void> {
+  const deadlineMs = performance.now() + readAttemptsMsMax;
+  while (!(await perform("read"))) if (performance.now() >= deadlineMs) return;
+  if (!isComplete(lastRead)) return;
+  const other = await within(Math.max(1, deadlineMs - performance.now()), findIncompleteMember()).catch(() => undefined);
+  if (other === undefined) return;
+  successor = { set: other };
+  await perform("read");
+}
+
 async function main(): Promise<void> {
   process.stdin.resume();
   let value = 1;
@@ -133,8 +169,7 @@ async function main(): Promise<void> {
   for (; !process.stdin.readableEnded; value++) if (await perform("add", value)) await sleep(addEveryMs);
   for (let count = 0; count < sampledConnections && (await sampleConnection()); count++);
   await renew();
-  const deadlineMs = performance.now() + readAttemptsMsMax;
-  while (!(await perform("read")) && performance.now() < deadlineMs);
+  await readBack();
   // What it leaves behind does not change the verdict.
   log(set === undefined ? "no connection" : await within(callMsMax, set.remove()).then(() => removedNote + options.name, messageOf));
 }

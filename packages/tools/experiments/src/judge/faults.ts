@@ -42,6 +42,9 @@ export function judgeFaults(run: ExperimentRecord, found: Findings): void {
     ...abridge(faults.flatMap(describeMissedTargets)),
     ...describeUnreadDrops(faults),
     ...describeSparedClients(faults),
+    ...faults
+      .flatMap(({ replicatedClients = [] }) => replicatedClients)
+      .map((name) => `whether every pod behind client ${name} has kept its own copy of the data (others may have served the reads)`),
     ...describeIdleClients(run),
     ...describeUnnoticed(
       entries.filter((draws) => missesOf(draws, faults).length === 0),

@@ -41,6 +41,7 @@ export interface LoggedFault extends Omit<FaultRecord, "fromMs" | "untilMs" | "o
   causedExit?: string | undefined;
   latePeers?: string;
   sparedClients?: readonly string[];
+  replicatedClients?: readonly string[];
   bypass?: string | undefined;
   miss?: string | undefined;
 }

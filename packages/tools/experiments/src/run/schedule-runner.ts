@@ -226,7 +226,7 @@ export class ScheduleRunner {
     logged.causedExit = await findCausedExit(faults, ports.clock.wallMs() - nowMs() + (injections[0]?.requestedMs ?? 0), ports);
     logged.miss = await miss;
     const spared = await stores;
-    if (spared !== undefined) logged.sparedClients = spared.sparedClients;
+    if (spared !== undefined) [logged.sparedClients, logged.replicatedClients] = [spared.sparedClients, spared.replicatedClients];
     logged.bypass = ((await bypass) && (await findBypass(faults, experiment, ports))) ?? spared?.bypass;
   }
 

@@ -16,6 +16,7 @@ it.each([
   ["node-1", "unknown", [], false],
 ])("a cut of %s, with a client of %s, spares %j and bypasses the load: %s", (target, host, spared, isBypassed) => {
   const experiment = { requests: [], probes: [], clients: [{ name: "mine", namespace: "a", forward: { A: `${host}:1` }, store: {} }] };
-  const { sparedClients, bypass } = sparedStoresOf([target], experiment as never, pods as never, services);
+  const { sparedClients, replicatedClients, bypass } = sparedStoresOf([target], experiment as never, pods as never, services);
   expect([sparedClients, bypass !== undefined]).toEqual([spared, isBypassed]);
+  expect(replicatedClients).toEqual(host.startsWith("db") && spared.length === 0 ? ["mine"] : []);
 });

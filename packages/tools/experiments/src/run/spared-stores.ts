@@ -12,6 +12,8 @@ const listTimeoutMs = 10_000;
 export interface SparedStores {
   /** The clients with no affected pod behind their addresses. */
   readonly sparedClients: readonly string[];
+  /** Those with an affected pod and at least one more. */
+  readonly replicatedClients: readonly string[];
   /** Why the faults are off the path of the whole load. */
   readonly bypass: string | undefined;
 }
@@ -39,9 +41,8 @@ export function sparedStoresOf(
   const hit = pods.filter(({ metadata, spec }) =>
     targets.some((one) => [spec?.nodeName, `pod/${metadata?.namespace}/${metadata?.name}`].includes(one)),
   );
-  const spared = clients
-    .map((load) => ({ name: load.name, behind: podsBehind(load, pods, services) }))
-    .filter(({ behind }) => behind.length > 0 && !behind.some((pod) => hit.includes(pod)));
+  const all = clients.map((load) => ({ name: load.name, behind: podsBehind(load, pods, services) }));
+  const spared = all.filter(({ behind }) => behind.length > 0 && !behind.some((pod) => hit.includes(pod)));
   // A pod without a claim may be a proxy, and one with the same owner a replica.
   const isApart = (pod: corev1.Pod): boolean =>
     pod.spec?.volumes?.some((one) => one.persistentVolumeClaim ?? one.ephemeral) === true &&
@@ -49,7 +50,12 @@ export function sparedStoresOf(
   const isOnlyStores = writes === undefined && requests.length + probes.length === 0 && clients.every(({ store }) => store !== undefined);
   const isBypassed = isOnlyStores && spared.length === clients.length && spared.every(({ behind }) => behind.every(isApart));
   const sparedClients = spared.map(({ name }) => name);
-  return { sparedClients, bypass: isBypassed ? `it hit no pod behind the address of ${sparedClients.join(" or ")}` : undefined };
+  const replicatedClients = all.filter((one) => new Set(one.behind).size > 1 && !spared.includes(one)).map(({ name }) => name);
+  return {
+    sparedClients,
+    replicatedClients,
+    bypass: isBypassed ? `it hit no pod behind the address of ${sparedClients.join(" or ")}` : undefined,
+  };
 }
 
 const ownerOf = ({ metadata }: corev1.Pod): string | undefined => metadata?.ownerReferences?.[0]?.uid ?? metadata?.uid;

@@ -83,6 +83,34 @@ describeNeeding(["root", "postgres", "redis", "etcd", "nats"], "the built-in cli
     expect(lines.at(-1)?.value).not.toContain(acknowledged()[0]);
   }, 120_000);
 
+  it.each([
+    ["has lost a write", false],
+    ["only lags", true],
+  ])(
+    "ends with a read of the one member in many that %s, unless it catches up",
+    async (_, catchesUp) => {
+      const [front, first, second] = [await freePort(), await freePort(), await freePort()];
+      for (const port of [first, second])
+        start(
+          `redis-server --bind 127.0.0.1 --port ${port} --dbfilename ${port}.rdb --repl-diskless-sync-delay 0`.split(" "),
+        ).stdout.resume();
+      let choose = (): number => first;
+      const service = createServer((socket) => pipeline(socket, connect(choose(), "127.0.0.1"), socket, () => {}));
+      service.listen(front, "127.0.0.1").unref();
+      const { client, lines, acknowledged } = await startClient({ kind: "redis" }, front);
+      let count = 0;
+      choose = () => (Array.isArray(lines.at(-1)?.value) && ++count === 3 ? second : first);
+      const closed = once(client, "close");
+      client.stdin.end();
+      const ask = (command: string) => String(execFileSync("redis-cli", `-p ${second} ${command}`.split(" ")));
+      await eventually("a read of the second", async () => ask("info commandstats").includes("smembers"));
+      if (catchesUp) ask(`replicaof 127.0.0.1 ${first}`);
+      await closed.finally(() => service.close());
+      expect(lines.at(-1)).toEqual({ type: "ok", value: catchesUp ? expect.arrayContaining(acknowledged()) : [] });
+    },
+    120_000,
+  );
+
   it("gives up on a write after its timeout", async () => {
     const port = await freePort();
     start(`redis-server --bind 127.0.0.1 --port ${port}`.split(" ")).stdout.resume();
