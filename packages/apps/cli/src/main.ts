@@ -1,5 +1,6 @@
 // The `lenj` command.
 import { messageOf } from "@lenj/base";
+import { allowConcurrentWaits } from "@lenj/base/listeners";
 import { createProgram } from "./commands/program.js";
 
 // Exit quietly when the reader closes the pipe, as in `lenj events | head`. A command that must finish something adds a listener.
@@ -12,6 +13,7 @@ async function main(): Promise<void> {
   // A lab's processes and images need real files, and Plug'n'Play keeps packages in archives.
   if (process.versions["pnp"] !== undefined)
     throw new Error("Yarn's Plug'n'Play is not supported. Run `yarn config set nodeLinker node-modules`, then `yarn install`.");
+  allowConcurrentWaits();
   await createProgram().parseAsync();
 }
 
