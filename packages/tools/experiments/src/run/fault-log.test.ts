@@ -71,3 +71,9 @@ it.each([
   await log.update();
   expect(log.records.filter(({ miss }) => miss)).toHaveLength(misses);
 });
+
+it("says which of several pods got which damage", () => {
+  const log = new FaultLog({} as never, () => 0, jest.fn());
+  log.add({ injections: ["a", "b"].map((name) => ({ fault: { type: "kill", target: `pod/n/${name}` }, damage: "flipped" })) } as never);
+  expect(log.records[0]?.detail).toContain("pod/n/a: flipped; pod/n/b: flipped");
+});

@@ -15,6 +15,7 @@ import { type ActiveFault, LabDownError } from "@lenj/lab";
 import { abridge, seconds } from "../judge/findings.js";
 import type { FaultRecord, ObservedFault, TimelineEntry } from "../record.js";
 import type { RunPorts } from "./ports.js";
+import type { FindSpared } from "./spared-stores.js";
 
 const idleShareMax = 0.75;
 const restartMsMax = 1_000;
@@ -40,8 +41,7 @@ export interface LoggedFault extends Omit<FaultRecord, "fromMs" | "untilMs" | "o
   isReleased?: true;
   causedExit?: string | undefined;
   latePeers?: string;
-  sparedClients?: readonly string[];
-  replicatedClients?: readonly string[];
+  findSpared?: FindSpared | undefined;
   bypass?: string | undefined;
   miss?: string | undefined;
 }
@@ -124,10 +124,12 @@ export class FaultLog {
   }
 
   #recordOf(logged: LoggedFault): FaultRecord {
-    const { injections, isReleased, causedExit, bypass, miss: given, ...planned } = logged;
+    const { injections, isReleased, causedExit, bypass, findSpared, miss: given, ...planned } = logged;
     const reportOf = ({ id = "" }: Injection): ActiveFault | undefined => this.#reports.get(id);
+    const damageOf = (one: Injection, damage = reportOf(one)?.damage ?? one.damage): FaultCaveats =>
+      damage ? { damage: injections.length > 1 ? `${one.fault.target}: ${damage}` : damage } : {};
     const caveatsOf = (some: readonly Injection[]): FaultCaveats =>
-      combineCaveats(some.flatMap((one) => reportOf(one) ?? (one.damage ? { damage: one.damage } : [])));
+      combineCaveats(some.map((one) => ({ ...reportOf(one), ...damageOf(one) })));
     // Processes begin to die before the lab has confirmed that all are gone.
     const startOf = (one: Injection): number =>
       faultDescriptors[one.fault.type].terminates ? one.requestedMs : (reportOf(one)?.injectedAtMs ?? one.confirmedMs);
@@ -192,7 +194,10 @@ export class FaultLog {
     const excessMs = Math.max(...timed.map((one) => endOf(one) - startOf(one) - (reportOf(one)?.durationMs ?? Number.POSITIVE_INFINITY)));
     const overrunMs = excessMs > overrunMsMax ? excessMs : undefined;
     const span = { fromMs: Math.min(...injections.map(startOf)), untilMs: Math.max(...injections.map(endOf)) };
-    return { ...planned, ...span, observed, detail, ...defined({ earlyEnd, overrunMs, bypass, miss, missedTargets }) };
+    const volumes = injections.flatMap((one) => reportOf(one)?.cut?.volumes ?? []);
+    const stores = findSpared?.(volumes.flatMap(({ volume, spared }) => (spared === undefined ? volume : [])));
+    const doubts = defined({ ...stores, earlyEnd, overrunMs, bypass: bypass ?? stores?.bypass, miss, missedTargets });
+    return { ...planned, ...span, observed, detail, ...doubts };
   }
 }
 

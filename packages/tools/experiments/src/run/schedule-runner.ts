@@ -225,9 +225,8 @@ export class ScheduleRunner {
     if (latePeers) logged.latePeers = latePeers;
     logged.causedExit = await findCausedExit(faults, ports.clock.wallMs() - nowMs() + (injections[0]?.requestedMs ?? 0), ports);
     logged.miss = await miss;
-    const spared = await stores;
-    if (spared !== undefined) [logged.sparedClients, logged.replicatedClients] = [spared.sparedClients, spared.replicatedClients];
-    logged.bypass = ((await bypass) && (await findBypass(faults, experiment, ports))) ?? spared?.bypass;
+    logged.findSpared = await stores;
+    logged.bypass = (await bypass) && (await findBypass(faults, experiment, ports));
   }
 
   /** The targets are chosen again until the first injection succeeds. */

@@ -1,6 +1,6 @@
 // Which clients' stores a power-off, a damaged file or a failed fsync does not reach.
 import { resources } from "@lenj/client";
-import type { Fault } from "@lenj/faults";
+import { type Fault, podTarget } from "@lenj/faults";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ClientLoad, Experiment } from "../experiment.js";
 import type { RunPorts } from "./ports.js";
@@ -18,18 +18,21 @@ export interface SparedStores {
   readonly bypass: string | undefined;
 }
 
+/** Takes the names of the volumes that the lab has reported for the cut. */
+export type FindSpared = (volumes: readonly string[]) => SparedStores;
+
 /** Undefined for other faults, and if the API server does not respond. */
 export async function findSparedStores(
   faults: readonly Fault[],
   experiment: Experiment,
   { client, clock }: RunPorts,
-): Promise<SparedStores | undefined> {
+): Promise<FindSpared | undefined> {
   const targets = faults.flatMap((fault) => (needsVolatileVolumes(fault) || "damage" in fault ? fault.target : []));
   if (targets.length === 0 || experiment.clients.length === 0) return undefined;
   const lists = await withDeadline(clock, listTimeoutMs, (signal) =>
     Promise.all([client.list<corev1.Pod>(resources.pods, { signal }), client.list<corev1.Service>(resources.services, { signal })]),
   ).catch(() => undefined);
-  return lists && sparedStoresOf(targets, experiment, lists[0].items, lists[1].items);
+  return lists && ((volumes) => sparedStoresOf(targets, experiment, lists[0].items, lists[1].items, volumes));
 }
 
 export function sparedStoresOf(
@@ -37,10 +40,14 @@ export function sparedStoresOf(
   { clients, requests, probes, writes }: Experiment,
   pods: readonly corev1.Pod[],
   services: readonly corev1.Service[],
+  volumes: readonly string[],
 ): SparedStores {
-  const hit = pods.filter(({ metadata, spec }) =>
-    targets.some((one) => [spec?.nodeName, `pod/${metadata?.namespace}/${metadata?.name}`].includes(one)),
+  // A pod can still run after it has left the API, and its successor may have no node yet.
+  const hit = pods.filter(
+    (pod) =>
+      targets.some((one) => [pod.spec?.nodeName, targetOf(pod)].includes(one)) || volumesOf(pod).some((one) => volumes.includes(one)),
   );
+  const known = hit.flatMap(volumesOf);
   const all = clients.map((load) => ({ name: load.name, behind: podsBehind(load, pods, services) }));
   const spared = all.filter(({ behind }) => behind.length > 0 && !behind.some((pod) => hit.includes(pod)));
   // A pod without a claim may be a proxy, and one with the same owner a replica.
@@ -48,7 +55,13 @@ export function sparedStoresOf(
     pod.spec?.volumes?.some((one) => one.persistentVolumeClaim ?? one.ephemeral) === true &&
     !hit.some((other) => ownerOf(other) === ownerOf(pod));
   const isOnlyStores = writes === undefined && requests.length + probes.length === 0 && clients.every(({ store }) => store !== undefined);
-  const isBypassed = isOnlyStores && spared.length === clients.length && spared.every(({ behind }) => behind.every(isApart));
+  const isSettled =
+    volumes.every((one) => known.includes(one)) && all.every(({ behind }) => behind.every(({ status }) => status?.phase !== "Pending"));
+  const isBypassed =
+    isOnlyStores &&
+    isSettled &&
+    spared.length === clients.length &&
+    (hit.length === 0 || spared.every(({ behind }) => behind.every(isApart)));
   const sparedClients = spared.map(({ name }) => name);
   const replicatedClients = all.filter((one) => new Set(one.behind).size > 1 && !spared.includes(one)).map(({ name }) => name);
   return {
@@ -57,6 +70,14 @@ export function sparedStoresOf(
     bypass: isBypassed ? `it hit no pod behind the address of ${sparedClients.join(" or ")}` : undefined,
   };
 }
+
+const targetOf = ({ metadata }: corev1.Pod): string => podTarget(metadata?.namespace ?? "", metadata?.name ?? "");
+
+const volumesOf = (pod: corev1.Pod): string[] =>
+  (pod.spec?.volumes ?? []).map(({ name, persistentVolumeClaim, ephemeral }) => {
+    const claim = ephemeral ? `${pod.metadata?.name}-${name}` : persistentVolumeClaim?.claimName;
+    return claim === undefined ? `${targetOf(pod)}/${name}` : `pvc/${pod.metadata?.namespace}/${claim}`;
+  });
 
 const ownerOf = ({ metadata }: corev1.Pod): string | undefined => metadata?.ownerReferences?.[0]?.uid ?? metadata?.uid;
 
