@@ -35,6 +35,8 @@ describeLab("volatile volumes", () => {
     const { stdout, stderr } = await exec(script);
     return stdout + stderr;
   };
+  const isMounted = async () =>
+    readFileSync(`/proc/${(await lab.process("node-1/kubelet")).pid}/mountinfo`, "utf8").includes("fuse.lenj-volatile");
 
   beforeAll(async () => {
     reader = new Reader().rootlessIfRequested();
@@ -96,17 +98,26 @@ describeLab("volatile volumes", () => {
     await reader.type("lenj kill pod/db-0 --damage '/data/**/*.wal' --truncate 100", { ...own, "100": "4" });
     expect(await lab.mustLenj("faults", "--all")).toContain("truncated /data/a.wal from 11 to 7 bytes");
     expect(await execOnceUp("wc -c < /data/a.wal")).toBe("7\n");
+    await execOnceUp("echo 1 > /data/$(printf '\\377').odd");
+    expect(await lab.mustLenj("kill", "pod/writer", "--damage", "/data/*.odd")).toContain("flipped 1 bit");
   }, 300_000);
 
   it("lose nothing with --keep-cache, and are gone with their pod", async () => {
     await execOnceUp("echo unsynced > /data/new");
     expect(await lab.mustLenj("power-off", "node/all", "--keep-cache", "--for", "1s")).toBe("node-1 powered off (for 1 s)\n");
     expect(await execOnceUp("cat /data/new")).toBe("unsynced\n");
-    const { pid } = await lab.process("node-1/kubelet");
-    const isMounted = () => readFileSync(`/proc/${pid}/mountinfo`, "utf8").includes("fuse.lenj-volatile");
-    expect(isMounted()).toBe(true);
+    expect(await isMounted()).toBe(true);
     await lab.must(["delete", "pod", "writer"]);
-    await eventually("the volumes to be unmounted", async () => !isMounted());
+    await eventually("the volumes to be unmounted", async () => !(await isMounted()));
     expect(await lab.mustLenj("power-off", "node-1", "--lose", "all")).toContain("in pvc/default/data (it was unmounted");
+  }, 300_000);
+
+  it("are not mentioned once their PVC is deleted", async () => {
+    await lab.mustLenj("power", "on", "node-1");
+    await lab.apply(manifests);
+    await execOnceUp("true");
+    await lab.must(["delete", "-f", "-"], { input: manifests });
+    await eventually("the volume to be deleted", async () => !(await isMounted()) && (await lab.must(["get", "pv", "-o", "name"])) === "");
+    expect(await lab.mustLenj("power-off", "node-1")).not.toContain("pvc/default/data");
   }, 300_000);
 }, ["fuse", "busybox", "redis"]);

@@ -6,13 +6,14 @@
 // U3. A volume is cut only after all its users are dead. Every other volume is reported as spared.
 import { createHash, randomInt } from "node:crypto";
 import { once } from "node:events";
+import { existsSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { createServer, type IncomingMessage, type Server } from "node:http";
 import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { KeyedLock, messageOf } from "@lenj/base";
 import { type VolumeMessage, type VolumeResponse, type VolumeUse, volumeSocket } from "@lenj/component-base";
-import { type Fault, listedMax, type PowerCut, type VolumeCut } from "@lenj/faults";
+import { type Fault, failedCut, listedMax, type PowerCut, type VolumeCut } from "@lenj/faults";
 import { type Loss, type VolatileVolume, VolumeServer } from "@lenj/volatile-fs";
 import type { VolumePower } from "../supervision/drivers/fault-handlers.js";
 
@@ -30,8 +31,8 @@ interface Node {
   readonly server: Server;
   /** By target. */
   readonly uses: Map<string, Use>;
-  /** By name: when a volatile PVC lost its last user, which saved its writes. */
-  readonly unmountedMs: Map<string, number>;
+  /** By name: the volatile PVCs that have lost their last user, which saved their writes. */
+  readonly unmounted: Map<string, { readonly atMs: number; readonly path: string }>;
   cut?: Fault<"power-off"> & { readonly seed: number };
 }
 
@@ -103,7 +104,7 @@ export class NodeVolumes implements VolumePower {
       initPid,
       server,
       uses: new Map(),
-      unmountedMs: new Map(),
+      unmounted: new Map(),
       obstacle: hasOwnKubelet ? undefined : "its kubelet is not Lenj's",
     };
     this.#nodes.set(name, node);
@@ -120,6 +121,7 @@ export class NodeVolumes implements VolumePower {
     const stopping = directoriesOf(node).filter((directory) => survivorOf(directory) === undefined);
     // `cut` reports a volume that has failed.
     await Promise.allSettled(stopping.map(({ volume }) => typeof volume !== "string" && volume.halt()));
+    for (const [name, { path }] of node.unmounted) if (!existsSync(`/proc/${node.initPid}/root${path}`)) node.unmounted.delete(name);
   }
 
   /** Call it when nothing that the node's pods do can be seen any more. */
@@ -189,6 +191,7 @@ export class NodeVolumes implements VolumePower {
       return added;
     });
     node.uses.set(use.target, use);
+    for (const { unmounted } of this.#nodes.values()) unmounted.delete(use.name);
     const { volume } = use.directory;
     if (typeof volume === "string") return use;
     await volume.mount(use.target, ["nsenter", `--target=${node.initPid}`, "--mount", "--pid", "--"]).catch(async (error: unknown) => {
@@ -232,7 +235,7 @@ export class NodeVolumes implements VolumePower {
       if (users.size > 0) return undefined;
       this.#directories.delete(key);
       if (typeof volume === "string") return void free?.();
-      for (const { node, name } of uses) if (name.startsWith("pvc/")) node.unmountedMs.set(name, performance.now());
+      for (const { node, name, path } of uses) if (name.startsWith("pvc/")) node.unmounted.set(name, { atMs: performance.now(), path });
       // A volume that has failed has nothing left to close.
       return await (end?.(volume) ?? volume.close().then(ignore, ignore)).finally(free);
     });
@@ -255,17 +258,16 @@ export class NodeVolumes implements VolumePower {
       const loss = await this.#release(uses, (last) => last.cut(seed, node.cut?.lose));
       return loss === undefined ? [] : [summarize(name, loss)];
     } catch (error) {
-      return spare(`the cut failed: ${messageOf(error)}`);
+      return spare(failedCut + messageOf(error));
     }
   }
 }
 
-const listUnmounted = ({ unmountedMs, uses }: Node): VolumeCut[] =>
-  [...unmountedMs].flatMap(([volume, atMs]) => {
+const listUnmounted = ({ unmounted }: Node): VolumeCut[] =>
+  [...unmounted].flatMap(([volume, { atMs }]) => {
     const agoMs = performance.now() - atMs;
-    const isInUse = [...uses.values()].some(({ name }) => name === volume);
     const spared = `it was unmounted ${(agoMs / 1_000).toFixed(1)} s earlier, when its pod was removed, and that saved its writes`;
-    return agoMs < writebackMs && !isInUse ? { ...nothingLost, volume, spared } : [];
+    return agoMs < writebackMs ? { ...nothingLost, volume, spared } : [];
   });
 
 /** In an order that does not depend on timing. */

@@ -6,12 +6,14 @@ import { type Fault, listSome } from "@lenj/faults";
 
 export const flipBitsMax = 10_000;
 const [sectorBytes, chunkBytes] = [512, 2 ** 20];
-const zeros = Buffer.alloc(sectorBytes);
+const zeros = Buffer.alloc(chunkBytes);
+const isEmpty = (bytes: Buffer): boolean => bytes.equals(zeros.subarray(0, bytes.length));
 
 export interface PodFile {
   /** In the container. */
   readonly path: string;
-  readonly hostPath: string;
+  /** A name need not be UTF-8. */
+  readonly hostPath: string | Buffer;
 }
 
 interface Extent {
@@ -48,7 +50,7 @@ export async function damageFile(
 }
 
 export async function hasData({ hostPath }: PodFile): Promise<boolean> {
-  for await (const chunk of createReadStream(hostPath)) if (!Buffer.alloc(chunk.length).equals(chunk)) return true;
+  for await (const chunk of createReadStream(hostPath, { highWaterMark: chunkBytes })) if (!isEmpty(chunk)) return true;
   return false;
 }
 
@@ -58,9 +60,10 @@ async function findData(file: FileHandle): Promise<Extent[]> {
   const [extents, chunk] = [[] as Extent[], Buffer.alloc(chunkBytes)];
   for (let offset = 0, bytesRead = 1; bytesRead > 0; offset += bytesRead) {
     ({ bytesRead } = await file.read(chunk.fill(0), 0, chunkBytes, offset));
+    if (isEmpty(chunk)) continue;
     for (let at = 0; at < bytesRead; at += sectorBytes) {
       const [sector, from, last] = [chunk.subarray(at, at + sectorBytes), offset + at, extents.at(-1)];
-      if (sector.equals(zeros)) continue;
+      if (isEmpty(sector)) continue;
       const until = from + sector.findLastIndex((byte) => byte !== 0) + 1;
       if (last !== undefined && from - last.until < sectorBytes) last.until = until;
       else extents.push({ from, until });

@@ -62,6 +62,8 @@ async function findMounts(pod: RunningPod): Promise<PodFile[]> {
 async function listFiles({ path, hostPath }: PodFile): Promise<PodFile[]> {
   const stats = await lstat(hostPath).catch(() => undefined);
   if (!stats?.isDirectory()) return stats?.isFile() && stats.size > 0 ? [{ path, hostPath }] : [];
-  const names = (await readdir(hostPath).catch(() => [])).sort();
-  return (await Promise.all(names.map((name) => listFiles({ path: posix.join(path, name), hostPath: `${hostPath}/${name}` })))).flat();
+  const names = (await readdir(hostPath, "buffer").catch(() => [])).sort(Buffer.compare);
+  const directory = Buffer.concat([Buffer.from(hostPath), Buffer.from("/")]);
+  const entries = names.map((name) => ({ path: posix.join(path, String(name)), hostPath: Buffer.concat([directory, name]) }));
+  return (await Promise.all(entries.map(listFiles))).flat();
 }
