@@ -18,7 +18,7 @@ export function resultOf(name: string, { clients = [], violations, inconclusive,
   const own = violations.filter(({ text }) => text.includes(name));
   if (own.some(({ text }) => text.includes(`no operation of client ${name} has succeeded`))) return "did not start again";
   if (own.length > 0) return "other alarm";
-  const spared = notChecked.filter((text) => text.includes("loss of unsynced writes"));
+  const spared = notChecked.filter((text) => text.includes("loss of unsynced writes") && !text.includes("keepCache"));
   const doubts = [...inconclusive, ...spared, ...violations.map(({ text }) => text)];
   const isDoubted = doubts.some((text) => text.includes(name) || !clients.some((one) => text.includes(one.name)));
   return isDoubted || client.consistency !== "linearizable" ? "INCONCLUSIVE" : "no alarm";

@@ -148,7 +148,7 @@ export function writeExperiment(directory: string, stores: readonly Store[], kee
       ),
     },
     // All stores start at once, and PostgreSQL first syncs each of its files.
-    expect: { healedWithin: "120s" },
+    expect: { healedWithin: stores.some(({ image }) => image === "postgres") ? "120s" : "45s" },
     faults: [{ at: "3s", "power-off": "node/all", for: "1s", ...(keepCache && { keepCache }) }],
   };
   for (const [file, text] of code) writeFileSync(`${directory}/${file}`, text);
