@@ -300,6 +300,7 @@ describe("an entry of load.stores", () => {
   test.each([
     ["kind: redis, address: db", "must be HOST:PORT"],
     ['kind: etcd, address: "db:1", password: x', "does not apply to etcd"],
+    ['kind: etcd, address: "db:1", replicas: 2', "does not apply to etcd"],
     ['kind: mysql, address: "db:1"', "postgres, redis, etcd"],
   ])("is refused as %s", (entry, message) => expect(() => parseStore(entry)).toThrow(message));
 });

@@ -269,5 +269,5 @@ export const ownerOf = (object: KubeObject): metav1.OwnerReference | undefined =
 const isDeleted = ({ metadata }: KubeObject): boolean => metadata?.deletionTimestamp !== undefined;
 const controllerOf = ({ metadata }: KubeObject): metav1.OwnerReference | undefined =>
   metadata?.ownerReferences?.find(({ controller }) => controller === true);
-const isReady = ({ status }: corev1.Pod): boolean =>
+export const isReady = ({ status }: corev1.Pod): boolean =>
   status?.conditions?.some((condition) => condition.type === "Ready" && condition.status === "True") === true;

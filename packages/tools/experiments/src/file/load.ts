@@ -135,6 +135,7 @@ const store = shape(
       password: text.optional("Not for etcd. For NATS without a `user`, the token."),
       passwordFrom: matching("SECRET/KEY", /^[a-z0-9.-]+\/[\w.-]+$/).optional("In place of `password`, a key of a Secret."),
       database: text.optional("Only for PostgreSQL. Default: the user's name."),
+      replicas: integer(1, 5).optional("Only for NATS: the replicas of the client's stream. Default: 3 in a cluster."),
       timeout: duration.optional(
         "For a connection or a write. A measured outage can be longer than the store's by this much. Default: 3s.",
       ),
@@ -145,7 +146,11 @@ const store = shape(
     const { kind } = access;
     if (reader.has("address") && !isAddress(address)) reader.report(["address"], "must be HOST:PORT, such as db:5432");
     if (reader.has("password") && reader.has("passwordFrom")) reader.report(["passwordFrom"], "cannot be combined with `password`");
-    const unused = [...(kind === "etcd" ? ["user", "password", "passwordFrom"] : []), ...(kind === "postgres" ? [] : ["database"])];
+    const unused = [
+      ...(kind === "etcd" ? ["user", "password", "passwordFrom"] : []),
+      ...(kind === "postgres" ? [] : ["database"]),
+      ...(kind === "nats" ? [] : ["replicas"]),
+    ];
     for (const key of unused) if (reader.has(key)) reader.report([key], `does not apply to ${kind}`);
     register(reader, "client", given ?? kind, expect() ?? {}, context);
     const forward = { STORE_ADDRESS: address };

@@ -20,7 +20,9 @@ it("names the run's newest warnings, and a Service without endpoints", async () 
     event("last", "B", 9_000),
     event("second", "B", 8_000),
     event("fine", "C", 9_000, "Normal"),
+    event("over", "FailedScheduling", 9_000),
   );
+  await client.seed(resources.pods, { ...named("a"), spec: { nodeName: "node-1", containers: [] } });
   await client.seed(resources.endpoints, { ...named("web"), subsets: [] as object[] }, { ...named("db"), subsets: [{}] });
   expect(await explainStartFailure("shop", 5_000, { client, clock: new ManualClock() })).toMatch(
     /^\n {2}Pod a: last\n {2}Service web has no endpoints.*$/,

@@ -2,29 +2,34 @@
 import { resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { abridge } from "../judge/findings.js";
+import { isReady } from "../workloads.js";
 import type { RunPorts } from "./ports.js";
 import { listTimeoutMs } from "./recovery.js";
 import { withDeadline } from "./waiting.js";
 
 const lengthMax = 300;
 
-/** Indented lines: the newest warning of each reason since `sinceWallMs`, and the Services without endpoints. */
+/** Indented lines: the newest warning of each reason since `sinceWallMs` that may still hold, and the Services without endpoints. */
 export async function explainStartFailure(
   namespace: string,
   sinceWallMs: number,
   { client, clock }: Pick<RunPorts, "client" | "clock">,
 ): Promise<string> {
-  const [events, endpoints] = await withDeadline(clock, listTimeoutMs, (signal) =>
+  const [events, endpoints, pods] = await withDeadline(clock, listTimeoutMs, (signal) =>
     Promise.all([
       client.list<corev1.Event>(resources.events, { namespace, signal }),
       client.list<corev1.Endpoints>(resources.endpoints, { namespace, signal }),
+      client.list<corev1.Pod>(resources.pods, { namespace, signal }),
     ]),
   );
   // The API rounds times down to seconds.
   const timeOf = (event: corev1.Event): number =>
     Date.parse(String(event.series?.lastObservedTime ?? event.lastTimestamp ?? event.eventTime)) + 1_000;
+  const isOver = ({ reason, involvedObject: { kind, name } }: corev1.Event): boolean =>
+    kind === "Pod" &&
+    pods.items.some((pod) => pod.metadata?.name === name && (isReady(pod) || (reason === "FailedScheduling" && pod.spec?.nodeName)));
   const warnings = events.items
-    .filter((event) => event.type === "Warning" && timeOf(event) > sinceWallMs)
+    .filter((event) => event.type === "Warning" && timeOf(event) > sinceWallMs && !isOver(event))
     .sort((a, b) => timeOf(a) - timeOf(b));
   const lines = [
     ...Array.from(

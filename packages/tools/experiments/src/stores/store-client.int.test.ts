@@ -8,6 +8,7 @@ import { pipeline } from "node:stream";
 import { promisify } from "node:util";
 import { programFile } from "@lenj/base/programs";
 import { describeNeeding, eventually, freeMemberAddress, freePort, memberFlags, stop, temporaryDirectory } from "@lenj/base/testing";
+import { natsSet } from "./drivers/nats.js";
 import { describeLeftover, type StoreAccess } from "./store.js";
 
 describeNeeding(["root", "postgres", "redis", "etcd", "nats"], "the built-in client", () => {
@@ -110,6 +111,20 @@ describeNeeding(["root", "postgres", "redis", "etcd", "nats"], "the built-in cli
     },
     120_000,
   );
+
+  it("uses two NATS servers if it is told to, and else names the key", async () => {
+    const [ports, routes] = [
+      [await freePort(), await freePort()],
+      [await freePort(), await freePort()].map((port) => `nats://127.0.0.1:${port}`),
+    ];
+    for (const [at, port] of ports.entries()) {
+      const cluster = `--cluster_name two --cluster ${routes[at]} --routes ${routes}`;
+      start(`/usr/sbin/nats-server -a 127.0.0.1 -p ${port} -js -n n${at} -sd n${at} ${cluster}`.split(" ")).stdout.resume();
+    }
+    await startClient({ kind: "nats", replicas: 2 }, Number(ports[0]));
+    const set = natsSet({ kind: "nats", host: "127.0.0.1", port: Number(ports[0]), name: "three" });
+    await expect(set.connect().then(set.create).finally(set.close)).rejects.toThrow("`replicas: 3`, which needs as many servers");
+  }, 120_000);
 
   it("gives up on a write after its timeout", async () => {
     const port = await freePort();

@@ -9,6 +9,7 @@ export interface StoreAccess {
   readonly user?: string;
   readonly password?: string;
   readonly database?: string;
+  readonly replicas?: number;
   readonly timeoutMs?: number;
 }
 

@@ -12,8 +12,8 @@ const explainSilence = (cause: Error): Promise<never> =>
 const explainClosing = (cause: Error): Promise<never> =>
   Promise.reject(cause.message.includes("an undefined error") ? new Error("the connection was closed", { cause }) : cause);
 
-/** Each element is a message of a JetStream stream on disk. It has three replicas in a cluster. */
-export function natsSet({ host, port, name, user, password }: ConnectOptions): StoredSet {
+/** Each element is a message of a JetStream stream on disk. */
+export function natsSet({ host, port, name, user, password, replicas: given }: ConnectOptions): StoredSet {
   const credentials = password === undefined ? {} : user === undefined ? { token: password } : { user, pass: password };
   // The addresses that a cluster announces are those of pods.
   const connected = connect({ servers: `${host}:${port}`, ...credentials, reconnect: false, ignoreClusterUpdates: true });
@@ -26,8 +26,13 @@ export function natsSet({ host, port, name, user, password }: ConnectOptions): S
       const connection = await connected;
       await manager.streams.info(name).catch(async (error: unknown) => {
         if (!(error instanceof JetStreamApiError && error.code === JetStreamApiCodes.StreamNotFound)) throw error;
-        const replicas = connection.info?.cluster === undefined ? 1 : clusterReplicas;
-        await manager.streams.add({ name, subjects: [name], storage: StorageType.File, num_replicas: replicas });
+        const replicas = given ?? (connection.info?.cluster === undefined ? 1 : clusterReplicas);
+        await manager.streams.add({ name, subjects: [name], storage: StorageType.File, num_replicas: replicas }).catch((cause: Error) => {
+          if (replicas === 1 || !(cause instanceof JetStreamApiError)) throw cause;
+          throw new Error(`cannot create a stream with \`replicas: ${replicas}\`, which needs as many servers: ${cause.message}`, {
+            cause,
+          });
+        });
       });
     },
     add: async (value) => void (await manager.jetstream().publish(name, String(value)).catch(explainSilence)),
