@@ -35,7 +35,7 @@ const recentMsMax = 2_000;
 
 const modeNotes: Readonly<Record<string, string>> = {
   all: "all that was not synced",
-  data: "the data of unsynced files, but not their names",
+  data: "the data of unsynced files, and any later changes of names",
   torn: "a part of what was not synced (torn)",
 };
 

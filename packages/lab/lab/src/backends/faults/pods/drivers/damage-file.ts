@@ -43,7 +43,8 @@ export async function damageFile(
       await file.write(Uint8Array.of(buffer.readUInt8() ^ (1 << (bit % 8))), 0, 1, byteOf(bit));
     }
     await file.sync();
-    return `flipped ${plural(bits.length, "bit")} of ${path}, at offset ${listSome(bits.map(byteOf).map(String), bits.length)}`;
+    const offsets = [...new Set(bits.map(byteOf))].map(String);
+    return `flipped ${plural(bits.length, "bit")} of ${path}, at offset ${listSome(offsets, offsets.length)}`;
   } finally {
     await file.close();
   }
