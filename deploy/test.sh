@@ -250,6 +250,34 @@ cat "$work/out"
 [ "$(grep -c 'BROKEN\|UNPROVEN\|loss of unsynced' "$work/out")" = 1 ] || failed
 say "a power-off of a zone lost unsynced writes only"
 
+cat > "$work/volatile.yaml" << EOF
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata: { name: volatile }
+provisioner: lenj.dev/folder
+parameters: { volatile: "true" }
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: volatile }
+spec: { storageClassName: volatile, accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Mi } } }
+EOF
+mount_on() {
+  kubectl run "on-$1" --image=lenj.local/web:1 --override-type=strategic --overrides='{"spec": {"nodeName": "'"$1"'",
+    "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "volatile"}}],
+    "containers": [{"name": "on-'"$1"'", "volumeMounts": [{"name": "data", "mountPath": "/data"}]}]}}'
+}
+is_refused() { kubectl events --for pod/on-node-2 | grep Multi-Attach; }
+expect "created" kubectl apply -f "$work/volatile.yaml"
+expect "created" mount_on node-1
+eventually "the first user of a volatile PVC" kubectl exec on-node-1 -- sh -c 'echo moved > /data/file'
+expect "created" mount_on node-2
+eventually "the second node to be refused" is_refused
+expect "deleted" kubectl delete pod on-node-1 --now
+eventually "the PVC to move" kubectl exec on-node-2 -- grep moved /data/file
+expect "deleted" kubectl delete --wait=false pod/on-node-2 pvc/volatile storageclass/volatile
+say "a volatile PVC is on one node at a time"
+
 # The contract of every backend. All of it takes minutes, so only LENJ_CONTRACT=1 includes the faults that are tested above.
 cases='^(stress|io-fault|clock-skew|throttle) '
 [ "${LENJ_CONTRACT:-}" != 1 ] || cases=.
@@ -352,7 +380,8 @@ expect "truncated /scratch/file from 7 to 4 bytes" lenj kill pod/mine --damage '
 eventually "a write after the damage" write before
 expect "" lenj io-fault pod/mine --drop-dirty
 expect "Input/output error" fails kubectl exec mine -- sh -c 'for n in 1 2 3; do echo x >> /data/log; sync /data/log || exit; done'
-expect "dropped 2 unsynced bytes in /data/log" lenj faults
+has_dropped() { lenj faults | grep "dropped 2 unsynced bytes in /data/log"; }
+eventually "the node's next report" has_dropped
 expect "" lenj clear --all
 expect "" kubectl exec mine -- sh -c 'sync /data/file /scratch/file; while sleep 0.01; do echo x >> /data/log; done > /dev/null 2>&1 &'
 expect "paused" lenj pause node-1
