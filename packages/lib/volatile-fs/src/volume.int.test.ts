@@ -58,6 +58,19 @@ describeNeeding(["namespaces", "fuse", "python"], "a volatile volume", () => {
     expect((await cutAfter("echo old > a; sync a; echo new > b; mv b a", "wc -c *", "data")).found).toBe("0 a\n");
   }, 60_000);
 
+  it.each([
+    ["O_DSYNC", "8192"],
+    ["O_SYNC", "8192"],
+    ["O_RDWR", "2"],
+  ])(
+    "after fallocate with %s, keeps %s bytes",
+    async (flag, size) => {
+      const script = `echo 1 > a; sync a; ${python(`os.posix_fallocate(os.open("a", os.O_RDWR | os.${flag}), 0, 8192)`)}`;
+      expect((await cutAfter(script, "wc -c < a")).found).toBe(`${size}\n`);
+    },
+    60_000,
+  );
+
   it("keeps mapped pages only after msync", async () => {
     const script = python(
       `f = os.open("a", os.O_CREAT | os.O_RDWR); os.write(f, b"..\\n"); m = mmap.mmap(f, 3); m[0] = 65; m.flush(); m[1] = 66`,

@@ -10,7 +10,7 @@ import { constants } from "node:os";
 import { receiveMessageOnPort, workerData } from "node:worker_threads";
 import { DiskCache } from "../core/disk-cache.js";
 import { pageBytes } from "../core/unsynced-file.js";
-import { encodeEntry, encodeStat, FileSystem, needsDisk, type Response } from "../drivers/file-system.js";
+import { encodeEntry, encodeOpened, encodeStat, FileSystem, needsDisk, type Response } from "../drivers/file-system.js";
 import {
   decodeNames,
   decodeRequest,
@@ -117,6 +117,7 @@ function forget(id: number, count: number): void {
 
 function serveSentinel({ opcode, body }: Request): Response {
   if (opcode === opcodes.getattr || opcode === opcodes.setattr) return { parts: encodeStat(sentinelStats) };
+  if (opcode === opcodes.open) return { parts: [encodeOpened(body)] };
   if (opcode === opcodes.read) return { parts: [new Uint8Array(body.readUInt32LE(16))] };
   if (opcode === opcodes.statfs) {
     runCommands();

@@ -1,6 +1,6 @@
 // Serves FUSE requests from a backing directory, and tells the disk cache about every change. The kernel checks permissions.
 //
-// Not:   OPEN and FLUSH. After ENOSYS, the kernel sends neither again, and keeps a file's pages between opens.
+// Not:   FLUSH. After ENOSYS, the kernel does not send it again.
 import * as fs from "node:fs";
 import { constants } from "node:os";
 import type { DiskCache } from "../core/disk-cache.js";
@@ -42,6 +42,8 @@ export const encodeEntry = (id: number, stats: fs.BigIntStats): Buffer[] => [
   encodeAttributes(stats),
 ];
 export const encodeStat = (stats: fs.BigIntStats): Buffer[] => [encode([validSeconds], [0, 0]), encodeAttributes(stats)];
+/** A file's handle is its O_DSYNC flag, which O_SYNC includes. */
+export const encodeOpened = (body: Buffer): Buffer => encode([body.readUInt32LE(0) & fs.constants.O_DSYNC], [keepCache, 0]);
 
 const diskOpcodes: readonly number[] = (
   [
@@ -129,7 +131,7 @@ export class FileSystem {
         const mode = body.readUInt32LE(4) & 0o7777;
         return entryOf(
           create(16, mode, (path) => fs.closeSync(fs.openSync(path, "wx", mode))),
-          encode([0], [keepCache, 0]),
+          encodeOpened(body),
         );
       }
       case opcodes.link: {
@@ -150,6 +152,8 @@ export class FileSystem {
         this.#changes.rename(nameAt(offset), to, flags === renameExchange);
         return respond();
       }
+      case opcodes.open:
+        return respond(encodeOpened(body));
       case opcodes.read:
         return respond(this.#readBuffer.subarray(0, fs.readSync(inode.fd, this.#readBuffer, 0, body.readUInt32LE(16), readLong(body, 8))));
       case opcodes.write: {
@@ -163,7 +167,8 @@ export class FileSystem {
         return { parts: [], sync: { fd: inode.fd, isDataOnly: (body.readUInt32LE(8) & 1) === 1 } };
       case opcodes.fallocate:
         this.#allocate(inode, body.readUInt32LE(24), readLong(body, 8), readLong(body, 16));
-        return respond();
+        // Unlike after a write, the kernel leaves this sync to the file system.
+        return readLong(body, 0) === 0 ? respond() : { parts: [], sync: { fd: inode.fd, isDataOnly: false } };
       case opcodes.statfs:
         return respond(encodeStatfs(fs.statfsSync(inode.self)));
       case opcodes.opendir:

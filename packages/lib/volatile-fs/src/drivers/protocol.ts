@@ -20,6 +20,7 @@ export const opcodes = {
   rmdir: 11,
   rename: 12,
   link: 13,
+  open: 14,
   read: 15,
   write: 16,
   statfs: 17,
