@@ -39,8 +39,11 @@ const modeNotes: Readonly<Record<string, string>> = {
   torn: "a part of what was not synced (torn)",
 };
 
+/** A file name may have line breaks and escape sequences. */
+const quoteIfOdd = (text: string): string => (/\p{Cc}/u.test(text) ? JSON.stringify(text) : text);
+
 export const listSome = (items: readonly string[], count: number): string =>
-  items.slice(0, namedMax).join(", ") + (count > namedMax ? ` and ${count - namedMax} more` : "");
+  items.slice(0, namedMax).map(quoteIfOdd).join(", ") + (count > namedMax ? ` and ${count - namedMax} more` : "");
 
 function describeVolume({ volume, mode, lostBytes, files, fileCount, changes, changeCount }: VolumeCut): string {
   const sizes = files.map(({ path, lostBytes }) => (fileCount === 1 ? path : `${path} (${lostBytes})`));

@@ -1,5 +1,5 @@
 // docs/how-to/power-loss.md
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { writeToolImage } from "./image-archive.js";
 import { describeLab, eventually, type Lab } from "./lab.js";
 import { Reader } from "./reader.js";
@@ -100,6 +100,16 @@ describeLab("volatile volumes", () => {
     expect(await execOnceUp("wc -c < /data/a.wal")).toBe("7\n");
     await execOnceUp("echo 1 > /data/$(printf '\\377').odd");
     expect(await lab.mustLenj("kill", "pod/writer", "--damage", "/data/*.odd")).toContain("flipped 1 bit");
+  }, 300_000);
+
+  it("say that a pattern matched nothing, although the node was off at the last attempt", async () => {
+    const faults = [
+      { at: "1s", kill: "pod/writer", damage: "/data/typo" },
+      { at: "4s", "power-off": "node-1", keepCache: true },
+    ];
+    writeFileSync(`${reader.folder}/typo.yaml`, JSON.stringify({ name: "typo", duration: "7s", load: { writes: {} }, faults }));
+    const { stdout, stderr } = await lab.lenj("experiment", "run", `${reader.folder}/typo.yaml`);
+    expect(stdout + stderr).toMatch(/was not injected: .*no file with data/);
   }, 300_000);
 
   it("lose nothing with --keep-cache, and are gone with their pod", async () => {

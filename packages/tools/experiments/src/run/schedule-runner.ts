@@ -273,9 +273,14 @@ export class ScheduleRunner {
             : result.reason;
     };
     const isConditional = planned.when !== undefined || planned.until !== undefined;
+    let firstReason: string | undefined;
     await retry(ports.clock, isConditional ? targetWaitMsMax : Math.min(targetWaitMsMax, this.#endMs - nowMs()), signal, () =>
       attempt().catch((error: unknown) => {
         this.#order.onRefused(planned);
+        firstReason ??= messageOf(error);
+        // A later fault may have caused the later refusal.
+        if (messageOf(error) !== firstReason && !(error instanceof PermanentError))
+          throw new Error(`${firstReason} (at the last attempt: ${messageOf(error)})`, { cause: error });
         throw error;
       }),
     );
