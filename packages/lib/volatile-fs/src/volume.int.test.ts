@@ -11,10 +11,10 @@ const run = promisify(execFile);
 const program = lenjPath("packages/lib/volatile-fs/dist/testing/run-and-cut.js");
 
 /** Returns the loss, and what `after` prints in the directory. */
-async function cutAfter(script: string, after: string, mode = "all"): Promise<Loss & { found: string }> {
+async function cutAfter(script: string, after: string, mode = "all", isRoot = process.getuid?.() === 0): Promise<Loss & { found: string }> {
   const directory = mkdtempSync(`${tmpdir()}/lenj-volatile-`);
   try {
-    const user = process.getuid?.() === 0 ? [] : ["--map-root-user"];
+    const user = isRoot ? [] : ["--map-root-user"];
     const command = [process.execPath, program, directory, script, "1", mode];
     const { stdout } = await run("unshare", [...user, "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", ...command], {
       timeout: 50_000,
@@ -67,6 +67,19 @@ describeNeeding(["namespaces", "fuse", "python"], "a volatile volume", () => {
     async (flag, size) => {
       const script = `echo 1 > a; sync a; ${python(`os.posix_fallocate(os.open("a", os.O_RDWR | os.${flag}), 0, 8192)`)}`;
       expect((await cutAfter(script, "wc -c < a")).found).toBe(`${size}\n`);
+    },
+    60_000,
+  );
+
+  it.each([
+    ["a lost truncation", "truncate -s 1 a", "6755"],
+    ["a synced truncation", "truncate -s 1 a; sync a", "755"],
+    ["a synced write", "echo 3 >> a; sync a", "755"],
+    ["a mapped write", python(`m = mmap.mmap(os.open("a", os.O_RDWR), 2); m[0] = 65; m.flush()`), "6755"],
+  ])(
+    "without root, has the right set-ID bits after %s",
+    async (_, change, mode) => {
+      expect((await cutAfter(`echo 12 > a; chmod 6755 a; sync a; ${change}`, "stat -c %a a", "all", false)).found).toBe(`${mode}\n`);
     },
     60_000,
   );

@@ -210,7 +210,7 @@ export class FileSystem {
   #allocate(inode: Inode, mode: number, offset: number, length: number): void {
     const [size, end] = [inode.size(), offset + length];
     if (mode & (punchHole | zeroRange) && offset < size) this.cache.beforeWrite(inode, offset, Math.min(end, size) - offset);
-    const run = (): void => allocate(inode.self, mode, offset, length);
+    const run = (): void => inode.keepMode(() => allocate(inode.self, mode, offset, length));
     if (mode & keepSize || end <= size) run();
     else this.cache.resize(inode, end, run);
   }

@@ -6,6 +6,7 @@ import {
   type BigIntStats,
   closeSync,
   constants,
+  fchmodSync,
   fstatSync,
   ftruncateSync,
   lstatSync,
@@ -49,6 +50,8 @@ export class Inode implements File {
   /** Those that have been looked up. */
   readonly names: Name[] = [];
   #holds = 0;
+  /** As of the last `stat`, which follows every change of its mode. */
+  #hasSetID = false;
 
   constructor(
     readonly id: number,
@@ -64,7 +67,9 @@ export class Inode implements File {
   }
 
   stat(): BigIntStats {
-    return fstatSync(this.fd, { bigint: true });
+    const stats = fstatSync(this.fd, { bigint: true });
+    this.#hasSetID = (stats.mode & 0o6000n) !== 0n;
+    return stats;
   }
 
   size(): number {
@@ -78,11 +83,20 @@ export class Inode implements File {
   }
 
   write(offset: number, bytes: Uint8Array): void {
-    for (let done = 0; done < bytes.length; ) done += writeSync(this.fd, bytes, done, bytes.length - done, offset + done);
+    this.keepMode(() => {
+      for (let done = 0; done < bytes.length; ) done += writeSync(this.fd, bytes, done, bytes.length - done, offset + done);
+    });
   }
 
   resize(size: number): void {
-    ftruncateSync(this.fd, size);
+    this.keepMode(() => ftruncateSync(this.fd, size));
+  }
+
+  /** Without root, the server's own writes clear the set-ID bits. Where a program's write must do so, the kernel asks for it. */
+  keepMode(change: () => void): void {
+    const mode = this.#hasSetID ? fstatSync(this.fd).mode : undefined;
+    change();
+    if (mode !== undefined) fchmodSync(this.fd, mode);
   }
 
   path(): string | undefined {
