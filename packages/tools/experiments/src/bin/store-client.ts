@@ -35,6 +35,7 @@ const report = (line: object): boolean => process.stdout.write(`${JSON.stringify
 const log = (text: string): boolean => process.stderr.write(`${text}\n`);
 const acknowledged: number[] = [];
 let lastRead: readonly number[] = [];
+let haveMembersDiverged = false;
 let set: StoredSet | undefined;
 /** Takes the place of `set` before the next operation. Without a connection, that operation must connect by itself. */
 let successor: { readonly set?: StoredSet } | undefined;
@@ -154,7 +155,7 @@ async function readBack(): Promise<void> {
   if (!isComplete(lastRead)) return;
   const other = await within(Math.max(1, deadlineMs - performance.now()), findIncompleteMember()).catch(() => undefined);
   if (other === undefined) return;
-  successor = { set: other };
+  [successor, haveMembersDiverged] = [{ set: other }, true];
   await perform("read");
 }
 
@@ -171,7 +172,8 @@ async function main(): Promise<void> {
   await renew();
   await readBack();
   // What it leaves behind does not change the verdict.
-  log(set === undefined ? "no connection" : await within(callMsMax, set.remove()).then(() => removedNote + options.name, messageOf));
+  const outcome = haveMembersDiverged ? "the members differ, and it was removed from only one" : removedNote + options.name;
+  log(set === undefined ? "no connection" : await within(callMsMax, set.remove()).then(() => outcome, messageOf));
 }
 
 // Connections that hang must not keep it running.

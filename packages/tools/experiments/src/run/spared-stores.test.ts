@@ -19,7 +19,8 @@ it.each([
   ["node-2", "db-0.db", ["mine"], false],
   ["node-1", "proxy", ["mine"], false],
   ["node-4", "proxy", ["mine"], true],
-  ["node-1", "unknown", [], false],
+  ["node-1", "unknown", ["mine"], false],
+  ["node-4", "unknown", ["mine"], false],
 ])("a cut of %s, with a client of %s, spares %j and bypasses the load: %s", (target, host, spared, isBypassed) => {
   const experiment = { requests: [], probes: [], clients: [{ name: "mine", namespace: "a", forward: { A: `${host}:1` }, store: {} }] };
   const { sparedClients, replicatedClients, bypass } = sparedStoresOf([target], experiment as never, pods as never, services, []);

@@ -4,13 +4,12 @@ import { type Fault, podTarget } from "@lenj/faults";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ClientLoad, Experiment } from "../experiment.js";
 import type { RunPorts } from "./ports.js";
+import { listTimeoutMs } from "./recovery.js";
 import { needsVolatileVolumes } from "./resolve-faults.js";
 import { withDeadline } from "./waiting.js";
 
-const listTimeoutMs = 10_000;
-
 export interface SparedStores {
-  /** The clients with no affected pod behind their addresses. */
+  /** The clients with no affected pod known to be behind their addresses. */
   readonly sparedClients: readonly string[];
   /** Those with an affected pod and at least one more. */
   readonly replicatedClients: readonly string[];
@@ -21,7 +20,7 @@ export interface SparedStores {
 /** Takes the names of the volumes that the lab has reported for the cut. */
 export type FindSpared = (volumes: readonly string[]) => SparedStores;
 
-/** Undefined for other faults, and if the API server does not respond. */
+/** Undefined for other faults. */
 export async function findSparedStores(
   faults: readonly Fault[],
   experiment: Experiment,
@@ -32,7 +31,7 @@ export async function findSparedStores(
   const lists = await withDeadline(clock, listTimeoutMs, (signal) =>
     Promise.all([client.list<corev1.Pod>(resources.pods, { signal }), client.list<corev1.Service>(resources.services, { signal })]),
   ).catch(() => undefined);
-  return lists && ((volumes) => sparedStoresOf(targets, experiment, lists[0].items, lists[1].items, volumes));
+  return (volumes) => sparedStoresOf(targets, experiment, lists?.[0].items ?? [], lists?.[1].items ?? [], volumes);
 }
 
 export function sparedStoresOf(
@@ -48,15 +47,18 @@ export function sparedStoresOf(
       targets.some((one) => [pod.spec?.nodeName, targetOf(pod)].includes(one)) || volumesOf(pod).some((one) => volumes.includes(one)),
   );
   const known = hit.flatMap(volumesOf);
-  const all = clients.map((load) => ({ name: load.name, behind: podsBehind(load, pods, services) }));
-  const spared = all.filter(({ behind }) => behind.length > 0 && !behind.some((pod) => hit.includes(pod)));
+  const all = clients
+    .filter(({ forward }) => Object.keys(forward).length > 0)
+    .map((load) => ({ name: load.name, behind: podsBehind(load, pods, services) }));
+  const spared = all.filter(({ behind }) => !behind.some((pod) => hit.includes(pod)));
   // A pod without a claim may be a proxy, and one with the same owner a replica.
   const isApart = (pod: corev1.Pod): boolean =>
     pod.spec?.volumes?.some((one) => one.persistentVolumeClaim ?? one.ephemeral) === true &&
     !hit.some((other) => ownerOf(other) === ownerOf(pod));
   const isOnlyStores = writes === undefined && requests.length + probes.length === 0 && clients.every(({ store }) => store !== undefined);
   const isSettled =
-    volumes.every((one) => known.includes(one)) && all.every(({ behind }) => behind.every(({ status }) => status?.phase !== "Pending"));
+    volumes.every((one) => known.includes(one)) &&
+    all.every(({ behind }) => behind.length > 0 && behind.every(({ status }) => status?.phase !== "Pending"));
   const isBypassed =
     isOnlyStores &&
     isSettled &&

@@ -14,8 +14,8 @@ const logLines = 100;
 const logLengthMax = 2 ** 20;
 const logTimeoutMs = 10_000;
 const [quotedContainersMax, quotedLengthMax, searchedLines] = [5, 300, 2_000];
-/** Success, SIGKILL, SIGTERM, and the loss of the node. */
-const unremarkableCodes = [0, 137, 143, 255];
+/** Success, SIGKILL and SIGTERM. */
+const unremarkableCodes = [0, 137, 143];
 
 /** Leaves out the experiment's own namespace, and how to end a fault by hand. */
 export function inNamespace(entry: TimelineEntry, namespace = "default"): TimelineEntry {
@@ -87,8 +87,11 @@ export function restartEntries(before: readonly corev1.Pod[], now: readonly core
 export async function readLastOutputs(pods: readonly corev1.Pod[], { clock, kubectl }: RunPorts, atMs: number): Promise<TimelineEntry[]> {
   const failing = pods.flatMap(({ metadata: { namespace = "", name: pod = "" } = {}, status }) =>
     [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].flatMap(({ name, ready, state, lastState }) => {
-      const { exitCode = 0 } = state?.terminated ?? lastState?.terminated ?? {};
-      return ready || unremarkableCodes.includes(exitCode) ? [] : { namespace, pod, name, isRunning: state?.running !== undefined };
+      const { exitCode = 0, reason } = state?.terminated ?? lastState?.terminated ?? {};
+      const wasNodeLost = reason === "Unknown";
+      return ready || wasNodeLost || unremarkableCodes.includes(exitCode)
+        ? []
+        : { namespace, pod, name, isRunning: state?.running !== undefined };
     }),
   );
   const read = failing.slice(0, quotedContainersMax).map(async ({ namespace, pod, name, isRunning }) => {
