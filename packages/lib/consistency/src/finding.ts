@@ -24,5 +24,8 @@ export const isCompletedRead = ({ f, outcome }: Operation): boolean => f === "re
 export function checkFinalRead(operations: readonly Operation[]): Pick<Findings, "inconclusive"> {
   const readAt = operations.findLast(isCompletedRead)?.invoked ?? 0;
   const unread = operations.filter(({ f, outcome, completed }) => f === "add" && outcome === "ok" && completed > readAt).length;
-  return unread === 0 ? {} : { inconclusive: `no read follows ${unread} of the acknowledged writes; end the history with a read` };
+  if (unread === 0) return {};
+  const tried = operations.findLast(({ f, invoked }) => f === "read" && invoked > readAt);
+  const reason = tried ? `the last read failed with ${JSON.stringify(tried.error ?? "no result")}` : "end the history with a read";
+  return { inconclusive: `no read follows ${unread} of the acknowledged writes; ${reason}` };
 }

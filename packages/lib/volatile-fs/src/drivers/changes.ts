@@ -93,7 +93,10 @@ export class Changes {
         replaced?.removeName(to);
         this.cache.record({
           files: [moved, from.parent, to.parent, ...(other ? [other] : [])],
-          describe: () => `rename of ${describeName(from)} to ${describeName(to)}`,
+          describe: () =>
+            isExchange
+              ? `exchange of ${describeName(from)} and ${describeName(to)}`
+              : `rename of ${describeName(from)} to ${describeName(to)}`,
           undo: () => {
             move(to, from);
             if (replaced !== undefined) restore(replaced, to);

@@ -159,6 +159,20 @@ async function readBack(): Promise<void> {
   await perform("read");
 }
 
+/** The connection may have failed or timed out. */
+async function removeSet(): Promise<void> {
+  if (
+    set !== undefined &&
+    (await within(callMsMax, set.remove()).then(
+      () => true,
+      () => false,
+    ))
+  )
+    return;
+  const fresh = create(options);
+  await within(callMsMax, fresh.connect().then(fresh.remove));
+}
+
 async function main(): Promise<void> {
   process.stdin.resume();
   let value = 1;
@@ -173,7 +187,7 @@ async function main(): Promise<void> {
   await readBack();
   // What it leaves behind does not change the verdict.
   const outcome = haveMembersDiverged ? "the members differ, and it was removed from only one" : removedNote + options.name;
-  log(set === undefined ? "no connection" : await within(callMsMax, set.remove()).then(() => outcome, messageOf));
+  log(await removeSet().then(() => outcome, messageOf));
 }
 
 // Connections that hang must not keep it running.

@@ -18,7 +18,7 @@ import { doubtUnknownAdds } from "./unknown-adds.js";
 export const historyBytesMax = 128 * 2 ** 20;
 const lostShownMax = 10;
 
-export type KindFigures = Pick<RequestFigures, "name" | "requests" | "failed" | "longestOutageMs">;
+export type KindFigures = Pick<RequestFigures, "name" | "requests" | "failed" | "longestOutageMs"> & { readonly lastError?: string };
 
 export interface ClientFigures extends RequestFigures {
   readonly model: Model;
@@ -127,11 +127,22 @@ function judgeKind(
   if (!isFinal) doubtLatency({ subject: whole, about, calls }, spans, bounds, found);
   if (isJudged) doubtRecovery(about, calls, bounds, found, { spans, firstMs });
   if (isJudged && outage.tookMs <= (bounds.recoveryMsMax ?? 0)) doubtIntermittence(about, calls, bounds, found, { spans, firstMs });
-  if (all.every(isFailure)) found.inconclusive.push(`no ${name} operation of ${whole} succeeded`);
-  else if (!isJudged) found.inconclusive.push(`all ${about} failed before the first fault, so their recovery was not judged`);
+  const quote = (some: readonly RequestRecord[]): string => `; the last error was ${JSON.stringify(some.at(-1)?.error)}`;
+  if (all.every(isFailure)) found.inconclusive.push(`no ${name} operation of ${whole} succeeded${quote(all)}`);
+  else if (!isJudged)
+    found.inconclusive.push(`all ${about} failed before the first fault, so their recovery was not judged${quote(early)}`);
   else if (calls.slice(-1).every((last) => isFailure(last) && spans.some(({ untilMs }) => last.atMs < untilMs)))
-    found.inconclusive.push(`the last ${name} operation of ${whole} failed, and it tried no other after the last fault`);
-  return [{ name, requests: calls.length, failed: calls.filter(isFailure).length, longestOutageMs: outage.tookMs }];
+    found.inconclusive.push(`the last ${name} operation of ${whole} failed, and it tried no other after the last fault${quote(calls)}`);
+  const failures = calls.filter(isFailure);
+  return [
+    {
+      name,
+      requests: calls.length,
+      failed: failures.length,
+      longestOutageMs: outage.tookMs,
+      ...defined({ lastError: failures.at(-1)?.error }),
+    },
+  ];
 }
 
 const lostOf = (anomalies: readonly Anomaly[]): Operation[] =>

@@ -48,3 +48,18 @@ it("does not pass a slow recovery because a connection had failed before the fau
 it.each([{ recoveryMsMax: 1_000 }, { availabilityPercentMin: 100 }])("does not take a long last read for an outage with %j", (bounds) => {
   expect(judge(() => false, bounds, 0, 5_000)).toEqual({ broken: [], unproven: [] });
 });
+
+it("quotes the store's error if it refuses the last read", () => {
+  const printed = [
+    { type: "invoke", f: "add", value: 1 },
+    { type: "ok" },
+    { type: "invoke", f: "read" },
+    { type: "fail", error: "bad page" },
+  ];
+  const record = { name: "db", model: "set" as const, lines: printed.map((line) => JSON.stringify(line)), timesMs: [0, 1, 8, 9] };
+  const found = new Findings();
+  const { kinds } = judgeClient(record, {}, found, { spans: [], firstMs: 5 }, () => false);
+  expect(kinds.map(({ lastError }) => lastError)).toEqual([undefined, "bad page"]);
+  expect(found.inconclusive.filter((text) => text.includes('"bad page"'))).toHaveLength(2);
+  expect(found.inconclusive.join()).not.toContain("end the history");
+});

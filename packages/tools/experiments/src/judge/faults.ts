@@ -68,7 +68,7 @@ function describeSparedClients(faults: readonly FaultRecord[]): string[] {
   const [first = [], ...others] = faults.flatMap(({ sparedClients }) => (sparedClients === undefined ? [] : [sparedClients]));
   return first
     .filter((name) => others.every((some) => some.includes(name)))
-    .map((name) => `durability of the pods behind client ${name} (no power-off or damage is known to have hit one of them)`);
+    .map((name) => `durability of the pods behind client ${name} (no fault that loses or damages data is known to have hit one of them)`);
 }
 
 function describeUnreadDrops(faults: readonly FaultRecord[]): string[] {

@@ -39,7 +39,10 @@ export function describeIdleClients({ clients = [], faults = [] }: ExperimentRec
           (call) => !isFailure(call) && isJustBefore(call.atMs + call.tookMs),
         ),
     )
-    .map(({ name }) => `loss of the latest writes of client ${name} (none of its operations succeeded in the second before a power-off)`);
+    .map(
+      ({ name }) =>
+        `a cut just after the latest writes of client ${name} (none of its operations succeeded in the second before a power-off)`,
+    );
 }
 
 /** The calls that those have slowed down are no baseline. */

@@ -32,7 +32,9 @@ export function formatFigures(verdict: Verdict): string[] {
     ...verdict.probes.map((figures) => `checks of probe ${figures.name}: ${formatSeries(figures)}`),
     ...verdict.clients.flatMap((figures) => [
       `operations of client ${figures.name}: ${formatSeries(figures)}`,
-      ...figures.kinds.map((kind) => `  ${kind.name}: ${formatFailures(kind)}`),
+      ...figures.kinds.map(
+        (kind) => `  ${kind.name}: ${formatFailures(kind)}${kind.lastError ? `; last error: ${JSON.stringify(kind.lastError)}` : ""}`,
+      ),
       `checked as a ${figures.model}: ${formatConsistency(figures)}`,
     ]),
     ...(verdict.writes === undefined
