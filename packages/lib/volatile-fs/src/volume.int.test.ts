@@ -84,6 +84,24 @@ describeNeeding(["namespaces", "fuse", "python"], "a volatile volume", () => {
     60_000,
   );
 
+  it.each([
+    ["os.pwrite(s, b, 0)", "B"],
+    ["os.pwrite(s, b, 4100)", "AB"],
+    ["os.pwrite(s, b * 3000000, 8192)", "B"],
+    ["os.pwrite(s, b * 3000000, 4097)", "AB"],
+    ["os.pwritev(f, [b], 0, os.RWF_DSYNC)", "B"],
+    ["os.pwrite(s, b, 0); os.fdatasync(s)", "BA"],
+    [`d = os.open("a", os.O_RDWR | os.O_DSYNC | os.O_DIRECT); m = mmap.mmap(-1, 4096); m[0] = 66; os.write(d, m); os.fsync(d)`, "BA"],
+  ])(
+    "after a buffered write to the second page and %s, keeps %s",
+    async (code, kept) => {
+      const script = python(`f = os.open("a", os.O_CREAT | os.O_RDWR); s = os.open("a", os.O_RDWR | os.O_DSYNC); b = b"B"
+os.pwrite(f, b"A", 4096); ${code}`);
+      expect((await cutAfter(script, "tr -cd AB < a | tr -s B")).found).toBe(kept);
+    },
+    60_000,
+  );
+
   it("keeps mapped pages only after msync", async () => {
     const script = python(
       `f = os.open("a", os.O_CREAT | os.O_RDWR); os.write(f, b"..\\n"); m = mmap.mmap(f, 3); m[0] = 65; m.flush(); m[1] = 66`,

@@ -9,7 +9,7 @@ import { type BigIntStats, fdatasyncSync, fsyncSync, readSync } from "node:fs";
 import { constants } from "node:os";
 import { receiveMessageOnPort, workerData } from "node:worker_threads";
 import { DiskCache } from "../core/disk-cache.js";
-import { pageBytes } from "../core/unsynced-file.js";
+import { type ByteRange, pageBytes } from "../core/unsynced-file.js";
 import { encodeEntry, encodeOpened, encodeStat, FileSystem, needsDisk, type Response } from "../drivers/file-system.js";
 import {
   decodeNames,
@@ -25,6 +25,7 @@ import {
   rootID,
   writeBytesMax,
 } from "../drivers/protocol.js";
+import { SyncRanges } from "../drivers/sync-ranges.js";
 import { errorOf } from "../drivers/system-calls.js";
 import type { Command, Notice, Outcome, Synced, WorkerOptions } from "../drivers/worker-protocol.js";
 
@@ -52,8 +53,9 @@ const sentinelStats = {
 } as BigIntStats;
 const notify = (notice: Notice): void => port.postMessage(notice);
 const waiting = new Map<bigint, Request>();
-/** The node ID of each fsync in progress. */
-const syncing = new Map<bigint, number>();
+/** Each fsync in progress. */
+const syncing = new Map<bigint, { readonly nodeID: number; readonly range: ByteRange | undefined }>();
+const ranges = new SyncRanges();
 /** The kernel interrupts a request only once. */
 const interrupted = new Set<bigint>();
 let [lastSyncMs, bytesSinceSync] = [0, 0];
@@ -70,17 +72,18 @@ function runCommands(): void {
 }
 
 function onSynced({ unique, tookMs }: Omit<Synced, "type">): void {
-  cache.sync(inodes.get(syncing.get(unique) as number)); // W4
+  const synced = syncing.get(unique);
+  if (synced !== undefined) cache.sync(inodes.get(synced.nodeID), synced.range); // W4
   syncing.delete(unique);
   lastSyncMs = tookMs;
 }
 
-function startSync({ unique, nodeID }: Request, sync: NonNullable<Response["sync"]>): void {
+function startSync({ unique, nodeID }: Request, sync: NonNullable<Response["sync"]>, range: ByteRange | undefined): void {
   const [isInline, sinceMs] = [lastSyncMs < inlineMsMax && bytesSinceSync < inlineBytesMax, performance.now()];
   bytesSinceSync = 0;
   if (isInline) (sync.isDataOnly ? fdatasyncSync : fsyncSync)(sync.fd);
   else notify({ type: "fsync", unique, ...sync });
-  syncing.set(unique, nodeID);
+  syncing.set(unique, { nodeID, range });
   runCommands();
   if (!isInline || state !== "running") return;
   onSynced({ unique, tookMs: performance.now() - sinceMs });
@@ -135,6 +138,7 @@ function serveFile(request: Request): Response {
   const failed = isWriteback(request) && failing.get(request.nodeID);
   if (failed) {
     failed.hasFailed = true;
+    ranges.onFailedWriteback(request.nodeID);
     throw errorOf("writeback", failed.errno);
   }
   const response = fileSystem.serve(request);
@@ -171,7 +175,8 @@ function serve(request: Request): Response | undefined {
 function respondTo(request: Request): void {
   try {
     const response = serve(request);
-    if (response?.sync) startSync(request, response.sync);
+    const range = response && ranges.onServed(request);
+    if (response?.sync) startSync(request, response.sync, range);
     else if (response) reply(device, request.unique, response.parts);
   } catch (error) {
     // A failed rollback must not pass for a cut.

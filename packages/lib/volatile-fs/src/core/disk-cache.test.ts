@@ -73,6 +73,25 @@ it.each(lossModes)("leaves in every sector what it held at some time since the l
   }
 });
 
+it("syncs only the pages of a range", () => {
+  for (const seed of seeds) {
+    const [cache, file, disk, random] = [new DiskCache(), new MemoryFile("a"), new MemoryFile("disk"), new SeededRandom(seed)];
+    const resizes: number[] = [];
+    for (let step = 1; step <= 14; step++) {
+      const [choice, from, length] = [random.below(6), random.below(file.size() + 9_000), 1 + random.below(6_000)];
+      if (choice === 0) cache.resize(file, from, () => [resizes.push(from), file.resize(from)]);
+      else write(cache, file, from, Buffer.alloc(length, step));
+      if (choice < 4) continue;
+      cache.sync(file, { from, until: from + length });
+      for (const size of resizes.splice(0)) disk.resize(size);
+      const start = from - (from % 4_096);
+      disk.write(start, file.bytes.subarray(start, Math.ceil((from + length) / 4_096) * 4_096));
+    }
+    cache.cut(seed, "all");
+    expect([seed, file.bytes.equals(disk.bytes)]).toEqual([seed, true]);
+  }
+});
+
 it("tears the last write between two of its sectors", () => {
   const [cache, file] = [new DiskCache(), new MemoryFile("a")];
   file.resize(4_096);

@@ -2,11 +2,11 @@
 //
 // Owns:  what is needed to undo both, and a hold on every file that they concern.
 // D1. The journal reaches the disk in order, so a cut keeps a prefix of it.
-// D2. Syncing a file or directory commits its data, and the journal up to its last change.
+// D2. Syncing a file or directory commits its data, or the pages of a range, and the journal up to its last change.
 // D3. A file keeps no unsynced data unless all its changes in the journal are kept.
 // D4. At a limit, everything is written back, as Linux does under memory pressure.
 import { type Random, SeededRandom } from "@lenj/base";
-import { type Content, UnsyncedFile } from "./unsynced-file.js";
+import { type ByteRange, type Content, UnsyncedFile } from "./unsynced-file.js";
 
 export const savedBytesMax = 64 * 2 ** 20;
 /** Changes and unsynced files. Each may keep a file descriptor open. */
@@ -86,9 +86,9 @@ export class DiskCache {
   }
 
   /** D2 */
-  sync(file: File): void {
+  sync(file: File, range?: ByteRange): void {
     this.#commitChangesOf(file);
-    this.#discard(file);
+    if (range === undefined || !this.#change(file, (unsynced) => unsynced.onSynced(range))) this.#discard(file);
   }
 
   isDirty(file: File): boolean {
@@ -165,7 +165,7 @@ export class DiskCache {
     if (this.#files.delete(file)) file.release();
   }
 
-  #change(file: File, change: (unsynced: UnsyncedFile) => void): void {
+  #change<T>(file: File, change: (unsynced: UnsyncedFile) => T): T {
     let unsynced = this.#files.get(file);
     if (unsynced === undefined) {
       unsynced = new UnsyncedFile(file);
@@ -173,8 +173,9 @@ export class DiskCache {
       file.hold();
     }
     const before = unsynced.savedBytes;
-    change(unsynced);
+    const result = change(unsynced);
     this.#savedBytes += unsynced.savedBytes - before;
+    return result;
   }
 
   /** D4 */

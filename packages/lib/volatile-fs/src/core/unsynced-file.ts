@@ -19,6 +19,14 @@ export interface DataLoss {
   readonly keptBytes: number;
 }
 
+export interface ByteRange {
+  readonly from: number;
+  readonly until: number;
+}
+
+/** Unsynced appends below a synced range, holes included. A longer gap is synced with the range. */
+const gapBytesMax = 16 * 2 ** 20;
+
 const countDifferences = (one: Uint8Array, other: Uint8Array): number =>
   one.reduce((count, byte, at) => count + Number(byte !== other[at]), 0);
 
@@ -68,6 +76,21 @@ export class UnsyncedFile {
     this.#size = size;
     this.#validBytes = Math.min(this.#validBytes, size);
     for (const offset of this.#saved.keys()) if (offset >= size) this.#saved.delete(offset);
+  }
+
+  /** The pages of this range have reached the disk, after all resizes. Returns whether any data is still unsynced. */
+  onSynced(range: ByteRange): boolean {
+    const valid = this.#validBytes;
+    const start = range.from - valid > gapBytesMax ? valid : range.from;
+    const [from, until] = [start - (start % pageBytes), Math.min(Math.ceil(range.until / pageBytes) * pageBytes, this.content.size())];
+    for (let offset = valid - (valid % pageBytes); offset < Math.min(from, until); offset += pageBytes) {
+      const now = this.content.read(offset, pageBytes);
+      const old = Uint8Array.from(this.#saved.get(offset) ?? now).fill(0, Math.max(0, valid - offset));
+      if (this.#saved.has(offset) || countDifferences(old, now) > 0) this.#saved.set(offset, old);
+    }
+    for (let offset = from; offset < until; offset += pageBytes) this.#saved.delete(offset);
+    [this.#size, this.#validBytes] = [Math.max(this.#size, until), Math.max(valid, until)];
+    return this.#saved.size > 0 || this.#writtenBytes > this.#validBytes;
   }
 
   /**

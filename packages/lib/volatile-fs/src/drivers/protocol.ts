@@ -44,6 +44,8 @@ export interface Request {
   readonly nodeID: number;
   readonly uid: number;
   readonly gid: number;
+  /** 0 if it is the kernel's, or in a PID namespace that the server cannot see. */
+  readonly threadID: number;
   /** Valid until the next request is read. */
   readonly body: Buffer;
 }
@@ -55,6 +57,7 @@ export const decodeRequest = (buffer: Buffer, length: number): Request => ({
   unique: buffer.readBigUInt64LE(8),
   nodeID: readLong(buffer, 16),
   uid: buffer.readUInt32LE(24),
+  threadID: buffer.readUInt32LE(32),
   gid: buffer.readUInt32LE(28),
   body: buffer.subarray(requestHeaderBytes, length),
 });
