@@ -102,6 +102,29 @@ os.pwrite(f, b"A", 4096); ${code}`);
     60_000,
   );
 
+  const mapped = `f = os.open("a", os.O_CREAT | os.O_RDWR); os.write(f, bytes(12288)); os.fsync(f); m = mmap.mmap(f, 8192, offset=4096)
+def flush_by_closing(): os.close(os.open("a", os.O_RDWR))`;
+
+  it.each([
+    ["m.flush(4096, 1)", "C"],
+    ["m.flush()", "BC"],
+    ["os.fdatasync(f)", "ABC"],
+  ])(
+    "of three changed pages, keeps after %s: %s",
+    async (code, kept) => {
+      const script = python(`${mapped}\nos.pwrite(f, b"A", 0); m[0] = 66; m[4096] = 67; flush_by_closing(); ${code}`);
+      expect((await cutAfter(script, "tr -cd ABC < a")).found).toBe(kept);
+    },
+    60_000,
+  );
+
+  it("ends the writeback of a syncfs although mapped pages keep coming", async () => {
+    const script = python(`${mapped}\nimport time; m[0] = 65; os.system("sync -f .")
+for n in range(100): m[4096] = n % 2; flush_by_closing(); time.sleep(0.05)
+m[4096] = 66; flush_by_closing()`);
+    expect((await cutAfter(script, "tr -cd AB < a")).found).toBe("A");
+  }, 60_000);
+
   it("keeps mapped pages only after msync", async () => {
     const script = python(
       `f = os.open("a", os.O_CREAT | os.O_RDWR); os.write(f, b"..\\n"); m = mmap.mmap(f, 3); m[0] = 65; m.flush(); m[1] = 66`,

@@ -5,12 +5,14 @@
 // W2. Changes wait until the sentinel is dirty again, so no sync can go unnoticed.
 // W3. After `halt`, changes and fsyncs wait. They fail on a signal only after `release`, because a real disk never returns EINTR.
 // W4. An fsync saves nothing until it returns, so a cut during it can still tear its data.
+// W5. A writeback includes the mapped pages that follow the sentinel, until they pause or the holder has drained all files.
 import { type BigIntStats, fdatasyncSync, fsyncSync, readSync } from "node:fs";
 import { constants } from "node:os";
 import { receiveMessageOnPort, workerData } from "node:worker_threads";
 import { DiskCache } from "../core/disk-cache.js";
 import { type ByteRange, pageBytes } from "../core/unsynced-file.js";
 import { encodeEntry, encodeOpened, encodeStat, FileSystem, needsDisk, type Response } from "../drivers/file-system.js";
+import { findMsyncCall } from "../drivers/msync.js";
 import {
   decodeNames,
   decodeRequest,
@@ -62,7 +64,9 @@ let [lastSyncMs, bytesSinceSync] = [0, 0];
 let state: "running" | "halted" | "released" | "closed" = "running";
 /** How often the sentinel was written back and has not been dirtied again. */
 let cleanings = 0;
-let writebackUntilMs = 0;
+let writeback = { number: 0, untilMs: 0, isDraining: false };
+/** Until then, no fdatasync pays for the check whether it is an msync. */
+let hasMappedWrites = false;
 
 function runCommands(): void {
   for (let next = receiveMessageOnPort(port); next !== undefined && state !== "closed"; next = receiveMessageOnPort(port))
@@ -71,18 +75,19 @@ function runCommands(): void {
   for (const unique of interrupted) interrupt(unique);
 }
 
-function onSynced({ unique, tookMs }: Omit<Synced, "type">): void {
+function onSynced({ unique, tookMs, range }: Omit<Synced, "type">): void {
   const synced = syncing.get(unique);
-  if (synced !== undefined) cache.sync(inodes.get(synced.nodeID), synced.range); // W4
+  if (synced !== undefined) cache.sync(inodes.get(synced.nodeID), range ?? synced.range); // W4
   syncing.delete(unique);
   lastSyncMs = tookMs;
 }
 
-function startSync({ unique, nodeID }: Request, sync: NonNullable<Response["sync"]>, range: ByteRange | undefined): void {
-  const [isInline, sinceMs] = [lastSyncMs < inlineMsMax && bytesSinceSync < inlineBytesMax, performance.now()];
+function startSync({ unique, nodeID, threadID }: Request, sync: NonNullable<Response["sync"]>, range: ByteRange | undefined): void {
+  const msync = hasMappedWrites && sync.isDataOnly ? findMsyncCall(threadID) : undefined;
+  const [isInline, sinceMs] = [msync === undefined && lastSyncMs < inlineMsMax && bytesSinceSync < inlineBytesMax, performance.now()];
   bytesSinceSync = 0;
   if (isInline) (sync.isDataOnly ? fdatasyncSync : fsyncSync)(sync.fd);
-  else notify({ type: "fsync", unique, ...sync });
+  else notify({ type: "fsync", unique, msync, ...sync });
   syncing.set(unique, { nodeID, range });
   runCommands();
   if (!isInline || state !== "running") return;
@@ -93,6 +98,7 @@ function startSync({ unique, nodeID }: Request, sync: NonNullable<Response["sync
 function run(command: Command): Outcome {
   if (command.type === "fail" || command.type === "drop") return runOnFile(command);
   if (command.type === "dirtied") cleanings--;
+  else if (command.type === "drained" && command.writeback === writeback.number) writeback.untilMs = 0;
   else if (command.type === "syncAll") cache.syncAll();
   else if (command.type === "cut" || command.type === "close") state = "closed";
   else if (command.type === "halt" && state === "running") [state, haltedMs] = ["halted", performance.now()];
@@ -129,7 +135,7 @@ function serveSentinel({ opcode, body }: Request): Response {
   if (opcode !== opcodes.write) throw failure("ENOSYS");
   cache.syncAll(); // W1
   cleanings++;
-  writebackUntilMs = performance.now() + firstPageMsMax;
+  writeback = { number: writeback.number + 1, untilMs: performance.now() + firstPageMsMax, isDraining: false };
   notify({ type: "writeback" });
   return { parts: [encode([], [body.readUInt32LE(16), 0])] };
 }
@@ -143,11 +149,22 @@ function serveFile(request: Request): Response {
   }
   const response = fileSystem.serve(request);
   if (request.opcode === opcodes.write) bytesSinceSync += request.body.length;
-  if (isWriteback(request) && performance.now() < writebackUntilMs) {
-    cache.sync(inodes.get(request.nodeID));
-    writebackUntilMs = Math.max(writebackUntilMs, performance.now() + nextPageMsMax);
-  }
+  if (isWriteback(request)) onMappedPages(request);
   return response;
+}
+
+/** W5 */
+function onMappedPages({ nodeID, body }: Request): void {
+  hasMappedWrites = true;
+  const [nowMs, from] = [performance.now(), readLong(body, 8)];
+  if (nowMs >= writeback.untilMs) return;
+  cache.sync(inodes.get(nodeID), { from, until: from + body.readUInt32LE(16) });
+  writtenBackMs = nowMs;
+  // A second sync may be under way unnoticed until the sentinel is dirty again.
+  const startsDrain = !writeback.isDraining && cleanings === 0;
+  if (startsDrain) notify({ type: "drain", writeback: writeback.number });
+  writeback.isDraining ||= startsDrain;
+  writeback.untilMs = Math.max(writeback.untilMs, nowMs + nextPageMsMax);
 }
 
 function interrupt(unique: bigint): void {

@@ -83,12 +83,13 @@ export class UnsyncedFile {
     const valid = this.#validBytes;
     const start = range.from - valid > gapBytesMax ? valid : range.from;
     const [from, until] = [start - (start % pageBytes), Math.min(Math.ceil(range.until / pageBytes) * pageBytes, this.content.size())];
-    for (let offset = valid - (valid % pageBytes); offset < Math.min(from, until); offset += pageBytes) {
+    if (from >= until) return this.isWritten;
+    for (let offset = valid - (valid % pageBytes); offset < from; offset += pageBytes) {
       const now = this.content.read(offset, pageBytes);
       const old = Uint8Array.from(this.#saved.get(offset) ?? now).fill(0, Math.max(0, valid - offset));
       if (this.#saved.has(offset) || countDifferences(old, now) > 0) this.#saved.set(offset, old);
     }
-    for (let offset = from; offset < until; offset += pageBytes) this.#saved.delete(offset);
+    for (const offset of this.#saved.keys()) if (offset >= from && offset < until) this.#saved.delete(offset);
     [this.#size, this.#validBytes] = [Math.max(this.#size, until), Math.max(valid, until)];
     return this.#saved.size > 0 || this.#writtenBytes > this.#validBytes;
   }

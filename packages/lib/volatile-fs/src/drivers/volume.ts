@@ -10,6 +10,7 @@ import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from "
 import { programFile } from "@lenj/base/programs";
 import type { Loss, LossMode } from "../core/disk-cache.js";
 import { evict, Holder, mountAgain, rewritePage } from "./holder.js";
+import { resolveMsync } from "./msync.js";
 import { errorNumberOf, reply } from "./protocol.js";
 import type { Command, Notice, Outcome, Synced, WorkerOptions } from "./worker-protocol.js";
 
@@ -136,18 +137,25 @@ export class LocalVolume implements VolatileVolume {
         .send("dirty")
         .then(() => this.#run({ type: "dirtied" }))
         .catch(() => {}); // The volume has been closed.
+    else if (notice.type === "drain")
+      this.drain()
+        .then(() => this.#run({ ...notice, type: "drained" }))
+        .catch(() => {}); // The writeback then ends by time.
     else {
-      const sinceMs = performance.now();
-      const synced: Promise<void> = (notice.isDataOnly ? syncData : syncFile)(notice.fd)
-        .then(() => [], errorNumberOf)
-        .then((result) => {
-          this.#syncs.delete(synced);
-          if (this.#isHalted || this.#isClosed) return;
-          this.#port.postMessage({ type: "synced", unique: notice.unique, tookMs: performance.now() - sinceMs } satisfies Synced);
-          reply(this.#device, notice.unique, result);
-        });
+      const synced: Promise<unknown> = this.#syncBackingFile(notice).finally(() => this.#syncs.delete(synced));
       this.#syncs.add(synced);
     }
+  }
+
+  async #syncBackingFile({ unique, fd, isDataOnly, msync }: Extract<Notice, { type: "fsync" }>): Promise<void> {
+    const sinceMs = performance.now();
+    const [result, range] = await Promise.all([
+      (isDataOnly ? syncData : syncFile)(fd).then(() => [], errorNumberOf),
+      msync && resolveMsync(msync, fd).catch(() => undefined),
+    ]);
+    if (this.#isHalted || this.#isClosed) return;
+    this.#port.postMessage({ type: "synced", unique, range, tookMs: performance.now() - sinceMs } satisfies Synced);
+    reply(this.#device, unique, result);
   }
 
   #disconnect(): void {

@@ -1,7 +1,9 @@
 // What a volume and its worker thread tell each other.
 import type { MessagePort } from "node:worker_threads";
 import type { Loss, LossMode } from "../core/disk-cache.js";
+import type { ByteRange } from "../core/unsynced-file.js";
 import type { Response } from "./file-system.js";
+import type { MsyncCall } from "./msync.js";
 
 export interface WorkerOptions {
   readonly directory: string;
@@ -14,6 +16,7 @@ export interface WorkerOptions {
 
 export type Command =
   | { readonly type: "dirtied" | "syncAll" | "halt" | "release" | "close" }
+  | { readonly type: "drained"; readonly writeback: number }
   | { readonly type: "cut"; readonly seed: number; readonly mode: LossMode | undefined }
   /** If the file has unsynced data, its writebacks fail until `drop`. */
   | { readonly type: "fail"; readonly inode: bigint; readonly errno: number }
@@ -24,6 +27,8 @@ export interface Synced {
   readonly type: "synced";
   readonly unique: bigint;
   readonly tookMs: number;
+  /** Of an msync. */
+  readonly range?: ByteRange | undefined;
 }
 
 export interface Outcome {
@@ -34,6 +39,7 @@ export interface Outcome {
 }
 
 export type Notice =
-  | ({ readonly type: "fsync"; readonly unique: bigint } & NonNullable<Response["sync"]>)
+  | ({ readonly type: "fsync"; readonly unique: bigint; readonly msync: MsyncCall | undefined } & NonNullable<Response["sync"]>)
   | { readonly type: "writeback" }
+  | { readonly type: "drain"; readonly writeback: number }
   | ({ readonly type: "done" } & Outcome);
