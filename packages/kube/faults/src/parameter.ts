@@ -53,7 +53,7 @@ const units: Readonly<Record<Exclude<Unit, "choice">, { readonly expected: strin
   offset: { expected: "a positive or negative duration", accepts: (value) => Number.isSafeInteger(value) && value !== 0 },
   percent: { expected: "a percentage from 0 to 100", accepts: (value) => typeof value === "number" && value >= 0 && value <= 100 },
   bitrate: { expected: "a rate in bits per second", accepts: isWhole },
-  bytes: { expected: "a quantity of bytes", accepts: isWhole },
+  bytes: { expected: "a positive quantity of bytes", accepts: isWhole },
   count: { expected: "a whole number of at least 1", accepts: isWhole },
   flag: { expected: "true or false", accepts: (value) => typeof value === "boolean" },
   text: { expected: "text that is not empty", accepts: (value) => typeof value === "string" && value !== "" },

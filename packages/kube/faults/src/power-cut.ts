@@ -45,19 +45,23 @@ const quoteIfOdd = (text: string): string => (/\p{Cc}/u.test(text) ? JSON.string
 export const listSome = (items: readonly string[], count: number): string =>
   items.slice(0, namedMax).map(quoteIfOdd).join(", ") + (count > namedMax ? ` and ${count - namedMax} more` : "");
 
-function describeVolume({ volume, mode, lostBytes, files, fileCount, changes, changeCount }: VolumeCut): string {
+function describeVolume({ volume, mode, lostBytes, files, fileCount, changes, changeCount, writtenBackAgoMs: agoMs }: VolumeCut): string {
   const sizes = files.map(({ path, lostBytes }) => (fileCount === 1 ? path : `${path} (${lostBytes})`));
   const parts = [
     ...(fileCount > 0 ? [`${plural(lostBytes, "byte")} in ${listSome(sizes, fileCount)}`] : []),
     ...(changeCount > 0 ? [`the ${listSome(changes.toReversed(), changeCount)}`] : []),
   ];
   return parts.length === 0
-    ? `${volume} had nothing unsynced`
+    ? `${volume} had nothing unsynced${agoMs === undefined ? "" : ` (a sync or a writeback saved its cache ${Math.ceil(agoMs / 1_000)} s earlier)`}`
     : `${volume} lost ${mode === "data" && fileCount === 0 ? "a part of what was not synced" : modeNotes[mode]}: ${parts.join(", and ")}`;
 }
 
-/** One clause for each volume that was cut. */
-export const describeCut = ({ volumes }: PowerCut): string[] => volumes.filter(({ spared }) => spared === undefined).map(describeVolume);
+/** One clause for each volume that was cut, the largest loss first. */
+export const describeCut = ({ volumes }: PowerCut): string[] =>
+  volumes
+    .filter(({ spared }) => spared === undefined)
+    .sort((a, b) => b.lostBytes - a.lostBytes)
+    .map(describeVolume);
 
 /** One short clause for all volumes. Undefined if none was cut. */
 export function summarizeCut({ volumes }: PowerCut): string | undefined {
