@@ -75,6 +75,8 @@ export interface FaultRecord extends Span {
   readonly latePeers?: string;
   /** Why the load cannot have passed through it. */
   readonly bypass?: string;
+  /** Its targets that are pods, or the pods that a power-off is known to have hit. */
+  readonly hitPods?: readonly string[];
   /** Of a fault that loses or damages data: the clients with no affected pod behind their addresses. */
   readonly sparedClients?: readonly string[];
   /** Those with several pods behind their addresses, of which it hit some. */

@@ -169,14 +169,23 @@ it.each([
   const lines = ["invoke", "ok"].map((type) => JSON.stringify({ type, f: "add", value: 1 }));
   const cut = draw(undefined, { fromMs: 5_000, observed: [{ fault: { type: "power-off", target: "node-1" }, cuts: [] }] });
   const found = new Findings();
-  judgeFaults({ faults: [cut], clients: [{ name: "db", model: "set", lines, timesMs: [atMs, atMs] }] } as never, found);
+  const elsewhere = { ...cut, fromMs: atMs + 1, sparedClients: ["db"] };
+  judgeFaults({ faults: [elsewhere, cut], clients: [{ name: "db", model: "set", lines, timesMs: [atMs, atMs] }] } as never, found);
   expect(found.notChecked.join().includes("latest writes of client db")).toBe(isDoubted);
 });
 
-it("says that a store may answer from memory, unless a kill follows a failed fsync", () => {
+it.each([
+  [{ type: "pause" }, "db", true],
+  [{ type: "kill" }, "db", false],
+  [{ type: "kill" }, "other", true],
+  [{ type: "kill", container: "sidecar" }, "db", true],
+  [{ type: "power-off" }, "db", false],
+  [{ type: "power-off" }, "other", true],
+])("if %j hits %s after a failed fsync in db, says that db may answer from memory: %s", (fault, name, isDoubted) => {
   const drop = draw(1, { observed: [{ fault: { type: "io-fault", target: "pod/a/db", dropDirty: true }, hits: 1 }] });
-  const kill = draw(undefined, { fromMs: drop.untilMs, observed: [{ fault: { type: "kill", target: "pod/a/db" } }] });
-  expect([[drop], [drop, kill]].map((faults) => findingsOf(faults).notChecked.join().includes("from memory"))).toEqual([true, false]);
+  const target = `pod/a/${name}`;
+  const later = draw(undefined, { fromMs: drop.untilMs, hitPods: [target], observed: [{ fault: { ...fault, target } }] } as never);
+  expect(/pod\/a\/db.* from memory/.test(findingsOf([drop, later]).notChecked.join())).toBe(isDoubted);
 });
 
 it.each([

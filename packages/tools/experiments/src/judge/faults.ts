@@ -72,11 +72,18 @@ function describeSparedClients(faults: readonly FaultRecord[]): string[] {
 }
 
 function describeUnreadDrops(faults: readonly FaultRecord[]): string[] {
-  const has = ({ observed = [] }: FaultRecord, matches: (fault: Fault) => boolean): boolean => observed.some(({ fault }) => matches(fault));
-  const last = faults.findLast((record) => has(record, (fault) => "dropDirty" in fault));
-  const restartsPod = ({ type, target }: Fault): boolean => type === "power-off" || (type === "kill" && scopeOf(target) === "pod");
-  if (last === undefined || faults.some((other) => other.fromMs > last.fromMs && has(other, restartsPod))) return [];
-  return ["the loss of what dropDirty dropped, unless the store restarted by itself (it may answer from memory; add a later `kill`)"];
+  const unread = faults.flatMap(({ observed = [], hitPods, fromMs }) => {
+    const drop = observed.map(({ fault }) => fault).find((fault) => "dropDirty" in fault);
+    if (drop === undefined) return [];
+    const restarts = (fault: Fault): boolean =>
+      fault.type === "power-off" || (fault.type === "kill" && [undefined, "container" in drop && drop.container].includes(fault.container));
+    const later = faults.filter(
+      (one) => one.fromMs > fromMs && one.miss === undefined && one.observed?.some(({ fault }) => restarts(fault)),
+    );
+    return (hitPods ?? [drop.target]).filter((pod) => !later.some((one) => one.hitPods?.includes(pod)));
+  });
+  const reason = "unless its store has restarted since (it may answer from memory; add a later `kill` of the whole pod)";
+  return unread.length === 0 ? [] : [`the loss of what dropDirty dropped in ${abridge([...new Set(unread)], 3).join(", ")}, ${reason}`];
 }
 
 const describeMissedTargets = ({ key, fromMs, missedTargets, allow }: FaultRecord): string[] =>

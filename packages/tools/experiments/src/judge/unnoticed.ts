@@ -31,17 +31,20 @@ export function describeUnnoticed(entries: readonly (readonly FaultRecord[])[], 
 /** A store that was down or idle before each power-off had nothing to lose in it. */
 export function describeIdleClients({ clients = [], faults = [] }: ExperimentRecord): string[] {
   const cuts = faults.filter(({ observed }) => observed?.some((one) => one.cuts !== undefined));
-  const isJustBefore = (ms: number): boolean => cuts.some(({ fromMs }) => ms <= fromMs && ms > fromMs - beforeCutMs);
-  return (cuts.length === 0 ? [] : clients)
+  const cutsOf = (client: string): FaultRecord[] => cuts.filter(({ sparedClients = [] }) => !sparedClients.includes(client));
+  const isJustBefore = (ms: number, client: string): boolean =>
+    cutsOf(client).some(({ fromMs }) => ms <= fromMs && ms > fromMs - beforeCutMs);
+  return clients
+    .filter(({ name }) => cutsOf(name).length > 0)
     .filter(
       (client) =>
         !callsOf(client, parseHistory(client.lines, client.model).operations).some(
-          (call) => !isFailure(call) && isJustBefore(call.atMs + call.tookMs),
+          (call) => !isFailure(call) && isJustBefore(call.atMs + call.tookMs, client.name),
         ),
     )
     .map(
       ({ name }) =>
-        `a cut just after the latest writes of client ${name} (none of its operations succeeded in the second before a power-off)`,
+        `a cut just after the latest writes of client ${name} (none of its operations succeeded in the second before a power-off that could reach its store)`,
     );
 }
 

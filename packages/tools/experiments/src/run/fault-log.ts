@@ -9,6 +9,7 @@ import {
   type FaultCaveats,
   faultDescriptors,
   formatHits,
+  scopeOf,
   withoutRemedy,
 } from "@lenj/faults";
 import { type ActiveFault, LabDownError } from "@lenj/lab";
@@ -196,7 +197,9 @@ export class FaultLog {
     const span = { fromMs: Math.min(...injections.map(startOf)), untilMs: Math.max(...injections.map(endOf)) };
     const volumes = injections.flatMap((one) => reportOf(one)?.cut?.volumes ?? []);
     const stores = findSpared?.(volumes.flatMap(({ volume, spared }) => (spared === undefined ? volume : [])));
-    const doubts = defined({ ...stores, earlyEnd, overrunMs, bypass: bypass ?? stores?.bypass, miss, missedTargets });
+    const podTargets = injections.map(({ fault }) => fault.target).filter((target) => scopeOf(target) === "pod");
+    const hitPods = podTargets.length > 0 ? podTargets : stores?.hitPods;
+    const doubts = defined({ ...stores, hitPods, earlyEnd, overrunMs, bypass: bypass ?? stores?.bypass, miss, missedTargets });
     return { ...planned, ...span, observed, detail, ...doubts };
   }
 }

@@ -9,6 +9,8 @@ import { needsVolatileVolumes } from "./resolve-faults.js";
 import { withDeadline } from "./waiting.js";
 
 export interface SparedStores {
+  /** The affected pods, as targets. */
+  readonly hitPods: readonly string[];
   /** The clients with no affected pod known to be behind their addresses. */
   readonly sparedClients: readonly string[];
   /** Those with an affected pod and at least one more. */
@@ -67,6 +69,7 @@ export function sparedStoresOf(
   const sparedClients = spared.map(({ name }) => name);
   const replicatedClients = all.filter((one) => new Set(one.behind).size > 1 && !spared.includes(one)).map(({ name }) => name);
   return {
+    hitPods: hit.map(targetOf),
     sparedClients,
     replicatedClients,
     bypass: isBypassed ? `it hit no pod behind the address of ${sparedClients.join(" or ")}` : undefined,
