@@ -146,3 +146,13 @@ it("does not count a hole as lost", () => {
   write(cache, file, 100_000, Buffer.of(1));
   expect(cache.cut(1, "all").files).toEqual([{ path: "a", lostBytes: 1 }]);
 });
+
+it("counts the appends below a synced range against its limit", () => {
+  const [cache, large, appended] = [new DiskCache(), new MemoryFile("large"), new MemoryFile("appended")];
+  write(cache, appended, 0, Buffer.alloc(8_192, 1));
+  large.resize(savedBytesMax);
+  cache.beforeWrite(large, 0, savedBytesMax);
+  expect(cache.isDirty(large)).toBe(true);
+  cache.sync(appended, { from: 4_096, until: 8_192 });
+  expect(cache.isDirty(large)).toBe(false);
+});

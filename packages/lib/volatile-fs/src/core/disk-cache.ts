@@ -89,6 +89,7 @@ export class DiskCache {
   sync(file: File, range?: ByteRange): void {
     this.#commitChangesOf(file);
     if (range === undefined || !this.#change(file, (unsynced) => unsynced.onSynced(range))) this.#discard(file);
+    else this.#makeRoom(0);
   }
 
   isDirty(file: File): boolean {

@@ -159,16 +159,7 @@ async function readBack(): Promise<void> {
   await perform("read");
 }
 
-/** The connection may have failed or timed out. */
-async function removeSet(): Promise<void> {
-  if (
-    set !== undefined &&
-    (await within(callMsMax, set.remove()).then(
-      () => true,
-      () => false,
-    ))
-  )
-    return;
+async function removeOverNewConnection(): Promise<void> {
   const fresh = create(options);
   await within(callMsMax, fresh.connect().then(fresh.remove));
 }
@@ -187,7 +178,8 @@ async function main(): Promise<void> {
   await readBack();
   // What it leaves behind does not change the verdict.
   const outcome = haveMembersDiverged ? "the members differ, and it was removed from only one" : removedNote + options.name;
-  log(await removeSet().then(() => outcome, messageOf));
+  const removal = set === undefined ? removeOverNewConnection() : within(callMsMax, set.remove()).catch(removeOverNewConnection);
+  log(await removal.then(() => outcome, messageOf));
 }
 
 // Connections that hang must not keep it running.

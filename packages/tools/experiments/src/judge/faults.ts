@@ -80,7 +80,9 @@ function describeUnreadDrops(faults: readonly FaultRecord[]): string[] {
     const later = faults.filter(
       (one) => one.fromMs > fromMs && one.miss === undefined && one.observed?.some(({ fault }) => restarts(fault)),
     );
-    return (hitPods ?? [drop.target]).filter((pod) => !later.some((one) => one.hitPods?.includes(pod)));
+    return (hitPods ?? [drop.target]).filter(
+      (pod) => !later.some((one) => (one.hitPods ?? [one.observed?.[0]?.fault.target]).includes(pod)),
+    );
   });
   const reason = "unless its store has restarted since (it may answer from memory; add a later `kill` of the whole pod)";
   return unread.length === 0 ? [] : [`the loss of what dropDirty dropped in ${abridge([...new Set(unread)], 3).join(", ")}, ${reason}`];
