@@ -218,7 +218,9 @@ export class NodeVolumes implements VolumePower {
     const requested = [...[...this.#requests].map((request) => request.namespace), ...(this.options.readRequests?.() ?? [])];
     if (!isRequired && !requested.some((one) => ["", namespace].includes(one))) return notAskedFor;
     return await this.#server.open(path).catch((cause: unknown) => {
-      const reason = `a volatile volume needs read and write access to /dev/fuse: ${messageOf(cause)}`;
+      const isDevice = messageOf(cause).includes("/dev/fuse");
+      const problem = isDevice ? "a volatile volume needs read and write access to /dev/fuse" : "cannot set up a volatile volume";
+      const reason = `${problem}: ${messageOf(cause)}`;
       if (isRequired) throw new Error(reason, { cause });
       return reason;
     });
