@@ -26,6 +26,7 @@ export function checkFinalRead(operations: readonly Operation[]): Pick<Findings,
   const unread = operations.filter(({ f, outcome, completed }) => f === "add" && outcome === "ok" && completed > readAt).length;
   if (unread === 0) return {};
   const tried = operations.findLast(({ f, invoked }) => f === "read" && invoked > readAt);
-  const reason = tried ? `the last read failed with ${JSON.stringify(tried.error ?? "no result")}` : "end the history with a read";
+  const result = tried?.error === undefined ? "has no result" : `failed with ${JSON.stringify(tried.error)}`;
+  const reason = tried ? `the last read ${result}` : "end the history with a read";
   return { inconclusive: `no read follows ${unread} of the acknowledged writes; ${reason}` };
 }
