@@ -102,6 +102,11 @@ os.pwrite(f, b"A", 4096); ${code}`);
     60_000,
   );
 
+  it("keeps all of an O_DSYNC write that FUSE splits into several requests", async () => {
+    const script = python(`os.write(os.open("a", os.O_CREAT | os.O_RDWR | os.O_DSYNC), b"B" * 3000000)`);
+    expect((await cutAfter(script, "tr -cd B < a | wc -c")).found).toBe("3000000\n");
+  }, 60_000);
+
   const mapped = `f = os.open("a", os.O_CREAT | os.O_RDWR); os.write(f, bytes(12288)); os.fsync(f); m = mmap.mmap(f, 8192, offset=4096)
 def flush_by_closing(): os.close(os.open("a", os.O_RDWR))`;
 
