@@ -71,6 +71,9 @@ export function summarizeCut({ volumes }: PowerCut): string | undefined {
   return cut.length === 0 ? undefined : `${plural(cut.length, "volume")} lost ${loss}`;
 }
 
+/** Stands for the volumes of a node whose kubelet has not announced them. */
+export const allVolumesOf = (node: string): string => `the volumes of ${node}`;
+
 /** One entry of "not checked" for each volume that was not cut, or had just been written back. */
 export const describeSpared = ({ volumes }: PowerCut): string[] =>
   volumes.flatMap(({ volume, spared, writtenBackAgoMs: agoMs = recentMsMax }) => {

@@ -4,6 +4,7 @@
 // U1. A pod keeps the kind of volume that it got first, until it is removed or its node is powered off.
 // U2. All users of one directory get the same kind, and share one volatile volume, because separate caches would not be coherent.
 // U3. A volume is cut only after all its users are dead. Every other volume is reported as spared.
+// U4. Once a cut has begun, the node's volumes stay as they are: none is set up, and none is saved by an unmount.
 import { createHash, randomInt } from "node:crypto";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
@@ -13,7 +14,7 @@ import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { KeyedLock, messageOf } from "@lenj/base";
 import { type VolumeMessage, type VolumeResponse, type VolumeUse, volumeSocket } from "@lenj/component-base";
-import { type Fault, failedCut, listedMax, type PowerCut, type VolumeCut } from "@lenj/faults";
+import { allVolumesOf, type Fault, failedCut, listedMax, type PowerCut, type VolumeCut } from "@lenj/faults";
 import { type Loss, type VolatileVolume, VolumeServer } from "@lenj/volatile-fs";
 import type { VolumePower } from "../supervision/drivers/fault-handlers.js";
 
@@ -63,10 +64,11 @@ export interface VolumeOptions {
 }
 
 const notAskedFor = "it is not volatile; create its pod in the experiment, or use `lenj up --volatile-volumes`";
+const poweredOff = ({ name }: Node): Error => new Error(`${name} is powered off`);
 const ignore = (): undefined => undefined;
 const nothingLost = { mode: "", lostBytes: 0, files: [], fileCount: 0, changes: [], changeCount: 0 };
 
-export const spareAll = (node: string, spared: string): VolumeCut => ({ ...nothingLost, volume: `the volumes of ${node}`, spared });
+export const spareAll = (node: string, spared: string): VolumeCut => ({ ...nothingLost, volume: allVolumesOf(node), spared });
 
 export class NodeVolumes implements VolumePower {
   readonly #server = new VolumeServer();
@@ -164,11 +166,16 @@ export class NodeVolumes implements VolumePower {
     const message = (await json(request)) as VolumeMessage;
     if (message.type === "failWriteback") return { droppedBytes: await this.#failWriteback(message.path, message.errno) };
     return await this.#lock.run(node.name, async () => {
-      if (this.#nodes.get(node.name) !== node) throw new Error(`${node.name} is powered off`);
+      if (!this.#hasPower(node)) throw poweredOff(node);
       if (message.type === "use") return { isMounted: typeof (await this.#use(node, message)).directory.volume !== "string" };
       for (const use of node.uses.values()) if (use.podUID === message.podUID) await this.#release([use]);
       return {};
     });
+  }
+
+  /** U4 */
+  #hasPower(node: Node): boolean {
+    return this.#nodes.get(node.name) === node && node.cut === undefined;
   }
 
   async #failWriteback(path: string, errno: number): Promise<number | undefined> {
@@ -191,15 +198,22 @@ export class NodeVolumes implements VolumePower {
       return added;
     });
     node.uses.set(use.target, use);
-    for (const { unmounted } of this.#nodes.values()) unmounted.delete(use.name);
-    const { volume } = use.directory;
-    if (typeof volume === "string") return use;
-    await volume.mount(use.target, ["nsenter", `--target=${node.initPid}`, "--mount", "--pid", "--"]).catch(async (error: unknown) => {
+    await this.#mount(use).catch(async (error: unknown) => {
       await this.#release([use]);
-      throw new Error(`cannot mount a volatile volume, which needs Linux 5.15: ${messageOf(error)}`, { cause: error });
+      throw error;
     });
-    use.directory.device ??= (await stat(`/proc/${node.initPid}/root${use.target}`)).dev;
+    for (const { unmounted } of this.#nodes.values()) unmounted.delete(use.name);
     return use;
+  }
+
+  async #mount({ node, directory, target }: Use): Promise<void> {
+    // The path vanishes with the node, which is no reason to call the volume a plain one.
+    if (!this.#hasPower(node)) throw poweredOff(node);
+    if (typeof directory.volume === "string") return;
+    await directory.volume.mount(target, ["nsenter", `--target=${node.initPid}`, "--mount", "--pid", "--"]).catch((cause: unknown) => {
+      throw new Error(`cannot mount a volatile volume, which needs Linux 5.15: ${messageOf(cause)}`, { cause });
+    });
+    directory.device ??= (await stat(`/proc/${node.initPid}/root${target}`)).dev;
   }
 
   async #add(key: string, path: string, given: VolumeUse): Promise<Directory> {
@@ -228,7 +242,8 @@ export class NodeVolumes implements VolumePower {
 
   /** Removes users of one directory. `end` gets its volume after the last one; by default, nothing is lost. */
   #release<T>(uses: readonly Use[], end?: (volume: VolatileVolume) => Promise<T>): Promise<T | undefined> {
-    const { key, users, volume, free } = (uses[0] as Use).directory;
+    const { directory } = uses[0] as Use;
+    const { key, users, volume, free } = directory;
     return this.#lock.run(key, async () => {
       for (const use of uses) {
         users.delete(use);
@@ -237,7 +252,8 @@ export class NodeVolumes implements VolumePower {
       if (users.size > 0) return undefined;
       this.#directories.delete(key);
       if (typeof volume === "string") return void free?.();
-      for (const { node, name, path } of uses) if (name.startsWith("pvc/")) node.unmounted.set(name, { atMs: performance.now(), path });
+      for (const { node, name, path } of directory.device === undefined ? [] : uses)
+        if (name.startsWith("pvc/")) node.unmounted.set(name, { atMs: performance.now(), path });
       // A volume that has failed has nothing left to close.
       return await (end?.(volume) ?? volume.close().then(ignore, ignore)).finally(free);
     });
