@@ -17,6 +17,8 @@ import {
   type StoreAccess,
   type StoredSet,
   sampledConnections,
+  unreadNote,
+  type Written,
   writingNote,
 } from "../stores/store.js";
 
@@ -25,6 +27,9 @@ const readMsMax = 15_000;
 const [renewEveryMs, renewAttempts] = [1_000, 2];
 const readAttemptsMsMax = 40_000;
 const [searchMsMax, catchUpMsMax] = [5_000, 10_000];
+/** An operator may create the user a moment after the server is ready. */
+const refusedMsMax = 15_000;
+const refusedCredentials = /password authentication failed|client password must be|WRONGPASS|NOAUTH|Authorization Violation/;
 
 const [host = "", port] = (process.env["STORE_ADDRESS"] ?? "").split(":");
 const access = JSON.parse(process.env["STORE_ACCESS"] ?? "") as StoreAccess;
@@ -34,6 +39,8 @@ const create = { postgres: postgresSet, redis: redisSet, etcd: etcdSet, nats: na
 const report = (line: object): boolean => process.stdout.write(`${JSON.stringify(line)}\n`);
 const log = (text: string): boolean => process.stderr.write(`${text}\n`);
 const acknowledged: number[] = [];
+const written: Written = { attempts: 0, sequences: [] };
+let lastError = "";
 let lastRead: readonly number[] = [];
 let haveMembersDiverged = false;
 let set: StoredSet | undefined;
@@ -65,6 +72,13 @@ function switchConnection(): void {
   [set, successor] = [set && successor.set, undefined];
 }
 
+async function add(to: StoredSet, value: number): Promise<void> {
+  written.attempts++;
+  const sequence = await within(callMsMax, to.add(value));
+  acknowledged.push(value);
+  if (sequence !== undefined) written.sequences.push(sequence);
+}
+
 /** Resolves with whether it succeeded. A failure ends the connection, so that the next operation may reach another member. */
 async function perform(f: "add" | "read", value?: number): Promise<boolean> {
   switchConnection();
@@ -76,12 +90,13 @@ async function perform(f: "add" | "read", value?: number): Promise<boolean> {
       await within(callMsMax, set.connect().then(set.create));
     }
     isSent = true;
-    if (value === undefined) lastRead = await within(readMsMax, set.read());
-    else await within(callMsMax, set.add(value)).then(() => acknowledged.push(value));
+    if (value === undefined) lastRead = await within(readMsMax, set.read(written));
+    else await add(set, value);
     report({ type: "ok", ...(value === undefined && { value: lastRead }) });
     return true;
   } catch (error) {
-    report({ type: isSent && f === "add" ? "unknown" : "fail", error: messageOf(error) });
+    lastError = messageOf(error);
+    report({ type: isSent && f === "add" ? "unknown" : "fail", error: lastError });
     set?.close();
     set = undefined;
     await sleep(retryMs);
@@ -132,17 +147,24 @@ const isComplete = (values: readonly number[], found = new Set(values)): boolean
 
 /** A replica that only lags gets time to catch up. */
 async function staysIncomplete(sample: StoredSet): Promise<boolean> {
-  await within(callMsMax, sample.connect().then(sample.create));
+  await within(callMsMax, sample.create?.() ?? Promise.resolve());
   for (const deadlineMs = performance.now() + catchUpMsMax; performance.now() < deadlineMs; await sleep(retryMs))
-    if (isComplete(await within(readMsMax, sample.read()))) return false;
+    if (isComplete(await within(readMsMax, sample.read(written)))) return false;
   return true;
 }
+
+const noteUnread = (error: unknown): undefined => void log(unreadNote + messageOf(error));
 
 async function findIncompleteMember(): Promise<StoredSet | undefined> {
   const deadlineMs = performance.now() + searchMsMax;
   for (let count = 0; count < 2 * sampledConnections && performance.now() < deadlineMs; count++) {
     const sample = create(options);
-    if (await staysIncomplete(sample).catch(() => false)) return sample;
+    // The samples of connections report a member that is down.
+    const isConnected = await within(callMsMax, sample.connect()).then(
+      () => true,
+      () => false,
+    );
+    if (isConnected && (await staysIncomplete(sample).catch(noteUnread))) return sample;
     sample.close();
   }
   return undefined;
@@ -153,7 +175,7 @@ async function readBack(): Promise<void> {
   const deadlineMs = performance.now() + readAttemptsMsMax;
   while (!(await perform("read"))) if (performance.now() >= deadlineMs) return;
   if (!isComplete(lastRead)) return;
-  const other = await within(Math.max(1, deadlineMs - performance.now()), findIncompleteMember()).catch(() => undefined);
+  const other = await within(Math.max(1, deadlineMs - performance.now()), findIncompleteMember()).catch(noteUnread);
   if (other === undefined) return;
   [successor, haveMembersDiverged] = [{ set: other }, true];
   await perform("read");
@@ -164,11 +186,21 @@ async function removeOverNewConnection(): Promise<void> {
   await within(callMsMax, fresh.connect().then(fresh.remove));
 }
 
+/** Resolves with the next value to add. */
+async function addFirst(): Promise<number> {
+  let refusedSinceMs: number | undefined;
+  for (let value = 1; ; value++) {
+    await checkAddress();
+    if ((await perform("add", value)) || process.stdin.readableEnded) return value + 1;
+    refusedSinceMs = refusedCredentials.test(lastError) ? (refusedSinceMs ?? performance.now()) : undefined;
+    if (refusedSinceMs !== undefined && performance.now() - refusedSinceMs > refusedMsMax)
+      throw new Error(`the store refuses its credentials (${lastError}). Check \`user\`, and \`password\` or \`passwordFrom\`.`);
+  }
+}
+
 async function main(): Promise<void> {
   process.stdin.resume();
-  let value = 1;
-  do await checkAddress();
-  while (!(await perform("add", value++)) && !process.stdin.readableEnded);
+  let value = await addFirst();
   log(writingNote + options.name);
   void keepRenewing();
   void keepSampling();

@@ -24,7 +24,7 @@ import {
 } from "../judge/outages.js";
 import { denseMsMax, isBeyondBounds } from "../judge/series.js";
 import type { ExperimentRecord, Progress, RequestRecord, Series } from "../record.js";
-import { describeLeftover } from "../stores/store.js";
+import { describeGaps } from "../stores/store.js";
 import type { Checks } from "./checks.js";
 import { deleteWithSession } from "./manifests.js";
 import { isStartFailure, UnobservedError } from "./pod-checks.js";
@@ -265,8 +265,8 @@ export class Load {
   }
 
   /** After `finish`. */
-  describeLeftovers(): string[] {
-    return this.#clients.flatMap((client) => (client.load.store ? describeLeftover(client.load.name, client.log()) : []));
+  describeClientGaps(): string[] {
+    return this.#clients.flatMap((client) => (client.load.store ? describeGaps(client.load.name, client.log()) : []));
   }
 
   /** A sparse series that failed again after it had recovered may have met a rate limit. */

@@ -246,7 +246,7 @@ class Run {
         ...probesInOnePod(experiment, all),
         ...prepared.checks.describeUnmatchedSelections(),
         ...load.describeUnconfirmed(),
-        ...load.describeLeftovers(),
+        ...load.describeClientGaps(),
         ...load.describeExtras(endedMs),
         ...load.describeLateFailures(endedMs, calmSinceMs),
         ...hidden.notChecked,

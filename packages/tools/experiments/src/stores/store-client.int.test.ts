@@ -8,26 +8,29 @@ import { pipeline } from "node:stream";
 import { promisify } from "node:util";
 import { programFile } from "@lenj/base/programs";
 import { describeNeeding, eventually, freeMemberAddress, freePort, memberFlags, stop, temporaryDirectory } from "@lenj/base/testing";
+import { jetstreamManager } from "@nats-io/jetstream";
+import { connect as connectNats } from "@nats-io/transport-node";
 import { natsSet } from "./drivers/nats.js";
-import { describeLeftover, type StoreAccess } from "./store.js";
+import { describeGaps, type StoreAccess } from "./store.js";
 
 describeNeeding(["root", "postgres", "redis", "etcd", "nats"], "the built-in client", () => {
   const directory = temporaryDirectory("stores");
   const children: ChildProcess[] = [];
   const start = ([program = "", ...args]: string[], env = {}) => {
-    const child = spawn(program, args, { cwd: directory, env: { ...process.env, ...env }, stdio: ["pipe", "pipe", "ignore"] });
+    const child = spawn(program, args, { cwd: directory, env: { ...process.env, ...env }, stdio: "pipe" });
+    child.stderr.resume();
     children.push(child);
     return child;
   };
   afterEach(() => Promise.all(children.splice(0).map((child) => stop(child, "SIGINT"))));
 
-  function postgres(port: number): string[] {
+  function postgres(port: number, data = "pg"): string[] {
     const bin = `/usr/lib/postgresql/${readdirSync("/usr/lib/postgresql").at(-1)}/bin`;
     const asNobody = ["--reuid", "nobody", "--regid", "nogroup", "--clear-groups"];
     chmodSync(directory, 0o777);
-    const initialize = `echo secret > password && ${bin}/initdb -N -U app -A scram-sha-256 --pwfile password pg`;
+    const initialize = `echo secret > password && ${bin}/initdb -N -U app -A scram-sha-256 --pwfile password ${data}`;
     execFileSync("setpriv", [...asNobody, "sh", "-c", initialize], { cwd: directory, stdio: "ignore" });
-    return ["setpriv", ...asNobody, `${bin}/postgres`, "-D", "pg", "-h", "127.0.0.1", "-k", "", "-p", String(port)];
+    return ["setpriv", ...asNobody, `${bin}/postgres`, "-D", data, "-h", "127.0.0.1", "-k", "", "-p", String(port)];
   }
 
   async function etcd(port: number): Promise<string[]> {
@@ -38,12 +41,14 @@ describeNeeding(["root", "postgres", "redis", "etcd", "nats"], "the built-in cli
   async function startClient(access: StoreAccess, port: number) {
     const variables = { STORE_ACCESS: JSON.stringify(access), STORE_ADDRESS: `127.0.0.1:${port}` };
     const client = start([process.execPath, programFile("experiments/dist/bin/store-client.js")], variables);
+    let log = "";
+    client.stderr.on("data", (text) => (log += text));
     const lines: { type: string; value?: number & number[] }[] = [];
     const connections: { error?: string }[] = [];
     createInterface({ input: client.stdout }).on("line", (line) => (line.includes('"type"') ? lines : connections).push(JSON.parse(line)));
     const acknowledged = () => lines.flatMap(({ type, value }, index) => (type === "ok" && !value ? [lines[index - 1]?.value] : []));
     await eventually("writes on two connections", async () => acknowledged().length >= 70, 60_000);
-    return { client, lines, connections, acknowledged };
+    return { client, lines, connections, acknowledged, log: () => log };
   }
 
   it.each([
@@ -55,7 +60,7 @@ describeNeeding(["root", "postgres", "redis", "etcd", "nats"], "the built-in cli
     const env = { STORE_ACCESS: '{"kind":"redis"}', STORE_ADDRESS: `127.0.0.1:${port}` };
     const client = promisify(execFile)(process.execPath, [programFile("experiments/dist/bin/store-client.js")], { env });
     client.child.stderr?.once("data", () => client.child.stdin?.end());
-    expect(describeLeftover("db", (await client).stderr)).toEqual(expected);
+    expect(describeGaps("db", (await client).stderr)).toEqual(expected);
   });
 
   it("follows its address to no server and to another, although the first stays up", async () => {
@@ -124,6 +129,56 @@ describeNeeding(["root", "postgres", "redis", "etcd", "nats"], "the built-in cli
     await startClient({ kind: "nats", replicas: 2 }, Number(ports[0]));
     const set = natsSet({ kind: "nats", host: "127.0.0.1", port: Number(ports[0]), name: "three" });
     await expect(set.connect().then(set.create).finally(set.close)).rejects.toThrow("`replicas: 3`, which needs as many servers");
+  }, 120_000);
+
+  it("reads a NATS stream whose sequence numbers have jumped", async () => {
+    const port = await freePort();
+    start(`/usr/sbin/nats-server -a 127.0.0.1 -p ${port} -js -sd jumped`.split(" ")).stdout.resume();
+    const { client, lines, acknowledged } = await startClient({ kind: "nats" }, port);
+    const connection = await connectNats({ servers: `127.0.0.1:${port}` });
+    const { streams } = await jetstreamManager(connection);
+    const [name = ""] = await streams.names().next();
+    const lost = acknowledged();
+    await streams.purge(name, { seq: 2 ** 24 }).finally(() => connection.close());
+    const count = acknowledged().length;
+    await eventually("later writes", async () => acknowledged().length > count + 10);
+    client.stdin.end();
+    await once(client, "close");
+    expect(lines.at(-1)).toEqual({ type: "ok", value: expect.arrayContaining(acknowledged().slice(-5)) });
+    expect(lines.at(-1)?.value).not.toContain(lost[0]);
+  }, 120_000);
+
+  it("says that one member did not let it read", async () => {
+    const [front, first, second] = [await freePort(), await freePort(), await freePort()];
+    for (const flags of [`${first}`, `${second} --user default on nopass ~* +@all -smembers`])
+      start(`redis-server --bind 127.0.0.1 --port ${flags}`.split(" ")).stdout.resume();
+    let choose = (): number => first;
+    const service = createServer((socket) => pipeline(socket, connect(choose(), "127.0.0.1"), socket, () => {}));
+    service.listen(front, "127.0.0.1").unref();
+    const { client, lines, log } = await startClient({ kind: "redis" }, front);
+    let count = 0;
+    choose = () => (Array.isArray(lines.at(-1)?.value) && ++count === 3 ? second : first);
+    client.stdin.end();
+    await once(client, "close").finally(() => service.close());
+    expect(describeGaps("db", log())).toEqual([expect.stringMatching(/every member behind client db .*NOPERM/)]);
+  }, 120_000);
+
+  it("stops by itself if each kind of store refuses its password", async () => {
+    const commands = {
+      postgres: (port: number) => postgres(port, "refusing"),
+      redis: (port: number) => `redis-server --bind 127.0.0.1 --port ${port} --requirepass secret`.split(" "),
+      nats: (port: number) => `/usr/sbin/nats-server -a 127.0.0.1 -p ${port} -js -sd refusing-nats --auth secret`.split(" "),
+    };
+    const refusals = Object.entries(commands).map(async ([kind, commandOf]) => {
+      const port = await freePort();
+      start(commandOf(port)).stdout.resume();
+      const clients = ["wrong", undefined].map((password) => {
+        const env = { STORE_ACCESS: JSON.stringify({ kind, password }), STORE_ADDRESS: `127.0.0.1:${port}` };
+        return promisify(execFile)(process.execPath, [programFile("experiments/dist/bin/store-client.js")], { env, timeout: 100_000 });
+      });
+      return await Promise.all(clients.map((exited) => exited.catch(({ stderr }) => stderr)));
+    });
+    expect((await Promise.all(refusals)).flat()).toEqual(Array(6).fill(expect.stringContaining("the store refuses its credentials")));
   }, 120_000);
 
   it("gives up on a write after its timeout", async () => {

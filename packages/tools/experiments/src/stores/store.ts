@@ -26,9 +26,20 @@ export const sampledConnections = 12;
 /** The client logs the first when it has begun to write, and the second when it has removed what it wrote. */
 export const [writingNote, removedNote] = ["Writing to ", "Removed "];
 
-/** From the log of a built-in client. */
-export function describeLeftover(client: string, log: string): string[] {
+/** It logs this, and the error, if a member that it has connected to at the end does not let it read. */
+export const unreadNote = "Cannot read from a member: ";
+
+/** The entries of "not checked" that follow from the log of a built-in client. */
+export function describeGaps(client: string, log: string): string[] {
   const lines = log.trim().split("\n");
+  const unread = lines.find((line) => line.startsWith(unreadNote))?.slice(unreadNote.length);
+  return [
+    ...(unread === undefined ? [] : [`whether every member behind client ${client} has kept the writes (a read of one failed: ${unread})`]),
+    ...describeLeftover(client, lines),
+  ];
+}
+
+function describeLeftover(client: string, lines: readonly string[]): string[] {
   const name = lines.find((line) => line.startsWith(writingNote))?.slice(writingNote.length);
   if (name === undefined || lines.includes(removedNote + name)) return [];
   const reason = lines.at(-1) === writingNote + name ? "the client did not finish" : lines.at(-1);
@@ -41,6 +52,13 @@ export interface ConnectionLine {
   readonly error?: string;
 }
 
+/** What the client has added so far, on all its connections. */
+export interface Written {
+  attempts: number;
+  /** Of the acknowledged elements. */
+  readonly sequences: number[];
+}
+
 /** A set of numbers, on one connection that never retries. */
 export interface StoredSet {
   connect(): Promise<void>;
@@ -48,8 +66,9 @@ export interface StoredSet {
   readRole?(): Promise<"primary" | "replica" | "Redis Cluster" | "Redis Sentinel">;
   /** Creates the set unless it exists. A store that has lost it thereby reads as empty. */
   create?(): Promise<void>;
-  add(value: number): Promise<void>;
-  read(): Promise<number[]>;
+  /** Resolves with the element's sequence number, if the store is a log. */
+  add(value: number): Promise<number | undefined>;
+  read(written: Written): Promise<number[]>;
   remove(): Promise<void>;
   /** Also while it is connecting. */
   close(): void;

@@ -35,13 +35,14 @@ export function natsSet({ host, port, name, user, password, replicas: given }: C
         });
       });
     },
-    add: async (value) => void (await manager.jetstream().publish(name, String(value)).catch(explainSilence)),
-    read: async () => {
+    add: async (value) => (await manager.jetstream().publish(name, String(value)).catch(explainSilence)).seq,
+    // Damage can raise the stream's last sequence number by millions, and a search for the next message skips readable ones.
+    read: async ({ attempts, sequences }) => {
       const { last_seq: last } = (await manager.streams.info(name)).state;
+      const wanted = [...new Set([...Array.from({ length: Math.min(last, attempts) }, (_, index) => index + 1), ...sequences])];
       const values: number[] = [];
-      for (let first = 1; first <= last; first += readsAtOnceMax) {
-        const batch = Array.from({ length: Math.min(readsAtOnceMax, last - first + 1) }, (_, index) => ({ seq: first + index }));
-        const messages = await Promise.all(batch.map((request) => manager.streams.getMessage(name, request)));
+      while (wanted.length > 0) {
+        const messages = await Promise.all(wanted.splice(0, readsAtOnceMax).map((seq) => manager.streams.getMessage(name, { seq })));
         values.push(...messages.flatMap((message) => (message === null ? [] : Number(message.string()))));
       }
       return values;
