@@ -3,7 +3,7 @@ import { resources } from "@lenj/client";
 import { FakeApiClient } from "@lenj/client/testing";
 import { explainStartFailure } from "./start-failure.js";
 
-it("names the run's newest warnings, and a Service without endpoints", async () => {
+it("names the run's newest warnings, the last words of a container, and a Service without endpoints", async () => {
   const client = new FakeApiClient();
   const named = (name: string) => ({ metadata: { namespace: "shop", name } });
   const event = (message: string, reason: string, atMs: number, type = "Warning") => ({
@@ -22,9 +22,10 @@ it("names the run's newest warnings, and a Service without endpoints", async () 
     event("fine", "C", 9_000, "Normal"),
     event("over", "FailedScheduling", 9_000),
   );
-  await client.seed(resources.pods, { ...named("a"), spec: { nodeName: "node-1", containers: [] } });
+  const status = { containerStatuses: [{ name: "db", lastState: { terminated: { exitCode: 1 } } }] };
+  await client.seed(resources.pods, { ...named("a"), spec: { nodeName: "node-1", containers: [] }, status } as never);
   await client.seed(resources.endpoints, { ...named("web"), subsets: [] as object[] }, { ...named("db"), subsets: [{}] });
-  expect(await explainStartFailure("shop", 5_000, { client, clock: new ManualClock() })).toMatch(
-    /^\n {2}Pod a: last\n {2}Service web has no endpoints.*$/,
+  expect(await explainStartFailure("shop", 5_000, { client, clock: new ManualClock(), kubectl: async () => "FATAL: no disk" })).toMatch(
+    /^\n {2}Pod a: last\n {2}pod\/shop\/a: container db logged .*no disk"\n {2}Service web has no endpoints.*$/,
   );
 });

@@ -5,16 +5,18 @@ import { abridge } from "../judge/findings.js";
 import { isReady } from "../workloads.js";
 import type { RunPorts } from "./ports.js";
 import { listTimeoutMs } from "./recovery.js";
+import { readLastOutputs } from "./timeline.js";
 import { withDeadline } from "./waiting.js";
 
 const lengthMax = 300;
 
-/** Indented lines: the newest warning of each reason since `sinceWallMs` that may still hold, and the Services without endpoints. */
+/** Indented lines: the newest warning of each reason since `sinceWallMs` that may still hold, why containers exit, and the Services without endpoints. */
 export async function explainStartFailure(
   namespace: string,
   sinceWallMs: number,
-  { client, clock }: Pick<RunPorts, "client" | "clock">,
+  ports: Pick<RunPorts, "client" | "clock" | "kubectl">,
 ): Promise<string> {
+  const { client, clock } = ports;
   const [events, endpoints, pods] = await withDeadline(clock, listTimeoutMs, (signal) =>
     Promise.all([
       client.list<corev1.Event>(resources.events, { namespace, signal }),
@@ -36,6 +38,7 @@ export async function explainStartFailure(
       new Map(warnings.map((event) => [event.reason, event])).values(),
       ({ involvedObject: { kind, name }, message = "" }) => `${kind} ${name}: ${message.replace(/\s+/g, " ").slice(0, lengthMax)}`,
     ),
+    ...(await readLastOutputs(pods.items, ports, 0)).map(({ subject, text }) => `${subject}: ${text}`),
     ...endpoints.items.flatMap(({ metadata, subsets = [] }) =>
       subsets.length > 0
         ? []

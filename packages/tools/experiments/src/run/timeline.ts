@@ -84,7 +84,11 @@ export function restartEntries(before: readonly corev1.Pod[], now: readonly core
 }
 
 /** A line from the log of the first few containers that are down after an error. It mostly says why a store refuses its files. */
-export async function readLastOutputs(pods: readonly corev1.Pod[], { clock, kubectl }: RunPorts, atMs: number): Promise<TimelineEntry[]> {
+export async function readLastOutputs(
+  pods: readonly corev1.Pod[],
+  { clock, kubectl }: Pick<RunPorts, "clock" | "kubectl">,
+  atMs: number,
+): Promise<TimelineEntry[]> {
   const failing = pods.flatMap(({ metadata: { namespace = "", name: pod = "" } = {}, status }) =>
     [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].flatMap(({ name, ready, state, lastState }) => {
       const { exitCode = 0, reason } = state?.terminated ?? lastState?.terminated ?? {};
