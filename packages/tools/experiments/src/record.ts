@@ -79,6 +79,8 @@ export interface FaultRecord extends Span {
   readonly hitPods?: readonly string[];
   /** Of a fault that loses or damages data: the clients with no affected pod behind their addresses. */
   readonly sparedClients?: readonly string[];
+  /** Of a power-off: the built-in clients whose stores kept their cache. */
+  readonly cachedClients?: readonly string[];
   /** Those with several pods behind their addresses, of which it hit some. */
   readonly replicatedClients?: readonly string[];
   /** Why a fault without a count of hits had no effect. */

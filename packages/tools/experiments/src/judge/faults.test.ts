@@ -157,6 +157,17 @@ it("lists under not checked only the volumes that a power-off has spared", () =>
   expect([savedBefore(40), savedBefore(9_000)]).toEqual([[expect.stringContaining("writes older than 40 ms in pvc/a/cut")], []]);
 });
 
+it.each<[Partial<FaultRecord>[], number]>([
+  [[{ cachedClients: ["a"] }], 1],
+  [[{ cachedClients: ["a"] }, { sparedClients: ["a"] }], 1],
+  [[{ cachedClients: ["a"] }, {}], 0],
+  [[{ cachedClients: ["a"], allow: ["no-hits"] }], 0],
+])("doubts a store that kept its cache in each cut that hit it: %j", (cuts, count) => {
+  const observed = [{ fault: { type: "power-off", target: "node-1" } as const, cuts: [] }];
+  const { inconclusive } = findingsOf(cuts.map((more) => draw(undefined, { observed, ...more })));
+  expect(inconclusive).toEqual(Array(count).fill(expect.stringContaining("unsynced writes of client a")));
+});
+
 it("names the clients whose stores every cut has spared", () => {
   const { notChecked } = findingsOf([draw(1, { sparedClients: ["a", "b"] }), draw(1, {}), draw(1, { sparedClients: ["b"] })]);
   expect(notChecked.join().match(/behind client \w/g)).toEqual(["behind client b"]);

@@ -34,6 +34,7 @@ export function judgeFaults(run: ExperimentRecord, found: Findings): void {
   const observed = faults.flatMap((record) => record.observed ?? []);
   for (const { volume, spared } of observed.flatMap(({ cuts = [] }) => cuts.flatMap(({ volumes }) => volumes)))
     if (spared?.startsWith(failedCut)) found.inconclusive.push(`${volume} may not be as a power failure leaves it, because ${spared}`);
+  found.inconclusive.push(...describeCachedClients(faults));
   const uncounted = new Set(observed.flatMap(({ fault, hits }) => (hits === undefined && hitUnitOf(fault.type) ? [fault.type] : [])));
   const earlier = faults.filter((record) => record.observed === undefined);
   const gaps = [
@@ -69,6 +70,18 @@ function describeSparedClients(faults: readonly FaultRecord[]): string[] {
   return first
     .filter((name) => others.every((some) => some.includes(name)))
     .map((name) => `durability of the pods behind client ${name} (no fault that loses or damages data is known to have hit one of them)`);
+}
+
+/** Such a store would pass without ever calling fsync. */
+function describeCachedClients(faults: readonly FaultRecord[]): string[] {
+  const cuts = faults.filter(({ observed }) => observed?.some(({ cuts }) => cuts !== undefined));
+  const names = new Set(cuts.flatMap(({ cachedClients = [], allow }) => (allow?.includes("no-hits") ? [] : cachedClients)));
+  return [...names]
+    .filter((name) => cuts.every(({ cachedClients = [], sparedClients = [] }) => [...cachedClients, ...sparedClients].includes(name)))
+    .map(
+      (name) =>
+        `no power-off could lose the unsynced writes of client ${name}, because a volume of its pods kept its cache ("not checked" says why). If that is expected, add \`allow: no-hits\`.`,
+    );
 }
 
 function describeUnreadDrops(faults: readonly FaultRecord[]): string[] {

@@ -196,7 +196,7 @@ export class FaultLog {
     const overrunMs = excessMs > overrunMsMax ? excessMs : undefined;
     const span = { fromMs: Math.min(...injections.map(startOf)), untilMs: Math.max(...injections.map(endOf)) };
     const volumes = injections.flatMap((one) => reportOf(one)?.cut?.volumes ?? []);
-    const stores = findSpared?.(volumes.flatMap(({ volume, spared }) => (spared === undefined ? volume : [])));
+    const stores = findSpared?.(volumes);
     const podTargets = injections.map(({ fault }) => fault.target).filter((target) => scopeOf(target) === "pod");
     const hitPods = podTargets.length > 0 ? podTargets : stores?.hitPods;
     const doubts = defined({ ...stores, hitPods, earlyEnd, overrunMs, bypass: bypass ?? stores?.bypass, miss, missedTargets });

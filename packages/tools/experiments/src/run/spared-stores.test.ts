@@ -33,8 +33,19 @@ it.each([
   ["pod/a/deleted/data", ["mine"]],
 ])("believes a cut of %s over a list in which no pod is on the node", (volume, sparedClients) => {
   const experiment = { requests: [], probes: [], clients: [{ name: "mine", namespace: "a", forward: { A: "db:1" }, store: {} }] };
-  expect(sparedStoresOf(["node-4"], experiment as never, pods as never, services, [volume])).toMatchObject({
+  expect(sparedStoresOf(["node-4"], experiment as never, pods as never, services, [{ volume }])).toMatchObject({
     sparedClients,
     bypass: undefined,
   });
+});
+
+it.each([
+  [[{ volume: "pvc/a/data-0", spared: "plain" }], {}, ["mine"]],
+  [[{ volume: "the volumes of node-1", spared: "unknown" }], {}, ["mine"]],
+  [[{ volume: "pvc/a/data-0", spared: "plain" }], undefined, []],
+  [[{ volume: "pvc/a/data-0", spared: "plain" }, { volume: "pvc/a/data-1" }], {}, []],
+  [[{ volume: "pvc/a/other", spared: "plain" }], {}, []],
+])("after a cut of %j, with the store %j, the caches of %j are kept", (reported, store, cachedClients) => {
+  const experiment = { requests: [], probes: [], clients: [{ name: "mine", namespace: "a", forward: { A: "db:1" }, store }] };
+  expect(sparedStoresOf(["node-1"], experiment as never, pods as never, services, reported)).toMatchObject({ cachedClients });
 });

@@ -1,6 +1,6 @@
 // Which clients' stores a power-off, a damaged file or a failed fsync does not reach.
 import { resources } from "@lenj/client";
-import { type Fault, podTarget } from "@lenj/faults";
+import { allVolumesOf, type Fault, podTarget, type VolumeCut } from "@lenj/faults";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ClientLoad, Experiment } from "../experiment.js";
 import type { RunPorts } from "./ports.js";
@@ -15,12 +15,14 @@ export interface SparedStores {
   readonly sparedClients: readonly string[];
   /** Those with an affected pod and at least one more. */
   readonly replicatedClients: readonly string[];
+  /** The built-in clients whose pods have a volume that kept its cache, and no PVC that lost it. */
+  readonly cachedClients: readonly string[];
   /** Why the faults are off the path of the whole load. */
   readonly bypass: string | undefined;
 }
 
-/** Takes the names of the volumes that the lab has reported for the cut. */
-export type FindSpared = (volumes: readonly string[]) => SparedStores;
+/** Takes the volumes that the lab has reported for the cut. */
+export type FindSpared = (reported: readonly VolumeCut[]) => SparedStores;
 
 /** Undefined for other faults. */
 export async function findSparedStores(
@@ -33,7 +35,7 @@ export async function findSparedStores(
   const lists = await withDeadline(clock, listTimeoutMs, (signal) =>
     Promise.all([client.list<corev1.Pod>(resources.pods, { signal }), client.list<corev1.Service>(resources.services, { signal })]),
   ).catch(() => undefined);
-  return (volumes) => sparedStoresOf(targets, experiment, lists?.[0].items ?? [], lists?.[1].items ?? [], volumes);
+  return (reported) => sparedStoresOf(targets, experiment, lists?.[0].items ?? [], lists?.[1].items ?? [], reported);
 }
 
 export function sparedStoresOf(
@@ -41,8 +43,10 @@ export function sparedStoresOf(
   { clients, requests, probes, writes }: Experiment,
   pods: readonly corev1.Pod[],
   services: readonly corev1.Service[],
-  volumes: readonly string[],
+  reported: readonly Pick<VolumeCut, "volume" | "spared">[],
 ): SparedStores {
+  const volumes = reported.flatMap(({ volume, spared }) => (spared === undefined ? volume : []));
+  const cached = reported.flatMap(({ volume, spared }) => (spared === undefined ? [] : volume));
   // A pod can still run after it has left the API, and its successor may have no node yet.
   const hit = pods.filter(
     (pod) =>
@@ -51,7 +55,7 @@ export function sparedStoresOf(
   const known = hit.flatMap(volumesOf);
   const all = clients
     .filter(({ forward }) => Object.keys(forward).length > 0)
-    .map((load) => ({ name: load.name, behind: podsBehind(load, pods, services) }));
+    .map((load) => ({ name: load.name, isBuiltIn: load.store !== undefined, behind: podsBehind(load, pods, services) }));
   const spared = all.filter(({ behind }) => !behind.some((pod) => hit.includes(pod)));
   // A pod without a claim may be a proxy, and one with the same owner a replica.
   const isApart = (pod: corev1.Pod): boolean =>
@@ -68,7 +72,13 @@ export function sparedStoresOf(
     (hit.length === 0 || spared.every(({ behind }) => behind.every(isApart)));
   const sparedClients = spared.map(({ name }) => name);
   const replicatedClients = all.filter((one) => new Set(one.behind).size > 1 && !spared.includes(one)).map(({ name }) => name);
+  const keptCache = (pod: corev1.Pod): boolean =>
+    [...volumesOf(pod), allVolumesOf(pod.spec?.nodeName ?? "")].some((one) => cached.includes(one));
+  const lostCache = (pod: corev1.Pod): boolean => volumesOf(pod).some((one) => one.startsWith("pvc/") && volumes.includes(one));
   return {
+    cachedClients: all
+      .filter(({ isBuiltIn, behind }) => isBuiltIn && behind.some(keptCache) && !behind.some(lostCache))
+      .map(({ name }) => name),
     hitPods: hit.map(targetOf),
     sparedClients,
     replicatedClients,
