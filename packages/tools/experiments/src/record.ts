@@ -81,6 +81,8 @@ export interface FaultRecord extends Span {
   readonly sparedClients?: readonly string[];
   /** Of a power-off: the built-in clients whose stores kept their cache. */
   readonly cachedClients?: readonly string[];
+  /** Those whose pods it hit, none of which has a volume for data. */
+  readonly statelessClients?: readonly string[];
   /** Those with several pods behind their addresses, of which it hit some. */
   readonly replicatedClients?: readonly string[];
   /** Why a fault without a count of hits had no effect. */

@@ -66,10 +66,10 @@ export class HistoryClient implements RunningClient {
       const { operations, problem } = client.#read(client.#lines);
       if (problem !== undefined) throw new PermanentError(`The output of client ${load.name} is invalid in ${problem}`);
       if (client.#failure !== undefined) throw new PermanentError(`Client ${load.name} ${client.#failure}`);
-      if (!operations.some(({ outcome }) => outcome === "ok"))
-        throw new Error(
-          `Client ${load.name} completed no operation before any fault. Its last line: ${client.#lines.at(-1) ?? "none (does it flush?)"}`,
-        );
+      if (operations.some(({ outcome }) => outcome === "ok")) return;
+      const failed = client.#lines.findLast((line) => line.includes('"error"'));
+      const last = failed === undefined ? `line: ${client.#lines.at(-1) ?? "none (does it flush?)"}` : `error: ${failed}`;
+      throw new Error(`Client ${load.name} completed no operation before any fault. Its last ${last}`);
     };
     await retry(clock, startMsMax, signal, check, onWait);
     return client;

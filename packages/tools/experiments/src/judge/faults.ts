@@ -46,6 +46,11 @@ export function judgeFaults(run: ExperimentRecord, found: Findings): void {
     ...faults
       .flatMap(({ replicatedClients = [] }) => replicatedClients)
       .map((name) => `whether every pod behind client ${name} has kept its own copy of the data (others may have served the reads)`),
+    ...faults
+      .flatMap(({ statelessClients = [] }) => statelessClients)
+      .map(
+        (name) => `whether the faults reached the data of client ${name} (the pods behind its address have no volume, and may be proxies)`,
+      ),
     ...describeIdleClients(run),
     ...describeUnnoticed(
       entries.filter((draws) => missesOf(draws, faults).length === 0),

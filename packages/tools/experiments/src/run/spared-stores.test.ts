@@ -6,7 +6,7 @@ const pod = (app: string, ordinal: number, nodeName: string) => ({
     nodeName,
     hostname: `${app}-${ordinal}`,
     subdomain: app,
-    volumes: app === "db" ? [{ persistentVolumeClaim: { claimName: `data-${ordinal}` } }] : [],
+    volumes: app === "db" ? ["data", "logs"].map((name) => ({ persistentVolumeClaim: { claimName: `${name}-${ordinal}` } })) : [],
   },
 });
 const pods = [pod("db", 0, "node-1"), pod("db", 1, "node-2"), pod("proxy", 0, "node-3")];
@@ -18,13 +18,21 @@ it.each([
   ["node-3", "db", ["mine"], true],
   ["node-2", "db-0.db", ["mine"], false],
   ["node-1", "proxy", ["mine"], false],
+  ["node-3", "proxy", [], false],
   ["node-4", "proxy", ["mine"], true],
   ["node-1", "unknown", ["mine"], false],
   ["node-4", "unknown", ["mine"], false],
 ])("a cut of %s, with a client of %s, spares %j and bypasses the load: %s", (target, host, spared, isBypassed) => {
   const experiment = { requests: [], probes: [], clients: [{ name: "mine", namespace: "a", forward: { A: `${host}:1` }, store: {} }] };
-  const { sparedClients, replicatedClients, bypass } = sparedStoresOf([target], experiment as never, pods as never, services, []);
+  const { sparedClients, replicatedClients, statelessClients, bypass } = sparedStoresOf(
+    [target],
+    experiment as never,
+    pods as never,
+    services,
+    [],
+  );
   expect([sparedClients, bypass !== undefined]).toEqual([spared, isBypassed]);
+  expect(statelessClients).toEqual(host === "proxy" && spared.length === 0 ? ["mine"] : []);
   expect(replicatedClients).toEqual(host.startsWith("db") && spared.length === 0 ? ["mine"] : []);
 });
 
@@ -44,6 +52,7 @@ it.each([
   [[{ volume: "the volumes of node-1", spared: "unknown" }], {}, ["mine"]],
   [[{ volume: "pvc/a/data-0", spared: "plain" }], undefined, []],
   [[{ volume: "pvc/a/data-0", spared: "plain" }, { volume: "pvc/a/data-1" }], {}, []],
+  [[{ volume: "pvc/a/data-0", spared: "plain" }, { volume: "pvc/a/logs-0" }], {}, ["mine"]],
   [[{ volume: "pvc/a/other", spared: "plain" }], {}, []],
 ])("after a cut of %j, with the store %j, the caches of %j are kept", (reported, store, cachedClients) => {
   const experiment = { requests: [], probes: [], clients: [{ name: "mine", namespace: "a", forward: { A: "db:1" }, store }] };

@@ -15,8 +15,10 @@ export interface SparedStores {
   readonly sparedClients: readonly string[];
   /** Those with an affected pod and at least one more. */
   readonly replicatedClients: readonly string[];
-  /** The built-in clients whose pods have a volume that kept its cache, and no PVC that lost it. */
+  /** The built-in clients whose pods have a volume that kept its cache, unless all PVCs of one pod lost theirs. */
   readonly cachedClients: readonly string[];
+  /** The clients with an affected pod, but no volume for data, behind their addresses. Those pods may be proxies. */
+  readonly statelessClients: readonly string[];
   /** Why the faults are off the path of the whole load. */
   readonly bypass: string | undefined;
 }
@@ -74,8 +76,13 @@ export function sparedStoresOf(
   const replicatedClients = all.filter((one) => new Set(one.behind).size > 1 && !spared.includes(one)).map(({ name }) => name);
   const keptCache = (pod: corev1.Pod): boolean =>
     [...volumesOf(pod), allVolumesOf(pod.spec?.nodeName ?? "")].some((one) => cached.includes(one));
-  const lostCache = (pod: corev1.Pod): boolean => volumesOf(pod).some((one) => one.startsWith("pvc/") && volumes.includes(one));
+  const hasClaimIn = (pod: corev1.Pod, names: readonly string[]): boolean =>
+    volumesOf(pod).some((one) => one.startsWith("pvc/") && names.includes(one));
+  const lostCache = (pod: corev1.Pod): boolean => hasClaimIn(pod, volumes) && !hasClaimIn(pod, cached);
+  const hasState = (pod: corev1.Pod): boolean =>
+    pod.spec?.volumes?.some((one) => one.persistentVolumeClaim ?? one.ephemeral ?? one.emptyDir ?? one.hostPath ?? one.csi) === true;
   return {
+    statelessClients: all.filter((one) => !spared.includes(one) && !one.behind.some(hasState)).map(({ name }) => name),
     cachedClients: all
       .filter(({ isBuiltIn, behind }) => isBuiltIn && behind.some(keptCache) && !behind.some(lostCache))
       .map(({ name }) => name),
