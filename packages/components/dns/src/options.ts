@@ -10,7 +10,7 @@ export const dnsFlags = {
     "Upstream servers for names outside the cluster: comma-separated addresses with optional ports, or a file such as /etc/resolv.conf; empty disables forwarding",
     "",
   ),
-  hosts: mapFlag("Further names to resolve, each with an IPv4 address, as NAME=ADDRESS"),
+  hosts: mapFlag("Further names to resolve, each with an IPv4 address, as NAME=ADDRESS; *SUFFIX matches single-label names"),
   "healthz-bind-address": stringFlag("Address and port of the health and metrics server; empty for none", "0.0.0.0:8181"),
   "metrics-bind-address": stringFlag("Address and port of a second metrics server; empty for none", ""),
 } as const;
@@ -30,7 +30,7 @@ export function validateDNSOptions(options: DNSOptions): string[] {
     else problems.push(...describeLoops(upstreams, options.listenAddress));
   }
   for (const [name, address] of Object.entries(options.hosts))
-    if (!/^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/.test(name) || isIP(address) !== 4)
+    if (!/^([a-z0-9]([a-z0-9.-]*[a-z0-9])?|\*[a-z0-9-]*[a-z0-9])$/.test(name) || isIP(address) !== 4)
       problems.push(`--hosts must have names in lower case and IPv4 addresses, got ${JSON.stringify(`${name}=${address}`)}`);
   for (const [flag, value] of Object.entries({
     "healthz-bind-address": options.healthzBindAddress,

@@ -33,7 +33,7 @@ export function answerQuestion(
   for (;;) {
     const name = asked.toLowerCase().replace(/\.$/, "");
     const isInZone = name === domain || name.endsWith(`.${domain}`);
-    const fixed = hosts?.get(name);
+    const fixed = hosts && findFixed(name, hosts);
     const found: Found =
       fixed === undefined ? lookUp(name, isInZone, view, domain, question.type) : { records: [{ type: "A", data: fixed }] };
     if (found === undefined && !isInZone)
@@ -62,6 +62,12 @@ export function answerQuestion(
       additionals: records.some((record) => record.type === "SRV") ? (found.additionals ?? []) : [],
     };
   }
+}
+
+/** A key such as "*-control-plane" matches the single-label names with that suffix. An exact key wins, then the first pattern. */
+function findFixed(name: string, hosts: ReadonlyMap<string, string>): string | undefined {
+  if (hosts.has(name) || name.includes(".")) return hosts.get(name);
+  return [...hosts].find(([key]) => key.startsWith("*") && name.endsWith(key.slice(1)))?.[1];
 }
 
 function lookUp(name: string, isInZone: boolean, view: ClusterView, domain: string, type: string): Found {
