@@ -63,6 +63,8 @@ export interface Notary {
 }
 
 export interface VolumeFolders {
+  /** Another provisioner whose StorageClasses get such volumes too. */
+  readonly alias?: string;
   /** Makes the folder, if it is not there, for anybody to write into; resolves with its path. */
   create(name: string): Promise<string>;
   /** Makes the folder with all that another one holds, if it is not there; resolves with its path. */

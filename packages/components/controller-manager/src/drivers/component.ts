@@ -45,7 +45,9 @@ async function start(options: ControllerManagerOptions, component: ComponentCont
       queueMetrics: createQueueMetrics(metrics),
       metrics,
       volumeFolders:
-        options.volumeFolder === "" ? undefined : (options.fakeVolumes ? fakeVolumes : openVolumeFolders)(options.volumeFolder),
+        options.volumeFolder === ""
+          ? undefined
+          : { ...(options.fakeVolumes ? fakeVolumes : openVolumeFolders)(options.volumeFolder), alias: options.volumeProvisionerAlias },
     },
     configOf(options),
     options.controllers,

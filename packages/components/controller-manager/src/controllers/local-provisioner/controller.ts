@@ -15,6 +15,7 @@ export function createVolumeFolderProvisioner(context: ControllerContext): Contr
   const volumes = informers.informer<corev1.PersistentVolume>(resources.persistentVolumes);
   const classes = informers.informer<storagev1.StorageClass>(resources.storageClasses);
   const component = `${FOLDER_PROVISIONER}-provisioner`;
+  const provisioners = [FOLDER_PROVISIONER, volumeFolders?.alias || FOLDER_PROVISIONER];
 
   const provisioner = defineController(context, {
     apiVersion: "v1",
@@ -26,7 +27,7 @@ export function createVolumeFolderProvisioner(context: ControllerContext): Contr
     observe: async (name, signal) => {
       const object = claims.lister.getByKey(name);
       const storageClass = object && classes.lister.get(undefined, storageClassOf(object));
-      if (object === undefined || storageClass?.provisioner !== FOLDER_PROVISIONER) return undefined;
+      if (object === undefined || storageClass === undefined || !provisioners.includes(storageClass.provisioner ?? "")) return undefined;
       const volume = volumes.lister.get(undefined, object.spec?.volumeName || volumeNameOf(object));
       const isNeeded = volume === undefined && isToProvision(object, storageClass);
       if (!object.spec?.volumeName && !isNeeded) return undefined;

@@ -30,11 +30,11 @@ export function volumeNameOf({ metadata }: corev1.PersistentVolumeClaim): string
   return `pvc-${metadata?.uid ?? ""}`;
 }
 
-export function isToProvision(claim: corev1.PersistentVolumeClaim, storageClass: storagev1.StorageClass | undefined): boolean {
+/** For a claim of a class that this provisioner serves. */
+export function isToProvision(claim: corev1.PersistentVolumeClaim, storageClass: storagev1.StorageClass): boolean {
   const { annotations = {}, deletionTimestamp } = claim.metadata ?? {};
   return (
-    storageClass?.provisioner === FOLDER_PROVISIONER &&
-    annotations[storageProvisioner] === FOLDER_PROVISIONER &&
+    annotations[storageProvisioner] === storageClass.provisioner &&
     deletionTimestamp === undefined &&
     !claim.spec?.volumeName &&
     (storageClass.volumeBindingMode !== "WaitForFirstConsumer" || annotations[selectedNode] !== undefined)
