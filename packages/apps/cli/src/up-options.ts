@@ -1,6 +1,6 @@
 // Turns the options of `lenj up` and the configuration of the previous start into a lab's configuration. Pure.
 
-import { plural } from "@lenj/base";
+import { kubernetesRelease, plural } from "@lenj/base";
 import {
   type ClockOptions,
   type Components,
@@ -11,6 +11,7 @@ import {
   type HostCapacity,
   type HostPort,
   isOtherClock,
+  type KindCluster,
   keptNodes,
   type LabConfig,
   type NodeMount,
@@ -24,6 +25,7 @@ import { groupLabel, parseNodeGroup } from "@lenj/node-autoscaler/groups";
 import type { IPFamily } from "./arguments.js";
 import { type EgressHost, hasEgress, planEgress } from "./egress-options.js";
 import { mergeComponents } from "./lab-file/components.js";
+import { checkVersionChange } from "./version-options.js";
 
 export type Backend = "namespaces" | "process" | "compose";
 
@@ -33,6 +35,10 @@ export const backendOf = ({ containers, backend }: PlannedConfig): Backend => (c
 export interface UpFlags extends ClockOptions {
   readonly config?: string;
   readonly backend?: Backend;
+  readonly kubernetesVersion?: string;
+  readonly systemPods?: boolean;
+  /** From `lenj kind`, for a new lab. */
+  readonly kind?: KindCluster;
   readonly nodes?: number;
   readonly fakeNodes?: number;
   readonly nodeGroup?: readonly string[];
@@ -99,9 +105,12 @@ const formatComponents = (components: Components = {}): string =>
 /** The flags whose values differ from the configuration, each with the lab's value where that is short. */
 function differencesOf(flags: UpFlags, config: LabConfig): Record<string, string> {
   const { apiservers = 1, dnsReplicas = 1, pretendNodes = 0, nodeGroups = [], published = [] } = config;
+  const version = config.kubernetesVersion ?? kubernetesRelease;
   const compared: [flag: string, requested: unknown, actual: unknown, description?: string][] = [
     ["backend", flags.backend, backendOf(config), `the ${backendOf(config)} backend`],
     ["nodes", flags.nodes, config.nodes, plural(config.nodes, "node")],
+    ["kubernetes-version", flags.kubernetesVersion, version, `Kubernetes ${version}`],
+    ["system-pods", flags.systemPods, config.hasSystemPods ?? false],
     ["store-replicas", flags.storeReplicas, config.storeReplicas, plural(config.storeReplicas, "store replica")],
     ["apiservers", flags.apiservers, apiservers, plural(apiservers, "api-server")],
     ["dns-replicas", flags.dnsReplicas, dnsReplicas, plural(dnsReplicas, "DNS replica")],
@@ -181,6 +190,9 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
   const config = withoutUndefined<PlannedConfig>({
     backend: backend === "process" ? backend : undefined,
     containers: backend === "compose" || undefined,
+    kubernetesVersion: unless(kubernetesRelease, flags.kubernetesVersion ?? last?.kubernetesVersion),
+    hasSystemPods: (flags.systemPods ?? last?.hasSystemPods) || undefined,
+    kind: last?.kind ?? flags.kind,
     isolateNodes: (flags.isolateNodes ?? last?.isolateNodes) || undefined,
     hasVolatileVolumes: (flags.volatileVolumes ?? last?.hasVolatileVolumes) || undefined,
     components: componentsOf(flags, last),
@@ -210,6 +222,11 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
     grpcDriver: flags.grpcDriver ?? last?.grpcDriver,
     joinAddress: last?.joinAddress,
   });
+  if (last !== undefined && !last.isGuessed) checkVersionChange(last.kubernetesVersion, config.kubernetesVersion);
+  if (config.hasSystemPods && (backend ?? "namespaces") !== "namespaces")
+    throw new Error(`--system-pods needs the namespaces backend, and this lab has the ${backend} backend.`);
+  if (config.kind !== undefined && !(config.hasSystemPods && config.nodes >= config.kind.controlPlanes))
+    throw new Error(`A kind cluster keeps its system pods and its ${plural(config.kind.controlPlanes, "control plane node")}.`);
   if (last?.hasChaosMesh && !config.hasChaosMesh)
     throw new Error("Cannot turn --chaos-mesh off: its resources need their controller. To start over, run `lenj down --purge`.");
   if (last !== undefined && !last.isGuessed && runsEtcd(config) !== runsEtcd(last))

@@ -1,3 +1,4 @@
+import { kubernetesRelease } from "@lenj/base";
 import type { Command } from "commander";
 import {
   integerIn,
@@ -20,6 +21,7 @@ import {
 import { addDeprecatedOptions } from "../deprecated.js";
 import { parseComponentArg, parseComponentBinary } from "../lab-file/components.js";
 import type { UpFlags } from "../up-options.js";
+import { parseKubernetesVersion, versionRange } from "../version-options.js";
 import type { ProgramContext } from "./context.js";
 
 export function addUp(program: Command, context: ProgramContext): void {
@@ -47,6 +49,13 @@ export function addUp(program: Command, context: ProgramContext): void {
       "give up if the lab is not ready after this time, such as 10m; not remembered (default: after 2m, plus 2s for each process, without progress)",
       parseSeconds,
     )
+    .option(
+      "--kubernetes-version <version>",
+      `Kubernetes release whose API the cluster emulates: ${versionRange}; a later start can take the next one (default: ${kubernetesRelease})`,
+      parseKubernetesVersion,
+    )
+    .option("--system-pods", "show the components as pods in kube-system, with a coredns Deployment and ConfigMap, as kubeadm does")
+    .option("--no-system-pods", "leave kube-system without pods (default)")
     .optionsGroup("Size:")
     .option("--nodes <number>", "number of real nodes, up to 250 (default: 3)", parseNodeCount)
     .option(

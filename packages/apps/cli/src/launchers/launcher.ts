@@ -1,8 +1,8 @@
 // How `lenj up` and `lenj down` start and stop the labs of one backend, and the steps that launchers share.
-import type { AddressInfo, Server } from "node:net";
+import type { AddressInfo } from "node:net";
 import { SystemClock } from "@lenj/base";
-import { type LabConfig, ordinals, publishedListener } from "@lenj/lab";
-import { listenLocally } from "@lenj/lab/backends";
+import { type LabConfig, mappingListener, ordinals, publishedListener } from "@lenj/lab";
+import { listenLocally, type NamedListener, openMapping } from "@lenj/lab/backends";
 import {
   createStateDirectory,
   ensureCredentials,
@@ -62,13 +62,13 @@ export async function saveLab(request: StartRequest, ports: LabConfig["ports"], 
 
 export interface Listeners {
   readonly ports: LabConfig["ports"];
-  readonly listeners: readonly { readonly name: string; readonly server: Server }[];
+  readonly listeners: readonly NamedListener[];
 }
 
 /** Binds the lab's ports on 127.0.0.1: the chosen ones, else those of the previous start, else free ones. The caller closes them. */
 export async function openListeners({ config, flags, existing, say }: StartRequest): Promise<Listeners> {
   const last = existing?.config.ports;
-  const listeners: { name: string; server: Server }[] = [];
+  const listeners: NamedListener[] = [];
   const named = [
     ["apiserver", flags.port, last?.apiserver, "--port"],
     ["registry", flags.registryPort, last?.registry, "--registry-port"],
@@ -97,6 +97,12 @@ export async function openListeners({ config, flags, existing, say }: StartReque
   try {
     // First, so that no default takes a port that the user asked for.
     for (const { port } of config.published ?? []) await open(publishedListener(port), port, "--publish");
+    for (const [position, mapping] of (config.kind?.portMappings ?? []).entries()) {
+      const server = await openMapping(mapping);
+      listeners.push({ name: mappingListener(position), server });
+      if (mapping.hostPort === 0)
+        say(`port ${mapping.nodePort} of a node is mapped to the host's port ${(server.address() as AddressInfo).port}`);
+    }
     for (const { name, port, flag } of requested) await open(name, port, flag);
     const apiserver = await open("apiserver", last?.apiserver ?? 6443);
     const grpc = await open("grpc", last?.grpc ?? 0);

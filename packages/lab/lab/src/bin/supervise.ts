@@ -15,6 +15,7 @@ import { snapshotOperations } from "../backends/namespaces/drivers/snapshot-oper
 import { Supervisor } from "../backends/namespaces/drivers/supervisor.js";
 import { IngressOnDemand } from "../backends/namespaces/network/drivers/ingress.js";
 import { LoadBalancerPorts } from "../backends/namespaces/network/drivers/load-balancer-ports.js";
+import { relayMapping } from "../backends/namespaces/network/drivers/port-mappings.js";
 import { publishedAddress } from "../backends/namespaces/network/drivers/published-services.js";
 import { relay } from "../backends/namespaces/network/drivers/relay.js";
 import { GroupNodes } from "../backends/namespaces/nodes/drivers/group-nodes.js";
@@ -25,6 +26,7 @@ import { keepPodRoutes } from "../backends/supervision/drivers/pod-routes.js";
 import { recordAnswers } from "../events/drivers/record-reactions.js";
 import { readLab } from "../state/drivers/lab-state.js";
 import { addressPlan } from "../topology/addresses.js";
+import { mappingListener } from "../topology/kind-cluster.js";
 import { nodesMax, nodesOf } from "../topology/nodes.js";
 import { formatPublishedPort, publishedListener } from "../topology/published-port.js";
 import { superviseMember } from "./supervise-member.js";
@@ -100,6 +102,8 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
       if (name === "registry") return supervisor.addCloser(serveLocalRegistry(server, `${paths.state}/registry`));
       if (name === "ingress-http" || name === "ingress-https")
         return supervisor.addCloser(relay(server, () => ingress.locate(name === "ingress-http" ? 80 : 443)));
+      const mapping = config.kind?.portMappings?.find((_, index) => mappingListener(index) === name);
+      if (mapping !== undefined) return supervisor.addCloser(relayMapping(server, mapping));
       const target = published.find(({ port }) => publishedListener(port) === name)?.target;
       if (target === undefined) supervisor.addRelay(name, server);
       else supervisor.addCloser(relay(server, () => publishedAddress(client, target)));

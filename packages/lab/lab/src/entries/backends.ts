@@ -15,10 +15,12 @@ export {
 export { fabricProcesses } from "../backends/namespaces/drivers/supervisor.js";
 export { writeResolvConf } from "../backends/namespaces/network/drivers/lab-resolver.js";
 export { closeOutside, observeEgress, openOutside } from "../backends/namespaces/network/drivers/outside.js";
+export { openMapping } from "../backends/namespaces/network/drivers/port-mappings.js";
 export { probeControllers } from "../backends/namespaces/nodes/drivers/cgroups.js";
 export { checkMounts } from "../backends/namespaces/nodes/drivers/node-mounts.js";
 export { unfitFileSystemAt } from "../backends/namespaces/nodes/drivers/runtime-storage.js";
 export { agentEnvironment } from "../backends/process/drivers/agent-protocol.js";
+export type { NamedListener } from "../backends/supervision/drivers/hand-over.js";
 export { handOver } from "../backends/supervision/drivers/hand-over.js";
 export { logFileOf } from "../backends/supervision/drivers/lab-supervisor.js";
 export { clusterInfoKey, formatToken, hashOfAuthority, isSigned, parseToken } from "../remote-hosts/discovery.js";

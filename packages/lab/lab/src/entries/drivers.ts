@@ -15,7 +15,16 @@ export { descendantsOf } from "../host/drivers/process-tree.js";
 export { run, systemPath, tryRun } from "../host/drivers/run.js";
 export { discoverResources } from "../host/drivers/served-resources.js";
 export { readUserText } from "../host/drivers/user-file.js";
-export { contextNameOf, forgetLab, knownLabs, nameOfState, rememberLab, stateOfName } from "../state/drivers/known-labs.js";
+export {
+  contextNameOf,
+  forgetLab,
+  kindClusterNames,
+  knownLabs,
+  nameOfState,
+  rememberLab,
+  stateOfKindCluster,
+  stateOfName,
+} from "../state/drivers/known-labs.js";
 export {
   commandFor,
   findLab,

@@ -77,8 +77,9 @@ export type {
 } from "../topology/config.js";
 export { type HostCapacity, keptNodes, realGroupsOf, realGroupsProblem } from "../topology/group-nodes.js";
 export { formatHostPort, hostName, withAccessOf } from "../topology/host-access.js";
+export { internalNameOf, type KindCluster, kindNodeName, mappingListener, type PortMapping } from "../topology/kind-cluster.js";
 export { type ClockOptions, describeClock, isOtherClock, planClock } from "../topology/lab-clock.js";
-export { nodesMax } from "../topology/nodes.js";
+export { nodesMax, nodesOf } from "../topology/nodes.js";
 export { formatPublishedPort, type PublishedPort, publishedListener, publishedPortOf } from "../topology/published-port.js";
 export { describeReplacedWiring } from "../topology/replaced-wiring.js";
 export type { Host, ProcessKind, ProcessSpec } from "../topology/spec.js";

@@ -35,7 +35,7 @@ const upstreamFlags: Readonly<Partial<Record<ProcessKind, UpstreamFlags>>> = {
   // Upstream's flag would override `leaderElect: false` in a configuration file.
   scheduler: { without: ["leader-elect"], added: () => [] },
   "controller-manager": {
-    without: ["load-balancer-range", "volume-folder"],
+    without: ["load-balancer-range", "volume-folder", "volume-provisioner-alias"],
     added: (directory) => [`--flex-volume-plugin-dir=${directory}/volume-plugins`],
   },
   kubelet: {

@@ -1,6 +1,7 @@
 // The configuration of a lab. Everything else about the lab follows from it, so `up` after a crash starts the same cluster again. Pure.
 import type { ClockSpeed } from "@lenj/base";
 import type { GroupNode } from "./group-nodes.js";
+import type { KindCluster } from "./kind-cluster.js";
 import type { PublishedPort } from "./published-port.js";
 
 /** What the user chose, plus what was decided once at the first `up`. Kept in <state>/lab.json. */
@@ -75,6 +76,12 @@ export interface LabConfig {
   readonly components?: Components;
   /** The lab runs the controller of chaos-mesh.org resources. */
   readonly hasChaosMesh?: true;
+  /** The release that the cluster emulates, such as "1.34". Undefined: the one that Lenj implements. */
+  readonly kubernetesVersion?: string;
+  /** The components appear as pods in kube-system. */
+  readonly hasSystemPods?: true;
+  /** The lab stands in for a cluster of kind. */
+  readonly kind?: KindCluster;
   /** Components share processes. */
   readonly isCompact?: true;
   /** Where other hosts find this lab, to join it. */
@@ -100,11 +107,13 @@ export interface ComponentSettings {
   readonly omittedFlags?: readonly string[];
 }
 
-/** A path of the host that every node sees. Both paths are absolute. */
+/** A path of the host that nodes see. Both paths are absolute. */
 export interface NodeMount {
   readonly hostPath: string;
   readonly nodePath: string;
   readonly readOnly: boolean;
+  /** The name of the only node that has it. */
+  readonly node?: string;
 }
 
 export interface Member {

@@ -23,6 +23,7 @@ import {
 import { apiSocketOf, type LabConfig, type LabPaths } from "./config.js";
 import { realGroupsOf } from "./group-nodes.js";
 import { hostDNSArgsOf } from "./host-access.js";
+import { kindProvisioner } from "./kind-cluster.js";
 import type { ProcessSpec } from "./spec.js";
 
 /** Where hosts and nodes find the lab's volumes; on the host they are in hosts/volumes of the state directory. */
@@ -155,6 +156,7 @@ export function controllerManagerProcess(config: LabConfig, paths: LabPaths): Pr
       // Nodes of a lab share the host's file system: a pod finds its data on whichever it runs.
       `--volume-folder=${volumeDirectory}`,
       ...(config.backend === "process" ? ["--fake-volumes"] : []),
+      ...(config.kind === undefined ? [] : [`--volume-provisioner-alias=${kindProvisioner}`]),
       // A lab is for watching failures: noticed in seconds, where upstream's 50 s suit a data centre.
       "--node-monitor-period=1s",
       "--node-monitor-grace-period=16s",

@@ -1,27 +1,35 @@
-// What a lab reaches of its host through relays: the loopback ports that the user named, and the DNS servers. Pure.
+// What a lab reaches of its host through relays: the loopback ports that the user named, the DNS servers, and other kind clusters. Pure.
+import { apiserverPorts, nodeAddress, ordinals } from "./addresses.js";
 import type { HostPort, LabConfig } from "./config.js";
+import { internalNameOf, kindNodeName } from "./kind-cluster.js";
 
-/** A socket on the lab's network, and what it leads to: the same port on the host's loopback, or the host's nth DNS server. */
+/** A socket on the lab's network, and what it leads to: the same port on the host's loopback, the host's nth DNS server, or kind's API servers. */
 export interface HostRelay extends HostPort {
   readonly address: string;
   readonly nameServer?: number;
 }
 
-export type HostAccess = Pick<LabConfig, "hasOutside" | "allowedHostPorts">;
+export type HostAccess = Pick<LabConfig, "hasOutside" | "allowedHostPorts" | "kind">;
 
 export const hostName = "host.lenj.internal";
 export const hostAddress = "10.200.0.2";
 export const forwarderAddress = "10.200.0.3";
+/** Leads to the API server of the kind cluster that the TLS client names. */
+export const kindClustersAddress = "10.200.0.4";
 /** One for each server that resolv.conf(5) can name, so that cluster DNS can go on to the next. */
 const forwarderPorts = [53, 54, 55];
 
 export const formatHostPort = ({ port, protocol }: HostPort): string => (protocol === "tcp" ? `${port}` : `${port}/udp`);
 
-export function hostRelaysOf({ hasOutside, allowedHostPorts = [] }: HostAccess): HostRelay[] {
+export function hostRelaysOf({ hasOutside, allowedHostPorts = [], kind }: HostAccess): HostRelay[] {
   const forwarders = forwarderPorts.flatMap((port, nameServer) =>
     (["udp", "tcp"] as const).map((protocol) => ({ address: forwarderAddress, port, protocol, nameServer })),
   );
-  return [...(hasOutside === true ? forwarders : []), ...allowedHostPorts.map((port) => ({ ...port, address: hostAddress }))];
+  return [
+    ...(hasOutside === true ? forwarders : []),
+    ...allowedHostPorts.map((port) => ({ ...port, address: hostAddress })),
+    ...(kind === undefined ? [] : [{ address: kindClustersAddress, port: apiserverPorts.rest, protocol: "tcp" as const }]),
+  ];
 }
 
 export const reachesHost = (config: HostAccess): boolean => hostRelaysOf(config).length > 0;
@@ -33,8 +41,14 @@ export function withAccessOf(current: LabConfig, saved: LabConfig): LabConfig {
   return Object.fromEntries(entries) as LabConfig;
 }
 
+/** Docker resolves the names of kind's nodes, also those of other clusters. */
+const kindHostsOf = ({ kind, nodes }: LabConfig): string[] =>
+  kind === undefined
+    ? []
+    : [...ordinals(nodes).map((n) => `${kindNodeName(n, kind)}=${nodeAddress(n)}`), `${internalNameOf("*")}=${kindClustersAddress}`];
+
 /** Flags of cluster DNS. */
-export const hostDNSArgsOf = (config: HostAccess): string[] => [
+export const hostDNSArgsOf = (config: LabConfig): string[] => [
   ...(config.hasOutside === true ? [`--forward=${forwarderPorts.map((port) => `${forwarderAddress}:${port}`).join()}`] : []),
-  ...(reachesHost(config) ? [`--hosts=${hostName}=${hostAddress}`] : []),
+  ...(reachesHost(config) ? [`--hosts=${[`${hostName}=${hostAddress}`, ...kindHostsOf(config)].join()}`] : []),
 ];

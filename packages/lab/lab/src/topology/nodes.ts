@@ -13,9 +13,11 @@ import {
 import { type LabConfig, type LabPaths, resolvConfOf } from "./config.js";
 import { kubeletArgsOf, realGroupsOf } from "./group-nodes.js";
 import { reachesHost } from "./host-access.js";
+import { controlPlaneRole, kindNodeName } from "./kind-cluster.js";
 import type { Host, ProcessSpec } from "./spec.js";
 
-export const nodeName = (ordinal: number): string => `node-${ordinal}`;
+export const nodeName = (ordinal: number, { kind }: Pick<LabConfig, "kind"> = {}): string =>
+  kind === undefined ? `node-${ordinal}` : kindNodeName(ordinal, kind);
 
 export interface LabNode extends Pick<Host, "name" | "address"> {
   /** Absent: it is one of `--nodes`. */
@@ -23,14 +25,23 @@ export interface LabNode extends Pick<Host, "name" | "address"> {
 }
 
 /** All that are capsules of a lab on its own machine. */
-export function nodesOf({ nodes, nodeGroups, groupNodes = [] }: Pick<LabConfig, "nodes" | "nodeGroups" | "groupNodes">): LabNode[] {
+export function nodesOf(config: Pick<LabConfig, "nodes" | "nodeGroups" | "groupNodes" | "kind">): LabNode[] {
+  const { nodes, nodeGroups, groupNodes = [] } = config;
   return [
-    ...ordinals(nodes).map((n) => ({ name: nodeName(n), address: nodeAddress(n) })),
+    ...ordinals(nodes).map((n) => ({ name: nodeName(n, config), address: nodeAddress(n) })),
     ...realGroupsOf(nodeGroups).flatMap((group) =>
       groupNodes.filter((node) => node.group === group.name).map((node) => ({ ...node, group })),
     ),
   ];
 }
+
+/** The nodes on which the control plane appears to run. */
+export const controlPlaneNodesOf = (config: Pick<LabConfig, "nodes" | "kind">): LabNode[] =>
+  nodesOf(config).slice(0, config.kind?.controlPlanes ?? 1);
+
+/** kind leaves the only node of a cluster without the taint. */
+const isTainted = (name: string, config: LabConfig): boolean =>
+  config.kind !== undefined && config.nodes > 1 && controlPlaneNodesOf(config).some((node) => node.name === name);
 
 /** Where the embedded runtime of a node listens; inside the node's own /run. */
 export const runtimeSocket = "unix:///run/lenj/runtime.sock";
@@ -88,6 +99,7 @@ export function nodeProcesses({ name, address, group }: LabNode, config: LabConf
       "--image-gc-high-threshold=100",
       `--preloaded-images-url=http://${addressPlan.address}:${addressPlan.registryPort}/preloaded`,
       ...(group === undefined ? [] : kubeletArgsOf(group)),
+      ...(isTainted(name, config) ? [`--register-with-taints=${controlPlaneRole}=:NoSchedule`] : []),
       // Where there is no authority that a start could renew certificates with.
       ...(config.member === undefined ? [] : ["--rotate-certificates"]),
     ],

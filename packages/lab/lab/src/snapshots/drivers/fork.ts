@@ -39,7 +39,8 @@ export async function forkState(
   // The original's kubeconfig would be accepted by a fork that took its ports while it was stopped.
   const [apiserver = 0, grpc = 0, labApi = 0, ...stores] = await findFreePorts(3 + config.storeReplicas);
   const { chosen: __, ...ports } = { ...own.ports, apiserver, grpc, labApi, stores };
-  const forked = { ...own, ports, ...published, ...(changed.length > 0 && { components }), id: fork.id };
+  const kind = own.kind && { kind: { name: own.kind.name, controlPlanes: own.kind.controlPlanes } };
+  const forked = { ...own, ports, ...published, ...kind, ...(changed.length > 0 && { components }), id: fork.id };
   // A fork that was killed leaves this one directory and no lab.
   const draft = `${state}/${unfinishedFork}`;
   removeOwnTree(draft);

@@ -15,10 +15,16 @@ const directory = (): string => `${process.env["XDG_STATE_HOME"] || `${homedir()
 
 /** Where the state of a named lab is. Throws Error for what is no name. */
 export function stateOfName(name: string): string {
-  if (!/^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$/.test(name))
+  if (!/^([a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?|kind-[a-z0-9.-]{1,200})$/.test(name))
     throw new Error(`Cannot name a lab ${JSON.stringify(name)}: must be up to 40 lowercase letters, digits and dashes`);
   return `${directory()}/named/${name}`;
 }
+
+/** The lab of a kind cluster has the name of its context. */
+export const stateOfKindCluster = (name: string): string => stateOfName(`kind-${name}`);
+
+/** The names of the clusters whose labs may be there. */
+export const kindClusterNames = (): string[] => namesIn(`${directory()}/named`).flatMap((name) => /^kind-(.+)/.exec(name)?.[1] ?? []);
 
 /** The name of a lab by its state directory; undefined for one without. */
 export function nameOfState(state: string): string | undefined {

@@ -2,6 +2,7 @@
 
 import { type KeyObject, X509Certificate } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
+import { isIP } from "node:net";
 import { getOrInsert } from "@lenj/base";
 import { makeDirectory } from "@lenj/base/durable";
 import { formatKubeconfig } from "@lenj/client";
@@ -23,7 +24,7 @@ import {
 import { kindOfComponent } from "../../topology/component-settings.js";
 import type { LabConfig, LabPaths } from "../../topology/config.js";
 import { ingressAccount } from "../../topology/ingress-objects.js";
-import { nodesOf } from "../../topology/nodes.js";
+import { controlPlaneNodesOf, nodesOf } from "../../topology/nodes.js";
 import { withOwnContext } from "../user-kubeconfig.js";
 import { CredentialFiles } from "./credential-files.js";
 import { contextNameOf } from "./known-labs.js";
@@ -73,6 +74,8 @@ const nodeLeaves = (name: string, address: string): Leaf[] => [
 ];
 
 function leaves(config: LabConfig): Leaf[] {
+  const { kind } = config;
+  const kindNames = kind ? [...controlPlaneNodesOf(config).flatMap(({ name, address }) => [name, address]), ...(kind.certSANs ?? [])] : [];
   return [
     ...ordinals(config.storeReplicas).map(
       (n): Leaf => ({
@@ -97,12 +100,14 @@ function leaves(config: LabConfig): Leaf[] {
         "kubernetes.default.svc",
         `kubernetes.default.svc.${addressPlan.clusterDomain}`,
         "apiserver-1",
+        ...kindNames.filter((name) => isIP(name) === 0),
       ],
       // The addresses of all that serve, and the one under which they are found.
       ipAddresses: [
         ...local.ipAddresses,
         ...new Set([...ordinals(config.apiservers ?? 1).map(apiserverAddress), clusterAddress(config)]),
         addressPlan.kubernetesServiceIP,
+        ...kindNames.filter((name) => isIP(name) !== 0),
       ],
       usages: ["server"],
     },

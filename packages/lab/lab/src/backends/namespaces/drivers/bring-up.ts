@@ -14,10 +14,12 @@ import { chaosMeshAddress, chaosMeshPorts, ordinals } from "../../../topology/ad
 import { clusterObjects } from "../../../topology/cluster-objects.js";
 import type { LabConfig } from "../../../topology/config.js";
 import { ingressObjects } from "../../../topology/ingress-objects.js";
+import { asInKind } from "../../../topology/kind-cluster.js";
 import { nodesOf } from "../../../topology/nodes.js";
 import { announceLocalRegistry } from "../../drivers/announce-registry.js";
 import { deleteObject } from "../../drivers/delete-object.js";
 import { ensureObject } from "../../drivers/ensure-object.js";
+import { markNodes } from "../../drivers/mark-nodes.js";
 import type { LabSupervisor } from "../../supervision/drivers/lab-supervisor.js";
 import { readStores, type StatusObserver } from "../../supervision/drivers/observe-status.js";
 import type { Progress } from "../../supervision/drivers/progress.js";
@@ -75,6 +77,7 @@ export async function bringUp(options: BringUpOptions): Promise<void> {
     .filter(({ type, isMet }) => type === "Node" && isMet)
     .map(({ subject }) => subject);
   const fakes = await untilFakeNodesReady(options);
+  await until(options, () => succeeds(options, "label the nodes", () => markNodes(client, config, options.signal)));
   await until(options, () => succeeds(options, "route the pod networks", () => routePodNetworks(options)));
   progress.step(`nodes: ${ready.join(", ")}${fakes === 0 ? "" : ` and ${plural(fakes, "fake node")}`} Ready`);
   if (hasServices) {
@@ -143,9 +146,14 @@ async function succeeds({ progress }: BringUpOptions, what: string, call: () => 
 
 async function ensureClusterObjects(options: BringUpOptions): Promise<void> {
   const { client, config, signal } = options;
-  const writes = [...clusterObjects(), ...ingressObjects()].map((entry) => () => ensureObject(client, entry, { signal }));
+  const writes = [...clusterObjects(), ...ingressObjects()].map(
+    ({ resource, object }) =>
+      () =>
+        ensureObject(client, { resource, object: config.kind ? asInKind(object) : object }, { signal }),
+  );
   const { registry } = config.ports;
-  if (registry !== undefined) writes.push(() => announceLocalRegistry(client, registry));
+  // The scripts of a kind cluster announce their own.
+  if (registry !== undefined && config.kind === undefined) writes.push(() => announceLocalRegistry(client, registry));
   await Promise.all(writes.map((write) => until(options, () => succeeds(options, "create the lab's objects", write))));
 }
 

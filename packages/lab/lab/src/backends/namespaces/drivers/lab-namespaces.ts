@@ -17,7 +17,7 @@ import { asLabRoot, isRoot, readSystemFile } from "../../../host/drivers/user-na
 import { describeStopped, type Lab, labMark, readLabPid, writeLabPid } from "../../../state/drivers/lab-state.js";
 import { podRangesOf } from "../../../topology/addresses.js";
 import { allocatorEnvironmentOf } from "../../../topology/node-flags.js";
-import { handOver } from "../../supervision/drivers/hand-over.js";
+import { handOver, type NamedListener } from "../../supervision/drivers/hand-over.js";
 import { addGuardRoutes, removeGuardRoutes } from "../network/drivers/guard-routes.js";
 import { recordedHierarchies, removeCgroups } from "../nodes/drivers/cgroups.js";
 import { detachLoopDevices } from "../nodes/drivers/loop-devices.js";
@@ -59,7 +59,7 @@ export async function listenLocally(port: number): Promise<Server> {
 }
 
 /** Starts the supervisor in namespaces of its own and hands it the listeners. Resolves when it has taken over. */
-export async function startNamespaces(lab: Lab, listeners: readonly { readonly name: string; readonly server: Server }[]): Promise<void> {
+export async function startNamespaces(lab: Lab, listeners: readonly NamedListener[]): Promise<void> {
   mkdirSync(lab.paths.logs, { recursive: true });
   if (isRoot()) await addGuardRoutes(podRangesOf(lab.config));
   const log = openSync(`${lab.paths.logs}/supervisor.log`, "a");

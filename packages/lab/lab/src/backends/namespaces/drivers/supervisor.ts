@@ -15,8 +15,9 @@ import { remoteBridgeAddress } from "../../../remote-hosts/link.js";
 import { addressPlan as addresses } from "../../../topology/addresses.js";
 import type { LabConfig, LabPaths } from "../../../topology/config.js";
 import { volumeDirectory } from "../../../topology/control-plane.js";
+import { formatControlPlanePorts } from "../../../topology/kind-cluster.js";
 import { allocatorEnvironmentOf } from "../../../topology/node-flags.js";
-import { nodesOf, shutdownSeconds } from "../../../topology/nodes.js";
+import { controlPlaneNodesOf, nodesOf, shutdownSeconds } from "../../../topology/nodes.js";
 import type { Host, ProcessSpec } from "../../../topology/spec.js";
 import { planTopology } from "../../../topology/topology.js";
 import { NodeVolumes } from "../../drivers/node-volumes.js";
@@ -176,6 +177,9 @@ export class Supervisor extends LabSupervisor {
     if (this.config.nodeDiskBytes !== undefined) await prepareNodeDisk(directory, this.config.nodeDiskBytes);
     if (this.config.containerRuntime === "containerd")
       writeContainerdConfig(directory, `http://${addresses.address}:${addresses.registryPort}`);
+    const ordinal = controlPlaneNodesOf(this.config).findIndex(({ name }) => name === host.name) + 1;
+    if (this.config.hasSystemPods && ordinal > 0)
+      await run("nsenter", [`--net=/run/netns/${host.name}`, "nft", "-f", "-"], { input: formatControlPlanePorts(ordinal, this.config) });
     const sandbox = await NodeSandbox.start({ labID: this.config.id, host, directory, cgroups: this.#cgroups, limits, files: this.config });
     this.#sandboxes.set(host.name, sandbox);
     const hasOwnKubelet = !this.topology.processes.some(({ name, program }) => name === `${host.name}/kubelet` && program !== undefined);

@@ -1,7 +1,7 @@
 // The link by which a lab reaches what its host reaches, and how to see that it works. Pure.
 import { podCIDROf } from "../../../topology/addresses.js";
 import type { LabConfig } from "../../../topology/config.js";
-import { forwarderAddress, type HostRelay, hostAddress, hostRelaysOf } from "../../../topology/host-access.js";
+import { forwarderAddress, type HostRelay, hostAddress, hostRelaysOf, kindClustersAddress } from "../../../topology/host-access.js";
 
 /** The name of the lab's end. */
 export const outsideDevice = "outside";
@@ -39,7 +39,9 @@ export function formatHostRoutes(config: LabConfig): string {
   const neverOutside = ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "10.201.0.0/16", podCIDROf(config)];
   return [
     "link set lo up",
-    ...[hostAddress, forwarderAddress].map((address) => `route add local ${address} dev lo`),
+    ...[hostAddress, forwarderAddress, ...(config.kind === undefined ? [] : [kindClustersAddress])].map(
+      (address) => `route add local ${address} dev lo`,
+    ),
     ...neverOutside.map((range) => `route add unreachable ${range} metric 1000`),
     "",
   ].join("\n");

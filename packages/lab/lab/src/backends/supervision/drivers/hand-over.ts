@@ -1,17 +1,19 @@
 // How `lenj up` passes a lab and its listeners to the supervisor that it has started, over Node.js's IPC channel.
 import type { ChildProcess } from "node:child_process";
+import type { Socket as UDPSocket } from "node:dgram";
 import type { Server } from "node:net";
 import type { SupervisorStart } from "../../../api/control.js";
 import type { LabPaths } from "../../../topology/config.js";
 
 const handOverMsMax = 180_000;
 
+export interface NamedListener {
+  readonly name: string;
+  readonly server: Server | UDPSocket;
+}
+
 /** Resolves when the supervisor serves the lab API. */
-export async function handOver(
-  child: ChildProcess,
-  paths: LabPaths,
-  listeners: readonly { readonly name: string; readonly server: Server }[],
-): Promise<void> {
+export async function handOver(child: ChildProcess, paths: LabPaths, listeners: readonly NamedListener[]): Promise<void> {
   const start: SupervisorStart = { type: "start", state: paths.state, listeners: listeners.map(({ name }) => name) };
   const received = new Promise<void>((resolve, reject) => {
     const late = new Error(`The supervisor did not respond within ${handOverMsMax / 1_000} s: see ${paths.logs}/supervisor.log`);
@@ -26,7 +28,8 @@ export async function handOver(
   child.send(start);
   for (const { server } of listeners) child.send({ type: "listener" }, server);
   await received;
-  for (const { server } of listeners) server.close();
+  // The caller closes them too, which a UDP socket allows only once.
+  for (const { server } of listeners) if ("listen" in server) server.close();
   // An open channel would keep this process alive.
   if (child.connected) child.disconnect();
   child.unref();

@@ -28,9 +28,10 @@ export class Gateway {
   }
 
   /** Flags of its proxy. It acts for the first node's: what a proxy may read is the same for all. */
-  static argsOf(paths: Pick<LabPaths, "kubeconfigs">, { hasIPv6 }: Pick<LabConfig, "hasIPv6"> = {}): string[] {
+  static argsOf(paths: Pick<LabPaths, "kubeconfigs">, config: Pick<LabConfig, "hasIPv6" | "kind"> = {}): string[] {
+    const { hasIPv6 } = config;
     return [
-      `--kubeconfig=${paths.kubeconfigs}/${nodeName(1)}-proxy`,
+      `--kubeconfig=${paths.kubeconfigs}/${nodeName(1, config)}-proxy`,
       "--hostname-override=gateway",
       `--cluster-cidr=${[addressPlan.podCIDR, ...(hasIPv6 === true ? [addressPlan.podCIDRIPv6] : [])].join()}`,
       `--healthz-bind-address=127.0.0.1:${proxyHealthPort}`,

@@ -2,21 +2,24 @@
 //
 // A child process binds the sockets in the bridge's namespace and passes them here. They stay in that namespace, while the sockets
 // that this process opens are the host's.
-// R1. A relay has one destination, which nothing in the lab can choose.
+// R1. A relay has one destination, which nothing in the lab can choose. That of a kind cluster leads only to the API servers of the
+//     user's running kind clusters.
 import { spawn } from "node:child_process";
 import { createSocket, type Socket as UDPSocket } from "node:dgram";
 import { once } from "node:events";
-import { connect, createServer, isIP, type LookupFunction, Server, type Socket } from "node:net";
+import { connect, createServer, type LookupFunction, Server, type Socket } from "node:net";
+import { attempt } from "@lenj/base";
 import { readSystemFile } from "../../../../host/drivers/user-namespace.js";
-import type { Lab } from "../../../../state/drivers/lab-state.js";
-import { type HostRelay, hostRelaysOf } from "../../../../topology/host-access.js";
+import { stateOfKindCluster } from "../../../../state/drivers/known-labs.js";
+import { findLab, type Lab, readLabPid } from "../../../../state/drivers/lab-state.js";
+import { type HostRelay, hostRelaysOf, kindClustersAddress } from "../../../../topology/host-access.js";
 import { insideNetwork } from "../../drivers/lab-namespaces.js";
 import { parseNameServers } from "../outside.js";
+import { hasFirstRecord, parseServerName } from "../server-name.js";
+import { join, type RelayTarget } from "./relay.js";
+import { relayUDP } from "./udp-relay.js";
 
 const dnsPort = 53;
-/** Of each UDP relay. One more closes the flow that was idle for the longest time. */
-const flowsMax = 256;
-const idleMsMax = 60_000;
 
 /** Development servers listen on either. */
 const lookUpLoopback: LookupFunction = (_name, _options, done) =>
@@ -46,8 +49,10 @@ export function serveHostRelays(lab: Lab, binder: readonly string[]): Promise<vo
   return new Promise((resolve, reject) => {
     child.on("message", (position: number, socket: Server | UDPSocket) => {
       const relay = relays[position] as HostRelay;
-      if (socket instanceof Server) socket.on("connection", (inside) => relayTCP(inside, relay));
-      else relayUDP(socket, relay);
+      const onConnection = relay.address === kindClustersAddress ? relayToCluster : (inside: Socket) => relayTCP(inside, relay);
+      if (socket instanceof Server) socket.on("connection", onConnection);
+      // Cluster DNS sends each query from a new port.
+      else relayUDP(socket, () => datagramTargetOf(relay), relay.nameServer !== undefined);
       socket.on("error", () => {}); // One connection or datagram is lost.
       if (position < relays.length - 1) return;
       child.disconnect();
@@ -76,44 +81,21 @@ function relayTCP(inside: Socket, { port, nameServer }: HostRelay): void {
   outside.on("error", () => inside.resetAndDestroy());
 }
 
-function relayUDP(inside: UDPSocket, { port, nameServer }: HostRelay): void {
-  /** By client, in the order of their last datagram. */
-  const flows = new Map<string, { send(datagram: Buffer): void; close(): void }>();
-  inside.on("message", (datagram, client) => {
-    const key = `${client.address}:${client.port}`;
-    const flow = flows.get(key) ?? openFlow(key, (response) => inside.send(response, client.port, client.address));
-    flows.delete(key);
-    flows.set(key, flow);
-    if (flows.size > flowsMax) flows.values().next().value?.close();
-    flow.send(datagram);
-  });
-
-  function openFlow(key: string, respond: (response: Buffer) => void): { send(datagram: Buffer): void; close(): void } {
-    const address = nameServer === undefined ? "127.0.0.1" : nameServerAt(nameServer);
-    const outside = createSocket(isIP(address) === 6 ? "udp6" : "udp4");
-    let isClosed = false;
-    const close = (): void => {
-      if (isClosed) return;
-      isClosed = true;
-      clearTimeout(idle);
-      flows.delete(key);
-      outside.close();
-    };
-    const idle = setTimeout(close, idleMsMax);
-    const connected = new Promise((resolve) => outside.once("connect", resolve));
-    outside.on("error", close).on("message", (response) => {
-      idle.refresh();
-      respond(response);
-      // Cluster DNS sends each query from a new port.
-      if (nameServer !== undefined && ++responses === queries) close();
-    });
-    let [queries, responses] = [0, 0];
-    outside.connect(nameServer === undefined ? port : dnsPort, address);
-    const send = (datagram: Buffer): void => {
-      queries++;
-      idle.refresh();
-      void connected.then(() => isClosed || outside.send(datagram));
-    };
-    return { send, close };
-  }
+/** R1 */
+function relayToCluster(inside: Socket): void {
+  let hello = Buffer.alloc(0);
+  const onData = (chunk: Buffer): void => {
+    hello = Buffer.concat([hello, chunk]);
+    if (!hasFirstRecord(hello)) return;
+    const name = /^(.+)-control-plane$/.exec(parseServerName(hello) ?? "")?.[1];
+    const lab = name === undefined ? undefined : attempt(() => findLab(stateOfKindCluster(name)));
+    if (lab?.config.kind === undefined || readLabPid(lab) === undefined) return void inside.resetAndDestroy();
+    inside.off("data", onData).pause().unshift(hello);
+    join(inside, connect({ host: "127.0.0.1", port: lab.config.ports.apiserver, noDelay: true }));
+  };
+  inside.setNoDelay(true).on("data", onData);
+  inside.on("error", () => inside.destroy());
 }
+
+const datagramTargetOf = ({ port, nameServer }: HostRelay): RelayTarget =>
+  nameServer === undefined ? { address: "127.0.0.1", port } : { address: nameServerAt(nameServer), port: dnsPort };

@@ -5,7 +5,7 @@
 // M3. Paths that the user chose are mounted after the change of root, so that symbolic links in them resolve on the node.
 
 import { existsSync, lstatSync, readdirSync, readlinkSync, realpathSync } from "node:fs";
-import { dirname, resolve } from "node:path";
+import { basename, dirname, resolve } from "node:path";
 import { lenjPath } from "@lenj/base/installation";
 import { isRootless, readSystemFile } from "../../../../host/drivers/user-namespace.js";
 import { quoteForShell } from "../../../../text/shell.js";
@@ -27,8 +27,10 @@ const installation = resolve(lenjPath()).replace(/(\/node_modules)\/.*/, "$1");
 const isIn = (directories: readonly string[], path: string): boolean => directories.some((one) => `${path}/`.startsWith(`${one}/`));
 const call = (name: string, ...args: string[]): string => [name, ...args.map(quoteForShell)].join(" ");
 
-function refuseMount({ hostPath, nodePath }: NodeMount, reason: string): never {
-  const advice = "Change it in --mount or the lab's file, or remove all mounts with --mount none";
+function refuseMount({ hostPath, nodePath, node }: NodeMount, reason: string): never {
+  const advice = node
+    ? `Change the extraMounts of ${node}`
+    : "Change it in --mount or the lab's file, or remove all mounts with --mount none";
   throw new Error(`Cannot mount ${hostPath} at ${resolve(nodePath)}: ${reason}. ${advice}.`);
 }
 
@@ -98,7 +100,8 @@ function planMount(mount: NodeMount): string[] {
 }
 
 /** The steps after the change of root. `directory` is the node's own in the state directory. */
-export function planMounts({ isolateNodes, mounts = [], containerRuntime }: NodeFiles, directory: string): string {
+export function planMounts({ isolateNodes, mounts: all = [], containerRuntime }: NodeFiles, directory: string): string {
+  const mounts = all.filter(({ node }) => node === undefined || node === basename(directory));
   const state = resolve(directory, "../..");
   const programs = [process.execPath, resolve(process.execPath, "../../lib"), installation].filter(
     (path) => isolateNodes && existsSync(path) && !isIn(systemDirectories, path),

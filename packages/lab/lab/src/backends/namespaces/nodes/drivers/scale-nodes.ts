@@ -11,6 +11,7 @@ import { isReady } from "../../../../status/problems.js";
 import { StartWatch } from "../../../../status/start-problems.js";
 import { nodeAddress, ordinals, podCIDROf } from "../../../../topology/addresses.js";
 import { nodeName, nodesMax } from "../../../../topology/nodes.js";
+import { markNodes } from "../../../drivers/mark-nodes.js";
 import type { LabSupervisor } from "../../../supervision/drivers/lab-supervisor.js";
 import { drainNodes, unlessGone } from "./drain-nodes.js";
 import { checkMountSource } from "./node-mounts.js";
@@ -44,25 +45,29 @@ async function scaleNodes({ supervisor, client, clock, status }: ScaleOptions, c
   const { config, paths } = supervisor;
   if (!Number.isInteger(count) || count < 1 || count > nodesMax)
     throw new Error(`Cannot have ${count} nodes: must be from 1 to ${nodesMax}`);
+  if (count < (config.kind?.controlPlanes ?? 1))
+    throw new Error(`Cannot have ${plural(count, "node")}: the cluster has ${config.kind?.controlPlanes} control plane nodes`);
+  const nameOf = (ordinal: number): string => nodeName(ordinal, config);
   const next = { ...config, nodes: count };
   if (podCIDROf(next) !== podCIDROf(config)) throw new Error(`Cannot have ${count} nodes while the lab runs: its pods need more addresses`);
   const changed = ordinals(Math.max(count, config.nodes)).slice(Math.min(count, config.nodes));
   if (count < config.nodes) {
     const report = (node: string, text: string): void => void supervisor.events.add(node, text);
     // No kubelet would confirm an eviction. The pod garbage collector removes the pods of a deleted Node.
-    const running = changed.map(nodeName).filter((name) => supervisor.isPoweredOn(name));
+    const running = changed.map(nameOf).filter((name) => supervisor.isPoweredOn(name));
     await drainNodes(running.reverse(), { client, clock, report, signal });
     await supervisor.setNodes({ nodes: count });
     updateLab(paths, { nodes: count });
-    for (const n of changed) await client.delete(resources.nodes, { name: nodeName(n) }).catch(unlessGone);
+    for (const n of changed) await client.delete(resources.nodes, { name: nameOf(n) }).catch(unlessGone);
   } else {
     for (const mount of config.mounts ?? []) checkMountSource(mount);
     await ensureCredentials(next, paths, clock.wallMs());
     updateLab(paths, { nodes: count });
     await supervisor.setNodes({ nodes: count });
-    await untilReady(status, clock, changed.map(nodeName), signal);
+    await untilReady(status, clock, changed.map(nameOf), signal);
+    await markNodes(client, next, signal);
     for (const n of changed) {
-      const { spec } = await client.get<corev1.Node>(resources.nodes, { name: nodeName(n) });
+      const { spec } = await client.get<corev1.Node>(resources.nodes, { name: nameOf(n) });
       await supervisor.routePods(spec?.podCIDRs ?? [], nodeAddress(n));
     }
   }

@@ -1,0 +1,78 @@
+// What makes a lab look like a cluster of kind (`lenj kind`). Pure.
+import type { KubeObject } from "@lenj/client";
+import {
+  apiserverAddress,
+  apiserverPorts,
+  controllerManagerAddress,
+  nodeAddress,
+  schedulerAddress,
+  storeAddress,
+  storePorts,
+} from "./addresses.js";
+import type { LabConfig } from "./config.js";
+
+export interface KindCluster {
+  readonly name: string;
+  /** The first nodes are these, and all others are workers. */
+  readonly controlPlanes: number;
+  readonly portMappings?: readonly PortMapping[];
+  /** Further names and addresses for the API server's certificate. */
+  readonly certSANs?: readonly string[];
+  /** The API server's HOST:PORT in the exported kubeconfig, unless that is the lab's own port. A port mapping serves it. */
+  readonly endpoint?: string;
+}
+
+/** A port of the host that leads to a port of a node. */
+export interface PortMapping {
+  readonly listenAddress: string;
+  /** 0: any free one. */
+  readonly hostPort: number;
+  readonly protocol: "tcp" | "udp";
+  /** The node's ordinal. */
+  readonly node: number;
+  readonly nodePort: number;
+}
+
+export const controlPlaneRole = "node-role.kubernetes.io/control-plane";
+export const kindProvisioner = "rancher.io/local-path";
+
+export function kindNodeName(ordinal: number, { name, controlPlanes }: KindCluster): string {
+  const [role, count] = ordinal <= controlPlanes ? ["control-plane", ordinal] : ["worker", ordinal - controlPlanes];
+  return `${name}-${role}${count === 1 ? "" : count}`;
+}
+
+/** The name under which pods of all kind clusters on this host reach the API server of one. */
+export const internalNameOf = (name: string): string => `${name}-control-plane`;
+
+/** What its listener is called between `lenj up` and the supervisor. */
+export const mappingListener = (position: number): string => `mapping-${position}`;
+
+/** The lab's objects as kind has them. An ingress controller that the user installs must get the Ingresses without a class. */
+export function asInKind(object: KubeObject): KubeObject {
+  if (object.kind === "IngressClass") return { ...object, metadata: { name: object.metadata?.name } };
+  if (object.kind !== "StorageClass") return object;
+  const fields = { provisioner: kindProvisioner, volumeBindingMode: "WaitForFirstConsumer", allowVolumeExpansion: undefined };
+  return { ...object, ...fields };
+}
+
+/** For nft on a control plane node. Its components run on hosts of their own, but clients expect them at the node's address. */
+export function formatControlPlanePorts(ordinal: number, { storeReplicas, apiservers = 1 }: LabConfig): string {
+  const store = storeAddress(Math.min(ordinal, storeReplicas));
+  const servers = {
+    [apiserverPorts.rest]: apiserverAddress(Math.min(ordinal, apiservers)),
+    [storePorts.client]: store,
+    [storePorts.metrics]: store,
+    10257: controllerManagerAddress,
+    10259: schedulerAddress,
+  };
+  const rules = Object.entries(servers).map(([port, to]) => `ip daddr ${nodeAddress(ordinal)} tcp dport ${port} dnat to ${to};`);
+  return `table ip lenj-control-plane {
+  chain ports { ${rules.join(" ")} }
+  chain prerouting { type nat hook prerouting priority -110; jump ports; }
+  chain output { type nat hook output priority -110; jump ports; }
+  chain postrouting {
+    type nat hook postrouting priority 90;
+    ct status dnat ct original ip daddr ${nodeAddress(ordinal)} tcp dport { ${Object.keys(servers)} } ip daddr { ${[...new Set(Object.values(servers))]} } masquerade;
+  }
+}\n`;
+}
