@@ -1,11 +1,11 @@
 // The api-server: flags → settings → server, until a signal.
 import { networkInterfaces } from "node:os";
-import { builtinResources } from "@lenj/api";
+import { kubernetesRelease } from "@lenj/base";
 import type { ComponentContext } from "@lenj/component-base";
 import { createClientMetrics, type RunningComponent, readTLSFiles, runComponent, watchTLSFiles } from "@lenj/component-base";
 import { createEtcdClient } from "@lenj/etcd-client";
 import { parseApiFaultSet } from "@lenj/faults";
-import { loadDescriptions, loadSchemaTable } from "@lenj/proto/k8s-schema";
+import { loadDescriptions } from "@lenj/proto/k8s-schema";
 import { createAuth } from "./auth/index.js";
 import type { ClusterAuthentication } from "./bootstrap/cluster-authentication.js";
 import { parseIPRange } from "./core/ip-range.js";
@@ -17,6 +17,7 @@ import { WebhookClient } from "./drivers/outbound/webhook-client.js";
 import { runCompactor } from "./drivers/store/compactor.js";
 import { openStorage } from "./drivers/store/open-storage.js";
 import { createYAMLConverter } from "./drivers/yaml-converter.js";
+import { checkRuntimeConfig, emulatedAPI } from "./emulation/index.js";
 import { type APIServerOptions, apiserverFlags, validateOptions } from "./options.js";
 import type { KubeletAccess } from "./proxy/subresource-proxies.js";
 import type { StorageMediaType } from "./resources/schema-codec.js";
@@ -26,21 +27,22 @@ void runComponent({
   name: "lenj-apiserver",
   description: "Serves the Kubernetes API over REST and gRPC, backed by an etcd v3 store.",
   flags: apiserverFlags,
+  emulates: (options, emulation) => checkRuntimeConfig(emulation, options.runtimeConfig),
   validate: (options) => validateOptions(options),
   start,
 });
 
 async function start(options: APIServerOptions, context: ComponentContext): Promise<RunningComponent> {
-  const { logger, clock, random } = context;
+  const { logger, clock, random, emulation = { release: kubernetesRelease, gates: {} } } = context;
   const client = createEtcdClient({ endpoints: options.etcdServers, tls: storeTLS(options), logger });
   const tlsFiles = servingFiles(options);
   const keyRoot = `${options.etcdPrefix.replace(/\/+$/, "")}/`;
   const { storage, close: closeStorage } = openStorage(client, options, keyRoot, context);
+  const apiAudiences = options.apiAudiences.length > 0 ? options.apiAudiences : options.serviceAccountApiAudiences;
   const audit = await openAudit(options, context);
   const server = await startServer(
     {
-      declarations: builtinResources,
-      schemaTable: loadSchemaTable(),
+      ...emulatedAPI(emulation, options.runtimeConfig),
       loadDescriptions,
       convertYAML: createYAMLConverter(context.logger),
       storage,
@@ -49,7 +51,7 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
       address: options.bindAddress,
       port: options.securePort,
       tls: serverTLS(readTLSFiles(tlsFiles)),
-      createAuth: ({ reader }) => createAuth({ options, reader, clock, random, logger }),
+      createAuth: ({ reader }) => createAuth({ options: { ...options, apiAudiences }, reader, clock, random, logger }),
       admission: {
         ...(await readAdmissionConfiguration(options.admissionControlConfigFile)),
         enabled: options.enableAdmissionPlugins,

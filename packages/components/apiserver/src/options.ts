@@ -11,6 +11,7 @@ import {
   listFlag,
   stringFlag,
 } from "@lenj/component-base";
+import { switchesFlag } from "@lenj/component-base/emulation";
 
 /** Upstream takes one file for each use of the flag, so a path may contain commas. A value that names no file is split at them. */
 function fileListFlag(description: string): FlagSpec<readonly string[]> {
@@ -63,6 +64,10 @@ export const apiserverFlags = {
   "default-unreachable-toleration-seconds": intFlag("Default tolerationSeconds for unreachable:NoExecute", 300),
   "disable-admission-plugins": listFlag("Default admission plugins to disable"),
   "enable-admission-plugins": listFlag("Admission plugins to enable in addition to the defaults"),
+  "enable-aggregator-routing": boolFlag(
+    "Accepted and ignored: aggregated servers and webhooks are always called at their endpoints",
+    false,
+  ),
   "enable-bootstrap-token-auth": boolFlag("Authenticate joining nodes with Secrets of type bootstrap.kubernetes.io/token", false),
   "enable-priority-and-fairness": boolFlag("Queue requests by FlowSchema and priority level (API Priority and Fairness)", true),
   "encryption-provider-config": stringFlag("File with the EncryptionConfiguration: which resources are encrypted in the store, and how"),
@@ -109,7 +114,9 @@ export const apiserverFlags = {
   "requestheader-group-headers": listFlag("Headers with groups"),
   "requestheader-uid-headers": listFlag("Headers with the user's uid"),
   "requestheader-username-headers": listFlag("Headers with the user name"),
+  "runtime-config": switchesFlag("APIs to turn off or on, such as batch/v1=false; an API that Lenj does not have is an error", true),
   "secure-port": intFlag("Port of the HTTPS API", 6443),
+  "service-account-api-audiences": listFlag("Former name of --api-audiences, which overrides it"),
   "service-account-issuer": listFlag("Issuers of service account tokens; the first signs new ones"),
   "service-account-key-file": fileListFlag("Public (or private) keys to verify service account tokens with"),
   "service-account-signing-key-file": stringFlag("Private key that signs service account tokens"),

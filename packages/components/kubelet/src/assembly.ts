@@ -2,7 +2,7 @@
 //
 // Owns:  the pods' workers, probes and statuses, the node's own reports; close() ends them and leaves all containers running.
 // Not:   the ports, which their maker closes.
-import { type Clock, delay, type Logger, Notifier, pause, type Random, TaskGroup } from "@lenj/base";
+import { type Clock, delay, emulatedVersion, type Logger, Notifier, pause, type Random, TaskGroup } from "@lenj/base";
 import { type ApiClient, EventSink } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ClusterView } from "./cluster-view.js";
@@ -30,9 +30,8 @@ import { StatusReporter, type StatusReporterOptions } from "./pods/status-report
 import { createPodProbes } from "./probes/pod-probes.js";
 import type { ProbeSet } from "./probes/probe-set.js";
 import type { Prober } from "./probes/prober.js";
-import { kubeletVersion } from "./version.js";
 
-export { kubeletVersion };
+export { kubeletVersion } from "./version.js";
 
 type Shared = Pick<PodPorts, "volumes" | "devices" | "files" | "tokens" | "cgroups" | "users" | "getHTTP" | "nodeDNS" | "onSynced">;
 
@@ -250,7 +249,7 @@ export class Kubelet {
   }
 
   get facts(): NodeFacts {
-    return { ...this.ports.facts, kubeletVersion, containerRuntimeVersion: this.health.nodeVersion };
+    return { ...this.ports.facts, kubeletVersion: emulatedVersion(), containerRuntimeVersion: this.health.nodeVersion };
   }
 
   /** Starts a graceful node shutdown. Resolves when all pods have terminated or their grace periods have expired. */

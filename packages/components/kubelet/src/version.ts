@@ -1,2 +1,2 @@
-/** The version that the kubelet reports in the Node status and in its user agent. */
+/** The version that the kubelet reports unless it emulates another one. */
 export { kubernetesVersion as kubeletVersion } from "@lenj/base";

@@ -6,6 +6,7 @@ void runComponent({
   name: "lenj-fake-nodes",
   description: "Registers fake nodes with a cluster. They report the status of their pods without running any container.",
   flags: fakeNodesFlags,
+  emulates: true,
   validate: validateOptions,
   start: async (options, context) => {
     const { startFakeNodes } = await import("./drivers/process.js");

@@ -9,6 +9,7 @@ void runComponent({
   name: "lenj-node-autoscaler",
   description: "Adds fake nodes or a lab's real nodes when pods are unschedulable, and removes unneeded nodes.",
   flags: autoscalerFlags,
+  emulates: true,
   validate: validateAutoscalerFlags,
   start: async (options, context) => {
     const { clock, random, logger, health, metrics } = context;

@@ -16,7 +16,15 @@ export { SystemClock } from "./drivers/system-clock.js";
 export { attempt, ignoring, messageOf } from "./errors.js";
 export { InvariantError, invariant, unreachable } from "./invariant.js";
 export { canonicalJSON, equalJSON } from "./json.js";
-export { componentAgent, kubernetesRelease, kubernetesVersion } from "./kubernetes-version.js";
+export {
+  componentAgent,
+  emulatedRelease,
+  emulatedVersion,
+  kubernetesRelease,
+  kubernetesReleases,
+  kubernetesVersion,
+  setEmulatedRelease,
+} from "./kubernetes-version.js";
 export { type LogFields, type Logger, silentLogger } from "./logger.js";
 export { formatIP, type IPAddress, type IPFamily, type IPRange, parseIP, parseIPRange, parseZonedIP } from "./net/ip-address.js";
 export type { OnceRequired } from "./once-required.js";

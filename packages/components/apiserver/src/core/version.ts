@@ -1,17 +1,4 @@
-import { kubernetesRelease, kubernetesVersion } from "@lenj/base";
-
-const [major = "", minor = ""] = kubernetesRelease.split(".");
-
-/** What /version answers. Clients derive the skew warning from major and minor. */
-const release = {
-  major,
-  minor,
-  emulationMajor: major,
-  emulationMinor: minor,
-  minCompatibilityMajor: major,
-  minCompatibilityMinor: String(Number(minor) - 1),
-  gitVersion: kubernetesVersion,
-};
+import { emulatedRelease, emulatedVersion } from "@lenj/base";
 
 export interface BuildFacts {
   readonly commit: string;
@@ -21,9 +8,17 @@ export interface BuildFacts {
   readonly platform: string;
 }
 
+/** The response to /version. Unlike upstream's, `gitVersion` follows the emulated release too: Helm and operators read only that. */
 export function versionDocument(build: BuildFacts): Readonly<Record<string, string>> {
+  const [major = "", minor = ""] = emulatedRelease().split(".");
   return {
-    ...release,
+    major,
+    minor,
+    emulationMajor: major,
+    emulationMinor: minor,
+    minCompatibilityMajor: major,
+    minCompatibilityMinor: String(Number(minor) - 1),
+    gitVersion: emulatedVersion(),
     gitCommit: build.commit,
     gitTreeState: "clean",
     buildDate: build.buildDate,

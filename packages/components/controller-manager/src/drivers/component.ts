@@ -1,7 +1,7 @@
 // The controller-manager on a machine: from its flags to its parts at work.
 
 import { hostname } from "node:os";
-import { componentAgent, kubernetesVersion, TaskGroup } from "@lenj/base";
+import { componentAgent, emulatedVersion, TaskGroup } from "@lenj/base";
 import { createApiClient, createDiscoveryClient, createTokenClients, loadKubeconfig } from "@lenj/client";
 import {
   type ComponentContext,
@@ -22,7 +22,7 @@ import { openVolumeFolders } from "./volume-directories.js";
 async function start(options: ControllerManagerOptions, component: ComponentContext): Promise<RunningComponent> {
   const { logger, clock, random, metrics, health } = component;
   const clientConfig = { ...(await loadKubeconfig(options.kubeconfig)), userAgent: componentAgent("kube-controller-manager") };
-  registerBuildInfo(metrics, kubernetesVersion);
+  registerBuildInfo(metrics, emulatedVersion());
   const onRequest = createClientMetrics(metrics);
   const client = await createApiClient(clientConfig, { clock, logger, onRequest });
   const discovery = await createDiscoveryClient(clientConfig, { clock });
@@ -125,6 +125,7 @@ export const component: ComponentDefinition<typeof flags> = {
   name: "lenj-controller-manager",
   description: "Runs the control loops that bring the cluster to its desired state.",
   flags,
+  emulates: true,
   validate: validateOptions,
   start,
 };

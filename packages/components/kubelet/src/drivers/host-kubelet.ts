@@ -1,11 +1,11 @@
 // The kubelet on a real host, with its disk, its cgroups and a CRI socket.
 
 import { mkdir, readFile } from "node:fs/promises";
-import { type Clock, type Logger, type Random, TaskGroup } from "@lenj/base";
+import { type Clock, emulatedVersion, type Logger, type Random, TaskGroup } from "@lenj/base";
 import type { ApiClient } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { Registry } from "prom-client";
-import { Kubelet, type KubeletPorts, kubeletVersion } from "../assembly.js";
+import { Kubelet, type KubeletPorts } from "../assembly.js";
 import { CgroupTree } from "../cgroups/drivers/cgroup-tree.js";
 import { chooseCgroupDriver } from "../cgroups/drivers/choose-driver.js";
 import { type ClusterView, watchCluster } from "../cluster-view.js";
@@ -181,7 +181,7 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
   });
   metrics.show({
     nodeName: config.nodeName,
-    version: kubeletVersion,
+    version: emulatedVersion(),
     pods: () => observer.all(),
     desiredPods: () => kubelet.workers.all().length,
     volumes: () =>

@@ -1,5 +1,5 @@
 // postStart and preStop hooks. Upstream: pkg/kubelet/lifecycle/handlers.go.
-import { delay, kubernetesRelease } from "@lenj/base";
+import { delay, emulatedRelease } from "@lenj/base";
 import { concatBytes, decodeUTF8 } from "@lenj/base/bytes";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { CommandResult } from "../cri/container-runtime.js";
@@ -42,7 +42,7 @@ export async function runHook(
     // Any HTTP response counts as success, as upstream.
     await ports.getHTTP(handler.httpGet, input, {
       timeoutMs: input.timeoutMs === 0 ? 60_000 : input.timeoutMs,
-      userAgent: `kube-lifecycle/${kubernetesRelease}`,
+      userAgent: `kube-lifecycle/${emulatedRelease()}`,
     });
     return;
   }

@@ -1,6 +1,6 @@
 // The four probe handlers. Their messages become events, so they match upstream's.
 
-import { kubernetesRelease, startDeadline } from "@lenj/base";
+import { emulatedRelease, startDeadline } from "@lenj/base";
 import { concatBytes, decodeUTF8 } from "@lenj/base/bytes";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ContainerRuntime } from "../cri/container-runtime.js";
@@ -64,7 +64,7 @@ async function probeHTTP(
 ): Promise<ProbeOutcome> {
   resolvePort(action.port, target.container);
   try {
-    const { code, body } = await getHTTP(network, action, target, { timeoutMs, userAgent: `kube-probe/${kubernetesRelease}` });
+    const { code, body } = await getHTTP(network, action, target, { timeoutMs, userAgent: `kube-probe/${emulatedRelease()}` });
     if (code >= 200 && code < 300) return { result: "success", output: body };
     if (code >= 300 && code < 400) return { result: "warning", output: `Probe terminated redirects, Response body: ${body}` };
     return { result: "failure", output: `HTTP probe failed with statuscode: ${code}` };

@@ -83,6 +83,7 @@ export const component: ComponentDefinition<typeof proxyFlags> = {
   name: "lenj-proxy",
   description: "The Lenj proxy makes Services reachable from a node.",
   flags: proxyFlags,
+  emulates: true,
   validate: validateProxyOptions,
   start,
 };

@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { decodeText } from "@lenj/apimachinery/yaml";
-import { componentAgent, kubernetesVersion, TaskGroup } from "@lenj/base";
+import { componentAgent, emulatedVersion, TaskGroup } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
 import {
   type ComponentContext,
@@ -24,7 +24,7 @@ async function start(flags: SchedulerOptions, context: ComponentContext): Promis
   const { logger, clock, random, metrics, health } = context;
   const { options, settings, extenders } = configure(flags, (path) => decodeText(readFileSync(path)));
   if (options.kubeconfig === "") throw new Error(`--kubeconfig is required where ${options.config} has no clientConnection.kubeconfig`);
-  registerBuildInfo(metrics, kubernetesVersion);
+  registerBuildInfo(metrics, emulatedVersion());
   const client = await createApiClient(
     { ...(await loadKubeconfig(options.kubeconfig)), userAgent: componentAgent("kube-scheduler") },
     { clock, logger, onRequest: createClientMetrics(metrics) },
@@ -93,6 +93,7 @@ export const component: ComponentDefinition<typeof schedulerFlags> = {
   name: "lenj-scheduler",
   description: "The Lenj scheduler assigns pods to nodes.",
   flags: schedulerFlags,
+  emulates: true,
   validate: validateSchedulerOptions,
   start,
 };

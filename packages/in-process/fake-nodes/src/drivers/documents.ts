@@ -1,6 +1,7 @@
 // The read-only endpoints of a fake node that metrics-server, Prometheus and the api-server scrape.
 import type { ServerResponse } from "node:http";
-import { containerMetrics, formatMetrics, KubeletMetrics, kubeletVersion, resourceMetrics, sendJSON } from "@lenj/kubelet";
+import { emulatedVersion } from "@lenj/base";
+import { containerMetrics, formatMetrics, KubeletMetrics, resourceMetrics, sendJSON } from "@lenj/kubelet";
 import { Registry } from "prom-client";
 import type { FakeNode } from "../fake-node.js";
 
@@ -45,7 +46,7 @@ async function kubeletGauges(node: FakeNode): Promise<string> {
   registry.clear();
   kubeletMetrics.show({
     nodeName: node.name,
-    version: kubeletVersion,
+    version: emulatedVersion(),
     pods: () => node.runtime.all(),
     desiredPods: () => node.kubelet?.workers.all().length ?? 0,
     lastListSeconds: () => node.ports.clock.wallMs() / 1000,

@@ -5,11 +5,13 @@
 // R2. A broken or ended watch is resumed from the last resource version seen; only "too old" (410) leads to a new
 //     complete state, which replaces the store in one step.
 // R3. Every failure waits with backoff; a watch that delivered anything resets it. A healthy end is resumed at once.
+// R4. An optional built-in resource that the server has never served counts as empty, and is checked again once a minute.
 // The only suspension points are the api-server's responses and the backoff wait.
 // Upstream: client-go tools/cache/reflector.go.
 import { type Clock, type Logger, messageOf, pause, type Random } from "@lenj/base";
 import type { ApiClient, KubeObject, SelectOptions, WatchEvent } from "../api-client.js";
-import { ApiError, isApiError, isExpired } from "../errors.js";
+import { ApiError, isApiError, isExpired, isNotFound } from "../errors.js";
+import { isOptionalResource } from "../optional-resources.js";
 import { objectName, qualifiedResource } from "../resources.js";
 import { Backoff } from "./backoff.js";
 import type { SharedInformer } from "./informer.js";
@@ -20,6 +22,7 @@ const LIST_PAGE_SIZE = 500;
 const WATCH_SECONDS_MIN = 300;
 const BACKOFF = { initialMs: 200, maxMs: 10_000 } as const;
 const REPORT_EVERY_MS = 60_000;
+const UNSERVED_RETRY_MS = 60_000;
 /** A watch that ends sooner than this without an event did not work, whatever the server says. */
 const SHORT_WATCH_MS = 1_000;
 
@@ -78,6 +81,11 @@ export class Reflector<T extends KubeObject> {
 
   async #onFailure(error: unknown, signal: AbortSignal): Promise<void> {
     const fields = { resource: qualifiedResource(this.#informer.resource), error: messageOf(error) };
+    if (isNotFound(error) && this.#informer.revision === 0 && isOptionalResource(this.#informer.resource)) {
+      if (!this.#informer.hasSynced) this.#deps.logger.info("Resource is not served, treating it as empty", { resource: fields.resource });
+      this.#informer.applyReplace([]);
+      return pause(this.#deps.clock, UNSERVED_RETRY_MS, signal);
+    }
     if (isExpired(error)) {
       this.#deps.logger.debug("Watch position is too old, listing again", fields);
       const isFirstTry = this.#resourceVersion !== undefined;

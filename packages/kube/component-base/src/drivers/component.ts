@@ -10,12 +10,14 @@ import {
   type Random,
   SystemClock,
   SystemRandom,
+  setEmulatedRelease,
   slowHandshakes,
 } from "@lenj/base";
 import { lenjVersion } from "@lenj/base/installation";
 import { allowConcurrentWaits } from "@lenj/base/listeners";
 import { grpcDriverVariable, isGrpcDriverName, leanConnections } from "@lenj/grpc/driver-choice";
 import type { Registry } from "prom-client";
+import { type Emulation, emulationFlags, emulationOf, gateProblems } from "../emulation/index.js";
 import { boolFlag, type FlagSpecs, type FlagValues, formatUsage, type ParsedFlags, parseFlags, stringFlag } from "../flags.js";
 import { HealthChecks } from "../health-checks.js";
 import { createLogger, type LogFormat, type LoggingChoice, redirectConsole } from "./logging.js";
@@ -32,6 +34,8 @@ export interface ComponentContext {
   readonly health: HealthChecks;
   /** Aborted when the process was told to stop. */
   readonly signal: AbortSignal;
+  /** Set for a component that `emulates`. */
+  readonly emulation?: Emulation | undefined;
 }
 
 /** A started component. */
@@ -49,6 +53,8 @@ export interface ComponentDefinition<F extends FlagSpecs> {
   readonly name: string;
   readonly description: string;
   readonly flags: F;
+  /** Adds `--emulated-version` and `--feature-gates`. The function returns the component's own problems with them. */
+  readonly emulates?: true | ((options: FlagValues<F>, emulation: Emulation) => readonly string[]);
   /** Default: the process's own. */
   readonly commandLine?: readonly string[];
   /** Everything wrong with the options beyond single flags; all of it is reported at once. */
@@ -102,7 +108,7 @@ export async function runTogether(components: readonly (PreparedComponent | unde
 
 /** Reads its flags. Undefined when there is nothing to run: help, the version or what is wrong has been printed. */
 export function prepareComponent<F extends FlagSpecs>(definition: ComponentDefinition<F>): PreparedComponent | undefined {
-  const specs = { ...commonFlags, ...definition.flags };
+  const specs = { ...commonFlags, ...(definition.emulates && emulationFlags), ...definition.flags };
   const parsed = parseFlags(specs, definition.commandLine ?? process.argv.slice(2));
   if (parsed.help) {
     process.stdout.write(formatUsage(definition.name, definition.description, specs));
@@ -115,6 +121,12 @@ export function prepareComponent<F extends FlagSpecs>(definition: ComponentDefin
   }
   const options = parsed.values as unknown as FlagValues<F>;
   const problems = [...parsed.problems, ...commonProblems(common), ...validationProblems(definition, options, parsed)];
+  const emulation = definition.emulates && emulationOf(parsed.values as FlagValues<typeof emulationFlags>);
+  if (emulation !== undefined && parsed.problems.length === 0)
+    problems.push(
+      ...gateProblems(emulation),
+      ...(typeof definition.emulates === "function" ? definition.emulates(options, emulation) : []),
+    );
   if (problems.length > 0) {
     const { reportProblems = (text) => process.stderr.write(text) } = definition;
     reportProblems(`${problems.map((problem) => `Error: ${problem}`).join("\n")}\n`);
@@ -122,6 +134,7 @@ export function prepareComponent<F extends FlagSpecs>(definition: ComponentDefin
     return undefined;
   }
   if (common.grpcDriver !== "") process.env[grpcDriverVariable] = common.grpcDriver;
+  if (parsed.given.has("emulated-version") && emulation !== undefined) setEmulatedRelease(emulation.release);
   const logging = definition.logging?.(options) ?? {};
   const logger = createLogger({
     ...logging,
@@ -134,7 +147,7 @@ export function prepareComponent<F extends FlagSpecs>(definition: ComponentDefin
   logFirstLeanConnection(logger);
   const speed = parseClockSpeed(common.clockSpeed);
   const clock = speed === undefined ? new SystemClock() : new FastClock(new SystemClock(), speed);
-  return (othersEnded) => runUntilStopped(definition, options, { logger, clock, othersEnded });
+  return (othersEnded) => runUntilStopped(definition, options, { logger, clock, emulation, othersEnded });
 }
 
 /** Shows in the log whether `--grpc-driver grpc-js` covers everything that the process does. */
@@ -174,7 +187,12 @@ function commonProblems(common: FlagValues<typeof commonFlags>): string[] {
 async function runUntilStopped<F extends FlagSpecs>(
   definition: ComponentDefinition<F>,
   options: FlagValues<F>,
-  { logger, clock, othersEnded }: { readonly logger: Logger; readonly clock: Clock; readonly othersEnded: Promise<void> },
+  {
+    logger,
+    clock,
+    emulation,
+    othersEnded,
+  }: Pick<ComponentContext, "logger" | "clock" | "emulation"> & { readonly othersEnded: Promise<void> },
 ): Promise<number> {
   const stop = new AbortController();
   const stopped = new Promise<"signal">((resolve) => {
@@ -204,6 +222,7 @@ async function runUntilStopped<F extends FlagSpecs>(
     metrics: createMetrics(),
     health: new HealthChecks(reportFailures(logger, clock)),
     signal: stop.signal,
+    emulation,
   };
   let running: RunningComponent;
   try {

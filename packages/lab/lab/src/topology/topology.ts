@@ -29,13 +29,13 @@ import {
   storeProcess,
 } from "./control-plane.js";
 import { nodeProcesses, nodesOf } from "./nodes.js";
-import type { Host, ProcessSpec, Topology } from "./spec.js";
+import type { Host, ProcessKind, ProcessSpec, Topology } from "./spec.js";
 
 export function planTopology(config: LabConfig, paths: LabPaths): Topology {
   const { apiservers = 1, dnsReplicas = 1, member } = config;
   if (member !== undefined) {
     const node = { name: member.name, address: member.link.address };
-    return { hosts: [{ ...node, kind: "node" }], processes: withClock(nodeProcesses(node, config, paths), config) };
+    return { hosts: [{ ...node, kind: "node" }], processes: withLabFlags(nodeProcesses(node, config, paths), config) };
   }
   const hosts: Host[] = [
     ...ordinals(config.storeReplicas).map((n) => ({ name: `store-${n}`, address: storeAddress(n), kind: "control-plane" as const })),
@@ -65,12 +65,30 @@ export function planTopology(config: LabConfig, paths: LabPaths): Topology {
     ...(config.nodeGroups === undefined ? [] : [autoscalerProcess(config.nodeGroups, paths)]),
     ...(config.hasChaosMesh ? [chaosMeshProcess(paths)] : []),
   ];
-  const topology = { hosts, processes: withClock(withComponentSettings(processes, config, paths), config) };
+  const topology = { hosts, processes: withLabFlags(withComponentSettings(processes, config, paths), config) };
   return config.isCompact === true ? compacted(topology) : topology;
 }
 
-function withClock(processes: readonly ProcessSpec[], config: Pick<LabConfig, "clock">): ProcessSpec[] {
-  const isTimeless = ({ kind, program }: ProcessSpec): boolean => kind === "store" || program !== undefined;
+const emulatingKinds: readonly ProcessKind[] = [
+  "apiserver",
+  "scheduler",
+  "controller-manager",
+  "kubelet",
+  "proxy",
+  "pretend-nodes",
+  "node-autoscaler",
+];
+
+/** Adds the lab's clock speed and Kubernetes version to Lenj's own components. */
+export function withLabFlags(
+  processes: readonly ProcessSpec[],
+  config: Pick<LabConfig, "clock"> & { readonly kubernetesVersion?: string },
+): ProcessSpec[] {
   const clock = config.clock === undefined ? [] : [`--clock-speed=${formatClockSpeed(config.clock)}`];
-  return processes.map((spec) => (isTimeless(spec) ? spec : { ...spec, args: [...spec.args, ...clock] }));
+  const version = config.kubernetesVersion === undefined ? [] : [`--emulated-version=${config.kubernetesVersion}`];
+  return processes.map((spec) =>
+    spec.kind === "store" || spec.program !== undefined
+      ? spec
+      : { ...spec, args: [...spec.args, ...clock, ...(emulatingKinds.includes(spec.kind) ? version : [])] },
+  );
 }

@@ -10,7 +10,9 @@ else void start();
 async function start(): Promise<void> {
   exitWithBatchFile();
   const [{ apiserverFlags }, { parseFlags }] = await Promise.all([import("@lenj/apiserver/options"), import("@lenj/component-base")]);
-  const { known, unknown } = splitFlags(process.argv.slice(2), new Set([...Object.keys(apiserverFlags), "v", "log-format", "version"]));
+  // Projects pass `--runtime-config=api/all=true`, which the API server would refuse.
+  const names = [...Object.keys(apiserverFlags).filter((name) => name !== "runtime-config"), "v", "log-format", "version"];
+  const { known, unknown } = splitFlags(process.argv.slice(2), new Set(names));
   for (const flag of unknown.filter((argument) => argument.startsWith("-")))
     process.stderr.write(`Warning: ${flag} changes nothing here\n`);
   const { values, given } = parseFlags(apiserverFlags, known);

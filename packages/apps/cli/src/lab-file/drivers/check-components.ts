@@ -3,6 +3,7 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, statSync } from "node:fs";
 import { parseYAML } from "@lenj/apimachinery/yaml";
+import { emulationProblems } from "@lenj/apiserver/emulation";
 import { forbiddenLabels } from "@lenj/apiserver/node-labels";
 import { getOrInsert } from "@lenj/base";
 import { readConfiguration } from "@lenj/kubelet/config-file";
@@ -73,6 +74,7 @@ function checkComponent(
     if (isPathFlag(flag) && /(file|config)$/.test(flag) && value !== "" && !existsSync(value))
       throw new Error(`the file of --${flag} does not exist: ${value}`);
   }
+  if (spec.program === undefined && spec.kind !== "store") checkEmulation(args, matching, all);
   if (spec.kind === "kubelet") checkNodeLabels(args, all);
   if (spec.kind === "scheduler") checkSchedulerFile(spec);
   const file = flagValueOf(args.findLast((arg) => flagOf(arg) === "config") ?? "");
@@ -80,6 +82,15 @@ function checkComponent(
   if (spec.program === undefined) checkKubeletFile(file);
   const fields = Object.keys(mappingOf(parseYAML(readUserText(file)).value));
   return { ...settings, omittedFlags: fields.flatMap((field) => kubeletFlagOf(field) ?? []) };
+}
+
+/** Refuses the feature gates and APIs that Lenj cannot honour in the lab's Kubernetes version. */
+function checkEmulation(args: readonly string[], matching: readonly ProcessSpec[], all: readonly ProcessSpec[]): void {
+  if (args.some((arg) => flagOf(arg) === "emulated-version"))
+    throw new Error("all components must emulate the same version, so use `lenj up --kubernetes-version` instead of --emulated-version");
+  const server = all.find(({ kind, program }) => kind === "apiserver" && program === undefined);
+  const problems = new Set(matching.flatMap((spec) => emulationProblems(spec.args, server?.args)));
+  if (problems.size > 0) throw new Error(`${[...problems].join("; ")} (see docs/how-to/versions.md)`);
 }
 
 /** As upstream's, the kubelet starts despite fields that it does not know, and names them only in its log. */

@@ -1,7 +1,7 @@
 // gRPC health probe: grpc.health.v1.Health/Check. Loaded only by nodes that run a pod with one.
 
 import { Client, credentials, Metadata, status } from "@grpc/grpc-js";
-import { kubernetesRelease } from "@lenj/base";
+import { emulatedRelease } from "@lenj/base";
 import type { ProbeOutcome } from "../prober.js";
 
 /** HealthCheckResponse.ServingStatus. */
@@ -11,7 +11,7 @@ export function probeGRPC(host: string, port: number, service: string, timeoutMs
   const client = new Client(`${host}:${port}`, credentials.createInsecure(), {
     "grpc.enable_retries": 0,
     "grpc.enable_http_proxy": 0,
-    "grpc.primary_user_agent": `kube-probe/${kubernetesRelease}`,
+    "grpc.primary_user_agent": `kube-probe/${emulatedRelease()}`,
   });
   return new Promise((resolve) => {
     const finish = (outcome: ProbeOutcome): void => {

@@ -1,10 +1,9 @@
 // The topology of a process lab: the usual hosts, addresses and flags, with fake nodes in place of everything that needs Linux. Pure.
 
-import { formatClockSpeed } from "@lenj/base";
 import type { LabConfig, LabPaths } from "../../topology/config.js";
 import { type LabNode, nodesOf } from "../../topology/nodes.js";
 import type { ProcessKind, ProcessSpec, Topology } from "../../topology/spec.js";
-import { planTopology } from "../../topology/topology.js";
+import { planTopology, withLabFlags } from "../../topology/topology.js";
 
 /** Only containers need these. */
 export const absentKinds: readonly ProcessKind[] = ["dns", "runtime", "kubelet", "proxy"];
@@ -13,13 +12,16 @@ export function planProcessTopology(config: LabConfig, paths: LabPaths): Topolog
   const usual = planTopology(config, paths);
   const processes = [
     ...usual.processes.filter(({ kind }) => !absentKinds.includes(kind)),
-    ...nodesOf(config).map((node) => fakeKubelet(node, config, paths)),
+    ...withLabFlags(
+      nodesOf(config).map((node) => fakeKubelet(node, config, paths)),
+      config,
+    ),
   ];
   return { hosts: usual.hosts.filter(({ name }) => processes.some(({ host }) => host === name)), processes };
 }
 
 /** Each node has its own process, so that it can fail alone. */
-function fakeKubelet({ name, address }: LabNode, { nodeCPUs, nodeMemoryBytes, clock }: LabConfig, paths: LabPaths): ProcessSpec {
+function fakeKubelet({ name, address }: LabNode, { nodeCPUs, nodeMemoryBytes }: LabConfig, paths: LabPaths): ProcessSpec {
   return {
     name: `${name}/kubelet`,
     kind: "pretend-nodes",
@@ -35,7 +37,6 @@ function fakeKubelet({ name, address }: LabNode, { nodeCPUs, nodeMemoryBytes, cl
       `--tls-private-key-file=${paths.pki}/${name}.key`,
       `--healthz-bind-address=${address}`,
       "--remove-others=false",
-      ...(clock === undefined ? [] : [`--clock-speed=${formatClockSpeed(clock)}`]),
     ],
   };
 }

@@ -1,0 +1,32 @@
+// The API of an emulated release: what the API server serves, and what it refuses to start with.
+import { builtinResources } from "@lenj/api";
+import { type ParsedFlags, parseFlags } from "@lenj/component-base";
+import { type Emulation, emulationFlags, emulationOf, gateProblems, switchesFlag, unmatchedGates } from "@lenj/component-base/emulation";
+import { loadSchemaTable } from "@lenj/proto/k8s-schema";
+import type { APIServerSettings } from "../settings.js";
+import { runtimeConfigProblems } from "./runtime-config.js";
+import { type RuntimeConfig, servedResources } from "./served-api.js";
+
+export function emulatedAPI(emulation: Emulation, config: RuntimeConfig): Pick<APIServerSettings, "declarations" | "schemaTable"> {
+  return { declarations: servedResources(builtinResources, emulation, config), schemaTable: loadSchemaTable() };
+}
+
+export const checkRuntimeConfig = (emulation: Emulation, config: RuntimeConfig): string[] =>
+  runtimeConfigProblems(builtinResources, emulation, config);
+
+/** The problems with the emulation flags among a component's `--name=value` arguments, beside an API server that has `serverArgs`. */
+export function emulationProblems(args: readonly string[], serverArgs: readonly string[] | undefined): string[] {
+  const flags = { ...emulationFlags, "runtime-config": switchesFlag("", true) };
+  const parse = (all: readonly string[]): ParsedFlags<typeof flags> =>
+    parseFlags(
+      flags,
+      all.filter((arg) => Object.keys(flags).some((flag) => arg.startsWith(`--${flag}=`))),
+    );
+  const { values, problems } = parse(args);
+  const emulation = emulationOf(values);
+  const refused = [...problems, ...gateProblems(emulation), ...checkRuntimeConfig(emulation, values.runtimeConfig)];
+  if (refused.length > 0 || serverArgs === undefined) return refused;
+  return unmatchedGates(emulation, emulationOf(parse(serverArgs).values)).map(
+    (name) => `feature gate ${name}=${emulation.gates[name]} takes effect only in the API server, so set it there too`,
+  );
+}
