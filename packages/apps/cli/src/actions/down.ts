@@ -19,21 +19,29 @@ import { unmergeLab } from "./kubeconfig.js";
 
 const keptNamesMax = 10;
 
-export async function down(options: { state: string; purge: boolean }): Promise<void> {
+const printToStdout = (text: string): void => void process.stdout.write(text);
+
+export async function down({
+  print = printToStdout,
+  ...options
+}: {
+  state: string;
+  purge: boolean;
+  print?: typeof printToStdout;
+}): Promise<void> {
   const lab = findLabToStop(options.state);
   if (lab === undefined) {
     const { state } = labPaths(options.state);
     if (options.purge && namesIn(state).includes(unfinishedFork)) {
       removeOwnTree(`${state}/${unfinishedFork}`);
-      return void process.stdout.write("Removed an interrupted fork\n");
+      return print("Removed an interrupted fork\n");
     }
-    process.stdout.write(
-      `No lab here${options.purge && namesIn(state).length > 0 ? `: nothing in ${state} was removed${describeRemains(state)}` : ""}\n`,
-    );
+    print(`No lab here${options.purge && namesIn(state).length > 0 ? `: nothing in ${state} was removed${describeRemains(state)}` : ""}\n`);
     return;
   }
   discardUnsyncedLayers(lab);
   const wasUp = readLabPid(lab) !== undefined;
+  if (wasUp && backendOf(lab.config) !== "compose") print("Stopping all processes (some seconds)\n");
   await (await launcherOf(backendOf(lab.config))).stop(lab, options.purge);
   // A full disk must not fail the stop.
   if (wasUp && !options.purge)
@@ -44,11 +52,11 @@ export async function down(options: { state: string; purge: boolean }): Promise<
   if (backendOf(lab.config) === "namespaces")
     for (const host of namesIn(lab.paths.hosts))
       if (existsSync(`${lab.paths.hosts}/${host}/system/work`)) removeOwnTree(`${lab.paths.hosts}/${host}/system/work`);
-  if (!options.purge) return void process.stdout.write("Lab is down\n");
+  if (!options.purge) return print("Lab is down\n");
   unmergeLab(lab);
   const kept = purgeStateDirectory(lab.paths.state);
   forgetLab(lab.config.id);
-  process.stdout.write("Lab is down, its state is gone\n");
+  print("Lab is down, its state is gone\n");
   const listed = kept.length > keptNamesMax ? [...kept.slice(0, keptNamesMax), "..."] : kept;
-  if (kept.length > 0) process.stdout.write(`Kept what Lenj did not create in ${lab.paths.state}: ${listed.join(", ")}\n`);
+  if (kept.length > 0) print(`Kept what Lenj did not create in ${lab.paths.state}: ${listed.join(", ")}\n`);
 }

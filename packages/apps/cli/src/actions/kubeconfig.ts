@@ -1,10 +1,10 @@
 // `lenj kubeconfig merge`: the lab as a context in the user's own kubeconfig, until `remove` or `down --purge`.
-import { randomUUID } from "node:crypto";
-import { closeSync, existsSync, openSync, readFileSync, statSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
-import { delimiter, dirname, resolve } from "node:path";
-import { followLinks, isDamaged, makeDirectory, readStateFile, removeDurably, syncPath, writeDurably } from "@lenj/base/durable";
-import { contextNameOf, type Lab, readLab, readOwnLab, readUserText } from "@lenj/lab/drivers";
+import { delimiter, resolve } from "node:path";
+import { isDamaged, readStateFile, removeDurably, writeDurably } from "@lenj/base/durable";
+import { contextNameOf, type Lab, readLab, readOwnLab } from "@lenj/lab/drivers";
+import { changeKubeconfig } from "../drivers/change-kubeconfig.js";
 import { currentContext, hasForeignEntry, mergeKubeconfig, namespaceOf, unmergeKubeconfig, withNamespace } from "../kubeconfig-merge.js";
 
 /** The record of a merge, kept in the lab's state directory so that the merge can be undone. */
@@ -28,7 +28,7 @@ export function mergeIntoKubeconfig(options: { readonly state: string; readonly 
   const isRepeated = earlier?.file === file && earlier.context === context;
   if (earlier !== undefined && !isRepeated) removeFromKubeconfig({ state: options.state });
   let before = isRepeated ? earlier.before : "";
-  change(file, (text) => {
+  changeKubeconfig(file, (text) => {
     if (!isRepeated) {
       if (hasForeignEntry(text, context)) throw new Error(`it has a cluster, user or context named ${context} that Lenj did not add`);
       before = currentContext(text);
@@ -49,7 +49,7 @@ export function unmergeLab(lab: Lab): void {
   const merged = readRecord(lab);
   if (merged === undefined) return;
   if (existsSync(merged.file)) {
-    change(merged.file, (text) => unmergeKubeconfig(text, merged.context, merged.before));
+    changeKubeconfig(merged.file, (text) => unmergeKubeconfig(text, merged.context, merged.before));
     process.stdout.write(`Removed context ${merged.context} from ${merged.file}\n`);
   }
   removeDurably(recordOf(lab));
@@ -59,7 +59,9 @@ export function unmergeLab(lab: Lab): void {
 export function refreshKubeconfig(lab: Lab): void {
   const merged = readRecord(lab);
   if (merged === undefined || !existsSync(merged.file)) return;
-  change(merged.file, (text) => mergeKubeconfig(text, readFileSync(`${lab.paths.state}/kubeconfig`, "utf8"), merged.context, false));
+  changeKubeconfig(merged.file, (text) =>
+    mergeKubeconfig(text, readFileSync(`${lab.paths.state}/kubeconfig`, "utf8"), merged.context, false),
+  );
 }
 
 /** Sets the default namespace in the lab's kubeconfig, and in the context that was merged from it. Returns the one that the user had chosen. */
@@ -69,11 +71,11 @@ export function useNamespace(lab: Lab, namespace: string): string | undefined {
     earlier.push(namespaceOf(text, context));
     return withNamespace(text, context, namespace);
   };
-  change(`${lab.paths.state}/kubeconfig`, (text) =>
+  changeKubeconfig(`${lab.paths.state}/kubeconfig`, (text) =>
     withNamespace(select(text, currentContext(text)), contextNameOf(lab.config.id, lab.paths.state), namespace),
   );
   const merged = readRecord(lab);
-  if (merged !== undefined && existsSync(merged.file)) change(merged.file, (text) => select(text, merged.context));
+  if (merged !== undefined && existsSync(merged.file)) changeKubeconfig(merged.file, (text) => select(text, merged.context));
   return earlier.findLast((name) => name !== "default");
 }
 
@@ -88,33 +90,4 @@ function readRecord(lab: Lab): Merged | undefined {
   );
   removeDurably(recordOf(lab));
   return undefined;
-}
-
-/** Replaces the file atomically, holding the lock file that kubectl uses too. */
-function change(path: string, edit: (text: string) => string): void {
-  makeDirectory(dirname(path));
-  const file = followLinks(path);
-  const lock = `${file}.lock`;
-  try {
-    // biome-ignore lint/plugin: a lock
-    closeSync(openSync(lock, "wx"));
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
-    throw new Error(`Cannot change ${file}: another process has locked it. If none is running, remove ${lock}.`, { cause: error });
-  }
-  try {
-    const text = existsSync(file) ? readUserText(file) : "";
-    let changed: string;
-    try {
-      changed = edit(text);
-    } catch (error) {
-      throw new Error(`Cannot change ${file}: ${(error as Error).message}`, { cause: error });
-    }
-    if (changed !== text) writeDurably(file, changed, { draftSuffix: `.lenj-${randomUUID()}` });
-    // Another program may have written it without a sync. Windows cannot sync a read-only file.
-    else if (((statSync(file, { throwIfNoEntry: false })?.mode ?? 0) & 0o200) !== 0) syncPath(file);
-  } finally {
-    // A lock that came back after a power cut would block kubectl and `lenj up`.
-    removeDurably(lock);
-  }
 }

@@ -4,7 +4,7 @@ import { homedir, tmpdir } from "node:os";
 import type { Command } from "commander";
 import { createProgram } from "../commands/program.js";
 import { checkAddressRanges, describeIgnoredFlags, describeKubeletLimits } from "../lab-file/drivers/check-components.js";
-import { kubeletFlagOf } from "../lab-file/kind.js";
+import { kubeletFlagOf } from "../lab-file/kubeadm-patches.js";
 import type { UpFlags } from "../up-options.js";
 import { readUpConfig } from "./up-config.js";
 

@@ -51,10 +51,14 @@ export const readSwitches = (egress?: boolean): { isEgressOff: boolean; isPullTh
 });
 
 /** Starts the lab and prints each step. Throws Error with what the user has to change if it cannot. */
-export async function up({ timeout, ...given }: UpOptions & { readonly timeout?: number }): Promise<void> {
+export async function up(options: UpOptions & { readonly timeout?: number }): Promise<void> {
+  printNextSteps(await startLab(options, startProgress()));
+}
+
+/** Resolves when the lab is ready. */
+export async function startLab({ timeout, ...given }: UpOptions & { readonly timeout?: number }, say: Progress): Promise<Lab> {
   const { isEgressOff, isPullThroughOff } = readSwitches(given.egress);
   const options: UpOptions = { ...(isPullThroughOff && { pullThrough: false }), ...given };
-  const say = startProgress();
   const deadlineMs = timeout === undefined ? undefined : performance.now() + timeout * 1_000;
   const existing = findRepairedLab(options.state, say);
   if (existing === undefined) checkNewStateDirectory(labPaths(options.state).state);
@@ -73,7 +77,7 @@ export async function up({ timeout, ...given }: UpOptions & { readonly timeout?:
   }
   const lab = wasUp ? existing : await start(options, existing, say);
   await (await launcherOf(backendOf(lab.config))).waitUntilReady(lab, say, { wasUp, deadlineMs });
-  printNextSteps(lab);
+  return lab;
 }
 
 async function start(options: UpOptions, existing: Lab | undefined, say: Progress): Promise<Lab> {

@@ -17,6 +17,7 @@ import { addFixture } from "./fixture.js";
 import { addFork } from "./fork.js";
 import { addImage } from "./image.js";
 import { addJoin } from "./join.js";
+import { addKind } from "./kind.js";
 import { addKubeconfig } from "./kubeconfig.js";
 import { addKubectl } from "./kubectl.js";
 import { addLearn } from "./learn.js";
@@ -37,7 +38,7 @@ import { addUp } from "./up.js";
 import { addWhy } from "./why.js";
 
 const groups: Readonly<Record<string, readonly ((program: Command, context: ProgramContext) => void)[]>> = {
-  "Lab lifecycle:": [addUp, addDown, addDoctor, addList, addScale, addToken, addJoin],
+  "Lab lifecycle:": [addUp, addDown, addDoctor, addList, addScale, addToken, addJoin, addKind],
   "Inspection:": [addStatus, addDashboard, addEvents, addLogs, addWhy, addPlace],
   "Fault injection:": [addFaults, addExperiment, addCheckOperator],
   "Snapshots:": [addSnapshot, addRewind, addFork, addRestore],

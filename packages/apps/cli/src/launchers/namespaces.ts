@@ -63,7 +63,6 @@ async function waitUntilReady(lab: Lab, say: Progress, options: FollowOptions): 
 async function stop(lab: Lab): Promise<void> {
   refuseContainers(lab, "docker compose down");
   if (await isUp(lab)) {
-    process.stdout.write("Stopping all processes (some seconds)\n");
     requestStop(lab).catch(() => {}); // A supervisor that hangs never responds.
     const deadlineMs = performance.now() + orderlyStopMs;
     while (readLabPid(lab) !== undefined && performance.now() < deadlineMs) await setTimeout(50);

@@ -72,7 +72,6 @@ async function start(request: StartRequest): Promise<Lab> {
 async function stop(lab: Lab): Promise<void> {
   const isServing = await isUp(lab);
   if (isServing) {
-    process.stdout.write("Stopping all processes (some seconds)\n");
     // A supervisor that hangs never responds.
     requestStop(lab).catch(() => {});
     await untilExited(lab, orderlyStopMs);

@@ -10,7 +10,7 @@ import { readConfiguration } from "@lenj/kubelet/config-file";
 import { type ComponentSettings, type Components, flagOf, flagValue, isReplaceable, kindOfComponent, type ProcessSpec } from "@lenj/lab";
 import { ownProgram, readUserText } from "@lenj/lab/drivers";
 import { flagValueOf, isPathFlag } from "../components.js";
-import { kubeletFlagOf } from "../kind.js";
+import { kubeletFlagOf } from "../kubeadm-patches.js";
 import { mappingOf } from "../yaml-values.js";
 
 const helpOfKind = new Map<string, string>();

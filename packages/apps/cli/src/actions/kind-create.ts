@@ -1,0 +1,138 @@
+// `lenj kind create cluster` and `lenj kind delete`.
+import { once } from "node:events";
+import { existsSync, mkdirSync, readFileSync } from "node:fs";
+import { type AddressInfo, createServer, type Server } from "node:net";
+import { text as readAll } from "node:stream/consumers";
+import { attempt, messageOf } from "@lenj/base";
+import { type KindCluster, quoteIfNeeded } from "@lenj/lab";
+import { openMapping } from "@lenj/lab/backends";
+import { findLabToStop, labIdentity, readUserText, stateOfKindCluster } from "@lenj/lab/drivers";
+import type { Command } from "commander";
+import { type ConvertedCluster, convertClusterFile } from "../kind/cluster-file.js";
+import { findCluster, type Log, listClusters, nodeNamesOf } from "../kind/drivers/clusters.js";
+import { contextOf, exportKubeconfig, removeKubeconfig } from "../kind/drivers/kubeconfig.js";
+import { mergeComponents, resolveValues } from "../lab-file/components.js";
+import { hasFlag, takesText } from "../lab-file/drivers/check-components.js";
+import type { UpFlags } from "../up-options.js";
+import { down } from "./down.js";
+import { startLab } from "./up.js";
+import { readUpConfig, withAbsolutePaths } from "./up-config.js";
+
+export interface CreateOptions {
+  readonly name?: string | undefined;
+  readonly config?: string;
+  readonly image?: string;
+  readonly retain?: boolean;
+  readonly kubeconfig?: string;
+}
+
+/** The user's programs may need Lenj's usual ports, such as 9443 for a webhook. */
+const defaults: UpFlags = { compact: true, isolateNodes: true, registryPort: 0, ingressPort: 0, ingressTlsPort: 0 };
+
+/** `up` is the command `lenj up`, whose options $LENJ_KIND_OPTIONS names. */
+export async function createCluster(options: CreateOptions, up: Command, log: Log): Promise<void> {
+  const { flags, ignored } = await readCluster(options);
+  const { name } = flags.kind;
+  const state = stateOfKindCluster(name);
+  const reservation = await reserve(name, state);
+  try {
+    log(`Creating cluster "${name}" ...`);
+    if (ignored.length > 0) log(`WARNING: Lenj ignores these settings:\n  ${ignored.join("\n  ")}`);
+    const file = process.env["LENJ_KIND_OPTIONS"];
+    const own = file ? readUpConfig(file, up) : {};
+    const given = withAbsolutePaths({ ...flags, components: resolveValues(flags.components ?? {}, takesText) }, ".");
+    // As Docker does.
+    for (const { hostPath } of given.mount ?? []) if (!existsSync(hostPath)) attempt(() => mkdirSync(hostPath, { recursive: true }));
+    const merged: UpFlags = {
+      ...defaults,
+      ...given,
+      ...own,
+      mount: [...(given.mount ?? []), ...(own.mount ?? [])],
+      components: mergeComponents(given.components, own.components),
+      kind: await withEndpointPort(flags.kind),
+    };
+    const lab = await startLab({ ...merged, backend: "namespaces", systemPods: true, state }, (text) => log(` • ${text}`));
+    exportKubeconfig(lab, options.kubeconfig, false, log);
+  } catch (error) {
+    if (options.retain !== true && findCluster(name) !== undefined) await down({ state, purge: true, print: () => {} });
+    throw options.retain === true ? error : new Error(withoutLeftovers(messageOf(error)), { cause: error });
+  } finally {
+    reservation.close();
+  }
+  const explicit = options.kubeconfig ? ` --kubeconfig ${quoteIfNeeded(options.kubeconfig)}` : "";
+  log(`You can now use your cluster with:\n\nkubectl cluster-info --context ${contextOf(name)}${explicit}\n`);
+  log(`To inject faults, see \`lenj --name ${contextOf(name)} --help\`.`);
+}
+
+/** Advice on a lab that was deleted does not apply. */
+const withoutLeftovers = (message: string): string =>
+  message
+    .replace(/\nThe lab keeps trying.*/, "")
+    .replace(/\nLogs: .*/, "\nAdd --retain to keep the cluster and its logs.")
+    .replace(/ If an earlier start set this.*/, "")
+    .replace("Choose another port with --port.", "Change networking.apiServerPort.");
+
+async function readCluster({ name, config, image }: CreateOptions): Promise<ConvertedCluster> {
+  const text = config === "-" ? await readAll(process.stdin) : config ? readUserText(config) : undefined;
+  const unprivileged = attempt(() => Number(readFileSync("/proc/sys/net/ipv4/ip_unprivileged_port_start", "utf8"))) ?? 1_024;
+  try {
+    return convertClusterFile(text, {
+      name,
+      image,
+      portMin: process.getuid?.() === 0 ? 1 : unprivileged,
+      hasFlag,
+      logDirectoryOf: (cluster, node) => `${stateOfKindCluster(cluster)}/hosts/${node}/log`,
+    });
+  } catch (cause) {
+    throw config ? new Error(`${config === "-" ? "standard input" : config}: ${messageOf(cause)}`, { cause }) : cause;
+  }
+}
+
+/** Of several commands that create one cluster at once, only one proceeds. The kernel frees the name when that one exits. */
+async function reserve(name: string, state: string): Promise<Server> {
+  if (process.platform !== "linux") throw new Error("`lenj kind` needs Linux or WSL2. On this host, use `lenj up --config FILE`.");
+  const server = createServer()
+    .listen(`\0lenj-kind-${labIdentity(state)}`)
+    .unref();
+  const isFirst = await once(server, "listening").then(
+    () => true,
+    () => false,
+  );
+  if (isFirst && findLabToStop(state) === undefined) return server;
+  throw new Error(`node(s) already exist for a cluster with the name "${name}"`);
+}
+
+/** A kubeconfig needs a port that stays the same. */
+async function withEndpointPort(kind: KindCluster): Promise<KindCluster> {
+  const [mapping, others] = [kind.portMappings?.at(-1), kind.portMappings?.slice(0, -1) ?? []];
+  if (mapping === undefined || !kind.endpoint?.endsWith(":0")) return kind;
+  const socket = await openMapping(mapping);
+  const hostPort = (socket.address() as AddressInfo).port;
+  socket.close();
+  return { ...kind, endpoint: kind.endpoint.replace(/0$/, String(hostPort)), portMappings: [...others, { ...mapping, hostPort }] };
+}
+
+/** A cluster that does not exist is no error. */
+export async function deleteCluster(name: string, kubeconfig: string | undefined, log: Log): Promise<void> {
+  const lab = findCluster(name);
+  if (lab !== undefined) {
+    await down({ state: lab.paths.state, purge: true, print: () => {} });
+    log(
+      `Deleted nodes: [${nodeNamesOf(lab)
+        .map((node) => `"${node}"`)
+        .join(" ")}]`,
+    );
+  }
+  removeKubeconfig(name, kubeconfig);
+}
+
+/** Undefined names all of them. */
+export async function deleteClusters(given: readonly string[] | undefined, kubeconfig: string | undefined, log: Log): Promise<void> {
+  const names = given ?? listClusters();
+  const results = await Promise.allSettled(names.map((name) => deleteCluster(name, kubeconfig, log)));
+  log(`Deleted clusters: [${names.flatMap((name, at) => (results[at]?.status === "fulfilled" ? `"${name}"` : [])).join(" ")}]`);
+  const failures = results.flatMap((one, at) =>
+    one.status === "rejected" ? `failed to delete cluster "${names[at]}": ${messageOf(one.reason)}` : [],
+  );
+  if (failures.length > 0) throw new Error(failures.join("\n"));
+}

@@ -1,0 +1,70 @@
+// `lenj kind load`: images from Docker, Podman or an archive, for all nodes.
+import { execFile } from "node:child_process";
+import { mkdtempSync, rmSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { promisify } from "node:util";
+import { findProgram } from "@lenj/base/programs";
+import { loadArchive } from "@lenj/images/load";
+import { ImageStore } from "@lenj/images/store";
+import { type Log, nodeNamesOf, openCluster } from "../kind/drivers/clusters.js";
+
+export interface LoadOptions {
+  readonly name: string;
+  readonly nodes?: readonly string[] | undefined;
+}
+
+const run = promisify(execFile);
+const lastLineOf = ({ stderr, message }: Error & { stderr?: string }): string => (stderr?.trim() || message).split("\n").at(-1) ?? "";
+
+async function openStore({ name, nodes = [] }: LoadOptions, log: Log): Promise<ImageStore> {
+  const lab = await openCluster(name, `no nodes found for cluster "${name}"`, log);
+  const all = nodeNamesOf(lab);
+  const unknown = nodes.find((node) => !all.includes(node));
+  if (unknown !== undefined) throw new Error(`unknown node: "${unknown}"`);
+  if (nodes.length > 0 && all.some((node) => !nodes.includes(node))) log("WARNING: Lenj loads images for all nodes, not only for --nodes");
+  return new ImageStore(`${lab.paths.state}/registry`);
+}
+
+export async function loadArchives(archives: readonly string[], options: LoadOptions, log: Log): Promise<void> {
+  for (const archive of archives)
+    if (statSync(archive, { throwIfNoEntry: false }) === undefined) throw new Error(`stat ${archive}: no such file or directory`);
+  const store = await openStore(options, log);
+  for (const archive of archives) for (const name of await loadArchive(store, archive)) log(`Image: "${name}" loaded for all nodes.`);
+}
+
+export async function loadImages(given: readonly string[], options: LoadOptions, log: Log): Promise<void> {
+  // Without a tag, Docker would save all tags.
+  const images = [...new Set(given.map((image) => (/[:@][^/]*$/.test(image) ? image : `${image}:latest`)))];
+  const engines = await Promise.all(images.map(findEngine));
+  const store = await openStore(options, log);
+  const directory = mkdtempSync(`${tmpdir()}/lenj-images-`);
+  try {
+    for (const [position, image] of images.entries()) {
+      const [engine = "", archive] = [engines[position], `${directory}/${position}.tar`];
+      await run(engine, ["save", "--output", archive, "--", image]).catch((cause: Error) => {
+        throw new Error(`${engine} cannot save ${image}: ${lastLineOf(cause)}`, { cause });
+      });
+      // Podman calls an image localhost/NAME, and pods may use either name.
+      await loadArchive(store, archive, image);
+      if (engine === "podman" && !image.includes("@")) await loadArchive(store, archive);
+      rmSync(archive);
+      log(`Image: "${image}" loaded for all nodes.`);
+    }
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+/** The first that has the image. */
+async function findEngine(image: string): Promise<string> {
+  const chosen = process.env["KIND_EXPERIMENTAL_PROVIDER"] ?? "";
+  const engines = ["docker", "podman"].sort((a, b) => Number(b === chosen) - Number(a === chosen)).filter((name) => findProgram(name));
+  if (engines.length === 0) throw new Error("neither docker nor podman is on the PATH. `kind load image-archive` needs neither.");
+  const reasons: string[] = [];
+  for (const engine of engines) {
+    const failure = await run(engine, ["image", "inspect", "--format", "{{.Id}}", "--", image]).then(() => undefined, lastLineOf);
+    if (failure === undefined) return engine;
+    reasons.push(`\n  ${engine}: ${failure}`);
+  }
+  throw new Error(`image: "${image}" not present locally${reasons.join("")}`);
+}

@@ -1,0 +1,44 @@
+// Edits a kubeconfig that other programs use too.
+import { randomUUID } from "node:crypto";
+import { closeSync, existsSync, openSync, statSync } from "node:fs";
+import { dirname } from "node:path";
+import { followLinks, makeDirectory, removeDurably, syncPath, writeDurably } from "@lenj/base/durable";
+import { readUserText } from "@lenj/lab/drivers";
+
+const lockPollMs = 20;
+
+/** Replaces the file atomically, holding the lock file that kubectl uses too. */
+export function changeKubeconfig(path: string, edit: (text: string) => string, lockWaitMsMax = 0): void {
+  makeDirectory(dirname(path));
+  const file = followLinks(path);
+  if (statSync(file, { throwIfNoEntry: false })?.isFile() === false) throw new Error(`Cannot change ${file}: it is not a regular file`);
+  const lock = `${file}.lock`;
+  takeLock(file, lock, lockWaitMsMax);
+  try {
+    const text = existsSync(file) ? readUserText(file) : "";
+    let changed: string;
+    try {
+      changed = edit(text);
+    } catch (error) {
+      throw new Error(`Cannot change ${file}: ${(error as Error).message}`, { cause: error });
+    }
+    if (changed !== text) writeDurably(file, changed, { draftSuffix: `.lenj-${randomUUID()}` });
+    // Another program may have written it without a sync. Windows cannot sync a read-only file.
+    else if (((statSync(file, { throwIfNoEntry: false })?.mode ?? 0) & 0o200) !== 0) syncPath(file);
+  } finally {
+    // A lock that came back after a power cut would block kubectl and `lenj up`.
+    removeDurably(lock);
+  }
+}
+
+function takeLock(file: string, lock: string, waitMsMax: number): void {
+  for (const deadlineMs = performance.now() + waitMsMax; ; Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, lockPollMs))
+    try {
+      // biome-ignore lint/plugin: a lock
+      return closeSync(openSync(lock, "wx"));
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
+      if (performance.now() >= deadlineMs)
+        throw new Error(`Cannot change ${file}: another process has locked it. If none is running, remove ${lock}.`, { cause: error });
+    }
+}

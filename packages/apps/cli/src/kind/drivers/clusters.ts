@@ -1,0 +1,25 @@
+// The labs that stand in for kind clusters.
+import { nodesOf } from "@lenj/lab";
+import { findLabToStop, kindClusterNames, type Lab, readLabPid, stateOfKindCluster } from "@lenj/lab/drivers";
+
+/** Prints a line to standard error, unless the user has asked for silence. */
+export type Log = (text: string) => void;
+
+/** An ordinary lab may have such a name too, and `lenj kind` leaves it alone. */
+export function findCluster(name: string): Lab | undefined {
+  const lab = /^[a-z0-9.-]{1,200}$/.test(name) ? findLabToStop(stateOfKindCluster(name)) : undefined;
+  return lab?.config.kind === undefined ? undefined : lab;
+}
+
+export const listClusters = (): string[] => kindClusterNames().filter((name) => findCluster(name) !== undefined);
+
+export const nodeNamesOf = (lab: Lab | undefined): string[] => (lab === undefined ? [] : nodesOf(lab.config).map(({ name }) => name));
+
+/** Starts a cluster that has stopped, as Docker starts kind's nodes after a reboot. Throws Error with `missing` if there is none. */
+export async function openCluster(name: string, missing: string, log: Log): Promise<Lab> {
+  const lab = findCluster(name);
+  if (lab === undefined) throw new Error(missing);
+  if (readLabPid(lab) !== undefined) return lab;
+  log(`Starting cluster "${name}", which has stopped ...`);
+  return await (await import("../../actions/up.js")).startLab({ state: lab.paths.state }, (text) => log(` • ${text}`));
+}
