@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
 import { type FlagValues, mapFlag, parseBindAddress, stringFlag } from "@lenj/component-base";
-import type { Upstream } from "./drivers/forwarder.js";
+import type { Upstream } from "./core/corefile/forward.js";
 
 export const dnsFlags = {
   kubeconfig: stringFlag("Path to the kubeconfig for the api-server"),
@@ -11,6 +11,10 @@ export const dnsFlags = {
     "",
   ),
   hosts: mapFlag("Further names to resolve, each with an IPv4 address, as NAME=ADDRESS; *SUFFIX matches single-label names"),
+  "config-map": stringFlag(
+    "NAMESPACE/NAME of a ConfigMap with a Corefile, whose hosts, rewrite and forward are followed; empty for none",
+    "",
+  ),
   "healthz-bind-address": stringFlag("Address and port of the health and metrics server; empty for none", "0.0.0.0:8181"),
   "metrics-bind-address": stringFlag("Address and port of a second metrics server; empty for none", ""),
 } as const;
@@ -24,6 +28,8 @@ export function validateDNSOptions(options: DNSOptions): string[] {
     problems.push(`--cluster-domain must be a domain name in lower case, got ${JSON.stringify(options.clusterDomain)}`);
   if (parseBindAddress(options.listenAddress) === undefined)
     problems.push(`--listen-address must be an address and a port, got ${JSON.stringify(options.listenAddress)}`);
+  if (!/^([a-z0-9-]+\/[a-z0-9.-]+)?$/.test(options.configMap))
+    problems.push(`--config-map must be NAMESPACE/NAME, got ${JSON.stringify(options.configMap)}`);
   if (!options.forward.startsWith("/")) {
     const upstreams = parseUpstreams(options.forward);
     if (typeof upstreams === "string") problems.push(`--forward ${upstreams}`);

@@ -167,7 +167,7 @@ export function findReverse(name: string, view: ClusterView, domain: string): Fo
 }
 
 /** Source: RFC 1035 §3.5, RFC 3596 §2.5. Undefined: part of an address, which has no name. */
-function addressOfReverse(name: string): string | undefined {
+export function addressOfReverse(name: string): string | undefined {
   const labels = name.split(".").slice(0, -2).reverse();
   if (name.endsWith(".in-addr.arpa")) return labels.join(".");
   if (labels.length !== 32 || !labels.every((label) => /^[0-9a-f]$/.test(label))) return undefined;

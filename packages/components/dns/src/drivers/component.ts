@@ -1,7 +1,7 @@
 // The DNS server on a machine: from its flags to its parts at work.
 import { readFile } from "node:fs/promises";
 import { componentAgent } from "@lenj/base";
-import { createApiClient, InformerFactory, loadKubeconfig } from "@lenj/client";
+import { createApiClient, EventSink, InformerFactory, loadKubeconfig } from "@lenj/client";
 import {
   type ComponentContext,
   type ComponentDefinition,
@@ -9,15 +9,17 @@ import {
   type RunningComponent,
   serveHealth,
 } from "@lenj/component-base";
-import { AnswerCache } from "../core/answer-cache.js";
-import { answerQuestion, rotateAddresses } from "../core/answers.js";
+import { type Answer, answerQuestion, rotateAddresses } from "../core/answers.js";
+import { defaultBlocks } from "../core/corefile/corefile.js";
+import type { Upstream } from "../core/corefile/forward.js";
 import { ReadyAnswers } from "../core/ready-answers.js";
+import { type Question, resolve } from "../core/resolve.js";
 import type { Reply } from "../core/respond.js";
 import { type DNSOptions, describeLoops, dnsFlags, parseResolvConf, parseUpstreams, validateDNSOptions } from "../options.js";
 import { createClusterView } from "./cluster-view.js";
+import { followConfigMap } from "./config-map.js";
 import { DNSServer, type Query } from "./dns-server.js";
-import { Forwarder, type Upstream } from "./forwarder.js";
-import { answerFromOutside } from "./outside-answers.js";
+import { OutsideAnswers } from "./outside-answers.js";
 import { createTally } from "./tally.js";
 
 async function start(options: DNSOptions, context: ComponentContext): Promise<RunningComponent> {
@@ -29,15 +31,24 @@ async function start(options: DNSOptions, context: ComponentContext): Promise<Ru
   const informers = new InformerFactory({ client, clock, random, logger });
   // Secondaries and caches compare it; it grows with every change.
   let serial = Math.floor(clock.wallMs() / 1_000);
-  const view = createClusterView(informers, () => {
+  const onChange = (): void => {
     serial = Math.max(serial + 1, Math.floor(clock.wallMs() / 1_000));
-  });
+  };
+  const view = createClusterView(informers, onChange);
   const countRequest = createTally(metrics, "coredns_dns_requests_total", "type", "DNS requests, by query type.");
   const countResponse = createTally(metrics, "coredns_dns_responses_total", "rcode", "DNS responses, by their code.");
   const listen = parseBindAddress(options.listenAddress) ?? { address: "0.0.0.0", port: 53 };
   const upstreams = await readUpstreams(options);
-  const forwarder = upstreams.length === 0 ? undefined : new Forwarder(upstreams, new AnswerCache(() => clock.monotonicMs()));
+  const outside = new OutsideAnswers(upstreams, view, () => clock.monotonicMs());
   const hosts = new Map(Object.entries(options.hosts));
+  const cluster = (question: Question): Answer => answerQuestion(question, view, options.clusterDomain, serial, hosts);
+  const sources = { blocks: defaultBlocks, cluster };
+  const events = options.configMap === "" ? undefined : new EventSink({ client, clock, random, logger });
+  if (events !== undefined)
+    followConfigMap(options, { informers, recorder: events.recorder("coredns"), logger }, (blocks) => {
+      sources.blocks = blocks;
+      onChange();
+    });
   let turn = 0;
   const ready = new ReadyAnswers();
   /** Replies that the cluster alone decides, with the state that they were made from. */
@@ -45,17 +56,15 @@ async function start(options: DNSOptions, context: ComponentContext): Promise<Ru
   const answer = async (query: Query): Promise<Reply | Buffer> => {
     // Before the first complete state a missing name would be a lie.
     if (!informers.hasSynced) return { rcode: "SERVFAIL" };
-    const found = answerQuestion(query, view, options.clusterDomain, serial, hosts);
-    if (found.outside === undefined) {
-      const reply = { ...found, answers: rotateAddresses(found.answers, turn++) };
-      versions.set(reply, serial);
-      return reply;
-    }
-    return answerFromOutside(query, found, found.outside, forwarder);
+    const found = resolve({ name: query.name, type: query.type }, sources);
+    if (!("reply" in found)) return outside.answer(query, found);
+    const reply = { ...found.reply, answers: rotateAddresses(found.reply.answers ?? [], turn++) };
+    versions.set(reply, serial);
+    return reply;
   };
   const server = await DNSServer.start({
     ...listen,
-    isRecursionAvailable: forwarder !== undefined,
+    isRecursionAvailable: upstreams.length > 0 || events !== undefined,
     answer: async (query) => {
       countRequest(query.type);
       const reply = await answer(query);
@@ -85,9 +94,10 @@ async function start(options: DNSOptions, context: ComponentContext): Promise<Ru
   return {
     failed: Promise.race([informers.failed, server.failed]),
     close: async () => {
-      forwarder?.close();
+      outside.close();
       await server.close();
       await informers.close();
+      await events?.close();
       await client.close();
       await Promise.all(healthServers.map((one) => one.close()));
     },

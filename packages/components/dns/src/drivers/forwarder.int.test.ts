@@ -3,12 +3,13 @@ import { createSocket, type Socket } from "node:dgram";
 import { Resolver } from "node:dns/promises";
 import { createServer } from "node:net";
 import packet from "dns-packet";
-import { AnswerCache } from "../core/answer-cache.js";
 import { answerQuestion } from "../core/answers.js";
 import type { ClusterView } from "../core/cluster-names.js";
+import { defaultBlocks } from "../core/corefile/corefile.js";
+import type { Upstream } from "../core/corefile/forward.js";
+import { resolve } from "../core/resolve.js";
 import { DNSServer } from "./dns-server.js";
-import { Forwarder, type Upstream } from "./forwarder.js";
-import { answerFromOutside } from "./outside-answers.js";
+import { OutsideAnswers } from "./outside-answers.js";
 
 const alias = { metadata: { name: "alias", namespace: "default" }, spec: { type: "ExternalName", externalName: "far.test" } } as const;
 const view: ClusterView = {
@@ -52,19 +53,19 @@ describe("Forwarder", () => {
   }
 
   /** A cluster's server that forwards to `upstreams`, and a resolver that asks it. */
-  async function cluster(upstreams: readonly Upstream[], port?: number, cache?: AnswerCache): Promise<Resolver> {
+  async function cluster(upstreams: readonly Upstream[], port?: number, nowMs = () => 0): Promise<Resolver> {
     const own = port ?? (await freePort());
-    const forwarder = upstreams.length === 0 ? undefined : new Forwarder(upstreams, cache);
+    const forwarder = new OutsideAnswers(upstreams, view, nowMs);
     const server = await DNSServer.start({
       address: "127.0.0.1",
       port: own,
       answer: (query) => {
-        const found = answerQuestion(query, view, "cluster.local", 1);
-        return found.outside === undefined ? found : answerFromOutside(query, found, found.outside, forwarder);
+        const found = resolve(query, { blocks: defaultBlocks, cluster: (question) => answerQuestion(question, view, "cluster.local", 1) });
+        return "reply" in found ? found.reply : forwarder.answer(query, found);
       },
     });
     closers.push(() => {
-      forwarder?.close();
+      forwarder.close();
       return server.close();
     });
     const resolver = new Resolver({ timeout: 6_000, tries: 1 });
@@ -82,7 +83,7 @@ describe("Forwarder", () => {
   it("asks once for a name that many want, and again when the answer has ended", async () => {
     const upstream = await outside();
     let nowMs = 0;
-    const resolver = await cluster([upstream], undefined, new AnswerCache(() => nowMs));
+    const resolver = await cluster([upstream], undefined, () => nowMs);
     for (const name of ["far.test", "Far.test"]) expect(await resolver.resolve4(name)).toEqual(["192.0.2.0", "192.0.2.1"]);
     expect(upstream.questions).toHaveLength(1);
     nowMs = 5_000;

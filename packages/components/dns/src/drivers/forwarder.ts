@@ -9,12 +9,8 @@ import { createSocket } from "node:dgram";
 import { connect } from "node:net";
 import packet, { type DecodedPacket } from "dns-packet";
 import type { AnswerCache } from "../core/answer-cache.js";
+import type { Upstream } from "../core/corefile/forward.js";
 import type { Transport } from "../core/respond.js";
-
-export interface Upstream {
-  readonly address: string;
-  readonly port: number;
-}
 
 /** Questions under way at once; more are refused. */
 const inFlightMax = 1_000;
@@ -64,14 +60,14 @@ export class Forwarder {
   }
 
   /** Looks one name up, over TCP where the answer is too long for UDP. Rejects with ForwardError. */
-  async lookUp(question: { readonly name: string; readonly type: string }): Promise<DecodedPacket> {
+  async lookUp(question: { readonly name: string; readonly type: string }, transport: Transport = "udp"): Promise<DecodedPacket> {
     const query = packet.encode({
       type: "query",
       id: 0,
       flags: packet.RECURSION_DESIRED,
       questions: [question] as NonNullable<packet.Packet["questions"]>,
     });
-    const answer = packet.decode(await this.forward(query, "udp"));
+    const answer = packet.decode(await this.forward(query, transport));
     return answer.flag_tc ? packet.decode(await this.forward(query, "tcp")) : answer;
   }
 
@@ -140,8 +136,9 @@ const exchangeUDP: Exchange = (query, upstream, onReply, onError) => {
   socket.on("error", onError);
   socket.on("message", onReply);
   // A connected socket takes packets of that peer alone, and learns of a closed port.
-  socket.connect(upstream.port, upstream.address, () => {
-    if (!isClosed) socket.send(query);
+  socket.connect(upstream.port, upstream.address, (error?: Error) => {
+    if (error) onError(error);
+    else if (!isClosed) socket.send(query);
   });
   return () => {
     if (!isClosed) socket.close();

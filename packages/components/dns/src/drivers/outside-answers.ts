@@ -1,26 +1,63 @@
-// Answers whose names, or whose aliases' targets, are outside of the cluster.
-import type { Answer } from "../core/answers.js";
+// Answers from the servers that a forward rule names.
+//
+// Owns:  a forwarder, with its cache, for each list of servers in use.
+import { AnswerCache } from "../core/answer-cache.js";
+import type { ClusterView } from "../core/cluster-names.js";
+import { locateServer, resolvConf, type Upstream } from "../core/corefile/forward.js";
 import type { WireRecord } from "../core/encode-message.js";
+import type { Resolution } from "../core/resolve.js";
 import type { Reply, ResponseCode } from "../core/respond.js";
 import type { Query } from "./dns-server.js";
-import type { Forwarder } from "./forwarder.js";
+import { Forwarder } from "./forwarder.js";
 
 const passedCodes: Readonly<Record<string, ResponseCode>> = { NOERROR: "NOERROR", NXDOMAIN: "NXDOMAIN" };
+/** The endpoints of a Service change, so lists go out of use. */
+const forwardersMax = 64;
 
-/**
- * `found` holds the aliases that led to `outside`; without any the question itself goes on as it came. Where there is nobody to
- * ask the name does not exist: resolvers wait for servers that refuse.
- */
-export async function answerFromOutside(
-  query: Query,
-  found: Answer,
-  outside: string,
-  forwarder: Forwarder | undefined,
-): Promise<Reply | Buffer> {
-  if (forwarder === undefined) return { rcode: "NXDOMAIN", isAuthoritative: false, answers: found.answers };
-  if (found.answers.length === 0) return forwarder.forward(query.message, query.transport);
-  const answer = await forwarder.lookUp({ name: outside, type: query.type });
-  const rcode = passedCodes[(answer as unknown as { rcode: string }).rcode];
-  if (rcode === undefined) return { rcode: "SERVFAIL" };
-  return { rcode, isAuthoritative: false, answers: [...found.answers, ...((answer.answers ?? []) as readonly WireRecord[])] };
+export class OutsideAnswers {
+  readonly #forwarders = new Map<string, Forwarder>();
+
+  /** `defaults`: the servers of --forward. */
+  constructor(
+    private readonly defaults: readonly Upstream[],
+    private readonly view: ClusterView,
+    private readonly nowMs: () => number,
+  ) {}
+
+  /** Rejects with ForwardError. */
+  async answer(query: Query, { forward, question, finish }: Exclude<Resolution, { reply: Reply }>): Promise<Reply | Buffer> {
+    // Without any server the name does not exist: resolvers wait for servers that refuse.
+    if (this.defaults.length === 0 && forward.servers.every((server) => server === resolvConf)) {
+      const unknown: Reply = { rcode: "NXDOMAIN", isAuthoritative: false };
+      return finish?.(unknown) ?? unknown;
+    }
+    const isPassedOn = finish === undefined && !forward.isTCPOnly;
+    const transport = isPassedOn ? query.transport : forward.isTCPOnly ? "tcp" : "udp";
+    const forwarder = this.#forwarderOf(
+      forward.servers.flatMap((server) => (server === resolvConf ? this.defaults : locateServer(server, transport, this.view))),
+    );
+    if (isPassedOn) return forwarder.forward(query.message, transport);
+    const found = await forwarder.lookUp(question, transport);
+    const reply: Reply = {
+      rcode: passedCodes[(found as unknown as { rcode: string }).rcode] ?? "SERVFAIL",
+      isAuthoritative: false,
+      answers: (found.answers ?? []) as readonly WireRecord[],
+      authorities: (found.authorities ?? []) as readonly WireRecord[],
+    };
+    return finish?.(reply) ?? reply;
+  }
+
+  /** Ends the queries that are under way, and forgets all responses. */
+  close(): void {
+    for (const forwarder of this.#forwarders.values()) forwarder.close();
+    this.#forwarders.clear();
+  }
+
+  #forwarderOf(servers: readonly Upstream[]): Forwarder {
+    const key = servers.map(({ address, port }) => `${address} ${port}`).join();
+    if (!this.#forwarders.has(key) && this.#forwarders.size >= forwardersMax) this.close();
+    const forwarder = this.#forwarders.get(key) ?? new Forwarder(servers, new AnswerCache(this.nowMs));
+    this.#forwarders.set(key, forwarder);
+    return forwarder;
+  }
 }

@@ -1,0 +1,69 @@
+// Takes a query through the plugins of its server block, in CoreDNS' order: rewrite, hosts, kubernetes, forward.
+import type { Answer } from "./answers.js";
+import type { ServerBlock } from "./corefile/corefile.js";
+import type { Forward } from "./corefile/forward.js";
+import { answerFromHosts } from "./corefile/hosts.js";
+import { applyRewrites } from "./corefile/rewrite.js";
+import { isInZone, normalizeName } from "./corefile/syntax.js";
+import type { WireRecord } from "./encode-message.js";
+import type { Reply } from "./respond.js";
+
+export interface Question {
+  readonly name: string;
+  readonly type: string;
+}
+
+export interface Sources {
+  readonly blocks: readonly ServerBlock[];
+  readonly cluster: (question: Question) => Answer;
+}
+
+/** Either the reply, or the question that servers outside must answer first. */
+export type Resolution =
+  | { readonly reply: Reply }
+  | {
+      readonly forward: Forward;
+      readonly question: Question;
+      /** Makes the reply from theirs. Absent if the query and its response pass unchanged. */
+      readonly finish?: (reply: Reply) => Reply;
+    };
+
+/** Rewrites and aliases may form a loop. */
+const depthMax = 8;
+
+export function resolve(question: Question, sources: Sources, depth = 0): Resolution {
+  const asked = normalizeName(question.name);
+  const block = sources.blocks.find(({ zone }) => isInZone(asked, zone));
+  if (block === undefined) return { reply: { rcode: "REFUSED" } };
+  if (depth > depthMax) return { reply: { rcode: "SERVFAIL" } };
+  const rewrite = applyRewrites(block.rewrites, asked);
+  if (rewrite === undefined) return lookUp(question, block, sources, depth);
+  const revert = (records: readonly WireRecord[] = []): WireRecord[] => records.map(rewrite.revert);
+  return then(lookUp({ name: rewrite.name.slice(0, -1), type: question.type }, block, sources, depth), (reply) => ({
+    ...reply,
+    answers: revert(reply.answers),
+    authorities: revert(reply.authorities),
+    additionals: revert(reply.additionals),
+  }));
+}
+
+function lookUp(question: Question, block: ServerBlock, sources: Sources, depth: number): Resolution {
+  const name = normalizeName(question.name);
+  const fixed = block.hosts && answerFromHosts(block.hosts, name, question.type);
+  if (fixed !== undefined) return { reply: fixed };
+  const found = block.servesCluster ? sources.cluster(question) : undefined;
+  if (found !== undefined && found.outside === undefined) return { reply: found };
+  if (found?.outside !== undefined && found.answers.length > 0)
+    return then(resolve({ name: found.outside, type: question.type }, sources, depth + 1), ({ rcode, answers = [] }) =>
+      rcode === "NOERROR" || rcode === "NXDOMAIN"
+        ? { rcode, isAuthoritative: false, answers: [...found.answers, ...answers] }
+        : { rcode: "SERVFAIL" },
+    );
+  const forward = block.forwards.find(({ zone, except }) => isInZone(name, zone) && !except.some((one) => isInZone(name, one)));
+  return forward === undefined ? { reply: { rcode: "SERVFAIL" } } : { forward, question };
+}
+
+function then(resolution: Resolution, change: (reply: Reply) => Reply): Resolution {
+  if ("reply" in resolution) return { reply: change(resolution.reply) };
+  return { ...resolution, finish: (reply) => change(resolution.finish?.(reply) ?? reply) };
+}

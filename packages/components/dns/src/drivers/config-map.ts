@@ -1,0 +1,52 @@
+// Follows the Corefile in a ConfigMap, and reports what has no effect as Warning events of that ConfigMap.
+//
+// C1. A Corefile that is invalid or missing changes nothing.
+import { defined, type Logger } from "@lenj/base";
+import { type EventRecorder, type InformerFactory, resources } from "@lenj/client";
+import type { corev1 } from "@lenj/proto/k8s";
+import { parseCorefile, type ServerBlock } from "../core/corefile/corefile.js";
+import { CorefileError } from "../core/corefile/syntax.js";
+import type { DNSOptions } from "../options.js";
+
+export function followConfigMap(
+  { configMap, clusterDomain }: DNSOptions,
+  { informers, recorder, logger }: { readonly informers: InformerFactory; readonly recorder: EventRecorder; readonly logger: Logger },
+  onLoad: (blocks: readonly ServerBlock[]) => void,
+): void {
+  const [namespace = "", name = ""] = configMap.split("/");
+  const load = ({ metadata, data: { Corefile: text = "", ...others } = {} }: corev1.ConfigMap): void => {
+    const warn = (reason: string, message: string): void => {
+      logger.warn(message);
+      recorder.event(
+        { apiVersion: "v1", kind: "ConfigMap", namespace, name, ...defined({ uid: metadata?.uid }) },
+        "Warning",
+        reason,
+        message,
+      );
+    };
+    try {
+      const { blocks, warnings } = parseCorefile(text, clusterDomain);
+      const ignored = [
+        ...warnings.map((warning) => `Corefile ${warning}`),
+        ...Object.keys(others).map((key) => `the key ${key} is not read`),
+      ];
+      // In one event, because similar events are combined and limited.
+      if (ignored.length > 0)
+        warn("UnsupportedCorefile", `Ignored: ${ignored.join("; ")}. Lenj's DNS supports hosts, rewrite name and forward.`);
+      onLoad(blocks);
+      logger.info("Loaded the Corefile", { resourceVersion: metadata?.resourceVersion });
+    } catch (error) {
+      if (!(error instanceof CorefileError)) throw error;
+      warn(
+        "InvalidCorefile",
+        `Corefile line ${error.line}: ${error.message}. DNS keeps its current configuration until this is corrected.`,
+      );
+    }
+  };
+  informers.informer<corev1.ConfigMap>(resources.configMaps, { namespace, fieldSelector: `metadata.name=${name}` }).addHandler({
+    onAdd: load,
+    onUpdate: (before, after) => {
+      if (JSON.stringify(before.data) !== JSON.stringify(after.data)) load(after);
+    },
+  });
+}
