@@ -30,6 +30,7 @@ import { StatusReporter, type StatusReporterOptions } from "./pods/status-report
 import { createPodProbes } from "./probes/pod-probes.js";
 import type { ProbeSet } from "./probes/probe-set.js";
 import type { Prober } from "./probes/prober.js";
+import { type SyncSystemPods, SystemPods } from "./system-pods/system-pods.js";
 
 export { kubeletVersion } from "./version.js";
 
@@ -63,6 +64,8 @@ export interface KubeletPorts
   readonly memory?: MemoryManager | undefined;
   readonly probe: Prober;
   readonly staticPods: StaticPodSource;
+  /** Undefined: the node has no system pods. */
+  readonly syncSystemPods?: SyncSystemPods | undefined;
   /** The measured properties of the host. */
   readonly facts: Omit<NodeFacts, "containerRuntimeVersion" | "kubeletVersion">;
   readonly meter: NodeMeter;
@@ -106,6 +109,7 @@ export class Kubelet {
   readonly probes: ProbeSet;
   readonly podEvents: PodEvents;
   readonly workers: PodWorkers;
+  readonly systemPods: SystemPods | undefined;
   /** Handlers at the view, which may live on. */
   readonly #detach: (() => void)[] = [];
   #podCIDR = "";
@@ -134,7 +138,7 @@ export class Kubelet {
       clock,
       logger,
       nodeUID: () => this.#nodeReporter.node?.metadata?.uid,
-      pods: () => ports.staticPods.all(),
+      pods: () => [...(this.systemPods?.pods.filter(isStaticPod) ?? []), ...ports.staticPods.all()],
       isEnding: (key) => this.workers.isEnding(key),
     });
     this.#reporter = new StatusReporter({
@@ -164,6 +168,8 @@ export class Kubelet {
     });
     const events = new PodEvents(recorder, (pod) => this.#mirrors.of(pod)?.metadata?.uid);
     this.podEvents = events;
+    const { syncSystemPods: sync } = ports;
+    this.systemPods = sync && new SystemPods({ ...config, sync, clock, logger, events, reporter: this.#reporter, mirrors: this.#mirrors });
     const warnNode = (reason: string, message: string): void => recorder.event(this.#nodeReporter.reference, "Warning", reason, message);
     const collector = new ImageCollector({
       cri,
@@ -262,7 +268,8 @@ export class Kubelet {
 
   /** The pods this node is to run, with the newest status known here. */
   pods(): corev1.Pod[] {
-    return this.workers.all().map((worker) => ({ ...worker.pod, status: this.#reporter.get(worker.uid) ?? worker.pod.status ?? {} }));
+    const pods = [...this.workers.all().map(({ pod }) => pod), ...(this.systemPods?.pods ?? [])];
+    return pods.map((pod) => ({ ...pod, status: this.#reporter.get(podUID(pod)) ?? pod.status ?? {} }));
   }
 
   close(): Promise<void> {
@@ -301,7 +308,9 @@ export class Kubelet {
           onDelete: (pod) => this.#onPodGone(pod),
         }),
       );
-      this.#mirrors.start(this.#tasks);
+      // The mirror of a static pod that is not known yet would be deleted.
+      if (this.systemPods === undefined) this.#mirrors.start(this.#tasks);
+      else this.systemPods.start(this.#tasks, () => this.#mirrors.start(this.#tasks));
       hasPods = true;
       answered.notify();
       this.#changed.notify();
@@ -335,17 +344,20 @@ export class Kubelet {
       return;
     }
     this.#reporter.onPod(pod);
-    this.workers.onPod(pod);
+    if (this.workers.get(podUID(pod)) !== undefined || this.systemPods?.onPod(pod) !== true) this.workers.onPod(pod);
   }
 
   #onPodGone(pod: corev1.Pod): void {
     if (isMirrorPod(pod)) this.#mirrors.onGone(pod);
     else this.workers.onGone(podUID(pod));
+    this.systemPods?.onGone(podUID(pod));
     this.#changed.notify();
   }
 
   #onMirror(mirror: corev1.Pod): void {
     this.#mirrors.onMirror(mirror);
+    const system = this.systemPods?.pods.find((own) => isMirrorOf(mirror, own));
+    if (system !== undefined) this.#reporter.onPod(mirror, podUID(system));
     // One that still stops has left its file; one that was refused has no worker.
     const pod = [...this.workers.all().map((worker) => worker.pod), ...this.ports.staticPods.all()].find((own) => isMirrorOf(mirror, own));
     if (pod === undefined) return;
@@ -355,6 +367,8 @@ export class Kubelet {
 
   #onNode(node: corev1.Node): void {
     this.#nodeReporter.onNode(node);
+    // A mirror pod needs the node's UID.
+    this.#mirrors.wake();
     const podCIDR = (node.spec?.podCIDRs ?? [node.spec?.podCIDR ?? ""]).join(",");
     if (podCIDR === this.#podCIDR || podCIDR === "") return;
     this.#podCIDR = podCIDR;

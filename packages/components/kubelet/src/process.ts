@@ -111,10 +111,8 @@ export async function startServer(
       metrics,
       ...known,
       findContainer: (id) =>
-        observer
-          .all()
-          .flatMap((pod) => pod.containers)
-          .find((container) => container.id === id),
+        [...observer.all().flatMap((pod) => pod.containers), ...(kubelet.systemPods?.containers ?? [])].find((one) => one.id === id),
+      streamRefusalOf: (uid) => kubelet.systemPods?.refusalOf(uid),
       nowMs,
       // /var/log, unless the pods' logs were put elsewhere.
       logRoot: dirname(kubelet.config.podLogRoot),
@@ -128,7 +126,7 @@ export async function startServer(
         { client, clock },
       ),
       nodeUsage: () => usage.read(),
-      podUsage: () => readPodUsage({ cri, groups: host.cgroups, ...known }),
+      podUsage: async () => [...(await readPodUsage({ cri, groups: host.cgroups, ...known })), ...(kubelet.systemPods?.usage ?? [])],
       claimUsage: host.claimUsage,
       probeMetrics: () => kubelet.probes.counts.metrics(),
       configuration: () => configDocument(options),

@@ -44,6 +44,7 @@ import { runProbe } from "../probes/handlers.js";
 import { getHTTP } from "../probes/http-get.js";
 import type { VolumeUsage } from "../stats/core/usage.js";
 import { readClaimUsage } from "../stats/drivers/claim-usage.js";
+import { connectSystemPods } from "../system-pods/drivers/lab-socket.js";
 import { volumePlugin } from "../volumes/core/plan.js";
 import { CSIVolumes } from "../volumes/csi/csi-volumes.js";
 import { StorageDrivers } from "../volumes/csi/storage-drivers.js";
@@ -167,6 +168,7 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
       config.reservedMemory && new MemoryManager(readMemoryNodes(facts.memoryBytes), config.reservedMemory, openMemoryStore(rootDirectory)),
     probe: (probe, target, timeoutMs) => runProbe(hostNetwork, cri, probe, target, timeoutMs),
     staticPods: new StaticPods({ path: config.podManifestPath, intervalMs: config.fileCheckMs, nodeName: config.nodeName, clock, logger }),
+    syncSystemPods: connectSystemPods(),
     meter: hostMeter(
       { rootDirectory, memoryBytes: facts.memoryBytes, clock },
       { cri, pods: () => kubelet.pods(), runtimeOf: (uid) => observer.get(uid), groups: cgroups },

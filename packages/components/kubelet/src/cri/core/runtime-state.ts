@@ -42,6 +42,8 @@ export interface ContainerRecord {
   readonly user?: corev1.LinuxContainerUser;
   /** Absolute path of its log file, empty when the runtime does not say. */
   readonly logPath: string;
+  /** For a system pod: the bytes of that file that this run wrote, which are not in the CRI form. */
+  readonly logPart?: { readonly start: number; readonly end?: number };
 }
 
 /** One pod in the runtime: newest sandbox first, newest container first. */

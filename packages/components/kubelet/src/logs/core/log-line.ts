@@ -24,6 +24,15 @@ export function parseLogLine(line: Uint8Array): LogLine | undefined {
   return { time: ascii(line.subarray(0, first)), stream, partial: tags[0] === "P", text: line.subarray(Math.min(third + 1, line.length)) };
 }
 
+/** For the log of a lab's component. A line that does not begin with a time, as in a stack trace, has that of the line before it. */
+export function componentLineParser(): (line: Uint8Array) => LogLine {
+  let time = "1970-01-01T00:00:00Z";
+  return (text) => {
+    time = /^(?:\{"time":")?(\d{4}-[\d-]+T[\d:.]+Z)/.exec(ascii(text.subarray(0, 40)))?.[1] ?? time;
+    return { time, stream: "stderr", partial: false, text };
+  };
+}
+
 export interface LogOptions {
   readonly follow: boolean;
   readonly timestamps: boolean;

@@ -7,7 +7,7 @@
 // Source: k8s.io/cri-client pkg/logs.
 import { type FileHandle, open } from "node:fs/promises";
 import { parseTime } from "../../pods/core/parse-time.js";
-import { type LogOptions, parseLogLine } from "../core/log-line.js";
+import { componentLineParser, type LogOptions, parseLogLine } from "../core/log-line.js";
 import { LogSuccessors } from "./log-successors.js";
 
 const chunkBytes = 64 * 1024;
@@ -16,6 +16,8 @@ const newline = 10;
 export interface LogSource {
   readonly path: string;
   readonly isRunning: () => boolean;
+  /** If it returns a range, the file is a component's own log, which is truncated instead of rotated, and only that range is read. */
+  readonly part?: () => { readonly start: number; readonly end?: number } | undefined;
 }
 
 /** Text of the log, piece by piece. Rejects with the file system's error when there is no such log. */
@@ -23,16 +25,17 @@ export async function* readLog(source: LogSource, options: LogOptions, signal: A
   let file = await open(source.path, "r");
   const successors = options.follow ? new LogSuccessors(source.path, file) : undefined;
   let next: FileHandle | undefined;
-  const select = new LineSelection(options);
+  const part = source.part?.();
+  const select = new LineSelection(options, part === undefined ? parseLogLine : componentLineParser());
   try {
-    const { size } = await file.stat();
-    let position = options.tailLines === undefined ? 0 : await findTail(file, size, options.tailLines);
-    const end = options.follow ? Number.POSITIVE_INFINITY : size;
+    const size = Math.min((await file.stat()).size, part?.end ?? Number.POSITIVE_INFINITY);
+    let position = Math.max(part?.start ?? 0, options.tailLines === undefined ? 0 : await findTail(file, size, options.tailLines));
     let rest: Buffer = Buffer.alloc(0);
     while (!signal.aborted && !select.isDone) {
       // Asked before reading: what it wrote before it ended is then in the file.
       const isRunning = source.isRunning();
-      const length = Math.min(chunkBytes, end - position);
+      const end = options.follow ? (source.part?.()?.end ?? Number.POSITIVE_INFINITY) : size;
+      const length = Math.max(0, Math.min(chunkBytes, end - position));
       const { bytesRead, buffer } = await file.read(Buffer.allocUnsafe(length), 0, length, position);
       position += bytesRead;
       if (bytesRead > 0) {
@@ -52,6 +55,7 @@ export async function* readLog(source: LogSource, options: LogOptions, signal: A
       if (next !== undefined) continue;
       if (!isRunning) break;
       await successors.change(signal);
+      if (part !== undefined && (await file.stat()).size < position) position = 0;
     }
     if (rest.length > 0 && !signal.aborted) {
       const text = select.take([rest]);
@@ -68,7 +72,10 @@ class LineSelection {
   #leftBytes: number;
   #isNewLine = true;
 
-  constructor(readonly options: LogOptions) {
+  constructor(
+    readonly options: LogOptions,
+    readonly parse: typeof parseLogLine,
+  ) {
     this.#leftBytes = options.limitBytes ?? Number.POSITIVE_INFINITY;
   }
 
@@ -80,7 +87,7 @@ class LineSelection {
     const { sinceMs, stream, timestamps } = this.options;
     const pieces: Uint8Array[] = [];
     for (const line of lines) {
-      const parsed = parseLogLine(line);
+      const parsed = this.parse(line);
       if (parsed === undefined) continue;
       if (stream !== "All" && parsed.stream !== stream.toLowerCase()) continue;
       if (sinceMs !== undefined && (parseTime(parsed.time) ?? sinceMs) < sinceMs) continue;

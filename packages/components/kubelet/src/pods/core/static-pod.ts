@@ -7,7 +7,7 @@ import { isTerminalPhase } from "./phase.js";
 /** The pod of a manifest as this node runs it; `hash` names the content of the file. */
 export function placeStaticPod(
   pod: corev1.Pod,
-  where: { readonly file: string; readonly nodeName: string; readonly hash: string },
+  where: { readonly file?: string; readonly nodeName: string; readonly hash: string },
 ): corev1.Pod {
   const { file, nodeName, hash } = where;
   return {
@@ -21,7 +21,7 @@ export function placeStaticPod(
         ...pod.metadata?.annotations,
         [annotations.configHash]: hash,
         [annotations.configSource]: "file",
-        "lenj.dev/manifest": file,
+        ...(file !== undefined && { "lenj.dev/manifest": file }),
       },
     },
     spec: {

@@ -32,6 +32,8 @@ export interface KubeletServerPorts extends LogHandlerPorts, DocumentPorts {
   readonly health: HealthChecks;
   readonly metrics: Registry;
   readonly gate: Pick<Gate, "refusal">;
+  /** Why exec, attach and port-forward cannot enter the pod with this UID. */
+  readonly streamRefusalOf?: (uid: string) => string | undefined;
 }
 
 export interface KubeletServerOptions {
@@ -134,6 +136,8 @@ export class KubeletServer {
     const uid = isForward ? rest[0] : rest.length > 1 ? rest[0] : undefined;
     const { cri } = this.ports;
     const pod = this.#pod(namespace ?? "", name, uid);
+    const obstacle = pod && this.ports.streamRefusalOf?.(podUID(pod));
+    if (obstacle !== undefined) return refuseUpgrade(socket, 400, obstacle);
     if (isForward) {
       const ports = forwardedPorts(upgrade, query);
       if ("problem" in ports) return refuseUpgrade(socket, 400, ports.problem);

@@ -35,7 +35,8 @@ export async function serveContainerLogs(
   if (path === "") return sendText(response, 200, gone);
   const abort = new AbortController();
   response.once("close", () => abort.abort(new Error("The client disconnected")));
-  const source = { path, isRunning: () => ["running", "created"].includes(ports.findContainer(id)?.state ?? "exited") };
+  const isRunning = (): boolean => ["running", "created"].includes(ports.findContainer(id)?.state ?? "exited");
+  const source = { path, isRunning, part: () => ports.findContainer(id)?.logPart };
   // Clients wait for the head before they do anything else, and the first line may never come.
   if (options.follow && existsSync(path)) response.writeHead(200, { "content-type": "text/plain" }).flushHeaders();
   try {
