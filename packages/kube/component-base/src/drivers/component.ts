@@ -90,8 +90,8 @@ export async function runComponent<F extends FlagSpecs>(definition: ComponentDef
   await runTogether([prepareComponent(definition)]);
 }
 
-/** Runs a component until a signal, or until `othersEnded`; resolves with its exit code. */
-export type PreparedComponent = (othersEnded: Promise<void>) => Promise<number>;
+/** Runs a component until a signal, until `othersEnded`, or until `alone` stops only this one; resolves with its exit code. */
+export type PreparedComponent = (othersEnded: Promise<void>, alone?: AbortSignal) => Promise<number>;
 
 /** As `runComponent`, for several in one process: when one ends, all do. None starts unless all could be prepared. */
 export async function runTogether(components: readonly (PreparedComponent | undefined)[]): Promise<void> {
@@ -147,7 +147,7 @@ export function prepareComponent<F extends FlagSpecs>(definition: ComponentDefin
   logFirstLeanConnection(logger);
   const speed = parseClockSpeed(common.clockSpeed);
   const clock = speed === undefined ? new SystemClock() : new FastClock(new SystemClock(), speed);
-  return (othersEnded) => runUntilStopped(definition, options, { logger, clock, emulation, othersEnded });
+  return (othersEnded, alone) => runUntilStopped(definition, options, { logger, clock, emulation, othersEnded }, alone);
 }
 
 /** Shows in the log whether `--grpc-driver grpc-js` covers everything that the process does. */
@@ -193,6 +193,7 @@ async function runUntilStopped<F extends FlagSpecs>(
     emulation,
     othersEnded,
   }: Pick<ComponentContext, "logger" | "clock" | "emulation"> & { readonly othersEnded: Promise<void> },
+  alone: AbortSignal | undefined,
 ): Promise<number> {
   const stop = new AbortController();
   const stopped = new Promise<"signal">((resolve) => {
@@ -204,6 +205,11 @@ async function runUntilStopped<F extends FlagSpecs>(
     };
     process.on("SIGTERM", onSignal);
     process.on("SIGINT", onSignal);
+    alone?.addEventListener("abort", () => {
+      if (stop.signal.aborted) return;
+      process.off("SIGTERM", onSignal).off("SIGINT", onSignal);
+      onSignal("SIGTERM");
+    });
     void othersEnded.then(() => {
       if (stop.signal.aborted) return;
       logger.warn(bystanderMessage);

@@ -114,6 +114,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
       bringUp({ supervisor, observer, config, client, clock, logger, progress, signal: stop.signal }),
       throttles.clear(stop.signal),
     ]);
+    await supervisor.systemPods?.onLabReady(client);
     if (published.length > 0) {
       await supervisor.gateway.acquire();
       progress.step(`published on 127.0.0.1: ${published.map(formatPublishedPort).join(", ")}`);

@@ -43,6 +43,9 @@ export const nodeRanges = [`${nodeAddress(0)}/24`, `${addressPlan.prefixIPv6}1:0
 export const schedulerAddress = "10.200.0.31";
 export const controllerManagerAddress = "10.200.0.41";
 export const dnsAddress = (ordinal: number): string => `10.200.0.${52 + ordinal}`;
+/** With system pods there are at least two, as in kubeadm's clusters. */
+export const dnsReplicasOf = ({ dnsReplicas = 1, hasSystemPods }: Pick<LabConfig, "dnsReplicas" | "hasSystemPods">): number =>
+  Math.max(dnsReplicas, hasSystemPods === true ? 2 : 1);
 export const dnsHealthPort = 8181;
 export const dnsMetricsPort = 9153;
 /** Addresses reserved for DNS replicas. A node on another host does not know how many there are. */

@@ -11,13 +11,27 @@ export interface ColocatedComponent {
   readonly kind: ColocatedKind;
   readonly args: readonly string[];
   readonly logFile: string;
+  /** It starts only at the supervisor's request. */
+  readonly isStopped?: boolean;
+}
+
+/** From the supervisor to a combined process. A component is named by its log. */
+export interface ColocatedRequest {
+  readonly logFile: string;
+  readonly isWanted: boolean;
+}
+
+/** In return: that component has started, or has exited while the others continue. */
+export interface ColocatedReport {
+  readonly logFile: string;
+  readonly exitCode?: number;
 }
 
 const sharedHost = "controller-manager-1";
-/** Further DNS replicas are there to fail on their own. */
-const movedHosts = ["scheduler-1", "dns-1"];
 
 export function compacted({ hosts, processes }: Topology): Topology {
+  // The further DNS replicas that the user asked for are there to fail on their own.
+  const movedHosts = ["scheduler-1", "dns-1", ...processes.filter((spec) => spec.joinsFirstReplica).map(({ host }) => host)];
   const aliases = hosts.filter(({ name }) => movedHosts.includes(name)).map(({ address }) => address);
   const canShare = ({ kind, program }: ProcessSpec): boolean => program === undefined && colocatedKinds.some((one) => one === kind);
   return {

@@ -195,7 +195,9 @@ export function dnsProcess(ordinal: number, config: LabConfig, paths: LabPaths):
       `--healthz-bind-address=${address}:${dnsHealthPort}`,
       `--metrics-bind-address=${address}:${dnsMetricsPort}`,
       ...hostDNSArgsOf(config),
+      ...(config.hasSystemPods === true ? ["--config-map=kube-system/coredns"] : []),
     ],
+    ...(ordinal > (config.dnsReplicas ?? 1) && { joinsFirstReplica: true }),
   };
 }
 

@@ -35,6 +35,8 @@ export interface ProcessSpec {
   readonly program?: string;
   /** With the others of its host that do. */
   readonly sharesProcess?: true;
+  /** A replica that a compact lab moves to the host of the first, because it exists only for the sake of its pod. */
+  readonly joinsFirstReplica?: true;
   /** Plain-HTTP health endpoint on the lab's network, or inside the node, as host:port. */
   readonly health: string;
 }

@@ -7,6 +7,7 @@ import {
   chaosMeshAddress,
   controllerManagerAddress,
   dnsAddress,
+  dnsReplicasOf,
   fakeNodesAddress,
   fakeNodesRange,
   groupRange,
@@ -32,7 +33,8 @@ import { nodeProcesses, nodesOf } from "./nodes.js";
 import type { Host, ProcessKind, ProcessSpec, Topology } from "./spec.js";
 
 export function planTopology(config: LabConfig, paths: LabPaths): Topology {
-  const { apiservers = 1, dnsReplicas = 1, member } = config;
+  const { apiservers = 1, member } = config;
+  const dnsReplicas = dnsReplicasOf(config);
   if (member !== undefined) {
     const node = { name: member.name, address: member.link.address };
     return { hosts: [{ ...node, kind: "node" }], processes: withLabFlags(nodeProcesses(node, config, paths), config) };

@@ -10,12 +10,13 @@ import { type Component, isSinceStart } from "../../../status/component-flags.js
 import { readPage } from "../../../status/drivers/read-page.js";
 import { isNodeReady } from "../../../status/node-ready.js";
 import { requirementsOf } from "../../../status/problems.js";
-import { chaosMeshAddress, chaosMeshPorts, ordinals } from "../../../topology/addresses.js";
+import { chaosMeshAddress, chaosMeshPorts, dnsReplicasOf, ordinals } from "../../../topology/addresses.js";
 import { clusterObjects } from "../../../topology/cluster-objects.js";
 import type { LabConfig } from "../../../topology/config.js";
 import { ingressObjects } from "../../../topology/ingress-objects.js";
 import { asInKind } from "../../../topology/kind-cluster.js";
 import { nodesOf } from "../../../topology/nodes.js";
+import { systemPodObjects } from "../../../topology/system-pods.js";
 import { announceLocalRegistry } from "../../drivers/announce-registry.js";
 import { deleteObject } from "../../drivers/delete-object.js";
 import { ensureObject } from "../../drivers/ensure-object.js";
@@ -25,6 +26,7 @@ import { readStores, type StatusObserver } from "../../supervision/drivers/obser
 import type { Progress } from "../../supervision/drivers/progress.js";
 import { keepDNSEndpoints } from "../network/drivers/dns-endpoints.js";
 import { findFormerNodes } from "../nodes/former-nodes.js";
+import { removeSystemPodObjects } from "../system-pods/drivers/remove-objects.js";
 
 /** A wait polls at a thirtieth of the time that it has taken so far, within these bounds. */
 const pollMsMin = 50;
@@ -68,7 +70,7 @@ export async function bringUp(options: BringUpOptions): Promise<void> {
   progress.step("api-server: serving");
   await Promise.all([releaseStaleLeases(options), ensureClusterObjects(options), removeFormerNodes(options), undoCordons(options)]);
   const hasServices = config.backend !== "process";
-  if (hasServices) void keepDNSEndpoints(config.dnsReplicas ?? 1, options);
+  if (hasServices) void keepDNSEndpoints(dnsReplicasOf(config), (name) => options.supervisor.isWanted(name), options);
   progress.step(`cluster: ${hasServices ? "DNS service" : "storage class"} and roles in place`);
   const isKubelet = (name: string): boolean => name.endsWith("/kubelet");
   await until(options, () => holdsFor(options, (name) => name.startsWith("controller-manager") || name.startsWith("scheduler")));
@@ -146,11 +148,12 @@ async function succeeds({ progress }: BringUpOptions, what: string, call: () => 
 
 async function ensureClusterObjects(options: BringUpOptions): Promise<void> {
   const { client, config, signal } = options;
-  const writes = [...clusterObjects(), ...ingressObjects()].map(
+  const writes = [...clusterObjects(), ...ingressObjects(), ...(config.hasSystemPods ? systemPodObjects(config) : [])].map(
     ({ resource, object }) =>
       () =>
         ensureObject(client, { resource, object: config.kind ? asInKind(object) : object }, { signal }),
   );
+  if (!config.hasSystemPods && config.backend !== "process") writes.push(() => removeSystemPodObjects(client, config, signal));
   const { registry } = config.ports;
   // The scripts of a kind cluster announce their own.
   if (registry !== undefined && config.kind === undefined) writes.push(() => announceLocalRegistry(client, registry));

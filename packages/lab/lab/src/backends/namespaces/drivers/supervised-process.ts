@@ -43,6 +43,10 @@ export interface ProcessOptions {
   readonly command: () => { program: string; args: string[]; env: NodeJS.ProcessEnv; entersPidNamespace: boolean };
   /** Told of every start and end, in words. */
   readonly onEvent: (text: string) => void;
+  /** Gets the exit code as a shell reports it: 128 and the number of a signal. */
+  readonly onExit?: (code: number) => void;
+  /** Gives the process an IPC channel, for `send` too. */
+  readonly onMessage?: ((message: unknown) => void) | undefined;
 }
 
 export class SupervisedProcess {
@@ -137,20 +141,32 @@ export class SupervisedProcess {
     this.#entersPidNamespace = entersPidNamespace;
     const log = this.#openLog();
     this.#startedAtWallMs = Date.now();
-    const child = spawn(program, args, { stdio: ["ignore", log, log], env, cwd: "/", windowsHide: true });
+    const { onMessage } = this.options;
+    // The shell that enters a node uses descriptor 3.
+    const channel = onMessage === undefined ? [] : (["ignore", "ipc"] as const);
+    const child = spawn(program, args, { stdio: ["ignore", log, log, ...channel], env, cwd: "/", windowsHide: true });
+    child.on("message", (message) => !hasExited(child) && onMessage?.(message));
     if (log !== "ignore") closeSync(log);
     this.#child = child;
     this.#record = applyStart(this.#record, performance.now());
     this.options.onEvent("started");
     this.#exited = new Promise((resolve) => {
-      const onEnd = (exit: string): void => {
+      const onEnd = (exit: string, code = 128): void => {
+        this.options.onExit?.(code);
         if (this.#child === child) this.#onExit(exit);
         resolve();
       };
       child.once("error", (error) => onEnd(error.message));
-      child.once("exit", (code, signal) => onEnd(signal ?? describeExit(code ?? 0, entersPidNamespace)));
+      child.once("exit", (code, signal) =>
+        onEnd(signal ?? describeExit(code ?? 0, entersPidNamespace), signal === null ? (code ?? 0) : 128 + constants.signals[signal]),
+      );
     });
     return true;
+  }
+
+  /** A process that is not running gets nothing. */
+  send(message: object): void {
+    if (this.#child?.connected === true) this.#child.send(message, () => {});
   }
 
   /** With `hold` the process is not started again when it ends. Throws Error when it does not run. */
@@ -301,7 +317,7 @@ export class SupervisedProcess {
   }
 }
 
-const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
+export const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
 
 function hasExited(child: ChildProcess): boolean {
   return child.exitCode !== null || child.signalCode !== null || child.pid === undefined;

@@ -32,6 +32,7 @@ import { writeContainerdConfig } from "../nodes/drivers/containerd.js";
 import { prepareNodeDisk } from "../nodes/drivers/node-disk.js";
 import { NodeSandbox, observeProcess } from "../nodes/drivers/node-sandbox.js";
 import { discardSingleOwnerImages, prepareWritableLayers } from "../nodes/drivers/runtime-storage.js";
+import { SystemPodServer } from "../system-pods/drivers/system-pod-server.js";
 import { SupervisedProcess } from "./supervised-process.js";
 
 export class Supervisor extends LabSupervisor {
@@ -43,6 +44,7 @@ export class Supervisor extends LabSupervisor {
     // The init of a PID namespace is the last of its processes to end.
     isGone: (initPid) => observeProcess(initPid) === "gone",
   });
+  readonly systemPods: SystemPodServer | undefined = this.runs && new SystemPodServer(this, this.runs);
   readonly gateway: Gateway;
   readonly ingress: Gateway;
   #network: BridgeNetwork | undefined;
@@ -141,6 +143,7 @@ export class Supervisor extends LabSupervisor {
     const stopping = this.processesOf(node).map((process) => process.stop(0));
     await sandbox.kill();
     await Promise.all(stopping);
+    this.systemPods?.onPoweredOff(node);
     await this.volumes.onPoweredOff(node);
     await this.#network?.detach(node);
   }
@@ -184,6 +187,7 @@ export class Supervisor extends LabSupervisor {
     this.#sandboxes.set(host.name, sandbox);
     const hasOwnKubelet = !this.topology.processes.some(({ name, program }) => name === `${host.name}/kubelet` && program !== undefined);
     await this.volumes.onPoweredOn(host.name, sandbox.initPid(), hasOwnKubelet);
+    await this.systemPods?.onPoweredOn(host.name, sandbox.initPid());
   }
 
   /** On no host, but where the hosts meet. */

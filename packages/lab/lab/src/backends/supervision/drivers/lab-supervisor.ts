@@ -9,15 +9,16 @@ import { isDiskFull } from "../../../state/drivers/disk-space.js";
 import type { Component } from "../../../status/component-flags.js";
 import type { StoreStatus } from "../../../status/store-status.js";
 import { apiserverPorts, clusterAddress, storePorts } from "../../../topology/addresses.js";
-import { groupByProcess } from "../../../topology/compact.js";
+import { type ColocatedReport, type ColocatedRequest, groupByProcess } from "../../../topology/compact.js";
 import type { LabConfig, LabPaths } from "../../../topology/config.js";
 import type { Host, ProcessSpec, Topology } from "../../../topology/spec.js";
 import { withSkew } from "../../faults/nodes-and-components/skewed-clock.js";
 import { StoreReplacement } from "../../namespaces/drivers/store-replacement.js";
 import type { ProcessOptions } from "../../namespaces/drivers/supervised-process.js";
-import { SupervisedProcess } from "../../namespaces/drivers/supervised-process.js";
+import { SupervisedProcess, sizeOf } from "../../namespaces/drivers/supervised-process.js";
 import { relay } from "../../namespaces/network/drivers/relay.js";
 import type { HostFlow } from "../../namespaces/network/host-flows.js";
+import { ComponentRuns } from "../component-runs.js";
 import type { LabNetwork } from "../lab-network.js";
 import { Partitions } from "../partitions.js";
 import type { ApiServer } from "./api-faults.js";
@@ -45,10 +46,15 @@ export abstract class LabSupervisor {
   readonly skewsMs = new Map<string, number>();
   /** What an api-server gets when it starts. */
   apiFaults: ApiFaultSet = { generation: 0, rules: [] };
+  /** Only with system pods. */
+  protected readonly runs: ComponentRuns | undefined;
+  /** Components that are stopped, or about to be, because their system pod is gone. */
+  readonly #unwanted = new Set<string>();
   /** Power changes run one at a time. This is the last one. */
   #powering: Promise<unknown> = Promise.resolve();
   /** The last change of power other than a power-off. */
   #lastTurn = this.#powering;
+  #isClosing = false;
 
   constructor(
     config: LabConfig,
@@ -58,6 +64,11 @@ export abstract class LabSupervisor {
   ) {
     this.#config = config;
     this.#replacement = new StoreReplacement(config, paths);
+    const logOf = (name: string): { path: string; size: number } => ({
+      path: logFileOf(paths, name),
+      size: sizeOf(logFileOf(paths, name)),
+    });
+    this.runs = config.hasSystemPods && new ComponentRuns({ nowMs: Date.now, logOf });
     this.topology = options.plan(config, paths);
     this.#supervise(this.topology.processes);
   }
@@ -90,8 +101,17 @@ export abstract class LabSupervisor {
     return this.hosts.some((host) => host.address === address && this.partitions.isIsolated(host.name));
   }
 
-  /** Except those of nodes that are powered off. */
+  get specs(): readonly ProcessSpec[] {
+    return this.topology.processes;
+  }
+
+  /** Except those of nodes that are powered off, and those that have lost their system pod. */
   get components(): Component[] {
+    return this.allComponents.filter(({ name }) => this.isWanted(name));
+  }
+
+  /** Except those of nodes that are powered off. */
+  get allComponents(): Component[] {
     return this.topology.processes.flatMap(({ name, kind, args, host: hostName, program, health }) => {
       const [host, { phase, startedAtWallMs }] = [this.host(hostName), this.process(name)];
       if (host.kind === "node" && !this.isPoweredOn(host.name)) return [];
@@ -153,6 +173,26 @@ export abstract class LabSupervisor {
     const process = this.process(name);
     await process.stop(graceMs);
     process.start();
+  }
+
+  isWanted(name: string): boolean {
+    return !this.#unwanted.has(name);
+  }
+
+  /** Stops or starts one component after `delayMs`. Those that share its process continue, and a hold stays in effect. */
+  setWanted(name: string, isWanted: boolean, delayMs: number): void {
+    if (isWanted === this.isWanted(name)) return;
+    if (isWanted) this.#unwanted.delete(name);
+    else this.#unwanted.add(name);
+    const apply = (): void => {
+      const [process, host] = [this.#processes.get(name), this.hosts.find((one) => one.name === this.hostOfProcess(name))];
+      if (process === undefined || this.#isClosing || isWanted !== this.isWanted(name)) return;
+      if (process.options.onMessage !== undefined)
+        process.send({ logFile: logFileOf(this.paths, name), isWanted } satisfies ColocatedRequest);
+      else if (!isWanted) void process.stop(stopGraceMs);
+      else if (!process.isKeptDown && !process.isRunning && (host?.kind !== "node" || this.isPoweredOn(host.name))) process.start();
+    };
+    setTimeout(apply, delayMs);
   }
 
   /** To be told once the store has a leader. */
@@ -238,19 +278,21 @@ export abstract class LabSupervisor {
   /** Pids are the supervisor's own view; the command translates them. No ready nodes: the api-server did not answer. */
   status(phase: LabStatus["phase"], stores: ReadonlyMap<string, StoreStatus>, readyNodes: ReadonlySet<string> | undefined): LabStatus {
     const commit = Math.max(0, ...[...stores.values()].map((store) => store.commit));
-    const processes = this.topology.processes.map((spec): ProcessStatus => {
-      const process = this.process(spec.name);
-      const lastExit = process.lastExitOf(spec.name);
-      return {
-        name: spec.name,
-        kind: spec.kind,
-        state: process.phase,
-        pid: process.pid() ?? null,
-        restarts: process.record.restarts,
-        ...(spec.kind === "store" ? storeFields(stores.get(spec.name), commit) : {}),
-        ...(lastExit === undefined ? {} : { lastExit }),
-      };
-    });
+    const processes = this.topology.processes
+      .filter(({ name }) => this.isWanted(name))
+      .map((spec): ProcessStatus => {
+        const process = this.process(spec.name);
+        const lastExit = process.lastExitOf(spec.name);
+        return {
+          name: spec.name,
+          kind: spec.kind,
+          state: process.phase,
+          pid: process.pid() ?? null,
+          restarts: process.record.restarts,
+          ...(spec.kind === "store" ? storeFields(stores.get(spec.name), commit) : {}),
+          ...(lastExit === undefined ? {} : { lastExit }),
+        };
+      });
     const nodes = this.hosts
       .filter((host) => host.kind === "node" || (host.kind === "machine" && this.config.member === undefined))
       .map(
@@ -268,6 +310,7 @@ export abstract class LabSupervisor {
   }
 
   async close(): Promise<void> {
+    this.#isClosing = true;
     await this.stopProcesses();
     for (const close of this.#closers.reverse()) await close();
   }
@@ -305,11 +348,23 @@ export abstract class LabSupervisor {
           for (const { name } of group) {
             this.events.add(name, text);
             if (text === "started") this.onStarted(name);
+            if (text === "started" && (others.length === 0 || this.isWanted(name))) this.runs?.onStarted(name);
           }
         },
+        onExit: (code) => {
+          for (const { name } of group) this.runs?.onExited(name, code);
+        },
+        onMessage: this.runs && others.length > 0 ? (report) => this.#onReport(group, report as ColocatedReport) : undefined,
       });
       for (const { name } of group) this.#processes.set(name, supervised);
     }
+  }
+
+  #onReport(group: readonly ProcessSpec[], { logFile, exitCode }: ColocatedReport): void {
+    const name = group.find((spec) => logFileOf(this.paths, spec.name) === logFile)?.name ?? "";
+    this.events.add(name, exitCode === undefined ? "started" : `ended (exit code ${exitCode}, as asked)`);
+    if (exitCode === undefined) this.runs?.onStarted(name);
+    else this.runs?.onExited(name, exitCode);
   }
 
   /** What Node.js is given for these components. */
@@ -317,7 +372,12 @@ export abstract class LabSupervisor {
     const argsOf = (one: ProcessSpec): readonly string[] => withSkew(this.#replacement.argsOf(one), this.skewsMs.get(one.name));
     const faults = spec.kind === "apiserver" ? [`--api-faults=${JSON.stringify(this.apiFaults)}`] : [];
     if (others.length === 0) return [...nodeArgs([spec.kind], ownProgram(spec.kind)), ...argsOf(spec), ...faults];
-    const components = [spec, ...others].map((one) => ({ kind: one.kind, args: argsOf(one), logFile: logFileOf(this.paths, one.name) }));
+    const components = [spec, ...others].map((one) => ({
+      kind: one.kind,
+      args: argsOf(one),
+      logFile: logFileOf(this.paths, one.name),
+      ...(!this.isWanted(one.name) && { isStopped: true }),
+    }));
     const kinds = components.map(({ kind }) => kind);
     return [...nodeArgs(kinds, programFile("lab/dist/bin/combined.js")), JSON.stringify(components)];
   }

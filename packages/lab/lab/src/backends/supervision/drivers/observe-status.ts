@@ -50,8 +50,23 @@ export class StatusObserver {
     const message = observeEgress(this.supervisor.config, "self");
     // Pods run and reach Services without it.
     const egress = message === undefined ? [] : [{ type: "Egress", subject: "lab", isMet: false, isOptional: true, message }];
-    return { ...summary, conditions: [...conditions, ...start, ...egress] };
+    return { ...summary, conditions: [...conditions, ...start, ...egress, ...this.#findStopped()] };
   };
+
+  get #hasNoDNS(): boolean {
+    const { supervisor } = this;
+    return supervisor.config.hasSystemPods === true && supervisor.components.every(({ kind }) => kind !== "dns");
+  }
+
+  /** What the user has stopped by removing its system pods. */
+  #findStopped(): Condition[] {
+    const { supervisor } = this;
+    const proxies = supervisor.specs.filter(({ name, kind }) => kind === "proxy" && !supervisor.isWanted(name));
+    return [
+      ...(this.#hasNoDNS ? ["cluster DNS is stopped: the Deployment kube-system/coredns has no pod on a node"] : []),
+      ...proxies.map(({ name }) => `${name} is stopped: the DaemonSet kube-system/kube-proxy has no pod on its node`),
+    ].map((message) => ({ type: "SystemPods", subject: "lab", isMet: false, isOptional: true, message }));
+  }
 
   /** `isWanted` selects components by name. Without it, the lab as a whole is observed too. */
   observeConditions(isWanted?: (name: string) => boolean, nodes = this.#readNodes()): Promise<Condition[]> {
@@ -67,7 +82,8 @@ export class StatusObserver {
       // A status does not wait for what is known to time out.
       connect: (to, signal) => (supervisor.isIsolated(to.address) ? Promise.reject(new Error("partitioned")) : connectDirectly(to, signal)),
       readLog: (name) => supervisor.process(name).readLog(name),
-      probeDNSService: async (node, name) => probeDNSService(node, name, this.#podRangeOf(node, await nodes)),
+      probeDNSService: async (node, name) =>
+        this.#hasNoDNS ? undefined : probeDNSService(node, name, this.#podRangeOf(node, await nodes)),
       dnsFaultsOf: (node) => this.#describeDNSFaults(node),
     });
   }

@@ -12,12 +12,14 @@ const lookMs = 1_000;
 /** Ends with `signal`; at once, when there is one replica: nobody else could answer. */
 export async function keepDNSEndpoints(
   replicas: number,
+  isWanted: (name: string) => boolean,
   { client, clock, logger, signal }: { client: ApiClient; clock: Clock; logger: Logger; signal: AbortSignal },
 ): Promise<void> {
   for (let told = ""; !signal.aborted; ) {
-    const answers = replicas === 1 ? [true] : await Promise.all(ordinals(replicas).map(isReady));
+    const areWanted = ordinals(replicas).map((n) => isWanted(`dns-${n}`));
+    const answers = replicas === 1 ? [true] : await Promise.all(areWanted.map((one, position) => one && isReady(position + 1)));
     // If none does, it is as well to ask them all.
-    const endpoints = dnsEndpoints(answers.includes(true) ? answers : answers.map(() => true));
+    const endpoints = dnsEndpoints(answers.includes(true) ? answers : areWanted);
     const wanted = JSON.stringify(endpoints);
     if (wanted !== told) {
       try {
@@ -39,7 +41,12 @@ async function applyEndpoints(client: ApiClient, endpoints: readonly discoveryv1
   const { ports } = await client.get<discoveryv1.EndpointSlice>(resources.endpointSlices, dnsSlice, { signal });
   const addresses = endpoints.filter(({ conditions }) => conditions?.ready === true).map(({ addresses }) => ({ ip: addresses?.[0] }));
   const labels = { "k8s-app": "kube-dns", "endpointslice.kubernetes.io/skip-mirror": "true" };
-  const object = { apiVersion: "v1", kind: "Endpoints", metadata: { ...name, labels }, subsets: [{ addresses, ports }] };
+  const object = {
+    apiVersion: "v1",
+    kind: "Endpoints",
+    metadata: { ...name, labels },
+    subsets: addresses.length === 0 ? [] : [{ addresses, ports }],
+  };
   await ensureObject(client, { resource: resources.endpoints, object }, { signal });
   await client.patch(resources.endpoints, name, { type: "merge", body: { subsets: object.subsets } }, { signal });
 }

@@ -1,7 +1,7 @@
 // The lab's ingress proxy, which runs on the fabric from the first Ingress, Gateway API or request for one on: most labs have none.
 import type { Clock, Logger, Random } from "@lenj/base";
 import { type ApiClient, type GroupVersionResource, InformerFactory, resources } from "@lenj/client";
-import { addressPlan, dnsAddress, ingressAddressesOf, ordinals } from "../../../../topology/addresses.js";
+import { addressPlan, dnsAddress, dnsReplicasOf, ingressAddressesOf, ordinals } from "../../../../topology/addresses.js";
 import type { LabConfig, LabPaths } from "../../../../topology/config.js";
 import { gatewayDefinition } from "../../../../topology/ingress-objects.js";
 import type { Gateway } from "./gateway.js";
@@ -11,15 +11,13 @@ import type { RelayTarget } from "./relay.js";
 export const ingressProcess = { healthPort: 10254, readyMsMax: 300_000 } as const;
 const definitions: GroupVersionResource = { group: "apiextensions.k8s.io", version: "v1", resource: "customresourcedefinitions" };
 
-export const ingressArgs = (paths: LabPaths, config: Pick<LabConfig, "hasIPv6" | "ports" | "dnsReplicas">): string[] => [
+export const ingressArgs = (paths: LabPaths, config: Pick<LabConfig, "hasIPv6" | "ports" | "dnsReplicas" | "hasSystemPods">): string[] => [
   `--kubeconfig=${paths.kubeconfigs}/ingress`,
   `--bind-address=${addressPlan.ingressAddress}`,
   `--publish-address=${addressPlan.ingressAddress}`,
   `--source-addresses=${ingressAddressesOf(config).join()}`,
   `--gateway-address-range=${addressPlan.gatewayRange}`,
-  `--dns-servers=${ordinals(config.dnsReplicas ?? 1)
-    .map(dnsAddress)
-    .join()}`,
+  `--dns-servers=${ordinals(dnsReplicasOf(config)).map(dnsAddress).join()}`,
   `--forwarded-ports=${config.ports.ingress?.join() ?? ""}`,
   `--healthz-bind-address=127.0.0.1:${ingressProcess.healthPort}`,
 ];

@@ -4,7 +4,7 @@ import { dirname, resolve } from "node:path";
 import { run } from "../../../../host/drivers/run.js";
 import { readSystemFile } from "../../../../host/drivers/user-namespace.js";
 import type { Lab } from "../../../../state/drivers/lab-state.js";
-import { dnsAddress, ordinals } from "../../../../topology/addresses.js";
+import { dnsAddress, dnsReplicasOf, ordinals } from "../../../../topology/addresses.js";
 import { resolvConfOf } from "../../../../topology/config.js";
 import { reachesHost } from "../../../../topology/host-access.js";
 import { replaceNameServers } from "../outside.js";
@@ -13,7 +13,7 @@ const systemFile = "/etc/resolv.conf";
 
 /** On the host, before each start. */
 export function writeResolvConf({ config, paths }: Lab): void {
-  const servers = ordinals(config.dnsReplicas ?? 1).map(dnsAddress);
+  const servers = ordinals(dnsReplicasOf(config)).map(dnsAddress);
   if (reachesHost(config)) writeFileSync(resolvConfOf(paths), replaceNameServers(readSystemFile(systemFile), servers));
 }
 
