@@ -39,7 +39,9 @@ export function planPolicies(input: PolicyInput): TableContent {
   const { ip } = wordsOf[family];
   const chains = new Map<string, readonly string[]>();
   const elements = new Map<string, Set<string>>(directions.map((direction) => [podsOf(direction), new Set<string>()]));
-  const pods = input.pods.filter((pod) => hasOwnAddress(pod, family));
+  // A coredns system pod has the address of a system peer, whose traffic does not pass through the pod's node.
+  const outside = new Set(input.systemPeers?.map(({ pod }) => addressOf(pod, family)));
+  const pods = input.pods.filter((pod) => hasOwnAddress(pod, family) && !outside.has(addressOf(pod, family)));
   const local = pods.filter((pod) => pod.spec?.nodeName === input.nodeName);
   const asked = new Map<string, string[]>();
   for (const policy of [...input.policies].sort(byName)) {

@@ -52,6 +52,13 @@ it("does not lend its namespace labels to real pods of that namespace", () => {
   expect(rulesOf({ to }, { pods, namespaces: [{ metadata: { name: "ingress-nginx" } }] })).toEqual(ingress);
 });
 
+it("does not isolate a pod that stands for cluster DNS", () => {
+  const coredns = { ...web, metadata: { name: "coredns", namespace: "kube-system" }, status: { podIP: "10.200.0.53" } };
+  const policies = [{ metadata: { namespace: "kube-system", uid: "p" }, spec: { podSelector: {} } }];
+  expect([...planPolicies({ ...base, pods: [coredns], policies }).chains.keys()]).toEqual([]);
+  expect(rulesOf({ to: [{ namespaceSelector: named("kube-system") }] }, { pods: [web, coredns] })).toEqual(dns);
+});
+
 it("is a peer of ClusterNetworkPolicies too", () => {
   const egress = [{ action: "Accept" as const, to: [{ namespaces: named("kube-system") }] }];
   const { chains } = planPolicies({
