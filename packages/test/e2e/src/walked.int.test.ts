@@ -18,6 +18,7 @@ const pages = [
   "docs/concepts/labs.md",
   "docs/concepts/verdicts.md",
   "docs/how-to/check-operator.md",
+  "docs/how-to/system-pods.md",
   ...["install", "labs", "configure", "nodes", "faults", "dashboard", "experiments", "images", "snapshots", "troubleshooting", "why"].map(
     (name) => `docs/how-to/${name}.md`,
   ),

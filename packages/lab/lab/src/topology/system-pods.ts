@@ -1,6 +1,7 @@
 // The objects by which a lab's components appear in kube-system, with kubeadm's names and labels. Pure.
 import { type KubeObject, resources } from "@lenj/client";
 import { componentAnnotation, systemImagePrefix } from "@lenj/kubelet/system-pods";
+import { groupLabel } from "@lenj/node-autoscaler/groups";
 import type { corev1 } from "@lenj/proto/k8s";
 import { remoteHostLabel } from "../remote-hosts/link.js";
 import { addressPlan, dnsMetricsPort, dnsReplicasOf } from "./addresses.js";
@@ -79,16 +80,10 @@ export function systemPodObjects(config: LabConfig): ReturnType<typeof clusterOb
 }
 
 /** Fake nodes have no proxy, and the kubelet of a remote node cannot reach the supervisor. */
-const ownNodes = {
-  nodeSelectorTerms: [
-    {
-      matchExpressions: [
-        { key: "lenj.dev/pretend", operator: "NotIn", values: ["true"] },
-        { key: remoteHostLabel, operator: "DoesNotExist" },
-      ],
-    },
-  ],
-};
+function onOwnNodes(...otherLabels: string[]): corev1.Affinity {
+  const matchExpressions = ["lenj.dev/pretend", remoteHostLabel, ...otherLabels].map((key) => ({ key, operator: "DoesNotExist" as const }));
+  return { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions }] } } };
+}
 
 function workload(kind: string, name: string, app: string, component: ProcessKind, pod: object, spec: object): KubeObject {
   const labels = { "k8s-app": app };
@@ -110,7 +105,8 @@ function dnsWorkload(config: LabConfig): KubeObject {
     containers: [{ ...containerOf("coredns", "dns"), ports }],
     dnsPolicy: "Default",
     priorityClassName: "system-cluster-critical",
-    affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: ownNodes } },
+    // It must neither grow a node group nor keep one from shrinking.
+    affinity: onOwnNodes(groupLabel),
     tolerations: [
       { key: "CriticalAddonsOnly", operator: "Exists" },
       { key: controlPlaneRole, effect: "NoSchedule" },
@@ -126,7 +122,7 @@ function proxyWorkload(): KubeObject {
     containers: [containerOf("kube-proxy", "proxy")],
     hostNetwork: true,
     priorityClassName: "system-node-critical",
-    affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: ownNodes } },
+    affinity: onOwnNodes(),
     tolerations: [{ operator: "Exists" }],
   };
   return workload("DaemonSet", "kube-proxy", "kube-proxy", "proxy", pod, {});

@@ -12,8 +12,16 @@ export const componentAnnotation = "lenj.dev/component";
 /** No registry has these images. */
 export const systemImagePrefix = "lenj.dev/system/";
 
+/** The scheme of their container IDs, which continue with the ID of a run. */
+export const runtimeName = "lenj-lab";
+
+/** The name in `lenj status` of the component that a pod's status is about. Undefined for an ordinary pod. */
+export const componentOf = ({ status }: corev1.Pod): string | undefined =>
+  new RegExp(`^${runtimeName}://(.+)@`).exec(status?.containerStatuses?.[0]?.containerID ?? "")?.[1];
+
 /** One run of a component, from its start to its exit. Times are epoch milliseconds. */
 export interface ComponentRun {
+  /** Begins with the component's name and "@". */
   readonly id: string;
   readonly restartCount: number;
   readonly startedAtMs: number;

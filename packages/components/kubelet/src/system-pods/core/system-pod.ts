@@ -5,9 +5,15 @@ import { podIdentity, podNamespace, podUID } from "../../pods/core/identity.js";
 import { parseTime } from "../../pods/core/parse-time.js";
 import { podStatus } from "../../pods/core/status.js";
 import type { PodUsage } from "../../stats/core/usage.js";
-import { type ComponentRun, componentAnnotation, type SystemPodClaim, type SystemPodState, systemImagePrefix } from "./protocol.js";
+import {
+  type ComponentRun,
+  componentAnnotation,
+  runtimeName,
+  type SystemPodClaim,
+  type SystemPodState,
+  systemImagePrefix,
+} from "./protocol.js";
 
-const runtimeName = "lenj-lab";
 const controllers: Readonly<Record<string, RegExp>> = { dns: /^ReplicaSet\/coredns-[^-]+$/, proxy: /^DaemonSet\/kube-proxy$/ };
 
 const containerOf = (pod: corev1.Pod): corev1.Container => pod.spec?.containers?.[0] ?? { name: "" };

@@ -34,7 +34,7 @@ export class ComponentRuns {
     const last = this.#runs.get(component)?.slice(0, 1) ?? [];
     const [startedAtMs, ordinal] = [this.ports.nowMs(), (last[0]?.ordinal ?? -1) + 1];
     this.#runs.set(component, [
-      { id: `${component}@${startedAtMs}.${ordinal}`, ordinal, startedAtMs, log: { path, start: size } },
+      { id: `${component}@${startedAtMs}.${ordinal}`, ordinal, startedAtMs, log: { path, start: last[0]?.log?.end ?? size } },
       ...last,
     ]);
   }

@@ -249,7 +249,7 @@ export abstract class LabSupervisor {
     const host = this.node(node);
     if (this.isPoweredOn(node)) throw new Error(`${node} is already powered on`);
     await this.startNode(host);
-    for (const process of this.processesOf(node)) if (!process.isKeptDown) process.start();
+    for (const process of this.processesOf(node)) if (!process.isKeptDown && this.isWanted(process.options.spec.name)) process.start();
   }
 
   async heal(host: string | undefined, other: string | undefined): Promise<void> {

@@ -4,6 +4,7 @@ import { Client, credentials, type MethodDefinition, type ServiceError, status a
 import { resultOf } from "@lenj/base";
 import { type ApiClient, isNotFound, resources } from "@lenj/client";
 import { parsePodTarget } from "@lenj/faults";
+import { componentOf } from "@lenj/kubelet/system-pods";
 import { ContainerState, RuntimeServiceService as cri, type Mount, PodSandboxState } from "@lenj/proto/cri";
 import type { corev1 } from "@lenj/proto/k8s";
 import { LabError, unknownName } from "../../../../api/errors.js";
@@ -75,6 +76,8 @@ export class RunningPod {
   static async find(host: PodHost, object: corev1.Pod): Promise<RunningPod> {
     const { nodeName = "" } = object.spec ?? {};
     if (nodeName === "") throw new Error("the pod has not been scheduled");
+    const component = componentOf(object);
+    if (component !== undefined) throw new Error(`the pod has no container: it stands for ${component}, so target that instead`);
     const initPid = host.initPidOf(nodeName);
     if (initPid === undefined) throw new Error(`its node ${nodeName} is powered off, fake or on another host`);
     const node = `/proc/${initPid}`;

@@ -1,0 +1,105 @@
+import { answerQuestion } from "../answers.js";
+import type { ClusterView } from "../cluster-names.js";
+import { type Resolution, resolve } from "../resolve.js";
+import type { Reply } from "../respond.js";
+import { parseCorefile } from "./corefile.js";
+import { locateServer } from "./forward.js";
+
+const metadata = (name: string) => ({ name, namespace: "default" });
+const ports = [{ name: "dns", port: 53, protocol: "UDP" as const }];
+const web = { metadata: metadata("web"), spec: { clusterIP: "10.96.0.7", ports } };
+const alias = { metadata: metadata("alias"), spec: { type: "ExternalName" as const, externalName: "a.test" } };
+const endpoints = [{ addresses: ["10.244.0.2"] }, { addresses: ["10.244.0.3"], conditions: { ready: false } }];
+const view: ClusterView = {
+  service: (_namespace, name) => [web, alias].find((service) => service.metadata.name === name),
+  slices: () => [{ addressType: "IPv4", ports: [{ name: "dns", port: 5353 }], endpoints }],
+  hasNamespace: () => true,
+  serviceByClusterIP: (ip) => (ip === "10.96.0.7" ? web : undefined),
+  slicesByAddress: () => [],
+};
+const kubernetes = "kubernetes cluster.local in-addr.arpa ip6.arpa";
+const hosts = (options = "fallthrough") => `hosts {\n192.0.2.1 a.test web.a.test # mine\n2001:DB8:0::1 six.test\n${options}\n}`;
+const corefileOf = (lines: string) => `.:53 {\n${kubernetes}\nforward . /etc/resolv.conf\n${lines}\n}\n`;
+
+function ask(text: string, name: string, type = "A"): Resolution {
+  const { blocks } = parseCorefile(text, "cluster.local");
+  return resolve({ name, type }, { blocks, cluster: (question) => answerQuestion(question, view, "cluster.local", 1) });
+}
+const show = ({ rcode, answers = [] }: Reply) => [rcode, ...answers.map(({ name, ttl, data }) => `${name} ${ttl} ${data}`)].join(", ");
+const summary = (found: Resolution) => ("reply" in found ? show(found.reply) : `forward ${found.question.name}`);
+
+it.each([
+  [hosts(), "A.test", "A", "NOERROR, a.test 3600 192.0.2.1"],
+  [hosts("ttl 60"), "six.test", "AAAA", "NOERROR, six.test 60 2001:db8::1"],
+  [hosts(), "a.test", "AAAA", "NOERROR"],
+  [hosts(), "other.test", "A", "forward other.test"],
+  [hosts(""), "web.default.svc.cluster.local", "A", "SERVFAIL"],
+  [hosts("fallthrough cluster.local"), "other.test", "A", "SERVFAIL"],
+  [hosts(), "1.2.0.192.in-addr.arpa", "PTR", "NOERROR, 1.2.0.192.in-addr.arpa 3600 a.test, 1.2.0.192.in-addr.arpa 3600 web.a.test"],
+  [hosts("no_reverse"), "1.2.0.192.in-addr.arpa", "PTR", "forward 1.2.0.192.in-addr.arpa"],
+  [hosts(), "alias.default.svc.cluster.local", "A", "NOERROR, alias.default.svc.cluster.local 5 a.test, a.test 3600 192.0.2.1"],
+])("%j answers %s %s", (lines, name, type, expected) => expect(summary(ask(corefileOf(lines), name, type))).toBe(expected));
+
+it.each([
+  ["rewrite name foo.test web.default.svc.cluster.local", "foo.test", "foo.test 5 10.96.0.7"],
+  ["rewrite name suffix .foo.test .a.test", "web.foo.test", "web.a.test 3600 192.0.2.1"],
+  ["rewrite name suffix .foo.test .a.test answer auto", "web.foo.test", "web.foo.test 3600 192.0.2.1"],
+  ["rewrite name prefix foo web answer auto", "foo.a.test", "foo.a.test 3600 192.0.2.1"],
+  ["rewrite name substring foo a", "web.foo.test", "web.a.test 3600 192.0.2.1"],
+  [
+    "rewrite stop {\nname regex (.*)\\.foo\\.test {1}.a.test\nanswer name (.*)\\.a\\.test {1}.x.test\n}",
+    "web.foo.test",
+    "web.x.test 3600 192.0.2.1",
+  ],
+  ["rewrite continue name foo.test bar.test\nrewrite name bar.test a.test", "foo.test", "foo.test 3600 192.0.2.1"],
+])("%j rewrites %s", (rules, name, expected) =>
+  expect(summary(ask(corefileOf(`${rules}\n${hosts()}`), name))).toBe(`NOERROR, ${expected}`),
+);
+
+it("stops at the first rule, and reverts the response of a server outside", () => {
+  const found = ask(corefileOf("rewrite name foo.test bar.test\nrewrite name bar.test baz.test"), "foo.test");
+  const answers = [{ name: "bar.test", type: "A", ttl: 9, data: "192.0.2.9" }];
+  expect(summary(found)).toBe("forward bar.test");
+  expect("finish" in found && show(found.finish({ rcode: "NOERROR", answers }))).toBe("NOERROR, foo.test 9 192.0.2.9");
+});
+
+it("fails a loop of rewrites and aliases", () =>
+  expect(summary(ask(corefileOf("rewrite name a.test alias.default.svc.cluster.local"), "a.test"))).toBe("SERVFAIL"));
+
+it("gives a name to the server block with the longest zone", () => {
+  const stub = "corp.test:53,\nother.test {\nforward . 10.96.0.7 [2001:db8::1]:5353 {\nexcept x.corp.test\nforce_tcp\n}\n}";
+  const servers = [
+    { address: "10.96.0.7", port: 53 },
+    { address: "2001:db8::1", port: 5353 },
+  ];
+  for (const name of ["db.corp.test", "other.test"])
+    expect(ask(corefileOf("") + stub, name)).toMatchObject({ forward: { servers, isTCPOnly: true } });
+  expect(ask(corefileOf("") + stub, "notcorp.test")).toMatchObject({ forward: { servers: ["/etc/resolv.conf"] } });
+  expect([summary(ask(stub, "x.corp.test")), summary(ask(stub, "a.test"))]).toEqual(["SERVFAIL", "REFUSED"]);
+});
+
+it("reaches a Service at its ready endpoints", () => {
+  expect(locateServer({ address: "10.96.0.7", port: 53 }, "udp", view)).toEqual([{ address: "10.244.0.2", port: 5353 }]);
+  expect(locateServer({ address: "10.96.0.7", port: 53 }, "tcp", view)).toEqual([]);
+});
+
+it("names each line that has no effect", () => {
+  const lines = "log\ncache 30 {\nprefetch 5\n}\nrewrite type ANY A\nforward x.test tls://192.0.2.1\nerrors";
+  const { warnings } = parseCorefile(`${corefileOf(lines)}.:5353 {\n}`, "cluster.local");
+  expect(warnings.map((warning) => /^line \d+/.exec(warning)?.[0])).toEqual([4, 6, 8, 9, 12].map((line) => `line ${line}`));
+  expect(warnings[0]).toBe('line 4: "log" is not supported');
+});
+
+it.each([
+  [".:53 {\nhosts {\n}", 1, "not closed"],
+  [corefileOf("}"), 5, 'unexpected "}"'],
+  [corefileOf("rewrite name regex ( x"), 4, "invalid regular expression"],
+  [corefileOf("rewrite name a"), 4, "expected rewrite"],
+  [corefileOf("rewrite name suffix a b answer"), 4, "expected answer"],
+  [corefileOf("forward ."), 4, "expected forward"],
+  [corefileOf(hosts("fallthrough\n192.0.2.2 late.test")), 8, "before fallthrough"],
+  [corefileOf("") + corefileOf(""), 6, "already defined"],
+  ["", 1, "no server block"],
+])("rejects %j", (text, line, message) =>
+  expect(() => parseCorefile(text, "cluster.local")).toThrow(expect.objectContaining({ line, message: expect.stringContaining(message) })),
+);
