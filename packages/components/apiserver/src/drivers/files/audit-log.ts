@@ -1,6 +1,6 @@
 // The audit log as a file, one event a line. A file that is full is set aside under its time.
 
-import { createWriteStream, openSync, readdirSync, renameSync, statSync, unlinkSync, type WriteStream } from "node:fs";
+import { createWriteStream, mkdirSync, openSync, readdirSync, renameSync, statSync, unlinkSync, type WriteStream } from "node:fs";
 import { basename, dirname, extname, join } from "node:path";
 import type { Clock, Logger } from "@lenj/base";
 import { attempt } from "@lenj/base";
@@ -28,6 +28,7 @@ const megabyte = 1_048_576;
 export function openAuditLog(options: AuditLogOptions): AuditLog {
   const { path, sizeMax, logger } = options;
   if (path === "-") return { write: (event) => void process.stdout.write(`${event}\n`), close: () => Promise.resolve() };
+  mkdirSync(dirname(path), { recursive: true });
   const open = (): WriteStream =>
     // Opened at once: what is set aside must not be opened under its old name later.
     createWriteStream(path, { fd: openSync(path, "a", 0o600) }).on("error", (error) =>
