@@ -10,6 +10,7 @@ const pages = [
   "deploy/README.md",
   "docs/quick-start.md",
   "docs/how-to/consistency.md",
+  "docs/how-to/kind.md",
   "docs/how-to/power-loss.md",
   "docs/how-to/chart-durability.md",
   "docs/how-to/chaos-mesh.md",

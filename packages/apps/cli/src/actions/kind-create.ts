@@ -5,8 +5,8 @@ import { type AddressInfo, createServer, type Server } from "node:net";
 import { text as readAll } from "node:stream/consumers";
 import { attempt, messageOf } from "@lenj/base";
 import { type KindCluster, quoteIfNeeded } from "@lenj/lab";
-import { openMapping } from "@lenj/lab/backends";
-import { findLabToStop, labIdentity, readUserText, stateOfKindCluster } from "@lenj/lab/drivers";
+import { openMapping, removeNamespaces } from "@lenj/lab/backends";
+import { findLabToStop, type Lab, labIdentity, readUserText, stateOfKindCluster } from "@lenj/lab/drivers";
 import type { Command } from "commander";
 import { type ConvertedCluster, convertClusterFile } from "../kind/cluster-file.js";
 import { findCluster, type Log, listClusters, nodeNamesOf } from "../kind/drivers/clusters.js";
@@ -54,7 +54,8 @@ export async function createCluster(options: CreateOptions, up: Command, log: Lo
     const lab = await startLab({ ...merged, backend: "namespaces", systemPods: true, state }, (text) => log(` • ${text}`));
     exportKubeconfig(lab, options.kubeconfig, false, log);
   } catch (error) {
-    if (options.retain !== true && findCluster(name) !== undefined) await down({ state, purge: true, print: () => {} });
+    const lab = findCluster(name);
+    if (options.retain !== true && lab !== undefined) await destroy(lab);
     throw options.retain === true ? error : new Error(withoutLeftovers(messageOf(error)), { cause: error });
   } finally {
     reservation.close();
@@ -112,11 +113,17 @@ async function withEndpointPort(kind: KindCluster): Promise<KindCluster> {
   return { ...kind, endpoint: kind.endpoint.replace(/0$/, String(hostPort)), portMappings: [...others, { ...mapping, hostPort }] };
 }
 
+/** Nothing is kept, so nothing has to stop in order. */
+async function destroy(lab: Lab): Promise<void> {
+  await removeNamespaces(lab);
+  await down({ state: lab.paths.state, purge: true, print: () => {} });
+}
+
 /** A cluster that does not exist is no error. */
 export async function deleteCluster(name: string, kubeconfig: string | undefined, log: Log): Promise<void> {
   const lab = findCluster(name);
   if (lab !== undefined) {
-    await down({ state: lab.paths.state, purge: true, print: () => {} });
+    await destroy(lab);
     log(
       `Deleted nodes: [${nodeNamesOf(lab)
         .map((node) => `"${node}"`)

@@ -66,7 +66,7 @@ function convertArgs(args: unknown, components: readonly string[], onHost: (path
     for (const component of components) lab.removeFlag(component, flag);
     consume(isScalar(value) && add(flag, value), mappingOf(args), flag);
   }
-  for (const arg of mappingsOf(args)) consume(add(textOf(arg["name"]), textOf(arg["value"])), arg, "name", "value");
+  for (const arg of mappingsOf(args)) consume("name" in arg && add(textOf(arg["name"]), textOf(arg["value"])), arg, "name", "value");
 }
 
 /** The kubelet's flag for a top-level field of KubeletConfiguration. */
