@@ -250,8 +250,10 @@ export class ConditionObserver {
     const query = (server: Component): boolean | Promise<boolean> =>
       server.startedAtMs !== undefined && probeDNS(connect, server.address, apiNameOf(server));
     const [endpoints, ...answers] = await Promise.all([this.#readDNSEndpoints(), ...servers.map(query)]);
-    const findings = servers.map(({ name, address }, position): Finding => {
-      const problem = answers[position] ? undefined : `${name} does not resolve kubernetes.default`;
+    const findings = servers.map(({ name, address, args }, position): Finding => {
+      const configMap = flagValue({ args }, "config-map");
+      const advice = configMap ? ` (if you edited the ConfigMap ${configMap}, check its Corefile)` : "";
+      const problem = answers[position] ? undefined : `${name} does not resolve kubernetes.default${advice}`;
       // Pods use only the replicas that are endpoints.
       return { type: "DNS", subject: name, problem, ...(answers.includes(true) && !endpoints.includes(address) && { isOptional: true }) };
     });

@@ -107,19 +107,16 @@ export abstract class LabSupervisor {
 
   /** Except those of nodes that are powered off, and those that have lost their system pod. */
   get components(): Component[] {
-    return this.allComponents.filter(({ name }) => this.isWanted(name));
+    const isOff = (host: Host): boolean => host.kind === "node" && !this.isPoweredOn(host.name);
+    return this.specs.filter(({ name, host }) => this.isWanted(name) && !isOff(this.host(host))).map((spec) => this.componentOf(spec));
   }
 
-  /** Except those of nodes that are powered off. */
-  get allComponents(): Component[] {
-    return this.topology.processes.flatMap(({ name, kind, args, host: hostName, program, health }) => {
-      const [host, { phase, startedAtWallMs }] = [this.host(hostName), this.process(name)];
-      if (host.kind === "node" && !this.isPoweredOn(host.name)) return [];
-      // A component that a compact lab moves to another host keeps its address.
-      const address = host.aliases?.find((alias) => health.startsWith(`${alias}:`)) ?? host.address;
-      const startedAtMs = phase === "running" ? startedAtWallMs : undefined;
-      return { name, kind, address, startedAtMs, args: withSkew(args, this.skewsMs.get(name)), isUpstream: program !== undefined };
-    });
+  componentOf({ name, kind, args, host: hostName, program, health }: ProcessSpec): Component {
+    const [host, { phase, startedAtWallMs }] = [this.host(hostName), this.process(name)];
+    // A component that a compact lab moves to another host keeps its address.
+    const address = host.aliases?.find((alias) => health.startsWith(`${alias}:`)) ?? host.address;
+    const startedAtMs = phase === "running" ? startedAtWallMs : undefined;
+    return { name, kind, address, startedAtMs, args: withSkew(args, this.skewsMs.get(name)), isUpstream: program !== undefined };
   }
 
   hostOfProcess(name: string): string {

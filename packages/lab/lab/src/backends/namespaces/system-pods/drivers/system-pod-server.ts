@@ -37,9 +37,9 @@ export class SystemPodServer {
     this.#bindings = new PodBindings({
       runs,
       candidatesOf: (node, component) =>
-        supervisor.allComponents.filter(({ name, kind }) =>
-          component === "dns" ? kind === "dns" : [component, `${node}/${component}`].includes(name),
-        ),
+        supervisor.specs
+          .filter(({ name, kind }) => (component === "dns" ? kind === "dns" : [component, `${node}/${component}`].includes(name)))
+          .map((spec) => supervisor.componentOf(spec)),
       setWanted: (name, isWanted) => supervisor.setWanted(name, isWanted, name.startsWith("dns-") && !isWanted ? lameDuckMs : 0),
     });
   }
@@ -84,13 +84,9 @@ export class SystemPodServer {
     const { supervisor } = this;
     const runs = this.#bindings.runsOf(claim, Date.now());
     const name = this.#bindings.componentOf(claim.uid)?.name;
-    const [component, spec] = [
-      supervisor.allComponents.find((one) => one.name === name),
-      supervisor.specs.find((one) => one.name === name),
-    ];
-    if (component === undefined || spec === undefined)
-      return { runs, waiting: { reason: "ContainerCreating", message: this.#whyUnbound(claim) } };
-    const [run, process] = [runs[0], supervisor.process(spec.name)];
+    const spec = supervisor.specs.find((one) => one.name === name);
+    if (spec === undefined) return { runs, waiting: { reason: "ContainerCreating", message: this.#whyUnbound(claim) } };
+    const [run, process, component] = [runs[0], supervisor.process(spec.name), supervisor.componentOf(spec)];
     const state = { process: spec.name, address: component.address, runs };
     if (run === undefined || run.exit !== undefined) {
       if (process.isKeptDown) return { ...state, waiting: { reason: "Held", message: `${name} is held down: \`lenj start ${name}\`` } };
