@@ -69,6 +69,10 @@ function fieldEntry(field: FieldModel): unknown {
     mergeKey: field.mergeKey || undefined,
     atomic: field.atomic,
     discriminator: field.discriminator || undefined,
+    since: field.since || undefined,
+    until: field.until || undefined,
+    requiredIn: field.requiredIn === "" ? undefined : field.requiredIn.split("-"),
+    gate: field.featureGate || undefined,
   };
 }
 

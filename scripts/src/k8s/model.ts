@@ -55,6 +55,11 @@ export interface FieldModel {
   readonly atomic: boolean | undefined;
   readonly discriminator: boolean;
   readonly any: boolean;
+  /** These four are "" if the field does not set the option. */
+  readonly since: string;
+  readonly until: string;
+  readonly requiredIn: string;
+  readonly featureGate: string;
   readonly description: string;
 }
 
@@ -161,6 +166,10 @@ function readField(field: DescField, description: string, option: OptionReader):
     atomic: explicitly.has(51029) ? option<boolean>(field, "atomic") : undefined,
     discriminator: option(field, "discriminator"),
     any: option(field, "any"),
+    since: option(field, "since"),
+    until: option(field, "until"),
+    requiredIn: option(field, "required_in"),
+    featureGate: option(field, "feature_gate"),
     description,
   };
 }

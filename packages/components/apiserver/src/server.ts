@@ -6,6 +6,7 @@
 import { createAPIServer } from "./assembly.js";
 import { GrpcServer } from "./drivers/grpc/server.js";
 import { listenHTTPS } from "./drivers/http/https-front.js";
+import { hasTypedService } from "./emulation/index.js";
 import { createServices } from "./grpc/services.js";
 import type { HandlerContext } from "./handlers/handler-context.js";
 import type { Pipeline } from "./request/pipeline.js";
@@ -49,7 +50,7 @@ export async function startServer(settings: ServerSettings, context: ServerConte
           address: settings.address,
           port: settings.grpcPort,
           tls: settings.tls,
-          services: createServices(handlerContext, pipeline, settings.declarations),
+          services: createServices(handlerContext, pipeline, settings.declarations.filter(hasTypedService)),
           logger,
         });
   logger.info("Serving", { address: settings.address, port: http.port, grpcPort: grpc?.port });

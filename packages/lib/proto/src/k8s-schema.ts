@@ -4,6 +4,7 @@
  */
 export { fingerprint } from "./gen/k8s/fingerprint.js";
 
+import { emulatedRelease } from "@lenj/base";
 import { text } from "./gen/k8s/schema-table.js";
 
 /** Types by OpenAPI name: "io.k8s.api.core.v1.Pod". */
@@ -76,10 +77,24 @@ export interface K8sFieldEntry {
   readonly mergeKey?: string;
   readonly atomic?: boolean;
   readonly discriminator?: boolean;
+  /** The first and the last Kubernetes release that have the field. */
+  readonly since?: string;
+  readonly until?: string;
+  /** The first and the last release in which it is required, or the only one. */
+  readonly requiredIn?: readonly string[];
+  /** The feature gate without which the API server drops it. */
+  readonly gate?: string;
 }
 
-export function loadSchemaTable(): K8sSchemaTable {
-  return JSON.parse(text) as K8sSchemaTable;
+/** The types with the fields of a Kubernetes release, by default the one that this process presents. */
+export function loadSchemaTable(release: string = emulatedRelease()): K8sSchemaTable {
+  const table = JSON.parse(text) as K8sSchemaTable;
+  const isWithin = (first = release, last = release): boolean => first <= release && release <= last;
+  for (const type of Object.values(table.types) as { fields: readonly K8sFieldEntry[] }[])
+    type.fields = type.fields
+      .filter(({ since, until }) => isWithin(since, until))
+      .map((field) => (field.requiredIn ? { ...field, required: isWithin(field.requiredIn[0], field.requiredIn.at(-1)) } : field));
+  return table;
 }
 
 /** Descriptions by type; under "" that of the type, else by field. */

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // `npm run differential`: the same requests to Lenj and to etcd, or with --kube-apiserver to kube-apiserver; responses compared.
 import { writeFileSync } from "node:fs";
-import { boolFlag, formatUsage, intFlag, listFlag, parseFlags, stringFlag } from "@lenj/component-base";
+import { boolFlag, formatUsage, intFlag, listFlag, mapFlag, parseFlags, stringFlag } from "@lenj/component-base";
 import { runDifferential } from "./etcd-differential/run.js";
 import { plain } from "./etcd-differential/watch-feed.js";
 
@@ -16,6 +16,7 @@ const flags = {
   kinds: listFlag("With --kube-apiserver: only these kinds, such as Pod,Job"),
   "all-verbs": boolFlag("With --kube-apiserver: try each case with update, patch and apply, instead of letting the seed pick"),
   record: stringFlag("With --kube-apiserver: file to which a selection of its responses is written, for the tests"),
+  "record-versions": mapFlag("Record upstream's discovery and OpenAPI: RELEASE=PATH of a kube-apiserver binary or a source tree"),
   "cache-dir": stringFlag("With --kube-apiserver: directory in which its responses are kept for the next run"),
 };
 const { values, problems, help } = parseFlags(flags, process.argv.slice(2));
@@ -27,6 +28,10 @@ if (help) {
 }
 for (const problem of problems) process.stderr.write(`${problem}\n`);
 if (problems.length > 0) process.exit(2);
+if (Object.keys(values.recordVersions).length > 0) {
+  await (await import("./versions/recording.js")).recordFacts(values.recordVersions);
+  process.exit(0);
+}
 if (values.kubeApiserver !== "") await compareAPI();
 const report = await runDifferential({
   requests: values.requests,

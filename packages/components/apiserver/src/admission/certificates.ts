@@ -38,6 +38,20 @@ export function certificateSigning(dependencies: AdmissionDependencies): Admissi
   };
 }
 
+export function clusterTrustBundleAttest(dependencies: AdmissionDependencies): AdmissionPlugin {
+  return {
+    name: "ClusterTrustBundleAttest",
+    handles: (operation) => operation === "CREATE" || operation === "UPDATE",
+    validate: (write) => {
+      if (write.resource.group !== GROUP || write.resource.resource !== "clustertrustbundles") return undefined;
+      const [before, after] = [write.oldObject, write.object] as (certificatesv1.ClusterTrustBundle | undefined)[];
+      // The garbage collector changes only metadata, and has no permission for any signer.
+      const isSame = before?.spec.trustBundle === after?.spec.trustBundle;
+      return isSame || !(before ?? after)?.spec.signerName ? undefined : checkSigner(dependencies, write, "attest");
+    },
+  };
+}
+
 /** Members of system:masters may do anything, and no role can take it from them: such a certificate must come from elsewhere. */
 export const certificateSubjectRestriction: AdmissionPlugin = {
   name: "CertificateSubjectRestriction",
@@ -54,8 +68,12 @@ export const certificateSubjectRestriction: AdmissionPlugin = {
   },
 };
 
-async function checkSigner({ authorizer }: AdmissionDependencies, write: AdmissionAttributes, verb: "approve" | "sign"): Promise<void> {
-  const { signerName } = (write.oldObject as CSR).spec;
+async function checkSigner(
+  { authorizer }: AdmissionDependencies,
+  write: AdmissionAttributes,
+  verb: "approve" | "sign" | "attest",
+): Promise<void> {
+  const { signerName } = ((write.oldObject ?? write.object) as CSR).spec;
   const domain = signerName.split("/", 1)[0] ?? "";
   for (const name of [signerName, `${domain}/*`]) {
     const result = await authorizer?.authorize(

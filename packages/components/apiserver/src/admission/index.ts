@@ -1,4 +1,4 @@
-import { certificateApproval, certificateSigning, certificateSubjectRestriction } from "./certificates.js";
+import { certificateApproval, certificateSigning, certificateSubjectRestriction, clusterTrustBundleAttest } from "./certificates.js";
 import { persistentVolumeClaimResize, storageObjectInUseProtection } from "./claims.js";
 import { defaultIngressClass, defaultStorageClass } from "./default-classes.js";
 import { defaultTolerationSeconds } from "./default-toleration-seconds.js";
@@ -66,6 +66,7 @@ export function createAdmission(dependencies: AdmissionDependencies & AdmissionT
     { plugin: runtimeClass(dependencies), isDefault: true },
     { plugin: certificateApproval(dependencies), isDefault: true },
     { plugin: certificateSigning(dependencies), isDefault: true },
+    { plugin: clusterTrustBundleAttest(dependencies), isDefault: true },
     { plugin: certificateSubjectRestriction, isDefault: true },
     { plugin: defaultIngressClass(dependencies), isDefault: true },
     { plugin: denyExternalIPs, isDefault: false },

@@ -7,6 +7,8 @@ import type { AdmissionPlugin } from "./ports.js";
 
 /** Why nobody acts on an object; undefined: somebody does. */
 const inertKinds: Readonly<Record<string, (object: KubeObject) => string | undefined>> = {
+  "certificates.k8s.io/clustertrustbundles": () => "pods cannot mount this ClusterTrustBundle: the kubelet does not project it",
+  "resource.k8s.io/devicetaintrules": () => "no controller acts on this DeviceTaintRule: set the taint in the device's ResourceSlice",
   "networking.k8s.io/ingresses": (object) => {
     const { metadata, spec } = object as networkingv1.Ingress;
     const className = spec?.ingressClassName ?? metadata?.annotations?.["kubernetes.io/ingress.class"];

@@ -1,18 +1,37 @@
 // The API of an emulated release: what the API server serves, and what it refuses to start with.
 import { builtinResources } from "@lenj/api";
+import { laterResources } from "@lenj/api/later-resources";
 import { type ParsedFlags, parseFlags } from "@lenj/component-base";
-import { type Emulation, emulationFlags, emulationOf, gateProblems, switchesFlag, unmatchedGates } from "@lenj/component-base/emulation";
+import {
+  type Emulation,
+  emulationFlags,
+  emulationOf,
+  gateProblems,
+  isGateOn,
+  switchesFlag,
+  unmatchedGates,
+} from "@lenj/component-base/emulation";
 import { loadSchemaTable } from "@lenj/proto/k8s-schema";
 import type { APIServerSettings } from "../settings.js";
+import { withoutGatedFields } from "./gated-fields.js";
 import { runtimeConfigProblems } from "./runtime-config.js";
 import { type RuntimeConfig, servedResources } from "./served-api.js";
 
+/** The resources of all releases. */
+export const allResources: APIServerSettings["declarations"] = [...builtinResources, ...laterResources];
+
+/** proto/lenj has typed gRPC services only for the kinds of the default release. */
+export const hasTypedService = ({ gvk }: APIServerSettings["declarations"][number]): boolean =>
+  !laterResources.some((later) => later.gvk === gvk);
+
 export function emulatedAPI(emulation: Emulation, config: RuntimeConfig): Pick<APIServerSettings, "declarations" | "schemaTable"> {
-  return { declarations: servedResources(builtinResources, emulation, config), schemaTable: loadSchemaTable() };
+  const schemaTable = loadSchemaTable(emulation.release);
+  const served = servedResources(allResources, emulation, config);
+  return { schemaTable, declarations: withoutGatedFields(served, schemaTable, (gate) => isGateOn(gate, emulation)) };
 }
 
 export const checkRuntimeConfig = (emulation: Emulation, config: RuntimeConfig): string[] =>
-  runtimeConfigProblems(builtinResources, emulation, config);
+  runtimeConfigProblems(allResources, emulation, config);
 
 /** The problems with the emulation flags among a component's `--name=value` arguments, beside an API server that has `serverArgs`. */
 export function emulationProblems(args: readonly string[], serverArgs: readonly string[] | undefined): string[] {

@@ -16,9 +16,20 @@ interface Lifecycle {
 const lifecycles: Readonly<Record<string, Lifecycle>> = {
   "admissionregistration.k8s.io/v1/mutatingadmissionpolicies": { since: "1.36", gate: "MutatingAdmissionPolicy" },
   "admissionregistration.k8s.io/v1/mutatingadmissionpolicybindings": { since: "1.36", gate: "MutatingAdmissionPolicy" },
+  "certificates.k8s.io/v1/clustertrustbundles": { since: "1.37", gate: "ClusterTrustBundle" },
   "resource.k8s.io/v1": { since: "1.34", gate: "DynamicResourceAllocation" },
+  "resource.k8s.io/v1/devicetaintrules": { since: "1.37", gate: "DRADeviceTaintRules" },
   "storage.k8s.io/v1/volumeattributesclasses": { since: "1.34", gate: "VolumeAttributesClass" },
-  "storagemigration.k8s.io/v1beta1": { since: "1.35", gate: "StorageVersionMigrator" },
+  "storagemigration.k8s.io/v1": { since: "1.37", gate: "StorageVersionMigrator" },
+  "storagemigration.k8s.io/v1beta1": {
+    since: "1.35",
+    gate: "StorageVersionMigrator",
+    deprecated: {
+      since: "1.37",
+      warning:
+        "storagemigration.k8s.io/v1beta1 StorageVersionMigration is deprecated in v1.37+, unavailable in v1.40+; use storagemigration.k8s.io/v1 StorageVersionMigration",
+    },
+  },
 };
 
 /** The keys that name a resource, the most specific first. */

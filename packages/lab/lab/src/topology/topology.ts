@@ -82,10 +82,7 @@ const emulatingKinds: readonly ProcessKind[] = [
 ];
 
 /** Adds the lab's clock speed and Kubernetes version to Lenj's own components. */
-export function withLabFlags(
-  processes: readonly ProcessSpec[],
-  config: Pick<LabConfig, "clock"> & { readonly kubernetesVersion?: string },
-): ProcessSpec[] {
+export function withLabFlags(processes: readonly ProcessSpec[], config: Pick<LabConfig, "clock" | "kubernetesVersion">): ProcessSpec[] {
   const clock = config.clock === undefined ? [] : [`--clock-speed=${formatClockSpeed(config.clock)}`];
   const version = config.kubernetesVersion === undefined ? [] : [`--emulated-version=${config.kubernetesVersion}`];
   return processes.map((spec) =>

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Response } from "./compare.js";
 import { currentVersion, type Request, type Scenario } from "./scenarios.js";
 
-export type Send = (request: Pick<Request, "method" | "url" | "contentType" | "body">) => Promise<Response>;
+export type Send = (request: Pick<Request, "method" | "url" | "contentType" | "body"> & { readonly accept?: string }) => Promise<Response>;
 
 const inFlightMax = 4;
 const attemptsMax = 5;

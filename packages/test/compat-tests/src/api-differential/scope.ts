@@ -1,7 +1,7 @@
 // Which fields the generator varies.
 import type { FieldFilter } from "./mutations.js";
 
-/** Fields behind feature gates that are off by default in 1.36. kube-apiserver drops them; Lenj has no feature gates and keeps them. */
+/** Fields behind feature gates that are off by default in 1.36. kube-apiserver drops them; Lenj keeps them in its default release. */
 export const gatedFields: ReadonlySet<string> = new Set([
   "CSIDriverSpec.preventPodSchedulingIfMissing",
   "ContainerStatus.stopSignal",

@@ -16,22 +16,28 @@ import type { Send } from "./play.js";
 
 const startMsMax = 300_000;
 const responseMsMax = 120_000;
+const migrationFlags = ["--feature-gates=StorageVersionMigrator=true", "--runtime-config=storagemigration.k8s.io/v1beta1=true"];
 
 export class Servers {
   readonly #directory = mkdtempSync(join(tmpdir(), "lenj-differential-"));
   readonly #children: ChildProcess[] = [];
   #shared: Promise<{ flags: string[]; agent: Agent }> | undefined;
 
-  startUpstream(binary: string): Promise<Send> {
+  startUpstream(binary: string, flags: readonly string[] = migrationFlags): Promise<Send> {
     return this.#startAPIServer("kube-apiserver", [
       binary,
       ...["--allow-privileged", "--endpoint-reconciler-type=none", "--advertise-address=127.0.0.1"],
-      ...["--feature-gates=StorageVersionMigrator=true", "--runtime-config=storagemigration.k8s.io/v1beta1=true"],
+      ...flags,
     ]);
   }
 
-  startLenj(): Promise<Send> {
-    return this.#startAPIServer("lenj", [process.execPath, programOf("apiserver"), "--advertise-address=127.0.0.1"]);
+  startLenj(...flags: readonly string[]): Promise<Send> {
+    return this.#startAPIServer("lenj", [process.execPath, programOf("apiserver"), "--advertise-address=127.0.0.1", ...flags]);
+  }
+
+  /** Stops the server that was started last. Its data stays in etcd. */
+  async stopLast(): Promise<void> {
+    await stop(this.#children.pop() as ChildProcess);
   }
 
   async close(): Promise<void> {
@@ -71,9 +77,9 @@ export class Servers {
 }
 
 function connect(port: number, agent: Agent): Send {
-  return ({ method, url, contentType, body }) =>
+  return ({ method, url, contentType, body, accept }) =>
     new Promise((resolve, reject) => {
-      const headers = contentType === "" ? {} : { "content-type": contentType };
+      const headers = { ...(contentType !== "" && { "content-type": contentType }), ...(accept !== undefined && { accept }) };
       const options = { host: "127.0.0.1", port, agent, method, path: url, headers, signal: AbortSignal.timeout(responseMsMax) };
       request(options, (response) => {
         const warnings = parseWarnings(response.headersDistinct["warning"]?.join(", "));

@@ -1,9 +1,9 @@
 // The store as the server's flags describe it.
 import { randomBytes } from "node:crypto";
-import { builtinResources } from "@lenj/api";
 import type { ComponentContext } from "@lenj/component-base";
 import type { EtcdClient } from "@lenj/etcd-client";
 import type { ObjectStorage } from "../../core/storage.js";
+import { allResources } from "../../emulation/index.js";
 import { type EncryptionRule, type KeyServiceSettings, parseEncryptionConfiguration } from "../../encryption/configuration.js";
 import { EncryptedStorage } from "../../encryption/encrypted-storage.js";
 import { GuardedKeys } from "../../encryption/guarded-keys.js";
@@ -29,7 +29,7 @@ export function openStorage(
   const text = readTextFile(file);
   if (text === undefined) return { storage: plain, close: () => {} };
   const places = new Map(
-    builtinResources.flatMap(({ storage, plural, gvk }) =>
+    allResources.flatMap(({ storage, plural, gvk }) =>
       storage === undefined ? [] : [[storage.prefix, { group: gvk.group, resource: plural }] as const],
     ),
   );

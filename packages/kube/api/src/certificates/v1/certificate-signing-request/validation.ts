@@ -68,7 +68,7 @@ export function validateRequest({ spec }: CSR): FieldError[] {
   return errors;
 }
 
-function validateSignerName(name: string, path: FieldPath): FieldError[] {
+export function validateSignerName(name: string, path: FieldPath): FieldError[] {
   if (name === "") return [required(path)];
   if (name === "kubernetes.io/legacy-unknown") return [invalid(path, name, "the legacy signerName is not allowed via this API version")];
   const [domain = "", signer, ...more] = name.split("/");

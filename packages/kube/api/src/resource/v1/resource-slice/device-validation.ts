@@ -132,7 +132,7 @@ function validateVersion(text: string, path: FieldPath): FieldError[] {
   ];
 }
 
-function validateTaint({ key, value = "", effect }: resourcev1.DeviceTaint, path: FieldPath): FieldError[] {
+export function validateTaint({ key, value = "", effect }: resourcev1.DeviceTaint, path: FieldPath): FieldError[] {
   return [
     ...validateLabelName(key, path.child("key")),
     ...checkRule(value, path.child("value"), isLabelValue),

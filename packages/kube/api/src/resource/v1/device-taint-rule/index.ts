@@ -1,0 +1,54 @@
+import {
+  defineResource,
+  type FieldError,
+  FieldPath,
+  formatTime,
+  isDNS1123Label,
+  type RequestContext,
+  statusSubresource,
+  withStatus,
+} from "@lenj/apimachinery";
+import type { resourcev1 } from "@lenj/proto/k8s";
+import { checkDriverName, checkGivenRule } from "../../../validation/checks.js";
+import { checkConditions } from "../../../validation/conditions.js";
+import { validatePoolName, validateTaint } from "../resource-slice/device-validation.js";
+
+const gvk = { group: "resource.k8s.io", version: "v1", kind: "DeviceTaintRule" } as const;
+type Rule = resourcev1.DeviceTaintRule;
+
+export const deviceTaintRule = defineResource<Rule>({
+  gvk,
+  plural: "devicetaintrules",
+  scope: "Cluster",
+  storageVersionHash: "i+85+TcIKpA=",
+  hasGeneration: true,
+  returnsDeletedObject: true,
+  strategy: withStatus<Rule>({
+    prepareForCreate: (rule, context) => dateTaint(rule, undefined, context),
+    prepareForUpdate: dateTaint,
+    validateCreate: validateRule,
+    validateUpdate: validateRule,
+  }),
+  subresources: [
+    statusSubresource<Rule>(gvk, {
+      keepMetadata: "all",
+      validateUpdate: ({ status }) => checkConditions(status?.conditions, FieldPath.of("status").child("conditions")),
+    }),
+  ],
+});
+
+function dateTaint({ spec }: Rule, old: Rule | undefined, { clock }: RequestContext): void {
+  const before = old?.spec.taint.effect === spec.taint.effect ? old.spec.taint.timeAdded : undefined;
+  spec.taint.timeAdded ??= before ?? formatTime(clock.wallMs());
+}
+
+function validateRule({ spec }: Rule): FieldError[] {
+  const path = FieldPath.of("spec").child("deviceSelector");
+  const { driver, pool, device } = spec.deviceSelector ?? {};
+  return [
+    ...(driver === undefined ? [] : checkDriverName(driver, path.child("driver"))),
+    ...(pool === undefined ? [] : validatePoolName(pool, path.child("pool"))),
+    ...checkGivenRule(device, path.child("device"), isDNS1123Label),
+    ...validateTaint(spec.taint, FieldPath.of("spec").child("taint")),
+  ];
+}
