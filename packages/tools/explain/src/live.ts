@@ -2,6 +2,7 @@
 
 import { type Clock, startDeadline } from "@lenj/base";
 import { type ApiClient, type GroupVersionResource, isNotFound, type KubeObject, qualifiedResource, resources } from "@lenj/client";
+import { isOptionalResource } from "@lenj/client/optional-resources";
 import { getRaw, readDiscovery } from "@lenj/client/raw/read";
 import { type RawTransport, readBody } from "@lenj/client/raw/transport";
 import type { LabStatus } from "@lenj/lab";
@@ -25,7 +26,11 @@ export async function readClusterView(
   { client, status }: Pick<LiveCluster, "client" | "status">,
   signal: AbortSignal,
 ): Promise<ClusterView> {
-  return new ClusterView(new Map(await Promise.all(viewed.map((resource) => list(client, resource, { signal })))), status);
+  const read = (resource: GroupVersionResource): Promise<Listed> =>
+    list(client, resource, { signal }).catch((error: unknown) =>
+      isNotFound(error) && isOptionalResource(resource) ? [qualifiedResource(resource), []] : Promise.reject(error),
+    );
+  return new ClusterView(new Map(await Promise.all(viewed.map(read))), status);
 }
 
 export async function explainLive(

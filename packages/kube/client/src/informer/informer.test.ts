@@ -1,7 +1,7 @@
 import { SeededRandom, silentLogger } from "@lenj/base";
 import { ManualClock } from "@lenj/base/testing";
 import type { corev1 } from "@lenj/proto/k8s";
-import { ApiError, unavailableError } from "../errors.js";
+import { ApiError, apiErrorFromBody, unavailableError } from "../errors.js";
 import { resources } from "../resources.js";
 import { FakeApiClient } from "../testing/fake-api-client.js";
 import { settle } from "../testing/settle.js";
@@ -123,6 +123,23 @@ describe("Informer", () => {
     clock.advance(500);
     await settle();
     expect(log.slice(1)).toEqual(["delete a", "add a"]);
+    await factory.close();
+  });
+
+  it("counts an optional resource that is not served as empty, until it appears", async () => {
+    const { client, clock, factory, informer } = setUp();
+    const claims = factory.informer(resources.resourceClaims);
+    await client.seed(resources.resourceClaims, { metadata: { name: "a", namespace: "default" } });
+    client.onCall = () => {
+      throw apiErrorFromBody(404, "not found");
+    };
+    factory.start();
+    await settle();
+    expect([claims.hasSynced, claims.lister.list(), informer.hasSynced]).toEqual([true, [], false]);
+    client.onCall = () => {};
+    clock.advance(60_000);
+    await settle();
+    expect(claims.lister.list()).toHaveLength(1);
     await factory.close();
   });
 
