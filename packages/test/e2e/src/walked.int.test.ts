@@ -15,6 +15,7 @@ const pages = [
   "docs/how-to/chart-durability.md",
   "docs/how-to/chaos-mesh.md",
   "docs/how-to/api-faults.md",
+  "docs/how-to/versions.md",
   "docs/concepts/differences.md",
   "docs/concepts/labs.md",
   "docs/concepts/verdicts.md",
