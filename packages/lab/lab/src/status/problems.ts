@@ -146,7 +146,7 @@ function isTakenOut({ name, power }: NodeStatus, { processes, cuts, links, fault
 
 /** Whether it stays until somebody types the command that it names; the others pass by themselves. */
 export function needsCommand(problem: string): boolean {
-  return ["`lenj ", "--controllers disables", uncordonAdvice].some((advice) => problem.includes(advice));
+  return ["`lenj ", "--controllers disables", "`kubectl scale ", uncordonAdvice].some((advice) => problem.includes(advice));
 }
 
 function problemOf(process: ProcessStatus, isQuorumLost: boolean): string | undefined {

@@ -63,7 +63,11 @@ export class StatusObserver {
     const { supervisor } = this;
     const proxies = supervisor.specs.filter(({ name, kind }) => kind === "proxy" && !supervisor.isWanted(name));
     return [
-      ...(this.#hasNoDNS ? ["cluster DNS is stopped: the Deployment kube-system/coredns has no pod on a node"] : []),
+      ...(this.#hasNoDNS
+        ? [
+            "cluster DNS is stopped: coredns has no pod on a node. If it is scaled down, run `kubectl scale -n kube-system deployment/coredns --replicas=2`",
+          ]
+        : []),
       ...proxies.map(({ name }) => `${name} is stopped: the DaemonSet kube-system/kube-proxy has no pod on its node`),
     ].map((message) => ({ type: "SystemPods", subject: "lab", isMet: false, isOptional: true, message }));
   }
