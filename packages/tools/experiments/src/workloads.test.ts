@@ -85,6 +85,9 @@ describe("workloads", () => {
     const isRecovered = (containerID: string, node: string): boolean =>
       observeWorkloads(withoutDeadContainers(objects(containerID), objects("old"), new Set([node]))).every(isHealthy);
     expect([isRecovered("old", "node-1"), isRecovered("new", "node-1"), isRecovered("old", "node-2")]).toEqual([false, true, true]);
+    const survives = (id: string): boolean =>
+      observeWorkloads(withoutDeadContainers(objects(id), objects(id), new Set(["node-1"]))).every(isHealthy);
+    expect(["lenj-lab://dns-1@1.0", "lenj-lab://node-1/proxy@1.0"].map(survives)).toEqual([true, false]);
   });
 
   test("have not recovered while pods are missing, whatever their status says", () => {

@@ -140,13 +140,17 @@ function hasOpenRollout({ metadata, spec, status }: appsv1.Deployment | appsv1.S
   return Number(observedGeneration) < Number(metadata?.generation) || countUpdated({ status }) + held < Math.max(desired, replicas);
 }
 
+/** The container ID of a system pod whose component, such as "dns-1", has a host of its own. */
+const outsideNodes = /^lenj-lab:\/\/[^/]+$/;
+
 /**
  * After a short power loss the API still shows a node's pods as Ready, until its kubelet reports again. This marks a pod as not Ready
  * while its status names a container that ran on one of `nodes` in `before`.
  */
 export function withoutDeadContainers(now: WorkloadObjects, before: WorkloadObjects, nodes: ReadonlySet<string>): WorkloadObjects {
   const idsOf = ({ status }: corev1.Pod): string[] => (status?.containerStatuses ?? []).flatMap(({ containerID }) => containerID ?? []);
-  const dead = new Set(before.pods.filter(({ spec }) => nodes.has(spec?.nodeName ?? "")).flatMap(idsOf));
+  const ids = before.pods.filter(({ spec }) => nodes.has(spec?.nodeName ?? "")).flatMap(idsOf);
+  const dead = new Set(ids.filter((id) => !outsideNodes.test(id)));
   const pods = now.pods.map((pod) => (idsOf(pod).some((id) => dead.has(id)) ? { ...pod, status: { ...pod.status, conditions: [] } } : pod));
   return { ...now, pods };
 }
