@@ -1,8 +1,7 @@
 // Which Kubernetes releases a lab can emulate, and how it may move between them. Pure.
-import { kubernetesRelease } from "@lenj/base";
+import { kubernetesRelease, kubernetesReleases as releases } from "@lenj/base";
 import { InvalidArgumentError } from "commander";
 
-const releases = ["1.33", "1.34", "1.35", "1.36", "1.37"];
 export const versionRange = `${releases[0]} to ${releases.at(-1)}`;
 
 /** "1.34" for "1.34", "v1.34.3" and "1.34.0-rc.1". Undefined for any release that Lenj does not emulate. */

@@ -37,9 +37,13 @@ export function settingsOf(command: Command): Setting[] {
   return [...settings, { name: "components", isSwitch: false, parse: read, read }];
 }
 
+/** A component may refuse their values, and a file that has them must keep starting a lab. `lenj kind` passes them on. */
+const isConverted = (component: string, flag: string): boolean =>
+  !["feature-gates", "runtime-config", "emulated-version"].includes(flag) && hasFlag(component, flag);
+
 export function readUpConfig(file: string, command: Command): UpFlags {
   const text = readUserText(file, fileBytesMax);
-  const foreign = convertForeignFile(file, text, { isRoot: process.getuid?.() === 0, hasFlag }, process.env);
+  const foreign = convertForeignFile(file, text, { isRoot: process.getuid?.() === 0, hasFlag: isConverted }, process.env);
   if (foreign !== undefined && foreign.ignored.length > 0)
     process.stderr.write(`Warning: Lenj ignores these ${foreign.tool} settings in ${file}:\n  ${foreign.ignored.join("\n  ")}\n`);
   const values = readSettings(file, foreign === undefined ? text : JSON.stringify(foreign.options), settingsOf(command));

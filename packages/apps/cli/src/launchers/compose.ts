@@ -6,6 +6,7 @@ import { once } from "node:events";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { kubernetesRelease } from "@lenj/base";
 import { lenjPath } from "@lenj/base/installation";
 import { dockerHubMirrors } from "@lenj/images/pull";
 import { isStartedByCompose, lasting, projectOf } from "@lenj/lab";
@@ -40,6 +41,8 @@ const fixedValues: Readonly<Record<string, unknown>> = {
   dnsReplicas: 1,
   fakeNodes: 0,
   compact: false,
+  systemPods: false,
+  kubernetesVersion: kubernetesRelease,
   chaosMesh: false,
   containerRuntime: "embedded",
   ipFamilies: ["ipv4"],
