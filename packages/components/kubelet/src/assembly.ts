@@ -32,8 +32,6 @@ import type { ProbeSet } from "./probes/probe-set.js";
 import type { Prober } from "./probes/prober.js";
 import { type SyncSystemPods, SystemPods } from "./system-pods/system-pods.js";
 
-export { kubeletVersion } from "./version.js";
-
 type Shared = Pick<PodPorts, "volumes" | "devices" | "files" | "tokens" | "cgroups" | "users" | "getHTTP" | "nodeDNS" | "onSynced">;
 
 export interface KubeletPorts
