@@ -2,7 +2,7 @@ import { createSigningRequest } from "@lenj/component-base/pki";
 import type { Authorizer } from "../auth/ports.js";
 import { testWrite, type WriteFacts } from "../testing/admission-write.js";
 import { MemoryReader } from "../testing/memory-reader.js";
-import { certificateApproval, certificateSigning, certificateSubjectRestriction } from "./certificates.js";
+import { certificateApproval, certificateSigning, certificateSubjectRestriction, clusterTrustBundleAttest } from "./certificates.js";
 import type { AdmissionPlugin } from "./ports.js";
 
 const of = "certificates.k8s.io/certificatesigningrequests";
@@ -61,4 +61,14 @@ describe("certificate admission", () => {
       "with system:masters group is not allowed",
     );
   });
+});
+
+it("lets only a user who may attest for a signer write its ClusterTrustBundle", async () => {
+  const bundle = (signerName: string): WriteFacts => ({
+    of: "certificates.k8s.io/clustertrustbundles",
+    object: { spec: { signerName, trustBundle: "a" } },
+  });
+  await expect(validate(clusterTrustBundleAttest(allowing()), bundle("example.com/web"))).rejects.toThrow("not permitted to attest");
+  await expect(validate(clusterTrustBundleAttest(allowing("attest example.com/*")), bundle("example.com/web"))).resolves.toBeUndefined();
+  await expect(validate(clusterTrustBundleAttest(allowing()), bundle(""))).resolves.toBeUndefined();
 });

@@ -478,6 +478,7 @@ describe("createAdmission()", () => {
       "RuntimeClass",
       "CertificateApproval",
       "CertificateSigning",
+      "ClusterTrustBundleAttest",
       "CertificateSubjectRestriction",
       "DefaultIngressClass",
       "PodTopologyLabels",
