@@ -107,7 +107,7 @@ export class Kubelet {
   readonly probes: ProbeSet;
   readonly podEvents: PodEvents;
   readonly workers: PodWorkers;
-  readonly systemPods: SystemPods | undefined;
+  readonly systemPods?: SystemPods | undefined;
   /** Handlers at the view, which may live on. */
   readonly #detach: (() => void)[] = [];
   #podCIDR = "";
