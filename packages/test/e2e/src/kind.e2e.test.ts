@@ -122,6 +122,13 @@ describeLab("lenj kind", () => {
     expect(await failure("lenj --name kind-two shell two-control-plane ls /mnt/data")).toContain("No such file");
   }, 300_000);
 
+  it("drops the fields of gates that upstream has off", async () => {
+    const template = { metadata: { labels: { a: "b" } }, spec: { containers: [{ name: "a", image: "a" }] } };
+    const spec = { selector: { matchLabels: { a: "b" } }, template, updateStrategy: { rollingUpdate: { maxUnavailable: 2 } } };
+    write("set.json", JSON.stringify({ apiVersion: "apps/v1", kind: "StatefulSet", metadata: { name: "a" }, spec }));
+    expect(await reader.type("kubectl create -f set.json --dry-run=server -o jsonpath={..rollingUpdate}")).toBe('{"partition":0}');
+  });
+
   it.each(["e2e", "two"])(
     "lets a pod use the internal kubeconfig of %s",
     async (name) => {

@@ -13,9 +13,10 @@ export interface ClusterNode {
   readonly isControlPlane: boolean;
 }
 
-/** Flags whose value a lab has anyway: its own keys, and listeners that pods can reach at the node's address. */
+/** Flags whose value a lab has anyway: its own keys, listeners that pods can reach at the node's address, and calls to endpoints. */
 const sameAsLab: Readonly<Record<string, string>> = {
   "bind-address": "0.0.0.0",
+  "enable-aggregator-routing": "true",
   "listen-metrics-urls": `http://0.0.0.0:${storePorts.metrics}`,
   "service-account-key-file": "/etc/kubernetes/pki/sa.pub",
   "service-account-signing-key-file": "/etc/kubernetes/pki/sa.key",

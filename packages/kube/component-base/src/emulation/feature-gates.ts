@@ -67,3 +67,7 @@ function refusalOf(name: string, value: boolean, release: string): string | unde
 export function unmatchedGates({ gates }: Emulation, server: Emulation): string[] {
   return Object.keys(gates).filter((name) => featureGates().get(name)?.support === "api" && gates[name] !== isGateOn(name, server));
 }
+
+/** The gates whose fields and resources the default release serves, although upstream's does not by default. */
+export const gatesBeyondUpstream = (): string[] =>
+  [...featureGates()].flatMap(([name, { support }]) => (support === "api" && stateOf(name, kubernetesRelease) === "0" ? name : []));

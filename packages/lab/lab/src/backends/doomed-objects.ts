@@ -47,7 +47,7 @@ export async function findDoomed(client: ApiClient, owned: readonly ObjectRefere
     client.list(resource, { signal }).then(
       ({ items }) => items.map((object) => ({ resource, object, definition })),
       // A conversion webhook or an aggregated API may stay down. Otherwise cleanup must wait, or it could take an adopted object.
-      (error: unknown) => (builtIns.includes(resource) || resource === definitions ? Promise.reject(error) : []),
+      (error: unknown) => ((builtIns.includes(resource) || resource === definitions) && !isNotFound(error) ? Promise.reject(error) : []),
     );
   const namespaces = (await client.list(resources.namespaces, { signal })).items.flatMap((one) =>
     uids.has(uidOf(one)) ? [one.metadata?.name] : [],

@@ -70,14 +70,16 @@ export type {
   Components,
   ContainerRuntime,
   HostPort,
+  KindCluster,
   LabConfig,
   LabPaths,
   Member,
   NodeMount,
+  PortMapping,
 } from "../topology/config.js";
 export { type HostCapacity, keptNodes, realGroupsOf, realGroupsProblem } from "../topology/group-nodes.js";
 export { formatHostPort, hostName, withAccessOf } from "../topology/host-access.js";
-export { internalNameOf, type KindCluster, kindNodeName, mappingListener, type PortMapping } from "../topology/kind-cluster.js";
+export { internalNameOf, kindNodeName, mappingListener } from "../topology/kind-cluster.js";
 export { type ClockOptions, describeClock, isOtherClock, planClock } from "../topology/lab-clock.js";
 export { nodesMax, nodesOf } from "../topology/nodes.js";
 export { formatPublishedPort, type PublishedPort, publishedListener, publishedPortOf } from "../topology/published-port.js";

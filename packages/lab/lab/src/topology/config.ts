@@ -1,7 +1,6 @@
 // The configuration of a lab. Everything else about the lab follows from it, so `up` after a crash starts the same cluster again. Pure.
 import type { ClockSpeed } from "@lenj/base";
 import type { GroupNode } from "./group-nodes.js";
-import type { KindCluster } from "./kind-cluster.js";
 import type { PublishedPort } from "./published-port.js";
 
 /** What the user chose, plus what was decided once at the first `up`. Kept in <state>/lab.json. */
@@ -88,6 +87,28 @@ export interface LabConfig {
   readonly joinAddress?: { readonly address: string; readonly port: number };
   /** It is no lab of its own: this host has one node of another host's. */
   readonly member?: Member;
+}
+
+export interface KindCluster {
+  readonly name: string;
+  /** The first nodes are these, and all others are workers. */
+  readonly controlPlanes: number;
+  readonly portMappings?: readonly PortMapping[];
+  /** Further names and addresses for the API server's certificate. */
+  readonly certSANs?: readonly string[];
+  /** The API server's HOST:PORT in the exported kubeconfig, unless that is the lab's own port. A port mapping serves it. */
+  readonly endpoint?: string;
+}
+
+/** A port of the host that leads to a port of a node. */
+export interface PortMapping {
+  readonly listenAddress: string;
+  /** 0: any free one. */
+  readonly hostPort: number;
+  readonly protocol: "tcp" | "udp";
+  /** The node's ordinal. */
+  readonly node: number;
+  readonly nodePort: number;
 }
 
 export interface HostPort {

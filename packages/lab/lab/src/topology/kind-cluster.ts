@@ -9,29 +9,7 @@ import {
   storeAddress,
   storePorts,
 } from "./addresses.js";
-import type { LabConfig } from "./config.js";
-
-export interface KindCluster {
-  readonly name: string;
-  /** The first nodes are these, and all others are workers. */
-  readonly controlPlanes: number;
-  readonly portMappings?: readonly PortMapping[];
-  /** Further names and addresses for the API server's certificate. */
-  readonly certSANs?: readonly string[];
-  /** The API server's HOST:PORT in the exported kubeconfig, unless that is the lab's own port. A port mapping serves it. */
-  readonly endpoint?: string;
-}
-
-/** A port of the host that leads to a port of a node. */
-export interface PortMapping {
-  readonly listenAddress: string;
-  /** 0: any free one. */
-  readonly hostPort: number;
-  readonly protocol: "tcp" | "udp";
-  /** The node's ordinal. */
-  readonly node: number;
-  readonly nodePort: number;
-}
+import type { KindCluster, LabConfig } from "./config.js";
 
 export const controlPlaneRole = "node-role.kubernetes.io/control-plane";
 export const kindProvisioner = "rancher.io/local-path";

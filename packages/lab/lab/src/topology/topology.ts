@@ -1,5 +1,6 @@
 // The topology of a lab: which hosts exist, at which addresses, and which processes run on them. Pure.
 import { formatClockSpeed } from "@lenj/base";
+import { gatesBeyondUpstream } from "@lenj/component-base/emulation";
 import {
   apiserverAddress,
   autoscalerAddress,
@@ -67,8 +68,20 @@ export function planTopology(config: LabConfig, paths: LabPaths): Topology {
     ...(config.nodeGroups === undefined ? [] : [autoscalerProcess(config.nodeGroups, paths)]),
     ...(config.hasChaosMesh ? [chaosMeshProcess(paths)] : []),
   ];
-  const topology = { hosts, processes: withLabFlags(withComponentSettings(processes, config, paths), config) };
+  const topology = {
+    hosts,
+    processes: withLabFlags(
+      withComponentSettings(processes, config, paths).map((spec) => withKindGates(spec, config)),
+      config,
+    ),
+  };
   return config.isCompact === true ? compacted(topology) : topology;
+}
+
+/** A suite that was written for kind must not see fields that upstream drops by default. The user's own gates follow, and override these. */
+function withKindGates(spec: ProcessSpec, { kind, kubernetesVersion }: LabConfig): ProcessSpec {
+  if (kind === undefined || kubernetesVersion !== undefined || spec.kind !== "apiserver" || spec.program !== undefined) return spec;
+  return { ...spec, args: [`--feature-gates=${gatesBeyondUpstream().map((name) => `${name}=false`)}`, ...spec.args] };
 }
 
 const emulatingKinds: readonly ProcessKind[] = [

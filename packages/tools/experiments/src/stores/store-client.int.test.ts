@@ -137,9 +137,9 @@ describeNeeding(["root", "postgres", "redis", "etcd", "nats"], "the built-in cli
     const { client, lines, acknowledged } = await startClient({ kind: "nats" }, port);
     const connection = await connectNats({ servers: `127.0.0.1:${port}` });
     const { streams } = await jetstreamManager(connection);
-    const [name = ""] = await streams.names().next();
+    const names = await streams.names().next();
     const lost = acknowledged();
-    await streams.purge(name, { seq: 2 ** 24 }).finally(() => connection.close());
+    await streams.purge(String(names[0]), { seq: 2 ** 24 }).finally(() => connection.close());
     const count = acknowledged().length;
     await eventually("later writes", async () => acknowledged().length > count + 10);
     client.stdin.end();

@@ -3,7 +3,7 @@ import { createSocket, type Socket as UDPSocket } from "node:dgram";
 import { once } from "node:events";
 import { createServer, isIP, Server } from "node:net";
 import { nodeAddress } from "../../../../topology/addresses.js";
-import type { PortMapping } from "../../../../topology/kind-cluster.js";
+import type { PortMapping } from "../../../../topology/config.js";
 import { relay } from "./relay.js";
 import { relayUDP } from "./udp-relay.js";
 
