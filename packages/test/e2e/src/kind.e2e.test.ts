@@ -15,8 +15,8 @@ networking: { apiServerAddress: 127.0.0.2 }
 nodes:
   - role: control-plane
     kubeadmConfigPatches:
-      - "{ kind: ClusterConfiguration, apiServer: { extraArgs: { audit-log-path: /var/log/kubernetes/audit.log, audit-policy-file: /policy.yaml } } }"
-    extraMounts: [{ hostPath: policy.yaml, containerPath: /policy.yaml }]
+      - "{ kind: ClusterConfiguration, apiServer: { extraArgs: { audit-log-path: /var/log/kubernetes/audit.log, audit-policy-file: /usr/share/lenj/policy.yaml } } }"
+    extraMounts: [{ hostPath: policy.yaml, containerPath: /usr/share/lenj/policy.yaml }]
   - role: worker
     extraMounts: [{ hostPath: created, containerPath: /mnt/data }]
     extraPortMappings:

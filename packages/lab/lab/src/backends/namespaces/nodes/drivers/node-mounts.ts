@@ -4,7 +4,7 @@
 // M2. The host's other top-level directories are shared, unless the node is isolated.
 // M3. Paths that the user chose are mounted after the change of root, so that symbolic links in them resolve on the node.
 
-import { existsSync, lstatSync, readdirSync, readlinkSync, realpathSync } from "node:fs";
+import { existsSync, lstatSync, readdirSync, readlinkSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
 import { lenjPath } from "@lenj/base/installation";
 import { isRootless, readSystemFile } from "../../../../host/drivers/user-namespace.js";
@@ -27,6 +27,11 @@ const installation = resolve(lenjPath()).replace(/(\/node_modules)\/.*/, "$1");
 const isIn = (directories: readonly string[], path: string): boolean => directories.some((one) => `${path}/`.startsWith(`${one}/`));
 const call = (name: string, ...args: string[]): string => [name, ...args.map(quoteForShell)].join(" ");
 
+const isDirectory = (path: string): boolean => statSync(path).isDirectory();
+const existingPartOf = (path: string): string => (existsSync(path) ? path : existingPartOf(dirname(path)));
+const mountsOf = ({ mounts = [] }: NodeFiles, directory: string): NodeMount[] =>
+  mounts.filter(({ node }) => node === undefined || node === basename(directory));
+
 function refuseMount({ hostPath, nodePath, node }: NodeMount, reason: string): never {
   const advice = node
     ? `Change the extraMounts of ${node}`
@@ -47,16 +52,29 @@ export function checkMounts({ mounts = [], isolateNodes }: NodeFiles): void {
     checkMountSource(mount);
     if (isIn(["/run"], realpathSync(mount.hostPath))) refuse("a lab cannot see the host's /run");
     if (["/", "/run", "/var", "/var/lib", ...kernelDirectories].includes(nodePath)) refuse("the node needs that directory");
-    let parent = nodePath;
-    while (!existsSync(parent)) parent = dirname(parent);
+    const parent = existingPartOf(nodePath);
+    if (parent === nodePath && isIn(systemDirectories, nodePath) && isDirectory(nodePath) !== isDirectory(mount.hostPath))
+      refuse("one is a directory, and the other a file");
     const isOwn = isolateNodes ? !isIn(kernelDirectories, parent) : ["/", "/var/lib"].includes(parent);
     if (parent !== nodePath && !isOwn && !isIn([...systemDirectories, "/run", "/var/log", "/var/lib/kubelet"], realpathSync(parent)))
       refuse(`nodes share ${parent} with the host, where the mount point does not exist (with --isolate-nodes, it is created on the node)`);
   }
 }
 
+/** Without root, an overlay cannot create a file in a directory of the host's root user. So the mount point is put in a lower layer. */
+function planMountPoint(mount: NodeMount): string[] {
+  const nodePath = resolve(mount.nodePath);
+  const parent = existingPartOf(nodePath);
+  const point = `${realpathSync(parent)}${nodePath.slice(parent.length)}`;
+  if (parent === nodePath || !isIn(systemDirectories, point)) return [];
+  checkMountSource(mount);
+  const own = `/run/defaults${point}`;
+  return isDirectory(mount.hostPath) ? [call("mkdir", "-p", own)] : [call("mkdir", "-p", dirname(own)), call("touch", own)];
+}
+
 /** The steps before the change of root. */
-export function planRoot({ isolateNodes }: NodeFiles): string {
+export function planRoot(files: NodeFiles, directory: string): string {
+  const { isolateNodes } = files;
   const isShared = (path: string): boolean => !isolateNodes && !["/run", "/lost+found"].includes(path);
   const steps = readdirSync("/", { withFileTypes: true }).flatMap((entry) => {
     const path = `/${entry.name}`;
@@ -67,7 +85,7 @@ export function planRoot({ isolateNodes }: NodeFiles): string {
     return isSystem ? planCopyOnWrite(path) : `${call(entry.isDirectory() ? "share" : "share_read_only", path, path)} || true`;
   });
   const databases = isolateNodes ? [] : packageDatabases.filter((path) => existsSync(path) && lstatSync(path).isDirectory());
-  return [...steps, ...databases.flatMap(planCopyOnWrite)].join("\n");
+  return [...mountsOf(files, directory).flatMap(planMountPoint), ...steps, ...databases.flatMap(planCopyOnWrite)].join("\n");
 }
 
 function planCopyOnWrite(path: string): string[] {
@@ -100,8 +118,8 @@ function planMount(mount: NodeMount): string[] {
 }
 
 /** The steps after the change of root. `directory` is the node's own in the state directory. */
-export function planMounts({ isolateNodes, mounts: all = [], containerRuntime }: NodeFiles, directory: string): string {
-  const mounts = all.filter(({ node }) => node === undefined || node === basename(directory));
+export function planMounts(files: NodeFiles, directory: string): string {
+  const [{ isolateNodes, containerRuntime }, mounts] = [files, mountsOf(files, directory)];
   const state = resolve(directory, "../..");
   const programs = [process.execPath, resolve(process.execPath, "../../lib"), installation].filter(
     (path) => isolateNodes && existsSync(path) && !isIn(systemDirectories, path),

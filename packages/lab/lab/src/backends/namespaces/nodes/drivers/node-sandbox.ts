@@ -62,7 +62,7 @@ export class NodeSandbox {
         ...["nsenter", `--net=/run/netns/${host.name}`, "--"],
         ...["unshare", "--mount", "--uts", "--ipc", "--pid", "--fork", "--kill-child=SIGKILL", "--mount-proc", "--propagation", "private"],
         ...["sh", initScript, host.name, String(cgroups?.version ?? 0), directory, readyFile, controllers.join(" ")],
-        ...[planRoot(files), planMounts(files, directory)],
+        ...[planRoot(files, directory), planMounts(files, directory)],
       ],
       { stdio: ["ignore", "ignore", "inherit"] },
     );
