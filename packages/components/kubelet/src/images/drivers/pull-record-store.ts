@@ -6,6 +6,7 @@ import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { KeyedLock } from "@lenj/base";
 import { isDamaged, makeDirectory, readStateFile, writeAllDurably } from "@lenj/base/durable";
 import type { PulledRecord } from "../core/pull-records.js";
 import type { PullRecords } from "../image-puller.js";
@@ -53,7 +54,11 @@ function fileName(text: string): string {
   return `sha256-${createHash("sha256").update(text).digest("hex")}`;
 }
 
+/** Pods may pull one image at once, and two writes of one file would share their draft. */
+const writes = new KeyedLock();
+
 async function write(directory: string, name: string, content: object): Promise<void> {
   makeDirectory(directory);
-  await writeAllDurably([{ path: join(directory, name), content: JSON.stringify(content) }]);
+  const path = join(directory, name);
+  await writes.run(path, () => writeAllDurably([{ path, content: JSON.stringify(content) }]));
 }
