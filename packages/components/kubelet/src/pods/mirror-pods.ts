@@ -4,6 +4,7 @@
 // M1. A mirror shows the pod as the file has it; one that differs, or is being deleted, is replaced.
 // M2. The mirror of a pod that has to end stays until it has ended; only then comes the one of its successor.
 // M3. A mirror that is refused keeps no other from being made.
+// M4. A mirror that a user has deleted stays away for one interval. kubectl may wait for good if it does not see the name vanish.
 // Source: pkg/kubelet/pod/mirror_client.go, tryReconcileMirrorPods.
 import { type Clock, ignoring, type Logger, Notifier, type TaskGroup } from "@lenj/base";
 import { type ApiClient, isAlreadyExists, isNotFound, resources } from "@lenj/client";
@@ -74,7 +75,10 @@ export class MirrorPods {
     for (const [key, mirror] of this.#mirrors) {
       const pod = wanted.get(key);
       const isRight = pod !== undefined && isMirrorOf(mirror, pod) && mirror.metadata?.deletionTimestamp === undefined;
-      if (!isRight && !isEnding(key)) await this.#try(podUID(mirror), () => this.#delete(mirror, signal), signal);
+      if (isRight || isEnding(key)) continue;
+      await this.#try(podUID(mirror), () => this.#delete(mirror, signal), signal);
+      if (pod !== undefined && isMirrorOf(mirror, pod))
+        this.#refused.set(podUID(pod), { reason: "", retryAtMs: clock.monotonicMs() + intervalMs });
     }
     for (const [key, pod] of wanted) {
       if (this.#mirrors.has(key) || isEnding(key)) continue;
