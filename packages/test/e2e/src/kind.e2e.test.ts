@@ -18,7 +18,7 @@ nodes:
       - "{ kind: ClusterConfiguration, apiServer: { extraArgs: { audit-log-path: /var/log/kubernetes/audit.log, audit-policy-file: /usr/share/lenj/policy.yaml } } }"
     extraMounts: [{ hostPath: policy.yaml, containerPath: /usr/share/lenj/policy.yaml }]
   - role: worker
-    extraMounts: [{ hostPath: created, containerPath: /mnt/data }]
+    extraMounts: [{ hostPath: created, containerPath: /mnt/data }, { hostPath: static.yaml, containerPath: /etc/kubernetes/manifests/a.yaml }]
     extraPortMappings:
       - { containerPort: 80, hostPort: ${tcp}, listenAddress: 127.0.0.1 }
       - { containerPort: 81, hostPort: ${udp}, listenAddress: 127.0.0.1, protocol: UDP }
@@ -79,12 +79,22 @@ describeLab("lenj kind", () => {
   it("creates clusters in parallel, and each only once", async () => {
     write("cluster.yaml", clusterFile(tcp, udp));
     write("policy.yaml", "{ apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{ level: Metadata, resources: [{ resources: [pods] }] }] }");
+    write(
+      "static.yaml",
+      "{ apiVersion: v1, kind: Pod, metadata: { name: static }, spec: { containers: [{ name: a, image: lenj.local/web:1 }] } }",
+    );
+    write("options.yaml", "kubernetes-version: '1.34'");
     const said = await Promise.all([
-      reader.type("kind create cluster --name e2e --image kindest/node:v1.35.0"),
+      reader.type("kind create cluster --name e2e --image kindest/node:v1.35.0", {
+        "kind create": "LENJ_KIND_OPTIONS=options.yaml kind create",
+      }),
       ...[1, 2].map(() => failure("KIND_CLUSTER_NAME=two kind create cluster --config cluster.yaml --wait=1m --retain=false")),
     ]);
     expect(said.filter((text) => text.includes('node(s) already exist for a cluster with the name "two"'))).toHaveLength(1);
-    expect(said.join()).not.toContain("WARNING");
+    expect(said.join().match(/WARNING.*/g)).toEqual([
+      "WARNING: kubernetes-version in options.yaml is ignored, because this cluster has 1.35",
+    ]);
+    expect(await reader.type("kind --name two get nodes")).toBe("two-control-plane\ntwo-worker\n");
     expect(await reader.type("kind get clusters")).toBe("e2e\ntwo\n");
     expect(await reader.type("kind get nodes -A")).toBe("e2e-control-plane\ntwo-control-plane\ntwo-worker\n");
     expect(await reader.type("kubectl config get-contexts -o name")).toBe("kind-e2e\nkind-two\n");
@@ -102,6 +112,7 @@ describeLab("lenj kind", () => {
     await reader.type(
       "kind export kubeconfig -n two; kubectl apply -f web.yaml; kubectl wait --for=condition=Ready pod/web --timeout=120s",
     );
+    await reader.type("kubectl wait --for=create pod/static-two-worker --timeout=60s");
     expect(await reader.type("kubectl cluster-info")).toContain("https://127.0.0.2:");
     expect(await reader.type("kubectl get pvc data -o jsonpath={.metadata.annotations}")).toContain('selected-node":"two-worker');
     await eventually("the TCP mapping", () =>
@@ -151,7 +162,8 @@ describeLab("lenj kind", () => {
     const docker = spawn("unshare", ["--net", "--mount", "dockerd", ...flags], { stdio: "ignore" });
     try {
       await reader.type(`export DOCKER_HOST=${socket}`);
-      writeToolImage(reader.folder, "tool");
+      const archive = writeToolImage(reader.folder, "tool");
+      expect(await reader.type(`kind load -n two image-archive <(cat ${archive})`)).toContain("example.com/tool:1");
       await eventually("Docker", async () => (await failure("docker info")).includes("Server Version"), 60_000);
       expect(await failure("kind load docker-image web:1 --name e2e")).toContain('ERROR: image: "web:1" not present locally');
       await reader.type(`tar -cC tool/rootfs . | docker import -c 'CMD ["/busybox", "sleep", "1d"]' - web:1; lenj --name kind-e2e down`);

@@ -38,8 +38,7 @@ export async function createCluster(options: CreateOptions, up: Command, log: Lo
   try {
     log(`Creating cluster "${name}" ...`);
     if (ignored.length > 0) log(`WARNING: Lenj ignores these settings:\n  ${ignored.join("\n  ")}`);
-    const file = process.env["LENJ_KIND_OPTIONS"];
-    const own = file ? readUpConfig(file, up) : {};
+    const own = readOwnOptions(up, flags, Boolean(options.config), log);
     const given = withAbsolutePaths({ ...flags, components: resolveValues(flags.components ?? {}, takesText) }, ".");
     // As Docker does.
     for (const { hostPath } of given.mount ?? []) if (!existsSync(hostPath)) attempt(() => mkdirSync(hostPath, { recursive: true }));
@@ -63,6 +62,24 @@ export async function createCluster(options: CreateOptions, up: Command, log: Lo
   const explicit = options.kubeconfig ? ` --kubeconfig ${quoteIfNeeded(options.kubeconfig)}` : "";
   log(`You can now use your cluster with:\n\nkubectl cluster-info --context ${contextOf(name)}${explicit}\n`);
   log(`To inject faults, see \`lenj --name ${contextOf(name)} --help\`.`);
+}
+
+/** Those of $LENJ_KIND_OPTIONS, except what the command line or the kind configuration decides. */
+function readOwnOptions(up: Command, cluster: UpFlags, hasFile: boolean, log: Log): UpFlags {
+  const file = process.env["LENJ_KIND_OPTIONS"];
+  const { kubernetesVersion, nodes, port } = cluster;
+  const decided: Readonly<Record<string, unknown>> = {
+    backend: "namespaces",
+    systemPods: true,
+    kubernetesVersion,
+    ...(hasFile && { nodes, port: port || undefined }),
+  };
+  const entries = Object.entries(file ? readUpConfig(file, up) : {}).filter(([key, value]) => {
+    if ((decided[key] ?? value) === value) return true;
+    log(`WARNING: ${key.replace(/[A-Z]/g, "-$&").toLowerCase()} in ${file} is ignored, because this cluster has ${decided[key]}`);
+    return false;
+  });
+  return Object.fromEntries(entries);
 }
 
 /** Advice on a lab that was deleted does not apply. */

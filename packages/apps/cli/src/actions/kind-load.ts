@@ -1,7 +1,8 @@
 // `lenj kind load`: images from Docker, Podman or an archive, for all nodes.
 import { execFile } from "node:child_process";
-import { mkdtempSync, rmSync, statSync } from "node:fs";
+import { createReadStream, createWriteStream, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
+import { pipeline } from "node:stream/promises";
 import { promisify } from "node:util";
 import { findProgram } from "@lenj/base/programs";
 import { loadArchive } from "@lenj/images/load";
@@ -29,7 +30,20 @@ export async function loadArchives(archives: readonly string[], options: LoadOpt
   for (const archive of archives)
     if (statSync(archive, { throwIfNoEntry: false }) === undefined) throw new Error(`stat ${archive}: no such file or directory`);
   const store = await openStore(options, log);
-  for (const archive of archives) for (const name of await loadArchive(store, archive)) log(`Image: "${name}" loaded for all nodes.`);
+  await withScratch(async (directory) => {
+    for (const archive of archives) {
+      const stats = statSync(archive);
+      // A pipe can be read only once.
+      const path = stats.isFile() || stats.isDirectory() ? archive : `${directory}/piped.tar`;
+      if (path !== archive) await pipeline(archive === "/dev/stdin" ? process.stdin : createReadStream(archive), createWriteStream(path));
+      for (const name of await loadArchive(store, path)) log(`Image: "${name}" loaded for all nodes.`);
+    }
+  });
+}
+
+async function withScratch(use: (directory: string) => Promise<void>): Promise<void> {
+  const directory = mkdtempSync(`${tmpdir()}/lenj-images-`);
+  await use(directory).finally(() => rmSync(directory, { recursive: true, force: true }));
 }
 
 export async function loadImages(given: readonly string[], options: LoadOptions, log: Log): Promise<void> {
@@ -37,8 +51,7 @@ export async function loadImages(given: readonly string[], options: LoadOptions,
   const images = [...new Set(given.map((image) => (/[:@][^/]*$/.test(image) ? image : `${image}:latest`)))];
   const engines = await Promise.all(images.map(findEngine));
   const store = await openStore(options, log);
-  const directory = mkdtempSync(`${tmpdir()}/lenj-images-`);
-  try {
+  await withScratch(async (directory) => {
     for (const [position, image] of images.entries()) {
       const [engine = "", archive] = [engines[position], `${directory}/${position}.tar`];
       await run(engine, ["save", "--output", archive, "--", image]).catch((cause: Error) => {
@@ -50,9 +63,7 @@ export async function loadImages(given: readonly string[], options: LoadOptions,
       rmSync(archive);
       log(`Image: "${image}" loaded for all nodes.`);
     }
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
-  }
+  });
 }
 
 /** The first that has the image. */

@@ -16,7 +16,9 @@ interface Flags extends CreateOptions {
   readonly nodes?: readonly string[];
 }
 
-/** Go's flags also take the forms -n=NAME and --retain=true. */
+const takesValue = /^(-[nv]|--(name|verbosity|config|image|kubeconfig|wait|nodes))$/;
+
+/** kind's flags also take the forms -n=NAME and --retain=true, and may come before their subcommand. */
 class GoCommand extends Command {
   override parseOptions(args: string[]): ParseOptionsResult {
     const respell = (arg: string): string[] => {
@@ -25,7 +27,9 @@ class GoCommand extends Command {
       if (["-n", "-v"].includes(flag)) return [flag, value];
       return /^(1|t|true)$/i.test(value) ? [flag] : /^(0|f|false)$/i.test(value) ? [] : [arg];
     };
-    return super.parseOptions(args.flatMap(respell));
+    const words = args.flatMap(respell);
+    const isFlag = (word: string, at: number): boolean => word.startsWith("-") || takesValue.test(words[at - 1] ?? "");
+    return super.parseOptions([...words.filter((word, at) => !isFlag(word, at)), ...words.filter(isFlag)]);
   }
 }
 
@@ -53,6 +57,8 @@ export function addKind(program: Command): void {
       .description(description)
       .action(async function (this: Command) {
         try {
+          if ((program.opts()["name"] ?? program.opts()["state"]) !== undefined)
+            throw new Error("select the cluster after `kind`, as in `lenj kind get nodes --name NAME`");
           await act(this.opts(), this.args);
         } catch (error) {
           process.stderr.write(`ERROR: ${messageOf(error)}\n`);

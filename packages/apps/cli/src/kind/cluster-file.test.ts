@@ -113,6 +113,20 @@ nodes: [{ extraPortMappings: [{ containerPort: 80, hostPort: 80 }, { containerPo
   ]));
 
 it.each([
+  ["/var/local-path-provisioner", 1],
+  ["/var/lib/etcd/", 1],
+  ["/var/lib/kubelet/config.json", 1],
+  ["/etc/kubernetes/pki/ca.key", 1],
+  ["/etc/kubernetes/pki/dex.crt", 0],
+  ["/etc/kubernetes/manifests", 0],
+  ["/kindly", 0],
+])("says whether a mount at %s misses its purpose", (path, count) =>
+  expect(convert(`nodes: [{ extraMounts: [{ hostPath: /a, containerPath: ${path} }] }]`).ignored).toEqual(
+    Array(count).fill(expect.stringContaining(`nodes[0].extraMounts[0] (only pods see ${path}:`)),
+  ),
+);
+
+it.each([
   ["name: Big", "'Big' is not a valid cluster name"],
   [`name: ${"a".repeat(50)}`, "at most 63 characters"],
   ["nodes: [{ role: worker }]", "must have at least one control-plane node"],

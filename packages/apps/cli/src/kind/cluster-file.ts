@@ -2,6 +2,7 @@
 //
 // As in every conversion, what is converted is deleted from the document, and the rest is reported.
 import { isIP } from "node:net";
+import { posix } from "node:path";
 import { parseUserFile } from "@lenj/apimachinery/yaml";
 import { isRecord } from "@lenj/base";
 import { apiserverPorts, type KindCluster, kindNodeName, type NodeMount, type PortMapping } from "@lenj/lab";
@@ -37,6 +38,21 @@ const apiVersion = "kind.x-k8s.io/v1alpha4";
 /** A node's name is also its host name. */
 const nodeNameLengthMax = 63;
 const apiserversMax = 5;
+
+/** What kind's own programs on a node read or write, and Lenj's do not. Each path ends with a slash. */
+const unusedPaths: readonly (readonly [RegExp, string])[] = [
+  [/^\/(var\/local-path-provisioner|opt\/local-path-provisioner)\//, "volumes are kept in the lab, and are deleted with it"],
+  [/^\/var\/lib\/(etcd|containerd)\//, "the store and images are kept in the lab, and are deleted with it"],
+  [
+    /^\/(etc\/(containerd|ssl\/certs)|usr(\/local)?\/share\/ca-certificates|var\/lib\/kubelet\/config\.json|root\/\.docker)\//,
+    "images are pulled with the host's settings",
+  ],
+  [
+    /^\/etc\/kubernetes\/(pki\/((front-proxy-)?ca|sa|apiserver)\.\w+\/|pki\/$|[\w-]+\.conf\/|$)/,
+    "the lab has its own keys and kubeconfigs",
+  ],
+  [/^\/(etc\/(cni|systemd|sysctl\.d|default\/kubelet)|kind|var\/lib\/kubelet\/config\.yaml)\//, "Lenj's nodes do not read it"],
+];
 
 /** Undefined is kind's default configuration. Throws Error for what kind refuses, and for a cluster that Lenj cannot be. */
 export function convertClusterFile(text: string | undefined, request: ClusterRequest): ConvertedCluster {
@@ -134,8 +150,8 @@ function convertMounts({ fields, name, path }: ClusterNode, lab: Conversion): No
     const [hostPath, nodePath] = bindOf(mount, "containerPath");
     if (hostPath === "" || !nodePath.startsWith("/"))
       throw new Error(`${path}.extraMounts[${index}] needs a hostPath and an absolute containerPath`);
-    if (/^\/etc\/containerd(\/|$)/.test(nodePath))
-      lab.partlyIgnored.push(`the content of ${nodePath} (images are pulled with the host's settings)`);
+    const reason = unusedPaths.find(([pattern]) => pattern.test(posix.normalize(`${nodePath}/`)))?.[1];
+    if (reason !== undefined) lab.partlyIgnored.push(`${path}.extraMounts[${index}] (only pods see ${nodePath}: ${reason})`);
     const readOnly = meaningOf(mount["readOnly"]) === true;
     consume(true, mount, "hostPath", "containerPath", "readOnly");
     consume(meaningOf(mount["selinuxRelabel"]) === false, mount, "selinuxRelabel");

@@ -51,6 +51,8 @@ export const shutdownSeconds = { total: 30, critical: 10 } as const;
 
 export const containerdSocket = "unix:///run/containerd/containerd.sock";
 
+const manifestsPath = "/etc/kubernetes/manifests";
+
 const labRanges = [`${addressPlan.address}/${addressPlan.prefixLength}`, addressPlan.serviceCIDR, addressPlan.widePodCIDR, "fd00:10::/32"];
 
 export function nodeProcesses({ name, address, group }: LabNode, config: LabConfig, paths: LabPaths): ProcessSpec[] {
@@ -90,7 +92,8 @@ export function nodeProcesses({ name, address, group }: LabNode, config: LabConf
       `--cluster-dns=${addressPlan.dnsServiceIP}`,
       `--cluster-domain=${addressPlan.clusterDomain}`,
       ...(reachesHost(config) ? [`--resolv-conf=${resolvConfOf(paths)}`] : []),
-      `--pod-manifest-path=${folder}/manifests`,
+      // Both are one directory, but only the node's path has the user's mounts.
+      `--pod-manifest-path=${config.mounts?.some(({ nodePath }) => nodePath.startsWith(manifestsPath)) ? manifestsPath : `${folder}/manifests`}`,
       "--node-status-update-frequency=5s",
       `--shutdown-grace-period=${shutdownSeconds.total}s`,
       `--shutdown-grace-period-critical-pods=${shutdownSeconds.critical}s`,
