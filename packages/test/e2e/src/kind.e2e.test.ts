@@ -16,6 +16,7 @@ nodes:
   - role: control-plane
     kubeadmConfigPatches:
       - "{ kind: ClusterConfiguration, apiServer: { extraArgs: { audit-log-path: /var/log/kubernetes/audit.log, audit-policy-file: /usr/share/lenj/policy.yaml } } }"
+      - "{ kind: ClusterConfiguration, etcd: { local: { extraArgs: { listen-metrics-urls: 'http://0.0.0.0:2382' } } } }"
     extraMounts: [{ hostPath: policy.yaml, containerPath: /usr/share/lenj/policy.yaml }]
   - role: worker
     extraMounts: [{ hostPath: created, containerPath: /mnt/data }, { hostPath: static.yaml, containerPath: /etc/kubernetes/manifests/a.yaml }]
@@ -113,6 +114,9 @@ describeLab("lenj kind", () => {
       "kind export kubeconfig -n two; kubectl apply -f web.yaml; kubectl wait --for=condition=Ready pod/web --timeout=120s",
     );
     await reader.type("kubectl wait --for=create pod/static-two-worker --timeout=60s");
+    expect(await reader.type("kubectl exec web -c web -- wget -qO- http://two-control-plane:2382/metrics")).toContain(
+      "etcd_server_has_leader 1",
+    );
     expect(await reader.type("kubectl cluster-info")).toContain("https://127.0.0.2:");
     expect(await reader.type("kubectl get pvc data -o jsonpath={.metadata.annotations}")).toContain('selected-node":"two-worker');
     await eventually("the TCP mapping", () =>

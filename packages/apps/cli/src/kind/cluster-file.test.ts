@@ -82,6 +82,11 @@ it("applies JSON patches that set values, and names the others", () => {
   expect(ignored).toContain("kubeadmConfigPatchesJSON6902[1].patch");
 });
 
+it("serves the store's metrics at the port of a patch", () => {
+  const patch = "{ kind: ClusterConfiguration, etcd: { local: { extraArgs: { listen-metrics-urls: 'http://0.0.0.0:2382' } } } }";
+  expect(convert(`kubeadmConfigPatches: ["${patch}"]`)).toMatchObject({ flags: { kind: { storeMetricsPort: 2382 } }, ignored: [] });
+});
+
 it("leaves gates and APIs to the components", () =>
   expect(argsOf("featureGates: { A: yes, B: false }\nruntimeConfig: { api/alpha: 'false' }")).toMatchObject({
     apiserver: ["--feature-gates=A=true,B=false", "--runtime-config=api/alpha=false"],

@@ -64,7 +64,7 @@ export function convertClusterFile(text: string | undefined, request: ClusterReq
   const lab = new Conversion({ isRoot: false, hasFlag: request.hasFlag });
   lab.setControlPlane(controlPlanes);
   const kubernetesVersion = readVersion(nodes, request.image);
-  const certSANs = convertClusterPatches(cluster, nodes, lab, (node) => request.logDirectoryOf(name, node));
+  const { certSANs, ...settings } = convertClusterPatches(cluster, nodes, lab, (node) => request.logDirectoryOf(name, node));
   convertContainerdPatches(cluster);
   for (const node of nodes) convertLabels(node, lab);
   const mount = nodes.flatMap((node) => convertMounts(node, lab));
@@ -77,6 +77,7 @@ export function convertClusterFile(text: string | undefined, request: ClusterReq
   const kind: KindCluster = {
     name,
     controlPlanes,
+    ...settings,
     portMappings: [...portMappings, ...(isOwnListener ? [] : [api])],
     certSANs: [...certSANs, ...(isOwnListener ? [] : [api.listenAddress])],
     ...(!isOwnListener && { endpoint: `${isIP(api.listenAddress) === 6 ? `[${api.listenAddress}]` : api.listenAddress}:${api.hostPort}` }),

@@ -1,5 +1,5 @@
 // Converts the feature gates and kubeadm patches of a kind cluster to flags of its components. Pure.
-import { storePorts } from "@lenj/lab";
+import type { KindCluster } from "@lenj/lab";
 import { type Bind, type Conversion, consume } from "../lab-file/conversion.js";
 import { bindOf, convertPatches, parsePatch } from "../lab-file/kubeadm-patches.js";
 import { isScalar, type Mapping, mappingOf, mappingsOf, meaningOf, textOf } from "../lab-file/yaml-values.js";
@@ -17,7 +17,6 @@ export interface ClusterNode {
 const sameAsLab: Readonly<Record<string, string>> = {
   "bind-address": "0.0.0.0",
   "enable-aggregator-routing": "true",
-  "listen-metrics-urls": `http://0.0.0.0:${storePorts.metrics}`,
   "service-account-key-file": "/etc/kubernetes/pki/sa.pub",
   "service-account-signing-key-file": "/etc/kubernetes/pki/sa.key",
   "client-ca-file": "/etc/kubernetes/pki/ca.crt",
@@ -25,16 +24,19 @@ const sameAsLab: Readonly<Record<string, string>> = {
   "cluster-signing-key-file": "/etc/kubernetes/pki/ca.key",
 };
 
-/** `nodes` begin with the first control plane node. Returns the further names for the API server's certificate. */
+/** What patches set that is no flag. */
+type Settings = { certSANs: string[] } & Pick<KindCluster, "storeMetricsPort">;
+
+/** `nodes` begin with the first control plane node. */
 export function convertClusterPatches(
   cluster: Mapping,
   nodes: readonly ClusterNode[],
   lab: Conversion,
   logDirectoryOf: (node: string) => string,
-): string[] {
+): Settings {
   convertMap(cluster, "featureGates", "feature-gates", ["apiserver", "controller-manager", "scheduler", "kubelet"], lab);
   convertMap(cluster, "runtimeConfig", "runtime-config", ["apiserver"], lab);
-  const certSANs: string[] = [];
+  let settings: Settings = { certSANs: [] };
   for (const [owner, some] of [[cluster, nodes] as const, ...nodes.map((node) => [node.fields, [node]] as const)]) {
     const [first] = some;
     const isClusterWide = first?.ordinal === 1;
@@ -51,12 +53,12 @@ export function convertClusterPatches(
       if (isInert || (targets === undefined ? !isClusterWide : targets.length === 0)) return consume(true, patch, ...Object.keys(patch));
       if (targets !== undefined) convertTaints(mappingOf(patch["nodeRegistration"]), targets, lab);
       if (patch["kind"] === "KubeProxyConfiguration") convertProxyFields(patch, lab);
-      if (patch["kind"] === "ClusterConfiguration") certSANs.push(...convertClusterFields(patch));
+      if (patch["kind"] === "ClusterConfiguration") settings = convertClusterFields(patch, settings);
     };
     adoptJSONPatches(owner);
     convertPatches(owner, { kubelets, mounts, isClusterWide, convertOwn }, lab);
   }
-  return certSANs;
+  return settings;
 }
 
 /** The first component must have the flag. It refuses what Lenj lacks. */
@@ -82,15 +84,22 @@ function convertProxyFields(patch: Mapping, lab: Conversion): void {
   consume(["iptables", "nftables"].includes(textOf(patch["mode"])), patch, "mode");
 }
 
-function convertClusterFields(patch: Mapping): string[] {
+function convertClusterFields(patch: Mapping, earlier: Settings): Settings {
+  const settings = { ...earlier };
+  const isConverted = (flag: string, value: unknown): boolean => {
+    const port = flag === "listen-metrics-urls" ? Number(/^http:\/\/0\.0\.0\.0:(\d+)$/.exec(textOf(value))?.[1]) : 0;
+    if (!(port > 0 && port <= 65_535)) return value === sameAsLab[flag];
+    settings.storeMetricsPort = port;
+    return true;
+  };
   const { apiServer, controllerManager, scheduler, etcd } = patch;
   for (const { extraArgs } of [apiServer, controllerManager, scheduler, mappingOf(etcd)["local"]].map(mappingOf)) {
-    for (const [flag, value] of Object.entries(mappingOf(extraArgs))) consume(value === sameAsLab[flag], mappingOf(extraArgs), flag);
-    for (const arg of mappingsOf(extraArgs)) consume(arg["value"] === sameAsLab[textOf(arg["name"])], arg, "name", "value");
+    for (const [flag, value] of Object.entries(mappingOf(extraArgs))) consume(isConverted(flag, value), mappingOf(extraArgs), flag);
+    for (const arg of mappingsOf(extraArgs)) consume(isConverted(textOf(arg["name"]), arg["value"]), arg, "name", "value");
   }
   const names = [mappingOf(apiServer)["certSANs"] ?? []].flat();
   consume(names.every(isScalar), mappingOf(apiServer), "certSANs");
-  return names.filter(isScalar);
+  return { ...settings, certSANs: [...settings.certSANs, ...names.filter(isScalar)] };
 }
 
 /** Appends each operation of a JSON patch that sets a value to the merge patches. */

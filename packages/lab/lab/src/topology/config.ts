@@ -96,6 +96,8 @@ export interface KindCluster {
   readonly portMappings?: readonly PortMapping[];
   /** Further names and addresses for the API server's certificate. */
   readonly certSANs?: readonly string[];
+  /** Where control plane nodes serve the store's metrics. Undefined: at the store's own port. */
+  readonly storeMetricsPort?: number;
   /** The API server's HOST:PORT in the exported kubeconfig, unless that is the lab's own port. A port mapping serves it. */
   readonly endpoint?: string;
 }

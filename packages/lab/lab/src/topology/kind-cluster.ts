@@ -34,23 +34,24 @@ export function asInKind(object: KubeObject): KubeObject {
 }
 
 /** For nft on a control plane node. Its components run on hosts of their own, but clients expect them at the node's address. */
-export function formatControlPlanePorts(ordinal: number, { storeReplicas, apiservers = 1 }: LabConfig): string {
+export function formatControlPlanePorts(ordinal: number, { storeReplicas, apiservers = 1, kind }: LabConfig): string {
   const store = storeAddress(Math.min(ordinal, storeReplicas));
   const servers = {
     [apiserverPorts.rest]: apiserverAddress(Math.min(ordinal, apiservers)),
     [storePorts.client]: store,
-    [storePorts.metrics]: store,
+    [kind?.storeMetricsPort ?? storePorts.metrics]: `${store}:${storePorts.metrics}`,
     10257: controllerManagerAddress,
     10259: schedulerAddress,
   };
   const rules = Object.entries(servers).map(([port, to]) => `ip daddr ${nodeAddress(ordinal)} tcp dport ${port} dnat to ${to};`);
+  const hosts = [...new Set(Object.values(servers).map((to) => to.replace(/:.*/, "")))];
   return `table ip lenj-control-plane {
   chain ports { ${rules.join(" ")} }
   chain prerouting { type nat hook prerouting priority -110; jump ports; }
   chain output { type nat hook output priority -110; jump ports; }
   chain postrouting {
     type nat hook postrouting priority 90;
-    ct status dnat ct original ip daddr ${nodeAddress(ordinal)} tcp dport { ${Object.keys(servers)} } ip daddr { ${[...new Set(Object.values(servers))]} } masquerade;
+    ct status dnat ct original ip daddr ${nodeAddress(ordinal)} ip daddr { ${hosts} } masquerade;
   }
 }\n`;
 }

@@ -139,7 +139,8 @@ describeNeeding(["root", "postgres", "redis", "etcd", "nats"], "the built-in cli
     const { streams } = await jetstreamManager(connection);
     const names = await streams.names().next();
     const lost = acknowledged();
-    await streams.purge(String(names[0]), { seq: 2 ** 24 }).finally(() => connection.close());
+    await streams.purge(String(names[0]), { seq: 2 ** 24 });
+    await connection.close();
     const count = acknowledged().length;
     await eventually("later writes", async () => acknowledged().length > count + 10);
     client.stdin.end();
