@@ -62,10 +62,12 @@ export const runsEtcd = ({ components }: Pick<LabConfig, "components">): boolean
 export const isReplaceable = (kind: ProcessKind): boolean => kind in upstreamFlags;
 
 /** The settings of a process's name override those of its kind. */
-export function withComponentSettings(processes: readonly ProcessSpec[], { components }: LabConfig, paths: LabPaths): ProcessSpec[] {
+export function withComponentSettings(processes: readonly ProcessSpec[], { components, kind }: LabConfig, paths: LabPaths): ProcessSpec[] {
   return processes.flatMap((spec) => {
     const { args = [], binary, omittedFlags = [] } = mergeSettings(components?.[spec.kind], components?.[spec.name]);
-    const own = withoutFlags(spec.args, omittedFlags);
+    // A kubelet that has a serving certificate requests none. In kind, the user then approves the request.
+    const requestsCertificate = kind !== undefined && args.includes("--rotate-server-certificates=true");
+    const own = withoutFlags(spec.args, [...omittedFlags, ...(requestsCertificate ? ["tls-cert-file", "tls-private-key-file"] : [])]);
     const upstream = upstreamFlags[spec.kind];
     if (binary === undefined || upstream === undefined) return [{ ...spec, args: overrideArgs(own, args) }];
     const base = [...withoutFlags(own, upstream.without), ...upstream.added(`${paths.hosts}/${spec.host}`)];
