@@ -68,3 +68,21 @@ describe("the plan of a lab", () => {
     expect([addresses[0], addresses[253], addresses[254]]).toEqual(["10.200.128.2", "10.200.128.255", "10.200.129.0"]);
   });
 });
+
+describe("the plan of a kind cluster", () => {
+  const kind = { name: "a", controlPlanes: 1 };
+
+  it("gives no serving certificate to a kubelet that is to request one", () => {
+    const components = { "a-worker/kubelet": { args: ["--rotate-server-certificates=true"] } };
+    const hasCertificate = (name: string) => find(name, { kind, components }).args.some((arg) => arg.startsWith("--tls-cert-file"));
+    expect(["a-control-plane/kubelet", "a-worker/kubelet"].map(hasCertificate)).toEqual([true, false]);
+  });
+
+  it("begins with upstream's feature gates, which the user's override", () => {
+    const components = { apiserver: { args: ["--feature-gates=MaxUnavailableStatefulSet=true"] } };
+    const settings = find("apiserver-1", { kind, components })
+      .args.join()
+      .match(/MaxUnavailableStatefulSet=\w+/g);
+    expect(settings).toEqual(["MaxUnavailableStatefulSet=false", "MaxUnavailableStatefulSet=true"]);
+  });
+});
