@@ -16,14 +16,14 @@ interface Kubeconfig {
 const lists = ["clusters", "users", "contexts"] as const;
 const topLevelKeys: readonly string[] = [...lists, "apiVersion", "current-context", "preferences", "extensions"];
 
-/** Adds the lab's cluster, user and context, all called `name`. Throws Error if the text is not a kubeconfig. */
-export function mergeKubeconfig(text: string, lab: string, name: string, isCurrent: boolean): string {
+/** Adds the lab's cluster, user and context, all called `name`. `cluster` replaces the lab's. Throws Error if the text is not a kubeconfig. */
+export function mergeKubeconfig(text: string, lab: string, name: string, isCurrent: boolean, cluster?: object): string {
   const { clusters, users } = parse(lab).toJS() as Kubeconfig;
   const document = readDocument(text);
   // Keep settings such as the namespace that `kubectl config set-context` added.
   const context = (document.toJS() as Partial<Kubeconfig>).contexts?.find((entry) => entry.name === name)?.context;
   const entries = {
-    clusters: { name, cluster: clusters[0]?.cluster },
+    clusters: { name, cluster: cluster ?? clusters[0]?.cluster },
     users: { name, user: users[0]?.user },
     contexts: { name, context: { ...context, cluster: name, user: name } },
   };
@@ -49,6 +49,12 @@ export function hasForeignEntry(text: string, name: string): boolean {
   const config = readDocument(text).toJS() as Partial<Kubeconfig>;
   const find = (list: (typeof lists)[number]): Entry | undefined => (config[list] as Entry[] | undefined)?.find((one) => one.name === name);
   return lists.some((list) => find(list) !== undefined) && !JSON.stringify(find("clusters") ?? {}).includes('"lenj.dev/grpc"');
+}
+
+/** The fields of the cluster called `name`, or else of the first. */
+export function clusterOf(text: string, name?: string): Readonly<Record<string, string>> | undefined {
+  const { clusters } = readDocument(text).toJS() as Partial<Kubeconfig>;
+  return clusters?.find((entry) => name === undefined || entry.name === name)?.cluster as Record<string, string> | undefined;
 }
 
 export function namespaceOf(text: string, name: string): string {

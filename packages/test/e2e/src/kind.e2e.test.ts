@@ -101,6 +101,7 @@ describeLab("lenj kind", () => {
     expect(await reader.type("kubectl config get-contexts -o name")).toBe("kind-e2e\nkind-two\n");
     expect(existsSync(`${reader.folder}/missing`)).toBe(false);
     await reader.type("kind export kubeconfig -n=e2e");
+    expect(await reader.type("kubectl config view --minify | grep server")).toMatch(/^ +server: https:\/\/127.0.0.1:\d+\n$/);
     expect(await reader.type("kubectl get nodes")).toMatch(/e2e-control-plane +Ready +control-plane .* v1\.35\./);
     const taints = "get nodes -o jsonpath={..taints..key}";
     expect(await reader.type(`kubectl ${taints}; echo; kubectl --context kind-two ${taints}`)).toBe(
@@ -191,7 +192,9 @@ describeLab("lenj kind", () => {
   it("takes faults, and is deleted with its kubeconfig entries", async () => {
     await reader.type("lenj --name kind-e2e kill apiserver-1 --for 5s", { "5s": "5m" });
     expect(await failure("kubectl get nodes --request-timeout=2s")).toContain("ended with 1");
-    await reader.type("kind delete cluster --name e2e");
+    await reader.type("kubectl config --kubeconfig other set-cluster kind-e2e --server https://127.0.0.1:1");
+    await reader.type("kind delete cluster --name e2e", { kind: "KUBECONFIG=other:$KUBECONFIG kind" });
+    expect(readFileSync(`${reader.folder}/other`, "utf8")).toContain("kind-e2e");
     expect(await reader.type("kubectl config get-contexts -o name")).toBe("kind-two\n");
     expect(await reader.type("kind delete clusters --all")).toContain('Deleted clusters: ["two"]');
     expect(await reader.type("lenj list")).toContain("No labs");

@@ -10,7 +10,7 @@ import { findLabToStop, type Lab, labIdentity, readUserText, stateOfKindCluster 
 import type { Command } from "commander";
 import { type ConvertedCluster, convertClusterFile } from "../kind/cluster-file.js";
 import { findCluster, type Log, listClusters, nodeNamesOf } from "../kind/drivers/clusters.js";
-import { contextOf, exportKubeconfig, removeKubeconfig } from "../kind/drivers/kubeconfig.js";
+import { authorityOf, contextOf, exportKubeconfig, removeKubeconfig } from "../kind/drivers/kubeconfig.js";
 import { mergeComponents, resolveValues } from "../lab-file/components.js";
 import { hasFlag, takesText } from "../lab-file/drivers/check-components.js";
 import type { UpFlags } from "../up-options.js";
@@ -117,6 +117,10 @@ async function reserve(name: string, state: string): Promise<Server> {
     () => false,
   );
   if (isFirst && findLabToStop(state) === undefined) return server;
+  if (isFirst && findCluster(name) === undefined)
+    throw new Error(
+      `an ordinary lab is named ${contextOf(name)}. Choose another name, or delete it: lenj --name ${contextOf(name)} down --purge`,
+    );
   throw new Error(`node(s) already exist for a cluster with the name "${name}"`);
 }
 
@@ -139,15 +143,15 @@ async function destroy(lab: Lab): Promise<void> {
 /** A cluster that does not exist is no error. */
 export async function deleteCluster(name: string, kubeconfig: string | undefined, log: Log): Promise<void> {
   const lab = findCluster(name);
-  if (lab !== undefined) {
-    await destroy(lab);
-    log(
-      `Deleted nodes: [${nodeNamesOf(lab)
-        .map((node) => `"${node}"`)
-        .join(" ")}]`,
-    );
-  }
-  removeKubeconfig(name, kubeconfig);
+  if (lab === undefined) return;
+  const authority = authorityOf(lab);
+  await destroy(lab);
+  log(
+    `Deleted nodes: [${nodeNamesOf(lab)
+      .map((node) => `"${node}"`)
+      .join(" ")}]`,
+  );
+  if (authority !== undefined) removeKubeconfig(name, authority, kubeconfig);
 }
 
 /** Undefined names all of them. */

@@ -2,14 +2,16 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, resolve } from "node:path";
+import { attempt } from "@lenj/base";
 import { apiserverPorts, internalNameOf } from "@lenj/lab";
 import type { Lab } from "@lenj/lab/drivers";
 import { changeKubeconfig } from "../../drivers/change-kubeconfig.js";
-import { hasForeignEntry, mergeKubeconfig, unmergeKubeconfig } from "../../kubeconfig-merge.js";
+import { clusterOf, mergeKubeconfig, unmergeKubeconfig } from "../../kubeconfig-merge.js";
 import type { Log } from "./clusters.js";
 
 /** Parallel jobs share one file. */
 const lockWaitMsMax = 15_000;
+const authorityKey = "certificate-authority-data";
 
 export const contextOf = (cluster: string): string => `kind-${cluster}`;
 
@@ -18,12 +20,16 @@ function filesOf(explicit: string | undefined): string[] {
   return (listed.length > 0 ? listed : [`${homedir()}/.kube/config`]).map((path) => resolve(path));
 }
 
-/** `isInternal`: for clients in the pods of this or another cluster. */
-export function formatClusterKubeconfig({ config: { kind }, paths }: Lab, isInternal: boolean): string {
-  const name = kind?.name ?? "";
-  const endpoint = isInternal ? `${internalNameOf(name)}:${apiserverPorts.rest}` : kind?.endpoint;
-  const text = mergeKubeconfig("", readFileSync(`${paths.state}/kubeconfig`, "utf8"), contextOf(name), true);
-  return endpoint === undefined ? text : text.replace(/(?<=^ +server: ).*/m, () => `https://${endpoint}`);
+const readOwn = ({ paths }: Lab): string => readFileSync(`${paths.state}/kubeconfig`, "utf8");
+
+/** It tells the lab's entries from those of another cluster of that name, such as one of kind itself. */
+export const authorityOf = (lab: Lab): string | undefined => attempt(() => clusterOf(readOwn(lab))?.[authorityKey]);
+
+/** `isInternal`: for clients in the pods of this or another cluster. It has no extension, because scripts search it for `server:`. */
+export function formatClusterKubeconfig(lab: Lab, isInternal: boolean): string {
+  const { name = "", endpoint = `127.0.0.1:${lab.config.ports.apiserver}` } = lab.config.kind ?? {};
+  const server = `https://${isInternal ? `${internalNameOf(name)}:${apiserverPorts.rest}` : endpoint}`;
+  return mergeKubeconfig("", readOwn(lab), contextOf(name), true, { [authorityKey]: authorityOf(lab), server });
 }
 
 /** Writes to the first of the files that exists, or else to the last. */
@@ -32,18 +38,20 @@ export function exportKubeconfig(lab: Lab, explicit: string | undefined, isInter
   const file = files.find((path) => statSync(path, { throwIfNoEntry: false })?.isFile()) ?? files.at(-1) ?? "";
   const context = contextOf(lab.config.kind?.name ?? "");
   const edit = (text: string): string => {
-    if (hasForeignEntry(text, context)) log(`WARNING: replacing the entries named ${context} in ${file}, which were another cluster's`);
+    const earlier = clusterOf(text, context);
+    if (earlier !== undefined && earlier[authorityKey] !== authorityOf(lab))
+      log(`WARNING: replacing the entries named ${context} in ${file}, which were another cluster's`);
     return mergeKubeconfig(unmergeKubeconfig(text, context, ""), formatClusterKubeconfig(lab, isInternal), context, true);
   };
   if (file !== "/dev/null") changeKubeconfig(file, edit, lockWaitMsMax);
   log(`Set kubectl context to "${context}"`);
 }
 
-/** Entries of that name which kind itself wrote belong to a cluster that is still there. */
-export function removeKubeconfig(cluster: string, explicit: string | undefined): void {
+/** Removes the cluster's entries from all of the files, if they have its `authority`. */
+export function removeKubeconfig(cluster: string, authority: string, explicit: string | undefined): void {
   const context = contextOf(cluster);
   const edit = (text: string): string =>
-    text.includes(context) && !hasForeignEntry(text, context) ? unmergeKubeconfig(text, context, "") : text;
+    clusterOf(text, context)?.[authorityKey] === authority ? unmergeKubeconfig(text, context, "") : text;
   for (const file of filesOf(explicit))
     if (existsSync(file) && statSync(file).isFile() && readFileSync(file, "utf8").includes(context))
       changeKubeconfig(file, edit, lockWaitMsMax);
