@@ -104,11 +104,10 @@ export class Cgroups {
     return this.#hierarchies.map((hierarchy) => hierarchy.mountPoint + file);
   }
 
-  /** Throws RuntimeError UNKNOWN when the kernel refuses a value. */
+  /** Skips the limits of controllers that the node lacks. Throws RuntimeError UNKNOWN when the kernel refuses a value. */
   applyLimits(path: string, resources: LinuxContainerResources | undefined): void {
     if (resources === undefined) return;
-    const isPossible = ({ controller }: CgroupWrite): boolean =>
-      this.kind !== "v2" || controller === "cgroup" || this.#controllers.includes(controller);
+    const isPossible = ({ controller }: CgroupWrite): boolean => controller === "cgroup" || this.#controllers.includes(controller);
     const writes = planLimits(this.#version, resources).filter(isPossible);
     // Growing memory needs the swap limit raised first, shrinking the other way round: a second round settles both.
     const failed = writes.filter((write) => !this.#write(path, write));
