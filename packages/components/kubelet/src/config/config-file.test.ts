@@ -1,4 +1,5 @@
 import { type KubeletOptions, kubeletFlags, validateOptions } from "../options.js";
+import { decideConfig } from "./config.js";
 import { readConfiguration } from "./config-file.js";
 
 const camelCase = (flag: string): string => flag.replace(/-([a-z])/g, (_, letter: string) => letter.toUpperCase());
@@ -98,6 +99,12 @@ authentication: {x509: {clientCAFile: /ca.crt}, anonymous: {enabled: false}}
     expect(validateOptions({ ...defaults, systemReserved: { memroy: "1Gi", pid: "100" } })).toEqual([
       expect.stringContaining('--system-reserved: cannot reserve "memroy" resource'),
     ]);
+  });
+
+  it("takes the reserved CPUs out of what is allocatable, instead of the reserved amounts", () => {
+    const flags = Object.entries(kubeletFlags).map(([flag, { default: value }]) => [camelCase(flag), value]);
+    const options = { ...Object.fromEntries(flags), nodeIp: "10.0.0.1", kubeReserved: { cpu: "500m" } } as KubeletOptions;
+    expect(["", "0,2-3"].map((reservedCpus) => decideConfig({ ...options, reservedCpus }).reserved.milliCPU)).toEqual([500, 3_000]);
   });
 
   it("reserves of each memory node what the node reserves altogether", () => {

@@ -112,7 +112,8 @@ export function decideConfig(options: KubeletOptions): KubeletConfig {
     cgroupsPerQOS: options.cgroupsPerQos,
     cgroupDriver: options.cgroupDriver as CgroupDriver,
     reserved: {
-      milliCPU: sum((entry) => milliUnits(entry["cpu"])),
+      // As upstream, a set of CPUs replaces both reservations.
+      milliCPU: options.reservedCpus === "" ? sum((entry) => milliUnits(entry["cpu"])) : parseCPUSet(options.reservedCpus).length * 1_000,
       memoryBytes: sum((entry) => wholeUnits(entry["memory"])),
       storageBytes: sum((entry) => wholeUnits(entry["ephemeral-storage"])),
     },
