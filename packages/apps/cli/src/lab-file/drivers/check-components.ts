@@ -46,7 +46,8 @@ export function checkComponents(components: Components, processes: readonly Proc
       const matching = processes.filter((spec) => spec.name === name || spec.kind === name);
       return [name, checkComponent(name, settings, matching, processes)];
     } catch (error) {
-      const hint = "If an earlier start set this, remove it with `lenj up --reset-components`.";
+      const hint =
+        "If an earlier start set this, give the flag another value with `lenj up --component-arg`, or remove all component settings with `lenj up --reset-components`.";
       throw new Error(`Cannot configure ${name}: ${(error as Error).message}. ${hint}`, { cause: error });
     }
   };
