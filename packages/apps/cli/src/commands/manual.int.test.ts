@@ -50,7 +50,9 @@ describe("the manual", () => {
         return [];
       } catch (error) {
         // Prose may name a command alone.
-        if (["commander.missingArgument", "commander.version"].includes((error as { code: string }).code)) return [];
+        const { code } = error as { code: string };
+        if (["commander.missingArgument", "commander.version"].includes(code)) return [];
+        if (code === "commander.help" && !command.includes(" ")) return [];
         return [`lenj ${command}: ${(error as Error).message}`];
       }
     });
