@@ -160,6 +160,20 @@ describeLab("lenj kind", () => {
     120_000,
   );
 
+  it("gives a fork its own context, and leaves the original's alone", async () => {
+    const servers = () => reader.type(`kubectl config view -o jsonpath='{range .clusters[*]}{.name} {.cluster.server}{"\\n"}{end}'`);
+    const [before, current] = [await servers(), await reader.type("kubectl config current-context")];
+    await reader.type("lenj --name kind-two snapshot save one && lenj --name kind-two fork one --name kind-copy");
+    try {
+      await reader.type("kind export kubeconfig --name copy && kubectl --context kind-copy create configmap only-in-copy");
+      expect(await failure("kubectl --context kind-two get configmap only-in-copy")).toContain("NotFound");
+      expect(await failure("kind get kubeconfig --internal --name copy")).toContain('it is a fork of "two"');
+    } finally {
+      await reader.type(`kind delete cluster --name copy && kubectl config use-context ${current.trim()}`);
+    }
+    expect(await servers()).toBe(before);
+  }, 180_000);
+
   it("loads an image from Docker, also into a cluster that has stopped", async () => {
     const socket = `unix://${reader.folder}/docker.sock`;
     const places = [`--data-root=${reader.folder}/docker`, `--exec-root=${reader.folder}/exec`, `--pidfile=${reader.folder}/docker.pid`];

@@ -51,7 +51,7 @@ export async function createCluster(options: CreateOptions, up: Command, log: Lo
       kind: await withEndpointPort(flags.kind),
     };
     const lab = await startLab({ ...merged, backend: "namespaces", systemPods: true, state }, (text) => log(` • ${text}`));
-    exportKubeconfig(lab, options.kubeconfig, false, log);
+    exportKubeconfig(name, lab, options.kubeconfig, false, log);
   } catch (error) {
     const lab = findCluster(name);
     if (options.retain !== true && lab !== undefined) await destroy(lab);

@@ -28,11 +28,11 @@ const open = (name: string, log: Log): Promise<Lab> =>
   );
 
 export async function getKubeconfig(name: string, isInternal: boolean, log: Log): Promise<void> {
-  process.stdout.write(formatClusterKubeconfig(await open(name, log), isInternal));
+  process.stdout.write(formatClusterKubeconfig(name, await open(name, log), isInternal));
 }
 
 export async function exportToKubeconfig(name: string, file: string | undefined, isInternal: boolean, log: Log): Promise<void> {
-  exportKubeconfig(await open(name, log), file, isInternal, log);
+  exportKubeconfig(name, await open(name, log), file, isInternal, log);
 }
 
 /** Each node gets a directory with its /var/log, as in kind. `lenj/` has the logs of all processes. */

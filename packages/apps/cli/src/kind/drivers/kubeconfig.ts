@@ -26,22 +26,24 @@ const readOwn = ({ paths }: Lab): string => readFileSync(`${paths.state}/kubecon
 export const authorityOf = (lab: Lab): string | undefined => attempt(() => clusterOf(readOwn(lab))?.[authorityKey]);
 
 /** `isInternal`: for clients in the pods of this or another cluster. It has no extension, because scripts search it for `server:`. */
-export function formatClusterKubeconfig(lab: Lab, isInternal: boolean): string {
-  const { name = "", endpoint = `127.0.0.1:${lab.config.ports.apiserver}` } = lab.config.kind ?? {};
+export function formatClusterKubeconfig(name: string, lab: Lab, isInternal: boolean): string {
+  const { name: original, endpoint = `127.0.0.1:${lab.config.ports.apiserver}` } = lab.config.kind ?? {};
+  if (isInternal && original !== name)
+    throw new Error(`cluster "${name}" has no internal address: it is a fork of "${original}", whose node names and certificates it keeps`);
   const server = `https://${isInternal ? `${internalNameOf(name)}:${apiserverPorts.rest}` : endpoint}`;
   return mergeKubeconfig("", readOwn(lab), contextOf(name), true, { [authorityKey]: authorityOf(lab), server });
 }
 
 /** Writes to the first of the files that exists, or else to the last. */
-export function exportKubeconfig(lab: Lab, explicit: string | undefined, isInternal: boolean, log: Log): void {
+export function exportKubeconfig(name: string, lab: Lab, explicit: string | undefined, isInternal: boolean, log: Log): void {
   const files = filesOf(explicit);
   const file = files.find((path) => statSync(path, { throwIfNoEntry: false })?.isFile()) ?? files.at(-1) ?? "";
-  const context = contextOf(lab.config.kind?.name ?? "");
+  const context = contextOf(name);
   const edit = (text: string): string => {
     const earlier = clusterOf(text, context);
     if (earlier !== undefined && earlier[authorityKey] !== authorityOf(lab))
       log(`WARNING: replacing the entries named ${context} in ${file}, which were another cluster's`);
-    return mergeKubeconfig(unmergeKubeconfig(text, context, ""), formatClusterKubeconfig(lab, isInternal), context, true);
+    return mergeKubeconfig(unmergeKubeconfig(text, context, ""), formatClusterKubeconfig(name, lab, isInternal), context, true);
   };
   if (file !== "/dev/null") changeKubeconfig(file, edit, lockWaitMsMax);
   log(`Set kubectl context to "${context}"`);
