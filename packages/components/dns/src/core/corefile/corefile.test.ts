@@ -103,3 +103,10 @@ it.each([
 ])("rejects %j", (text, line, message) =>
   expect(() => parseCorefile(text, "cluster.local")).toThrow(expect.objectContaining({ line, message: expect.stringContaining(message) })),
 );
+
+it("names the ignored options of a kubernetes line that has other zones", () => {
+  expect(parseCorefile(".:53 {\nkubernetes cluster.local other.local {\npods disabled\nttl 30\n}\n}\n", "cluster.local").warnings).toEqual([
+    "line 2: kubernetes serves only cluster.local and reverse names",
+    'line 3: "pods disabled" is not supported',
+  ]);
+});

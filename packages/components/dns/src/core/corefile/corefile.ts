@@ -23,12 +23,14 @@ export const defaultBlocks: readonly ServerBlock[] = [
   { zone: ".", rewrites: [], servesCluster: true, forwards: [{ zone: ".", except: [], servers: [resolvConf], isTCPOnly: false }] },
 ];
 
+const kubernetesOptions: readonly string[] = ["pods insecure", "fallthrough in-addr.arpa ip6.arpa", "ttl 30"];
+
 /** The lines of kubeadm's Corefile that need no action, each with the lines of its block. */
 const kubeadmLines = (domain: string): ReadonlyMap<string, readonly string[]> =>
   new Map([
-    ...["errors", "ready", "prometheus :9153", "loop", "reload", "loadbalance"].map((line): [string, string[]] => [line, []]),
+    ...["errors", "ready", "prometheus :9153", "loop", "reload", "loadbalance"].map((line): [string, readonly string[]] => [line, []]),
     ["health", ["lameduck 5s"]],
-    [`kubernetes ${domain} in-addr.arpa ip6.arpa`, ["pods insecure", "fallthrough in-addr.arpa ip6.arpa", "ttl 30"]],
+    [`kubernetes ${domain} in-addr.arpa ip6.arpa`, kubernetesOptions],
     ["cache 30", [`disable success ${domain}`, `disable denial ${domain}`]],
   ]);
 
@@ -52,6 +54,10 @@ export function parseCorefile(text: string, domain: string): Corefile {
   return { blocks: blocks.sort((left, right) => right.zone.length - left.zone.length), warnings };
 }
 
+function warnOfOptions({ block = [] }: Directive, known: readonly string[], warn: Warn): void {
+  for (const option of block) if (!known.includes(option.words.join(" "))) warn(option);
+}
+
 function parsePlugins(directives: readonly Directive[], domain: string, warn: Warn): Omit<ServerBlock, "zone"> {
   const [rewrites, forwards]: [(RewriteRule | undefined)[], (Forward | undefined)[]] = [[], []];
   let hosts: Hosts | undefined;
@@ -62,8 +68,11 @@ function parsePlugins(directives: readonly Directive[], domain: string, warn: Wa
     else if (name === "forward") forwards.push(parseForward(directive, warn));
     else if (name === "hosts" && hosts !== undefined) throw new CorefileError(directive.line, "a server block can have only one hosts");
     else if (name === "hosts") hosts = parseHosts(directive, warn);
-    else if (known === undefined) warn(directive, name === "kubernetes" ? `kubernetes serves only ${domain} and reverse names` : undefined);
-    else for (const option of directive.block ?? []) if (!known.includes(option.words.join(" "))) warn(option);
+    else if (known !== undefined) warnOfOptions(directive, known, warn);
+    else if (name === "kubernetes") {
+      warn(directive, `kubernetes serves only ${domain} and reverse names`);
+      warnOfOptions(directive, kubernetesOptions, warn);
+    } else warn(directive);
   }
   return {
     rewrites: rewrites.filter((rule) => rule !== undefined),
