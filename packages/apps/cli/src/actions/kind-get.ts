@@ -49,6 +49,9 @@ export function exportLogs(name: string, given: string | undefined, version: str
   for (const node of nodeNamesOf(lab)) {
     mkdirSync(`${directory}/${node}`, { recursive: true });
     copy(`${paths.hosts}/${node}/log`, `${directory}/${node}`);
+    for (const { hostPath, nodePath, node: only = node } of config.mounts ?? [])
+      if (only === node && `${nodePath}/`.startsWith("/var/log/"))
+        copy(hostPath, `${directory}/${node}${nodePath.slice("/var/log".length)}`);
     copy(logFileOf(paths, `${node}/kubelet`), `${directory}/${node}/kubelet.log`);
     copy(logFileOf(paths, `${node}/runtime`), `${directory}/${node}/containerd.log`);
     writeFileSync(`${directory}/${node}/kubernetes-version.txt`, `v${config.kubernetesVersion ?? kubernetesRelease}.0\n`);

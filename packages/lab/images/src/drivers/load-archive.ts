@@ -35,7 +35,8 @@ export async function loadArchive(store: ImageStore, path: string, nameOverride?
         manifest,
         names: (nameOverride === undefined ? names : [nameOverride]).map(normalizeImageName),
       }));
-      if (named.some(({ names }) => names.length === 0)) throw new Error("an image in it has no name; give one with --name");
+      if (named.some(({ names }) => names.length === 0))
+        throw new Error("an image in it has no name; give one with `lenj image load --name`");
       if (named.length === 0) throw new Error("it contains no image");
       if (nameOverride !== undefined && new Set(named.map(({ manifest }) => manifest.digest)).size > 1)
         throw new Error(`it contains ${named.length} images, and --name can name only one`);
