@@ -40,5 +40,16 @@ describe("a lab in the user's kubeconfig", () => {
 
   it("may be the first", () => expect(currentContext(mergeKubeconfig("", lab("https://x"), "lenj", true))).toBe("lenj"));
 
+  it("is written the same way after it was the last to go", () => {
+    const first = mergeKubeconfig("", lab("https://x"), "lenj", true);
+    expect(mergeKubeconfig(unmergeKubeconfig(first, "lenj", ""), lab("https://x"), "lenj", true).replaceAll('"', "")).toBe(first);
+  });
+
+  it("leaves a JSON file as JSON", () => {
+    const added = mergeKubeconfig('{"apiVersion": "v1", "kind": "Config"}', lab("https://x"), "lenj", true);
+    expect(JSON.parse(added).clusters).toMatchObject([{ name: "lenj", cluster: { server: "https://x" } }]);
+    expect(JSON.parse(unmergeKubeconfig(added, "lenj", "")).clusters).toEqual([]);
+  });
+
   it("is kept out of what is no kubeconfig", () => expect(() => mergeKubeconfig("{", lab("https://x"), "lenj", true)).toThrow());
 });

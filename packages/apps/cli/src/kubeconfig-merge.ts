@@ -29,11 +29,13 @@ export function mergeKubeconfig(text: string, lab: string, name: string, isCurre
   };
   for (const list of lists) {
     removeNamed(document, list, name);
-    if (!isSequence(document.get(list))) document.set(list, document.createNode([]));
+    const found = document.get(list);
+    // An empty list is written as [], whose style would put the new entry on one line.
+    if (!isSequence(found) || found.items.length === 0) document.set(list, document.createNode([]));
     document.addIn([list], document.createNode(entries[list]));
   }
   if (isCurrent) document.set("current-context", name);
-  return document.toString({ lineWidth: 0 });
+  return formatLike(text, document);
 }
 
 /** Removes the entries. If the lab's context was the current one, `before` takes its place. */
@@ -41,7 +43,7 @@ export function unmergeKubeconfig(text: string, name: string, before: string): s
   const document = readDocument(text);
   for (const list of lists) removeNamed(document, list, name);
   if (document.get("current-context") === name) document.set("current-context", before);
-  return document.toString({ lineWidth: 0 });
+  return formatLike(text, document);
 }
 
 /** Whether the text has a cluster, user or context called `name` that no lab put there. A lab's cluster has the extension of its gRPC API. */
@@ -68,9 +70,12 @@ export function withNamespace(text: string, name: string, namespace: string): st
   const index = (document.toJS() as Partial<Kubeconfig>).contexts?.findIndex((entry) => entry.name === name) ?? -1;
   if (index < 0) return text;
   document.setIn(["contexts", index, "context", "namespace"], namespace);
-  // Clients read a file that begins with a brace as strict JSON.
-  return text.startsWith("{") ? `${JSON.stringify(document.toJS(), null, 2)}\n` : document.toString({ lineWidth: 0 });
+  return formatLike(text, document);
 }
+
+/** Clients read a file that begins with a brace as strict JSON. */
+const formatLike = (text: string, document: Document.Parsed): string =>
+  text.trimStart().startsWith("{") ? `${JSON.stringify(document.toJS(), null, 2)}\n` : document.toString({ lineWidth: 0 });
 
 export const currentContext = (text: string): string => String(readDocument(text).get("current-context") ?? "");
 
