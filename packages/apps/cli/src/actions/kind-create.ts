@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { type AddressInfo, createServer, type Server } from "node:net";
 import { text as readAll } from "node:stream/consumers";
+import { isDeepStrictEqual } from "node:util";
 import { attempt, messageOf } from "@lenj/base";
 import { type KindCluster, quoteIfNeeded } from "@lenj/lab";
 import { openMapping, removeNamespaces } from "@lenj/lab/backends";
@@ -11,7 +12,8 @@ import type { Command } from "commander";
 import { type ConvertedCluster, convertClusterFile } from "../kind/cluster-file.js";
 import { findCluster, type Log, listClusters, nodeNamesOf } from "../kind/drivers/clusters.js";
 import { authorityOf, contextOf, exportKubeconfig, removeKubeconfig } from "../kind/drivers/kubeconfig.js";
-import { mergeComponents, resolveValues } from "../lab-file/components.js";
+import { withOwnComponents } from "../kind/own-components.js";
+import { resolveValues } from "../lab-file/components.js";
 import { hasFlag, takesText } from "../lab-file/drivers/check-components.js";
 import type { UpFlags } from "../up-options.js";
 import { down } from "./down.js";
@@ -42,12 +44,14 @@ export async function createCluster(options: CreateOptions, up: Command, log: Lo
     const given = withAbsolutePaths({ ...flags, components: resolveValues(flags.components ?? {}, takesText) }, ".");
     // As Docker does.
     for (const { hostPath } of given.mount ?? []) if (!existsSync(hostPath)) attempt(() => mkdirSync(hostPath, { recursive: true }));
+    const { components, overridden } = withOwnComponents(given.components, own.components);
+    for (const option of overridden) log(`WARNING: ${option} in $LENJ_KIND_OPTIONS is ignored, because the kind configuration sets it`);
     const merged: UpFlags = {
       ...defaults,
       ...given,
       ...own,
       mount: [...(given.mount ?? []), ...(own.mount ?? [])],
-      components: mergeComponents(given.components, own.components),
+      components,
       kind: await withEndpointPort(flags.kind),
     };
     const lab = await startLab({ ...merged, backend: "namespaces", systemPods: true, state }, (text) => log(` • ${text}`));
@@ -67,15 +71,16 @@ export async function createCluster(options: CreateOptions, up: Command, log: Lo
 /** Those of $LENJ_KIND_OPTIONS, except what the command line or the kind configuration decides. */
 function readOwnOptions(up: Command, cluster: UpFlags, hasFile: boolean, log: Log): UpFlags {
   const file = process.env["LENJ_KIND_OPTIONS"];
-  const { kubernetesVersion, nodes, port } = cluster;
+  const { kubernetesVersion, nodes, port, ipFamilies } = cluster;
   const decided: Readonly<Record<string, unknown>> = {
     backend: "namespaces",
     systemPods: true,
     kubernetesVersion,
+    ipFamilies,
     ...(hasFile && { nodes, port: port || undefined }),
   };
   const entries = Object.entries(file ? readUpConfig(file, up) : {}).filter(([key, value]) => {
-    if ((decided[key] ?? value) === value) return true;
+    if (isDeepStrictEqual(decided[key] ?? value, value)) return true;
     log(`WARNING: ${key.replace(/[A-Z]/g, "-$&").toLowerCase()} in ${file} is ignored, because this cluster has ${decided[key]}`);
     return false;
   });
