@@ -22,8 +22,8 @@ const weightMin = 0.3;
 const fillerSecondsMax = 40;
 /** An idle lab also takes CPU time, so only these workers have a shared one. */
 const sharedLabWorkers = 2;
-/** The recorded wall time of the slow files in one turn. At 1,300, `.ci/run` took 24 of its 30 minutes on two slow cores. */
-const turnSecondsMax = 1_300;
+/** The recorded wall time of the slow files in one turn. At 1,300, `.ci/run` took up to 31 minutes on two slow cores. */
+const turnSecondsMax = 1_000;
 
 const [comment, ...lines] = readFileSync(timesFile, "utf8").trim().split("\n");
 const times = new Map(lines.map((line) => line.split("\t")).map(([path, wall, cpu]) => [path, { wall: Number(wall), cpu: Number(cpu) }]));
