@@ -72,10 +72,7 @@ export const flags = {
   "concurrent-daemonset-syncs": intFlag("Number of DaemonSets reconciled concurrently", defaultConfig.concurrentDaemonSetSyncs),
   "fake-volumes": boolFlag("Provision volumes without creating their directories, for a cluster that has only fake nodes"),
   "volume-folder": stringFlag("Directory, at the same path on all nodes, in which the provisioner lenj.dev/folder creates volumes", ""),
-  "volume-provisioner-alias": stringFlag(
-    "Another provisioner whose StorageClasses lenj.dev/folder serves, such as rancher.io/local-path",
-    "",
-  ),
+  "volume-provisioner-alias": stringFlag("Another name for the built-in volume provisioner, such as rancher.io/local-path", ""),
   "concurrent-job-syncs": intFlag("Number of Jobs reconciled concurrently", defaultConfig.concurrentJobSyncs),
   "concurrent-ttl-after-finished-syncs": intFlag(
     "Number of finished Jobs whose TTL is checked concurrently",
