@@ -106,13 +106,12 @@ containerdConfigPatches:
       endpoint = ["http://kind-registry:5000"]
     [plugins.cri.registry.mirrors."docker.io"]
       endpoint = ["http://cache:5000"]
-nodes: [{ extraPortMappings: [{ containerPort: 80, hostPort: 80 }, { containerPort: 9, protocol: SCTP }], lables: { a: b } }]
+nodes: [{ extraPortMappings: [{ containerPort: 80, hostPort: 80 }, { containerPort: 9, protocol: SCTP }] }]
 `).ignored,
   ).toEqual([
     "networking.disableDefaultCNI",
     "networking.podSubnet",
     "containerdConfigPatches[0].plugins.cri.registry.mirrors.docker.io.endpoint[0]",
-    "nodes[0].lables.a",
     expect.stringMatching(/extraPortMappings\[0\] .*ip_unprivileged_port_start=80/),
     expect.stringMatching(/extraPortMappings\[1\] .*TCP and UDP/),
   ]));
@@ -136,6 +135,11 @@ it.each([
   [`name: ${"a".repeat(50)}`, "at most 63 characters"],
   ["nodes: [{ role: worker }]", "must have at least one control-plane node"],
   ["nodes: 3", "nodes must be a list"],
+  ["nodes: [worker]", "nodes[0] must be a mapping"],
+  ["nodes: [{ lables: }]", 'unknown field nodes[0].lables. Did you mean "labels"?'],
+  ["extraPortMappings: []", "unknown field extraPortMappings."],
+  ["nodes: [{ extraMounts: { hostPath: /a } }]", "nodes[0].extraMounts must be a list"],
+  ["featureGates: { A: [true] }", "featureGates.A must be a string"],
   ["nodes: [{ image: kindest/node:v1.29.0 }]", "Lenj emulates Kubernetes 1.33 to 1.37"],
   ["nodes: [{ image: my-node }]", "override it with --image"],
   ["nodes: [{ image: n:v1.33.0 }, { role: worker, image: n:v1.34.0 }]", "1.33 and 1.34"],
@@ -144,5 +148,10 @@ it.each([
   ["networking: { ipFamily: ipv6 }", "IPv6-only"],
   ["containerdConfigPatches: ['[a']", "containerdConfigPatches[0]: "],
 ])("refuses %s", (text, problem) => expect(() => convert(text)).toThrow(problem));
+
+it("reads nulls and merge keys as kind does", () =>
+  expect(
+    convert("featureGates: null\nnetworking: ~\nnodes: [{ labels: }, &a { role: worker }, { <<: *a, extraMounts: null }]"),
+  ).toMatchObject({ flags: { nodes: 3 }, ignored: [] }));
 
 it("refuses another kind of file", () => expect(() => convertClusterFile("nodes: 2", request)).toThrow("unknown apiVersion"));

@@ -4,7 +4,6 @@
 import { isIP } from "node:net";
 import { posix } from "node:path";
 import { parseUserFile } from "@lenj/apimachinery/yaml";
-import { isRecord } from "@lenj/base";
 import { apiserverPorts, type KindCluster, kindNodeName, type NodeMount, type PortMapping } from "@lenj/lab";
 import { readComponents } from "../lab-file/components.js";
 import { Conversion, consume, remainingPaths } from "../lab-file/conversion.js";
@@ -14,6 +13,7 @@ import { isScalar, type Mapping, mappingOf, mappingsOf, meaningOf, numberOf, tex
 import type { UpFlags } from "../up-options.js";
 import { releaseOf, versionRange } from "../version-options.js";
 import { type ClusterNode, convertClusterPatches } from "./cluster-patches.js";
+import { checkClusterShape } from "./cluster-shape.js";
 import { convertContainerdPatches } from "./containerd-patches.js";
 
 export interface ClusterRequest {
@@ -102,12 +102,12 @@ function parseClusterFile(text: string): { cluster: Mapping; unread: string[] } 
   if (version !== apiVersion) throw new Error(`unknown apiVersion: ${textOf(version)} (must be ${apiVersion})`);
   if (kind !== "Cluster") throw new Error(`unknown kind ${textOf(kind)} for apiVersion: ${apiVersion}`);
   if (first?.duplicates[0] !== undefined) throw new Error(first.duplicates[0]);
+  checkClusterShape(cluster);
   return { cluster, unread: others.map(({ line }) => `the document at line ${line}`) };
 }
 
 function readNodes(cluster: Mapping, name: string): ClusterNode[] {
-  const listed = cluster["nodes"] ?? [];
-  if (!Array.isArray(listed) || !listed.every(isRecord)) throw new Error("nodes must be a list of mappings, such as `- role: worker`");
+  const listed = mappingsOf(cluster["nodes"]);
   const all: Mapping[] = listed.length === 0 ? [{}] : listed;
   for (const [index, node] of all.entries()) checkNode(node, `nodes[${index}]`);
   const workers = all.filter(({ role }) => role === "worker");
