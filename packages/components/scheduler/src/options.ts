@@ -43,6 +43,9 @@ export function validateSchedulerOptions(options: SchedulerOptions): string[] {
   return problems;
 }
 
+/** Files for kubeadm's clusters repeat here what `--kubeconfig` says there. */
+const kubeadmKubeconfig = "/etc/kubernetes/scheduler.conf";
+
 export interface Configuration {
   /** With what the file says in their place. */
   readonly options: SchedulerOptions;
@@ -62,7 +65,9 @@ export function configure(options: SchedulerOptions, readFile: (path: string) =>
     const document = parseYAML(readFile(options.config)).value;
     const parts = { available: defaultPlugins, configurable: configurablePlugins, parseDuration };
     const { extenders, ...settings } = parseConfiguration(document, parts);
-    return { options: { ...options, ...flagsOf(document as Record<string, unknown>) }, settings: { ...flags, ...settings }, extenders };
+    const merged = { ...options, ...flagsOf(document as Record<string, unknown>) };
+    const kubeconfig = (merged.kubeconfig === kubeadmKubeconfig && options.kubeconfig) || merged.kubeconfig;
+    return { options: { ...merged, kubeconfig }, settings: { ...flags, ...settings }, extenders };
   } catch (error) {
     throw new Error(`Cannot use --config ${options.config}: ${(error as Error).message}`, { cause: error });
   }

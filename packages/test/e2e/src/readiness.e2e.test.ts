@@ -486,8 +486,14 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     await lab.mustLenj("down");
     const label = await lab.lenj("up", "--component-arg=kubelet:--node-labels=a=b,node-role.kubernetes.io/worker=");
     expect(label.stderr).toContain("a kubelet may not set the label node-role.kubernetes.io/worker");
+    schedulerFile({ clientConnection: { kubeconfig: "/etc/kubernetes/admin.conf" } });
+    expect((await lab.lenj("up")).stderr).toMatch(/clientConnection.kubeconfig in \S+ is \/etc\/kubernetes\/admin.conf/);
+  });
+
+  it("runs a scheduler whose file names kubeadm's kubeconfig", async () => {
     schedulerFile({ clientConnection: { kubeconfig: "/etc/kubernetes/scheduler.conf" } });
-    expect((await lab.lenj("up")).stderr).toMatch(/clientConnection.kubeconfig in \S+ is \/etc\/kubernetes\/scheduler.conf/);
+    await lab.up();
+    await lab.mustLenj("down");
   });
 
   it("names the component that ends its combined process, and the reason", async () => {

@@ -177,13 +177,14 @@ function checkNodeLabels(args: readonly string[], all: readonly ProcessSpec[]): 
     );
 }
 
-/** The file's kubeconfig overrides the lab's. kubeadm's path is absent on most hosts, and leads to another cluster on the rest. */
+/** The file's kubeconfig overrides the lab's. Only Lenj's scheduler reads kubeadm's path as its `--kubeconfig`. */
 function checkSchedulerFile(spec: ProcessSpec): void {
   const [file, own] = [flagValue(spec, "config"), flagValue(spec, "kubeconfig")];
   if (!file) return;
   const path = String(mappingOf(mappingOf(parseYAML(readUserText(file)).value)["clientConnection"])["kubeconfig"] ?? "");
   const isUpstream = spec.program !== undefined;
-  if (path === own || (path === "" ? !isUpstream : existsSync(path) && !path.startsWith("/etc/kubernetes/"))) return;
+  const isDefault = path === "" || path === "/etc/kubernetes/scheduler.conf";
+  if (path === own || (isDefault ? !isUpstream : existsSync(path) && !path.startsWith("/etc/kubernetes/"))) return;
   const problem = path === "" ? "is missing, and kube-scheduler ignores --kubeconfig" : `is ${path}, which is not this lab's kubeconfig`;
   throw new Error(`clientConnection.kubeconfig in ${file} ${problem}. ${isUpstream ? "Set" : "Remove the field, or set"} it to ${own}`);
 }
