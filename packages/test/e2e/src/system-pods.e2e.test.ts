@@ -105,6 +105,7 @@ describeLab("system pods", () => {
     await reader.type("kubectl scale -n kube-system deployment/coredns --replicas=0");
     await untilReady(5);
     expect(await lookUp(api)).toContain("no servers could be reached");
+    expect(await lab.lenj("start", "dns-1")).toMatchObject({ code: 1, stderr: expect.stringContaining("has no pod in kube-system") });
     await reader.type("lenj down", {}, "lenj up");
     await untilStopped();
     await eventually("the restart to show", async () => (await containerOf("etcd"))?.restartCount === 1);

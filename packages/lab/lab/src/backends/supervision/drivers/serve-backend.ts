@@ -88,7 +88,11 @@ function backendOf(parts: BackendParts): LabBackend {
         else supervisor.process(target).resume();
         return change(target, "resumed");
       },
-      start: async (target) => change(target, supervisor.process(target).start() ? "started by the user" : "runs already"),
+      start: async (target) => {
+        if (!supervisor.isWanted(target))
+          throw new Error(`${target} is stopped because it has no pod in kube-system. \`lenj status\` says which workload lacks one.`);
+        return change(target, supervisor.process(target).start() ? "started by the user" : "runs already");
+      },
       replace: async (target) => {
         await supervisor.replaceStore(target);
         return change(target, `is a new member, in sync with the others; what its disk held is in ${paths.hosts}/${target}.old`);
