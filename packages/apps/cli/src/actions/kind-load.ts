@@ -47,6 +47,8 @@ async function withScratch(use: (directory: string) => Promise<void>): Promise<v
 }
 
 export async function loadImages(given: readonly string[], options: LoadOptions, log: Log): Promise<void> {
+  const id = given.find((image) => /^(sha256:[0-9a-f]+|[0-9a-f]{12}|[0-9a-f]{64})$/.test(image));
+  if (id !== undefined) throw new Error(`${id} is an image ID, and pods refer to images by name. Tag the image, and load that name.`);
   // Without a tag, Docker would save all tags.
   const images = [...new Set(given.map((image) => (/[:@][^/]*$/.test(image) ? image : `${image}:latest`)))];
   const engines = await Promise.all(images.map(findEngine));

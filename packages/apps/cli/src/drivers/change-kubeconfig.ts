@@ -10,8 +10,8 @@ const lockPollMs = 20;
 /** Replaces the file atomically, holding the lock file that kubectl uses too. */
 export function changeKubeconfig(path: string, edit: (text: string) => string, lockWaitMsMax = 0): void {
   makeDirectory(dirname(path));
+  if (statSync(path, { throwIfNoEntry: false })?.isFile() === false) throw new Error(`Cannot change ${path}: it is not a regular file`);
   const file = followLinks(path);
-  if (statSync(file, { throwIfNoEntry: false })?.isFile() === false) throw new Error(`Cannot change ${file}: it is not a regular file`);
   const lock = `${file}.lock`;
   takeLock(file, lock, lockWaitMsMax);
   try {
