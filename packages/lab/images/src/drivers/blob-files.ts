@@ -52,6 +52,6 @@ export function removeCorrupt(directory: string): void {
 export function removeAbandoned(directory: string, used: ReadonlySet<string>, nowMs: number): void {
   for (const file of filesIn(directory)) {
     const writtenMs = statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? nowMs;
-    if (!used.has(file) && nowMs - writtenMs > abandonedAfterMs) rmSync(file, { force: true });
+    if (!used.has(file) && nowMs - writtenMs > abandonedAfterMs) rmSync(file, { recursive: true, force: true });
   }
 }

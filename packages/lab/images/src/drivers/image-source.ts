@@ -33,13 +33,8 @@ export class ImageSource {
     const info = statSync(path, { throwIfNoEntry: false });
     if (info === undefined) throw new Error("no such file or directory");
     if (!info.isDirectory() && !info.isFile()) throw new Error("it is a pipe or a device; save the archive to a file first");
-    try {
-      await (info.isDirectory() ? source.#readFolder(path) : source.#readArchive(path));
-      return source;
-    } catch (error) {
-      source.forget();
-      throw error;
-    }
+    await (info.isDirectory() ? source.#readFolder(path) : source.#readArchive(path));
+    return source;
   }
 
   file(name: string): Descriptor | undefined {
@@ -66,12 +61,6 @@ export class ImageSource {
   describeMissing(what: string, digest: string): string {
     const found = this.#damaged.get(digest);
     return found === undefined ? `${what} ${digest} is missing` : `${what} ${digest} is damaged: its bytes have the digest ${found}`;
-  }
-
-  /** Removes from the store what came from here and belongs to no image. */
-  forget(): void {
-    const used = this.store.usedDigests();
-    for (const { digest } of this.#files.values()) if (!used.has(digest)) this.store.removeBlob(digest);
   }
 
   async #add(name: string, content: Readable): Promise<void> {

@@ -21,7 +21,16 @@ import type { Readable } from "node:stream";
 import { Transform } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { attempt, readFilePart } from "@lenj/base";
-import { makeDirectory, publishFile, publishTree, readStateFile, removeDurably, syncPath, writeDurably } from "@lenj/base/durable";
+import {
+  makeDirectory,
+  publishFile,
+  publishTree,
+  readStateFile,
+  removeDurably,
+  renameDurably,
+  syncPath,
+  writeDurably,
+} from "@lenj/base/durable";
 import { type Descriptor, formatImageReference, isSha256, type Manifest, parseImageReference, resolveImage } from "@lenj/runtime/core";
 import { removeAbandoned } from "./blob-files.js";
 
@@ -215,14 +224,26 @@ export class ImageStore {
     });
   }
 
+  /** Moves images here from a store on the same file system. */
+  takeImages(other: ImageStore, images: Readonly<Record<string, NamedImage>>): void {
+    const digests = [...other.usedDigests(Object.values(images))].filter((digest) => other.hasBlob(digest));
+    this.updateNames(() => {
+      for (const digest of digests) renameDurably(other.blobPath(digest), this.blobPath(digest));
+      return images;
+    });
+  }
+
   /** Removes a name, and the blobs that no other name needs. Throws Error if there is no such image, or if it is one of Lenj's own. */
   remove(name: string): void {
     const image = this.names()[name];
     if (image === undefined) throw new Error(`Cannot remove ${name}: the lab has no such image. \`lenj image list\` shows the names.`);
     if (isBuiltIn(name, image)) throw new Error(`Cannot remove ${name}: it is built into every lab.`);
     this.updateName(name, () => undefined);
-    const used = this.usedDigests();
-    for (const digest of this.usedDigests([image])) if (!used.has(digest)) this.removeBlob(digest);
+    // I2: an image that is being loaded may share them.
+    withLock(`${this.namesFile}.lock`, () => {
+      const used = this.usedDigests();
+      for (const digest of this.usedDigests([image])) if (!used.has(digest)) this.removeBlob(digest);
+    });
   }
 
   /** Removes the images that were pulled for pods, and blobs that no name needs. Returns the removed names. */

@@ -125,3 +125,13 @@ it("says what it cannot read", async () => {
   await expect(load(`${folder}/store`)).rejects.toThrow("it holds neither manifest.json (docker save) nor index.json (OCI layout)");
   await expect(load(`${folder}/none.tar`)).rejects.toThrow("none.tar: no such file or directory");
 });
+
+it("loads one archive several times at once, beside a broken one with the same layer", async () => {
+  const { "index.json": _, ...blobs } = layout;
+  const [whole, broken] = [write("whole.tar", await tarOf(layout)), write("broken.tar", await tarOf(blobs))];
+  const paths = [broken, whole, broken, whole, whole, broken, whole];
+  const outcomes = await Promise.allSettled(paths.map(load));
+  expect(outcomes.map(({ status }) => status)).toEqual(paths.map((path) => (path === whole ? "fulfilled" : "rejected")));
+  expect(store.manifestsOf(store.names()["example.com/t:1"]?.digest ?? "")).toHaveLength(2);
+  expect(readdirSync(`${store.folder}/blobs`)).toHaveLength(4);
+});

@@ -1,14 +1,16 @@
 // Reads images as `docker save` and OCI tools write them, archives and folders, into the lab's image store.
 //
 // A1. An image gets its name only when everything that a pod needs of it is there and has the digest that it should have.
+// A2. Until then, its files are in a store of their own, so loads that run at once cannot disturb each other.
 
-import { createHash } from "node:crypto";
+import { createHash, randomUUID } from "node:crypto";
+import { rmSync } from "node:fs";
 import { messageOf } from "@lenj/base";
 import { resolveImage } from "@lenj/runtime/core";
 import { compressionOf, decompress } from "@lenj/runtime/registry";
 import { PushedImages } from "../local-registry/drivers/pushed-images.js";
 import { ImageSource } from "./image-source.js";
-import { type Descriptor, type ImageStore, isBuiltIn, mediaTypes, normalizeImageName } from "./image-store.js";
+import { type Descriptor, ImageStore, isBuiltIn, mediaTypes, normalizeImageName } from "./image-store.js";
 
 interface DockerImage {
   readonly Config: string;
@@ -27,27 +29,27 @@ interface Named {
 
 /** Stores every image at `path`. Returns their names. Throws Error that says what is wrong with it, and then stores none. */
 export async function loadArchive(store: ImageStore, path: string, nameOverride?: string): Promise<string[]> {
+  const directory = `${store.folder}/blobs/.${randomUUID()}`;
   try {
-    const source = await ImageSource.read(store, path);
-    try {
-      const images = await readImages(store, source);
-      const named = images.map(({ manifest, names }) => ({
-        manifest,
-        names: (nameOverride === undefined ? names : [nameOverride]).map(normalizeImageName),
-      }));
-      if (named.some(({ names }) => names.length === 0))
-        throw new Error("an image in it has no name; give one with `lenj image load --name`");
-      if (named.length === 0) throw new Error("it contains no image");
-      if (nameOverride !== undefined && new Set(named.map(({ manifest }) => manifest.digest)).size > 1)
-        throw new Error(`it contains ${named.length} images, and --name can name only one`);
-      for (const { manifest, names } of named) for (const name of names) checkName(store, name, manifest);
-      for (const { manifest, names } of named) for (const name of names) store.setName(name, { ...manifest, origin: "load" });
-      return [...new Set(named.flatMap(({ names }) => names))];
-    } finally {
-      source.forget();
-    }
+    const draft = new ImageStore(directory);
+    const images = await readImages(draft, await ImageSource.read(draft, path));
+    const named = images.map(({ manifest, names }) => ({
+      manifest,
+      names: (nameOverride === undefined ? names : [nameOverride]).map(normalizeImageName),
+    }));
+    if (named.some(({ names }) => names.length === 0))
+      throw new Error("an image in it has no name; give one with `lenj image load --name`");
+    if (named.length === 0) throw new Error("it contains no image");
+    if (nameOverride !== undefined && new Set(named.map(({ manifest }) => manifest.digest)).size > 1)
+      throw new Error(`it contains ${named.length} images, and --name can name only one`);
+    const entries = named.flatMap(({ manifest, names }) => names.map((name) => [name, { ...manifest, origin: "load" }] as const));
+    for (const [name, image] of entries) checkName(store, name, image);
+    store.takeImages(draft, Object.fromEntries(entries));
+    return [...new Set(entries.map(([name]) => name))];
   } catch (error) {
     throw new Error(`Cannot load ${path}: ${messageOf(error)}`, { cause: error });
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
   }
 }
 
