@@ -197,7 +197,10 @@ describeLab("lenj kind", () => {
   }, 300_000);
 
   it("exports the logs of pods and nodes", async () => {
-    await reader.type("kind export logs logs --name e2e", { e2e: "two" });
+    for (const _ of ["a new directory", "the same"]) await reader.type("kind export logs logs --name e2e", { e2e: "two" });
+    expect(
+      await reader.type("find logs -type l; find logs/two-worker/containers -type f -name 'web_default_*.log' | sed 's/_.*//' | uniq"),
+    ).toBe("logs/two-worker/containers/web\n");
     expect(readdirSync(`${reader.folder}/logs/two-worker/pods`)).toContainEqual(expect.stringMatching(/^default_web_/));
     expect(readFileSync(`${reader.folder}/logs/two-worker/kubelet.log`, "utf8")).not.toBe("");
     expect(readFileSync(`${reader.folder}/logs/two-control-plane/kubernetes/audit.log`, "utf8")).toContain('"name":"web"');

@@ -1,11 +1,13 @@
 // `lenj kind get` and `lenj kind export`.
-import { cpSync, existsSync, mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { kubernetesRelease } from "@lenj/base";
 import { logFileOf } from "@lenj/lab/backends";
 import type { Lab } from "@lenj/lab/drivers";
 import { findCluster, type Log, listClusters, nodeNamesOf, openCluster } from "../kind/drivers/clusters.js";
+import { copyLogs } from "../kind/drivers/copy-logs.js";
 import { exportKubeconfig, formatClusterKubeconfig } from "../kind/drivers/kubeconfig.js";
+import { sourceOf } from "../lab-file/conversion.js";
 
 function printList(lines: readonly string[], ifEmpty: string, log: Log): void {
   if (lines.length === 0) log(ifEmpty);
@@ -45,19 +47,17 @@ export function exportLogs(name: string, given: string | undefined, version: str
   process.stdout.write(`${directory}\n`);
   mkdirSync(directory, { recursive: true });
   writeFileSync(`${directory}/kind-version.txt`, `${version}\n`);
-  copy(paths.logs, `${directory}/lenj`);
+  copyLogs(paths.logs, `${directory}/lenj`);
   for (const node of nodeNamesOf(lab)) {
-    mkdirSync(`${directory}/${node}`, { recursive: true });
-    copy(`${paths.hosts}/${node}/log`, `${directory}/${node}`);
-    for (const { hostPath, nodePath, node: only = node } of config.mounts ?? [])
-      if (only === node && `${nodePath}/`.startsWith("/var/log/"))
-        copy(hostPath, `${directory}/${node}${nodePath.slice("/var/log".length)}`);
-    copy(logFileOf(paths, `${node}/kubelet`), `${directory}/${node}/kubelet.log`);
-    copy(logFileOf(paths, `${node}/runtime`), `${directory}/${node}/containerd.log`);
-    writeFileSync(`${directory}/${node}/kubernetes-version.txt`, `v${config.kubernetesVersion ?? kubernetesRelease}.0\n`);
+    const own = `${directory}/${node}`;
+    mkdirSync(own, { recursive: true });
+    const mounts = (config.mounts ?? []).filter(({ node: only = node }) => only === node);
+    const binds = [[`${paths.hosts}/${node}/log`, "/var/log"] as const, ...mounts.map((one) => [one.hostPath, one.nodePath] as const)];
+    const logs = binds.filter(([, target]) => `${target}/`.startsWith("/var/log/"));
+    for (const [source, target] of logs)
+      copyLogs(source, `${own}${target.slice("/var/log".length)}`, { path: target, onHost: (path) => sourceOf(path, logs.toReversed()) });
+    copyLogs(logFileOf(paths, `${node}/kubelet`), `${own}/kubelet.log`);
+    copyLogs(logFileOf(paths, `${node}/runtime`), `${own}/containerd.log`);
+    writeFileSync(`${own}/kubernetes-version.txt`, `v${config.kubernetesVersion ?? kubernetesRelease}.0\n`);
   }
-}
-
-function copy(from: string, to: string): void {
-  if (existsSync(from)) cpSync(from, to, { recursive: true });
 }
