@@ -55,6 +55,8 @@ export async function createCluster(options: CreateOptions, up: Command, log: Lo
       kind: await withEndpointPort(flags.kind),
     };
     const lab = await startLab({ ...merged, backend: "namespaces", systemPods: true, state }, (text) => log(` • ${text}`));
+    const { ingress, registry } = lab.config.ports;
+    log(` • Lenj's ingress proxy is at the ports ${ingress?.join(" and ")}, and its registry at localhost:${registry}`);
     exportKubeconfig(name, lab, options.kubeconfig, false, log);
   } catch (error) {
     const lab = findCluster(name);

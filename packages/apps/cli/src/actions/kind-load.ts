@@ -6,7 +6,7 @@ import { pipeline } from "node:stream/promises";
 import { promisify } from "node:util";
 import { findProgram } from "@lenj/base/programs";
 import { loadArchive } from "@lenj/images/load";
-import { ImageStore } from "@lenj/images/store";
+import { ImageStore, type NamedImage, normalizeImageName } from "@lenj/images/store";
 import { type Log, nodeNamesOf, openCluster } from "../kind/drivers/clusters.js";
 
 export interface LoadOptions {
@@ -36,9 +36,20 @@ export async function loadArchives(archives: readonly string[], options: LoadOpt
       // A pipe can be read only once.
       const path = stats.isFile() || stats.isDirectory() ? archive : `${directory}/piped.tar`;
       if (path !== archive) await pipeline(archive === "/dev/stdin" ? process.stdin : createReadStream(archive), createWriteStream(path));
-      for (const name of await loadArchive(store, path)) log(`Image: "${name}" loaded for all nodes.`);
+      const before = store.names();
+      for (const name of await loadArchive(store, path)) {
+        followPodmanName(store, name, before);
+        log(`Image: "${name}" loaded for all nodes.`);
+      }
     }
   });
+}
+
+/** `load docker-image` gives an image of Podman a second name, without localhost/. It must not stay with the former image. */
+function followPodmanName(store: ImageStore, name: string, before: Readonly<Record<string, NamedImage>>): void {
+  if (!name.startsWith("localhost/") || before[name] === undefined) return;
+  const short = normalizeImageName(name.slice("localhost/".length));
+  if (before[short]?.digest === before[name].digest) store.updateNames((names) => ({ [short]: names[name] }));
 }
 
 async function withScratch(use: (directory: string) => Promise<void>): Promise<void> {

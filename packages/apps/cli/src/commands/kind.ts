@@ -44,12 +44,12 @@ export function addKind(program: Command): void {
     .description("The command line of kind, for labs that look like its clusters. A cluster NAME is also the lab `lenj --name kind-NAME`.")
     .version(`kind version ${kindVersion}`, "--version", "print the release of kind that this command follows")
     .option("-v, --verbosity <level>", "accepted for kind's scripts; the output stays the same")
-    .option("-q, --quiet", "print no progress");
+    .option("-q, --quiet", "print only warnings and errors");
   program.addCommand(kind);
   const isQuiet = (): boolean => kind.opts()["quiet"] === true;
-  const log: Log = (text) => void (isQuiet() || process.stderr.write(`${text}\n`));
+  const log: Log = (text) => void ((isQuiet() && !text.startsWith("WARNING:")) || process.stderr.write(`${text}\n`));
   const givenName = ({ name }: Flags): string | undefined => name ?? (process.env["KIND_CLUSTER_NAME"] || undefined);
-  const nameOf = (flags: Flags): string => givenName(flags) ?? "kind";
+  const nameOf = (flags: Flags): string => givenName(flags) || "kind";
   const failing = (what: string) => (cause: unknown) => Promise.reject(new Error(`${what}: ${messageOf(cause)}`, { cause }));
   const add = (parent: Command, usage: string, description: string, act: (flags: Flags, args: string[]) => unknown): Command =>
     parent

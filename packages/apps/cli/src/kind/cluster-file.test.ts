@@ -26,7 +26,7 @@ nodes:
     extraMounts: [{ hostPath: data, containerPath: /data, readOnly: true }]
     extraPortMappings: [{ containerPort: 80 }]
 `);
-  expect(ignored).toEqual([]);
+  expect(ignored).toEqual([expect.stringContaining("all nodes have the version of kindest/node:v1.34.3")]);
   expect(flags).toMatchObject({ nodes: 3, port: 7443, kubernetesVersion: "1.34", ipFamilies: ["ipv4", "ipv6"] });
   expect(flags.components).toEqual({ "a-worker2/kubelet": { args: ["--node-labels=a=1.10"] } });
   expect(flags.mount).toEqual([{ hostPath: "./data", nodePath: "/data", readOnly: true, node: "a-worker2" }]);

@@ -63,7 +63,7 @@ export function convertClusterFile(text: string | undefined, request: ClusterReq
   const controlPlanes = nodes.filter(({ isControlPlane }) => isControlPlane).length;
   const lab = new Conversion({ isRoot: false, hasFlag: request.hasFlag });
   lab.setControlPlane(controlPlanes);
-  const kubernetesVersion = readVersion(nodes, request.image);
+  const kubernetesVersion = readVersion(nodes, request.image, lab);
   const { certSANs, ...settings } = convertClusterPatches(cluster, nodes, lab, (node) => request.logDirectoryOf(name, node));
   convertContainerdPatches(cluster);
   for (const node of nodes) convertLabels(node, lab);
@@ -124,8 +124,10 @@ function readNodes(cluster: Mapping, name: string): ClusterNode[] {
 }
 
 /** Only the tag of a node image matters. */
-function readVersion(nodes: readonly ClusterNode[], override: string | undefined): string | undefined {
+function readVersion(nodes: readonly ClusterNode[], override: string | undefined, lab: Conversion): string | undefined {
   const images = override ? [override] : nodes.flatMap(({ fields }) => textOf(fields["image"]) || []);
+  if (!override && images.length > 0 && images.length < nodes.length)
+    lab.partlyIgnored.push(`the default image of nodes that name none (all nodes have the version of ${images[0]})`);
   for (const { fields } of nodes) consume(true, fields, "image");
   const releases = images.map((image) => {
     const release = releaseOf(/:([^:/@]+)(@|$)/.exec(image)?.[1] ?? "");

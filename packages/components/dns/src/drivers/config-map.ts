@@ -39,7 +39,7 @@ export function followConfigMap(
       if (!(error instanceof CorefileError)) throw error;
       warn(
         "InvalidCorefile",
-        `Corefile line ${error.line}: ${error.message}. DNS keeps its current configuration until this is corrected.`,
+        `Corefile line ${error.line}: ${error.message}. Until this is corrected, each DNS server keeps the last valid Corefile that it has loaded, or else the default.`,
       );
     }
   };

@@ -2,7 +2,7 @@
 import { nodesOf } from "@lenj/lab";
 import { findLabToStop, kindClusterNames, type Lab, readLabPid, stateOfKindCluster } from "@lenj/lab/drivers";
 
-/** Prints a line to standard error, unless the user has asked for silence. */
+/** Prints a line to standard error, unless the user has asked for silence and it is no warning. */
 export type Log = (text: string) => void;
 
 /** An ordinary lab may have such a name too, and `lenj kind` leaves it alone. */
