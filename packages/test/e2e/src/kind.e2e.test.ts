@@ -186,7 +186,8 @@ describeLab("lenj kind", () => {
       await eventually("Docker", async () => (await failure("docker info")).includes("Server Version"), 60_000);
       expect(await failure("kind load docker-image web:1 --name e2e")).toContain('ERROR: image: "web:1" not present locally');
       await reader.type(`tar -cC tool/rootfs . | docker import -c 'CMD ["/busybox", "sleep", "1d"]' - web:1; lenj --name kind-e2e down`);
-      await reader.type("kind load docker-image web:1 --name e2e");
+      // Two commands find it stopped.
+      await reader.type("kind load docker-image web:1 --name e2e", { "--name e2e": "--name e2e & kind get kubeconfig -n e2e; wait $!" });
     } finally {
       await stop(docker, "SIGTERM");
     }

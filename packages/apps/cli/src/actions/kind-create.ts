@@ -1,16 +1,15 @@
 // `lenj kind create cluster` and `lenj kind delete`.
-import { once } from "node:events";
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
-import { type AddressInfo, createServer, type Server } from "node:net";
+import type { AddressInfo } from "node:net";
 import { text as readAll } from "node:stream/consumers";
 import { isDeepStrictEqual } from "node:util";
 import { attempt, messageOf } from "@lenj/base";
 import { type KindCluster, quoteIfNeeded } from "@lenj/lab";
 import { openMapping, removeNamespaces } from "@lenj/lab/backends";
-import { findLabToStop, type Lab, labIdentity, readUserText, stateOfKindCluster } from "@lenj/lab/drivers";
+import { findLabToStop, type Lab, readUserText, stateOfKindCluster } from "@lenj/lab/drivers";
 import type { Command } from "commander";
 import { type ConvertedCluster, convertClusterFile } from "../kind/cluster-file.js";
-import { findCluster, type Log, listClusters, nodeNamesOf } from "../kind/drivers/clusters.js";
+import { findCluster, type Log, listClusters, nodeNamesOf, withClusterLock } from "../kind/drivers/clusters.js";
 import { authorityOf, contextOf, exportKubeconfig, removeKubeconfig } from "../kind/drivers/kubeconfig.js";
 import { withOwnComponents } from "../kind/own-components.js";
 import { resolveValues } from "../lab-file/components.js";
@@ -33,10 +32,15 @@ const defaults: UpFlags = { compact: true, isolateNodes: true, registryPort: 0, 
 
 /** `up` is the command `lenj up`, whose options $LENJ_KIND_OPTIONS names. */
 export async function createCluster(options: CreateOptions, up: Command, log: Log): Promise<void> {
-  const { flags, ignored } = await readCluster(options);
+  const cluster = await readCluster(options);
+  if (process.platform !== "linux") throw new Error("`lenj kind` needs Linux or WSL2. On this host, use `lenj up --config FILE`.");
+  await withClusterLock(cluster.flags.kind.name, () => startCluster(cluster, options, up, log));
+}
+
+async function startCluster({ flags, ignored }: ConvertedCluster, options: CreateOptions, up: Command, log: Log): Promise<void> {
   const { name } = flags.kind;
   const state = stateOfKindCluster(name);
-  const reservation = await reserve(name, state);
+  checkNameIsFree(name, state);
   try {
     log(`Creating cluster "${name}" ...`);
     if (ignored.length > 0) log(`WARNING: Lenj ignores these settings:\n  ${ignored.join("\n  ")}`);
@@ -62,8 +66,6 @@ export async function createCluster(options: CreateOptions, up: Command, log: Lo
     const lab = findCluster(name);
     if (options.retain !== true && lab !== undefined) await destroy(lab);
     throw options.retain === true ? error : new Error(withoutLeftovers(messageOf(error)), { cause: error });
-  } finally {
-    reservation.close();
   }
   const explicit = options.kubeconfig ? ` --kubeconfig ${quoteIfNeeded(options.kubeconfig)}` : "";
   log(`You can now use your cluster with:\n\nkubectl cluster-info --context ${contextOf(name)}${explicit}\n`);
@@ -113,18 +115,9 @@ async function readCluster({ name, config, image }: CreateOptions): Promise<Conv
   }
 }
 
-/** Of several commands that create one cluster at once, only one proceeds. The kernel frees the name when that one exits. */
-async function reserve(name: string, state: string): Promise<Server> {
-  if (process.platform !== "linux") throw new Error("`lenj kind` needs Linux or WSL2. On this host, use `lenj up --config FILE`.");
-  const server = createServer()
-    .listen(`\0lenj-kind-${labIdentity(state)}`)
-    .unref();
-  const isFirst = await once(server, "listening").then(
-    () => true,
-    () => false,
-  );
-  if (isFirst && findLabToStop(state) === undefined) return server;
-  if (isFirst && findCluster(name) === undefined)
+function checkNameIsFree(name: string, state: string): void {
+  if (findLabToStop(state) === undefined) return;
+  if (findCluster(name) === undefined)
     throw new Error(
       `an ordinary lab is named ${contextOf(name)}. Choose another name, or delete it: lenj --name ${contextOf(name)} down --purge`,
     );
@@ -149,16 +142,15 @@ async function destroy(lab: Lab): Promise<void> {
 
 /** A cluster that does not exist is no error. */
 export async function deleteCluster(name: string, kubeconfig: string | undefined, log: Log): Promise<void> {
-  const lab = findCluster(name);
-  if (lab === undefined) return;
-  const authority = authorityOf(lab);
-  await destroy(lab);
-  log(
-    `Deleted nodes: [${nodeNamesOf(lab)
-      .map((node) => `"${node}"`)
-      .join(" ")}]`,
-  );
-  if (authority !== undefined) removeKubeconfig(name, authority, kubeconfig);
+  if (findCluster(name) === undefined) return;
+  await withClusterLock(name, async () => {
+    const lab = findCluster(name);
+    if (lab === undefined) return;
+    const [authority, nodes] = [authorityOf(lab), nodeNamesOf(lab).map((node) => `"${node}"`)];
+    await destroy(lab);
+    log(`Deleted nodes: [${nodes.join(" ")}]`);
+    if (authority !== undefined) removeKubeconfig(name, authority, kubeconfig);
+  });
 }
 
 /** Undefined names all of them. */

@@ -1,6 +1,9 @@
 // The labs that stand in for kind clusters.
+import { once } from "node:events";
+import { createServer, type Server } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import { nodesOf } from "@lenj/lab";
-import { findLabToStop, kindClusterNames, type Lab, readLabPid, stateOfKindCluster } from "@lenj/lab/drivers";
+import { findLabToStop, kindClusterNames, type Lab, labIdentity, readLabPid, stateOfKindCluster } from "@lenj/lab/drivers";
 
 /** Prints a line to standard error, unless the user has asked for silence and it is no warning. */
 export type Log = (text: string) => void;
@@ -15,11 +18,34 @@ export const listClusters = (): string[] => kindClusterNames().filter((name) => 
 
 export const nodeNamesOf = (lab: Lab | undefined): string[] => (lab === undefined ? [] : nodesOf(lab.config).map(({ name }) => name));
 
+const lockPollMs = 100;
+
+/** Commands that create, start or delete one cluster take turns. The kernel releases the lock of a command that is killed. */
+export async function withClusterLock<T>(name: string, work: () => Promise<T>): Promise<T> {
+  if (process.platform !== "linux") return work();
+  const lock = await takeLock(`\0lenj-kind-${labIdentity(stateOfKindCluster(name))}`);
+  return work().finally(() => lock.close());
+}
+
+async function takeLock(address: string): Promise<Server> {
+  for (; ; await sleep(lockPollMs))
+    try {
+      const server = createServer().listen(address).unref();
+      await once(server, "listening");
+      return server;
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "EADDRINUSE") throw error;
+    }
+}
+
 /** Starts a cluster that has stopped, as Docker starts kind's nodes after a reboot. Throws Error with `missing` if there is none. */
 export async function openCluster(name: string, missing: string, log: Log): Promise<Lab> {
-  const lab = findCluster(name);
-  if (lab === undefined) throw new Error(missing);
-  if (readLabPid(lab) !== undefined) return lab;
-  log(`Starting cluster "${name}", which has stopped ...`);
-  return await (await import("../../actions/up.js")).startLab({ state: lab.paths.state }, (text) => log(` • ${text}`));
+  if (findCluster(name) === undefined) throw new Error(missing);
+  return withClusterLock(name, async () => {
+    const lab = findCluster(name);
+    if (lab === undefined) throw new Error(missing);
+    if (readLabPid(lab) !== undefined) return lab;
+    log(`Starting cluster "${name}", which has stopped ...`);
+    return await (await import("../../actions/up.js")).startLab({ state: lab.paths.state }, (text) => log(` • ${text}`));
+  });
 }
