@@ -6,6 +6,7 @@
 import { createHash, randomUUID } from "node:crypto";
 import { rmSync } from "node:fs";
 import { messageOf } from "@lenj/base";
+import { syncPath } from "@lenj/base/durable";
 import { resolveImage } from "@lenj/runtime/core";
 import { compressionOf, decompress } from "@lenj/runtime/registry";
 import { PushedImages } from "../local-registry/drivers/pushed-images.js";
@@ -50,6 +51,7 @@ export async function loadArchive(store: ImageStore, path: string, nameOverride?
     throw new Error(`Cannot load ${path}: ${messageOf(error)}`, { cause: error });
   } finally {
     rmSync(directory, { recursive: true, force: true });
+    syncPath(`${store.folder}/blobs`);
   }
 }
 
