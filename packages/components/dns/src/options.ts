@@ -10,7 +10,7 @@ export const dnsFlags = {
     "Upstream servers for names outside the cluster: comma-separated addresses with optional ports, or a file such as /etc/resolv.conf; empty disables forwarding",
     "",
   ),
-  hosts: mapFlag("Further names to resolve, each with an IPv4 address, as NAME=ADDRESS; *SUFFIX matches single-label names"),
+  hosts: mapFlag("Further names to resolve, each with an IPv4 address, as NAME=ADDRESS; *SUFFIX matches all names with that suffix"),
   "config-map": stringFlag(
     "NAMESPACE/NAME of a ConfigMap with a Corefile, whose hosts, rewrite and forward are followed; empty for none",
     "",

@@ -57,14 +57,14 @@ const ask = (name: string, type = "A") => answerQuestion({ name, type }, view, "
 const data = (name: string, type = "A") => ask(name, type).answers.map((record) => record.data);
 
 describe("answerQuestion()", () => {
-  it("matches a fixed name with a leading * against single-label names, after the exact ones", () => {
+  it("matches a fixed name with a leading * against the end of names, after the exact ones", () => {
     const hosts = new Map(Object.entries({ "*-control-plane": "10.200.0.4", "own-control-plane": "10.200.1.1" }));
     const fixed = (name: string) => answerQuestion({ name, type: "A" }, view, "cluster.local", 1, hosts);
     expect(fixed("Other-control-plane.").answers).toMatchObject([{ data: "10.200.0.4" }]);
     expect(fixed("other-control-plane").outside).toBeUndefined();
+    expect(fixed("v1.35-control-plane").answers).toMatchObject([{ data: "10.200.0.4" }]);
     expect(fixed("own-control-plane").answers).toMatchObject([{ data: "10.200.1.1" }]);
-    for (const name of ["a.b-control-plane", "other-control-plane.cluster.local", "other-worker"])
-      expect(fixed(name).rcode).toBe("NXDOMAIN");
+    for (const name of ["other-control-plane.cluster.local", "other-worker"]) expect(fixed(name).rcode).toBe("NXDOMAIN");
   });
 
   it("gives a service's cluster IP, whatever the case of the name", () => {

@@ -64,9 +64,9 @@ export function answerQuestion(
   }
 }
 
-/** A key such as "*-control-plane" matches the single-label names with that suffix. An exact key wins, then the first pattern. */
+/** A key such as "*-control-plane" matches all names with that suffix. An exact key wins, then the first pattern. */
 function findFixed(name: string, hosts: ReadonlyMap<string, string>): string | undefined {
-  if (hosts.has(name) || name.includes(".")) return hosts.get(name);
+  if (hosts.has(name)) return hosts.get(name);
   return [...hosts].find(([key]) => key.startsWith("*") && name.endsWith(key.slice(1)))?.[1];
 }
 

@@ -51,6 +51,7 @@ it.each([
     "web.foo.test",
     "web.x.test 3600 192.0.2.1",
   ],
+  ["rewrite name regex \\A([[:alnum:]]+)\\Q.foo.\\E\\pL+\\.\\z {1}.a.test", "web.foo.test", "web.a.test 3600 192.0.2.1"],
   ["rewrite continue name foo.test bar.test\nrewrite name bar.test a.test", "foo.test", "foo.test 3600 192.0.2.1"],
 ])("%j rewrites %s", (rules, name, expected) =>
   expect(summary(ask(corefileOf(`${rules}\n${hosts()}`), name))).toBe(`NOERROR, ${expected}`),
@@ -106,7 +107,7 @@ it.each([
 
 it("names the ignored options of a kubernetes line that has other zones", () => {
   expect(parseCorefile(".:53 {\nkubernetes cluster.local other.local {\npods disabled\nttl 30\n}\n}\n", "cluster.local").warnings).toEqual([
-    "line 2: kubernetes serves only cluster.local and reverse names",
+    "line 2: the zones of kubernetes cannot be chosen: it serves cluster.local and reverse names",
     'line 3: "pods disabled" is not supported',
   ]);
 });

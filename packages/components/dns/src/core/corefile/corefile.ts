@@ -70,7 +70,7 @@ function parsePlugins(directives: readonly Directive[], domain: string, warn: Wa
     else if (name === "hosts") hosts = parseHosts(directive, warn);
     else if (known !== undefined) warnOfOptions(directive, known, warn);
     else if (name === "kubernetes") {
-      warn(directive, `kubernetes serves only ${domain} and reverse names`);
+      warn(directive, `the zones of kubernetes cannot be chosen: it serves ${domain} and reverse names`);
       warnOfOptions(directive, kubernetesOptions, warn);
     } else warn(directive);
   }

@@ -1,6 +1,7 @@
 // The name rules of CoreDNS' rewrite plugin. Pure.
 //
 // Source: https://coredns.io/plugins/rewrite/
+import { compilePattern, patternError } from "@lenj/cel/pattern";
 import type { WireRecord } from "../encode-message.js";
 import { CorefileError, type Directive, normalizeName, type Warn } from "./syntax.js";
 
@@ -31,15 +32,11 @@ const matchers: Readonly<Record<string, (from: string, to: string) => Replace>> 
 };
 
 function replaceMatch(line: number, pattern: string, template: string): Replace {
-  let regex: RegExp;
-  try {
-    regex = new RegExp(pattern.replace(/^\(\?i\)/, "").replaceAll("(?P<", "(?<"), pattern.startsWith("(?i)") ? "i" : "");
-  } catch {
-    throw new CorefileError(line, `invalid regular expression ${pattern}`);
-  }
+  if (patternError(pattern) !== undefined) throw new CorefileError(line, `invalid regular expression ${pattern}`);
   return (name) => {
-    const groups = regex.exec(name);
-    return groups === null ? undefined : normalizeName(template).replace(/\{(\d+)\}/g, (_, n: string) => groups[Number(n)] ?? "");
+    const matcher = compilePattern(pattern).matcher(name);
+    const group = (_: string, n: string): string => (Number(n) <= matcher.groupCount() ? (matcher.group(Number(n)) ?? "") : "");
+    return matcher.find() ? normalizeName(template).replace(/\{(\d+)\}/g, group) : undefined;
   };
 }
 
