@@ -71,7 +71,10 @@ export async function loadImages(given: readonly string[], options: LoadOptions,
         throw new Error(`${engine} cannot save ${image}: ${lastLineOf(cause)}`, { cause });
       });
       // Podman calls an image localhost/NAME, and pods may use either name.
-      await loadArchive(store, archive, image);
+      await loadArchive(store, archive, image).catch((cause: Error) => {
+        if (!image.includes("@")) throw cause;
+        throw new Error(`${cause.message}. \`${engine} save\` may change an image's digest, so load the image by a tag.`, { cause });
+      });
       if (engine === "podman" && !image.includes("@")) await loadArchive(store, archive);
       rmSync(archive);
       log(`Image: "${image}" loaded for all nodes.`);

@@ -46,6 +46,9 @@ export async function openCluster(name: string, missing: string, log: Log): Prom
     if (lab === undefined) throw new Error(missing);
     if (readLabPid(lab) !== undefined) return lab;
     log(`Starting cluster "${name}", which has stopped ...`);
-    return await (await import("../../actions/up.js")).startLab({ state: lab.paths.state }, (text) => log(` • ${text}`));
+    const started = await (await import("../../actions/up.js")).startLab({ state: lab.paths.state }, (text) => log(` • ${text}`));
+    if (started.config.ports.apiserver !== lab.config.ports.apiserver)
+      log(`WARNING: the API server has a new port. To update your kubeconfig, run: kind export kubeconfig --name ${name}`);
+    return started;
   });
 }
