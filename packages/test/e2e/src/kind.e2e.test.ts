@@ -4,6 +4,7 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { freePort } from "@lenj/base/testing";
+import { busyboxLayer, RealRegistry } from "@lenj/runtime/testing";
 import { writeToolImage } from "./image-archive.js";
 import { describeLab, eventually, repository, stop } from "./lab.js";
 import { Reader } from "./reader.js";
@@ -218,6 +219,24 @@ describeLab("lenj kind", () => {
     expect(await reader.type("lenj list")).toContain("No labs");
   }, 120_000);
 
+  it("pulls from the registry of the local registry recipe, on loopback", async () => {
+    const registry = await RealRegistry.start();
+    const local = registry.host.replace("127.0.0.1", "localhost");
+    const patch = `[plugins."io.containerd.grpc.v1.cri".registry.mirrors."${local}"]\nendpoint = ["http://kind-registry:5000"]`;
+    write("recipe.yaml", JSON.stringify({ kind: "Cluster", apiVersion: "kind.x-k8s.io/v1alpha4", containerdConfigPatches: [patch] }));
+    write("pull.yaml", "pull-through: true");
+    try {
+      await registry.push("app:1", [busyboxLayer()], { config: { Cmd: ["/bin/echo", "pulled"] } });
+      expect(await reader.type("LENJ_KIND_OPTIONS=pull.yaml kind -q create cluster -n recipe --config recipe.yaml 2>&1")).toBe("");
+      await reader.type(`kubectl run app --image=${local}/app:1 --restart=Never`);
+      expect(await reader.type("kubectl wait --for=jsonpath={.status.phase}=Succeeded pod/app --timeout=90s; kubectl logs app")).toMatch(
+        /pulled\n$/,
+      );
+    } finally {
+      await Promise.all([reader.type("kind delete cluster -n recipe"), registry.close()]);
+    }
+  }, 300_000);
+
   it("runs as a GitHub Action, with a registry", async () => {
     const [action, port] = [`${repository}deploy/kind-action`, await freePort()];
     const files = ["PATH", "ENV", "OUTPUT", "STATE"].map((name) => `GITHUB_${name}=$PWD/${name}`).join(" ");
@@ -231,4 +250,4 @@ describeLab("lenj kind", () => {
     );
     expect(await reader.type(`env "STATE_$(cat STATE)" node ${action}/post.mjs; lenj list`)).toContain("No labs");
   }, 300_000);
-}, ["busybox", "docker"]);
+}, ["busybox", "docker", "dockerRegistry"]);
