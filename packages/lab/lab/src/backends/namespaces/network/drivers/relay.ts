@@ -17,7 +17,7 @@ export function relay(server: Server, locate: () => RelayTarget | Promise<RelayT
   const close = closerOf(server);
   const forward = (inside: Socket, { address, port }: RelayTarget): void => join(inside, connect({ host: address, port, noDelay: true }));
   server.on("connection", (inside: Socket) => {
-    inside.setNoDelay(true);
+    inside.setNoDelay(true).allowHalfOpen = true;
     inside.on("error", () => inside.destroy());
     const target = locate();
     if (!(target instanceof Promise)) forward(inside, target);
@@ -30,12 +30,14 @@ export function relay(server: Server, locate: () => RelayTarget | Promise<RelayT
   return () => void close();
 }
 
-/** Passes on what either says to the other, until one goes away; what went wrong is for the two ends to say. */
+/** Copies each direction until it ends, because a client may stop sending and still wait for the response. A failure closes both. */
 export function join(inside: Socket, outside: Socket): void {
-  inside.pipe(outside);
-  outside.pipe(inside);
-  inside.once("error", () => outside.destroy());
-  outside.once("error", () => inside.destroy());
-  inside.once("close", () => outside.destroy());
-  outside.once("close", () => inside.destroy());
+  const copy = (from: Socket, to: Socket): void => {
+    from.allowHalfOpen = true;
+    from.pipe(to);
+    from.on("error", () => to.destroy());
+    from.once("close", () => (from.readableEnded && from.writableFinished ? to.destroySoon() : to.destroy()));
+  };
+  copy(inside, outside);
+  copy(outside, inside);
 }

@@ -24,6 +24,7 @@ export async function listenForServices(channel: LabChannel): Promise<void> {
     const target = { server, to };
     listening.set(name, target);
     server.on("connection", (socket: Socket) => {
+      socket.allowHalfOpen = true;
       socket.on("error", () => socket.destroy());
       connectInside({ socketPath: tunnelSocketOf(channel.paths) }, target.to, AbortSignal.timeout(connectMsMax)).then(
         (inside) => join(socket, inside),
