@@ -162,7 +162,7 @@ export function parseStaticTokens(text: string, file: string): Authenticator {
 function tokenDocuments(issuer: string, jwks: string): WellKnownDocument[] {
   const discovery = JSON.stringify({
     issuer,
-    jwks_uri: `${issuer}/openid/v1/jwks`,
+    jwks_uri: `${issuer.replace(/\/$/, "")}/openid/v1/jwks`,
     response_types_supported: ["id_token"],
     subject_types_supported: ["public"],
     id_token_signing_alg_values_supported: ["RS256", "ES256"],
