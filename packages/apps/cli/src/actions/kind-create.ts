@@ -65,7 +65,8 @@ async function startCluster({ flags, ignored }: ConvertedCluster, options: Creat
   } catch (error) {
     const lab = findCluster(name);
     if (options.retain !== true && lab !== undefined) await destroy(lab);
-    throw options.retain === true ? error : new Error(withoutLeftovers(messageOf(error)), { cause: error });
+    const message = messageOf(error).replace("Choose another port with --port.", "Change networking.apiServerPort.");
+    throw new Error(options.retain === true ? message : withoutLeftovers(message), { cause: error });
   }
   const explicit = options.kubeconfig ? ` --kubeconfig ${quoteIfNeeded(options.kubeconfig)}` : "";
   log(`You can now use your cluster with:\n\nkubectl cluster-info --context ${contextOf(name)}${explicit}\n`);
@@ -96,8 +97,7 @@ const withoutLeftovers = (message: string): string =>
   message
     .replace(/\nThe lab keeps trying.*/, "")
     .replace(/\nLogs: .*/, "\nAdd --retain to keep the cluster and its logs.")
-    .replace(/ If an earlier start set this.*/, "")
-    .replace("Choose another port with --port.", "Change networking.apiServerPort.");
+    .replace(/ If an earlier start set this.*/, "");
 
 async function readCluster({ name, config, image }: CreateOptions): Promise<ConvertedCluster> {
   const text = config === "-" ? await readAll(process.stdin) : config ? readUserText(config) : undefined;

@@ -87,6 +87,19 @@ it("serves the store's metrics at the port of a patch", () => {
   expect(convert(`kubeadmConfigPatches: ["${patch}"]`)).toMatchObject({ flags: { kind: { storeMetricsPort: 2382 } }, ignored: [] });
 });
 
+it("gives a mounted pair of service account keys to all that sign or verify tokens", () => {
+  const mounts = ["key", "pub"].map((type) => `{ hostPath: /own.${type}, containerPath: /etc/kubernetes/pki/sa.${type} }`);
+  const patch =
+    "{ kind: ClusterConfiguration, controllerManager: { extraArgs: { service-account-private-key-file: /etc/kubernetes/pki/sa.key } } }";
+  const argsWith = (some: string[]) => argsOf(`nodes: [{ extraMounts: [${some}], kubeadmConfigPatches: ["${patch}"] }]`);
+  expect(argsWith(mounts)).toEqual({
+    apiserver: ["--service-account-key-file=/own.pub", "--service-account-signing-key-file=/own.key"],
+    "controller-manager": ["--service-account-private-key-file=/own.key"],
+    ignored: [],
+  });
+  expect(argsWith(mounts.slice(0, 1))).toEqual({ ignored: [expect.stringContaining("sa.key is mounted, but")] });
+});
+
 it("leaves gates and APIs to the components", () =>
   expect(argsOf("featureGates: { A: yes, B: false }\nruntimeConfig: { api/alpha: 'false' }")).toMatchObject({
     apiserver: ["--feature-gates=A=true,B=false", "--runtime-config=api/alpha=false"],
@@ -123,10 +136,12 @@ it.each([
   ["/etc/kubernetes/pki/ca.key", 1],
   ["/etc/kubernetes/pki/dex.crt", 0],
   ["/etc/kubernetes/manifests", 0],
+  ["/etc/kubernetes/pki/sa.key", 1],
+  ["/etc/resolv.conf", 1],
   ["/kindly", 0],
 ])("says whether a mount at %s misses its purpose", (path, count) =>
   expect(convert(`nodes: [{ extraMounts: [{ hostPath: /a, containerPath: ${path} }] }]`).ignored).toEqual(
-    Array(count).fill(expect.stringContaining(`nodes[0].extraMounts[0] (only pods see ${path}:`)),
+    Array(count).fill(expect.stringContaining(`nodes[0].extraMounts[0] (${path} is mounted, but`)),
   ),
 );
 

@@ -12,7 +12,7 @@ import { bindOf } from "../lab-file/kubeadm-patches.js";
 import { isScalar, type Mapping, mappingOf, mappingsOf, meaningOf, numberOf, textOf } from "../lab-file/yaml-values.js";
 import type { UpFlags } from "../up-options.js";
 import { releaseOf, versionRange } from "../version-options.js";
-import { type ClusterNode, convertClusterPatches } from "./cluster-patches.js";
+import { type ClusterNode, convertClusterPatches, convertServiceAccountKeys } from "./cluster-patches.js";
 import { checkClusterShape } from "./cluster-shape.js";
 import { convertContainerdPatches } from "./containerd-patches.js";
 
@@ -47,6 +47,7 @@ const unusedPaths: readonly (readonly [RegExp, string])[] = [
     /^\/(etc\/(containerd|ssl\/certs)|usr(\/local)?\/share\/ca-certificates|var\/lib\/kubelet\/config\.json|root\/\.docker)\//,
     "images are pulled with the host's settings",
   ],
+  [/^\/etc\/resolv\.conf\//, "for pods, name the file in resolvConf of a KubeletConfiguration"],
   [
     /^\/etc\/kubernetes\/(pki\/((front-proxy-)?ca|sa|apiserver)\.\w+\/|pki\/$|[\w-]+\.conf\/|$)/,
     "the lab has its own keys and kubeconfigs",
@@ -64,10 +65,11 @@ export function convertClusterFile(text: string | undefined, request: ClusterReq
   const lab = new Conversion({ isRoot: false, hasFlag: request.hasFlag });
   lab.setControlPlane(controlPlanes);
   const kubernetesVersion = readVersion(nodes, request.image, lab);
+  const honoured = convertServiceAccountKeys(nodes[0]?.fields ?? {}, lab);
   const { certSANs, ...settings } = convertClusterPatches(cluster, nodes, lab, (node) => request.logDirectoryOf(name, node));
   convertContainerdPatches(cluster);
   for (const node of nodes) convertLabels(node, lab);
-  const mount = nodes.flatMap((node) => convertMounts(node, lab));
+  const mount = nodes.flatMap((node) => convertMounts(node, honoured, lab));
   const portMappings = nodes.flatMap((node) => convertPortMappings(node, request.portMin, lab));
   const networking = mappingOf(cluster["networking"]);
   const isDualStack = convertNetworking(networking);
@@ -148,13 +150,14 @@ function convertLabels({ fields, name }: ClusterNode, lab: Conversion): void {
   }
 }
 
-function convertMounts({ fields, name, path }: ClusterNode, lab: Conversion): NodeMount[] {
+function convertMounts({ fields, name, path }: ClusterNode, honoured: readonly string[], lab: Conversion): NodeMount[] {
   return mappingsOf(fields["extraMounts"]).map((mount, index) => {
     const [hostPath, nodePath] = bindOf(mount, "containerPath");
     if (hostPath === "" || !nodePath.startsWith("/"))
       throw new Error(`${path}.extraMounts[${index}] needs a hostPath and an absolute containerPath`);
     const reason = unusedPaths.find(([pattern]) => pattern.test(posix.normalize(`${nodePath}/`)))?.[1];
-    if (reason !== undefined) lab.partlyIgnored.push(`${path}.extraMounts[${index}] (only pods see ${nodePath}: ${reason})`);
+    if (reason !== undefined && !honoured.includes(nodePath))
+      lab.partlyIgnored.push(`${path}.extraMounts[${index}] (${nodePath} is mounted, but has no effect by itself: ${reason})`);
     const readOnly = meaningOf(mount["readOnly"]) === true;
     consume(true, mount, "hostPath", "containerPath", "readOnly");
     consume(meaningOf(mount["selinuxRelabel"]) === false, mount, "selinuxRelabel");

@@ -13,12 +13,19 @@ export interface ClusterNode {
   readonly isControlPlane: boolean;
 }
 
+const [signingKey, publicKey] = ["/etc/kubernetes/pki/sa.key", "/etc/kubernetes/pki/sa.pub"];
+const serviceAccountKeys = [
+  ["apiserver", "service-account-key-file", publicKey],
+  ["apiserver", "service-account-signing-key-file", signingKey],
+  ["controller-manager", "service-account-private-key-file", signingKey],
+] as const;
+
 /** Flags whose value a lab has anyway: its own keys, listeners that pods can reach at the node's address, and calls to endpoints. */
 const sameAsLab: Readonly<Record<string, string>> = {
   "bind-address": "0.0.0.0",
   "enable-aggregator-routing": "true",
-  "service-account-key-file": "/etc/kubernetes/pki/sa.pub",
-  "service-account-signing-key-file": "/etc/kubernetes/pki/sa.key",
+  ...Object.fromEntries(serviceAccountKeys.map(([, flag, path]) => [flag, path])),
+  "root-ca-file": "/etc/kubernetes/pki/ca.crt",
   "client-ca-file": "/etc/kubernetes/pki/ca.crt",
   "cluster-signing-cert-file": "/etc/kubernetes/pki/ca.crt",
   "cluster-signing-key-file": "/etc/kubernetes/pki/ca.key",
@@ -26,6 +33,15 @@ const sameAsLab: Readonly<Record<string, string>> = {
 
 /** What patches set that is no flag. */
 type Settings = { certSANs: string[] } & Pick<KindCluster, "storeMetricsPort">;
+
+/** kubeadm uses a key pair that it finds on the first node. Returns the paths of the mounts that have this effect. */
+export function convertServiceAccountKeys(node: Mapping, lab: Conversion): string[] {
+  const binds = mappingsOf(node["extraMounts"]).map((mount) => bindOf(mount, "containerPath"));
+  const onHost = (path: string): string | undefined => binds.find(([, target]) => target === path)?.[0];
+  if (onHost(signingKey) === undefined || onHost(publicKey) === undefined) return [];
+  for (const [component, flag, path] of serviceAccountKeys) lab.addFlag(component, flag, path, onHost);
+  return [signingKey, publicKey];
+}
 
 /** `nodes` begin with the first control plane node. */
 export function convertClusterPatches(

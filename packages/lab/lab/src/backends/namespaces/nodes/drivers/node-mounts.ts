@@ -34,7 +34,7 @@ const mountsOf = ({ mounts = [] }: NodeFiles, directory: string): NodeMount[] =>
 
 function refuseMount({ hostPath, nodePath, node }: NodeMount, reason: string): never {
   const advice = node
-    ? `Change the extraMounts of ${node}`
+    ? `Correct that, or change the extraMounts of ${node} and create the cluster again`
     : "Change it in --mount or the lab's file, or remove all mounts with --mount none";
   throw new Error(`Cannot mount ${hostPath} at ${resolve(nodePath)}: ${reason}. ${advice}.`);
 }
