@@ -119,7 +119,7 @@ async function startOn(backend: Backend, options: UpOptions, existing: Lab | und
     say("pull-through is off from now on, until `lenj up --pull-through`");
   // Every process of the lab inherits the variable.
   if (config.grpcDriver !== undefined) process.env[grpcDriverVariable] = config.grpcDriver;
-  const checked = await withCheckedComponents(config, state);
+  const checked = await withCheckedComponents(config, state, existing?.config.components);
   if (checked.components !== undefined && backend === "namespaces") {
     const { checkAddressRanges, describeKubeletLimits } = await import("../lab-file/drivers/check-components.js");
     for (const line of checkAddressRanges(checked.components, existing && (existing.config.components ?? {}))) say(line);
@@ -135,17 +135,17 @@ async function startOn(backend: Backend, options: UpOptions, existing: Lab | und
 
 /** Throws Error if a lab with these settings could not start, because files that they name are gone or wrong. */
 export async function checkSettingFiles(config: PlannedConfig, state: string): Promise<void> {
-  await withCheckedComponents(config, state);
+  await withCheckedComponents(config, state, config.components);
   if (config.mounts !== undefined) (await import("@lenj/lab/backends")).checkMounts(config);
 }
 
-async function withCheckedComponents(config: PlannedConfig, state: string): Promise<PlannedConfig> {
+async function withCheckedComponents(config: PlannedConfig, state: string, remembered: Components | undefined): Promise<PlannedConfig> {
   if (config.components === undefined) return config;
   const { checkComponents, checkEvictionFlags, describeIgnoredFlags } = await import("../lab-file/drivers/check-components.js");
   const { describeReplacedWiring } = await import("@lenj/lab");
   const plan = (components: Components): readonly ProcessSpec[] =>
     planTopology({ ...config, components, id: "", ports: { apiserver: 0, grpc: 0, stores: [] } }, labPaths(state)).processes;
-  const components = checkComponents(config.components, plan(config.components));
+  const components = checkComponents(config.components, plan(config.components), remembered);
   for (const line of [...describeIgnoredFlags(components), ...describeReplacedWiring(components, plan({}))])
     process.stderr.write(`Warning: ${line}.\n`);
   if (config.evictionAfterSeconds !== undefined) checkEvictionFlags(components);

@@ -2,6 +2,7 @@
 
 import { execFileSync } from "node:child_process";
 import { existsSync, statSync } from "node:fs";
+import { isDeepStrictEqual } from "node:util";
 import { parseYAML } from "@lenj/apimachinery/yaml";
 import { emulationProblems } from "@lenj/apiserver/emulation";
 import { forbiddenLabels } from "@lenj/apiserver/node-labels";
@@ -39,11 +40,15 @@ export function describeIgnoredFlags(components: Components): string[] {
   );
 }
 
-/** Throws Error for the first problem. Returns the settings with the `omittedFlags` of today's configuration files. */
-export function checkComponents(components: Components, processes: readonly ProcessSpec[]): Components {
+/**
+ * Throws Error for the first problem. Returns the settings with the `omittedFlags` of today's configuration files.
+ * What is `remembered` for a node that has been removed stays, in case the node returns.
+ */
+export function checkComponents(components: Components, processes: readonly ProcessSpec[], remembered: Components = {}): Components {
   const check = ([name, settings]: [string, ComponentSettings]): [string, ComponentSettings] => {
     try {
       const matching = processes.filter((spec) => spec.name === name || spec.kind === name);
+      if (matching.length === 0 && name.includes("/") && isDeepStrictEqual(settings, remembered[name])) return [name, settings];
       return [name, checkComponent(name, settings, matching, processes)];
     } catch (error) {
       const hint =

@@ -83,8 +83,9 @@ export async function bringUp(options: BringUpOptions): Promise<void> {
   await until(options, () => succeeds(options, "route the pod networks", () => routePodNetworks(options)));
   progress.step(`nodes: ${ready.join(", ")}${fakes === 0 ? "" : ` and ${plural(fakes, "fake node")}`} Ready`);
   if (hasServices) {
-    await until(options, () => holdsFor(options, () => true));
-    progress.step("Services: proxies synced, DNS responds");
+    const conditions = await until(options, () => holdsFor(options, () => true));
+    const hasDNS = conditions.some(({ type, isMet }) => type === "DNS" && isMet);
+    progress.step(`Services: proxies synced${hasDNS ? ", DNS responds" : ""}`);
   }
   await until(options, () => storesSettle(options));
   if (config.hasChaosMesh) progress.step(`chaos-mesh: ${await until(options, () => chaosMeshState(options))}`);
