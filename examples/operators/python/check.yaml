@@ -2,4 +2,3 @@ command: [env/bin/kopf, run, --standalone, --quiet, --all-namespaces, database_o
 setup: [../crd.yaml]
 steps:
   - apply: ../database.yaml
-quiet: 1s

@@ -159,6 +159,13 @@ describeNeeding(["downloads", "go"], "a controller-runtime operator", () => {
     });
   });
 
+  test("fails for a missing permission on request", async () => {
+    expect(await check("go/check.yaml", ["--replay=none", "--fail-on-missing-permissions"])).toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining("FAILED: 0 findings, 1 missing permission"),
+    });
+  });
+
   test("passes when repaired", async () => {
     expect(passedKindsOf(await campaign("go/check.yaml", ""))).toContain("two-leaders");
   });

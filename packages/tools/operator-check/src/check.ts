@@ -67,8 +67,12 @@ export interface Check {
   readonly invariants: readonly Invariant[];
   /** Objects and fields that are not compared: "Secret/*", "Database/* status.lastBackup". `*` matches any text. */
   readonly ignore: readonly string[];
-  /** How long the operator must be silent before a state counts as final. It must exceed the operator's requeue delays. Default 5 s. */
+  /** How long the operator must be silent in real time before a run without faults continues. Default 5 s. */
   readonly quietMs: number;
+  /** How long the operator must be silent before a state that differs counts as final. Default 12 minutes. */
+  readonly recoveryMs: number;
+  /** "skip": the operator's clock jumps ahead while it sleeps, where that is possible. */
+  readonly clock: "skip" | "real";
   /** How long the operator may take to connect, and a step to settle. Default 2 minutes. */
   readonly timeoutMs: number;
 }

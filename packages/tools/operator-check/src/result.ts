@@ -67,8 +67,8 @@ export interface Finding {
 }
 
 export interface PlanResult extends PlanSummary {
-  /** "unconfirmed": symptoms did not repeat. "not-triggered": the fault's moment never came. "left-out": see `reason`. */
-  readonly outcome: "passed" | "failed" | "unconfirmed" | "not-triggered" | "left-out";
+  /** "undecided": the budget ended before the operator had time to recover. "unconfirmed": symptoms did not repeat. "not-triggered": the fault's moment never came. "left-out": see `reason`. */
+  readonly outcome: "passed" | "failed" | "undecided" | "unconfirmed" | "not-triggered" | "left-out";
   readonly reason?: string;
   /** It was left out because its run failed, so the campaign cannot pass. */
   readonly isBroken?: boolean;
@@ -81,6 +81,20 @@ export interface PlanResult extends PlanSummary {
 export interface PermissionReport {
   readonly missing: readonly string[];
   readonly unused: readonly string[];
+}
+
+export interface MaskedField {
+  /** "SUBJECT PATH", or "SUBJECT" for whole objects. */
+  readonly field: string;
+  readonly reason: "built-in" | "timestamp" | "varies" | "unstable" | "drifts" | "ignored";
+}
+
+/** The longest times after which the operator sent a request by itself. They are 0 if it sent none. */
+export interface Delays {
+  /** In runs without faults. */
+  readonly resyncMs: number;
+  /** In runs that recovered from their fault. */
+  readonly retryMs: number;
 }
 
 export interface CampaignResult {
@@ -98,6 +112,11 @@ export interface CampaignResult {
   readonly runCount: number;
   /** Fields that differ between reference runs, and are not compared. */
   readonly learnedFields: readonly string[];
+  /** Everything in the reference states whose value is not compared. */
+  readonly maskedFields: readonly MaskedField[];
+  /** Kinds of request of the operator, such as "get secrets", that no injected fault reached. */
+  readonly unreachedRequests: readonly string[];
+  readonly delays: Delays;
   /** Undefined if the setup grants the operator no role, so that it ran as an administrator. */
   readonly permissions: PermissionReport | undefined;
   /** Limits of this campaign that the user should know, as sentences. */

@@ -27,6 +27,10 @@ function showProgress({ phase, done, total, findings }: Progress): void {
 export async function checkOperator(file: string, options: CheckOptions): Promise<number> {
   prepareReports(options);
   const check = await loadCheck(file);
+  if (options.failOnMissingPermissions && check.serviceAccount === undefined)
+    throw new Error(
+      `Cannot use --fail-on-missing-permissions: the setup of ${file} gives the operator no role, so it runs as an administrator.`,
+    );
   const interrupted = new AbortController();
   onInterruption(() => interrupted.abort());
   const { budget: budgetMs, list: isDryRun } = options;
@@ -39,6 +43,6 @@ export async function checkOperator(file: string, options: CheckOptions): Promis
   const { text, exitCode } = publishReports(result, options);
   process.stdout.write(`${text.trimEnd()}\n`);
   const broken = result.plans.find(({ isBroken }) => isBroken);
-  if (exitCode === 0 && broken !== undefined) throw new Error(`The check is incomplete. For the plan ${broken.id}, ${broken.reason}`);
+  if (exitCode === 2 && broken !== undefined) throw new Error(`The check is incomplete. For the plan ${broken.id}, ${broken.reason}`);
   return exitCode;
 }

@@ -1,3 +1,4 @@
+export * from "./interrupter.js";
 export * from "./packet-queue.js";
 export * from "./stressor.js";
 export * from "./tcp-repair.js";

@@ -1,7 +1,7 @@
 // A worker process of a campaign. It executes one run at a time, and exits when its channel to the campaign closes.
 import { rmSync } from "node:fs";
 import { PortConflictError } from "../drivers/operator.js";
-import { executeRun, type RunRequest } from "../drivers/run.js";
+import { executeRun, LateFailure, type RunRequest } from "../drivers/run.js";
 import type { WorkerReply } from "../drivers/workers.js";
 
 /** The time for a run to clean up its cluster. */
@@ -21,12 +21,22 @@ function stop(): void {
 if (process.send === undefined) throw new Error("Only `lenj check-operator` starts this program.");
 process.on("message", (request: RunRequest) => {
   check ??= request.check;
-  running = executeRun({ ...request, check }, directory, stopped.signal)
+  const startMs = performance.now();
+  let isWaiting = false;
+  const onLongWait = (): void => {
+    if (!isWaiting) process.send?.("waiting", () => {});
+    isWaiting = true;
+  };
+  running = executeRun({ ...request, check }, directory, stopped.signal, onLongWait)
     .then(
       (trace): WorkerReply => ({ trace }),
-      (error: Error): WorkerReply => ({ error: error.message, isPortConflict: error instanceof PortConflictError }),
+      (error: Error): WorkerReply => ({
+        error: error.message,
+        isPortConflict: error instanceof PortConflictError,
+        hasLookedAhead: error instanceof LateFailure,
+      }),
     )
-    .then((reply) => process.send?.(reply, () => {}));
+    .then((reply) => process.send?.({ ...reply, durationMs: Math.round(performance.now() - startMs) }, () => {}));
 });
 process.on("exit", () => rmSync(directory, { recursive: true, force: true, maxRetries: 3 }));
 process.on("disconnect", stop).on("SIGTERM", stop);

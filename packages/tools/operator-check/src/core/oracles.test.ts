@@ -2,7 +2,7 @@ import type { KubeObject } from "@lenj/client";
 import { objectOf, traceOf } from "../testing/traces.js";
 import { commonSymptoms, fingerprintOf, groupFailures } from "./findings.js";
 import { compareState, inspectState, symptomOf } from "./oracles.js";
-import { noFault } from "./plans.js";
+import { noFault } from "./plan.js";
 import { learnReference, symptomKey } from "./reference.js";
 
 function judge(references: KubeObject[][], objects: KubeObject[], ignore: string[] = []): string[] {
@@ -64,11 +64,6 @@ describe("the comparison with the reference", () => {
     ];
     expect([judge([job("False")], job()), judge([job()], job("False"))]).toEqual([[], []]);
     expect(judge([job("True")], job())).toHaveLength(1);
-  });
-
-  it("disregards the addresses of the whole pod range", () => {
-    expect(judge([[secret({ peer: "10.240.0.2" })]], [secret({ peer: "10.255.3.9" })])).toEqual([]);
-    expect(judge([[secret({ peer: "10.1.0.2" })]], [secret({ peer: "10.1.0.3" })])).toHaveLength(1);
   });
 
   it("accepts the earlier state if the operator missed a change and its reversal, and only then", () => {

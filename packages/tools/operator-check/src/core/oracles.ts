@@ -1,9 +1,11 @@
 // Judges a settled state: against the reference, and by itself.
+import { invariant } from "@lenj/base";
 import type { KubeObject } from "@lenj/client";
 import type { Oracle, Symptom } from "../result.js";
 import { noNames } from "./names.js";
-import { countDeletions, type Expectation, keysOf, type Reference } from "./reference.js";
-import { compileIgnore, type Entry, type Fields, fieldsOf, type State, stateOf, subjectOf } from "./state.js";
+import { countDeletions, type Expectation, keyOf, keysOf, type Reference } from "./reference.js";
+import { describeViolation, type Sample } from "./relations.js";
+import { compileIgnore, type Entry, type Fields, flatten, type IgnoreTest, itemsSuffix, type State, stateOf, subjectOf } from "./state.js";
 import type { Snapshot } from "./trace.js";
 
 export interface Comparison {
@@ -12,8 +14,8 @@ export interface Comparison {
   readonly ignore: readonly string[];
   /** The operator never saw the desired state of an earlier step. */
   readonly hasSkippedStep: boolean;
-  /** "SUBJECT PATH" or "SUBJECT" that later runs have shown to vary. */
-  readonly unstableFields?: readonly string[];
+  /** The state of this run after the previous step, if that settled. */
+  readonly previous?: State | undefined;
 }
 
 /** Causes come before their usual consequences. */
@@ -75,26 +77,67 @@ const desiredStateOf = (state: State): string =>
   );
 
 /** If an operator misses a change and its reversal, it rightly stays in the state that it had before both. */
-export function compareState({ objects }: Snapshot, comparison: Comparison): Symptom[] {
-  const { reference, step, hasSkippedStep } = comparison;
-  const state = stateOf(objects, reference.names);
-  const expected = reference.stages.find((stage) => stage.step === step) ?? { state: {}, varyingFields: [] };
-  const wanted = expected.state;
+export function compareState(snapshot: Snapshot, comparison: Comparison): Symptom[] {
+  const { reference, step, hasSkippedStep, previous } = comparison;
+  const state = stateOf(snapshot, reference.names);
+  const expected = reference.stages.find((stage) => stage.step === step);
+  invariant(expected !== undefined, () => `The reference has no step ${step}`);
   const earlier = reference.stages
-    .filter((stage) => hasSkippedStep && stage.step < step && desiredStateOf(stage.state) === desiredStateOf(wanted))
-    .map((stage) => differencesOf(state, stage, comparison));
-  return earlier.reduce((best, other) => (other.length < best.length ? other : best), differencesOf(state, expected, comparison));
+    .filter((stage) => hasSkippedStep && stage.step < step && desiredStateOf(stage.state) === desiredStateOf(expected.state))
+    .map((stage) => differencesOf({ state }, stage, comparison));
+  const differences = differencesOf({ state, previous }, expected, comparison);
+  return earlier.reduce((best, other) => (other.length < best.length ? other : best), differences);
 }
 
-function differencesOf(
-  state: State,
-  { state: wanted, varyingFields }: Pick<Expectation, "state" | "varyingFields">,
-  comparison: Comparison,
-): Symptom[] {
-  const { reference, ignore, hasSkippedStep, unstableFields = [] } = comparison;
+type Difference = Symptom["fields"][number];
+
+/** The field repeats a masked one, such as a pod's node. Small numbers are often equal by chance, so their keys must agree too. */
+function followsMaskedField({ path, expected, actual }: Difference, wanted: State, state: State): boolean {
+  if (!expected || !actual) return false;
+  const isPlausible = (other: string): boolean =>
+    !/^\d+$/.test(expected) || path.toLowerCase().includes(other.slice(other.lastIndexOf(".") + 1).toLowerCase());
+  return Object.entries(wanted).some(([subject, { masked }]) =>
+    Object.keys(masked).some((other) => masked[other] === expected && state[subject]?.masked[other] === actual && isPlausible(other)),
+  );
+}
+
+function compareFields(subject: string, sample: Sample, expectation: Expectation, isIgnored: IgnoreTest): Difference[] {
+  const { state: wanted, varyingFields, relations } = expectation;
+  const [before, after] = [wanted[subject]?.fields ?? {}, sample.state[subject]?.fields ?? {}];
+  const changed = keysOf(before, after)
+    .map((path) => ({ path, expected: before[path], actual: after[path] }))
+    .filter((difference) => {
+      const { path, expected, actual } = difference;
+      const key = keyOf({ subject, path });
+      if (expected === actual || isIgnored(subject, path) || isUnstable(key, expectation)) return false;
+      if (varyingFields.includes(key)) return !actual;
+      return !isOfDormantCondition(path, before, after) && !followsMaskedField(difference, wanted, sample.state);
+    });
+  // A list's items as a set matter only where their order is random.
+  const isSummary = ({ path }: Difference): boolean => {
+    const start = path.endsWith(itemsSuffix) ? `${path.slice(0, -itemsSuffix.length)}[` : undefined;
+    const isItem = (other: string): boolean => start !== undefined && other !== path && other.startsWith(start);
+    return (
+      changed.some((other) => isItem(other.path)) ||
+      (start !== undefined && !varyingFields.some((key) => key.startsWith(`${subject} ${start}`)))
+    );
+  };
+  const broken = relations
+    .filter(
+      ({ field, other = field }) => field.subject === subject && !isIgnored(subject, field.path) && !isIgnored(other.subject, other.path),
+    )
+    .map((relation) => ({ path: relation.field.path, expected: describeViolation(relation, sample), actual: after[relation.field.path] }))
+    .filter(({ expected }) => expected !== undefined);
+  return [...changed.filter((one) => !isSummary(one)), ...broken].filter(
+    (one, index, all) => all.findIndex(({ path }) => path === one.path) === index,
+  );
+}
+
+function differencesOf(sample: Sample, expectation: Expectation, { ignore, hasSkippedStep }: Comparison): Symptom[] {
+  const [{ state }, { state: wanted }] = [sample, expectation];
   const isIgnored = compileIgnore(ignore);
   const rank = (subject: string): number => Number((state[subject] ?? wanted[subject])?.isDerived);
-  const subjects = keysOf(wanted, state).filter((subject) => !isIgnored(subject) && !isUnstable(subject, comparison));
+  const subjects = keysOf(wanted, state).filter((subject) => !isIgnored(subject) && !isUnstableObject(subject, expectation));
   // A StatefulSet keeps the PVCs of replicas that it once had, so they record history in every correct operator.
   const isRetainedClaim = (subject: string): boolean => /^PersistentVolumeClaim\/.*-\d+$/.test(subject);
   return subjects
@@ -103,16 +146,7 @@ function differencesOf(
       if (hasSkippedStep && state[subject] === undefined && isRetainedClaim(subject)) return [];
       const symptom = compareExistence(subject, wanted[subject], state[subject]);
       if (symptom !== undefined) return [symptom];
-      const [before, after] = [wanted[subject]?.fields ?? {}, state[subject]?.fields ?? {}];
-      const fields = keysOf(before, after)
-        .map((path) => ({ path, expected: before[path], actual: after[path] }))
-        .filter(({ path, expected, actual }) => {
-          const field = `${subject} ${path}`;
-          if (expected === actual || isIgnored(subject, path) || unstableFields.includes(field)) return false;
-          if (isOfDormantCondition(path, before, after)) return false;
-          if (!varyingFields.includes(field)) return true;
-          return !reference.unstableFields.includes(field) && (expected === undefined || actual === undefined);
-        });
+      const fields = compareFields(subject, sample, expectation, isIgnored);
       if (fields.length === 0) return [];
       return fields.every(({ path }) => path.startsWith("status."))
         ? [symptomOf("status", subject, "reports a different status than without the fault", fields)]
@@ -120,17 +154,19 @@ function differencesOf(
     });
 }
 
-const isUnstable = (subject: string, { reference, unstableFields = [] }: Comparison): boolean =>
-  reference.unstableFields.includes(subject) || unstableFields.includes(subject);
+const isUnstable = (key: string, { unstableFields, driftingFields }: Expectation): boolean =>
+  unstableFields.includes(key) || driftingFields.includes(key);
 
-export function compareDeletions(snapshot: Snapshot, comparison: Comparison): Symptom[] {
-  const { reference, step, ignore } = comparison;
-  const expected = reference.stages.find((stage) => stage.step === step)?.deletions ?? {};
+const isUnstableObject = (subject: string, expectation: Expectation): boolean =>
+  isUnstable(subject, expectation) || (expectation.state[subject] === undefined && isUnstable(subject.replace(/\/.*/, "/*"), expectation));
+
+export function compareDeletions(snapshot: Snapshot, { reference, step, ignore }: Comparison): Symptom[] {
+  const stages = reference.stages.filter((stage) => stage.step <= step);
   const counts = countDeletions(snapshot, reference.names);
   const isIgnored = compileIgnore(ignore);
   return keysOf(counts).flatMap((subject) => {
-    const [count, allowed] = [counts[subject] ?? 0, expected[subject] ?? 0];
-    if (count <= allowed || isIgnored(subject) || isUnstable(subject, comparison)) return [];
+    const [count, allowed] = [counts[subject] ?? 0, stages.at(-1)?.deletions[subject] ?? 0];
+    if (count <= allowed || isIgnored(subject) || stages.some((stage) => isUnstableObject(subject, stage))) return [];
     return [symptomOf("extra-deletion", subject, `was deleted ${times(count)}, but ${times(allowed)} without the fault`)];
   });
 }
@@ -150,7 +186,7 @@ export function inspectState(objects: readonly KubeObject[], isLast: boolean, ig
     if (deletionTimestamp) return isLast && custom.length > 0 ? [stuck(subject, custom.join(", "))] : [];
     const workload = unready.find(({ metadata }) => metadata?.ownerReferences?.some((owner) => owner.uid === uid));
     const path = "status.conditions[Ready].status";
-    if (workload === undefined || fieldsOf(object)[path] !== "True" || isIgnored(subject, path)) return [];
+    if (workload === undefined || flatten(object).fields[path] !== "True" || isIgnored(subject, path)) return [];
     return [symptomOf("status", subject, `reports Ready, but its ${subjectOf(workload, noNames)} has no ready pod`)];
   });
 }

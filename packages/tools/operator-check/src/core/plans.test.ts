@@ -1,7 +1,8 @@
 import { injectableFaults } from "../result.js";
 import { objectOf, traceOf } from "../testing/traces.js";
 import { noNames } from "./names.js";
-import { type Candidate, derivePlans, selectPlans } from "./plans.js";
+import type { Candidate } from "./plan.js";
+import { derivePlans, selectPlans } from "./plans.js";
 import { stagesOf, type Trace, type Write } from "./trace.js";
 
 const write = (verb: string, resource: string, revision: number): Write => ({
@@ -60,6 +61,24 @@ describe("plans", () => {
   it("follow one run of each kind and stage to the last step", () => {
     const crashes = plan().filter(({ kind, step }) => kind === "crash-after" && step === 0);
     expect(crashes.map(({ endsEarly }) => endsEarly)).toEqual([false, true]);
+  });
+
+  it("let each watch lag behind another, across steps and also for what the user wrote", () => {
+    const events = [
+      { resource: "configmaps", name: "a", revision: 1 },
+      ...[11, 12].map((revision) => ({ resource: "pots", name: "a", revision })),
+    ];
+    const trace = traceOf([[], []], { writes: [write("update", "pots", 12)], events });
+    const plans = selectPlans(derivePlans(trace, noNames, [{ type: "apply" }, { type: "patch" }]));
+    expect(idsOf(plans, "lagging-watch")).toEqual(["lagging-watch:1:configmaps:2:early", "lagging-watch:2:pots"]);
+  });
+
+  it("fail each read when it is first made, and when it first follows a write of its resource", () => {
+    const reads = [0, 0, 2, 2].map((writeCount) => ({ step: 0, verb: "get", resource: "secrets", subresource: "", name: "a", writeCount }));
+    expect(idsOf(plan({ reads }), "server-error").filter((id) => id.includes(":get:"))).toEqual([
+      "server-error:1:get:secrets/a:1",
+      "server-error:1:get:secrets/a:3",
+    ]);
   });
 
   it("treat a wait as part of the step before it", () => {

@@ -42,8 +42,8 @@ describe("the recorder", () => {
   it("does not take heartbeats for progress", () => {
     const { recorder, put } = record();
     for (const day of [1, 2]) put(objectOf("Database", "a", { status: { checked: `2025-01-0${day}T00:00:00Z` } }));
-    put(objectOf("Lease", "a"));
-    expect(recorder.progress).toBe(1);
+    put({ ...objectOf("Lease", "a"), apiVersion: "coordination.k8s.io/v1" });
+    expect(new Set(recorder.updates.map(({ object }) => object.metadata))).toHaveProperty("size", 1);
   });
 });
 

@@ -4,10 +4,11 @@ import { compileCondition } from "@lenj/experiments/conditions";
 import type { Check } from "../check.js";
 import type { StoryEntry, Symptom } from "../result.js";
 import type { Change } from "../testbed.js";
+import { identitiesOf, isBookkeeping, isDerived, isNoise } from "./masks.js";
 import { noNames } from "./names.js";
 import { keysOf, symptomKey } from "./reference.js";
-import { compileIgnore, type Fields, fieldsOf, isBookkeeping, isDerived, isNoise, subjectOf } from "./state.js";
-import type { Snapshot, Write } from "./trace.js";
+import { compileIgnore, type Fields, flatten, type IgnoreTest, subjectOf } from "./state.js";
+import type { Snapshot, Update, Write } from "./trace.js";
 
 /** Beyond this, the oldest log line makes way for each new entry. */
 const storyLengthMax = 5_000;
@@ -22,18 +23,26 @@ export class Recorder {
   /** Of the latest change, and of the state before the first. Both are 0 until then. */
   revision = 0;
   initialRevision = 0;
-  /** Grows whenever the run gets further. Heartbeats and polling do not count. */
+  /** Grows when the run gets further without changing an object. Heartbeats and polling do not count. */
   progress = 0;
+  /** The changes that nobody has taken from this list yet. */
+  readonly updates: Update[] = [];
+  /** Such as "Event/*". */
+  readonly noise = new Set<string>();
   lastChanged = "";
   /** Why an invariant could not be evaluated. */
   invariantError: string | undefined;
   readonly #objects = new Map<string, { readonly object: KubeObject; readonly fields: Fields }>();
   readonly #settled = new Set<string>();
   readonly #deleted: KubeObject[] = [];
-  readonly #isIgnored: ReturnType<typeof compileIgnore>;
+  readonly #former = new Map<string, string>();
+  readonly #isIgnored: IgnoreTest;
   readonly #invariants: readonly { readonly name: string; readonly expression: string; readonly assert: (objects: unknown) => void }[];
 
-  constructor({ invariants, ignore }: Pick<Check, "invariants" | "ignore">) {
+  constructor(
+    { invariants, ignore }: Pick<Check, "invariants" | "ignore">,
+    readonly wallMs?: number,
+  ) {
     this.#isIgnored = compileIgnore(ignore);
     this.#invariants = invariants.map((invariant) => ({ ...invariant, assert: compileCondition(invariant.expression, "objects") }));
   }
@@ -52,19 +61,29 @@ export class Recorder {
     if (!this.symptoms.has(symptomKey(symptom))) this.symptoms.set(symptomKey(symptom), symptom);
   }
 
-  onChange({ type, revision, object }: Change): void {
+  onChange({ type, revision, object, before: stored }: Change): void {
     this.initialRevision ||= revision - 1;
-    if (isNoise(object)) return;
-    this.revision = Math.max(this.revision, revision);
+    if (isNoise(object))
+      return void this.noise.add(
+        object.kind === "ConfigMap" || object.kind === "Endpoints" ? subjectOf(object, noNames) : `${object.kind}/*`,
+      );
     const uid = object.metadata?.uid ?? "";
     const subject = subjectOf(object, noNames);
-    const [before, fields] = [this.#objects.get(uid)?.fields ?? {}, fieldsOf(object)];
+    const known = this.#objects.get(uid)?.fields;
+    const [before, { fields }] = [known ?? (stored === undefined ? {} : flatten(stored).fields), flatten(object)];
     const changed = keysOf(before, fields).filter((path) => before[path] !== fields[path] && !this.#isIgnored(subject, path));
+    // A node's heartbeat does not make it an object of the run.
+    if (object.kind === "Node" && type === "MODIFIED" && known === undefined && changed.length === 0) return;
+    this.revision = Math.max(this.revision, revision);
     if (type === "MODIFIED") this.changedFields.set(revision, changed);
-    if (!this.#isIgnored(subject) && (type === "DELETED" || changed.length > 0)) {
-      this.progress++;
+    for (const path of this.#isIgnored(subject) ? [] : type === "MODIFIED" ? changed : [""]) {
+      this.updates.push({
+        object: { apiVersion: object.apiVersion ?? "", kind: object.kind ?? "", metadata: object.metadata ?? {} },
+        path,
+      });
       this.lastChanged = subject;
     }
+    if (type === "DELETED") for (const [value, what] of identitiesOf(object)) this.#former.set(value, what);
     if (type === "DELETED") this.#objects.delete(uid);
     else this.#objects.set(uid, { object, fields });
     if (type === "DELETED" && this.#settled.has(uid) && !isBookkeeping(object)) this.#deleted.push(object);
@@ -80,7 +99,8 @@ export class Recorder {
     // Workload controllers replace pods in any rollout.
     const isByOperator = ({ metadata }: KubeObject): boolean =>
       this.writes.some(({ verb, name }) => verb === "delete" && name === metadata?.name);
-    return { objects: this.objects, deleted: this.#deleted.filter((object) => !isDerived(object) || isByOperator(object)) };
+    const deleted = this.#deleted.filter((object) => !isDerived(object) || isByOperator(object));
+    return { objects: this.objects, deleted, former: [...this.#former], wallMs: this.wallMs };
   }
 
   #checkInvariants(cause: string): void {

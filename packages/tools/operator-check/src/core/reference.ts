@@ -1,7 +1,9 @@
 // Learns from runs without faults what every run must end with.
+import { isBookkeeping } from "./masks.js";
 import { learnNames, type Names } from "./names.js";
+import { learnRelations, type Place, type Relation } from "./relations.js";
 import { type State, stateOf, subjectOf } from "./state.js";
-import type { Snapshot, Trace } from "./trace.js";
+import type { Snapshot, Stage, Trace } from "./trace.js";
 
 export interface Expectation {
   readonly step: number;
@@ -9,17 +11,18 @@ export interface Expectation {
   /** By subject: the most that any reference run had. */
   readonly deletions: Readonly<Record<string, number>>;
   readonly silenceMsMax: number;
-  /** "SUBJECT PATH" of fields that differed between the runs after this step. */
+  /** "SUBJECT PATH" of fields that every run has after this step, with different values. */
   readonly varyingFields: readonly string[];
+  /** "SUBJECT PATH" of fields, and "SUBJECT" of objects, that only some runs have. */
+  readonly unstableFields: readonly string[];
+  /** The same for what changes as time passes. "Kind/*" stands for further objects of a kind. */
+  readonly driftingFields: readonly string[];
+  readonly relations: readonly Relation[];
 }
 
 export interface Reference {
   readonly names: Names;
   readonly stages: readonly Expectation[];
-  /** "SUBJECT PATH" of fields that are always set, but to different values. */
-  readonly randomFields: readonly string[];
-  /** "SUBJECT PATH" of fields, and "SUBJECT" of objects, that only some runs have. */
-  readonly unstableFields: readonly string[];
   readonly initialWatches: readonly string[];
   /** `symptomKey` of what goes wrong even without a fault. */
   readonly knownSymptoms: readonly string[];
@@ -34,44 +37,65 @@ export function countDeletions({ deleted }: Snapshot, names: Names): Record<stri
 }
 
 export const keysOf = (...records: readonly object[]): string[] => [...new Set(records.flatMap(Object.keys))].sort();
+export const keyOf = ({ subject, path }: Place): string => `${subject} ${path}`;
 
+function findVariation(states: readonly State[]): { varying: Place[]; unstableFields: string[] } {
+  const varying: Place[] = [];
+  const unstableFields: string[] = [];
+  for (const subject of keysOf(...states)) {
+    if (new Set(states.map((state) => state[subject]?.count)).size > 1) {
+      unstableFields.push(subject);
+      continue;
+    }
+    const all = states.map((state) => state[subject]?.fields ?? {});
+    for (const path of keysOf(...all)) {
+      const values = new Set(all.map((fields) => fields[path]));
+      if (values.size === 1) continue;
+      if (values.has(undefined) || values.has("")) unstableFields.push(keyOf({ subject, path }));
+      else varying.push({ subject, path });
+    }
+  }
+  return { varying, unstableFields };
+}
+
+const driftOf = ({ drift }: Stage, names: Names): string[] =>
+  drift
+    .filter(({ object }) => !isBookkeeping(object))
+    .flatMap(({ object, path }) => (path === "" ? [subjectOf(object, names), `${object.kind}/*`] : `${subjectOf(object, names)} ${path}`));
+
+/** The first trace must have all stages. */
 export function learnReference(traces: readonly Trace[]): Reference {
+  const complete = traces.filter(({ stages }) => stages.length === traces[0]?.stages.length);
   const names = learnNames(
-    traces.map(({ stages, writes }) => [
+    complete.map(({ stages, writes }) => [
       ...stages.flatMap(({ objects }) => objects.flatMap(({ metadata }) => [metadata?.name ?? "", metadata?.namespace ?? ""])),
       ...writes.map(({ name }) => name),
     ]),
   );
-  const random = new Set<string>();
-  const unstable = new Set<string>();
+  const histories = complete.map(({ stages }) => stages.map((stage) => stateOf(stage, names)));
+  // What time has changed stays different in later steps.
+  const drifting = new Set<string>();
   const stages = (traces[0]?.stages ?? []).map(({ step }, index): Expectation => {
-    const runs = traces.flatMap((trace) => trace.stages[index] ?? []);
-    const states = runs.map(({ objects }) => stateOf(objects, names));
-    const varyingFields: string[] = [];
-    for (const subject of keysOf(...states)) {
-      if (new Set(states.map((state) => state[subject]?.count)).size > 1) unstable.add(subject);
-      const all = states.flatMap((state) => state[subject] ?? []).map(({ fields }) => fields);
-      for (const path of keysOf(...all)) {
-        const values = new Set(all.map((fields) => fields[path]));
-        if (values.size <= 1) continue;
-        varyingFields.push(`${subject} ${path}`);
-        (values.has(undefined) ? unstable : random).add(`${subject} ${path}`);
-      }
-    }
+    const runs = complete.flatMap((trace) => trace.stages[index] ?? []);
+    const samples = histories.map((states) => ({ state: states[index] ?? {}, previous: states[index - 1] }));
+    for (const key of runs.flatMap((run) => driftOf(run, names))) drifting.add(key);
+    const variation = findVariation(samples.map(({ state }) => state));
+    const varying = variation.varying.filter((place) => !drifting.has(keyOf(place)) && !drifting.has(place.subject));
     const counts = runs.map((run) => countDeletions(run, names));
     return {
       step,
-      varyingFields,
-      state: states[0] ?? {},
+      state: samples[0]?.state ?? {},
       deletions: Object.fromEntries(keysOf(...counts).map((subject) => [subject, Math.max(...counts.map((count) => count[subject] ?? 0))])),
       silenceMsMax: Math.max(...runs.map(({ silenceMsMax }) => silenceMsMax)),
+      varyingFields: varying.map(keyOf),
+      unstableFields: variation.unstableFields.filter((key) => !drifting.has(key)),
+      driftingFields: [...drifting],
+      relations: learnRelations(varying, samples),
     };
   });
   return {
     names,
     stages,
-    randomFields: [...random],
-    unstableFields: [...unstable],
     initialWatches: traces[0]?.initialWatches ?? [],
     knownSymptoms: traces.flatMap(({ symptoms }) => symptoms.map(symptomKey)),
   };

@@ -1,50 +1,39 @@
-// Reduces objects to what two correct runs have in common: no times, UIDs, addresses, generated names or rollout history.
+// Flattens objects into fields that can be compared between runs. A UID, address or generated name becomes the name of its object.
 import type { KubeObject } from "@lenj/client";
+import { identitiesOf, isBookkeeping, isDerived, maskOf, observedGenerations, unorderedLists } from "./masks.js";
 import { canonicalName, type Names } from "./names.js";
+import type { Snapshot } from "./trace.js";
 
 export type Fields = Readonly<Record<string, string>>;
 
+export interface Flattened {
+  readonly fields: Fields;
+  /** What is not compared, but may be related to what is. */
+  readonly masked: Fields;
+}
+
 /** All objects with one canonical name. */
-export interface Entry {
+export interface Entry extends Flattened {
   readonly count: number;
   readonly isDerived: boolean;
   readonly hasOwner: boolean;
-  readonly fields: Fields;
 }
 
 /** By "Kind/namespace/name". */
 export type State = Readonly<Record<string, Entry>>;
 
-const noiseKinds = /^(Event|Lease|Node|CSINode|IPAddress|ControllerRevision|(Cluster)?KopfPeering)$/;
-const volatileKeys =
-  /^(managedFields|containerID|nodeName|nodePort|healthCheckNodePort|collisionCount)$|(resource-?version|selected-node|topology\.kubernetes\.io\/zone|pod-template-hash|controller-revision-hash)$/i;
-/** In a spec or in data, such a key is what the user asked for. */
-const isCounter = (path: string, key: string): boolean => /(generation|revision)$/i.test(key) && /(^|\.)(metadata|status)\b/.test(path);
-const derivedPodFields = /^(metadata\.(labels|finalizers|deletionTimestamp)|status\.phase|spec\.containers\[[^\]]*\]\.image$)/;
+/** Stands for a timestamp of the run. */
+export const anyTime = "<time>";
+/** Ends the path of a list's items as a set, which can be compared even if their order is random. */
+export const itemsSuffix = "[*]";
+
 const times = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z| ?[+-]\d\d:?\d\d)?/g;
-const uids = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
-const clusterAddresses = /\b10\.(96|200|24\d|25[0-5])\.\d+\.\d+\b/g;
+/** It covers every time zone, and clocks that run ahead. */
+const runSpanMs = 36 * 3_600_000;
+const uidsAndAddresses = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\b\d+(\.\d+){3}\b/g;
+const tokenVolume = /^kube-api-access-\w{5}$/;
 const generatedSuffix = /^[bcdfghjklmnpqrstvwxz2456789]{5}$/;
 const generatedPrefixLengthMax = 58;
-
-export const isLock = (object: KubeObject): boolean =>
-  object.kind === "Lease" || object.metadata?.annotations?.["control-plane.alpha.kubernetes.io/leader"] !== undefined;
-
-/** Its changes say nothing about the operator's progress. */
-export const isNoise = (object: KubeObject): boolean => noiseKinds.test(object.kind ?? "") || isLock(object);
-
-/** A built-in workload controller manages it. */
-export const isDerived = ({ metadata }: KubeObject): boolean =>
-  metadata?.ownerReferences?.some(({ apiVersion }) => /^(apps|batch)\//.test(apiVersion ?? "")) === true;
-
-/** Bookkeeping of built-in controllers, which follows from objects that are compared. */
-export function isBookkeeping(object: KubeObject): boolean {
-  const { labels = {}, annotations = {} } = object.metadata ?? {};
-  if (object.kind === "ReplicaSet") return isDerived(object);
-  if (object.kind === "PersistentVolume") return "pv.kubernetes.io/provisioned-by" in annotations;
-  if (object.kind === "EndpointSlice") return labels["endpointslice.kubernetes.io/managed-by"]?.endsWith(".k8s.io") === true;
-  return object.kind === "Endpoints" && object.metadata?.ownerReferences === undefined;
-}
 
 function nameOf({ metadata = {} }: KubeObject, names: Names): string {
   const { name = "", generateName, labels } = metadata;
@@ -57,72 +46,93 @@ function nameOf({ metadata = {} }: KubeObject, names: Names): string {
 export const subjectOf = (object: KubeObject, names: Names): string =>
   [object.kind, canonicalName(object.metadata?.namespace ?? "", names), nameOf(object, names)].filter(Boolean).join("/");
 
-/** Items are matched by name or type where that is unique, because their order often depends on timing. That of init containers does not. */
-function itemsOf(list: readonly unknown[]): [string, unknown][] {
+/** Items are matched by name or type where that is unique, so that an additional item is one difference. */
+function keysOfItems(list: readonly unknown[]): string[] | undefined {
   const keys = list.map((item) => (item as { name?: unknown } | null)?.name ?? (item as { type?: unknown } | null)?.type);
-  const isKeyed = keys.every((key) => typeof key === "string") && new Set(keys).size === keys.length;
-  return list.flatMap((item, index) => (/^kube-api-access-/.test(`${keys[index]}`) ? [] : [[`${isKeyed ? keys[index] : index}`, item]]));
+  return keys.every((key) => typeof key === "string") && new Set(keys).size === keys.length ? keys : undefined;
 }
 
-/** `rename` replaces generated names and UIDs in a text. */
-export function fieldsOf(object: KubeObject, rename: (text: string) => string = (text) => text): Fields {
+/** `normalize` replaces the parts of a text that belong to one run. */
+export function flatten(object: KubeObject, normalize: (text: string) => string = (text) => text.replace(times, anyTime)): Flattened {
   const fields: Record<string, string> = {};
-  const visit = (path: string, value: unknown): void => {
-    if (Array.isArray(value)) {
-      const items = itemsOf(value);
-      if (path.endsWith(".initContainers") && items.length > 1) fields[path] = items.map(([key]) => rename(key)).join(", ");
-      for (const [key, item] of items) visit(`${path}[${rename(key)}]`, item);
-    } else if (typeof value === "object") {
-      // An empty rule or selector matches everything.
-      if (value !== null && Object.keys(value).length === 0 && /^spec\b/.test(path) && !/\.(metadata|status)\b/.test(path))
-        fields[path] = "{}";
-      for (const [key, item] of Object.entries(value ?? {}))
-        if (!volatileKeys.test(key) && !isCounter(path, key)) visit(`${path}${path && "."}${rename(key)}`, item);
-    } else if (value !== undefined) {
-      const text = rename(String(value)).replace(times, "<time>").replace(clusterAddresses, "<address>");
-      if (text !== "<time>" || path === "metadata.deletionTimestamp") fields[path] = text;
-    }
+  const masked: Record<string, string> = { "metadata.uid": object.metadata?.uid ?? "" };
+  const mask = maskOf(object);
+  const visitList = (path: string, list: readonly unknown[]): void => {
+    const texts = (): string[] => list.map((item) => normalize(typeof item === "string" ? item : JSON.stringify(item))).sort();
+    if (path === "metadata.finalizers") return void (fields[path] = texts().join(", "));
+    const keys = keysOfItems(list)?.map((key) => (object.kind === "Pod" && tokenVolume.test(key) ? "kube-api-access-*" : normalize(key)));
+    if (list.length > 1 && keys === undefined) fields[path + itemsSuffix] = texts().join(", ");
+    if (list.length > 1 && keys !== undefined) (unorderedLists.test(path) ? masked : fields)[path] = keys.join(", ");
+    for (const [index, item] of list.entries()) visit(`${path}[${keys?.[index] ?? index}]`, item, keys?.[index] === "kube-api-access-*");
   };
-  const { finalizers, generation } = object.metadata ?? {};
-  visit("", { ...object, metadata: { ...object.metadata, finalizers: finalizers?.toSorted().join(", ") || undefined } });
-  const observed = (object as { status?: { observedGeneration?: unknown } }).status?.observedGeneration;
-  if (observed !== undefined) fields["status.observedGeneration"] = Number(observed) === generation ? "<current>" : "<outdated>";
-  return fields;
+  const visit = (path: string, value: unknown, isMasked = mask.test(path)): void => {
+    if (value === undefined) return;
+    if (isMasked) masked[path] = typeof value === "object" ? "" : String(value);
+    else if (observedGenerations.test(path)) fields[path] = Number(value) === object.metadata?.generation ? "<current>" : "<outdated>";
+    else if (typeof value !== "object" || value === null) fields[path] = normalize(String(value));
+    else if (Object.keys(value).length === 0) (unorderedLists.test(path) ? masked : fields)[path] = JSON.stringify(value);
+    else if (Array.isArray(value)) visitList(path, value);
+    else for (const [key, item] of Object.entries(value)) visit(`${path}${path && "."}${normalize(key)}`, item);
+  };
+  visit("", object);
+  return { fields, masked };
 }
 
-export function stateOf(objects: readonly KubeObject[], names: Names): State {
-  const live = new Set(objects.map(({ metadata }) => metadata?.uid));
+function normalizerOf({ objects, former = [], wallMs }: Snapshot, names: Names): (text: string) => string {
+  const identities = new Map([
+    ...former.map(([value, what]) => [value, `<${what} of a deleted object>`] as const),
+    ...objects.flatMap((object) =>
+      identitiesOf(object).map(([value, what]) => [value, `<${what} of ${subjectOf(object, names)}>`] as const),
+    ),
+  ]);
   const aliases = objects
     .map((object) => [object.metadata?.name ?? "", nameOf(object, names)] as const)
     .filter(([name, alias]) => name !== alias)
     .sort(([a], [b]) => b.length - a.length);
-  const rename = (text: string): string =>
-    aliases.reduce(
-      (result, [name, alias]) => result.replaceAll(name, alias),
-      text.replace(uids, (uid) => (live.has(uid) ? "<uid>" : "<unknown uid>")),
-    );
+  const isOfRun = (time: string): boolean =>
+    wallMs === undefined || Math.abs(Date.parse(`${time.slice(0, 10)}T12:00Z`) - wallMs) < runSpanMs;
+  return (text) =>
+    aliases
+      .reduce((result, [name, alias]) => result.replaceAll(name, alias), text)
+      .replace(uidsAndAddresses, (value) => identities.get(value) ?? value)
+      .replace(times, (time) => (isOfRun(time) ? anyTime : time));
+}
+
+/** The fields of several objects: one value if all agree, and otherwise all values. */
+function merge(all: readonly Fields[]): Fields {
+  if (all.length === 1) return all[0] ?? {};
+  const valueAt = (path: string): string => {
+    const values = all.map((fields) => fields[path] ?? "<unset>").sort();
+    return (values[0] === values.at(-1) ? values.slice(0, 1) : values).join(" | ");
+  };
+  return Object.fromEntries([...new Set(all.flatMap(Object.keys))].map((path) => [path, valueAt(path)]));
+}
+
+export function stateOf(snapshot: Snapshot, names: Names): State {
+  const live = new Set(snapshot.objects.map(({ metadata }) => metadata?.uid));
+  const normalize = normalizerOf(snapshot, names);
   const groups = new Map<string, KubeObject[]>();
-  for (const object of objects.filter((one) => !isBookkeeping(one))) {
+  for (const object of snapshot.objects.filter((one) => !isBookkeeping(one))) {
     const subject = subjectOf(object, names);
     groups.set(subject, [...(groups.get(subject) ?? []), object]);
   }
   const entryOf = (group: readonly KubeObject[]): Entry => {
-    const all = group.map((object) => fieldsOf(object, rename));
-    const isDerivedPod = group.every((object) => object.kind === "Pod" && isDerived(object));
-    const paths = [...new Set(all.flatMap(Object.keys))].filter((path) => !isDerivedPod || derivedPodFields.test(path));
-    const valueAt = (path: string): string => [...new Set(all.map((fields) => fields[path] ?? "<unset>"))].sort().join(" | ");
+    const all = group.map((object) => flatten(object, normalize));
     return {
       count: group.length,
       isDerived: group.every(isDerived),
       hasOwner: group.every(({ metadata }) => metadata?.ownerReferences?.some(({ uid }) => live.has(uid))),
-      fields: Object.fromEntries(paths.map((path) => [path, valueAt(path)])),
+      fields: merge(all.map(({ fields }) => fields)),
+      masked: merge(all.map(({ masked }) => masked)),
     };
   };
   return Object.fromEntries([...groups].map(([subject, group]) => [subject, entryOf(group)]));
 }
 
+export type IgnoreTest = (subject: string, path?: string) => boolean;
+
 /** Compiles a check file's `ignore`. A pattern also covers the fields below it, and may leave out the namespace. */
-export function compileIgnore(patterns: readonly string[]): (subject: string, path?: string) => boolean {
+export function compileIgnore(patterns: readonly string[]): IgnoreTest {
   const sourceOf = (glob: string, any: string): string => glob.replace(/[^\w*]/g, "\\$&").replaceAll("*", any);
   const expressions = patterns.map((pattern) => {
     const [subject = "", path] = pattern.trim().split(/\s+/);

@@ -20,6 +20,18 @@ export interface Write {
   readonly revisionAfter: number;
 }
 
+/** A get or list of the operator. */
+export type Read = Pick<Write, "step" | "verb" | "resource" | "subresource" | "name"> & {
+  /** How many writes of the run came before it. */
+  readonly writeCount: number;
+};
+
+/** A change of one field. The path is empty for the creation or deletion of the object. */
+export interface Update {
+  readonly object: KubeObject;
+  readonly path: string;
+}
+
 export interface WatchEvent {
   readonly resource: string;
   readonly name: string;
@@ -30,6 +42,10 @@ export interface Snapshot {
   readonly objects: readonly KubeObject[];
   /** Objects that were part of a settled state and were deleted later, since the start of the run. */
   readonly deleted: readonly KubeObject[];
+  /** The UIDs and addresses of deleted objects. */
+  readonly former?: readonly (readonly [value: string, what: string])[];
+  /** When the run began. */
+  readonly wallMs?: number | undefined;
 }
 
 export interface Stage extends Snapshot {
@@ -38,11 +54,15 @@ export interface Stage extends Snapshot {
   readonly revisionAfter: number;
   /** The longest silence after which something still happened. */
   readonly silenceMsMax: number;
+  /** What the operator kept changing as time passed. */
+  readonly drift: readonly Update[];
 }
 
 export interface Trace {
+  /** Those that settled without a fault. */
   readonly stages: readonly Stage[];
   readonly writes: readonly Write[];
+  readonly reads: readonly Read[];
   readonly events: readonly WatchEvent[];
   /** Resources that the operator watches before the first step. */
   readonly initialWatches: readonly string[];
@@ -52,8 +72,16 @@ export interface Trace {
   readonly accesses: readonly Access[];
   readonly isTriggered: boolean;
   readonly symptoms: readonly Symptom[];
-  /** Fields that differed from the reference before the fault. */
-  readonly unstableFields: readonly string[];
+  /** The state differed from the reference before the fault, so none was injected. */
+  readonly hasDiverged: boolean;
+  /** The budget ended while the state still differed. */
+  readonly isUndecided: boolean;
+  /** The longest silence after which the operator sent a request. */
+  readonly delayMsMax: number;
+  /** Why the operator's clock ran in real time. */
+  readonly clockProblem?: string | undefined;
+  /** Names of what was left out as noise, such as "Event/*". */
+  readonly noise: readonly string[];
   readonly story: readonly StoryEntry[];
 }
 

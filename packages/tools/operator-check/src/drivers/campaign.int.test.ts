@@ -52,6 +52,49 @@ describe("a campaign", () => {
     timeoutMs,
   );
 
+  /** It repeats a failed request after four minutes, or never. */
+  const retrying = (isCorrect: boolean): string => `
+    const create = async () => (await call("POST", "", { metadata: { name: "b" } })).statusCode === 500 && ${isCorrect} && setTimeout(create, 240e3);
+    create();`;
+
+  (process.platform === "linux" && process.arch === "x64" ? it : it.skip)(
+    "skips to a late retry, and learns what changes periodically",
+    async () => {
+      const counter = `let n = 0; setInterval(() => call("PUT", "/a", { metadata: { name: "a" }, data: { n: String(++n) } }), 100e3);`;
+      const result = await runCampaign(await loadCheck(writeCheck(retrying(true) + counter)), {
+        replay: "server-error:1:create:configmaps:1",
+      });
+      expect([result.plans.map(({ outcome }) => outcome), result.notes]).toEqual([["passed"], []]);
+      expect(result.maskedFields).toContainEqual({ field: "ConfigMap/default/a data.n", reason: "drifts" });
+      expect(result.delays.retryMs).toBeGreaterThan(90_000);
+      expect(result.unreachedRequests).toEqual(["update configmaps"]);
+    },
+    timeoutMs,
+  );
+
+  it(
+    "leaves a plan undecided if a wait in real time does not fit the budget",
+    async () => {
+      const check = await loadCheck(writeCheck(retrying(true), { clock: "real" }));
+      const { plans, findings, notes } = await runCampaign(check, { faults: ["server-error", "throttle"], budgetMs: 1_000, jobs: 2 });
+      expect([plans.map(({ outcome }) => outcome), findings]).toEqual([["undecided", "undecided"], []]);
+      expect(notes.join()).toContain("ran in real time");
+    },
+    timeoutMs,
+  );
+
+  it(
+    "confirms every plan of a finding",
+    async () => {
+      const check = await loadCheck(writeCheck(retrying(false), { clock: "real", recovery: "1s" }));
+      const { findings, runCount } = await runCampaign(check, { faults: ["server-error", "throttle"], jobs: 1 });
+      expect(findings.map(({ otherPlans }) => otherPlans.length)).toEqual([1]);
+      // Three reference runs, seven control runs, three runs of the first plan, and at least two of the second.
+      expect(runCount).toBeGreaterThanOrEqual(15);
+    },
+    timeoutMs,
+  );
+
   it(
     "checks parallel copies of an operator that listens on a fixed port",
     async () => {

@@ -1,19 +1,19 @@
 // A campaign: reference runs, then one run for each plan, and repetitions of those that fail.
 //
-// C1. A cause is reported only after three runs have shown it, the last with several times the patience.
+// C1. A plan fails only after two runs have shown its symptom, and the first plan of a cause only after three.
 // C2. A campaign that has judged no fault and found nothing is an error, never a pass.
 // C3. A difference from the reference is reported only if no control run, which has no fault, shows it.
-import { debuglog } from "node:util";
 import { type Check, CheckError } from "../check.js";
+import { listMaskedFields, listUnreachedRequests } from "../core/coverage.js";
 import { commonSymptoms, type Failure, fingerprintOf, groupFailures } from "../core/findings.js";
-import { derivePlans, noFault, type Plan, selectPlans } from "../core/plans.js";
-import { learnReference, type Reference, symptomKey } from "../core/reference.js";
+import { type Candidate, noFault, type Plan } from "../core/plan.js";
+import { derivePlans, selectPlans } from "../core/plans.js";
+import { symptomKey } from "../core/reference.js";
 import type { Trace } from "../core/trace.js";
-import type { CampaignResult, FaultKind, Oracle, PlanResult, PlanSummary } from "../result.js";
+import type { CampaignResult, FaultKind, Oracle, PlanResult, PlanSummary, Symptom } from "../result.js";
 import { reportPermissions } from "../testbed/permissions.js";
-import type { Access } from "../testbed.js";
-import type { RunRequest } from "./run.js";
-import { defaultJobs, type WorkerReply, Workers } from "./workers.js";
+import { type Attempt, Runs, referenceRunCount } from "./runs.js";
+import { defaultJobs, Workers } from "./workers.js";
 
 export interface Progress {
   readonly phase: "reference runs" | "plans";
@@ -23,7 +23,7 @@ export interface Progress {
 }
 
 export interface CampaignOptions {
-  /** No plan starts later than this after the reference runs. */
+  /** No plan starts, and no run waits in real time, later than this after the reference runs. */
   readonly budgetMs?: number | undefined;
   readonly jobs?: number | undefined;
   /** Default: all. */
@@ -40,15 +40,17 @@ export interface CampaignOptions {
 
 type Verdict = Pick<PlanResult, "outcome" | "reason" | "isBroken" | "fingerprint">;
 
-/** NODE_DEBUG=lenj-check prints the outcome of each run. */
-const debug = debuglog("lenj-check");
-const referencePatiences = [2.5, 1, 1] as const;
-/** The patience of each run that must fail. */
-const patiences = [1, 1, 4];
 /** With the reference runs, ten runs agree on an even choice between two values once in 512 campaigns. */
 const controlRunCount = 7;
+/** A difference that comes and goes may be a rare random choice. Thirty runs miss one that is made every fifth time once in 800 campaigns. */
+const furtherControlRunCount = 20;
+/** A run that breaks, misses its fault or differs before it gets further attempts. */
+const attemptsMax = { usual: 2, afterDivergence: 4 };
 const comparingOracles: readonly Oracle[] = ["extra-deletion", "duplicate", "orphan", "end-state", "status"];
+const isDifference = (symptoms: readonly Symptom[]): boolean => symptoms.some(({ oracle }) => comparingOracles.includes(oracle));
 const fixedPort = "two replicas cannot listen on the same port; use $(FREE_PORT)";
+
+const outOfBudget: Verdict = { outcome: "left-out", reason: "the budget ran out" };
 
 const summaryOf = ({ id, kind, step, lastStep, description }: Plan): PlanSummary => ({
   id,
@@ -67,45 +69,48 @@ export async function runCampaign(check: Check, options: CampaignOptions = {}): 
   const close = (): void => void workers.close();
   options.signal?.addEventListener("abort", close);
   try {
-    return await new Campaign(check, options, workers).execute();
+    return await new Campaign(check, options, new Runs(check, workers, lab)).execute();
   } finally {
     options.signal?.removeEventListener("abort", close);
     await workers.close();
   }
 }
 
+type Judged = Trace & { readonly version: number };
+
 class Campaign {
-  readonly #failures: Failure[] = [];
-  readonly #accesses = new Map<string, Access>();
-  readonly #unstableFields = new Set<string>();
-  readonly #notes = new Set<string>();
-  /** What control runs showed to differ without a fault. They start when the first plan ends in a difference. */
-  #controlFields: Promise<string[]> | undefined;
-  #runCount = 0;
+  /** By the ID of the plan, or by the fingerprint of what needs no fault. */
+  readonly #failures = new Map<string, Failure>();
+  readonly #durations = new Map<string, number>();
+  /** Fingerprints of differences that some repetition did not show. */
+  readonly #erratic = new Set<string>();
+  /** They start when the first plan ends in a difference. */
+  #controls: Promise<void> | undefined;
   #hasFixedPort = false;
 
   constructor(
     readonly check: Check,
     readonly options: CampaignOptions,
-    readonly workers: Workers,
+    readonly runs: Runs,
   ) {}
 
   async execute(): Promise<CampaignResult> {
-    const { check, options } = this;
+    const { check, options, runs } = this;
     const startMs = performance.now();
-    const traces = await this.#runReferences();
-    const reference = learnReference(traces);
-    const candidates = this.#candidates(traces, reference);
-    const plans = await this.#runPlans(selectPlans(candidates), reference);
-    const isChecked = this.#failures.length > 0 || plans.some(({ outcome }) => outcome === "passed");
+    const candidates = this.#candidates(await this.#runReferences());
+    const selected = selectPlans(candidates);
+    const plans = await this.#runPlans(selected);
+    const isChecked = this.#failures.size > 0 || plans.some(({ outcome }) => outcome === "passed" || outcome === "undecided");
     if (!isChecked && !options.isDryRun && options.replay !== noFault.id) {
       const reason = plans.length === 0 ? "none of the selected faults applies to this operator" : plans[0]?.reason;
       throw new CheckError(`Nothing was checked: ${reason ?? "no fault was triggered"}.`);
     }
-    const controlFields = (await this.#controlFields) ?? [];
-    for (const subject of [...reference.unstableFields, ...controlFields].filter((field) => !field.includes(" ")))
-      this.#notes.add(`${subject} was not compared, because its count differs between runs without faults. The operator may have a race.`);
+    const maskedFields = listMaskedFields(runs.reference, runs.samples, check.ignore);
+    for (const { field } of maskedFields.filter(({ field, reason }) => reason === "unstable" && !field.includes(" ")))
+      runs.notes.add(`${field} was not compared, because its count differs between runs without faults. The operator may have a race.`);
     const rank = ({ plan }: Failure): number => plans.findIndex(({ id }) => id === plan.id);
+    const injected = selected.filter((_, index) => /^(passed|failed|unconfirmed)$/.test(plans[index]?.outcome ?? ""));
+    const accesses = [...runs.accesses.values()];
     return {
       file: check.file,
       replayCommand: [
@@ -115,25 +120,26 @@ class Campaign {
         "--replay",
       ],
       steps: check.steps.map(({ title }) => title),
-      findings: groupFailures(this.#failures.toSorted((a, b) => rank(a) - rank(b))),
+      findings: groupFailures([...this.#failures.values()].sort((a, b) => rank(a) - rank(b))),
       plans,
       prunedCount: candidates.length - plans.length,
-      runCount: this.#runCount,
-      learnedFields: [
-        ...new Set([...reference.randomFields, ...reference.unstableFields, ...this.#unstableFields, ...controlFields]),
-      ].sort(),
-      permissions: reportPermissions(check, [...this.#accesses.values()]),
-      notes: [...check.notes, ...this.#notes, ...(this.workers.note === undefined ? [] : [this.workers.note])],
+      runCount: runs.count,
+      learnedFields: maskedFields.filter(({ reason }) => /^(varies|unstable|drifts)$/.test(reason)).map(({ field }) => field),
+      maskedFields,
+      unreachedRequests: listUnreachedRequests(accesses, injected),
+      delays: { resyncMs: Math.round(runs.delays.resyncMs), retryMs: Math.round(runs.delays.retryMs) },
+      permissions: reportPermissions(check, accesses),
+      notes: [...check.notes, ...runs.notes, ...(runs.workers.note === undefined ? [] : [runs.workers.note])],
       durationMs: Math.round(performance.now() - startMs),
     };
   }
 
-  #candidates(traces: readonly Trace[], { names }: Reference): ReturnType<typeof derivePlans> {
+  #candidates(traces: readonly Trace[]): Candidate[] {
     const { replay, faults } = this.options;
     // The writes of the shortest run are those most likely to occur in every run.
     const derived = traces
       .toSorted((a, b) => a.writes.length - b.writes.length)
-      .map((trace) => derivePlans(trace, names, this.check.steps));
+      .map((trace) => derivePlans(trace, this.runs.names, this.check.steps));
     if (replay === undefined) return (derived[0] ?? []).filter(({ kind }) => faults?.includes(kind) ?? true);
     const plan = derived.flat().find(({ id }) => id === replay);
     if (plan === undefined && replay !== noFault.id)
@@ -142,118 +148,93 @@ class Campaign {
   }
 
   #report(phase: Progress["phase"], done: number, total: number): void {
-    this.options.onProgress?.({ phase, done, total, findings: groupFailures(this.#failures).length });
-  }
-
-  async #run(fault: RunRequest["fault"], quietMs = this.check.quietMs): Promise<WorkerReply> {
-    const reply = await this.workers.run({ check: this.check, quietMs, seed: ++this.#runCount, lab: this.options.lab, fault });
-    debug("%s %j", fault?.plan.id ?? "reference", "error" in reply ? reply : [reply.trace.isTriggered, reply.trace.symptoms]);
-    if ("error" in reply) return reply;
-    for (const access of reply.trace.accesses) this.#accesses.set(JSON.stringify(access), access);
-    if (reply.trace.isTriggered) for (const field of reply.trace.unstableFields) this.#unstableFields.add(field);
-    return reply;
+    this.options.onProgress?.({ phase, done, total, findings: groupFailures([...this.#failures.values()]).length });
   }
 
   async #runReferences(): Promise<Trace[]> {
-    const { quietMs } = this.check;
     let done = 0;
-    this.#report("reference runs", done, referencePatiences.length);
-    const runOne = async (patience: number): Promise<Trace> => {
-      const reply = await this.#run(undefined, patience * quietMs);
-      if ("error" in reply) throw new CheckError(reply.error);
-      this.#report("reference runs", ++done, Math.max(done, referencePatiences.length));
-      return reply.trace;
-    };
-    const traces = await Promise.all(referencePatiences.map(runOne));
-    // If the operator acted after a longer silence than the other runs allowed, they took an intermediate state for final.
-    if (traces[0]?.stages.some(({ silenceMsMax }) => silenceMsMax > 0.9 * quietMs))
-      traces.push(...(await Promise.all(traces.splice(1).map(() => runOne(referencePatiences[0])))));
+    this.#report("reference runs", done, referenceRunCount);
+    const traces = await this.runs.runReferences(() => this.#report("reference runs", ++done, Math.max(done, referenceRunCount)));
     const all = traces.flatMap(({ symptoms, story }) => symptoms.map((symptom) => ({ symptom, story, key: symptomKey(symptom) })));
     for (const { symptom, story, key } of new Map(all.map((one) => [one.key, one])).values()) {
       if (all.filter((other) => other.key === key).length > 1)
-        this.#failures.push({ plan: noFault, symptoms: [symptom], story, fingerprint: key });
-      else this.#notes.add(`Seen in only one run without faults, and not checked further: ${symptom.message}`);
+        this.#failures.set(key, { plan: noFault, symptoms: [symptom], story, fingerprint: key });
+      else this.runs.notes.add(`Seen in only one run without faults, and not checked further: ${symptom.message}`);
     }
     return traces;
   }
 
-  async #runPlans(plans: readonly Plan[], reference: Reference): Promise<PlanResult[]> {
-    const { budgetMs = Number.POSITIVE_INFINITY, isDryRun } = this.options;
-    const deadlineMs = performance.now() + budgetMs;
-    const results = plans.map(
-      (plan): PlanResult => ({ ...summaryOf(plan), outcome: "left-out", reason: "the budget ran out", durationMs: 0 }),
-    );
-    if (isDryRun) return results;
-    const queue = plans.entries();
+  async #runPlans(plans: readonly Plan[]): Promise<PlanResult[]> {
+    const { runs, options } = this;
+    const resultOf = (plan: Plan, verdict: Verdict): PlanResult => ({
+      ...summaryOf(plan),
+      ...verdict,
+      durationMs: this.#durations.get(plan.id) ?? 0,
+    });
+    if (options.isDryRun) return plans.map((plan) => resultOf(plan, outOfBudget));
+    runs.deadlineMs = options.budgetMs === undefined ? undefined : Date.now() + options.budgetMs;
     let done = 0;
     this.#report("plans", done, plans.length);
-    const work = async (): Promise<void> => {
-      for (const [index, plan] of queue) {
-        const startMs = performance.now();
-        if (startMs >= deadlineMs) return;
-        results[index] = {
-          ...summaryOf(plan),
-          ...(await this.#judge(plan, reference)),
-          durationMs: Math.round(performance.now() - startMs),
-        };
-        this.#report("plans", ++done, plans.length);
-      }
+    const judgeFirst = async (plan: Plan, rank: number): Promise<{ verdict: Verdict; version: number }> => {
+      const verdict = await this.#judge(plan, rank, true);
+      if (verdict !== outOfBudget) this.#report("plans", ++done, plans.length);
+      return { verdict, version: runs.version };
     };
-    await Promise.all(Array.from({ length: this.workers.jobs }, work));
-    return results;
+    const judged = await Promise.all(plans.map(judgeFirst));
+    const isErratic = [...this.#failures.values()].some(({ fingerprint }) => this.#erratic.has(fingerprint));
+    if (isErratic && options.replay === undefined) await runs.runControls(furtherControlRunCount);
+    // What has been learned since may explain a failure.
+    return Promise.all(
+      plans.map(async (plan, rank) => {
+        const { verdict = outOfBudget, version = 0 } = judged[rank] ?? {};
+        if (version === runs.version || !isDifference(this.#failures.get(plan.id)?.symptoms ?? [])) return resultOf(plan, verdict);
+        this.#failures.delete(plan.id);
+        return resultOf(plan, await this.#judge(plan, rank, false));
+      }),
+    );
   }
 
-  /** A run that breaks or misses its fault gets a second attempt. */
-  async #attempt(fault: NonNullable<RunRequest["fault"]>): Promise<Trace | Verdict> {
-    const needsTwo = fault.plan.kind === "two-leaders";
+  async #attempt(plan: Plan, attempt: Attempt, number = 1): Promise<Judged | Verdict> {
+    const needsTwo = plan.kind === "two-leaders";
     if (needsTwo && (this.#hasFixedPort || this.check.webhooks?.port !== undefined)) return { outcome: "left-out", reason: fixedPort };
-    let reply = await this.#run(fault);
-    if ("error" in reply || !reply.trace.isTriggered) reply = await this.#run(fault);
-    if ("trace" in reply) return reply.trace.isTriggered ? reply.trace : { outcome: "not-triggered" };
+    const reply = await this.runs.runPlan(plan, { ...attempt, isFirst: attempt.isFirst === true && number === 1 });
+    if (reply === undefined) return outOfBudget;
+    this.#durations.set(plan.id, (this.#durations.get(plan.id) ?? 0) + (reply.durationMs ?? 0));
+    const trace = "trace" in reply ? reply.trace : undefined;
+    if (trace?.isUndecided) return { outcome: "undecided", reason: "the budget ended before the operator had time to recover" };
+    if (trace?.isTriggered) return { ...trace, version: reply.version };
+    if (number < attemptsMax[trace?.hasDiverged ? "afterDivergence" : "usual"]) return this.#attempt(plan, attempt, number + 1);
+    if ("trace" in reply) return { outcome: "not-triggered" };
     if (!needsTwo || !reply.isPortConflict) {
       // Findings are worth reporting even if the campaign is incomplete.
-      if (this.#failures.length === 0) throw new CheckError(`Cannot run the plan ${fault.plan.id}. ${reply.error}`);
+      if (this.#failures.size === 0) throw new CheckError(`Cannot run the plan ${plan.id}. ${reply.error}`);
       return { outcome: "left-out", isBroken: true, reason: `the run failed: ${reply.error.split("\n")[0]}` };
     }
     this.#hasFixedPort = true;
     return { outcome: "left-out", reason: fixedPort };
   }
 
-  /** Unlike a reference run, a control run leaves a step as soon as the state matches, so it is quick. */
-  async #runControls(reference: Reference): Promise<string[]> {
-    const plan = { ...noFault, lastStep: this.check.steps.length - 1 };
-    const replies = await Promise.all(Array.from({ length: controlRunCount }, () => this.#run({ plan, reference, patience: 2 })));
-    return [...new Set(replies.flatMap((reply) => ("trace" in reply ? reply.trace.unstableFields : [])))];
-  }
-
-  async #judge(plan: Plan, learned: Reference): Promise<Verdict> {
-    const known = (await this.#controlFields) ?? [];
-    const reference = {
-      ...learned,
-      unstableFields: [...learned.unstableFields, ...known],
-      stages: learned.stages.map((stage) => ({ ...stage, varyingFields: [...stage.varyingFields, ...known] })),
-    };
-    const first = await this.#attempt({ plan, reference, patience: 1 });
+  async #judge(plan: Plan, rank: number, isFirst: boolean): Promise<Verdict> {
+    const first = await this.#attempt(plan, { rank, isFirst });
     if ("outcome" in first) return first;
     let { symptoms } = first;
     if (symptoms.length === 0) return { outcome: "passed" };
-    if (this.options.replay === undefined && symptoms.some(({ oracle }) => comparingOracles.includes(oracle))) {
-      this.#controlFields ??= this.#runControls(learned);
-      if ((await this.#controlFields).length > known.length) return this.#judge(plan, learned);
-    }
+    if (isDifference(symptoms) && this.options.replay === undefined) await (this.#controls ??= this.runs.runControls(controlRunCount));
+    if (isDifference(symptoms) && first.version !== this.runs.version) return this.#judge(plan, rank, false);
     const identify = (): string => fingerprintOf(symptoms, this.check.steps[plan.step]?.title ?? "", first.writes);
-    const repeat = async (patience: number): Promise<Trace["symptoms"]> => {
-      const again = await this.#attempt({ plan, reference, patience });
-      return "outcome" in again ? [] : commonSymptoms(symptoms, again.symptoms);
-    };
-    for (const patience of patiences.slice(1)) {
-      if (this.#failures.some(({ fingerprint }) => fingerprint === identify())) break;
-      // A bug that needs a race as well as the fault does not show in every run.
-      const repeated = await repeat(patience);
-      symptoms = repeated.length > 0 ? repeated : await repeat(patience);
-      if (symptoms.length === 0) return { outcome: "unconfirmed", reason: `a symptom did not repeat (${first.symptoms[0]?.message})` };
+    const isKnown = (): boolean => [...this.#failures.values()].some(({ fingerprint }) => fingerprint === identify());
+    // A bug that needs a race as well as the fault does not show in every run, so each repetition has a second chance.
+    for (let [repeats, misses] = [0, 0]; repeats < (isKnown() ? 1 : 2); ) {
+      const again = await this.#attempt(plan, { rank, isLastConfirmation: repeats === 1 });
+      if ("outcome" in again && again.outcome === "undecided") return again;
+      const repeated = "outcome" in again ? [] : commonSymptoms(symptoms, again.symptoms);
+      if (repeated.length > 0) [symptoms, repeats, misses] = [repeated, repeats + 1, 0];
+      else {
+        if (isDifference(symptoms)) this.#erratic.add(identify());
+        if (++misses === 2) return { outcome: "unconfirmed", reason: `a symptom did not repeat (${first.symptoms[0]?.message})` };
+      }
     }
-    this.#failures.push({ plan: summaryOf(plan), symptoms, story: first.story, fingerprint: identify() });
+    this.#failures.set(plan.id, { plan: summaryOf(plan), symptoms, story: first.story, fingerprint: identify() });
     return { outcome: "failed", fingerprint: identify() };
   }
 }

@@ -1,7 +1,8 @@
 // Carries out one plan during a run.
 //
 // J1. A plan injects its fault at most once, and the fault is over before a state is judged.
-import { type Plan, writeID } from "../core/plans.js";
+import type { Names } from "../core/names.js";
+import { type Plan, writeID } from "../core/plan.js";
 import type { Reference } from "../core/reference.js";
 import type { Write } from "../core/trace.js";
 import type { Operator, Replica, WriteDecision } from "./operator.js";
@@ -12,6 +13,8 @@ import { type Quiescence, UnsettledError } from "./quiescence.js";
 const reactionMs = 300;
 /** client-go waits up to 1.6 s before it lists again. */
 const reconnectMsMin = 2_000;
+/** If the clock can skip, a cache lags for long enough that a usual requeue happens meanwhile, and a watch has time to reconnect. */
+const skipMs = { lag: 31_000, reconnect: 65_000 };
 
 export class Injector {
   isTriggered = false;
@@ -19,31 +22,47 @@ export class Injector {
   #undo: (() => void | Promise<void>) | undefined;
   #staleRevision: number | undefined;
   #hasStepBegun = false;
+  #isCancelled = false;
 
   constructor(
     readonly plan: Plan,
     readonly reference: Reference,
+    /** Those that the plan was derived with. */
+    readonly names: Names,
     readonly operator: Operator,
     readonly quiescence: Quiescence,
   ) {
     operator.onWrite = (write, call, replica) => this.#onWrite(write, call, replica);
+    operator.onRead = (read) => {
+      if (plan.read === undefined || this.isTriggered || !this.#hasStepBegun || writeID(read, operator.reads, names) !== plan.read)
+        return undefined;
+      this.#trigger();
+      return 500;
+    };
+  }
+
+  /** The fault, which has not been triggered, never will be. */
+  cancel(): void {
+    [this.#isCancelled, this.#hasStepBegun, this.#staleRevision] = [true, false, undefined];
   }
 
   get isActive(): boolean {
     return this.#undo !== undefined;
   }
 
-  /** The planned write is due in this stage, and may come after the state already matches. */
-  get awaitsWrite(): boolean {
-    return this.#hasStepBegun && this.plan.write !== undefined && !this.isTriggered && this.#staleRevision === undefined;
+  /** The planned request is due in this stage, and may come after the state already matches. */
+  get awaitsRequest(): boolean {
+    return (
+      this.#hasStepBegun && (this.plan.write ?? this.plan.read) !== undefined && !this.isTriggered && this.#staleRevision === undefined
+    );
   }
 
   async beforeStep(step: number): Promise<void> {
     const { plan, operator, quiescence } = this;
-    this.#hasStepBegun = step === plan.step;
-    if (step !== plan.step) return;
+    this.#hasStepBegun = step === plan.step && !this.#isCancelled;
+    if (!this.#hasStepBegun) return;
     if (plan.kind === "stale-restart" && plan.write === undefined) this.#staleRevision = operator.recorder.revision;
-    if (plan.kind === "expired-watch" && plan.resource === undefined) this.#holdWatches();
+    if (plan.isEarly || (plan.kind === "expired-watch" && plan.resource === undefined)) this.#holdWatches();
     if (plan.kind !== "missed-states") return;
     // An operator that watches stays up without events, because the steps may need its webhooks.
     operator.leader?.proxy.watches.hold();
@@ -75,7 +94,8 @@ export class Injector {
   async endure(): Promise<void> {
     try {
       await this.awaitReaction();
-      await this.quiescence.settle({ quietMs: 0 });
+      const isLag = this.plan.kind === "lagging-watch" || this.plan.kind === "stale-restart";
+      await this.quiescence.settle({ quietMs: 0, skipMs: isLag ? skipMs.lag : 0 });
     } catch (error) {
       if (!(error instanceof UnsettledError)) throw error;
     }
@@ -92,6 +112,7 @@ export class Injector {
     const { operator } = this;
     await this.quiescence.settle({
       quietMs: Math.max(operator.check.quietMs, reconnectMsMin),
+      skipMs: skipMs.reconnect,
       isBrief: true,
       isDone: (silenceMs) =>
         silenceMs >= Math.min(silenceMsMin, operator.check.quietMs) &&
@@ -122,10 +143,9 @@ export class Injector {
 
   async #onWrite(write: Write, call: Call, replica: Replica): Promise<WriteDecision> {
     const { plan, operator } = this;
-    if (this.isTriggered) return undefined;
+    if (this.isTriggered || this.#isCancelled) return undefined;
     if (this.#hasStepBegun && (plan.kind === "lagging-watch" || plan.kind === "expired-watch")) this.#holdWatches();
-    const isPlanned = (earlier: readonly Write[]): boolean =>
-      !this.isTriggered && writeID(write, earlier, this.reference.names) === plan.write;
+    const isPlanned = (earlier: readonly Write[]): boolean => !this.isTriggered && writeID(write, earlier, this.names) === plan.write;
     if (plan.kind === "crash-after" || plan.kind === "lost-response")
       return (_, isEffective) => (isEffective && isPlanned(operator.recorder.writes.slice(0, -1)) ? this.#drop() : "send");
     if (!isPlanned(operator.recorder.writes)) return undefined;

@@ -12,6 +12,7 @@ import { createInterface } from "node:readline";
 import { stripVTControlCharacters } from "node:util";
 import { attempt, getOrInsert } from "@lenj/base";
 import type { Check } from "../check.js";
+import type { Thread } from "../clock/drivers/operator-clock.js";
 
 const hasGroups = process.platform !== "win32";
 const watchdog = '(read _ <&3; kill -9 0) >/dev/null 2>&1 & exec "$@" 3<&-';
@@ -21,13 +22,13 @@ const logLinesMax = 15;
 const openFilesMax = 300;
 
 export const canObserveThreads: boolean = existsSync(`/proc/self/task/${process.pid}/schedstat`);
-
-const canObserveChildren = existsSync(`/proc/self/task/${process.pid}/children`);
+export const canObserveChildren: boolean = existsSync(`/proc/self/task/${process.pid}/children`);
 const buffer = Buffer.alloc(4_096);
 
 export interface Usage {
   readonly isRunnable: boolean;
   readonly cpuMs: number;
+  readonly threads: readonly Thread[];
 }
 
 export interface Launch {
@@ -96,23 +97,24 @@ export class OperatorProcess {
 
   /** A thread that waits for a CPU is runnable, so this holds on a busy host too. */
   observeUsage(): Usage {
-    const usage = { isRunnable: this.#isKilled && this.exit === undefined, cpuMs: 0 };
-    if (!canObserveThreads || this.#isKilled || this.exit !== undefined) return usage;
+    const threads: Thread[] = [];
+    let isRunnable = this.#isKilled && this.exit === undefined;
     if (this.#files.size > openFilesMax) this.#closeFiles();
-    const pids = [String(this.#child.pid)];
+    const pids = canObserveThreads && !this.#isKilled && this.exit === undefined ? [Number(this.#child.pid)] : [];
     try {
       for (const pid of pids)
         for (const task of readdirSync(`/proc/${pid}/task`)) {
           const directory = `/proc/${pid}/task/${task}`;
-          usage.isRunnable ||= /\) [RD] /.test(this.#read(`${directory}/stat`));
-          usage.cpuMs += Number.parseInt(this.#read(`${directory}/schedstat`), 10) / 1e6;
-          if (canObserveChildren) pids.push(...(this.#read(`${directory}/children`).match(/\d+/g) ?? []));
+          const cpuMs = Number.parseInt(this.#read(`${directory}/schedstat`), 10) / 1e6;
+          threads.push({ pid, tid: Number(task), cpuMs, isRunnable: /\) [RDt] /.test(this.#read(`${directory}/stat`)) });
+          if (canObserveChildren) pids.push(...(this.#read(`${directory}/children`).match(/\d+/g) ?? []).map(Number));
         }
     } catch {
       // A thread has just exited.
-      usage.isRunnable = true;
+      isRunnable = true;
     }
-    return usage;
+    isRunnable ||= threads.some((thread) => thread.isRunnable);
+    return { isRunnable, cpuMs: threads.reduce((sum, { cpuMs }) => sum + cpuMs, 0), threads };
   }
 
   #read(path: string): string {

@@ -4,14 +4,16 @@
 // R1. A new replica finds no leader election lock, as if its predecessor's lease had expired.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { KubeObject } from "@lenj/client";
 import { type Check, CheckError } from "../check.js";
+import { OperatorClock } from "../clock/drivers/operator-clock.js";
 import { LoopDetector } from "../core/loop-detector.js";
+import { isLock, isNoise } from "../core/masks.js";
 import type { Recorder } from "../core/recorder.js";
-import { isLock, isNoise } from "../core/state.js";
-import { formatRequest, type WatchEvent, type Write } from "../core/trace.js";
+import { formatRequest, type Read, type WatchEvent, type Write } from "../core/trace.js";
 import type { Access, ReplicaSetup, Testbed } from "../testbed.js";
-import { OperatorProcess, prepareLaunch } from "./operator-process.js";
+import { canObserveChildren, OperatorProcess, prepareLaunch } from "./operator-process.js";
 import { type Call, type Decision, FaultProxy } from "./proxy.js";
 
 export interface Replica {
@@ -21,6 +23,8 @@ export interface Replica {
   /** Its distinct requests in this stage. */
   readonly requests: Set<string>;
   hasConnected: boolean;
+  /** Its requests wait until it has the wall clock of its predecessor. */
+  clockSet?: Promise<void>;
   /** Set for a deposed leader. Its requests wait for this, and it never reaches its lock again. */
   stall?: Promise<void>;
 }
@@ -31,12 +35,16 @@ export type WriteDecision = Extract<Decision, string | number> | ((code: number,
 export class PortConflictError extends CheckError {}
 
 const shownFieldsMax = 2;
+/** A process that does not sleep for this many polls gets its wall clock with the next skip. */
+const clockPollsMax = 500;
 const portConflict = /address already in use|EADDRINUSE|Only one usage of each socket address/i;
 const crashReason = /^(panic|fatal error|[\w.]*(Error|Exception))\b.*:/;
 
 export class Operator {
   readonly replicas = new Set<Replica>();
   readonly events: WatchEvent[] = [];
+  readonly reads: Read[] = [];
+  readonly clock: OperatorClock;
   readonly accesses = new Map<string, Access>();
   readonly staleReadable = new Set<string>();
   /** By "RESOURCE/NAME". */
@@ -46,6 +54,13 @@ export class Operator {
   leader: Replica | undefined;
   step = 0;
   crashCount = 0;
+  /** Of requests other than watches, Events and leader election. */
+  requestCount = 0;
+  /** In real time. */
+  lastWriteMs = Number.NEGATIVE_INFINITY;
+  /** Reads during the operator's start are not recorded, because exiting is a right response to their failure. */
+  hasStepBegun = false;
+  onRead: (read: Read) => 500 | undefined = () => undefined;
   onWrite: (write: Write, call: Call, replica: Replica) => Promise<WriteDecision> = async () => undefined;
   #startCount = 0;
   #portConflict: string | undefined;
@@ -57,7 +72,14 @@ export class Operator {
     readonly testbed: Testbed,
     readonly recorder: Recorder,
     readonly directory: string,
-  ) {}
+  ) {
+    const problems = {
+      "the check file has `clock: real`": check.clock === "real",
+      "a lab runs in real time": !testbed.isVirtual,
+      "that needs Linux on x86-64, with the children of a process in /proc": process.arch !== "x64" || !canObserveChildren,
+    };
+    this.clock = new OperatorClock(Object.entries(problems).find(([, applies]) => applies)?.[0]);
+  }
 
   /** `prepare` runs before the process starts. */
   async start(prepare?: (proxy: FaultProxy) => void): Promise<void> {
@@ -124,6 +146,17 @@ export class Operator {
     await Promise.all([...this.replicas].map((replica) => this.kill(replica)));
   }
 
+  async #setClock({ process }: Replica, { clientPort }: Call): Promise<void> {
+    const { clock } = this;
+    // A thread that exits during the observation cuts it short.
+    clock.checkConnection([...process.observeUsage().threads, ...process.observeUsage().threads], clientPort);
+    for (let polls = 0; clock.skippedMs > 0 && polls < clockPollsMax; polls++) {
+      const { isRunnable, threads } = process.observeUsage();
+      if (!isRunnable) return clock.skip(threads, 0);
+      await sleep(2);
+    }
+  }
+
   #isNoise(resource: string, name: string): boolean {
     return /^(events(\.events\.k8s\.io)?|leases\.coordination\.k8s\.io)$/.test(resource) || this.locks.has(`${resource}/${name}`);
   }
@@ -132,13 +165,21 @@ export class Operator {
     const { recorder } = this;
     const { resource, query, body } = call;
     const { verb, name, subresource, path } = call.info;
+    await (replica.clockSet ??= this.#setClock(replica, call));
     replica.hasConnected = true;
     const isRelevant = !this.#isNoise(resource, name);
     await replica.stall;
     if (replica !== this.leader && (replica.stall === undefined || !isRelevant)) return "drop";
     const request = resource === "" ? `${verb} ${path}` : formatRequest({ verb, resource, name, subresource });
     if (isRelevant && !replica.requests.has(request)) recorder.progress++;
+    if (isRelevant && verb !== "watch") this.requestCount++;
     replica.requests.add(request);
+    if (isRelevant && this.hasStepBegun && call.info.isResourceRequest && (verb === "get" || verb === "list")) {
+      const read = { step: this.step, verb, resource, subresource, name, writeCount: recorder.writes.length };
+      const failure = this.onRead(read);
+      this.reads.push(read);
+      if (failure !== undefined) return failure;
+    }
     if (query.get("resourceVersion") === "0" && verb !== "get") this.staleReadable.add(resource);
     const isConditional = verb === "update" || (verb === "patch" && body.includes("resourceVersion"));
     const { revision } = recorder;
@@ -184,7 +225,8 @@ export class Operator {
     recorder.writes.push({ ...write, fields: changed.join(), revisionAfter: Math.max(revision, write.revisionBefore) });
     const shown = changed.length > shownFieldsMax ? [...changed.slice(0, shownFieldsMax), "..."] : changed;
     recorder.tell("write", shown.length === 0 ? request : `${request} (${shown.join(", ")})`);
-    if (!isAction) this.loops.onWrite(request, performance.now());
+    if (!isAction) this.loops.onWrite(request, this.clock.nowMs);
+    this.lastWriteMs = performance.now();
     return true;
   }
 }

@@ -34,6 +34,7 @@ export interface Call {
   readonly query: URLSearchParams;
   readonly body: Buffer;
   readonly isWrite: boolean;
+  readonly clientPort: number;
 }
 
 /** Drop the connection, respond with an error, or forward the request and decide on its response. Only writes have an `object`. */
@@ -78,6 +79,7 @@ export class FaultProxy {
   readonly watches: Watches;
   /** Requests that wait for the api-server. */
   pending = 0;
+  port = 0;
   /** Grows with all traffic. */
   activity = 0;
   /** While it is set, reads of the held resources with resourceVersion=0 are served as of this revision. */
@@ -111,8 +113,9 @@ export class FaultProxy {
     server.on("upgrade", (request, socket, head) => void this.#tunnel(request, socket, head).catch(() => socket.destroy()));
     server.on("connection", (socket) => this.#own(socket));
     await once(server.listen(0, address), "listening");
+    this.port = (server.address() as AddressInfo).port;
     const name = "lenj-check";
-    const cluster = { server: `https://${address}:${(server.address() as AddressInfo).port}`, "certificate-authority-data": btoa(ca) };
+    const cluster = { server: `https://${address}:${this.port}`, "certificate-authority-data": btoa(ca) };
     return JSON.stringify({
       apiVersion: "v1",
       kind: "Config",
@@ -135,14 +138,21 @@ export class FaultProxy {
     socket.on("error", () => socket.destroy()).on("close", () => this.#sockets.delete(socket));
   }
 
-  #callOf({ method = "GET", url = "/", headers }: IncomingMessage | Http2ServerRequest, body: Buffer): Call {
+  #callOf({ method = "GET", url = "/", headers, socket }: IncomingMessage | Http2ServerRequest, body: Buffer): Call {
     if (headers.authorization?.split(" ")[1] !== this.#token) throw new Error("Unauthorized");
     this.activity++;
     const { pathname, searchParams: query } = new URL(`https://${address}${url}`);
     // An exec over WebSocket is a GET, but needs the permission to create.
     const info = parseRequestInfo(headers.upgrade !== undefined && pathname.endsWith("/exec") ? "POST" : method, pathname, query);
     const isWrite = info.isResourceRequest && /^(create|update|patch|delete)/.test(info.verb) && !query.has("dryRun");
-    return { info, resource: [info.resource, info.apiGroup].filter(Boolean).join("."), query, body, isWrite };
+    return {
+      info,
+      resource: [info.resource, info.apiGroup].filter(Boolean).join("."),
+      query,
+      body,
+      isWrite,
+      clientPort: socket.remotePort ?? 0,
+    };
   }
 
   async #track<T>(response: Promise<T>): Promise<T> {
@@ -186,8 +196,10 @@ export class FaultProxy {
     }
     const { query, initialEvents } = await this.#rewind(request, call);
     const { code, headers, stream } = await this.#forward(request, call, query);
-    const body = call.isWrite && headers["content-type"]?.includes("json") ? await readBody(stream) : undefined;
-    if (decision(code, JSON.parse(body?.toString() || "{}")) === "drop") return reset(response);
+    const isWhole =
+      call.info.isResourceRequest && call.info.verb !== "watch" && (call.isWrite || !/^(log|proxy)$/.test(call.info.subresource));
+    const body = isWhole && headers["content-type"]?.includes("json") ? await this.#track(readBody(stream)) : undefined;
+    if (decision(code, JSON.parse((call.isWrite && body?.toString()) || "{}")) === "drop") return reset(response);
     response.writeHead(code, headers);
     if (body !== undefined) response.end(body);
     else if (call.info.verb === "watch" && code === 200) this.watches.relay(call.resource, stream, response, initialEvents);

@@ -3,15 +3,22 @@
 // Q1. The operator is idle if no request is pending, no traffic passes and none of its threads can run. Without /proc, a longer pause in
 //     the traffic stands in for the threads.
 // Q2. Only time in which the operator is idle counts as silence, so a busy host makes a run slower but does not change its outcome.
-import { setTimeout as sleep } from "node:timers/promises";
+// Q3. Where it can, silence is skipped instead of waited for. The cluster's time then advances by as much as the operator's.
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import type { corev1 } from "@lenj/proto/k8s";
 import { LoopDetector } from "../core/loop-detector.js";
+import { Silence } from "../core/silence.js";
+import type { Update } from "../core/trace.js";
 import type { Operator } from "./operator.js";
 import { canObserveThreads } from "./operator-process.js";
 
 export interface Patience {
   /** The silence after which the wait ends. */
   readonly quietMs: number;
+  /** Replaces it, if it is longer and the operator's clock can skip. */
+  readonly skipMs?: number | undefined;
+  /** A wait in real time throws OutOfBudgetError at this wall-clock time. */
+  readonly deadlineMs?: number | undefined;
   /** Ends the wait earlier. It is asked only when nothing moves. */
   readonly isDone?: (silenceMs: number) => boolean | Promise<boolean>;
   /** The cluster's timers are not waited for. */
@@ -29,6 +36,8 @@ export class UnsettledError extends Error {
   }
 }
 
+export class OutOfBudgetError extends Error {}
+
 const pollMsMin = canObserveThreads ? 2 : 50;
 const pollMsMax = 50;
 /** Less CPU time between two observations is a runtime's housekeeping. */
@@ -43,16 +52,51 @@ const turnMs = 1_000;
 const crashesMax = 4;
 /** A step that exceeds its timeout in fewer rounds of changes is slow rather than endless. */
 const roundsMin = 30;
+/** A skip goes to the next timeout, but at least this share of the silence so far, because runtimes have frequent timers of their own. */
+const skipShareMin = 1 / 8;
+/** A leader must renew its lock in time. */
+const skipMsMax = { usual: 60_000, withLock: 5_000 };
+/** A short timer just after a write passes in real time, so that a loop behind a rate limiter keeps its rate. */
+const shortTimerMsMax = 250;
+const shortTimersMsMax = 10_000;
+/** During a longer wait in real time, another run may start. */
+const longWaitMsMin = 20_000;
+
+interface Observation {
+  isRunnable: boolean;
+  cpuMs: number;
+  pending: number;
+  activity: number;
+}
+
+/** The counters of one wait, in milliseconds. */
+interface Wait {
+  readonly silence: Silence;
+  /** How far the cluster has advanced since the last change. */
+  clusterMs: number;
+  /** Skipped by the operator, but not yet by the cluster. */
+  owedMs: number;
+  /** Real silence since the operator's last request. */
+  realMs: number;
+  /** All silence since then. */
+  delayMs: number;
+  shortTimersMs: number;
+}
 
 export class Quiescence {
   /** The longest silence after which something still happened. */
   silenceMsMax = 0;
+  /** The longest silence after which the operator sent a request. */
+  delayMsMax = 0;
+  /** What kept changing during the last wait. */
+  drift: readonly Update[] = [];
   /** A fault keeps the operator from restarting. */
   isDown = false;
 
   constructor(
     readonly operator: Operator,
     readonly signal: AbortSignal,
+    readonly onLongWait: () => void,
   ) {}
 
   /** Awaits work that may need the cluster's time to pass. `onIdle` learns for how long the operator has been idle meanwhile. */
@@ -60,7 +104,7 @@ export class Quiescence {
     const over = Promise.allSettled([work]);
     for (let idleMs = 0; (await Promise.race([over, sleep(pollMsMax, undefined, { signal: this.signal })])) === undefined; ) {
       // A webhook call must not time out in virtual time while the operator waits for a CPU.
-      if (this.#observe().isRunnable) continue;
+      if (this.#observe().isRunnable || (await this.#endOverdueWaits())) continue;
       idleMs += pollMsMax;
       await this.operator.testbed.advance(Math.min(idleMs / 10, 250));
       await onIdle?.(idleMs);
@@ -69,33 +113,89 @@ export class Quiescence {
   }
 
   /** Returns whether `isDone` ended the wait. */
-  async settle({ quietMs, isDone, isBrief = false }: Patience): Promise<boolean> {
+  async settle(patience: Patience): Promise<boolean> {
     const { operator } = this;
-    const { recorder, testbed, check } = operator;
+    const { recorder, testbed, check, clock } = operator;
+    const { quietMs, skipMs = 0, isDone, isBrief = false } = patience;
     operator.loops = new LoopDetector();
-    const deadlineMs = performance.now() + check.timeoutMs + quietMs;
-    let [silenceMs, clusterMs, progress] = [0, 0, recorder.progress];
-    for (let rounds = 0; ; ) {
-      silenceMs += await this.#awaitIdle();
-      if (progress !== recorder.progress) {
-        this.silenceMsMax = Math.max(this.silenceMsMax, silenceMs);
-        [silenceMs, clusterMs, progress] = [0, 0, recorder.progress];
-        if (++rounds > roundsMin && performance.now() > deadlineMs)
+    const silence = new Silence();
+    const wait: Wait = { silence, clusterMs: 0, owedMs: 0, realMs: 0, delayMs: 0, shortTimersMs: 0 };
+    const timeoutAtMs = performance.now() + check.timeoutMs + quietMs;
+    let [progress, requestCount, rounds] = [recorder.progress, operator.requestCount, 0];
+    for (;;) {
+      this.#count(wait, await this.#awaitIdle(), true);
+      const waitMs = clock.problem === undefined ? Math.max(quietMs, skipMs) : quietMs;
+      if (requestCount !== operator.requestCount) {
+        this.delayMsMax = Math.max(this.delayMsMax, wait.delayMs);
+        [wait.delayMs, wait.realMs, requestCount] = [0, 0, operator.requestCount];
+      }
+      if (progress !== recorder.progress || recorder.updates.length > 0) {
+        if (silence.onRound(recorder.updates.splice(0), progress !== recorder.progress, waitMs)) rounds++;
+        [wait.clusterMs, progress] = [0, recorder.progress];
+        this.silenceMsMax = Math.max(this.silenceMsMax, silence.endedMsMax);
+        if (rounds > roundsMin && performance.now() > timeoutAtMs)
           throw new UnsettledError(`${recorder.lastChanged} keeps changing`, recorder.lastChanged);
       }
       if (await this.restartIfDown()) continue;
-      if (clusterMs > 0 && (await isDone?.(silenceMs))) return true;
-      if (clusterMs < (isBrief || !testbed.isVirtual ? turnMs : this.#clusterQuietMs())) {
-        const durationMs = Math.min(clusterMs + turnMs, 10 * turnMs);
+      if (wait.clusterMs > 0 && (await isDone?.(silence.ms))) return true;
+      const isClusterQuiet = wait.clusterMs >= (isBrief || !testbed.isVirtual ? turnMs : this.#clusterQuietMs());
+      if (wait.owedMs > 0 || !isClusterQuiet) {
+        const durationMs = wait.owedMs || Math.min(wait.clusterMs + turnMs, 10 * turnMs);
         await testbed.advance(durationMs);
-        clusterMs += durationMs;
-      } else if (silenceMs >= quietMs) return false;
-      else {
-        const pauseMs = Math.min(quietMs - silenceMs, 50 + silenceMs / 2, 500);
-        await sleep(pauseMs, undefined, { signal: this.signal });
-        silenceMs += pauseMs;
-      }
+        [wait.clusterMs, wait.owedMs] = [wait.clusterMs + durationMs, 0];
+      } else if (silence.ms >= waitMs) {
+        this.drift = silence.drift;
+        return false;
+      } else if (!(await this.#skip(wait, waitMs - silence.ms))) await this.#pause(wait, waitMs - silence.ms, patience.deadlineMs);
     }
+  }
+
+  #count(wait: Wait, durationMs: number, isReal: boolean): void {
+    wait.silence.ms += durationMs;
+    wait.delayMs += durationMs;
+    if (isReal) wait.realMs += durationMs;
+  }
+
+  async #pause(wait: Wait, remainingMs: number, deadlineMs = Number.POSITIVE_INFINITY): Promise<void> {
+    const { clock, check } = this.operator;
+    if (clock.problem !== undefined && wait.silence.ms >= check.quietMs) {
+      if (Date.now() >= deadlineMs) throw new OutOfBudgetError();
+      if (remainingMs >= longWaitMsMin) this.onLongWait();
+    }
+    const pauseMs = Math.min(remainingMs, clock.skippedMs > 0 ? pollMsMax : Math.min(50 + wait.silence.ms / 2, 500));
+    await sleep(pauseMs, undefined, { signal: this.signal });
+    this.#count(wait, pauseMs, true);
+  }
+
+  /** Returns false if the time must pass for real. */
+  async #skip(wait: Wait, remainingMs: number): Promise<boolean> {
+    const { clock, leader, locks, check, lastWriteMs } = this.operator;
+    if (clock.problem !== undefined || leader === undefined) return false;
+    const { threads } = leader.process.observeUsage();
+    if (await clock.probe(threads)) return true;
+    if (clock.hasOtherConnection(threads, leader.proxy.port) && wait.realMs < check.quietMs) return false;
+    const timerMs = clock.remainingMs(threads);
+    if (timerMs < shortTimerMsMax && performance.now() - lastWriteMs < shortTimerMsMax && wait.shortTimersMs < shortTimersMsMax) {
+      const pauseMs = Math.max(timerMs, 1);
+      await sleep(pauseMs, undefined, { signal: this.signal });
+      wait.shortTimersMs += pauseMs + pollMsMin;
+      return true;
+    }
+    // A request that is still in a socket would time out.
+    const before = this.#observe();
+    await nextTurn();
+    await nextTurn();
+    const after = this.#observe();
+    if (after.isRunnable || after.pending > 0 || after.activity !== before.activity || after.cpuMs !== before.cpuMs) return true;
+    const limitMs = Math.min(remainingMs, locks.size > 0 ? skipMsMax.withLock : skipMsMax.usual);
+    const seconds = Math.ceil(Math.min(limitMs, Math.max(timerMs, wait.delayMs * skipShareMin, wait.silence.ms * skipShareMin, 1)) / 1_000);
+    const current = leader.process.observeUsage().threads;
+    clock.skip(current, seconds);
+    if (clock.problem !== undefined) return true;
+    this.#count(wait, seconds * 1_000, false);
+    wait.owedMs = seconds * 1_000;
+    await clock.endOverdueWaits(current);
+    return true;
   }
 
   /** Starts a replica, and waits for its first request and its webhooks. */
@@ -114,6 +214,7 @@ export class Quiescence {
             : `The operator did not connect to the cluster within ${timeoutMs / 1_000} s. It must use the kubeconfig that KUBECONFIG names.`,
         );
       await sleep(pollMsMax, undefined, { signal: this.signal });
+      await this.#endOverdueWaits();
       if (replica.hasConnected) await operator.testbed.advance(pollMsMax);
       if (!isRunnable) waitedMs += pollMsMax;
     }
@@ -141,7 +242,12 @@ export class Quiescence {
     );
   }
 
-  #observe(): { isRunnable: boolean; cpuMs: number; pending: number; activity: number } {
+  async #endOverdueWaits(): Promise<boolean> {
+    const { clock, replicas } = this.operator;
+    return clock.skippedMs > 0 && clock.endOverdueWaits([...replicas].flatMap(({ process }) => process.observeUsage().threads));
+  }
+
+  #observe(): Observation {
     const total = { isRunnable: false, cpuMs: 0, pending: 0, activity: 0 };
     for (const { process, proxy } of this.operator.replicas) {
       const { isRunnable, cpuMs } = process.observeUsage();
@@ -168,10 +274,10 @@ export class Quiescence {
       if (isSilent && (isAsleep || spinMs > spinCPUMsMax)) {
         if (now.pending === 0) {
           loops.onIdle();
-          return Math.max(pollMs, spinMs);
-        }
-        await testbed.advance(Math.ceil(pollMs));
-      }
+          if (!(await this.#endOverdueWaits())) return Math.max(pollMs, spinMs);
+          pollMs = pollMsMin / 2;
+        } else await testbed.advance(Math.ceil(pollMs));
+      } else if (pollMs === pollMsMax) await this.#endOverdueWaits();
       last = now;
     }
   }

@@ -3,6 +3,7 @@
 // Owns:  the workers, each with a temporary directory; close() ends them.
 // K1. A worker has its own process group and exits when its channel closes, so it cleans up even if the campaign is killed.
 // K2. If copies of the operator collide on a port, each worker gets a network namespace. Where that is impossible, runs take turns.
+// K3. At most `jobs` runs work at once, those of the lowest rank first. Runs that only wait do not count, unless `jobs` is 1.
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -12,18 +13,21 @@ import { findProgram, programFile } from "@lenj/base/programs";
 import type { Trace } from "../core/trace.js";
 import type { RunRequest } from "./run.js";
 
-export type WorkerReply = { readonly trace: Trace } | { readonly error: string; readonly isPortConflict: boolean };
+export type WorkerReply = { readonly durationMs?: number } & (
+  | { readonly trace: Trace }
+  | { readonly error: string; readonly isPortConflict: boolean; readonly hasLookedAhead?: boolean }
+);
 
 /** A run creates a cluster's worth of short-lived objects. */
 const nodeFlags = ["--min-semi-space-size=32", "--max-semi-space-size=32"];
 const workerBytes = 2 ** 30;
 const errorLengthMax = 2_000;
 
-/** A run spends about half of its time waiting for the operator's timers. */
-export function defaultJobs(): number {
-  const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
-  return Math.max(1, Math.min(2 * availableParallelism(), Math.floor(memoryBytes / workerBytes)));
-}
+const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
+const workersMax = Math.max(1, Math.floor(memoryBytes / workerBytes));
+
+/** A run spends about half of its time making sure that the operator is idle. */
+export const defaultJobs = (): number => Math.min(2 * availableParallelism(), workersMax);
 
 /** The command prefix that gives a process its own loopback interface, if this host allows it. */
 function findIsolation(): string[] | undefined {
@@ -57,9 +61,14 @@ class Worker {
       });
   }
 
-  run(request: RunRequest): Promise<WorkerReply> {
+  run(request: RunRequest, onLongWait: () => void): Promise<WorkerReply> {
     this.#child.send(request, () => {}); // A failure shows as its exit.
-    return Promise.race([new Promise<WorkerReply>((resolve) => this.#child.once("message", resolve)), this.#ended]);
+    const reply = new Promise<WorkerReply>((resolve) =>
+      this.#child
+        .removeAllListeners("message")
+        .on("message", (message: WorkerReply | "waiting") => (message === "waiting" ? onLongWait() : resolve(message))),
+    );
+    return Promise.race([reply, this.#ended]);
   }
 
   async close(): Promise<void> {
@@ -73,7 +82,9 @@ export class Workers {
   note: string | undefined;
   readonly #all = new Set<Worker>();
   readonly #idle: Worker[] = [];
-  readonly #busy = new Set<Promise<unknown>>();
+  readonly #queue: { readonly rank: number; readonly start: () => void }[] = [];
+  #workingCount = 0;
+  #waitingCount = 0;
   #prefix: readonly string[];
   #isClosed = false;
 
@@ -85,16 +96,44 @@ export class Workers {
     this.#prefix = prefix;
   }
 
-  async run(request: RunRequest): Promise<WorkerReply> {
-    while (this.#busy.size >= this.jobs) await Promise.race(this.#busy);
-    if (this.#isClosed) throw new Error("Interrupted.");
+  /** `prepare` is called when the run can start, and may return undefined to give up. */
+  async run(rank: number, prepare: () => RunRequest | undefined): Promise<WorkerReply | undefined> {
+    await new Promise<void>((start) => {
+      this.#queue.push({ rank, start });
+      this.#dispatch();
+    });
+    let isWaiting = false;
+    const onLongWait = (): void => {
+      if (this.jobs === 1) return;
+      [isWaiting, this.#workingCount, this.#waitingCount] = [true, this.#workingCount - 1, this.#waitingCount + 1];
+      this.#dispatch();
+    };
+    let reply: WorkerReply | "outdated" | undefined;
+    try {
+      if (this.#isClosed) throw new Error("Interrupted.");
+      const request = prepare();
+      reply = request && (await this.#execute(request, onLongWait));
+    } finally {
+      if (isWaiting) this.#waitingCount--;
+      else this.#workingCount--;
+      // The caller may first ask for a run of a lower rank.
+      setImmediate(() => this.#dispatch());
+    }
+    return reply === "outdated" ? this.run(rank, prepare) : reply;
+  }
+
+  #dispatch(): void {
+    this.#queue.sort((a, b) => a.rank - b.rank);
+    const hasRoom = (): boolean =>
+      this.#workingCount < this.jobs && this.#workingCount + this.#waitingCount < Math.max(this.jobs, workersMax);
+    for (; this.#queue.length > 0 && hasRoom(); this.#workingCount++) this.#queue.shift()?.start();
+  }
+
+  async #execute(request: RunRequest, onLongWait: () => void): Promise<WorkerReply | "outdated"> {
     const { note } = this;
     const worker = this.#idle.pop() ?? new Worker(this.#prefix);
     this.#all.add(worker);
-    const running = worker.run(request);
-    this.#busy.add(running);
-    const reply = await running;
-    this.#busy.delete(running);
+    const reply = await worker.run(request, onLongWait);
     if (this.#isClosed) throw new Error("Interrupted.");
     const isPortConflict = "error" in reply && reply.isPortConflict;
     if (isPortConflict && request.fault === undefined) this.separate();
@@ -102,7 +141,7 @@ export class Workers {
     const isOutdated = note !== this.note;
     if (isOutdated || ("error" in reply && !isPortConflict)) void worker.close();
     else this.#idle.push(worker);
-    return isOutdated ? this.run(request) : reply;
+    return isOutdated ? "outdated" : reply;
   }
 
   async close(): Promise<void> {

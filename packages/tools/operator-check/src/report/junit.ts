@@ -15,12 +15,21 @@ export function formatJUnit(report: Report): string {
         ? element("skipped", `In the baseline: ${finding.title}`)
         : `<failure type="${finding.symptoms[0]?.oracle}" message="${escapeXML(finding.title)}">${escapeXML(formatFinding(report, finding))}</failure>`,
     })),
+    ...(report.lacksPermissions
+      ? [
+          {
+            id: "permissions",
+            durationMs: 0,
+            body: element("failure", `Missing RBAC permissions: ${report.permissions?.missing.join(", ")}`),
+          },
+        ]
+      : []),
     ...report.plans
       .filter(({ outcome }) => outcome !== "failed")
       .map(({ id, durationMs, outcome, reason, isBroken }) => ({
         id,
         durationMs,
-        body: outcome === "passed" ? "" : element(isBroken ? "error" : "skipped", reason ?? outcome),
+        body: outcome === "passed" ? "" : element(isBroken || outcome === "undecided" ? "error" : "skipped", reason ?? outcome),
       })),
   ];
   const count = (tag: string): number => cases.filter(({ body }) => body.startsWith(`<${tag}`)).length;

@@ -1,7 +1,7 @@
 // What every form of report says: a campaign's result with remedies, replay commands and the verdict. Pure.
 import { plural } from "@lenj/base";
 import { quoteIfNeeded } from "@lenj/lab";
-import type { CampaignResult, Finding, PlanResult } from "../result.js";
+import type { CampaignResult, Finding, MaskedField, PlanResult } from "../result.js";
 import { type BaselineEntry, isFixed } from "./baseline.js";
 import { remedyOf } from "./remedies.js";
 
@@ -17,13 +17,15 @@ export interface ReportedFinding extends Finding {
 /** Also the JSON report. */
 export interface Report extends CampaignResult {
   readonly kind: "OperatorCheckReport";
-  /** "inconclusive": nothing new was found, but a plan could not be run. */
+  /** "inconclusive": nothing new was found, but a plan could not be run, or is undecided. */
   readonly verdict: "passed" | "failed" | "inconclusive";
+  /** Missing RBAC permissions were to fail the check, and there are some. */
+  readonly lacksPermissions: boolean;
   /** New findings come first. */
   readonly findings: readonly ReportedFinding[];
 }
 
-export function buildReport(result: CampaignResult, baseline: readonly BaselineEntry[]): Report {
+export function buildReport(result: CampaignResult, baseline: readonly BaselineEntry[], needsPermissions: boolean = false): Report {
   const findings = result.findings
     .map((finding) => ({
       title: finding.symptoms[0]?.message ?? "",
@@ -36,9 +38,12 @@ export function buildReport(result: CampaignResult, baseline: readonly BaselineE
   const fixed = baseline
     .filter((entry) => isFixed(entry, result))
     .map(({ fingerprint }) => `The baseline's finding ${fingerprint} no longer occurs. Remove it with --update-baseline.`);
+  const lacksPermissions = needsPermissions && (result.permissions?.missing.length ?? 0) > 0;
+  const isIncomplete = result.plans.some(({ isBroken, outcome }) => isBroken || outcome === "undecided");
   return {
     kind: "OperatorCheckReport",
-    verdict: findings.some(({ known }) => !known) ? "failed" : result.plans.some(({ isBroken }) => isBroken) ? "inconclusive" : "passed",
+    verdict: lacksPermissions || findings.some(({ known }) => !known) ? "failed" : isIncomplete ? "inconclusive" : "passed",
+    lacksPermissions,
     ...result,
     findings,
     notes: [...result.notes, ...fixed],
@@ -47,36 +52,70 @@ export function buildReport(result: CampaignResult, baseline: readonly BaselineE
 
 export const describeStep = ({ steps }: Report, { plan }: Finding): string => `${plan.step + 1} of ${steps.length}, ${steps[plan.step]}`;
 
-export function describeVerdict({ findings }: Report): string {
+export function describeVerdict({ findings, plans, lacksPermissions, permissions }: Report): string {
   const knownCount = findings.filter(({ known }) => known).length;
-  if (knownCount === 0) return plural(findings.length, "finding");
-  return `${plural(findings.length - knownCount, "new finding")}, ${knownCount} in the baseline`;
+  const count = (wanted: PlanResult["outcome"]): number => plans.filter(({ outcome }) => outcome === wanted).length;
+  return [
+    knownCount === 0
+      ? plural(findings.length, "finding")
+      : `${plural(findings.length - knownCount, "new finding")}, ${knownCount} in the baseline`,
+    ...(lacksPermissions ? [plural(permissions?.missing.length ?? 0, "missing permission")] : []),
+    ...(count("undecided") > 0 ? [`${plural(count("undecided"), "plan")} undecided`] : []),
+    ...(count("left-out") > 0 ? [`${plural(count("left-out"), "plan")} left out`] : []),
+  ].join(", ");
 }
 
 /** "2 crash-after, 1 conflict". */
 export const tally = (names: readonly string[]): string =>
   [...new Set(names)].map((name) => `${names.filter((other) => other === name).length} ${name}`).join(", ");
 
+const describeDelay = (delayMs: number): string => (delayMs < 1_000 ? "under 1 s" : `about ${Math.round(delayMs / 1_000)} s`);
+
 /** What was and was not checked, as sentences. */
-export function describeCoverage({ plans, prunedCount, runCount, durationMs, notes }: Report): string[] {
+export function describeCoverage({ plans, prunedCount, runCount, durationMs, delays, notes }: Report): string[] {
   const having = (wanted: PlanResult["outcome"]): PlanResult[] => plans.filter(({ outcome }) => outcome === wanted);
   const leftOut = [...new Set(having("left-out").map(({ reason }) => reason))].map((reason) => {
     const kinds = having("left-out").flatMap((plan) => (plan.reason === reason ? [plan.kind] : []));
     return `Left out${reason === undefined ? "" : ` (${reason})`}: ${tally(kinds)}.`;
   });
+  const undecided = having("undecided");
   const outcomes = tally(plans.map(({ outcome }) => outcome.replace("-", " ")));
   return [
     `${plural(plans.length, "plan")}${outcomes && `: ${outcomes}`}. ${plural(prunedCount, "equivalent plan")} pruned. ${plural(runCount, "run")} in ${Math.round(durationMs / 1_000)} s.`,
     ...leftOut,
+    ...(undecided.length === 0
+      ? []
+      : [`Undecided (${undecided[0]?.reason}): ${tally(undecided.map(({ kind }) => kind))}. Raise --budget.`]),
+    `The operator's longest delay before a request was ${describeDelay(delays.resyncMs)} without faults, and ${describeDelay(delays.retryMs)} in a recovery.`,
     ...having("unconfirmed").map(({ id }) => `Plan ${id} showed a symptom that did not repeat.`),
     ...notes,
   ];
 }
 
-/** The report's lists that are not empty, with their titles. */
-export const listsOf = ({ permissions, learnedFields }: Report): [string, readonly string[]][] =>
-  Object.entries({
-    "Missing RBAC permissions": permissions?.missing ?? [],
-    "RBAC permissions that these steps did not use": permissions?.unused ?? [],
-    "Fields that differ between reference runs and are not compared": learnedFields,
-  }).filter(([, items]) => items.length > 0);
+const maskTitles: Readonly<Record<MaskedField["reason"], string>> = {
+  varies: "Fields that differ between runs without faults, of which only the presence and relations are compared",
+  unstable: "Fields and objects that only some runs without faults have, which are not compared",
+  drifts: "Fields and objects that change as time passes, which are not compared",
+  ignored: "Fields that the check file ignores",
+  timestamp: "Fields whose timestamps are not compared",
+  "built-in": "Fields and objects of Kubernetes' bookkeeping, which are not compared",
+};
+
+/** The report's lists that are not empty, with their titles. A terminal shows only the length of a routine one. */
+export function listsOf({
+  permissions,
+  maskedFields,
+  unreachedRequests,
+}: Report): [title: string, items: readonly string[], isRoutine?: boolean][] {
+  const lists: ReturnType<typeof listsOf> = [
+    ["Missing RBAC permissions", permissions?.missing ?? []],
+    ["RBAC permissions that these steps did not use", permissions?.unused ?? []],
+    ["Requests that no fault reached", unreachedRequests],
+    ...Object.entries(maskTitles).map(([wanted, title]): ReturnType<typeof listsOf>[number] => [
+      title,
+      maskedFields.filter(({ reason }) => reason === wanted).map(({ field }) => field),
+      wanted === "timestamp" || wanted === "built-in",
+    ]),
+  ];
+  return lists.filter(([, items]) => items.length > 0);
+}

@@ -7,7 +7,8 @@ import { describeCoverage, describeStep, describeVerdict, listsOf, type Report, 
 const itemsMax = 6;
 const storyLineLengthMax = 200;
 
-export function formatText(report: Report): string {
+/** With `isWhole`, the lists of what was not checked are complete. */
+export function formatText(report: Report, isWhole: boolean = false): string {
   const findings = report.findings.map((finding, index) =>
     finding.known
       ? printable([`In the baseline: ${finding.title} (${finding.fingerprint})`])
@@ -16,7 +17,11 @@ export function formatText(report: Report): string {
   return `${[
     printable([`Lenj operator check of ${report.file}`]),
     ...findings,
-    ...listsOf(report).map(([title, items]) => printable([`${title}:`, ...firstOf(items, (item) => [item]).map(indent)])),
+    ...listsOf(report).map(([title, items, isRoutine]) =>
+      isRoutine && !isWhole
+        ? `${title}: ${items.length} (see --report)`
+        : printable([`${title}:`, ...(isWhole ? items : firstOf(items, (item) => [item])).map(indent)]),
+    ),
     printable(describeCoverage(report)),
     `${report.verdict.toUpperCase()}: ${describeVerdict(report)}`,
   ].join("\n\n")}\n`;

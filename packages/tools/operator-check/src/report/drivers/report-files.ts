@@ -15,6 +15,7 @@ export interface ReportOptions {
   readonly report?: readonly string[] | undefined;
   readonly baseline?: string | undefined;
   readonly updateBaseline?: boolean | undefined;
+  readonly failOnMissingPermissions?: boolean | undefined;
 }
 
 interface Form {
@@ -28,7 +29,7 @@ const forms: ReadonlyMap<string, Form> = new Map([
   [".json", form('{\n  "kind": "OperatorCheckReport",', (report) => `${JSON.stringify(report, undefined, 2)}\n`)],
   [".xml", form(junitStart, formatJUnit)],
   [".html", form(pageStart, (report) => formatPage(report, readPageStyle()))],
-  [".txt", form("Lenj operator check of ", formatText)],
+  [".txt", form("Lenj operator check of ", (report) => formatText(report, true))],
 ]);
 
 /** Throws before the campaign what `publishReports` would throw after it. */
@@ -41,15 +42,15 @@ export function prepareReports(options: ReportOptions): void {
   }
 }
 
-export function publishReports(result: CampaignResult, options: ReportOptions): { readonly text: string; readonly exitCode: 0 | 1 } {
+export function publishReports(result: CampaignResult, options: ReportOptions): { readonly text: string; readonly exitCode: 0 | 1 | 2 } {
   let entries = readBaseline(options);
   if (options.updateBaseline === true && options.baseline !== undefined) {
     entries = planBaseline(entries, result);
     writeFileSync(options.baseline, formatBaseline(entries));
   }
-  const report = buildReport(result, entries);
+  const report = buildReport(result, entries, options.failOnMissingPermissions);
   for (const file of options.report ?? []) writeFileSync(file, chooseReportForm(file, forms).format(report));
-  return { text: formatText(report), exitCode: report.verdict === "failed" ? 1 : 0 };
+  return { text: formatText(report), exitCode: ({ passed: 0, failed: 1, inconclusive: 2 } as const)[report.verdict] };
 }
 
 function readBaseline({ baseline: file, updateBaseline = false }: ReportOptions): BaselineEntry[] {

@@ -26,7 +26,7 @@ export async function startInProcessTestbed(check: Check, { seed, directory, onC
   const relay = await startWebhookRelay(check.webhooks, directory);
   const { cluster, plane, storage } = await assembleCluster({
     seed,
-    records,
+    records: [...paddingOf(seed), ...records],
     authorization: "RBAC",
     standardStorageClass: "never",
     startTime: new Date(Date.now() - leadMs),
@@ -65,6 +65,10 @@ export async function startInProcessTestbed(check: Check, { seed, directory, onC
   };
 }
 
+/** It shifts all resourceVersions, so that the reference runs show which fields depend on one. */
+const paddingOf = (seed: number): Records =>
+  Array.from({ length: (seed * 37) % 101 }, (_, index) => ({ key: `/padding/${index}`, value: new Uint8Array() }));
+
 async function applySetup(check: Check): Promise<Records> {
   const hasOwnClass = ofKind(check.setup, "StorageClass").some(
     ({ metadata }) => metadata?.name === "standard" || metadata?.annotations?.["storageclass.kubernetes.io/is-default-class"] === "true",
@@ -96,7 +100,8 @@ async function reportChanges(storage: Assembly["storage"], onChange: TestbedOpti
     if (type === "put") values.set(key, value);
     else values.delete(key);
     const object = JSON.parse(decoder.decode(type === "put" ? value : before)) as KubeObject;
+    const stored = object.kind === "Node" && before !== undefined ? (JSON.parse(decoder.decode(before)) as KubeObject) : undefined;
     object.metadata = { ...object.metadata, resourceVersion: String(revision) };
-    onChange({ type: type === "delete" ? "DELETED" : before === undefined ? "ADDED" : "MODIFIED", revision, object });
+    onChange({ type: type === "delete" ? "DELETED" : before === undefined ? "ADDED" : "MODIFIED", revision, object, before: stored });
   };
 }

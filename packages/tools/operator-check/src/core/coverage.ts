@@ -1,0 +1,46 @@
+// What a campaign did not look at: masked fields, and requests that no fault reached.
+import type { MaskedField } from "../result.js";
+import type { Access } from "../testbed.js";
+import { isBookkeeping } from "./masks.js";
+import { type Plan, requestKind } from "./plan.js";
+import { keyOf, type Reference } from "./reference.js";
+import { anyTime, compileIgnore } from "./state.js";
+import type { Trace } from "./trace.js";
+
+export function listMaskedFields({ stages }: Reference, traces: readonly Trace[], ignore: readonly string[]): MaskedField[] {
+  const isIgnored = compileIgnore(ignore);
+  const reasons = new Map<string, MaskedField["reason"]>();
+  const add = (reason: MaskedField["reason"], fields: readonly string[]): void =>
+    fields.forEach((field) => void reasons.set(field, reason));
+  for (const { noise, stages } of traces) {
+    add("built-in", noise);
+    add(
+      "built-in",
+      stages.flatMap(({ objects }) => objects.filter(isBookkeeping).map(({ kind }) => `${kind}/* (of built-in controllers)`)),
+    );
+  }
+  for (const { state, varyingFields, unstableFields, driftingFields } of stages) {
+    const entries = Object.entries(state);
+    const fields = entries.flatMap(([subject, entry]) => Object.entries(entry.fields).map(([path, value]) => ({ subject, path, value })));
+    add(
+      "built-in",
+      entries.flatMap(([subject, { masked }]) => Object.keys(masked).map((path) => keyOf({ subject, path }))),
+    );
+    add("timestamp", fields.filter(({ value }) => value.includes(anyTime)).map(keyOf));
+    add("varies", varyingFields);
+    add("unstable", unstableFields);
+    add("drifts", driftingFields);
+    add("ignored", fields.filter(({ subject, path }) => isIgnored(subject, path)).map(keyOf));
+  }
+  return [...reasons].map(([field, reason]) => ({ field, reason })).sort((a, b) => (a.field < b.field ? -1 : 1));
+}
+
+/** `injected` are the plans whose fault was triggered and judged. */
+export function listUnreachedRequests(accesses: readonly Access[], injected: readonly Plan[]): string[] {
+  const reached = new Set(injected.flatMap(({ targets }) => targets));
+  const kinds = accesses.map(({ verb, group, resource: path }) => {
+    const [resource = "", subresource = ""] = path.split("/");
+    return requestKind({ verb, resource: [resource, group].filter(Boolean).join("."), subresource });
+  });
+  return [...new Set(kinds)].filter((kind) => !reached.has(kind)).sort();
+}

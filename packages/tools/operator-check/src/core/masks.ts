@@ -1,0 +1,82 @@
+// What Kubernetes itself makes differ between two correct runs. Only exact kinds and paths are listed; the rest is learned.
+import type { KubeObject } from "@lenj/client";
+
+/** Such as "Deployment.apps", or "Pod". */
+const typeOf = ({ apiVersion = "", kind }: KubeObject): string => [kind, ...apiVersion.split("/").slice(0, -1)].join(".");
+
+const noiseTypes: ReadonlySet<string> = new Set([
+  "Event",
+  "Event.events.k8s.io",
+  "Lease.coordination.k8s.io",
+  "CSINode.storage.k8s.io",
+  "IPAddress.networking.k8s.io",
+  "ControllerRevision.apps",
+]);
+
+const ofEveryKind = ["metadata.resourceVersion", "metadata.generation", "metadata.managedFields"];
+const history = ["status.collisionCount"];
+const maskedPaths: Readonly<Record<string, readonly string[]>> = {
+  Node: ["status"],
+  Pod: [
+    "metadata.labels.pod-template-hash",
+    "metadata.labels.controller-revision-hash",
+    "metadata.labels.pod-template-generation",
+    "metadata.labels.topology.kubernetes.io/zone",
+    "spec.nodeName",
+    "status.hostIP",
+    "status.hostIPs",
+    "status.*ontainerStatuses[*].containerID",
+  ],
+  PersistentVolumeClaim: ["metadata.annotations.volume.kubernetes.io/selected-node"],
+  "Deployment.apps": ["metadata.annotations.deployment.kubernetes.io/revision", ...history],
+  "DaemonSet.apps": ["metadata.annotations.deprecated.daemonset.template.generation", ...history],
+  "StatefulSet.apps": ["status.currentRevision", "status.updateRevision", ...history],
+};
+
+const compile = (paths: readonly string[]): RegExp =>
+  new RegExp(`^(${[...ofEveryKind, ...paths].map((path) => path.replace(/[.[\]]/g, "\\$&").replaceAll("*", "[\\w-]*")).join("|")})$`);
+const masks = new Map(Object.entries(maskedPaths).map(([type, paths]) => [type, compile(paths)]));
+const defaultMask = compile([]);
+
+/** Matches the paths that are not compared. */
+export const maskOf = (object: KubeObject): RegExp => masks.get(typeOf(object)) ?? defaultMask;
+
+/** By Kubernetes' API conventions, these lists are sets, so their order records only which item came first. */
+export const unorderedLists = /^(metadata\.(finalizers|ownerReferences)|status\.conditions)$/;
+
+/** By the same conventions, these fields repeat metadata.generation. */
+export const observedGenerations = /^status\.(conditions\[[^\]]*\]\.)?observedGeneration$/;
+
+/** It is used for leader election. */
+export const isLock = (object: KubeObject): boolean =>
+  /^(Lease\.coordination\.k8s\.io|(Cluster)?KopfPeering\.(kopf\.dev|zalando\.org))$/.test(typeOf(object)) ||
+  object.metadata?.annotations?.["control-plane.alpha.kubernetes.io/leader"] !== undefined;
+
+/** Its changes say nothing about the operator's progress. */
+export const isNoise = (object: KubeObject): boolean => noiseTypes.has(typeOf(object)) || isLock(object);
+
+/** A built-in workload controller manages it. */
+export const isDerived = ({ metadata }: KubeObject): boolean =>
+  metadata?.ownerReferences?.some(({ apiVersion }) => /^(apps|batch)\//.test(apiVersion ?? "")) === true;
+
+/** Bookkeeping of built-in controllers, which follows from objects that are compared. */
+export function isBookkeeping(object: KubeObject): boolean {
+  const { labels = {}, annotations = {} } = object.metadata ?? {};
+  switch (typeOf(object)) {
+    case "ReplicaSet.apps":
+      return isDerived(object);
+    case "PersistentVolume":
+      return "pv.kubernetes.io/provisioned-by" in annotations;
+    case "EndpointSlice.discovery.k8s.io":
+      return labels["endpointslice.kubernetes.io/managed-by"]?.endsWith(".k8s.io") === true;
+    default:
+      return typeOf(object) === "Endpoints" && labels["endpoints.kubernetes.io/managed-by"] === "endpoint-controller";
+  }
+}
+
+/** The values that the cluster has assigned to the object, and what they are. */
+export function identitiesOf(object: KubeObject): [value: string, what: "UID" | "address"][] {
+  const { spec, status } = object as { spec?: { clusterIPs?: string[] }; status?: { podIPs?: { ip: string }[] } };
+  const addresses = typeOf(object) === "Service" ? spec?.clusterIPs : typeOf(object) === "Pod" ? status?.podIPs?.map(({ ip }) => ip) : [];
+  return [[object.metadata?.uid ?? "", "UID"], ...(addresses ?? []).map((address): [string, "address"] => [address, "address"])];
+}

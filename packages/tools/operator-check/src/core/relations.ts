@@ -1,0 +1,86 @@
+// What stays the same about values that differ in each run: a password is equal to its copy, and to what it was a step earlier.
+import { getOrInsert } from "@lenj/base";
+import { decodeBase64, decodeUTF8, isUTF8 } from "@lenj/base/bytes";
+import { createHash } from "@lenj/base/hash";
+import type { State } from "./state.js";
+
+export interface Place {
+  readonly subject: string;
+  readonly path: string;
+}
+
+export interface Relation {
+  readonly type: keyof typeof relations;
+  readonly field: Place;
+  /** Undefined for the same field after the previous step. */
+  readonly other?: Place | undefined;
+}
+
+/** The states of one run after a step, and after the one before. */
+export interface Sample {
+  readonly state: State;
+  readonly previous?: State | undefined;
+}
+
+/** A shorter text may occur in another, or recur, by chance. */
+const distinctLengthMin = 6;
+const digestLengthMin = 8;
+
+/** A value as it is, and decoded if it is base64, as in a Secret. */
+function formsOf(value: string): string[] {
+  const bytes = /^([\w+/]{4})*([\w+/]{2}==|[\w+/]{3}=)?$/.test(value) ? decodeBase64(value) : undefined;
+  return bytes !== undefined && isUTF8(bytes) ? [value, decodeUTF8(bytes)] : [value];
+}
+
+type Forms = readonly string[];
+const contains = (a: Forms, b: Forms): boolean => a.some((x) => b.some((y) => y.length >= distinctLengthMin && x.includes(y)));
+const digestsOf = (forms: Forms): string[] =>
+  forms.flatMap((form) =>
+    (["sha256", "sha1", "sha512"] as const).map((name) => createHash(name).update(form).digest("hex").slice(0, digestLengthMin)),
+  );
+
+/** By how a report describes the expected value. */
+const relations = {
+  "equal to": (a: Forms, b: Forms): boolean => a.some((form) => b.includes(form)),
+  containing: contains,
+  "part of": (a: Forms, b: Forms): boolean => contains(b, a),
+  "a hash of": (a: Forms, b: Forms): boolean => a.some((form) => /[0-9a-f]{8}/.test(form)) && contains(a, digestsOf(b)),
+  // A number may be a time, which a quick run repeats.
+  "other than": ([a = ""]: Forms, [b]: Forms): boolean => a !== b && a.length >= distinctLengthMin && !/^[\d.:TZ+ -]+$/.test(a),
+} as const;
+
+const valueAt = (state: State | undefined, { subject, path }: Place): string | undefined =>
+  state?.[subject]?.fields[path] ?? state?.[subject]?.masked[path];
+
+const operandsOf = ({ field, other }: Relation, { state, previous }: Sample): (string | undefined)[] => [
+  valueAt(state, field),
+  other === undefined ? valueAt(previous, field) : valueAt(state, other),
+];
+
+/** The strongest relation of each varying field with each other field that holds in every sample. */
+export function learnRelations(varying: readonly Place[], samples: readonly Sample[]): Relation[] {
+  const forms = new Map<string, string[]>();
+  const holds = (relation: Relation): boolean =>
+    samples.every((sample) => {
+      const [a, b] = operandsOf(relation, sample).map((value) => (value ? getOrInsert(forms, value, () => formsOf(value)) : undefined));
+      return a !== undefined && b !== undefined && relations[relation.type](a, b);
+    });
+  const masked = Object.entries(samples[0]?.state ?? {})
+    .flatMap(([subject, entry]) => Object.keys(entry.masked).map((path) => ({ subject, path })))
+    .filter((place) => new Set(samples.map(({ state }) => valueAt(state, place))).size > 1);
+  const strongest = (field: Place, other: Place | undefined, types: readonly Relation["type"][]): Relation[] =>
+    [types.map((type) => ({ type, field, other })).find(holds) ?? []].flat();
+  return varying.flatMap((field) => [
+    ...strongest(field, undefined, ["equal to", "other than"]),
+    ...varying.flatMap((other) => (other === field ? [] : strongest(field, other, ["equal to", "containing", "a hash of"]))),
+    ...masked.flatMap((other) => strongest(field, other, ["equal to", "containing", "part of"])),
+  ]);
+}
+
+/** What the field should be, if the sample breaks the relation. A missing value is a difference by itself. */
+export function describeViolation(relation: Relation, sample: Sample): string | undefined {
+  const { type, other } = relation;
+  const [a, b] = operandsOf(relation, sample);
+  if (a === undefined || b === undefined || relations[type](formsOf(a), formsOf(b))) return undefined;
+  return `${type} ${other === undefined ? "its value after the previous step" : `${other.subject} ${other.path}`}, which is ${b}`;
+}

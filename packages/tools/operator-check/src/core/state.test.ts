@@ -1,0 +1,127 @@
+import type { KubeObject } from "@lenj/client";
+import { objectOf, traceOf } from "../testing/traces.js";
+import { listMaskedFields } from "./coverage.js";
+import { compareState } from "./oracles.js";
+import { learnReference } from "./reference.js";
+import { Silence } from "./silence.js";
+import { stateOf } from "./state.js";
+
+/** Each run has one state for each step. Returns the paths that differ after the last step. */
+function differences(references: KubeObject[][][], run: KubeObject[][], more: object = {}): string[] {
+  const reference = learnReference(references.map((states) => traceOf(states)));
+  const [previous, last] = [run.at(-2), run.at(-1) ?? []];
+  const comparison = {
+    reference,
+    step: run.length - 1,
+    ignore: [],
+    hasSkippedStep: false,
+    previous: previous && stateOf({ objects: previous, deleted: [] }, reference.names),
+  };
+  return compareState({ objects: last, deleted: [], ...more }, comparison).flatMap(({ fields }) => fields.map(({ path }) => path));
+}
+
+const thing = (content: object, metadata: object = {}): KubeObject => objectOf("Thing", "a", content, metadata);
+const differ = (right: object, wrong: object): string[] => differences([[[thing(right)]]], [[thing(wrong)]]);
+const passwords = ["first-secret", "second-secret", "third-secret"];
+
+describe("fields", () => {
+  it.each(["revision", "generation", "resourceVersion", "nodeName", "nodePort", "containerID"])(
+    "are compared if they are called %s",
+    (key) => {
+      expect(differ({ status: { [key]: 1 } }, { status: { [key]: 2 } })).toEqual([`status.${key}`]);
+    },
+  );
+
+  it("include empty objects, empty lists and the order of lists", () => {
+    expect(differ({ status: {} }, { status: { rules: {}, list: [] } })).toEqual(["status", "status.list", "status.rules"]);
+    expect(differ({ env: [{ name: "a" }, { name: "b" }] }, { env: [{ name: "b" }, { name: "a" }] })).toEqual(["env"]);
+    expect(differ({ args: ["a", "b"] }, { args: ["b", "a"] })).toEqual(["args[0]", "args[1]"]);
+  });
+
+  it("include the items of a list whose order is random", () => {
+    const runs = [
+      ["a", "b"],
+      ["b", "a"],
+    ].map((peers) => [[thing({ peers })]]);
+    expect([differences(runs, [[thing({ peers: ["b", "a"] })]]), differences(runs, [[thing({ peers: ["b", "b"] })]])]).toEqual([
+      [],
+      ["peers[*]"],
+    ]);
+  });
+
+  it("include the presence of a timestamp, and its value unless it is a time of the run", () => {
+    const wallMs = Date.parse("2027-01-01T10:00:00Z");
+    const fieldsAt = (at: string) =>
+      stateOf({ objects: [thing({ at })], deleted: [], wallMs }, { stable: [], patterns: [] })["Thing/default/a"]?.fields;
+    expect(["2027-01-01T10:12:00Z", "2030-01-01T00:00:00Z"].map((at) => fieldsAt(at)?.["at"])).toEqual(["<time>", "2030-01-01T00:00:00Z"]);
+    expect(differ({ status: { a: 1, at: "2027-01-01T10:12:00Z" } }, { status: { a: 1 } })).toEqual(["status.at"]);
+  });
+
+  it("follow an address to its Service, and tell a former address from the current one", () => {
+    const state = (current: string, copy: string): KubeObject[][] => [
+      [objectOf("Service", "s", { spec: { clusterIPs: [current] } }), thing({ peer: `${copy}:80` })],
+    ];
+    const runs = [state("10.96.0.5", "10.96.0.5")];
+    expect(differences(runs, state("10.96.7.7", "10.96.7.7"))).toEqual([]);
+    expect(differences(runs, state("10.96.7.7", "10.96.0.5"), { former: [["10.96.0.5", "address"]] })).toEqual(["peer"]);
+    expect(differ({ cidr: "10.244.1.0/24" }, { cidr: "10.244.2.0/24" })).toEqual(["cidr"]);
+  });
+
+  it("may follow a masked field, but a counter does not by chance", () => {
+    const state = (nodeName: string, node: string): KubeObject[][] => [[objectOf("Pod", "p", { spec: { nodeName } }), thing({ node })]];
+    expect([differences([state("n1", "n1")], state("n2", "n2")), differences([state("n1", "n1")], state("n1", "n2"))]).toEqual([
+      [],
+      ["node"],
+    ]);
+    const counted = (n: number): KubeObject[][] => [[thing({ status: { lastGeneration: n, rollouts: n } }, { generation: n })]];
+    expect(differences([counted(2)], counted(3))).toEqual(["status.rollouts"]);
+  });
+});
+
+describe("values that vary", () => {
+  const state = (password: string, copy = password): KubeObject[] => [
+    objectOf("Secret", "s", { data: { password: btoa(password) } }),
+    thing({ copy, url: `db://user:${copy}@host` }),
+  ];
+  const runs = passwords.map((password) => [state(password), state(password)]);
+
+  it("must keep their relations to each other", () => {
+    expect(differences(runs, [state("another-one"), state("another-one")])).toEqual([]);
+    expect(differences(runs, [state("another-one", "outdated"), state("another-one", "outdated")])).toEqual([
+      "data.password",
+      "copy",
+      "url",
+    ]);
+  });
+
+  it("must stay as they were, or change, if they do so in every run", () => {
+    expect(differences(runs, [state("another-one"), state("regenerated")])).toContain("data.password");
+    const rotated = passwords.map((password) => [state(password), state(`${password}-2`)]);
+    expect(differences(rotated, [state("another-one"), state("regenerated")])).toEqual([]);
+    expect(differences(rotated, [state("another-one"), state("another-one")])).toContain("data.password");
+  });
+
+  it("are listed in the report", () => {
+    const traces = runs.map((states) => traceOf(states));
+    expect(listMaskedFields(learnReference(traces), traces, ["Thing url"])).toEqual([
+      { field: "Secret/default/s data.password", reason: "varies" },
+      { field: "Secret/default/s metadata.uid", reason: "built-in" },
+      { field: "Thing/default/a copy", reason: "varies" },
+      { field: "Thing/default/a metadata.uid", reason: "built-in" },
+      { field: "Thing/default/a url", reason: "ignored" },
+    ]);
+  });
+});
+
+describe("a long wait", () => {
+  function driftOf(periodMs: number, count: number): number {
+    const silence = new Silence();
+    for (let left = count; left > 0 && (silence.ms += periodMs) < 720_000; left--)
+      silence.onRound([{ object: thing({}), path: "status.n" }], false, 720_000);
+    return silence.drift.length;
+  }
+
+  it("ends although a field changes periodically, and tells that from a rollout", () => {
+    expect([driftOf(300_000, Number.POSITIVE_INFINITY) > 0, driftOf(10_000, 20)]).toEqual([true, 0]);
+  });
+});

@@ -1,0 +1,137 @@
+// The runs of a campaign, and what they teach about the operator: the reference, its delays and its requests.
+//
+// L1. Every run without a fault is a sample for the reference, so the reference only ever allows more.
+import { debuglog } from "node:util";
+import { type Check, CheckError } from "../check.js";
+import { type Names, noNames } from "../core/names.js";
+import { noFault, type Plan } from "../core/plan.js";
+import { learnReference, type Reference } from "../core/reference.js";
+import type { Trace } from "../core/trace.js";
+import type { Access } from "../testbed.js";
+import type { RunRequest } from "./run.js";
+import type { WorkerReply, Workers } from "./workers.js";
+
+/** NODE_DEBUG=lenj-check prints the outcome of each run. */
+const debug = debuglog("lenj-check");
+/** In real time, one reference run is more patient than the others, to show whether they were patient enough. */
+const referencePatiences = [2.5, 1, 1] as const;
+export const referenceRunCount: number = referencePatiences.length;
+/** kopf, which has the longest default among the common libraries, retries after 60 s. */
+const lookAheadMsMin = 65_000;
+/** In real time, only the last confirmation of a finding waits for the whole `recovery`. */
+const realRecoveryMsMin = 150_000;
+
+export interface Attempt {
+  /** Runs of a lower rank start first. */
+  readonly rank: number;
+  /** It is the first run of its plan, so it does not start after the budget has ended. */
+  readonly isFirst?: boolean;
+  readonly isLastConfirmation?: boolean;
+}
+
+export class Runs {
+  readonly samples: Trace[] = [];
+  readonly accesses = new Map<string, Access>();
+  readonly notes = new Set<string>();
+  readonly delays = { resyncMs: 0, retryMs: 0 };
+  reference: Reference = learnReference([]);
+  /** Those of the first reference runs. The IDs of plans depend on them. */
+  names: Names = noNames;
+  /** Grows when a sample has differed from the reference. */
+  version = 0;
+  count = 0;
+  /** When the budget ends, on the wall clock. */
+  deadlineMs: number | undefined;
+  #looksAhead = true;
+
+  constructor(
+    readonly check: Check,
+    readonly workers: Workers,
+    readonly lab: string | undefined,
+  ) {}
+
+  async runReferences(onDone: () => void): Promise<Trace[]> {
+    const { quietMs, recoveryMs } = this.check;
+    const runOne = async (patience: number): Promise<WorkerReply | undefined> => {
+      const reply = await this.#run(0, () => ({ quietMs: patience * quietMs, lookAheadMs: this.#looksAhead ? recoveryMs : 0 }));
+      if (reply !== undefined && "error" in reply && !reply.hasLookedAhead) throw new CheckError(reply.error);
+      onDone();
+      return reply;
+    };
+    const runAll = async (patiences: readonly number[]): Promise<Trace[]> => {
+      const replies = await Promise.all(patiences.map(runOne));
+      const [error] = replies.flatMap((reply) => (reply !== undefined && "error" in reply ? [reply] : []));
+      if (error === undefined) return replies.flatMap((reply) => (reply !== undefined && "trace" in reply ? [reply.trace] : []));
+      // A step may count on something that expires.
+      this.#looksAhead = false;
+      this.notes.add(
+        `What the operator does later than \`quiet\` was not checked, because the steps fail if time passes between them. ${error.error.split("\n")[0]}`,
+      );
+      return runAll(referencePatiences);
+    };
+    const traces = await runAll(referencePatiences);
+    // If the operator acted after a longer silence than the other runs allowed, they took an intermediate state for final.
+    const isBrief = !this.#looksAhead || traces.some(({ clockProblem }) => clockProblem !== undefined);
+    if (isBrief && traces[0]?.stages.some(({ silenceMsMax }) => silenceMsMax > 0.9 * quietMs))
+      traces.push(...(await runAll(traces.splice(1).map(() => referencePatiences[0]))));
+    this.samples.push(...traces);
+    this.reference = learnReference(traces);
+    this.names = this.reference.names;
+    this.delays.resyncMs = Math.max(...traces.map(({ delayMsMax }) => delayMsMax));
+    return traces;
+  }
+
+  /** Unlike a reference run, a control run leaves a step as soon as the state matches, so it is quick. */
+  async runControls(count: number): Promise<void> {
+    const plan = { ...noFault, lastStep: this.check.steps.length - 1, targets: [] };
+    await Promise.all(Array.from({ length: count }, () => this.runPlan(plan, { rank: -1 })));
+  }
+
+  /** Undefined if the budget has ended. `version` is that of the reference that judged the run. */
+  async runPlan(plan: Plan, { rank, isFirst, isLastConfirmation }: Attempt): Promise<(WorkerReply & { version: number }) | undefined> {
+    const { check, delays, names } = this;
+    let { version } = this;
+    const reply = await this.#run(rank, () => {
+      const { deadlineMs, reference } = this;
+      if (isFirst && deadlineMs !== undefined && Date.now() >= deadlineMs) return undefined;
+      version = this.version;
+      const delayMs = Math.max(delays.resyncMs, delays.retryMs);
+      const skipMs = Math.max(check.recoveryMs, 2 * delayMs);
+      const quietMs = isLastConfirmation ? skipMs : Math.min(skipMs, Math.max(realRecoveryMsMin, 2 * delayMs));
+      const lookAheadMs = this.#looksAhead ? Math.min(check.recoveryMs, Math.max(lookAheadMsMin, 1.25 * delayMs)) : 0;
+      return { quietMs: check.quietMs, lookAheadMs, fault: { plan, names, reference, recovery: { quietMs, skipMs, deadlineMs } } };
+    });
+    if (reply !== undefined && "trace" in reply) this.#learn(reply.trace, plan);
+    return reply && { ...reply, version };
+  }
+
+  #learn(trace: Trace, plan: Plan): void {
+    const { isTriggered, symptoms, isUndecided, hasDiverged, delayMsMax, stages } = trace;
+    if (isTriggered && symptoms.length === 0 && !isUndecided) this.delays.retryMs = Math.max(this.delays.retryMs, delayMsMax);
+    if (!(hasDiverged || plan.kind === "none") || stages.length !== this.reference.stages.length) return;
+    this.samples.push({ ...trace, symptoms: [] });
+    if (!hasDiverged) return;
+    this.reference = learnReference(this.samples);
+    this.version++;
+  }
+
+  async #run(
+    rank: number,
+    prepare: () => Pick<RunRequest, "quietMs" | "lookAheadMs" | "fault"> | undefined,
+  ): Promise<WorkerReply | undefined> {
+    let id: string | undefined;
+    const reply = await this.workers.run(rank, () => {
+      const parts = prepare();
+      id = parts?.fault?.plan.id;
+      return parts && { ...parts, check: this.check, seed: ++this.count, lab: this.lab };
+    });
+    if (reply === undefined) return undefined;
+    const { isTriggered, hasDiverged, symptoms } = "trace" in reply ? reply.trace : ({} as Partial<Trace>);
+    debug("%s %d ms %j", id ?? "reference", reply.durationMs, "error" in reply ? reply : { isTriggered, hasDiverged, symptoms });
+    if ("error" in reply) return reply;
+    const { accesses, clockProblem } = reply.trace;
+    for (const access of accesses) this.accesses.set(JSON.stringify(access), access);
+    if (clockProblem !== undefined) this.notes.add(`The operator's clock ran in real time, because ${clockProblem}.`);
+    return reply;
+  }
+}
