@@ -54,6 +54,8 @@ export class Operator {
   leader: Replica | undefined;
   step = 0;
   crashCount = 0;
+  /** Its leader election may give up if a renewal is late. That of client-go starts its deadline only with each attempt. */
+  hasStrictLock = false;
   /** Of requests other than watches, Events and leader election. */
   requestCount = 0;
   /** In real time. */
@@ -189,6 +191,7 @@ export class Operator {
     return (code, object) => {
       if (code === 201 && subresource === "") this.testbed.onCreated?.(object);
       this.#recordAccess(call, code, object);
+      this.hasStrictLock ||= isLock(object) && !/ kubernetes\/|^Go-http/.test(call.userAgent);
       if (isLock(object) && verb !== "delete") this.locks.set(`${resource}/${object.metadata?.name}`, object);
       if (!isRelevant || isNoise(object)) return "send";
       this.loops.onRequest(request);

@@ -35,6 +35,7 @@ export interface Call {
   readonly body: Buffer;
   readonly isWrite: boolean;
   readonly clientPort: number;
+  readonly userAgent: string;
 }
 
 /** Drop the connection, respond with an error, or forward the request and decide on its response. Only writes have an `object`. */
@@ -152,6 +153,7 @@ export class FaultProxy {
       body,
       isWrite,
       clientPort: socket.remotePort ?? 0,
+      userAgent: headers["user-agent"] ?? "",
     };
   }
 

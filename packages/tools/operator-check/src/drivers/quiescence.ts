@@ -53,9 +53,9 @@ const crashesMax = 4;
 /** A step that exceeds its timeout in fewer rounds of changes is slow rather than endless. */
 const roundsMin = 30;
 /** A skip goes to the next timeout, but at least this share of the silence so far, because runtimes have frequent timers of their own. */
-const skipShareMin = 1 / 8;
+const skipShareMin = 1 / 4;
 /** A leader must renew its lock in time. */
-const skipMsMax = { usual: 60_000, withLock: 5_000 };
+const skipMsMax = { usual: 120_000, withLock: 5_000 };
 /** A short timer just after a write passes in real time, so that a loop behind a rate limiter keeps its rate. */
 const shortTimerMsMax = 250;
 const shortTimersMsMax = 10_000;
@@ -169,7 +169,7 @@ export class Quiescence {
 
   /** Returns false if the time must pass for real. */
   async #skip(wait: Wait, remainingMs: number): Promise<boolean> {
-    const { clock, leader, locks, check, lastWriteMs } = this.operator;
+    const { clock, leader, hasStrictLock, check, lastWriteMs } = this.operator;
     if (clock.problem !== undefined || leader === undefined) return false;
     const { threads } = leader.process.observeUsage();
     if (await clock.probe(threads)) return true;
@@ -187,7 +187,7 @@ export class Quiescence {
     await nextTurn();
     const after = this.#observe();
     if (after.isRunnable || after.pending > 0 || after.activity !== before.activity || after.cpuMs !== before.cpuMs) return true;
-    const limitMs = Math.min(remainingMs, locks.size > 0 ? skipMsMax.withLock : skipMsMax.usual);
+    const limitMs = Math.min(remainingMs, hasStrictLock ? skipMsMax.withLock : skipMsMax.usual);
     const seconds = Math.ceil(Math.min(limitMs, Math.max(timerMs, wait.delayMs * skipShareMin, wait.silence.ms * skipShareMin, 1)) / 1_000);
     const current = leader.process.observeUsage().threads;
     clock.skip(current, seconds);
