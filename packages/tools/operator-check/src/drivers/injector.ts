@@ -95,7 +95,7 @@ export class Injector {
     try {
       await this.awaitReaction();
       const isLag = this.plan.kind === "lagging-watch" || this.plan.kind === "stale-restart";
-      await this.quiescence.settle({ quietMs: 0, skipMs: isLag ? skipMs.lag : 0 });
+      await this.quiescence.settle({ quietMs: 0, skipMs: isLag ? skipMs.lag : 0, isTotal: true });
     } catch (error) {
       if (!(error instanceof UnsettledError)) throw error;
     }

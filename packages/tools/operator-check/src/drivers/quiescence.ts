@@ -21,6 +21,8 @@ export interface Patience {
   readonly deadlineMs?: number | undefined;
   /** Ends the wait earlier. It is asked only when nothing moves. */
   readonly isDone?: (silenceMs: number) => boolean | Promise<boolean>;
+  /** The wait is for all silence together, and progress does not prolong it. */
+  readonly isTotal?: boolean;
   /** The cluster's timers are not waited for. */
   readonly isBrief?: boolean;
 }
@@ -80,6 +82,7 @@ interface Wait {
   realMs: number;
   /** All silence since then. */
   delayMs: number;
+  totalMs: number;
   shortTimersMs: number;
 }
 
@@ -116,10 +119,10 @@ export class Quiescence {
   async settle(patience: Patience): Promise<boolean> {
     const { operator } = this;
     const { recorder, testbed, check, clock } = operator;
-    const { quietMs, skipMs = 0, isDone, isBrief = false } = patience;
+    const { quietMs, skipMs = 0, isDone, isBrief = false, isTotal = false } = patience;
     operator.loops = new LoopDetector();
     const silence = new Silence();
-    const wait: Wait = { silence, clusterMs: 0, owedMs: 0, realMs: 0, delayMs: 0, shortTimersMs: 0 };
+    const wait: Wait = { silence, clusterMs: 0, owedMs: 0, realMs: 0, delayMs: 0, totalMs: 0, shortTimersMs: 0 };
     const timeoutAtMs = performance.now() + check.timeoutMs + quietMs;
     let [progress, requestCount, rounds] = [recorder.progress, operator.requestCount, 0];
     for (;;) {
@@ -133,26 +136,28 @@ export class Quiescence {
         if (silence.onRound(recorder.updates.splice(0), progress !== recorder.progress, waitMs)) rounds++;
         [wait.clusterMs, progress] = [0, recorder.progress];
         this.silenceMsMax = Math.max(this.silenceMsMax, silence.endedMsMax);
-        if (rounds > roundsMin && performance.now() > timeoutAtMs)
+        if (rounds > roundsMin && (isTotal || performance.now() > timeoutAtMs))
           throw new UnsettledError(`${recorder.lastChanged} keeps changing`, recorder.lastChanged);
       }
       if (await this.restartIfDown()) continue;
       if (wait.clusterMs > 0 && (await isDone?.(silence.ms))) return true;
       const isClusterQuiet = wait.clusterMs >= (isBrief || !testbed.isVirtual ? turnMs : this.#clusterQuietMs());
+      const remainingMs = waitMs - (isTotal ? wait.totalMs : silence.ms);
       if (wait.owedMs > 0 || !isClusterQuiet) {
         const durationMs = wait.owedMs || Math.min(wait.clusterMs + turnMs, 10 * turnMs);
         await testbed.advance(durationMs);
         [wait.clusterMs, wait.owedMs] = [wait.clusterMs + durationMs, 0];
-      } else if (silence.ms >= waitMs) {
+      } else if (remainingMs <= 0) {
         this.drift = silence.drift;
         return false;
-      } else if (!(await this.#skip(wait, waitMs - silence.ms))) await this.#pause(wait, waitMs - silence.ms, patience.deadlineMs);
+      } else if (!(await this.#skip(wait, remainingMs))) await this.#pause(wait, remainingMs, patience.deadlineMs);
     }
   }
 
   #count(wait: Wait, durationMs: number, isReal: boolean): void {
     wait.silence.ms += durationMs;
     wait.delayMs += durationMs;
+    wait.totalMs += durationMs;
     if (isReal) wait.realMs += durationMs;
   }
 
