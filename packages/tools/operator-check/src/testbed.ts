@@ -7,8 +7,8 @@ export interface Change {
   readonly revision: number;
   /** With apiVersion and kind. For a deletion, the last state. */
   readonly object: KubeObject;
-  /** The state before an update of a Node. */
-  readonly before?: KubeObject | undefined;
+  /** For an object that is older than the run, the state that it began with. */
+  readonly original?: KubeObject | undefined;
 }
 
 /** Where the proxy forwards the operator's requests (HTTPS, HTTP/1.1), and the credentials of the operator's service account. */

@@ -20,7 +20,7 @@ function showProgress({ phase, done, total, findings }: Progress): void {
   const text = `${done}/${total} ${phase}${findings === 0 ? "" : `, ${findings} ${findings === 1 ? "finding" : "findings"}`}`;
   const bar = "#".repeat(Math.floor((barWidth * done) / total)).padEnd(barWidth, "-");
   if (process.stderr.isTTY) process.stderr.write(`${clearLine}[${bar}] ${text}`);
-  else if (done % Math.max(10, Math.ceil(total / 10)) === 0) process.stderr.write(`${text}\n`);
+  else if (done === total || done % Math.max(10, Math.ceil(total / 10)) === 0) process.stderr.write(`${text}\n`);
 }
 
 /** Resolves with the exit code. */

@@ -5,7 +5,19 @@ import type { Oracle, Symptom } from "../result.js";
 import { noNames } from "./names.js";
 import { countDeletions, type Expectation, keyOf, keysOf, type Reference } from "./reference.js";
 import { describeViolation, type Sample } from "./relations.js";
-import { compileIgnore, type Entry, type Fields, flatten, type IgnoreTest, itemsSuffix, type State, stateOf, subjectOf } from "./state.js";
+import {
+  compileIgnore,
+  type Entry,
+  exceptOriginals,
+  type Fields,
+  flatten,
+  type IgnoreTest,
+  itemsSuffix,
+  type State,
+  stateOf,
+  subjectOf,
+  withOriginals,
+} from "./state.js";
 import type { Snapshot } from "./trace.js";
 
 export interface Comparison {
@@ -79,10 +91,12 @@ const desiredStateOf = (state: State): string =>
 /** If an operator misses a change and its reversal, it rightly stays in the state that it had before both. */
 export function compareState(snapshot: Snapshot, comparison: Comparison): Symptom[] {
   const { reference, step, hasSkippedStep, previous } = comparison;
-  const state = stateOf(snapshot, reference.names);
-  const expected = reference.stages.find((stage) => stage.step === step);
+  const state = stateOf(withOriginals(snapshot, reference.originals), reference.names);
+  const unexpected = stateOf({ ...snapshot, objects: exceptOriginals(snapshot.originals, reference.originals) }, reference.names);
+  const stages = reference.stages.map((stage) => ({ ...stage, state: { ...unexpected, ...stage.state } }));
+  const expected = stages.find((stage) => stage.step === step);
   invariant(expected !== undefined, () => `The reference has no step ${step}`);
-  const earlier = reference.stages
+  const earlier = stages
     .filter((stage) => hasSkippedStep && stage.step < step && desiredStateOf(stage.state) === desiredStateOf(expected.state))
     .map((stage) => differencesOf({ state }, stage, comparison));
   const differences = differencesOf({ state, previous }, expected, comparison);

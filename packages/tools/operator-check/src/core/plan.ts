@@ -6,7 +6,7 @@ import { formatRequest, type Write } from "./trace.js";
 export interface Plan extends PlanSummary {
   /** From `writeID`: the write that the fault hits, or the moment of a stale cache. */
   readonly write?: string | undefined;
-  /** From `writeID` too: the get or list that fails. */
+  /** From `writeID` too: the `Read` that fails. */
   readonly read?: string | undefined;
   /** The watch lags from the start of the step, so also for the user's changes. Default: from the operator's first write. */
   readonly isEarly?: boolean;

@@ -35,6 +35,7 @@ export class Recorder {
   readonly #objects = new Map<string, { readonly object: KubeObject; readonly fields: Fields }>();
   readonly #settled = new Set<string>();
   readonly #deleted: KubeObject[] = [];
+  readonly #originals = new Map<string, KubeObject>();
   readonly #former = new Map<string, string>();
   readonly #isIgnored: IgnoreTest;
   readonly #invariants: readonly { readonly name: string; readonly expression: string; readonly assert: (objects: unknown) => void }[];
@@ -61,7 +62,7 @@ export class Recorder {
     if (!this.symptoms.has(symptomKey(symptom))) this.symptoms.set(symptomKey(symptom), symptom);
   }
 
-  onChange({ type, revision, object, before: stored }: Change): void {
+  onChange({ type, revision, object, original }: Change): void {
     this.initialRevision ||= revision - 1;
     if (isNoise(object))
       return void this.noise.add(
@@ -70,10 +71,11 @@ export class Recorder {
     const uid = object.metadata?.uid ?? "";
     const subject = subjectOf(object, noNames);
     const known = this.#objects.get(uid)?.fields;
-    const [before, { fields }] = [known ?? (stored === undefined ? {} : flatten(stored).fields), flatten(object)];
+    const [before, { fields }] = [known ?? (original === undefined || type === "ADDED" ? {} : flatten(original).fields), flatten(object)];
     const changed = keysOf(before, fields).filter((path) => before[path] !== fields[path] && !this.#isIgnored(subject, path));
     // A node's heartbeat does not make it an object of the run.
     if (object.kind === "Node" && type === "MODIFIED" && known === undefined && changed.length === 0) return;
+    if (original !== undefined) this.#originals.set(subject, original);
     this.revision = Math.max(this.revision, revision);
     if (type === "MODIFIED") this.changedFields.set(revision, changed);
     for (const path of this.#isIgnored(subject) ? [] : type === "MODIFIED" ? changed : [""]) {
@@ -100,7 +102,7 @@ export class Recorder {
     const isByOperator = ({ metadata }: KubeObject): boolean =>
       this.writes.some(({ verb, name }) => verb === "delete" && name === metadata?.name);
     const deleted = this.#deleted.filter((object) => !isDerived(object) || isByOperator(object));
-    return { objects: this.objects, deleted, former: [...this.#former], wallMs: this.wallMs };
+    return { objects: this.objects, deleted, originals: [...this.#originals.values()], former: [...this.#former], wallMs: this.wallMs };
   }
 
   #checkInvariants(cause: string): void {

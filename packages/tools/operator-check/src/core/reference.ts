@@ -1,8 +1,9 @@
 // Learns from runs without faults what every run must end with.
+import type { KubeObject } from "@lenj/client";
 import { isBookkeeping } from "./masks.js";
 import { learnNames, type Names } from "./names.js";
 import { learnRelations, type Place, type Relation } from "./relations.js";
-import { type State, stateOf, subjectOf } from "./state.js";
+import { exceptOriginals, type State, stateOf, subjectOf, withOriginals } from "./state.js";
 import type { Snapshot, Stage, Trace } from "./trace.js";
 
 export interface Expectation {
@@ -23,6 +24,8 @@ export interface Expectation {
 export interface Reference {
   readonly names: Names;
   readonly stages: readonly Expectation[];
+  /** The first state of the objects older than the runs that one of them has written. */
+  readonly originals: readonly KubeObject[];
   readonly initialWatches: readonly string[];
   /** `symptomKey` of what goes wrong even without a fault. */
   readonly knownSymptoms: readonly string[];
@@ -72,7 +75,9 @@ export function learnReference(traces: readonly Trace[]): Reference {
       ...writes.map(({ name }) => name),
     ]),
   );
-  const histories = complete.map(({ stages }) => stages.map((stage) => stateOf(stage, names)));
+  const originals: KubeObject[] = [];
+  for (const { stages } of complete) originals.push(...exceptOriginals(stages.at(-1)?.originals, originals));
+  const histories = complete.map(({ stages }) => stages.map((stage) => stateOf(withOriginals(stage, originals), names)));
   // What time has changed stays different in later steps.
   const drifting = new Set<string>();
   const stages = (traces[0]?.stages ?? []).map(({ step }, index): Expectation => {
@@ -96,6 +101,7 @@ export function learnReference(traces: readonly Trace[]): Reference {
   return {
     names,
     stages,
+    originals,
     initialWatches: traces[0]?.initialWatches ?? [],
     knownSymptoms: traces.flatMap(({ symptoms }) => symptoms.map(symptomKey)),
   };

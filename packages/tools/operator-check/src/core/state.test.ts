@@ -78,6 +78,28 @@ describe("fields", () => {
   });
 });
 
+describe("an object that is older than the run", () => {
+  const [original, changed] = [thing({ data: { a: "1" } }), thing({ data: { a: "2" } })];
+  /** Each run has left it alone, or has written it and ended with these objects. */
+  function messagesOf(...runs: (KubeObject[] | undefined)[]): string[] {
+    const [right, run] = runs.map((objects) => ({ objects: objects ?? [], deleted: [], originals: objects ? [original] : [] }));
+    const trace = traceOf([[]]);
+    const reference = learnReference([{ ...trace, stages: trace.stages.map((stage) => ({ ...stage, ...right })) }]);
+    return compareState(run ?? { objects: [], deleted: [] }, { reference, step: 0, ignore: [], hasSkippedStep: false }).map(
+      ({ message }) => message,
+    );
+  }
+
+  it("is compared in its first state if only one of the runs has written it", () => {
+    expect([messagesOf([original], undefined), messagesOf(undefined, [original])]).toEqual([[], []]);
+    expect([...messagesOf([changed], undefined), ...messagesOf(undefined, [changed]), ...messagesOf(undefined, [])]).toEqual([
+      expect.stringContaining("different state"),
+      expect.stringContaining("different state"),
+      expect.stringContaining("is missing"),
+    ]);
+  });
+});
+
 describe("values that vary", () => {
   const state = (password: string, copy = password): KubeObject[] => [
     objectOf("Secret", "s", { data: { password: btoa(password) } }),

@@ -1,7 +1,7 @@
 // Flattens objects into fields that can be compared between runs. A UID, address or generated name becomes the name of its object.
 import type { KubeObject } from "@lenj/client";
 import { identitiesOf, isBookkeeping, isDerived, maskOf, observedGenerations, unorderedLists } from "./masks.js";
-import { canonicalName, type Names } from "./names.js";
+import { canonicalName, type Names, noNames } from "./names.js";
 import type { Snapshot } from "./trace.js";
 
 export type Fields = Readonly<Record<string, string>>;
@@ -107,6 +107,18 @@ function merge(all: readonly Fields[]): Fields {
   };
   return Object.fromEntries([...new Set(all.flatMap(Object.keys))].map((path) => [path, valueAt(path)]));
 }
+
+/** Those of `originals` that are not among `others`. */
+export function exceptOriginals(originals: readonly KubeObject[] = [], others: readonly KubeObject[] = []): KubeObject[] {
+  const subjects = new Set(others.map((object) => subjectOf(object, noNames)));
+  return originals.filter((object) => !subjects.has(subjectOf(object, noNames)));
+}
+
+/** A snapshot has only what its run has written. This adds what only other runs have written, as it was before. */
+export const withOriginals = (snapshot: Snapshot, originals: readonly KubeObject[]): Snapshot => ({
+  ...snapshot,
+  objects: [...snapshot.objects, ...exceptOriginals(originals, snapshot.originals)],
+});
 
 export function stateOf(snapshot: Snapshot, names: Names): State {
   const live = new Set(snapshot.objects.map(({ metadata }) => metadata?.uid));

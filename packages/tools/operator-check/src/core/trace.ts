@@ -20,7 +20,7 @@ export interface Write {
   readonly revisionAfter: number;
 }
 
-/** A get or list of the operator. */
+/** A request of the operator that changes no compared object: a get, a list, or the creation of an Event. */
 export type Read = Pick<Write, "step" | "verb" | "resource" | "subresource" | "name"> & {
   /** How many writes of the run came before it. */
   readonly writeCount: number;
@@ -42,6 +42,8 @@ export interface Snapshot {
   readonly objects: readonly KubeObject[];
   /** Objects that were part of a settled state and were deleted later, since the start of the run. */
   readonly deleted: readonly KubeObject[];
+  /** The first state of those objects older than the run that it has changed or deleted. */
+  readonly originals?: readonly KubeObject[];
   /** The UIDs and addresses of deleted objects. */
   readonly former?: readonly (readonly [value: string, what: string])[];
   /** When the run began. */

@@ -176,7 +176,10 @@ export class Operator {
     if (isRelevant && !replica.requests.has(request)) recorder.progress++;
     if (isRelevant && verb !== "watch") this.requestCount++;
     replica.requests.add(request);
-    if (isRelevant && this.hasStepBegun && call.info.isResourceRequest && (verb === "get" || verb === "list")) {
+    const isRead = isRelevant
+      ? call.info.isResourceRequest && (verb === "get" || verb === "list")
+      : verb === "create" && /^events\b/.test(resource);
+    if (isRead && this.hasStepBegun) {
       const read = { step: this.step, verb, resource, subresource, name, writeCount: recorder.writes.length };
       const failure = this.onRead(read);
       this.reads.push(read);

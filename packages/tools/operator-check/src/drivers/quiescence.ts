@@ -6,6 +6,7 @@
 // Q3. Where it can, silence is skipped instead of waited for. The cluster's time then advances by as much as the operator's.
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import type { corev1 } from "@lenj/proto/k8s";
+import type { Thread } from "../clock/drivers/operator-clock.js";
 import { LoopDetector } from "../core/loop-detector.js";
 import { Silence } from "../core/silence.js";
 import type { Update } from "../core/trace.js";
@@ -69,6 +70,7 @@ interface Observation {
   cpuMs: number;
   pending: number;
   activity: number;
+  readonly threads: Thread[];
 }
 
 /** The counters of one wait, in milliseconds. */
@@ -107,7 +109,8 @@ export class Quiescence {
     const over = Promise.allSettled([work]);
     for (let idleMs = 0; (await Promise.race([over, sleep(pollMsMax, undefined, { signal: this.signal })])) === undefined; ) {
       // A webhook call must not time out in virtual time while the operator waits for a CPU.
-      if (this.#observe().isRunnable || (await this.#endOverdueWaits())) continue;
+      const { isRunnable, threads } = this.#observe();
+      if ((await this.operator.clock.endOverdueWaits(threads)) || isRunnable) continue;
       idleMs += pollMsMax;
       await this.operator.testbed.advance(Math.min(idleMs / 10, 250));
       await onIdle?.(idleMs);
@@ -176,7 +179,8 @@ export class Quiescence {
   async #skip(wait: Wait, remainingMs: number): Promise<boolean> {
     const { clock, leader, hasStrictLock, check, lastWriteMs } = this.operator;
     if (clock.problem !== undefined || leader === undefined) return false;
-    const { threads } = leader.process.observeUsage();
+    const before = { ...leader.process.observeUsage(), activity: leader.proxy.activity };
+    const { threads } = before;
     if (await clock.probe(threads)) return true;
     if (clock.hasOtherConnection(threads, leader.proxy.port) && wait.realMs < check.quietMs) return false;
     const timerMs = clock.remainingMs(threads);
@@ -187,19 +191,18 @@ export class Quiescence {
       return true;
     }
     // A request that is still in a socket would time out.
-    const before = this.#observe();
     await nextTurn();
     await nextTurn();
-    const after = this.#observe();
-    if (after.isRunnable || after.pending > 0 || after.activity !== before.activity || after.cpuMs !== before.cpuMs) return true;
+    const after = leader.process.observeUsage();
+    if (after.isRunnable || leader.proxy.pending > 0 || leader.proxy.activity !== before.activity || after.cpuMs !== before.cpuMs)
+      return true;
     const limitMs = Math.min(remainingMs, hasStrictLock ? skipMsMax.withLock : skipMsMax.usual);
     const seconds = Math.ceil(Math.min(limitMs, Math.max(timerMs, wait.delayMs * skipShareMin, wait.silence.ms * skipShareMin, 1)) / 1_000);
-    const current = leader.process.observeUsage().threads;
-    clock.skip(current, seconds);
+    clock.skip(after.threads, seconds);
     if (clock.problem !== undefined) return true;
     this.#count(wait, seconds * 1_000, false);
     wait.owedMs = seconds * 1_000;
-    await clock.endOverdueWaits(current);
+    await clock.endOverdueWaits(after.threads);
     return true;
   }
 
@@ -211,7 +214,7 @@ export class Quiescence {
     const replica = operator.leader;
     for (let waitedMs = 0; replica !== undefined && replica === operator.leader; await operator.reap()) {
       if (replica.hasConnected && (await replica.setup.isReady())) return;
-      const { isRunnable, cpuMs } = replica.process.observeUsage();
+      const { isRunnable, cpuMs, threads } = replica.process.observeUsage();
       if (waitedMs + cpuMs > timeoutMs)
         throw operator.failure(
           replica.hasConnected
@@ -219,7 +222,7 @@ export class Quiescence {
             : `The operator did not connect to the cluster within ${timeoutMs / 1_000} s. It must use the kubeconfig that KUBECONFIG names.`,
         );
       await sleep(pollMsMax, undefined, { signal: this.signal });
-      await this.#endOverdueWaits();
+      await operator.clock.endOverdueWaits(threads);
       if (replica.hasConnected) await operator.testbed.advance(pollMsMax);
       if (!isRunnable) waitedMs += pollMsMax;
     }
@@ -247,15 +250,11 @@ export class Quiescence {
     );
   }
 
-  async #endOverdueWaits(): Promise<boolean> {
-    const { clock, replicas } = this.operator;
-    return clock.skippedMs > 0 && clock.endOverdueWaits([...replicas].flatMap(({ process }) => process.observeUsage().threads));
-  }
-
   #observe(): Observation {
-    const total = { isRunnable: false, cpuMs: 0, pending: 0, activity: 0 };
+    const total: Observation = { isRunnable: false, cpuMs: 0, pending: 0, activity: 0, threads: [] };
     for (const { process, proxy } of this.operator.replicas) {
-      const { isRunnable, cpuMs } = process.observeUsage();
+      const { isRunnable, cpuMs, threads } = process.observeUsage();
+      total.threads.push(...threads);
       total.isRunnable ||= isRunnable;
       total.cpuMs += cpuMs;
       total.pending += proxy.pending;
@@ -266,7 +265,7 @@ export class Quiescence {
 
   /** Returns for how long the operator was seen to be silent. */
   async #awaitIdle(): Promise<number> {
-    const { loops, testbed } = this.operator;
+    const { loops, testbed, clock } = this.operator;
     let last = this.#observe();
     let spinMs = 0;
     for (let pollMs = pollMsMin; ; pollMs = Math.min(pollMs * 2, pollMsMax)) {
@@ -279,10 +278,10 @@ export class Quiescence {
       if (isSilent && (isAsleep || spinMs > spinCPUMsMax)) {
         if (now.pending === 0) {
           loops.onIdle();
-          if (!(await this.#endOverdueWaits())) return Math.max(pollMs, spinMs);
+          if (!(await clock.endOverdueWaits(now.threads))) return Math.max(pollMs, spinMs);
           pollMs = pollMsMin / 2;
         } else await testbed.advance(Math.ceil(pollMs));
-      } else if (pollMs === pollMsMax) await this.#endOverdueWaits();
+      } else if (pollMs === pollMsMax) await clock.endOverdueWaits(now.threads);
       last = now;
     }
   }

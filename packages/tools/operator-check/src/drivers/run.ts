@@ -147,7 +147,7 @@ class ReferenceRun extends Run {
       for (const steps of stagesOf(check.steps)) stages.push(await this.#executeStage(steps));
       if (recorder.writes.length === 0 && recorder.symptoms.size === 0)
         throw operator.failure(
-          "The operator wrote nothing, so there is nothing to check. The steps must create a resource that it watches.",
+          "The operator wrote nothing, so there is nothing to check. It must have the permissions that it needs, and the steps must create a resource that it watches.",
         );
       return this.trace({ stages, initialWatches });
     } catch (error) {

@@ -22,7 +22,8 @@ export class Descriptors {
     const sockets = links.filter((link) => link.startsWith("socket:"));
     if (sockets.some((link) => !this.#known.has(link) || this.#known.get(link)?.state === "other")) {
       for (const link of sockets) this.#known.set(link, undefined);
-      for (const line of ["tcp", "tcp6"].flatMap((name) => read(`/proc/${pids[0]}/net/${name}`).split("\n"))) {
+      const networks = new Map(pids.map((pid) => [attempt(() => readlinkSync(`/proc/${pid}/ns/net`)), `/proc/${pid}/net`]));
+      for (const line of [...networks.values()].flatMap((path) => (read(`${path}/tcp`) + read(`${path}/tcp6`)).split("\n"))) {
         const [, local = "", remote = "", state = "", , , , , , inode] = line.trim().split(/\s+/);
         const [localPort = 0, remotePort = 0] = [local, remote].map((address) => Number.parseInt(address.slice(-4), 16));
         if (this.#known.has(`socket:[${inode}]`))

@@ -92,16 +92,17 @@ async function applySetup(check: Check): Promise<Records> {
 async function reportChanges(storage: Assembly["storage"], onChange: TestbedOptions["onChange"]): Promise<void> {
   const { records } = await storage.list({ prefix: keyRoot });
   const values = new Map(records.map(({ key, value }) => [key.slice(keyRoot.length), value]));
-  const decoder = new TextDecoder();
+  const originals = new Map(values);
+  const decode = (value: Uint8Array | undefined): KubeObject => JSON.parse(new TextDecoder().decode(value)) as KubeObject;
   storage.onWrite = ({ type, key, revision }, value) => {
     // The api-server's own records are not API objects.
     if (/^\/(masterleases|ranges)\//.test(key)) return;
     const before = values.get(key);
     if (type === "put") values.set(key, value);
     else values.delete(key);
-    const object = JSON.parse(decoder.decode(type === "put" ? value : before)) as KubeObject;
-    const stored = object.kind === "Node" && before !== undefined ? (JSON.parse(decoder.decode(before)) as KubeObject) : undefined;
+    const object = decode(type === "put" ? value : before);
+    const original = originals.has(key) ? decode(originals.get(key)) : undefined;
     object.metadata = { ...object.metadata, resourceVersion: String(revision) };
-    onChange({ type: type === "delete" ? "DELETED" : before === undefined ? "ADDED" : "MODIFIED", revision, object, before: stored });
+    onChange({ type: type === "delete" ? "DELETED" : before === undefined ? "ADDED" : "MODIFIED", revision, object, original });
   };
 }
