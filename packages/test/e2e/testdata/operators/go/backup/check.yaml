@@ -1,0 +1,7 @@
+command:
+- ../operators
+- backup
+setup:
+- crd.yaml
+steps:
+- apply: nightly.yaml

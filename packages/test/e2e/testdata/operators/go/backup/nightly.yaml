@@ -1,0 +1,6 @@
+apiVersion: bench.example.com/v1
+kind: Backup
+metadata:
+  name: nightly
+spec:
+  database: shop

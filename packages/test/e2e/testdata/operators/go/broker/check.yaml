@@ -1,0 +1,11 @@
+command:
+- ../operators
+- broker
+setup:
+- crd.yaml
+steps:
+- apply: orders.yaml
+- patch: broker/orders
+  merge:
+    spec:
+      replicas: 2

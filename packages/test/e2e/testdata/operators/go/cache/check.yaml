@@ -1,0 +1,9 @@
+command:
+- ../operators
+- cache
+setup:
+- crd.yaml
+steps:
+- apply: sessions.yaml
+- delete: cache/sessions
+- apply: sessions.yaml

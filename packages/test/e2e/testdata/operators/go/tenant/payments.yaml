@@ -1,0 +1,6 @@
+apiVersion: bench.example.com/v1
+kind: Tenant
+metadata:
+  name: payments
+spec:
+  pods: 10

@@ -1,0 +1,7 @@
+command:
+- ../operators
+- workspace
+setup:
+- crd.yaml
+steps:
+- apply: ada.yaml

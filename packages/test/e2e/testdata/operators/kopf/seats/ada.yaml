@@ -1,0 +1,7 @@
+apiVersion: bench.example.com/v1
+kind: Seat
+metadata:
+  name: ada
+spec:
+  pool: ide
+  user: ada

@@ -1,0 +1,7 @@
+apiVersion: bench.example.com/v1
+kind: Site
+metadata:
+  name: docs
+spec:
+  host: docs.example.com
+  port: 8080

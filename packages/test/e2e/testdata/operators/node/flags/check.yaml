@@ -1,0 +1,14 @@
+command:
+- node
+- ../flags.js
+setup:
+- crd.yaml
+- setup.yaml
+steps:
+- apply: checkout.yaml
+- patch: flagset/checkout
+  merge:
+    spec:
+      enabled:
+      - wallet
+      - coupons

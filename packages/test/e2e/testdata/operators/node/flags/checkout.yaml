@@ -1,0 +1,8 @@
+apiVersion: bench.example.com/v1
+kind: FlagSet
+metadata:
+  name: checkout
+spec:
+  configMap: shop-config
+  enabled:
+  - wallet

@@ -1,0 +1,7 @@
+apiVersion: bench.example.com/v1
+kind: Hibernation
+metadata:
+  name: night
+spec:
+  deployment: staging
+  asleep: true

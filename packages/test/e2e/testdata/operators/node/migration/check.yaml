@@ -1,0 +1,7 @@
+command:
+- node
+- ../migration.js
+setup:
+- crd.yaml
+steps:
+- apply: add-index.yaml

@@ -1,0 +1,8 @@
+command:
+- ../target/debug/operators
+- access
+setup:
+- crd.yaml
+steps:
+- apply: oncall.yaml
+- delete: grant/oncall

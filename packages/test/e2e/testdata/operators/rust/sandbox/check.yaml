@@ -1,0 +1,7 @@
+command:
+- ../target/debug/operators
+- sandbox
+setup:
+- crd.yaml
+steps:
+- apply: plugin.yaml

@@ -1,0 +1,6 @@
+apiVersion: bench.example.com/v1
+kind: Sandbox
+metadata:
+  name: plugin
+spec:
+  image: plugin:1

@@ -1,0 +1,7 @@
+command:
+- ../target/debug/operators
+- tunnel
+setup:
+- crd.yaml
+steps:
+- apply: office.yaml
