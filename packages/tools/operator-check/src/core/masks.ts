@@ -26,6 +26,7 @@ const maskedPaths: Readonly<Record<string, readonly string[]>> = {
     "status.hostIP",
     "status.hostIPs",
     "status.*ontainerStatuses[*].containerID",
+    "status.*ontainerStatuses[*].*tate.terminated.containerID",
   ],
   PersistentVolumeClaim: ["metadata.annotations.volume.kubernetes.io/selected-node"],
   "Deployment.apps": ["metadata.annotations.deployment.kubernetes.io/revision", ...history],

@@ -67,6 +67,13 @@ describe("fields", () => {
     expect(differ({ cidr: "10.244.1.0/24" }, { cidr: "10.244.2.0/24" })).toEqual(["cidr"]);
   });
 
+  it("leave out the random name of a pod's token volume, also where a volume is mounted twice", () => {
+    const pod = (suffix: string): KubeObject[][] => [
+      [objectOf("Pod", "p", { volumeMounts: [{ name: "a" }, { name: "a" }, { name: `kube-api-access-${suffix}` }] })],
+    ];
+    expect(differences([pod("b2c4d")], pod("x7z9w"))).toEqual([]);
+  });
+
   it("may follow a masked field, but a counter does not by chance", () => {
     const state = (nodeName: string, node: string): KubeObject[][] => [[objectOf("Pod", "p", { spec: { nodeName } }), thing({ node })]];
     expect([differences([state("n1", "n1")], state("n2", "n2")), differences([state("n1", "n1")], state("n1", "n2"))]).toEqual([

@@ -31,7 +31,7 @@ const times = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z| ?[+-]\d\d:?\d\d)?/g;
 /** It covers every time zone, and clocks that run ahead. */
 const runSpanMs = 36 * 3_600_000;
 const uidsAndAddresses = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\b\d+(\.\d+){3}\b/g;
-const tokenVolume = /^kube-api-access-\w{5}$/;
+const [tokenVolumes, anyTokenVolume] = [/kube-api-access-\w{5}/g, "kube-api-access-*"];
 const generatedSuffix = /^[bcdfghjklmnpqrstvwxz2456789]{5}$/;
 const generatedPrefixLengthMax = 58;
 
@@ -52,22 +52,23 @@ function keysOfItems(list: readonly unknown[]): string[] | undefined {
   return keys.every((key) => typeof key === "string") && new Set(keys).size === keys.length ? keys : undefined;
 }
 
-/** `normalize` replaces the parts of a text that belong to one run. */
-export function flatten(object: KubeObject, normalize: (text: string) => string = (text) => text.replace(times, anyTime)): Flattened {
+/** `ofRun` replaces the parts of a text that belong to one run. */
+export function flatten(object: KubeObject, ofRun: (text: string) => string = (text) => text.replace(times, anyTime)): Flattened {
   const fields: Record<string, string> = {};
   const masked: Record<string, string> = { "metadata.uid": object.metadata?.uid ?? "" };
   const mask = maskOf(object);
+  const normalize = object.kind === "Pod" ? (text: string) => ofRun(text).replace(tokenVolumes, anyTokenVolume) : ofRun;
   const visitList = (path: string, list: readonly unknown[]): void => {
     const texts = (): string[] => list.map((item) => normalize(typeof item === "string" ? item : JSON.stringify(item))).sort();
     if (path === "metadata.finalizers") return void (fields[path] = texts().join(", "));
-    const keys = keysOfItems(list)?.map((key) => (object.kind === "Pod" && tokenVolume.test(key) ? "kube-api-access-*" : normalize(key)));
+    const keys = keysOfItems(list)?.map((key) => normalize(key));
     if (list.length > 1 && keys === undefined) fields[path + itemsSuffix] = texts().join(", ");
     if (list.length > 1 && keys !== undefined) (unorderedLists.test(path) ? masked : fields)[path] = keys.join(", ");
-    for (const [index, item] of list.entries()) visit(`${path}[${keys?.[index] ?? index}]`, item, keys?.[index] === "kube-api-access-*");
+    for (const [index, item] of list.entries()) visit(`${path}[${keys?.[index] ?? index}]`, item);
   };
-  const visit = (path: string, value: unknown, isMasked = mask.test(path)): void => {
+  const visit = (path: string, value: unknown): void => {
     if (value === undefined) return;
-    if (isMasked) masked[path] = typeof value === "object" ? "" : String(value);
+    if (mask.test(path)) masked[path] = typeof value === "object" ? "" : String(value);
     else if (observedGenerations.test(path)) fields[path] = Number(value) === object.metadata?.generation ? "<current>" : "<outdated>";
     else if (typeof value !== "object" || value === null) fields[path] = normalize(String(value));
     else if (Object.keys(value).length === 0) (unorderedLists.test(path) ? masked : fields)[path] = JSON.stringify(value);
