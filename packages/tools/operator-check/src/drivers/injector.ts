@@ -11,6 +11,8 @@ import { type Quiescence, UnsettledError } from "./quiescence.js";
 
 /** The silence that shows that an operator has reacted. client-go polls for synced caches every 100 ms. */
 const reactionMs = 300;
+/** A skip lasts at least a second, but serves only one of those polls. */
+const skippedReactionMs = 5_000;
 /** client-go waits up to 1.6 s before it lists again. */
 const reconnectMsMin = 2_000;
 /** If the clock can skip, a cache lags for long enough that a usual requeue happens meanwhile, and a watch has time to reconnect. */
@@ -108,14 +110,16 @@ export class Injector {
   }
 
   /** Waits until the operator has its watches, and has been silent for a moment. */
-  async awaitReaction(resources: readonly string[] = this.reference.initialWatches, silenceMsMin: number = reactionMs): Promise<void> {
+  async awaitReaction(resources: readonly string[] = this.reference.initialWatches, needsSilence: boolean = true): Promise<void> {
     const { operator } = this;
+    const silenceMsMin = (): number =>
+      operator.clock.problem === undefined ? skippedReactionMs : Math.min(reactionMs, operator.check.quietMs);
     await this.quiescence.settle({
       quietMs: Math.max(operator.check.quietMs, reconnectMsMin),
       skipMs: skipMs.reconnect,
       isBrief: true,
       isDone: (silenceMs) =>
-        silenceMs >= Math.min(silenceMsMin, operator.check.quietMs) &&
+        (!needsSilence || silenceMs >= silenceMsMin()) &&
         resources.every((resource) => operator.leader?.proxy.watches.resources.includes(resource) ?? true),
     });
   }
@@ -137,7 +141,7 @@ export class Injector {
       if (plan.kind === "lagging-watch") return watches.release();
       const { resources } = watches;
       watches.expire();
-      await this.awaitReaction(resources, 0);
+      await this.awaitReaction(resources, false);
     });
   }
 

@@ -200,7 +200,7 @@ class FaultyRun extends Run {
     const { recorder, check } = operator;
     let isUndecided = false;
     try {
-      await injector.awaitReaction(undefined, 0);
+      await injector.awaitReaction(undefined, false);
       for (const steps of stagesOf(check.steps)) {
         await this.#executeStage(steps);
         const { isTriggered, plan } = injector;
