@@ -4,6 +4,7 @@ import { LoopDetector } from "./loop-detector.js";
 import { compareDeletions } from "./oracles.js";
 import { Recorder } from "./recorder.js";
 import { learnReference, symptomKey } from "./reference.js";
+import { exceptOriginals } from "./state.js";
 
 function record(expression = "true") {
   const recorder = new Recorder({ ignore: [], invariants: [{ name: "rule", expression }] });
@@ -37,6 +38,14 @@ describe("the recorder", () => {
     [a, b].forEach(remove);
     const comparison = { reference: learnReference([traceOf([[a]])]), step: 0, ignore: [], hasSkippedStep: false };
     expect(compareDeletions(recorder.snapshot(), comparison).map(symptomKey)).toEqual(["extra-deletion Secret/default/a"]);
+  });
+
+  it("keeps the first state of each older pod, so that a run that replaces none has as many", () => {
+    const { recorder } = record();
+    const pod = (suffix: string): KubeObject => objectOf("Pod", `web-${suffix}`, {}, { generateName: "web-" });
+    for (const old of [pod("bbbbb"), pod("ccccc")]) recorder.onChange({ type: "DELETED", object: old, original: old, revision: 1 });
+    const { originals = [] } = recorder.snapshot();
+    expect([originals.length, exceptOriginals(originals, [pod("ddddd")]).length]).toEqual([2, 1]);
   });
 
   it("does not take heartbeats for progress", () => {

@@ -75,7 +75,7 @@ export class Recorder {
     const changed = keysOf(before, fields).filter((path) => before[path] !== fields[path] && !this.#isIgnored(subject, path));
     // A node's heartbeat does not make it an object of the run.
     if (object.kind === "Node" && type === "MODIFIED" && known === undefined && changed.length === 0) return;
-    if (original !== undefined) this.#originals.set(subject, original);
+    if (original !== undefined) this.#originals.set(original.metadata?.uid ?? "", original);
     this.revision = Math.max(this.revision, revision);
     if (type === "MODIFIED") this.changedFields.set(revision, changed);
     for (const path of this.#isIgnored(subject) ? [] : type === "MODIFIED" ? changed : [""]) {

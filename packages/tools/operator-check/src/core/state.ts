@@ -109,10 +109,14 @@ function merge(all: readonly Fields[]): Fields {
   return Object.fromEntries([...new Set(all.flatMap(Object.keys))].map((path) => [path, valueAt(path)]));
 }
 
-/** Those of `originals` that are not among `others`. */
+/** Those of `originals` that are not among `others`. Generated names differ between runs, so such objects are matched one for one. */
 export function exceptOriginals(originals: readonly KubeObject[] = [], others: readonly KubeObject[] = []): KubeObject[] {
-  const subjects = new Set(others.map((object) => subjectOf(object, noNames)));
-  return originals.filter((object) => !subjects.has(subjectOf(object, noNames)));
+  const subjects = others.map((object) => subjectOf(object, noNames));
+  return originals.filter((object) => {
+    const index = subjects.indexOf(subjectOf(object, noNames));
+    if (index >= 0) subjects.splice(index, 1);
+    return index < 0;
+  });
 }
 
 /** A snapshot has only what its run has written. This adds what only other runs have written, as it was before. */
