@@ -79,6 +79,7 @@ export function describeCoverage({ plans, prunedCount, runCount, durationMs, del
     return `Left out${reason === undefined ? "" : ` (${reason})`}: ${tally(kinds)}.`;
   });
   const undecided = having("undecided");
+  const recovery = having("passed").length === 0 ? "" : `, and ${describeDelay(delays.retryMs)} in a recovery`;
   const outcomes = tally(plans.map(({ outcome }) => outcome.replace("-", " ")));
   return [
     `${plural(plans.length, "plan")}${outcomes && `: ${outcomes}`}. ${plural(prunedCount, "equivalent plan")} pruned. ${plural(runCount, "run")} in ${Math.round(durationMs / 1_000)} s.`,
@@ -86,7 +87,7 @@ export function describeCoverage({ plans, prunedCount, runCount, durationMs, del
     ...(undecided.length === 0
       ? []
       : [`Undecided (${undecided[0]?.reason}): ${tally(undecided.map(({ kind }) => kind))}. Raise --budget.`]),
-    `The operator's longest delay before a request was ${describeDelay(delays.resyncMs)} without faults, and ${describeDelay(delays.retryMs)} in a recovery.`,
+    `The operator's longest delay before a request was ${describeDelay(delays.resyncMs)} without faults${recovery}.`,
     ...having("unconfirmed").map(({ id }) => `Plan ${id} showed a symptom that did not repeat.`),
     ...notes,
   ];
