@@ -1,7 +1,8 @@
 // A worker process of a campaign. It executes one run at a time, and exits when its channel to the campaign closes.
 import { rmSync } from "node:fs";
+import { executeRun, type RunRequest } from "../drivers/execute-run.js";
 import { PortConflictError } from "../drivers/operator.js";
-import { executeRun, LateFailure, type RunRequest } from "../drivers/run.js";
+import { LateFailure } from "../drivers/reference-run.js";
 import type { WorkerReply } from "../drivers/workers.js";
 
 /** The time for a run to clean up its cluster. */

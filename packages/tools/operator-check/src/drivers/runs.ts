@@ -8,7 +8,7 @@ import { noFault, type Plan } from "../core/plan.js";
 import { learnReference, type Reference } from "../core/reference.js";
 import type { Trace } from "../core/trace.js";
 import type { Access } from "../testbed.js";
-import type { RunRequest } from "./run.js";
+import type { RunRequest } from "./execute-run.js";
 import type { WorkerReply, Workers } from "./workers.js";
 
 /** NODE_DEBUG=lenj-check prints the outcome of each run. */

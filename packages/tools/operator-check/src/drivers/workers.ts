@@ -11,7 +11,7 @@ import { availableParallelism, tmpdir, totalmem } from "node:os";
 import { join } from "node:path";
 import { findProgram, programFile } from "@lenj/base/programs";
 import type { Trace } from "../core/trace.js";
-import type { RunRequest } from "./run.js";
+import type { RunRequest } from "./execute-run.js";
 
 export type WorkerReply = { readonly durationMs?: number } & (
   | { readonly trace: Trace }

@@ -1,0 +1,174 @@
+// A run with a fault, which is judged against the reference.
+//
+// U1. Each stage is judged when it has settled, because a later step may hide the damage. The first stage with symptoms ends a faulty run.
+// U2. A state that matches the reference is accepted at once. A state that differs is accepted only after the operator's timers had time.
+// U3. A run that differs before its fault continues without the fault, as one more sample of what varies.
+import type { Names } from "../core/names.js";
+import { type Comparison, compareDeletions, compareState, sortSymptoms } from "../core/oracles.js";
+import type { Plan } from "../core/plan.js";
+import { type Reference, symptomKey } from "../core/reference.js";
+import { type State, stateOf } from "../core/state.js";
+import { type Stage, stagesOf, type Trace } from "../core/trace.js";
+import type { Symptom } from "../result.js";
+import { Injector } from "./injector.js";
+import type { Operator } from "./operator.js";
+import { OutOfBudgetError, type Patience, type Quiescence, UnsettledError } from "./quiescence.js";
+import { Run, StepError } from "./run.js";
+
+export interface Fault {
+  readonly plan: Plan;
+  /** Those that the plan was derived with. */
+  readonly names: Names;
+  readonly reference: Reference;
+  /** The silence that U2 waits for, in real time and in skipped time. */
+  readonly recovery: Pick<Patience, "quietMs" | "skipMs" | "deadlineMs">;
+}
+
+/** A client waits for the Retry-After of one second. */
+const throttledMs = 1_500;
+/** A command that runs for longer is taken to wait for the end of the fault. */
+const commandMsMin = 3_000;
+
+export class FaultyRun extends Run {
+  readonly injector: Injector;
+  readonly #stages: Stage[] = [];
+  #hasSkippedStep = false;
+  #hasDiverged = false;
+  /** After the previous stage, and after this one. */
+  #states: [previous?: State | undefined, current?: State] = [];
+
+  constructor(
+    operator: Operator,
+    quiescence: Quiescence,
+    lookAheadMs: number,
+    readonly fault: Fault,
+  ) {
+    super(operator, quiescence, lookAheadMs);
+    this.injector = new Injector(fault.plan, fault.reference, fault.names, operator, quiescence);
+  }
+
+  async execute(): Promise<Trace> {
+    const { injector, operator } = this;
+    const { recorder, check } = operator;
+    let isUndecided = false;
+    try {
+      await injector.awaitReaction(undefined, false);
+      for (const steps of stagesOf(check.steps)) {
+        await this.#executeStage(steps);
+        const { isTriggered, plan } = injector;
+        if (isTriggered && this.#symptoms().length > 0) break;
+        if (steps[0] >= plan.lastStep && (plan.endsEarly || !isTriggered) && !this.#hasDiverged) break;
+      }
+    } catch (error) {
+      if (error instanceof StepError)
+        recorder.report({ oracle: "step-failed", subject: this.titleOf(operator.step), message: error.message, fields: [] });
+      else if (error instanceof OutOfBudgetError) isUndecided = this.#symptoms().length === 0;
+      else if (!(error instanceof UnsettledError)) throw error;
+      else if (error.subject !== undefined)
+        recorder.report({ oracle: "hot-loop", subject: error.subject, message: error.message, fields: [] });
+    }
+    const { isTriggered } = injector;
+    const stages = isTriggered ? [] : this.#stages;
+    return this.trace({ stages, isTriggered, isUndecided, hasDiverged: this.#hasDiverged, symptoms: this.#symptoms() });
+  }
+
+  protected override async whileStepRuns(idleMs: number): Promise<void> {
+    await super.whileStepRuns(idleMs);
+    if (idleMs > Math.max(this.operator.check.quietMs, commandMsMin)) await this.injector.end();
+  }
+
+  #symptoms(): Symptom[] {
+    const { knownSymptoms } = this.injector.reference;
+    return sortSymptoms([...this.operator.recorder.symptoms.values()].filter((symptom) => !knownSymptoms.includes(symptomKey(symptom))));
+  }
+
+  #comparison(): Comparison {
+    const { step, check } = this.operator;
+    const [previous] = this.#states;
+    return { reference: this.injector.reference, previous, step, ignore: check.ignore, hasSkippedStep: this.#hasSkippedStep };
+  }
+
+  /** Nothing recovers while a fault lasts. Without a fault, nothing takes longer than in the reference runs. */
+  #patience(): Patience {
+    const { reference, isActive, isTriggered } = this.injector;
+    const { step, check } = this.operator;
+    if (isActive) return { quietMs: check.quietMs };
+    const quietMs = Math.max(check.quietMs, 1.5 * (reference.stages.find((stage) => stage.step === step)?.silenceMsMax ?? 0));
+    return isTriggered
+      ? { ...this.fault.recovery, quietMs: Math.max(quietMs, this.fault.recovery.quietMs) }
+      : { quietMs, skipMs: this.fault.recovery.skipMs };
+  }
+
+  async #executeStage([step, ...waits]: readonly [number, ...number[]]): Promise<void> {
+    const { injector } = this;
+    const { recorder } = this.operator;
+    this.beginStage(step);
+    this.#states = [this.#states[1]];
+    await injector.beforeStep(step);
+    const wasTriggered = injector.isTriggered;
+    try {
+      await this.executeStep(step, this.#patience());
+    } catch (error) {
+      // A step may depend on what the fault delays, or on a webhook that it interrupts. A user would try again.
+      if (!(error instanceof StepError) || (!injector.isActive && wasTriggered === injector.isTriggered)) throw error;
+      await injector.end();
+      await this.quiescence.settle(this.#patience());
+      await this.executeStep(step, this.#patience());
+    }
+    const { plan } = injector;
+    if (step < plan.lastStep && (injector.isActive || (plan.kind === "lagging-watch" && step === plan.step && !this.#hasDiverged))) {
+      await injector.endure();
+      // The next step may count on the removal of an object that the operator's finalizer holds.
+      if (injector.isActive && !recorder.objects.some(({ metadata }) => metadata?.deletionTimestamp))
+        return void (this.#hasSkippedStep = true);
+    }
+    await this.#judge();
+    if (this.#symptoms().length === 0) for (const wait of waits) await this.executeStep(wait, this.#patience());
+    if (await injector.afterStage(step)) await this.#judge();
+  }
+
+  async #judge(): Promise<void> {
+    const { injector, quiescence } = this;
+    const { recorder, step } = this.operator;
+    let cached = { revision: -1, differences: [] as Symptom[] };
+    const differences = (): Symptom[] => {
+      const { revision } = recorder;
+      if (revision !== cached.revision || !this.operator.testbed.isVirtual)
+        cached = { revision, differences: compareState(recorder.snapshot(), this.#comparison()) };
+      return cached.differences;
+    };
+    const converge = async (): Promise<void> => {
+      const wasTriggered = injector.isTriggered;
+      const isDone = (): boolean =>
+        injector.isTriggered !== wasTriggered || injector.isActive || (!injector.awaitsRequest && differences().length === 0);
+      await quiescence
+        .settle({ ...this.#patience(), isDone })
+        .catch((error: unknown) => (injector.isActive && error instanceof UnsettledError ? undefined : Promise.reject(error)));
+      if (injector.isTriggered !== wasTriggered && !injector.isActive) await converge();
+    };
+    if (!injector.isActive) await converge();
+    if (injector.isActive) {
+      await injector.endure();
+      await injector.end();
+      await injector.awaitReaction();
+      await converge();
+    }
+    if (injector.isTriggered && step <= injector.plan.lastStep && differences().length === 0) {
+      // The state may match only because the operator has not yet retried or restarted.
+      await injector.awaitReaction();
+      const quietMs = injector.plan.kind === "throttle" ? throttledMs : 0;
+      await quiescence.settle({ quietMs, skipMs: this.lookAheadMs, isBrief: true });
+      await converge();
+    }
+    const snapshot = recorder.snapshot();
+    const symptoms = [...differences(), ...compareDeletions(snapshot, this.#comparison())];
+    if (injector.isTriggered) for (const symptom of symptoms) recorder.report(symptom);
+    else this.#stages.push({ ...snapshot, step, revisionBefore: 0, revisionAfter: 0, silenceMsMax: 0, drift: [] });
+    if (!injector.isTriggered && symptoms.length > 0) {
+      this.#hasDiverged = true;
+      injector.cancel();
+    }
+    this.#states[1] = stateOf(snapshot, injector.reference.names);
+    recorder.markSettled();
+  }
+}

@@ -1,0 +1,53 @@
+// A run without faults, which records the state after each stage.
+import { CheckError } from "../check.js";
+import { inspectState } from "../core/oracles.js";
+import { type Stage, stagesOf, type Trace } from "../core/trace.js";
+import { UnsettledError } from "./quiescence.js";
+import { Run, StepError } from "./run.js";
+
+/** A reference run has failed after it let time pass. */
+export class LateFailure extends CheckError {}
+
+export class ReferenceRun extends Run {
+  async execute(): Promise<Trace> {
+    const { operator, quiescence } = this;
+    const { check, recorder } = operator;
+    try {
+      await quiescence.settle({ quietMs: check.quietMs, isBrief: true });
+      const initialWatches = operator.leader?.proxy.watches.resources ?? [];
+      const stages: Stage[] = [];
+      for (const steps of stagesOf(check.steps)) stages.push(await this.#executeStage(steps));
+      if (recorder.writes.length === 0 && recorder.symptoms.size === 0)
+        throw operator.failure(
+          "The operator wrote nothing, so there is nothing to check. It must have the permissions that it needs, and the steps must create a resource that it watches.",
+        );
+      return this.trace({ stages, initialWatches });
+    } catch (error) {
+      if (!(error instanceof StepError || error instanceof UnsettledError)) throw error;
+      const place = `step ${operator.step + 1} (${this.titleOf(operator.step)})`;
+      const outcome = error instanceof StepError ? `finish. ${error.message}` : `settle in ${place}. ${error.message}.`;
+      const failure = operator.failure(`The reference run, which has no faults, did not ${outcome}`);
+      throw this.lookAheadMs > 0 && operator.clock.skippedMs > 3 * check.quietMs ? new LateFailure(failure.message) : failure;
+    }
+  }
+
+  async #executeStage(steps: readonly [number, ...number[]]): Promise<Stage> {
+    const { quiescence } = this;
+    const { check, recorder } = this.operator;
+    const revisionBefore = recorder.revision;
+    this.beginStage(steps[0]);
+    for (const step of steps) await this.executeStep(step, { quietMs: check.timeoutMs, skipMs: check.recoveryMs });
+    await quiescence.settle({ quietMs: check.quietMs, skipMs: this.lookAheadMs });
+    if (recorder.invariantError !== undefined) throw new CheckError(`${recorder.invariantError}. Guard optional fields with has().`);
+    for (const symptom of inspectState(recorder.objects, steps.includes(check.steps.length - 1), check.ignore)) recorder.report(symptom);
+    recorder.markSettled();
+    return {
+      ...recorder.snapshot(),
+      step: steps[0],
+      revisionBefore,
+      revisionAfter: recorder.revision,
+      silenceMsMax: quiescence.silenceMsMax,
+      drift: quiescence.drift,
+    };
+  }
+}
