@@ -5,10 +5,11 @@
 // T3. Time counts as skipped only for processes that were seen to hold the operator's connection, and whose timers are all timeouts.
 import { readFileSync } from "node:fs";
 import { attempt, getOrInsert, messageOf } from "@lenj/base";
+import { readMemory, writeMemory } from "@lenj/syscalls/memory";
 import { decodeTimedWait, restart, restartHidden, type SystemCall, type TimedWait, wasInterrupted } from "../timed-waits.js";
+import { type Offsets, readOffsets, writeOffsets } from "./clock-offsets.js";
 import { Descriptors } from "./descriptors.js";
 import { interrupt } from "./interrupter.js";
-import { type Offsets, readMemory, readOffsets, writeMemory, writeOffsets } from "./process-memory.js";
 
 export interface Thread {
   readonly pid: number;
@@ -102,7 +103,7 @@ export class OperatorClock {
       const isSame = wasInterrupted(stopped.result) && stopped.number === call.number && `${stopped.args}` === `${call.args}`;
       const isOverdue = isSame && (clock === undefined || (this.#decode(thread, call, new Map())?.deadlineMs ?? 0) <= this.nowMs);
       if (!isOverdue) return stopped.result === restartHidden ? restart : undefined;
-      if (clearedAddress !== undefined) writeMemory(thread.pid, clearedAddress, Buffer.alloc(16));
+      if (clearedAddress !== undefined) writeMemory(thread.pid, Number(clearedAddress), Buffer.alloc(16));
       return result;
     });
   }

@@ -1,6 +1,6 @@
 // The processes of containers, as the supervisor sees them in /proc. Any of them may exit at any time.
 
-import { closeSync, openSync, readdirSync, readFileSync, readlinkSync, readSync, writeSync } from "node:fs";
+import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { attempt } from "@lenj/base";
 import { areStopped } from "../../../../host/drivers/process-tree.js";
@@ -91,23 +91,4 @@ export async function stopProcesses(list: () => readonly number[], undo: Undo): 
     await confirm("its processes to stop", () => areStopped(fresh));
   }
   return [...seen];
-}
-
-/** Returns fewer bytes at the end of a mapping. */
-export function readMemory(pid: number, address: bigint, length: number): Buffer {
-  const bytes = Buffer.allocUnsafe(length);
-  return withMemory(pid, "r", (file) => bytes.subarray(0, readSync(file, bytes, 0, length, address)));
-}
-
-/** A read-only page is copied first, so no other process is affected. */
-export const writeMemory = (pid: number, address: number, bytes: Buffer): void =>
-  void withMemory(pid, "r+", (file) => writeSync(file, bytes, 0, bytes.length, address));
-
-function withMemory<T>(pid: number, flags: string, use: (file: number) => T): T {
-  const file = openSync(`/proc/${pid}/mem`, flags);
-  try {
-    return use(file);
-  } finally {
-    closeSync(file);
-  }
 }

@@ -3,8 +3,8 @@
 // W1. The program's own structure never changes, because other threads may use it. The call gets a copy below the thread's red zone.
 // W2. The argument is restored when the call returns. A call that the kernel restarts keeps its copy, so a change of the skew leaves it alone.
 import { readFileSync } from "node:fs";
+import { readMemory, writeMemory } from "@lenj/syscalls/memory";
 import { type Deadline, deadlineFinders, likelyOffset, readDeadlineMs, withoutOffset } from "../deadlines.js";
-import { readMemory, writeMemory } from "./processes.js";
 import type { ArgumentChange, Observer } from "./tracing.js";
 
 /** A thread that read its clock before a change has begun its wait by then. */

@@ -7,6 +7,7 @@ import type { Fault } from "@lenj/faults";
 import type { corev1 } from "@lenj/proto/k8s";
 import { resolveInRoot } from "@lenj/runtime/faults";
 import { AT_FDCWD } from "@lenj/syscalls";
+import { readMemory } from "@lenj/syscalls/memory";
 import { LabError } from "../../../../api/errors.js";
 import {
   compileGlob,
@@ -20,7 +21,6 @@ import {
 import { FailedWritebacks, requireVolatileVolume } from "./failed-writebacks.js";
 import { followContainers } from "./follow-containers.js";
 import type { PodInjector } from "./pod-faults.js";
-import { readMemory } from "./processes.js";
 import { type Observer, observe } from "./tracing.js";
 
 type OnFileCall = NonNullable<Observer["onFileCall"]>;

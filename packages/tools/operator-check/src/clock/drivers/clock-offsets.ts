@@ -1,6 +1,7 @@
-// The memory of another process, and the offsets of its clocks, which a patch of its vDSO holds.
-import { closeSync, openSync, readFileSync, readSync, writeSync } from "node:fs";
+// The offsets of another process's clocks, which a patch of its vDSO holds.
+import { readFileSync } from "node:fs";
 import { planClockPatches } from "@lenj/syscalls/faults";
+import { readMemory, writeMemory } from "@lenj/syscalls/memory";
 
 /** Whole seconds, so that a thread never reads half of a change. */
 export interface Offsets {
@@ -13,24 +14,6 @@ const AT_SYSINFO_EHDR = 33n;
 const clockIDs = { realtime: [0, 5], monotonic: [1, 4, 6, 7] } as const;
 const timespecBytes = 16;
 let original: Buffer | undefined;
-
-function withMemory<T>(pid: number, flags: string, use: (file: number) => T): T {
-  const file = openSync(`/proc/${pid}/mem`, flags);
-  try {
-    return use(file);
-  } finally {
-    closeSync(file);
-  }
-}
-
-export function readMemory(pid: number, address: bigint, length: number): Buffer {
-  const bytes = Buffer.alloc(length);
-  withMemory(pid, "r", (file) => readSync(file, bytes, 0, length, address));
-  return bytes;
-}
-
-export const writeMemory = (pid: number, address: bigint, bytes: Buffer): void =>
-  void withMemory(pid, "r+", (file) => writeSync(file, bytes, 0, bytes.length, Number(address)));
 
 function vdsoOf(pid: number): bigint {
   const vector = readFileSync(`/proc/${pid}/auxv`);
@@ -63,5 +46,5 @@ export function readOffsets(pid: number): Offsets {
 export function writeOffsets(pid: number, offsets: Offsets): void {
   const { code, jumps } = patchesOf(offsets);
   const start = vdsoOf(pid);
-  for (const { offset, bytes } of [code, ...jumps]) writeMemory(pid, start + BigInt(offset), bytes);
+  for (const { offset, bytes } of [code, ...jumps]) writeMemory(pid, Number(start) + offset, bytes);
 }
