@@ -3,6 +3,7 @@ import { objectOf, traceOf } from "../testing/traces.js";
 import { noNames } from "./names.js";
 import type { Candidate } from "./plan.js";
 import { derivePlans, selectPlans } from "./plans.js";
+import { arrangeSeries } from "./series.js";
 import { stagesOf, type Trace, type Write } from "./trace.js";
 
 const write = (verb: string, resource: string, revision: number): Write => ({
@@ -79,6 +80,29 @@ describe("plans", () => {
       "server-error:1:get:secrets/a:1",
       "server-error:1:get:secrets/a:3",
     ]);
+  });
+
+  it("share a run only with plans of their kind that have ended before", () => {
+    const plans = plan({ writes: [2, 3, 12, 13, 22].map((revision) => write("create", `kind${revision}`, revision)) });
+    const all = arrangeSeries(plans);
+    expect(
+      all
+        .flat()
+        .map(({ id }) => id)
+        .sort(),
+    ).toEqual(plans.map(({ id }) => id).sort());
+    expect(all[0]).toContain(plans[0]);
+    const pairs = all.flatMap((series) => series.slice(1).map((next, index) => [series[index] as Candidate, next] as const));
+    expect(pairs.map(([, { kind }]) => kind)).toEqual(expect.arrayContaining(["crash-after", "stale-restart"]));
+    for (const [first, next] of pairs) {
+      expect(first).toMatchObject({ kind: next.kind, endsEarly: true });
+      if (first.kind === "stale-restart") expect(first.lastStep).toBeLessThanOrEqual(next.lastStep);
+      else expect([first.step, first.lastStep < next.step]).toEqual([first.lastStep, true]);
+    }
+  });
+
+  it("share no run if a command could see an earlier fault", () => {
+    expect(arrangeSeries(plan({}, "run")).filter((series) => series.length > 1)).toEqual([]);
   });
 
   it("treat a wait as part of the step before it", () => {

@@ -72,6 +72,8 @@ export interface Trace {
   readonly staleReadable: readonly string[];
   readonly hasLeaderElection: boolean;
   readonly accesses: readonly Access[];
+  /** How many plans of its series have passed. What follows is about the next one, if there is one. */
+  readonly passedCount: number;
   readonly isTriggered: boolean;
   readonly symptoms: readonly Symptom[];
   /** The state differed from the reference before the fault, so none was injected. */

@@ -1,6 +1,7 @@
-// A campaign: reference runs, then one run for each plan, and repetitions of those that fail.
+// A campaign: reference runs, then a run for each series of plans, and repetitions of those that fail.
 //
 // C1. A plan fails only after two runs have shown its symptom, and the first plan of a cause only after three.
+//     All but the first of these runs have no other fault.
 // C2. A campaign that has judged no fault and found nothing is an error, never a pass.
 // C3. A difference from the reference is reported only if no control run, which has no fault, shows it.
 import { type Check, CheckError } from "../check.js";
@@ -9,6 +10,7 @@ import { commonSymptoms, type Failure, fingerprintOf, groupFailures } from "../c
 import { type Candidate, noFault, type Plan } from "../core/plan.js";
 import { derivePlans, selectPlans } from "../core/plans.js";
 import { symptomKey } from "../core/reference.js";
+import { arrangeSeries } from "../core/series.js";
 import type { Trace } from "../core/trace.js";
 import type { CampaignResult, FaultKind, Oracle, PlanResult, PlanSummary, Symptom } from "../result.js";
 import { reportPermissions } from "../testbed/permissions.js";
@@ -51,6 +53,7 @@ const isDifference = (symptoms: readonly Symptom[]): boolean => symptoms.some(({
 const fixedPort = "two replicas cannot listen on the same port; use $(FREE_PORT)";
 
 const outOfBudget: Verdict = { outcome: "left-out", reason: "the budget ran out" };
+const undecided: Verdict = { outcome: "undecided", reason: "the budget ended before the operator had time to recover" };
 
 const summaryOf = ({ id, kind, step, lastStep, description }: Plan): PlanSummary => ({
   id,
@@ -175,18 +178,18 @@ class Campaign {
     runs.deadlineMs = options.budgetMs === undefined ? undefined : Date.now() + options.budgetMs;
     let done = 0;
     this.#report("plans", done, plans.length);
-    const judgeFirst = async (plan: Plan, rank: number): Promise<{ verdict: Verdict; version: number }> => {
-      const verdict = await this.#judge(plan, rank, true);
+    const judged = new Map<Plan, { verdict: Verdict; version: number }>();
+    const onVerdict = (plan: Plan, verdict: Verdict): void => {
+      judged.set(plan, { verdict, version: runs.version });
       if (verdict !== outOfBudget) this.#report("plans", ++done, plans.length);
-      return { verdict, version: runs.version };
     };
-    const judged = await Promise.all(plans.map(judgeFirst));
+    await Promise.all(arrangeSeries(plans).map((series, rank) => this.#judgeSeries(series, rank, onVerdict)));
     const isErratic = [...this.#failures.values()].some(({ fingerprint }) => this.#erratic.has(fingerprint));
     if (isErratic && options.replay === undefined) await runs.runControls(furtherControlRunCount);
     // What has been learned since may explain a failure.
     return Promise.all(
       plans.map(async (plan, rank) => {
-        const { verdict = outOfBudget, version = 0 } = judged[rank] ?? {};
+        const { verdict = outOfBudget, version = 0 } = judged.get(plan) ?? {};
         if (version === runs.version || !isDifference(this.#failures.get(plan.id)?.symptoms ?? [])) return resultOf(plan, verdict);
         this.#failures.delete(plan.id);
         return resultOf(plan, await this.#judge(plan, rank, false));
@@ -194,18 +197,42 @@ class Campaign {
     );
   }
 
+  /** The first plan that does not pass is judged alone, and those after it get another run. */
+  async #judgeSeries(series: readonly Plan[], rank: number, onVerdict: (plan: Plan, verdict: Verdict) => void): Promise<void> {
+    const [first, ...others] = series;
+    if (first === undefined) return;
+    const isShared = others.length > 0 && !this.#lacksPort(first);
+    const reply = isShared ? await this.runs.runSeries([first, ...others], { rank, isFirst: true }) : undefined;
+    const trace = reply !== undefined && "trace" in reply ? { ...reply.trace, version: reply.version } : undefined;
+    const passedCount = trace?.passedCount ?? 0;
+    for (const plan of series.slice(0, passedCount + 1))
+      this.#addDuration(plan, Math.round((reply?.durationMs ?? 0) / Math.min(passedCount + 1, series.length)));
+    for (const plan of series.slice(0, passedCount)) onVerdict(plan, { outcome: "passed" });
+    const [plan, ...rest] = series.slice(passedCount);
+    if (plan === undefined) return;
+    const verdict = trace?.isUndecided ? undecided : this.#judge(plan, rank, true, trace?.isTriggered ? trace : undefined);
+    await Promise.all([Promise.resolve(verdict).then((one) => onVerdict(plan, one)), this.#judgeSeries(rest, rank, onVerdict)]);
+  }
+
+  #addDuration({ id }: Plan, durationMs: number): void {
+    this.#durations.set(id, (this.#durations.get(id) ?? 0) + durationMs);
+  }
+
+  #lacksPort({ kind }: Plan): boolean {
+    return kind === "two-leaders" && (this.#hasFixedPort || this.check.webhooks?.port !== undefined);
+  }
+
   async #attempt(plan: Plan, attempt: Attempt, number = 1): Promise<Judged | Verdict> {
-    const needsTwo = plan.kind === "two-leaders";
-    if (needsTwo && (this.#hasFixedPort || this.check.webhooks?.port !== undefined)) return { outcome: "left-out", reason: fixedPort };
-    const reply = await this.runs.runPlan(plan, { ...attempt, isFirst: attempt.isFirst === true && number === 1 });
+    if (this.#lacksPort(plan)) return { outcome: "left-out", reason: fixedPort };
+    const reply = await this.runs.runSeries([plan], { ...attempt, isFirst: attempt.isFirst === true && number === 1 });
     if (reply === undefined) return outOfBudget;
-    this.#durations.set(plan.id, (this.#durations.get(plan.id) ?? 0) + (reply.durationMs ?? 0));
+    this.#addDuration(plan, reply.durationMs ?? 0);
     const trace = "trace" in reply ? reply.trace : undefined;
-    if (trace?.isUndecided) return { outcome: "undecided", reason: "the budget ended before the operator had time to recover" };
+    if (trace?.isUndecided) return undecided;
     if (trace?.isTriggered) return { ...trace, version: reply.version };
     if (number < attemptsMax[trace?.hasDiverged ? "afterDivergence" : "usual"]) return this.#attempt(plan, attempt, number + 1);
     if ("trace" in reply) return { outcome: "not-triggered" };
-    if (!needsTwo || !reply.isPortConflict) {
+    if (plan.kind !== "two-leaders" || !reply.isPortConflict) {
       // Findings are worth reporting even if the campaign is incomplete.
       if (this.#failures.size === 0) throw new CheckError(`Cannot run the plan ${plan.id}. ${reply.error}`);
       return { outcome: "left-out", isBroken: true, reason: `the run failed: ${reply.error.split("\n")[0]}` };
@@ -214,27 +241,33 @@ class Campaign {
     return { outcome: "left-out", reason: fixedPort };
   }
 
-  async #judge(plan: Plan, rank: number, isFirst: boolean): Promise<Verdict> {
-    const first = await this.#attempt(plan, { rank, isFirst });
+  /** `shared` is a run of the plan's series, which counts as its first. */
+  async #judge(plan: Plan, rank: number, isFirst: boolean, shared?: Judged): Promise<Verdict> {
+    const first = shared ?? (await this.#attempt(plan, { rank, isFirst }));
     if ("outcome" in first) return first;
-    let { symptoms } = first;
+    let { symptoms, writes, story } = first;
     if (symptoms.length === 0) return { outcome: "passed" };
     if (isDifference(symptoms) && this.options.replay === undefined) await (this.#controls ??= this.runs.runControls(controlRunCount));
     if (isDifference(symptoms) && first.version !== this.runs.version) return this.#judge(plan, rank, false);
-    const identify = (): string => fingerprintOf(symptoms, this.check.steps[plan.step]?.title ?? "", first.writes);
+    const identify = (): string => fingerprintOf(symptoms, this.check.steps[plan.step]?.title ?? "", writes);
     const isKnown = (): boolean => [...this.#failures.values()].some(({ fingerprint }) => fingerprint === identify());
     // A bug that needs a race as well as the fault does not show in every run, so each repetition has a second chance.
     for (let [repeats, misses] = [0, 0]; repeats < (isKnown() ? 1 : 2); ) {
       const again = await this.#attempt(plan, { rank, isLastConfirmation: repeats === 1 });
       if ("outcome" in again && again.outcome === "undecided") return again;
-      const repeated = "outcome" in again ? [] : commonSymptoms(symptoms, again.symptoms);
-      if (repeated.length > 0) [symptoms, repeats, misses] = [repeated, repeats + 1, 0];
-      else {
+      const repeated = "outcome" in again ? [] : commonSymptoms(again.symptoms, symptoms);
+      if (!("outcome" in again) && repeated.length > 0) {
+        ({ writes, story } = again);
+        [symptoms, repeats, misses] = [repeated, repeats + 1, 0];
+      } else if (shared !== undefined && repeats === 0 && !("outcome" in again) && again.symptoms.length > 0) {
+        // The earlier faults of the series changed the symptom.
+        return this.#judge(plan, rank, false);
+      } else {
         if (isDifference(symptoms)) this.#erratic.add(identify());
         if (++misses === 2) return { outcome: "unconfirmed", reason: `a symptom did not repeat (${first.symptoms[0]?.message})` };
       }
     }
-    this.#failures.set(plan.id, { plan: summaryOf(plan), symptoms, story: first.story, fingerprint: identify() });
+    this.#failures.set(plan.id, { plan: summaryOf(plan), symptoms, story, fingerprint: identify() });
     return { outcome: "failed", fingerprint: identify() };
   }
 }

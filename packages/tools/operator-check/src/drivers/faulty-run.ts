@@ -1,8 +1,9 @@
-// A run with a fault, which is judged against the reference.
+// A run with one fault at a time, which is judged against the reference.
 //
 // U1. Each stage is judged when it has settled, because a later step may hide the damage. The first stage with symptoms ends a faulty run.
 // U2. A state that matches the reference is accepted at once. A state that differs is accepted only after the operator's timers had time.
-// U3. A run that differs before its fault continues without the fault, as one more sample of what varies.
+// U3. A run that differs before its first fault continues without faults, as one more sample of what varies.
+// U4. The first plan that does not pass ends the run.
 import type { Names } from "../core/names.js";
 import { type Comparison, compareDeletions, compareState, sortSymptoms } from "../core/oracles.js";
 import type { Plan } from "../core/plan.js";
@@ -16,12 +17,13 @@ import { OutOfBudgetError, type Patience, type Quiescence, UnsettledError } from
 import { Run, StepError } from "./run.js";
 
 export interface Fault {
-  readonly plan: Plan;
-  /** Those that the plan was derived with. */
+  /** From `arrangeSeries`. */
+  readonly series: readonly [Plan, ...Plan[]];
+  /** Those that the plans were derived with. */
   readonly names: Names;
   readonly reference: Reference;
   /** The silence that U2 waits for, in real time and in skipped time. */
-  readonly recovery: Pick<Patience, "quietMs" | "skipMs" | "deadlineMs">;
+  readonly recovery: Pick<Patience, "quietMs" | "skipMs" | "skips" | "deadlineMs">;
 }
 
 /** A client waits for the Retry-After of one second. */
@@ -30,7 +32,8 @@ const throttledMs = 1_500;
 const commandMsMin = 3_000;
 
 export class FaultyRun extends Run {
-  readonly injector: Injector;
+  #injector: Injector;
+  #passedCount = 0;
   readonly #stages: Stage[] = [];
   #hasSkippedStep = false;
   #hasDiverged = false;
@@ -44,19 +47,20 @@ export class FaultyRun extends Run {
     readonly fault: Fault,
   ) {
     super(operator, quiescence, lookAheadMs);
-    this.injector = new Injector(fault.plan, fault.reference, fault.names, operator, quiescence);
+    this.#injector = new Injector(fault.series[0], fault.reference, fault.names, operator, quiescence);
   }
 
   async execute(): Promise<Trace> {
-    const { injector, operator } = this;
+    const { operator } = this;
     const { recorder, check } = operator;
     let isUndecided = false;
     try {
-      await injector.awaitReaction(undefined, false);
+      await this.#injector.awaitReaction(undefined, false);
       for (const steps of stagesOf(check.steps)) {
         await this.#executeStage(steps);
-        const { isTriggered, plan } = injector;
-        if (isTriggered && this.#symptoms().length > 0) break;
+        while (this.#beginNextPlan()) if (await this.#injector.afterStage(steps[0])) await this.#judge();
+        const { isTriggered, plan } = this.#injector;
+        if (isTriggered ? this.#symptoms().length > 0 : this.#hasDiverged && this.#passedCount > 0) break;
         if (steps[0] >= plan.lastStep && (plan.endsEarly || !isTriggered) && !this.#hasDiverged) break;
       }
     } catch (error) {
@@ -67,40 +71,53 @@ export class FaultyRun extends Run {
       else if (error.subject !== undefined)
         recorder.report({ oracle: "hot-loop", subject: error.subject, message: error.message, fields: [] });
     }
-    const { isTriggered } = injector;
-    const stages = isTriggered ? [] : this.#stages;
-    return this.trace({ stages, isTriggered, isUndecided, hasDiverged: this.#hasDiverged, symptoms: this.#symptoms() });
+    const [{ isTriggered }, symptoms] = [this.#injector, this.#symptoms()];
+    const isSample = !isTriggered && this.#passedCount === 0;
+    const passedCount = this.#passedCount + Number(isTriggered && symptoms.length === 0 && !isUndecided);
+    const stages = isSample ? this.#stages : [];
+    return this.trace({ stages, passedCount, isTriggered, isUndecided, hasDiverged: isSample && this.#hasDiverged, symptoms });
+  }
+
+  /** Returns false unless the current plan has passed and another follows. */
+  #beginNextPlan(): boolean {
+    const { operator, quiescence, fault } = this;
+    const { plan, isTriggered } = this.#injector;
+    const next = fault.series[this.#passedCount + 1];
+    if (next === undefined || !isTriggered || operator.step < plan.lastStep || this.#symptoms().length > 0) return false;
+    this.#passedCount++;
+    this.#injector = new Injector(next, fault.reference, fault.names, operator, quiescence);
+    return true;
   }
 
   protected override async whileStepRuns(idleMs: number): Promise<void> {
     await super.whileStepRuns(idleMs);
-    if (idleMs > Math.max(this.operator.check.quietMs, commandMsMin)) await this.injector.end();
+    if (idleMs > Math.max(this.operator.check.quietMs, commandMsMin)) await this.#injector.end();
   }
 
   #symptoms(): Symptom[] {
-    const { knownSymptoms } = this.injector.reference;
+    const { knownSymptoms } = this.#injector.reference;
     return sortSymptoms([...this.operator.recorder.symptoms.values()].filter((symptom) => !knownSymptoms.includes(symptomKey(symptom))));
   }
 
   #comparison(): Comparison {
     const { step, check } = this.operator;
     const [previous] = this.#states;
-    return { reference: this.injector.reference, previous, step, ignore: check.ignore, hasSkippedStep: this.#hasSkippedStep };
+    return { reference: this.#injector.reference, previous, step, ignore: check.ignore, hasSkippedStep: this.#hasSkippedStep };
   }
 
   /** Nothing recovers while a fault lasts. Without a fault, nothing takes longer than in the reference runs. */
   #patience(): Patience {
-    const { reference, isActive, isTriggered } = this.injector;
+    const { reference, isActive, isTriggered } = this.#injector;
     const { step, check } = this.operator;
     if (isActive) return { quietMs: check.quietMs };
     const quietMs = Math.max(check.quietMs, 1.5 * (reference.stages.find((stage) => stage.step === step)?.silenceMsMax ?? 0));
     return isTriggered
       ? { ...this.fault.recovery, quietMs: Math.max(quietMs, this.fault.recovery.quietMs) }
-      : { quietMs, skipMs: this.fault.recovery.skipMs };
+      : { quietMs, skipMs: this.lookAheadMs };
   }
 
   async #executeStage([step, ...waits]: readonly [number, ...number[]]): Promise<void> {
-    const { injector } = this;
+    const injector = this.#injector;
     const { recorder } = this.operator;
     this.beginStage(step);
     this.#states = [this.#states[1]];
@@ -128,7 +145,7 @@ export class FaultyRun extends Run {
   }
 
   async #judge(): Promise<void> {
-    const { injector, quiescence } = this;
+    const [injector, { quiescence }] = [this.#injector, this];
     const { recorder, step } = this.operator;
     let cached = { revision: -1, differences: [] as Symptom[] };
     const differences = (): Symptom[] => {
@@ -155,9 +172,9 @@ export class FaultyRun extends Run {
     }
     if (injector.isTriggered && step <= injector.plan.lastStep && differences().length === 0) {
       // The state may match only because the operator has not yet retried or restarted.
-      await injector.awaitReaction();
+      await injector.awaitReaction(undefined, this.lookAheadMs === 0 || this.operator.clock.problem !== undefined);
       const quietMs = injector.plan.kind === "throttle" ? throttledMs : 0;
-      await quiescence.settle({ quietMs, skipMs: this.lookAheadMs, isBrief: true });
+      await quiescence.settle({ quietMs, skipMs: this.lookAheadMs, skips: "coarse", isBrief: true });
       await converge();
     }
     const snapshot = recorder.snapshot();

@@ -22,7 +22,6 @@ export class Injector {
   isTriggered = false;
   /** Ends a fault that lasts. */
   #undo: (() => void | Promise<void>) | undefined;
-  #staleRevision: number | undefined;
   #hasStepBegun = false;
   #isCancelled = false;
 
@@ -45,11 +44,19 @@ export class Injector {
 
   /** The fault, which has not been triggered, never will be. */
   cancel(): void {
-    [this.#isCancelled, this.#hasStepBegun, this.#staleRevision] = [true, false, undefined];
+    [this.#isCancelled, this.#hasStepBegun] = [true, false];
   }
 
   get isActive(): boolean {
     return this.#undo !== undefined;
+  }
+
+  /** The moment that a stale cache shows, once it has passed. */
+  get #staleRevision(): number | undefined {
+    const { plan, operator, names } = this;
+    if (plan.kind !== "stale-restart") return undefined;
+    if (plan.write === undefined) return operator.stepRevisions.get(plan.step);
+    return operator.recorder.writes.find((write, index, all) => writeID(write, all.slice(0, index), names) === plan.write)?.revisionBefore;
   }
 
   /** The planned request is due in this stage, and may come after the state already matches. */
@@ -63,7 +70,6 @@ export class Injector {
     const { plan, operator, quiescence } = this;
     this.#hasStepBegun = step === plan.step && !this.#isCancelled;
     if (!this.#hasStepBegun) return;
-    if (plan.kind === "stale-restart" && plan.write === undefined) this.#staleRevision = operator.recorder.revision;
     if (plan.isEarly || (plan.kind === "expired-watch" && plan.resource === undefined)) this.#holdWatches();
     if (plan.kind !== "missed-states") return;
     // An operator that watches stays up without events, because the steps may need its webhooks.
@@ -79,7 +85,7 @@ export class Injector {
   /** Called when a stage has settled. Returns whether the stage must settle again. */
   async afterStage(step: number): Promise<boolean> {
     const { plan, operator } = this;
-    if (step !== plan.lastStep || this.#staleRevision === undefined) return false;
+    if (step !== plan.lastStep || this.#isCancelled || this.#staleRevision === undefined) return false;
     await operator.kill();
     await this.quiescence.start((proxy) => {
       proxy.staleRevision = this.#staleRevision || operator.recorder.initialRevision;
@@ -97,7 +103,7 @@ export class Injector {
     try {
       await this.awaitReaction();
       const isLag = this.plan.kind === "lagging-watch" || this.plan.kind === "stale-restart";
-      await this.quiescence.settle({ quietMs: 0, skipMs: isLag ? skipMs.lag : 0, isTotal: true });
+      await this.quiescence.settle({ quietMs: 0, skipMs: isLag ? skipMs.lag : 0, skips: "coarse", isTotal: true });
     } catch (error) {
       if (!(error instanceof UnsettledError)) throw error;
     }
@@ -165,7 +171,6 @@ export class Injector {
       case "two-leaders":
         return void (await this.#depose(replica));
       default:
-        this.#staleRevision = write.revisionBefore;
         return undefined;
     }
   }
@@ -180,7 +185,8 @@ export class Injector {
   async #touch({ info }: Call): Promise<void> {
     const { apiGroup: group, apiVersion: version, resource, namespace, name } = info;
     const value = {
-      manager: "lenj-check",
+      // The same entry twice would change nothing.
+      manager: `lenj-check-${this.plan.step + 1}`,
       operation: "Update",
       apiVersion: [group, version].filter(Boolean).join("/"),
       fieldsType: "FieldsV1",

@@ -49,6 +49,8 @@ export class Operator {
   readonly staleReadable = new Set<string>();
   /** By "RESOURCE/NAME". */
   readonly locks = new Map<string, KubeObject>();
+  /** The revision at which each step so far began. */
+  readonly stepRevisions = new Map<number, number>();
   loops = new LoopDetector();
   /** Undefined while the operator is down. */
   leader: Replica | undefined;
@@ -60,8 +62,6 @@ export class Operator {
   requestCount = 0;
   /** In real time. */
   lastWriteMs = Number.NEGATIVE_INFINITY;
-  /** Reads during the operator's start are not recorded, because exiting is a right response to their failure. */
-  hasStepBegun = false;
   onRead: (read: Read) => 500 | undefined = () => undefined;
   onWrite: (write: Write, call: Call, replica: Replica) => Promise<WriteDecision> = async () => undefined;
   #startCount = 0;
@@ -179,7 +179,8 @@ export class Operator {
     const isRead = isRelevant
       ? call.info.isResourceRequest && (verb === "get" || verb === "list")
       : verb === "create" && /^events\b/.test(resource);
-    if (isRead && this.hasStepBegun) {
+    // Reads during the operator's start are not recorded, because exiting is a right response to their failure.
+    if (isRead && this.stepRevisions.size > 0) {
       const read = { step: this.step, verb, resource, subresource, name, writeCount: recorder.writes.length };
       const failure = this.onRead(read);
       this.reads.push(read);

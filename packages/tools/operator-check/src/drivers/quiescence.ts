@@ -18,6 +18,7 @@ export interface Patience {
   readonly quietMs: number;
   /** Replaces it, if it is longer and the operator's clock can skip. */
   readonly skipMs?: number | undefined;
+  readonly skips?: keyof typeof skipShares;
   /** A wait in real time throws OutOfBudgetError at this wall-clock time. */
   readonly deadlineMs?: number | undefined;
   /** Ends the wait earlier. It is asked only when nothing moves. */
@@ -55,8 +56,11 @@ const turnMs = 1_000;
 const crashesMax = 4;
 /** A step that exceeds its timeout in fewer rounds of changes is slow rather than endless. */
 const roundsMin = 30;
-/** A skip goes to the next timeout, but at least this share of the silence so far, because runtimes have frequent timers of their own. */
-const skipShareMin = 1 / 4;
+/**
+ * A skip goes to the next timeout, but at least this share of the silence so far, because runtimes have frequent timers of their own.
+ * A periodic timer fires only once in a skip, so an operator that counts its attempts needs fine steps.
+ */
+const skipShares = { coarse: 1 / 2, usual: 1 / 4, fine: 1 / 32 };
 /** A leader must renew its lock in time. */
 const skipMsMax = { usual: 120_000, withLock: 5_000 };
 /** A short timer just after a write passes in real time, so that a loop behind a rate limiter keeps its rate. */
@@ -153,7 +157,8 @@ export class Quiescence {
       } else if (remainingMs <= 0) {
         this.drift = silence.drift;
         return false;
-      } else if (!(await this.#skip(wait, remainingMs))) await this.#pause(wait, remainingMs, patience.deadlineMs);
+      } else if (!(await this.#skip(wait, remainingMs, skipShares[patience.skips ?? "usual"])))
+        await this.#pause(wait, remainingMs, patience.deadlineMs);
     }
   }
 
@@ -176,7 +181,7 @@ export class Quiescence {
   }
 
   /** Returns false if the time must pass for real. */
-  async #skip(wait: Wait, remainingMs: number): Promise<boolean> {
+  async #skip(wait: Wait, remainingMs: number, share: number): Promise<boolean> {
     const { clock, leader, hasStrictLock, check, lastWriteMs } = this.operator;
     if (clock.problem !== undefined || leader === undefined) return false;
     const before = { ...leader.process.observeUsage(), activity: leader.proxy.activity };
@@ -197,7 +202,7 @@ export class Quiescence {
     if (after.isRunnable || leader.proxy.pending > 0 || leader.proxy.activity !== before.activity || after.cpuMs !== before.cpuMs)
       return true;
     const limitMs = Math.min(remainingMs, hasStrictLock ? skipMsMax.withLock : skipMsMax.usual);
-    const seconds = Math.ceil(Math.min(limitMs, Math.max(timerMs, wait.delayMs * skipShareMin, wait.silence.ms * skipShareMin, 1)) / 1_000);
+    const seconds = Math.ceil(Math.min(limitMs, Math.max(timerMs, wait.delayMs * share, wait.silence.ms * share, 1)) / 1_000);
     clock.skip(after.threads, seconds);
     if (clock.problem !== undefined) return true;
     this.#count(wait, seconds * 1_000, false);

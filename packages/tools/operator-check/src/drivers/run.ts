@@ -19,7 +19,7 @@ export abstract class Run {
 
   protected beginStage(step: number): void {
     this.operator.step = step;
-    this.operator.hasStepBegun = true;
+    this.operator.stepRevisions.set(step, this.operator.recorder.revision);
     this.operator.leader?.requests.clear();
     this.operator.recorder.tell("step", this.titleOf(step));
   }
@@ -57,6 +57,7 @@ export abstract class Run {
       staleReadable: [...staleReadable],
       hasLeaderElection: locks.size > 0,
       accesses: [...accesses.values()],
+      passedCount: 0,
       isTriggered: false,
       symptoms: sortSymptoms([...recorder.symptoms.values()]),
       hasDiverged: false,

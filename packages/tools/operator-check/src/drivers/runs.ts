@@ -9,6 +9,7 @@ import { learnReference, type Reference } from "../core/reference.js";
 import type { Trace } from "../core/trace.js";
 import type { Access } from "../testbed.js";
 import type { RunRequest } from "./execute-run.js";
+import type { Fault } from "./faulty-run.js";
 import type { WorkerReply, Workers } from "./workers.js";
 
 /** NODE_DEBUG=lenj-check prints the outcome of each run. */
@@ -29,6 +30,9 @@ export interface Attempt {
   readonly isLastConfirmation?: boolean;
 }
 
+/** `version` is that of the reference that judged the run. */
+export type Reply = WorkerReply & { readonly version: number };
+
 export class Runs {
   readonly samples: Trace[] = [];
   readonly accesses = new Map<string, Access>();
@@ -43,6 +47,8 @@ export class Runs {
   /** When the budget ends, on the wall clock. */
   deadlineMs: number | undefined;
   #looksAhead = true;
+  /** The longest delay in a recovery from each kind of fault. */
+  readonly #retryMs = new Map<Plan["kind"], number>();
 
   constructor(
     readonly check: Check,
@@ -84,11 +90,17 @@ export class Runs {
   /** Unlike a reference run, a control run leaves a step as soon as the state matches, so it is quick. */
   async runControls(count: number): Promise<void> {
     const plan = { ...noFault, lastStep: this.check.steps.length - 1, targets: [] };
-    await Promise.all(Array.from({ length: count }, () => this.runPlan(plan, { rank: -1 })));
+    const runOne = async (attempts: number): Promise<void> => {
+      const reply = await this.runSeries([plan], { rank: -1 });
+      if (reply !== undefined && "trace" in reply && this.#isComplete(reply.trace)) return;
+      if (attempts > 1) return runOne(attempts - 1);
+      this.notes.add("A control run without faults did not finish, so a finding may be a random choice of the operator.");
+    };
+    await Promise.all(Array.from({ length: count }, () => runOne(2)));
   }
 
-  /** Undefined if the budget has ended. `version` is that of the reference that judged the run. */
-  async runPlan(plan: Plan, { rank, isFirst, isLastConfirmation }: Attempt): Promise<(WorkerReply & { version: number }) | undefined> {
+  /** Undefined if the budget has ended. */
+  async runSeries(series: Fault["series"], { rank, isFirst, isLastConfirmation }: Attempt): Promise<Reply | undefined> {
     const { check, delays, names } = this;
     let { version } = this;
     const reply = await this.#run(rank, () => {
@@ -98,17 +110,26 @@ export class Runs {
       const delayMs = Math.max(delays.resyncMs, delays.retryMs);
       const skipMs = Math.max(check.recoveryMs, 2 * delayMs);
       const quietMs = isLastConfirmation ? skipMs : Math.min(skipMs, Math.max(realRecoveryMsMin, 2 * delayMs));
-      const lookAheadMs = this.#looksAhead ? Math.min(check.recoveryMs, Math.max(lookAheadMsMin, 1.25 * delayMs)) : 0;
-      return { quietMs: check.quietMs, lookAheadMs, fault: { plan, names, reference, recovery: { quietMs, skipMs, deadlineMs } } };
+      const lateMs = Math.max(delays.resyncMs, this.#retryMs.get(series[0].kind) ?? 0);
+      const lookAheadMs = this.#looksAhead ? Math.min(check.recoveryMs, Math.max(lookAheadMsMin, 1.25 * lateMs)) : 0;
+      const recovery = { quietMs, skipMs, skips: isLastConfirmation ? "fine" : "usual", deadlineMs } as const;
+      return { quietMs: check.quietMs, lookAheadMs, fault: { series, names, reference, recovery } };
     });
-    if (reply !== undefined && "trace" in reply) this.#learn(reply.trace, plan);
+    if (reply !== undefined && "trace" in reply) this.#learn(reply.trace, series[0]);
     return reply && { ...reply, version };
   }
 
+  #isComplete({ stages }: Trace): boolean {
+    return stages.length === this.reference.stages.length;
+  }
+
   #learn(trace: Trace, plan: Plan): void {
-    const { isTriggered, symptoms, isUndecided, hasDiverged, delayMsMax, stages } = trace;
-    if (isTriggered && symptoms.length === 0 && !isUndecided) this.delays.retryMs = Math.max(this.delays.retryMs, delayMsMax);
-    if (!(hasDiverged || plan.kind === "none") || stages.length !== this.reference.stages.length) return;
+    const { isTriggered, symptoms, isUndecided, hasDiverged, delayMsMax } = trace;
+    if (isTriggered && symptoms.length === 0 && !isUndecided) {
+      this.#retryMs.set(plan.kind, Math.max(this.#retryMs.get(plan.kind) ?? 0, delayMsMax));
+      this.delays.retryMs = Math.max(...this.#retryMs.values());
+    }
+    if (!(hasDiverged || plan.kind === "none") || !this.#isComplete(trace)) return;
     this.samples.push({ ...trace, symptoms: [] });
     if (!hasDiverged) return;
     this.reference = learnReference(this.samples);
@@ -122,12 +143,17 @@ export class Runs {
     let id: string | undefined;
     const reply = await this.workers.run(rank, () => {
       const parts = prepare();
-      id = parts?.fault?.plan.id;
+      id = parts?.fault?.series.map((plan) => plan.id).join();
       return parts && { ...parts, check: this.check, seed: ++this.count, lab: this.lab };
     });
     if (reply === undefined) return undefined;
-    const { isTriggered, hasDiverged, symptoms } = "trace" in reply ? reply.trace : ({} as Partial<Trace>);
-    debug("%s %d ms %j", id ?? "reference", reply.durationMs, "error" in reply ? reply : { isTriggered, hasDiverged, symptoms });
+    const { passedCount, isTriggered, hasDiverged, symptoms } = "trace" in reply ? reply.trace : ({} as Partial<Trace>);
+    debug(
+      "%s %d ms %j",
+      id ?? "reference",
+      reply.durationMs,
+      "error" in reply ? reply : { passedCount, isTriggered, hasDiverged, symptoms },
+    );
     if ("error" in reply) return reply;
     const { accesses, clockProblem } = reply.trace;
     for (const access of accesses) this.accesses.set(JSON.stringify(access), access);

@@ -26,6 +26,7 @@ export const traceOf = (states: readonly (readonly KubeObject[])[], parts: Parti
   staleReadable: [],
   hasLeaderElection: false,
   accesses: [],
+  passedCount: 0,
   isTriggered: false,
   symptoms: [],
   hasDiverged: false,
