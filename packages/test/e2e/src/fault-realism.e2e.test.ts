@@ -10,8 +10,6 @@ import { Reader } from "./reader.js";
 
 jest.setTimeout(240_000);
 
-const x64 = { what: "an x86-64 host", isMet: () => process.arch === "x64" };
-
 describeLab("faults on real programs", () => {
   let lab: Lab;
   let client: LabClient;
@@ -458,4 +456,4 @@ describeLab("faults on real programs", () => {
       await client.clear({});
     }
   });
-}, ["busybox", "go", "java", "python", "gcc", x64]);
+}, ["busybox", "go", "java", "python", "gcc", "linuxX64"]);

@@ -34,6 +34,7 @@ const requirements = () =>
     fuse: { what: "access to /dev/fuse", isMet: () => succeeds("sh", "-c", "test -c /dev/fuse && : <> /dev/fuse") },
     tun: programs("/dev/net/tun"),
     ipv6: { what: "IPv6", isMet: () => Object.values(networkInterfaces()).some((list) => list?.some(({ address }) => address === "::1")) },
+    linuxX64: { what: "Linux on x86-64", isMet: () => process.platform === "linux" && process.arch === "x64" },
     twoCPUs: { what: "two CPUs", isMet: () => availableParallelism() > 1 },
     /** For tests that run `npm install`, `pip install`, `go build` or Maven, which also write to caches in the home directory. */
     downloads: { what: "package downloads (full suite only)", isMet: () => process.env["LENJ_TEST_OFFLINE"] !== "1" },

@@ -41,7 +41,8 @@ class Interrupter {
     if (report === undefined) throw new Error("Lenj's helper process cannot run");
     const thread = decodeStop(report);
     if (thread === ESRCH) return;
-    if (typeof thread === "number") throw new Error("this host does not allow ptrace");
+    if (typeof thread === "number")
+      throw new Error("ptrace was refused, as it is under a debugger or with kernel.yama.ptrace_scope above 0");
     let result: number | undefined;
     try {
       result = decide(thread);

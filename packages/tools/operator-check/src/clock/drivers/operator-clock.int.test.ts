@@ -37,7 +37,7 @@ function itSleeps(name: string, argv: () => string[]): void {
   }, 120_000);
 }
 
-(process.platform === "linux" && process.arch === "x64" ? describe : describe.skip)("a clock that skips", () => {
+describeNeeding(["linuxX64"], "a clock that skips", () => {
   const print = "require('fs').writeSync(1, Date.now() / 1000 + '\\n');";
   itSleeps("a timer of Node.js", () => [process.execPath, "-e", `setTimeout(() => { ${print} }, 3600e3); ${print}`]);
 
@@ -55,6 +55,25 @@ function itSleeps(name: string, argv: () => string[]): void {
         "-uc",
         `import asyncio, os, select, subprocess, threading, time; print(time.time()); ${wait}; print(time.time())`,
       ]);
+
+    it.each([
+      ["uses a timerfd", "libc.timerfd_create(1, 0)", /timerfd/],
+      ["has a child that a debugger holds", "os.fork() and time.sleep(3600); libc.ptrace(0, 0, 0, 0)", /ptrace was refused/],
+    ])("refuses a program that %s", async (_, code, problem) => {
+      let isReady = false;
+      const argv = ["python3", "-uc", `import ctypes, os, time; libc = ctypes.CDLL(None); ${code}; print(); time.sleep(3600)`];
+      const child = new OperatorProcess({ argv, env: process.env, cwd: directory }, () => (isReady = true));
+      const clock = new OperatorClock(undefined);
+      try {
+        while (!isReady || child.observeUsage().isRunnable) await sleep(2);
+        const { threads } = child.observeUsage();
+        while (await clock.probe(threads));
+        clock.hasOtherConnection(threads, 0);
+        expect(clock.problem).toMatch(problem);
+      } finally {
+        await child.kill();
+      }
+    });
   });
 
   describeNeeding(["go"], "in Go", () => {

@@ -26,14 +26,15 @@ interface Sleeper extends TimedWait {
 }
 
 const pidsOf = (threads: readonly Thread[]): number[] => [...new Set(threads.map(({ pid }) => pid))];
-const isGone = (pid: number): boolean => !attempt(() => readFileSync(`/proc/${pid}/auxv`).length);
+/** A process that is exiting has no memory any more. Unlike most files of /proc, this one needs no permission. */
+const isGone = (pid: number): boolean => !Number.parseInt(attempt(() => readFileSync(`/proc/${pid}/statm`, "latin1")) ?? "", 10);
 
 export class OperatorClock {
   skippedMs = 0;
   readonly #descriptors = new Descriptors();
   /** By thread. An entry holds for as long as the thread has not run. */
   readonly #sleepers = new Map<number, { readonly cpuMs: number; readonly sleeper: Sleeper | undefined }>();
-  #hasProbed = false;
+  readonly #probed = new Set<number>();
   #hasSeenConnection = false;
 
   /** `problem` says why time cannot be skipped. */
@@ -61,12 +62,13 @@ export class OperatorClock {
     );
   }
 
-  /** Must have resolved before the first skip. Returns whether it has disturbed the operator. */
-  async probe([thread]: readonly Thread[]): Promise<boolean> {
-    if (this.#hasProbed || thread === undefined) return false;
-    this.#hasProbed = true;
-    await interrupt(thread.tid, ({ result }) => (result === restartHidden ? restart : undefined)).catch((error: unknown) => {
-      this.problem = messageOf(error);
+  /** Tries to stop a new process, which fails if a debugger holds it. No skip may come before it has returned false. */
+  async probe(threads: readonly Thread[]): Promise<boolean> {
+    const pid = pidsOf(threads).find((one) => !this.#probed.has(one));
+    if (pid === undefined) return false;
+    this.#probed.add(pid);
+    await interrupt(pid, ({ result }) => (result === restartHidden ? restart : undefined)).catch((error: unknown) => {
+      if (!isGone(pid)) this.problem = messageOf(error);
     });
     return true;
   }
