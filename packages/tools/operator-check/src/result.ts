@@ -86,7 +86,7 @@ export interface PermissionReport {
 export interface MaskedField {
   /** "SUBJECT PATH", or "SUBJECT" for whole objects. */
   readonly field: string;
-  readonly reason: "built-in" | "timestamp" | "varies" | "unstable" | "drifts" | "ignored";
+  readonly reason: "built-in" | "timestamp" | "varies" | "unstable" | "drifts" | "ignored" | "accepted";
 }
 
 /** The longest times after which the operator sent a request by itself. They are 0 if it sent none. */

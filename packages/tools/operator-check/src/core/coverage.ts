@@ -7,11 +7,17 @@ import { keyOf, type Reference } from "./reference.js";
 import { anyTime, compileIgnore } from "./state.js";
 import type { Trace } from "./trace.js";
 
-export function listMaskedFields({ stages }: Reference, traces: readonly Trace[], ignore: readonly string[]): MaskedField[] {
+export function listMaskedFields(
+  { stages }: Reference,
+  traces: readonly Trace[],
+  ignore: readonly string[],
+  accepted: readonly string[] = [],
+): MaskedField[] {
   const isIgnored = compileIgnore(ignore);
   const reasons = new Map<string, MaskedField["reason"]>();
   const add = (reason: MaskedField["reason"], fields: readonly string[]): void =>
     fields.forEach((field) => void reasons.set(field, reason));
+  add("accepted", accepted);
   for (const { noise, stages } of traces) {
     add("built-in", noise);
     add(

@@ -58,11 +58,11 @@ describe("the comparison with the reference", () => {
     expect(symptoms.map(({ length }) => length)).toEqual([0, 1]);
   });
 
-  it("takes an absent condition for a false one", () => {
+  it("accepts an additional false condition, but not a missing one", () => {
     const job = (...statuses: string[]): KubeObject[] => [
       objectOf("JobSet", "a", { status: { conditions: statuses.map((status) => ({ type: "Suspended", status })) } }),
     ];
-    expect([judge([job("False")], job()), judge([job()], job("False"))]).toEqual([[], []]);
+    expect([judge([job("False")], job()).length, judge([job()], job("False"))]).toEqual([1, []]);
     expect(judge([job("True")], job())).toHaveLength(1);
   });
 

@@ -28,6 +28,8 @@ export interface Comparison {
   readonly hasSkippedStep: boolean;
   /** The state of this run after the previous step, if that settled. */
   readonly previous?: State | undefined;
+  /** Gets "SUBJECT PATH" or "SUBJECT" of each difference that a rule accepts. */
+  readonly onAccepted?: ((field: string) => void) | undefined;
 }
 
 /** Causes come before their usual consequences. */
@@ -59,11 +61,11 @@ const isTerminating = (entry: Entry | undefined): boolean => entry?.fields["meta
 const stuck = (subject: string, finalizers: string): Symptom =>
   symptomOf("stuck-finalizer", subject, `is still terminating, held by the finalizer ${finalizers}`);
 
-/** Many operators add a condition only once it has been true, so an absent condition equals a false one. */
-function isOfDormantCondition(path: string, a: Fields, b: Fields): boolean {
+/** Many operators add a condition only once it has been true. A fault can make that happen, and only a missed step can prevent it. */
+function findDormantCondition(path: string, expected: Fields, actual: Fields, hasSkippedStep: boolean): string | undefined {
   const condition = /^status\.conditions\[[^\]]*\]/.exec(path)?.[0];
-  const statuses = [a, b].map((fields) => fields[`${condition}.status`]);
-  return statuses.includes(undefined) && statuses.includes("False");
+  const change = [expected, actual].map((fields) => fields[`${condition}.status`]).join();
+  return change === ",False" || (change === "False," && hasSkippedStep) ? condition : undefined;
 }
 
 function compareExistence(subject: string, expected: Entry | undefined, actual: Entry | undefined): Symptom | undefined {
@@ -115,7 +117,13 @@ function followsMaskedField({ path, expected, actual }: Difference, wanted: Stat
   );
 }
 
-function compareFields(subject: string, sample: Sample, expectation: Expectation, isIgnored: IgnoreTest): Difference[] {
+function compareFields(
+  subject: string,
+  sample: Sample,
+  expectation: Expectation,
+  isIgnored: IgnoreTest,
+  { hasSkippedStep, onAccepted }: Comparison,
+): Difference[] {
   const { state: wanted, varyingFields, relations } = expectation;
   const [before, after] = [wanted[subject]?.fields ?? {}, sample.state[subject]?.fields ?? {}];
   const changed = keysOf(before, after)
@@ -125,7 +133,11 @@ function compareFields(subject: string, sample: Sample, expectation: Expectation
       const key = keyOf({ subject, path });
       if (expected === actual || isIgnored(subject, path) || isUnstable(key, expectation)) return false;
       if (varyingFields.includes(key)) return !actual;
-      return !isOfDormantCondition(path, before, after) && !followsMaskedField(difference, wanted, sample.state);
+      const accepted = followsMaskedField(difference, wanted, sample.state)
+        ? path
+        : findDormantCondition(path, before, after, hasSkippedStep);
+      if (accepted !== undefined) onAccepted?.(keyOf({ subject, path: accepted }));
+      return accepted === undefined;
     });
   // A list's items as a set matter only where their order is random.
   const isSummary = ({ path }: Difference): boolean => {
@@ -147,7 +159,8 @@ function compareFields(subject: string, sample: Sample, expectation: Expectation
   );
 }
 
-function differencesOf(sample: Sample, expectation: Expectation, { ignore, hasSkippedStep }: Comparison): Symptom[] {
+function differencesOf(sample: Sample, expectation: Expectation, comparison: Comparison): Symptom[] {
+  const { ignore, hasSkippedStep, onAccepted } = comparison;
   const [{ state }, { state: wanted }] = [sample, expectation];
   const isIgnored = compileIgnore(ignore);
   const rank = (subject: string): number => Number((state[subject] ?? wanted[subject])?.isDerived);
@@ -157,10 +170,13 @@ function differencesOf(sample: Sample, expectation: Expectation, { ignore, hasSk
   return subjects
     .sort((a, b) => rank(a) - rank(b))
     .flatMap((subject) => {
-      if (hasSkippedStep && state[subject] === undefined && isRetainedClaim(subject)) return [];
+      if (hasSkippedStep && state[subject] === undefined && isRetainedClaim(subject)) {
+        onAccepted?.(subject);
+        return [];
+      }
       const symptom = compareExistence(subject, wanted[subject], state[subject]);
       if (symptom !== undefined) return [symptom];
-      const fields = compareFields(subject, sample, expectation, isIgnored);
+      const fields = compareFields(subject, sample, expectation, isIgnored, comparison);
       if (fields.length === 0) return [];
       return fields.every(({ path }) => path.startsWith("status."))
         ? [symptomOf("status", subject, "reports a different status than without the fault", fields)]

@@ -86,6 +86,8 @@ export interface Trace {
   readonly clockProblem?: string | undefined;
   /** Names of what was left out as noise, such as "Event/*". */
   readonly noise: readonly string[];
+  /** From `Comparison.onAccepted`. */
+  readonly accepted: readonly string[];
   readonly story: readonly StoryEntry[];
 }
 

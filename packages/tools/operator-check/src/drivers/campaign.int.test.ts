@@ -1,9 +1,10 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { itNeeding } from "@lenj/base/testing";
 import { loadCheck } from "../file/drivers/load-check.js";
 import { runCampaign } from "./campaign.js";
 
@@ -57,7 +58,8 @@ describe("a campaign", () => {
     const create = async () => (await call("POST", "", { metadata: { name: "b" } })).statusCode === 500 && ${isCorrect} && setTimeout(create, 240e3);
     create();`;
 
-  (process.platform === "linux" && process.arch === "x64" ? it : it.skip)(
+  itNeeding(
+    ["linuxX64"],
     "skips to a late retry, and learns what changes periodically",
     async () => {
       const counter = `let n = 0; setInterval(() => call("PUT", "/a", { metadata: { name: "a" }, data: { n: String(++n) } }), 100e3);`;
@@ -68,6 +70,56 @@ describe("a campaign", () => {
       expect(result.maskedFields).toContainEqual({ field: "ConfigMap/default/a data.n", reason: "drifts" });
       expect(result.delays.retryMs).toBeGreaterThan(90_000);
       expect(result.unreachedRequests).toEqual(["update configmaps"]);
+    },
+    timeoutMs,
+  );
+
+  it(
+    "checks other plans while one waits in real time",
+    async () => {
+      // A failed request is repeated only when more plans than jobs have reached that point.
+      const file = writeCheck(
+        `const fs = require("fs");
+        const create = async (name) => {
+          if ((await call("POST", "", { metadata: { name } })).statusCode !== 500) return;
+          fs.appendFileSync("waiting", ".");
+          while (fs.statSync("waiting").size < 3) await new Promise((resolve) => setTimeout(resolve, 500));
+          await create(name);
+        };
+        create("b").then(() => create("c")).then(() => create("d"));`,
+        { clock: "real" },
+      );
+      const { plans } = await runCampaign(await loadCheck(file), { faults: ["server-error"], jobs: 2, budgetMs: 120_000 });
+      expect(plans.map(({ outcome }) => outcome)).toEqual(["passed", "passed", "passed"]);
+    },
+    timeoutMs,
+  );
+
+  it(
+    "lets plans share a run, and tells a finding's story from a run of its own",
+    async () => {
+      // It copies each ConfigMap, and gives up on the second one after a failure.
+      const file = writeCheck(
+        `require("https").get(cluster.server + "/api/v1/namespaces/default/configmaps?watch=true", { headers, ca }, (events) =>
+          require("readline").createInterface({ input: events }).on("line", async (line) => {
+            const { name } = JSON.parse(line).object.metadata;
+            if (name.length === 1)
+              for (const copy of [name + 1, name + 2])
+                while ((await call("POST", "", { metadata: { name: copy } })).statusCode === 500) {
+                  require("fs").appendFileSync("failures", " " + process.pid + ":" + copy);
+                  if (copy === "z1") break;
+                }
+          }));`,
+        { steps: [{ apply: "map.yaml" }, { apply: "z.yaml" }] },
+      );
+      writeFileSync(join(directory, "z.yaml"), "{ apiVersion: v1, kind: ConfigMap, metadata: { name: z } }");
+      const { plans, findings } = await runCampaign(await loadCheck(file), { faults: ["server-error"], jobs: 2 });
+      expect(plans.filter(({ outcome }) => outcome === "passed")).toHaveLength(3);
+      const failures = readFileSync(join(directory, "failures"), "utf8");
+      expect(failures).toMatch(/ (\d+):a2.* \1:z1/);
+      expect(findings.map(({ plan, story }) => [plan.id, story.filter(({ type }) => type === "fault").length])).toEqual([
+        ["server-error:2:create:configmaps:1", 1],
+      ]);
     },
     timeoutMs,
   );

@@ -108,7 +108,7 @@ class Campaign {
       const reason = plans.length === 0 ? "none of the selected faults applies to this operator" : plans[0]?.reason;
       throw new CheckError(`Nothing was checked: ${reason ?? "no fault was triggered"}.`);
     }
-    const maskedFields = listMaskedFields(runs.reference, runs.samples, check.ignore);
+    const maskedFields = listMaskedFields(runs.reference, runs.samples, check.ignore, [...runs.accepted]);
     for (const { field } of maskedFields.filter(({ field, reason }) => reason === "unstable" && !field.includes(" ")))
       runs.notes.add(`${field} was not compared, because its count differs between runs without faults. The operator may have a race.`);
     const rank = ({ plan }: Failure): number => plans.findIndex(({ id }) => id === plan.id);

@@ -35,6 +35,7 @@ export class FaultyRun extends Run {
   #injector: Injector;
   #passedCount = 0;
   readonly #stages: Stage[] = [];
+  readonly #accepted = new Set<string>();
   #hasSkippedStep = false;
   #hasDiverged = false;
   /** After the previous stage, and after this one. */
@@ -75,7 +76,15 @@ export class FaultyRun extends Run {
     const isSample = !isTriggered && this.#passedCount === 0;
     const passedCount = this.#passedCount + Number(isTriggered && symptoms.length === 0 && !isUndecided);
     const stages = isSample ? this.#stages : [];
-    return this.trace({ stages, passedCount, isTriggered, isUndecided, hasDiverged: isSample && this.#hasDiverged, symptoms });
+    return this.trace({
+      stages,
+      passedCount,
+      isTriggered,
+      isUndecided,
+      hasDiverged: isSample && this.#hasDiverged,
+      symptoms,
+      accepted: [...this.#accepted],
+    });
   }
 
   /** Returns false unless the current plan has passed and another follows. */
@@ -147,11 +156,14 @@ export class FaultyRun extends Run {
   async #judge(): Promise<void> {
     const [injector, { quiescence }] = [this.#injector, this];
     const { recorder, step } = this.operator;
-    let cached = { revision: -1, differences: [] as Symptom[] };
+    let cached = { revision: -1, differences: [] as Symptom[], accepted: [] as string[] };
     const differences = (): Symptom[] => {
       const { revision } = recorder;
-      if (revision !== cached.revision || !this.operator.testbed.isVirtual)
-        cached = { revision, differences: compareState(recorder.snapshot(), this.#comparison()) };
+      if (revision !== cached.revision || !this.operator.testbed.isVirtual) {
+        const accepted: string[] = [];
+        const comparison = { ...this.#comparison(), onAccepted: (field: string) => accepted.push(field) };
+        cached = { revision, differences: compareState(recorder.snapshot(), comparison), accepted };
+      }
       return cached.differences;
     };
     const converge = async (): Promise<void> => {
@@ -179,6 +191,7 @@ export class FaultyRun extends Run {
     }
     const snapshot = recorder.snapshot();
     const symptoms = [...differences(), ...compareDeletions(snapshot, this.#comparison())];
+    for (const field of cached.accepted) this.#accepted.add(field);
     if (injector.isTriggered) for (const symptom of symptoms) recorder.report(symptom);
     else this.#stages.push({ ...snapshot, step, revisionBefore: 0, revisionAfter: 0, silenceMsMax: 0, drift: [] });
     if (!injector.isTriggered && symptoms.length > 0) {

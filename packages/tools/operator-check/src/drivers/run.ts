@@ -65,6 +65,7 @@ export abstract class Run {
       delayMsMax: this.quiescence.delayMsMax,
       clockProblem: clock.problem,
       noise: [...recorder.noise],
+      accepted: [],
       story: abridgeStory(recorder.story),
       ...parts,
     };

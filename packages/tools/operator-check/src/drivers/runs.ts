@@ -36,6 +36,7 @@ export type Reply = WorkerReply & { readonly version: number };
 export class Runs {
   readonly samples: Trace[] = [];
   readonly accesses = new Map<string, Access>();
+  readonly accepted = new Set<string>();
   readonly notes = new Set<string>();
   readonly delays = { resyncMs: 0, retryMs: 0 };
   reference: Reference = learnReference([]);
@@ -155,7 +156,8 @@ export class Runs {
       "error" in reply ? reply : { passedCount, isTriggered, hasDiverged, symptoms },
     );
     if ("error" in reply) return reply;
-    const { accesses, clockProblem } = reply.trace;
+    const { accesses, accepted, clockProblem } = reply.trace;
+    for (const field of accepted) this.accepted.add(field);
     for (const access of accesses) this.accesses.set(JSON.stringify(access), access);
     if (clockProblem !== undefined) this.notes.add(`The operator's clock ran in real time, because ${clockProblem}.`);
     return reply;

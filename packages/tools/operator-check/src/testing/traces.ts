@@ -33,6 +33,7 @@ export const traceOf = (states: readonly (readonly KubeObject[])[], parts: Parti
   isUndecided: false,
   delayMsMax: 0,
   noise: [],
+  accepted: [],
   story: [],
   ...parts,
 });
