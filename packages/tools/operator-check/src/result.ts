@@ -61,8 +61,10 @@ export interface Finding {
   readonly symptoms: readonly Symptom[];
   /** The plan that `symptoms` and `story` are from. Its kind is "none" if the bug needs no fault. */
   readonly plan: PlanSummary;
-  /** Other plans with the same outcome. */
+  /** Other plans with the same main symptom. */
   readonly otherPlans: readonly PlanSummary[];
+  /** What some of them show in addition. Each symptom and field is listed once. */
+  readonly furtherResults?: readonly Pick<Finding, "plan" | "symptoms">[];
   readonly story: readonly StoryEntry[];
 }
 

@@ -26,13 +26,37 @@ export function fingerprintOf([symptom]: readonly Symptom[], stepTitle: string, 
   return [symptomKey(symptom), detail].filter(Boolean).join(" ");
 }
 
+/** One text for each field of a symptom, or for the symptom if it has none. */
+export const effectsOf = (symptoms: readonly Symptom[]): string[] =>
+  symptoms.flatMap((symptom) =>
+    symptom.fields.length === 0 ? symptomKey(symptom) : symptom.fields.map(({ path }) => `${symptomKey(symptom)} ${path}`),
+  );
+
+/** The symptoms, and their fields, that are not among `effects`. */
+export function exceptEffects(symptoms: readonly Symptom[], effects: readonly string[]): Symptom[] {
+  const isNew = (symptom: Symptom): boolean => effectsOf([symptom]).some((effect) => !effects.includes(effect));
+  return symptoms
+    .filter(isNew)
+    .map((symptom) => ({ ...symptom, fields: symptom.fields.filter((field) => isNew({ ...symptom, fields: [field] })) }));
+}
+
+export const allSymptomsOf = ({ symptoms, furtherResults = [] }: Finding): Symptom[] => [
+  ...symptoms,
+  ...furtherResults.flatMap((result) => result.symptoms),
+];
+
 /** The first failure of each cause tells its story. */
 export function groupFailures(failures: readonly Failure[]): Finding[] {
-  const findings = new Map<string, Failure & { otherPlans: PlanSummary[] }>();
+  const findings = new Map<string, Failure & { otherPlans: PlanSummary[]; furtherResults: Pick<Finding, "plan" | "symptoms">[] }>();
   for (const failure of failures) {
-    const finding = findings.get(failure.fingerprint);
-    if (finding === undefined) findings.set(failure.fingerprint, { ...failure, otherPlans: [] });
-    else finding.otherPlans.push(failure.plan);
+    const { plan, fingerprint } = failure;
+    const finding = findings.get(fingerprint);
+    if (finding === undefined) findings.set(fingerprint, { ...failure, otherPlans: [], furtherResults: [] });
+    else {
+      const symptoms = exceptEffects(failure.symptoms, effectsOf(allSymptomsOf(finding)));
+      finding.otherPlans.push(plan);
+      if (symptoms.length > 0) finding.furtherResults.push({ plan, symptoms });
+    }
   }
   return [...findings.values()];
 }

@@ -60,6 +60,11 @@ export const isNoise = (object: KubeObject): boolean => noiseTypes.has(typeOf(ob
 export const isDerived = ({ metadata }: KubeObject): boolean =>
   metadata?.ownerReferences?.some(({ apiVersion }) => /^(apps|batch)\//.test(apiVersion ?? "")) === true;
 
+/** Its work is done, so its removal undoes nothing. */
+export const isFinishedJob = (object: KubeObject & { status?: { conditions?: { type: string; status: string }[] } }): boolean =>
+  typeOf(object) === "Job.batch" &&
+  object.status?.conditions?.some(({ type, status }) => /^(Complete|Failed)$/.test(type) && status === "True") === true;
+
 /** Bookkeeping of built-in controllers, which follows from objects that are compared. */
 export function isBookkeeping(object: KubeObject): boolean {
   const { labels = {}, annotations = {} } = object.metadata ?? {};

@@ -3,8 +3,8 @@ import { invariant } from "@lenj/base";
 import type { KubeObject } from "@lenj/client";
 import type { Oracle, Symptom } from "../result.js";
 import { noNames } from "./names.js";
-import { countDeletions, type Expectation, keyOf, keysOf, type Reference } from "./reference.js";
-import { describeViolation, type Sample } from "./relations.js";
+import { countSubjects, type Expectation, keyOf, keysOf, type Reference } from "./reference.js";
+import { describeMissingWords, describeViolation, type Sample } from "./relations.js";
 import {
   compileIgnore,
   type Entry,
@@ -102,7 +102,27 @@ export function compareState(snapshot: Snapshot, comparison: Comparison): Sympto
     .filter((stage) => hasSkippedStep && stage.step < step && desiredStateOf(stage.state) === desiredStateOf(expected.state))
     .map((stage) => differencesOf({ state }, stage, comparison));
   const differences = differencesOf({ state, previous }, expected, comparison);
-  return earlier.reduce((best, other) => (other.length < best.length ? other : best), differences);
+  const fewest = earlier.reduce((best, other) => (other.length < best.length ? other : best), differences);
+  return [...fewest, ...compareRemovedJobs(snapshot, state, expected, comparison)];
+}
+
+/** A Job that is gone by the end of its step has still run. */
+function compareRemovedJobs(snapshot: Snapshot, state: State, expectation: Expectation, comparison: Comparison): Symptom[] {
+  const counts = countSubjects(snapshot.removedJobs, comparison.reference.names);
+  const isIgnored = compileIgnore(comparison.ignore);
+  return keysOf(counts, ...expectation.removedJobs).flatMap((subject) => {
+    const [count, usual] = [counts[subject] ?? 0, expectation.removedJobs.map((run) => run[subject] ?? 0)];
+    const [least, most] = [comparison.hasSkippedStep ? 0 : Math.min(...usual), Math.max(...usual)];
+    if (subject in state || isIgnored(subject) || isUnstableObject(subject, expectation) || (count >= least && count <= most)) return [];
+    const [oracle, wanted] = count > most ? (["duplicate", most] as const) : (["end-state", least] as const);
+    return [
+      symptomOf(
+        oracle,
+        subject,
+        `${count === 0 ? "never ran" : `ran ${times(count)}`}, but ${wanted === 0 ? "never" : `ran ${times(wanted)}`} without the fault`,
+      ),
+    ];
+  });
 }
 
 type Difference = Symptom["fields"][number];
@@ -124,7 +144,7 @@ function compareFields(
   isIgnored: IgnoreTest,
   { hasSkippedStep, onAccepted }: Comparison,
 ): Difference[] {
-  const { state: wanted, varyingFields, relations } = expectation;
+  const { state: wanted, varyingFields, relations, fixedWords } = expectation;
   const [before, after] = [wanted[subject]?.fields ?? {}, sample.state[subject]?.fields ?? {}];
   const changed = keysOf(before, after)
     .map((path) => ({ path, expected: before[path], actual: after[path] }))
@@ -154,7 +174,12 @@ function compareFields(
     )
     .map((relation) => ({ path: relation.field.path, expected: describeViolation(relation, sample), actual: after[relation.field.path] }))
     .filter(({ expected }) => expected !== undefined);
-  return [...changed.filter((one) => !isSummary(one)), ...broken].filter(
+  const incomplete = Object.entries(after).flatMap(([path, actual]) => {
+    const words = fixedWords[keyOf({ subject, path })];
+    const expected = words === undefined || isIgnored(subject, path) ? undefined : describeMissingWords(words, actual);
+    return expected === undefined ? [] : [{ path, expected, actual }];
+  });
+  return [...changed.filter((one) => !isSummary(one)), ...broken, ...incomplete].filter(
     (one, index, all) => all.findIndex(({ path }) => path === one.path) === index,
   );
 }
@@ -192,7 +217,7 @@ const isUnstableObject = (subject: string, expectation: Expectation): boolean =>
 
 export function compareDeletions(snapshot: Snapshot, { reference, step, ignore }: Comparison): Symptom[] {
   const stages = reference.stages.filter((stage) => stage.step <= step);
-  const counts = countDeletions(snapshot, reference.names);
+  const counts = countSubjects(snapshot.deleted, reference.names);
   const isIgnored = compileIgnore(ignore);
   return keysOf(counts).flatMap((subject) => {
     const [count, allowed] = [counts[subject] ?? 0, stages.at(-1)?.deletions[subject] ?? 0];

@@ -1,10 +1,11 @@
 import type { KubeObject } from "@lenj/client";
 import { objectOf, traceOf } from "../testing/traces.js";
 import { LoopDetector } from "./loop-detector.js";
-import { compareDeletions } from "./oracles.js";
+import { compareDeletions, compareState } from "./oracles.js";
 import { Recorder } from "./recorder.js";
 import { learnReference, symptomKey } from "./reference.js";
 import { exceptOriginals } from "./state.js";
+import type { Snapshot } from "./trace.js";
 
 function record(expression = "true") {
   const recorder = new Recorder({ ignore: [], invariants: [{ name: "rule", expression }] });
@@ -28,6 +29,23 @@ describe("the recorder", () => {
     const { recorder, put } = record("objects.all(o, o.spec.size > 0)");
     put(a);
     expect(recorder.invariantError).toMatch(/Cannot evaluate the invariant "rule".*spec/);
+  });
+
+  it("counts the Jobs that finished and are gone, unless their owner took them along", () => {
+    const run = (suffixes: string[], ownerReferences: object[] = []) => {
+      const { recorder, remove } = record();
+      const job = { apiVersion: "batch/v1", status: { conditions: [{ type: "Complete", status: "True" }] } };
+      remove(a);
+      for (const suffix of suffixes) remove(objectOf("Job", `job-${suffix}`, job, { generateName: "job-", ownerReferences }));
+      return recorder.snapshot();
+    };
+    const trace = traceOf([[]]);
+    const reference = learnReference([{ ...trace, stages: trace.stages.map((stage) => ({ ...stage, ...run(["bbbbb"]) })) }]);
+    const judge = (snapshot: Snapshot) =>
+      compareState(snapshot, { reference, step: 0, ignore: [], hasSkippedStep: false }).map(({ message }) => message);
+    expect(judge(run(["ccccc"]))).toEqual([]);
+    expect(judge(run(["ccccc", "ddddd"]))).toEqual(["Job/default/job-* ran twice, but ran once without the fault"]);
+    expect(judge(run(["ccccc"], [{ uid: a.metadata?.uid }]))).toEqual(["Job/default/job-* never ran, but ran once without the fault"]);
   });
 
   it("counts only the deletions of settled objects", () => {

@@ -4,10 +4,10 @@ import { compileCondition } from "@lenj/experiments/conditions";
 import type { Check } from "../check.js";
 import type { StoryEntry, Symptom } from "../result.js";
 import type { Change } from "../testbed.js";
-import { identitiesOf, isBookkeeping, isDerived, isNoise } from "./masks.js";
+import { identitiesOf, isBookkeeping, isDerived, isFinishedJob, isNoise } from "./masks.js";
 import { noNames } from "./names.js";
 import { keysOf, symptomKey } from "./reference.js";
-import { compileIgnore, type Fields, flatten, type IgnoreTest, subjectOf } from "./state.js";
+import { compileIgnore, type Fields, flatten, type IgnoreTest, outdatedGeneration, subjectOf } from "./state.js";
 import type { Snapshot, Update, Write } from "./trace.js";
 
 /** Beyond this, the oldest log line makes way for each new entry. */
@@ -35,6 +35,7 @@ export class Recorder {
   readonly #objects = new Map<string, { readonly object: KubeObject; readonly fields: Fields }>();
   readonly #settled = new Set<string>();
   readonly #deleted: KubeObject[] = [];
+  readonly #removedJobs = new Map<string, KubeObject>();
   readonly #originals = new Map<string, KubeObject>();
   readonly #former = new Map<string, string>();
   readonly #isIgnored: IgnoreTest;
@@ -77,7 +78,11 @@ export class Recorder {
     if (object.kind === "Node" && type === "MODIFIED" && known === undefined && changed.length === 0) return;
     if (original !== undefined) this.#originals.set(original.metadata?.uid ?? "", original);
     this.revision = Math.max(this.revision, revision);
-    if (type === "MODIFIED") this.changedFields.set(revision, changed);
+    if (type === "MODIFIED")
+      this.changedFields.set(
+        revision,
+        changed.filter((path) => fields[path] !== outdatedGeneration),
+      );
     for (const path of this.#isIgnored(subject) ? [] : type === "MODIFIED" ? changed : [""]) {
       this.updates.push({
         object: { apiVersion: object.apiVersion ?? "", kind: object.kind ?? "", metadata: object.metadata ?? {} },
@@ -89,6 +94,9 @@ export class Recorder {
     if (type === "DELETED") this.#objects.delete(uid);
     else this.#objects.set(uid, { object, fields });
     if (type === "DELETED" && this.#settled.has(uid) && !isBookkeeping(object)) this.#deleted.push(object);
+    const hasLostOwner = object.metadata?.ownerReferences?.some((owner) => this.#former.has(owner.uid ?? ""));
+    if (type === "DELETED" && isFinishedJob(object) && !isDerived(object) && !hasLostOwner)
+      this.#removedJobs.set(`${object.metadata?.namespace}/${object.metadata?.name}`, object);
     this.#checkInvariants(`${subject} was ${type.toLowerCase()}`);
   }
 
@@ -102,7 +110,14 @@ export class Recorder {
     const isByOperator = ({ metadata }: KubeObject): boolean =>
       this.writes.some(({ verb, name }) => verb === "delete" && name === metadata?.name);
     const deleted = this.#deleted.filter((object) => !isDerived(object) || isByOperator(object));
-    return { objects: this.objects, deleted, originals: [...this.#originals.values()], former: [...this.#former], wallMs: this.wallMs };
+    return {
+      objects: this.objects,
+      deleted,
+      removedJobs: [...this.#removedJobs.values()],
+      originals: [...this.#originals.values()],
+      former: [...this.#former],
+      wallMs: this.wallMs,
+    };
   }
 
   #checkInvariants(cause: string): void {

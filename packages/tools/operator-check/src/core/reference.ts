@@ -2,15 +2,17 @@
 import type { KubeObject } from "@lenj/client";
 import { isBookkeeping } from "./masks.js";
 import { learnNames, type Names } from "./names.js";
-import { learnRelations, type Place, type Relation } from "./relations.js";
+import { learnRelations, learnWords, type Place, type Relation } from "./relations.js";
 import { exceptOriginals, type State, stateOf, subjectOf, withOriginals } from "./state.js";
-import type { Snapshot, Stage, Trace } from "./trace.js";
+import type { Stage, Trace } from "./trace.js";
 
 export interface Expectation {
   readonly step: number;
   readonly state: State;
   /** By subject: the most that any reference run had. */
   readonly deletions: Readonly<Record<string, number>>;
+  /** For each reference run, by subject. */
+  readonly removedJobs: readonly Readonly<Record<string, number>>[];
   readonly silenceMsMax: number;
   /** "SUBJECT PATH" of fields that every run has after this step, with different values. */
   readonly varyingFields: readonly string[];
@@ -19,6 +21,8 @@ export interface Expectation {
   /** The same for what changes as time passes. "Kind/*" stands for further objects of a kind. */
   readonly driftingFields: readonly string[];
   readonly relations: readonly Relation[];
+  /** From `learnWords`, for each of `varyingFields`. */
+  readonly fixedWords: Readonly<Record<string, readonly string[]>>;
 }
 
 export interface Reference {
@@ -33,9 +37,9 @@ export interface Reference {
 
 export const symptomKey = ({ oracle, subject }: Trace["symptoms"][number]): string => `${oracle} ${subject}`;
 
-export function countDeletions({ deleted }: Snapshot, names: Names): Record<string, number> {
+export function countSubjects(objects: readonly KubeObject[] = [], names: Names): Record<string, number> {
   const counts: Record<string, number> = {};
-  for (const subject of deleted.map((object) => subjectOf(object, names))) counts[subject] = (counts[subject] ?? 0) + 1;
+  for (const subject of objects.map((object) => subjectOf(object, names))) counts[subject] = (counts[subject] ?? 0) + 1;
   return counts;
 }
 
@@ -86,16 +90,18 @@ export function learnReference(traces: readonly Trace[]): Reference {
     for (const key of runs.flatMap((run) => driftOf(run, names))) drifting.add(key);
     const variation = findVariation(samples.map(({ state }) => state));
     const varying = variation.varying.filter((place) => !drifting.has(keyOf(place)) && !drifting.has(place.subject));
-    const counts = runs.map((run) => countDeletions(run, names));
+    const counts = runs.map((run) => countSubjects(run.deleted, names));
     return {
       step,
       state: samples[0]?.state ?? {},
       deletions: Object.fromEntries(keysOf(...counts).map((subject) => [subject, Math.max(...counts.map((count) => count[subject] ?? 0))])),
+      removedJobs: runs.map((run) => countSubjects(run.removedJobs, names)),
       silenceMsMax: Math.max(...runs.map(({ silenceMsMax }) => silenceMsMax)),
       varyingFields: varying.map(keyOf),
       unstableFields: variation.unstableFields.filter((key) => !drifting.has(key)),
       driftingFields: [...drifting],
       relations: learnRelations(varying, samples),
+      fixedWords: Object.fromEntries(varying.map((field) => [keyOf(field), learnWords(field, samples)])),
     };
   });
   return {

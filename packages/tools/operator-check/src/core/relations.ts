@@ -84,3 +84,23 @@ export function describeViolation(relation: Relation, sample: Sample): string | 
   if (a === undefined || b === undefined || relations[type](formsOf(a), formsOf(b))) return undefined;
   return `${type} ${other === undefined ? "its value after the previous step" : `${other.subject} ${other.path}`}, which is ${b}`;
 }
+
+/** Without the bodies of PEM blocks, whose lines can agree by chance. */
+const wordsOf = (value: string): string[] =>
+  (formsOf(value).at(-1) ?? "")
+    .replace(/-----BEGIN.*?-----END/gs, "")
+    .split(/[\s,;&@{}[\]]+/)
+    .filter(Boolean);
+
+/** The words that a varying field has in every sample, such as the settings of a file that also holds a password. */
+export function learnWords(field: Place, samples: readonly Sample[]): string[] {
+  const [first = [], ...others] = samples.map(({ state }) => new Set(wordsOf(valueAt(state, field) ?? "")));
+  return [...first].filter((word) => others.every((words) => words.has(word)));
+}
+
+/** What the value should be, if it lacks some of the words. */
+export function describeMissingWords(words: readonly string[], value: string): string | undefined {
+  const present = new Set(wordsOf(value));
+  const missing = words.filter((word) => !present.has(word));
+  return missing.length === 0 ? undefined : `containing ${missing.join(" ")}`;
+}

@@ -123,6 +123,12 @@ describe("values that vary", () => {
     ]);
   });
 
+  it("must keep the words that they have in every run, also in base64", () => {
+    const file = (password: string, level = "info"): KubeObject[][] => [[thing({ file: btoa(`password=${password}\nlevel=${level}\n`) })]];
+    const references = passwords.map((password) => file(password));
+    expect([differences(references, file("other")), differences(references, file("other", "debug"))]).toEqual([[], ["file"]]);
+  });
+
   it("must stay as they were, or change, if they do so in every run", () => {
     expect(differences(runs, [state("another-one"), state("regenerated")])).toContain("data.password");
     const rotated = passwords.map((password) => [state(password), state(`${password}-2`)]);

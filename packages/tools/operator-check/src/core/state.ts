@@ -24,6 +24,8 @@ export type State = Readonly<Record<string, Entry>>;
 
 /** Stands for a timestamp of the run. */
 export const anyTime = "<time>";
+/** An observedGeneration gets this value without being written. */
+export const outdatedGeneration = "<outdated>";
 /** Ends the path of a list's items as a set, which can be compared even if their order is random. */
 export const itemsSuffix = "[*]";
 
@@ -69,7 +71,8 @@ export function flatten(object: KubeObject, ofRun: (text: string) => string = (t
   const visit = (path: string, value: unknown): void => {
     if (value === undefined) return;
     if (mask.test(path)) masked[path] = typeof value === "object" ? "" : String(value);
-    else if (observedGenerations.test(path)) fields[path] = Number(value) === object.metadata?.generation ? "<current>" : "<outdated>";
+    else if (observedGenerations.test(path))
+      fields[path] = Number(value) === object.metadata?.generation ? "<current>" : outdatedGeneration;
     else if (typeof value !== "object" || value === null) fields[path] = normalize(String(value));
     else if (Object.keys(value).length === 0) (unorderedLists.test(path) ? masked : fields)[path] = JSON.stringify(value);
     else if (Array.isArray(value)) visitList(path, value);

@@ -42,6 +42,8 @@ export interface Snapshot {
   readonly objects: readonly KubeObject[];
   /** Objects that were part of a settled state and were deleted later, since the start of the run. */
   readonly deleted: readonly KubeObject[];
+  /** Jobs that finished and were then removed, as a TTL does, since the start of the run. One for each name. */
+  readonly removedJobs?: readonly KubeObject[];
   /** The first state of those objects older than the run that it has changed or deleted. */
   readonly originals?: readonly KubeObject[];
   /** The UIDs and addresses of deleted objects. */

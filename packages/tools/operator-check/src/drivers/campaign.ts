@@ -1,12 +1,12 @@
 // A campaign: reference runs, then a run for each series of plans, and repetitions of those that fail.
 //
-// C1. A plan fails only after two runs have shown its symptom, and the first plan of a cause only after three.
+// C1. A plan fails only after two runs have shown its symptom, and the first plan with a symptom only after three.
 //     All but the first of these runs have no other fault.
 // C2. A campaign that has judged no fault and found nothing is an error, never a pass.
 // C3. A difference from the reference is reported only if no control run, which has no fault, shows it.
 import { type Check, CheckError } from "../check.js";
 import { listMaskedFields, listUnreachedRequests } from "../core/coverage.js";
-import { commonSymptoms, type Failure, fingerprintOf, groupFailures } from "../core/findings.js";
+import { commonSymptoms, effectsOf, exceptEffects, type Failure, fingerprintOf, groupFailures } from "../core/findings.js";
 import { type Candidate, noFault, type Plan } from "../core/plan.js";
 import { derivePlans, selectPlans } from "../core/plans.js";
 import { symptomKey } from "../core/reference.js";
@@ -250,7 +250,10 @@ class Campaign {
     if (isDifference(symptoms) && this.options.replay === undefined) await (this.#controls ??= this.runs.runControls(controlRunCount));
     if (isDifference(symptoms) && first.version !== this.runs.version) return this.#judge(plan, rank, false);
     const identify = (): string => fingerprintOf(symptoms, this.check.steps[plan.step]?.title ?? "", writes);
-    const isKnown = (): boolean => [...this.#failures.values()].some(({ fingerprint }) => fingerprint === identify());
+    const isKnown = (): boolean => {
+      const alike = [...this.#failures.values()].filter(({ fingerprint }) => fingerprint === identify());
+      return exceptEffects(symptoms, effectsOf(alike.flatMap((failure) => failure.symptoms))).length === 0;
+    };
     // A bug that needs a race as well as the fault does not show in every run, so each repetition has a second chance.
     for (let [repeats, misses] = [0, 0]; repeats < (isKnown() ? 1 : 2); ) {
       const again = await this.#attempt(plan, { rank, isLastConfirmation: repeats === 1 });

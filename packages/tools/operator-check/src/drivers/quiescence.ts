@@ -88,6 +88,8 @@ interface Wait {
   realMs: number;
   /** All silence since then. */
   delayMs: number;
+  /** The last skip, if it was too long to tell when a request became due. */
+  blurMs: number;
   totalMs: number;
   shortTimersMs: number;
 }
@@ -129,15 +131,15 @@ export class Quiescence {
     const { quietMs, skipMs = 0, isDone, isBrief = false, isTotal = false } = patience;
     operator.loops = new LoopDetector();
     const silence = new Silence();
-    const wait: Wait = { silence, clusterMs: 0, owedMs: 0, realMs: 0, delayMs: 0, totalMs: 0, shortTimersMs: 0 };
+    const wait: Wait = { silence, clusterMs: 0, owedMs: 0, realMs: 0, delayMs: 0, blurMs: 0, totalMs: 0, shortTimersMs: 0 };
     const timeoutAtMs = performance.now() + check.timeoutMs + quietMs;
     let [progress, requestCount, rounds] = [recorder.progress, operator.requestCount, 0];
     for (;;) {
       this.#count(wait, await this.#awaitIdle(), true);
       const waitMs = clock.problem === undefined ? Math.max(quietMs, skipMs) : quietMs;
       if (requestCount !== operator.requestCount) {
-        this.delayMsMax = Math.max(this.delayMsMax, wait.delayMs);
-        [wait.delayMs, wait.realMs, requestCount] = [0, 0, operator.requestCount];
+        this.delayMsMax = Math.max(this.delayMsMax, wait.delayMs - wait.blurMs);
+        [wait.delayMs, wait.blurMs, wait.realMs, requestCount] = [0, 0, 0, operator.requestCount];
       }
       if (progress !== recorder.progress || recorder.updates.length > 0) {
         if (silence.onRound(recorder.updates.splice(0), progress !== recorder.progress, waitMs)) rounds++;
@@ -205,6 +207,7 @@ export class Quiescence {
     const seconds = Math.ceil(Math.min(limitMs, Math.max(timerMs, wait.delayMs * share, wait.silence.ms * share, 1)) / 1_000);
     clock.skip(after.threads, seconds);
     if (clock.problem !== undefined) return true;
+    wait.blurMs = seconds * 1_000 > Math.max(timerMs, wait.delayMs * share) + 1_000 ? seconds * 1_000 : 0;
     this.#count(wait, seconds * 1_000, false);
     wait.owedMs = seconds * 1_000;
     await clock.endOverdueWaits(after.threads);

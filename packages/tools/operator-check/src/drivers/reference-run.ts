@@ -38,7 +38,7 @@ export class ReferenceRun extends Run {
     this.beginStage(steps[0]);
     for (const step of steps) await this.executeStep(step, { quietMs: check.timeoutMs, skipMs: check.recoveryMs });
     await quiescence.settle({ quietMs: check.quietMs, skipMs: this.lookAheadMs });
-    if (recorder.invariantError !== undefined) throw new CheckError(`${recorder.invariantError}. Guard optional fields with has().`);
+    if (recorder.invariantError !== undefined) throw new CheckError(recorder.invariantError);
     for (const symptom of inspectState(recorder.objects, steps.includes(check.steps.length - 1), check.ignore)) recorder.report(symptom);
     recorder.markSettled();
     return {

@@ -32,7 +32,7 @@ ${details("All plans", table(["Outcome", "Plan", "Fault", ""], plans))}
 }
 
 function formatFinding(report: Report, finding: ReportedFinding, number: number): string {
-  const { plan, otherPlans, story, symptoms, remedy, replay } = finding;
+  const { plan, otherPlans, furtherResults = [], story, symptoms, remedy, replay } = finding;
   const entries = story.map(({ type, text }) => row(type, type === "gap" ? "…" : type, withoutColors(text)));
   const others = otherPlans.map(({ id, description }) => `${description} (${id})`);
   return `<h2 id="finding-${number}">${number}. ${titleOf(finding)}</h2>
@@ -41,6 +41,7 @@ ${table([], entries)}
 <h3>Result</h3>
 ${symptoms.map(formatSymptom).join("\n")}
 ${others.length === 0 ? "" : details(`${plural(others.length, "more plan")} with this result`, list(others))}
+${furtherResults.map((result) => `<h3>Further result with ${escapeXML(result.plan.id)}</h3>\n${result.symptoms.map(formatSymptom).join("\n")}`).join("\n")}
 <h3>Usual remedy</h3>
 <p>${escapeXML(remedy)}</p>
 <h3>Replay</h3>

@@ -2,7 +2,7 @@
 import { plural } from "@lenj/base";
 import { quoteIfNeeded } from "@lenj/lab";
 import type { CampaignResult, Finding, MaskedField, PlanResult } from "../result.js";
-import { type BaselineEntry, isFixed } from "./baseline.js";
+import { type BaselineEntry, entryOf, findUnlisted, isFixed } from "./baseline.js";
 import { remedyOf } from "./remedies.js";
 
 export interface ReportedFinding extends Finding {
@@ -25,6 +25,18 @@ export interface Report extends CampaignResult {
   readonly findings: readonly ReportedFinding[];
 }
 
+function isKnown(finding: Finding, baseline: readonly BaselineEntry[]): boolean {
+  const entry = entryOf(finding, baseline);
+  return entry !== undefined && findUnlisted(finding, entry).length === 0;
+}
+
+function noteOnEntry(finding: Finding, entry: BaselineEntry | undefined): string[] {
+  if (entry === undefined) return [];
+  const [start, unlisted] = [`The baseline's finding ${entry.fingerprint}`, findUnlisted(finding, entry)];
+  if (entry.symptoms === undefined) return [`${start} lists no symptoms, so it may hide new ones. Add them with --update-baseline.`];
+  return unlisted.length === 0 ? [] : [`${start} has new symptoms: ${unlisted.join(", ")}.`];
+}
+
 export function buildReport(result: CampaignResult, baseline: readonly BaselineEntry[], needsPermissions: boolean = false): Report {
   const findings = result.findings
     .map((finding) => ({
@@ -32,7 +44,7 @@ export function buildReport(result: CampaignResult, baseline: readonly BaselineE
       ...finding,
       remedy: remedyOf(finding),
       replay: [...result.replayCommand, finding.plan.id].map(quoteIfNeeded).join(" "),
-      known: baseline.some(({ fingerprint }) => fingerprint === finding.fingerprint),
+      known: isKnown(finding, baseline),
     }))
     .sort((one, other) => Number(one.known) - Number(other.known));
   const fixed = baseline
@@ -46,7 +58,7 @@ export function buildReport(result: CampaignResult, baseline: readonly BaselineE
     lacksPermissions,
     ...result,
     findings,
-    notes: [...result.notes, ...fixed],
+    notes: [...result.notes, ...findings.flatMap((finding) => noteOnEntry(finding, entryOf(finding, baseline))), ...fixed],
   };
 }
 
@@ -94,7 +106,7 @@ export function describeCoverage({ plans, prunedCount, runCount, durationMs, del
 }
 
 const maskTitles: Readonly<Record<MaskedField["reason"], string>> = {
-  varies: "Fields that differ between runs without faults, of which only the presence and relations are compared",
+  varies: "Fields that differ between runs without faults, of which only the presence, fixed words and relations are compared",
   unstable: "Fields and objects that only some runs without faults have, which are not compared",
   drifts: "Fields and objects that change as time passes, which are not compared",
   accepted: "Differences that were accepted: a false condition, the PVC of a missed replica, or a copy of Kubernetes' bookkeeping",

@@ -28,13 +28,14 @@ export function formatText(report: Report, isWhole: boolean = false): string {
 }
 
 export function formatFinding(report: Report, finding: ReportedFinding): string {
-  const { plan, otherPlans, story, symptoms, remedy, replay } = finding;
+  const { plan, otherPlans, furtherResults = [], story, symptoms, remedy, replay } = finding;
   const sections = {
     Step: [describeStep(report, finding)],
     Fault: [plan.description],
     Story: formatStory(story),
     Result: firstOf(symptoms, formatSymptom),
     Also: otherPlans.length === 0 ? [] : [`${plural(otherPlans.length, "more plan")}: ${tally(otherPlans.map(({ kind }) => kind))}`],
+    Further: firstOf(furtherResults, (result) => [`With ${result.plan.id}:`, ...firstOf(result.symptoms, formatSymptom).map(indent)]),
     Remedy: remedy.split(/(?<=\.) /),
     Replay: [replay],
   };

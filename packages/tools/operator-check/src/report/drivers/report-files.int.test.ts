@@ -1,5 +1,6 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
+import { groupFailures } from "../../core/findings.js";
 import type { CampaignResult, Finding, PlanSummary } from "../../result.js";
 import { prepareReports, publishReports } from "./report-files.js";
 
@@ -98,6 +99,26 @@ it("fails only for findings that are not in the baseline", () => {
   expect(publishReports(failed, { baseline }).exitCode).toBe(0);
   const worse = publishReports({ ...failed, findings: [finding, { ...finding, fingerprint: "f2" }] }, { baseline });
   expect(worse).toEqual({ exitCode: 1, text: expect.stringContaining("FAILED: 1 new finding, 1 in the baseline") });
+});
+
+it("fails for a new symptom of a finding in the baseline, also in another of its plans", () => {
+  const [baseline, page] = [`${directory}/baseline.json`, `${directory}/report.html`];
+  publishReports(failed, { baseline, updateBaseline: true });
+  const image = { oracle: "end-state" as const, subject: "Deployment/web", message: "web differs", fields: [{ path: "image" }] };
+  const failures = [finding, { ...finding, plan: { ...plan, id: "conflict:2" }, symptoms: [...finding.symptoms, image] }];
+  const worse = { ...failed, findings: groupFailures(failures) };
+  const { text, exitCode } = publishReports(worse, { baseline, report: [page] });
+  expect([exitCode, text]).toEqual([1, expect.stringContaining("has new symptoms: end-state Deployment/web image.")]);
+  expect(text.replace(/\s+/g, " ")).toContain("Further With conflict:2: web differs image");
+  expect(readFileSync(page, "utf8")).toContain("web differs");
+  publishReports(worse, { baseline, updateBaseline: true });
+  expect([worse, failed].map((result) => publishReports(result, { baseline }).exitCode)).toEqual([0, 0]);
+});
+
+it("accepts a baseline that lists no symptoms, and says so", () => {
+  const baseline = `${directory}/baseline.json`;
+  writeFileSync(baseline, JSON.stringify({ kind: "OperatorCheckBaseline", findings: [{ fingerprint: "f1", plan: plan.id }] }));
+  expect(publishReports(failed, { baseline })).toEqual({ exitCode: 0, text: expect.stringContaining("lists no symptoms") });
 });
 
 it.each([
