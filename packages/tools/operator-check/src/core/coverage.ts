@@ -50,3 +50,12 @@ export function listUnreachedRequests(accesses: readonly Access[], injected: rea
   });
   return [...new Set(kinds)].filter((kind) => !reached.has(kind)).sort();
 }
+
+/** Such a pattern is a typo, unless only a fault brings its field about. */
+export const listUnmatchedPatterns = ({ stages }: Reference, ignore: readonly string[]): string[] =>
+  ignore.filter((pattern) => {
+    const isIgnored = compileIgnore([pattern]);
+    return !stages.some(({ state }) =>
+      Object.entries(state).some(([subject, { fields }]) => Object.keys(fields).some((path) => isIgnored(subject, path))),
+    );
+  });

@@ -64,6 +64,8 @@ describe("the comparison with the reference", () => {
     ];
     expect([judge([job("False")], job()).length, judge([job()], job("False"))]).toEqual([1, []]);
     expect(judge([job("True")], job())).toHaveLength(1);
+    const database = (conditions: object[]): KubeObject[] => [objectOf("Database", "a", { status: { conditions } })];
+    expect(judge([database([])], database([{ type: "Ready", status: "False" }]))).toHaveLength(1);
   });
 
   it("accepts the earlier state if the operator missed a change and its reversal, and only then", () => {

@@ -64,6 +64,7 @@ const stuck = (subject: string, finalizers: string): Symptom =>
 /** Many operators add a condition only once it has been true. A fault can make that happen, and only a missed step can prevent it. */
 function findDormantCondition(path: string, expected: Fields, actual: Fields, hasSkippedStep: boolean): string | undefined {
   const condition = /^status\.conditions\[[^\]]*\]/.exec(path)?.[0];
+  if (/\[(Ready|Available)\]$/.test(condition ?? "")) return undefined;
   const change = [expected, actual].map((fields) => fields[`${condition}.status`]).join();
   return change === ",False" || (change === "False," && hasSkippedStep) ? condition : undefined;
 }
@@ -103,25 +104,29 @@ export function compareState(snapshot: Snapshot, comparison: Comparison): Sympto
     .map((stage) => differencesOf({ state }, stage, comparison));
   const differences = differencesOf({ state, previous }, expected, comparison);
   const fewest = earlier.reduce((best, other) => (other.length < best.length ? other : best), differences);
-  return [...fewest, ...compareRemovedJobs(snapshot, state, expected, comparison)];
+  return [...fewest, ...compareEvents(snapshot, state, expected, comparison)];
 }
 
-/** A Job that is gone by the end of its step has still run. */
-function compareRemovedJobs(snapshot: Snapshot, state: State, expectation: Expectation, comparison: Comparison): Symptom[] {
-  const counts = countSubjects(snapshot.removedJobs, comparison.reference.names);
+/** Events that leave no trace in the state: what is counted, the verb for it, and the oracle for too many. */
+const countedEvents = [
+  ["removedJobs", "ran", "duplicate"],
+  ["restarts", "restarted its pods", "extra-deletion"],
+] as const;
+
+function compareEvents(snapshot: Snapshot, state: State, expectation: Expectation, comparison: Comparison): Symptom[] {
   const isIgnored = compileIgnore(comparison.ignore);
-  return keysOf(counts, ...expectation.removedJobs).flatMap((subject) => {
-    const [count, usual] = [counts[subject] ?? 0, expectation.removedJobs.map((run) => run[subject] ?? 0)];
-    const [least, most] = [comparison.hasSkippedStep ? 0 : Math.min(...usual), Math.max(...usual)];
-    if (subject in state || isIgnored(subject) || isUnstableObject(subject, expectation) || (count >= least && count <= most)) return [];
-    const [oracle, wanted] = count > most ? (["duplicate", most] as const) : (["end-state", least] as const);
-    return [
-      symptomOf(
-        oracle,
-        subject,
-        `${count === 0 ? "never ran" : `ran ${times(count)}`}, but ${wanted === 0 ? "never" : `ran ${times(wanted)}`} without the fault`,
-      ),
-    ];
+  return countedEvents.flatMap(([events, verb, oracle]) => {
+    const counts = countSubjects(snapshot[events], comparison.reference.names);
+    // A Job that still exists is compared as an object. A workload may be restarted periodically.
+    const isExempt = (subject: string): boolean =>
+      events === "removedJobs" ? subject in state : expectation.driftingFields.some((key) => key.startsWith(`${subject} `));
+    const describe = (count: number): string => (count === 0 ? `never ${verb}` : `${verb} ${times(count)}`);
+    return keysOf(counts, ...expectation[events]).flatMap((subject) => {
+      const [count, usual] = [counts[subject] ?? 0, expectation[events].map((run) => run[subject] ?? 0)];
+      const wanted = Math.min(Math.max(count, comparison.hasSkippedStep ? 0 : Math.min(...usual)), Math.max(...usual));
+      if (count === wanted || isExempt(subject) || isIgnored(subject) || isUnstableObject(subject, expectation)) return [];
+      return [symptomOf(count > wanted ? oracle : "end-state", subject, `${describe(count)}, but ${describe(wanted)} without the fault`)];
+    });
   });
 }
 

@@ -13,6 +13,12 @@ function record(expression = "true") {
   return { recorder, put: on("MODIFIED"), remove: on("DELETED") };
 }
 
+function messagesOf(right: Snapshot, snapshot: Snapshot): string[] {
+  const trace = traceOf([[]]);
+  const reference = learnReference([{ ...trace, stages: trace.stages.map((stage) => ({ ...stage, ...right })) }]);
+  return compareState(snapshot, { reference, step: 0, ignore: [], hasSkippedStep: false }).map(({ message }) => message);
+}
+
 const [a, b] = [objectOf("Secret", "a"), objectOf("Secret", "b")];
 
 describe("the recorder", () => {
@@ -39,13 +45,24 @@ describe("the recorder", () => {
       for (const suffix of suffixes) remove(objectOf("Job", `job-${suffix}`, job, { generateName: "job-", ownerReferences }));
       return recorder.snapshot();
     };
-    const trace = traceOf([[]]);
-    const reference = learnReference([{ ...trace, stages: trace.stages.map((stage) => ({ ...stage, ...run(["bbbbb"]) })) }]);
-    const judge = (snapshot: Snapshot) =>
-      compareState(snapshot, { reference, step: 0, ignore: [], hasSkippedStep: false }).map(({ message }) => message);
+    const judge = (snapshot: Snapshot) => messagesOf(run(["bbbbb"]), snapshot);
     expect(judge(run(["ccccc"]))).toEqual([]);
     expect(judge(run(["ccccc", "ddddd"]))).toEqual(["Job/default/job-* ran twice, but ran once without the fault"]);
     expect(judge(run(["ccccc"], [{ uid: a.metadata?.uid }]))).toEqual(["Job/default/job-* never ran, but ran once without the fault"]);
+  });
+
+  it("counts the restarts of a workload, of which only a timestamp tells", () => {
+    const run = (...seconds: number[]) => {
+      const { recorder, put } = record();
+      for (const second of seconds)
+        put(objectOf("Deployment", "web", { spec: { template: { restartedAt: `2025-01-01T00:00:0${second}Z` } } }));
+      return recorder.snapshot();
+    };
+    expect(messagesOf(run(1, 2), run(3, 3, 4))).toEqual([]);
+    expect([...messagesOf(run(1, 2), run(3)), ...messagesOf(run(1, 2), run(3, 4, 5))]).toEqual([
+      "Deployment/default/web never restarted its pods, but restarted its pods once without the fault",
+      "Deployment/default/web restarted its pods twice, but restarted its pods once without the fault",
+    ]);
   });
 
   it("counts only the deletions of settled objects", () => {

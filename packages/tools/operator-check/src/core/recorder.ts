@@ -7,7 +7,7 @@ import type { Change } from "../testbed.js";
 import { identitiesOf, isBookkeeping, isDerived, isFinishedJob, isNoise } from "./masks.js";
 import { noNames } from "./names.js";
 import { keysOf, symptomKey } from "./reference.js";
-import { compileIgnore, type Fields, flatten, type IgnoreTest, outdatedGeneration, subjectOf } from "./state.js";
+import { compileIgnore, type Fields, flatten, type IgnoreTest, outdatedGeneration, subjectOf, templateTimesOf } from "./state.js";
 import type { Snapshot, Update, Write } from "./trace.js";
 
 /** Beyond this, the oldest log line makes way for each new entry. */
@@ -36,6 +36,7 @@ export class Recorder {
   readonly #settled = new Set<string>();
   readonly #deleted: KubeObject[] = [];
   readonly #removedJobs = new Map<string, KubeObject>();
+  readonly #restarts: KubeObject[] = [];
   readonly #originals = new Map<string, KubeObject>();
   readonly #former = new Map<string, string>();
   readonly #isIgnored: IgnoreTest;
@@ -90,6 +91,8 @@ export class Recorder {
       });
       this.lastChanged = subject;
     }
+    const previous = this.#objects.get(uid)?.object ?? original ?? object;
+    if (type === "MODIFIED" && templateTimesOf(object) !== templateTimesOf(previous)) this.#restarts.push(object);
     if (type === "DELETED") for (const [value, what] of identitiesOf(object)) this.#former.set(value, what);
     if (type === "DELETED") this.#objects.delete(uid);
     else this.#objects.set(uid, { object, fields });
@@ -113,6 +116,7 @@ export class Recorder {
     return {
       objects: this.objects,
       deleted,
+      restarts: [...this.#restarts],
       removedJobs: [...this.#removedJobs.values()],
       originals: [...this.#originals.values()],
       former: [...this.#former],

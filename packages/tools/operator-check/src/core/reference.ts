@@ -13,6 +13,7 @@ export interface Expectation {
   readonly deletions: Readonly<Record<string, number>>;
   /** For each reference run, by subject. */
   readonly removedJobs: readonly Readonly<Record<string, number>>[];
+  readonly restarts: readonly Readonly<Record<string, number>>[];
   readonly silenceMsMax: number;
   /** "SUBJECT PATH" of fields that every run has after this step, with different values. */
   readonly varyingFields: readonly string[];
@@ -96,6 +97,7 @@ export function learnReference(traces: readonly Trace[]): Reference {
       state: samples[0]?.state ?? {},
       deletions: Object.fromEntries(keysOf(...counts).map((subject) => [subject, Math.max(...counts.map((count) => count[subject] ?? 0))])),
       removedJobs: runs.map((run) => countSubjects(run.removedJobs, names)),
+      restarts: runs.map((run) => countSubjects(run.restarts, names)),
       silenceMsMax: Math.max(...runs.map(({ silenceMsMax }) => silenceMsMax)),
       varyingFields: varying.map(keyOf),
       unstableFields: variation.unstableFields.filter((key) => !drifting.has(key)),

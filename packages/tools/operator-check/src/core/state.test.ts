@@ -1,6 +1,6 @@
 import type { KubeObject } from "@lenj/client";
 import { objectOf, traceOf } from "../testing/traces.js";
-import { listMaskedFields } from "./coverage.js";
+import { listMaskedFields, listUnmatchedPatterns } from "./coverage.js";
 import { compareState } from "./oracles.js";
 import { learnReference } from "./reference.js";
 import { Silence } from "./silence.js";
@@ -138,6 +138,7 @@ describe("values that vary", () => {
 
   it("are listed in the report", () => {
     const traces = runs.map((states) => traceOf(states));
+    expect(listUnmatchedPatterns(learnReference(traces), ["Thing url", "Secret", "Secrte", "Thing ur"])).toEqual(["Secrte", "Thing ur"]);
     expect(listMaskedFields(learnReference(traces), traces, ["Thing url"])).toEqual([
       { field: "Secret/default/s data.password", reason: "varies" },
       { field: "Secret/default/s metadata.uid", reason: "built-in" },

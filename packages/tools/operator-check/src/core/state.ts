@@ -37,6 +37,12 @@ const [tokenVolumes, anyTokenVolume] = [/kube-api-access-\w{5}/g, "kube-api-acce
 const generatedSuffix = /^[bcdfghjklmnpqrstvwxz2456789]{5}$/;
 const generatedPrefixLengthMax = 58;
 
+/** A new one restarts the workload's pods, although the comparison sees no difference. */
+export const templateTimesOf = (object: KubeObject & { spec?: { template?: unknown } }): string =>
+  /^(Deployment|StatefulSet|DaemonSet)$/.test(object.kind ?? "")
+    ? (JSON.stringify(object.spec?.template ?? {}).match(times) ?? []).join()
+    : "";
+
 function nameOf({ metadata = {} }: KubeObject, names: Names): string {
   const { name = "", generateName, labels } = metadata;
   const prefix = generateName?.slice(0, generatedPrefixLengthMax);

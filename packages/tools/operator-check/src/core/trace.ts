@@ -44,6 +44,8 @@ export interface Snapshot {
   readonly deleted: readonly KubeObject[];
   /** Jobs that finished and were then removed, as a TTL does, since the start of the run. One for each name. */
   readonly removedJobs?: readonly KubeObject[];
+  /** A workload for each change of a timestamp in its pod template, since the start of the run. */
+  readonly restarts?: readonly KubeObject[];
   /** The first state of those objects older than the run that it has changed or deleted. */
   readonly originals?: readonly KubeObject[];
   /** The UIDs and addresses of deleted objects. */

@@ -5,7 +5,7 @@
 // C2. A campaign that has judged no fault and found nothing is an error, never a pass.
 // C3. A difference from the reference is reported only if no control run, which has no fault, shows it.
 import { type Check, CheckError } from "../check.js";
-import { listMaskedFields, listUnreachedRequests } from "../core/coverage.js";
+import { listMaskedFields, listUnmatchedPatterns, listUnreachedRequests } from "../core/coverage.js";
 import { commonSymptoms, effectsOf, exceptEffects, type Failure, fingerprintOf, groupFailures } from "../core/findings.js";
 import { type Candidate, noFault, type Plan } from "../core/plan.js";
 import { derivePlans, selectPlans } from "../core/plans.js";
@@ -111,6 +111,8 @@ class Campaign {
     const maskedFields = listMaskedFields(runs.reference, runs.samples, check.ignore, [...runs.accepted]);
     for (const { field } of maskedFields.filter(({ field, reason }) => reason === "unstable" && !field.includes(" ")))
       runs.notes.add(`${field} was not compared, because its count differs between runs without faults. The operator may have a race.`);
+    for (const pattern of listUnmatchedPatterns(runs.reference, check.ignore))
+      runs.notes.add(`"${pattern}" under \`ignore\` matches nothing in a run without faults.`);
     const rank = ({ plan }: Failure): number => plans.findIndex(({ id }) => id === plan.id);
     const injected = selected.filter((_, index) => /^(passed|failed|unconfirmed)$/.test(plans[index]?.outcome ?? ""));
     const accesses = [...runs.accesses.values()];

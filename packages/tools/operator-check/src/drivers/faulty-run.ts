@@ -128,6 +128,9 @@ export class FaultyRun extends Run {
   async #executeStage([step, ...waits]: readonly [number, ...number[]]): Promise<void> {
     const injector = this.#injector;
     const { recorder } = this.operator;
+    // Within one second, the operator would write the timestamp of its previous restart again.
+    const hasRestarts = injector.reference.stages.some(({ restarts }) => restarts.some((counts) => Object.keys(counts).length > 0));
+    if (hasRestarts && !injector.isActive) await this.quiescence.settle({ quietMs: 1_000, isBrief: true });
     this.beginStage(step);
     this.#states = [this.#states[1]];
     await injector.beforeStep(step);

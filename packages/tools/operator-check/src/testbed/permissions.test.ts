@@ -36,7 +36,7 @@ it("reports what the roles lack and what no request needed, but not a refusal by
     access("list", { namespace: "", isDenied: true }),
   ];
   expect(reportPermissions({ setup, serviceAccount: { namespace: "own", name: "operator" } }, accesses)).toEqual({
-    missing: ["list apps/deployments"],
+    missing: ["list apps/deployments in the whole cluster"],
     unused: ["* secrets", "delete apps/deployments"],
   });
   expect(reportPermissions({ setup }, accesses)).toBeUndefined();

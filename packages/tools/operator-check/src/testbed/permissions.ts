@@ -22,8 +22,13 @@ export function reportPermissions(
   const used = new Set(permissions.filter(({ covers }) => needed.some(covers)).map(({ text }) => text));
   // Admission also responds with 403, to requests that the roles allow.
   const missing = accesses.filter((access) => access.isDenied).filter((access) => !permissions.some(({ covers }) => covers(access)));
+  // The roles allow it for other objects.
+  const describe = (access: Access): string =>
+    permissions.some(({ text }) => text === format(access))
+      ? `${format(access)} ${access.name && `named ${access.name} `}${access.namespace ? `in ${access.namespace}` : "in the whole cluster"}`
+      : format(access);
   return {
-    missing: [...new Set(missing.map(format))].sort(),
+    missing: [...new Set(missing.map(describe))].sort(),
     unused: [...new Set(permissions.map(({ text }) => text))].filter((text) => !used.has(text)).sort(),
   };
 }
