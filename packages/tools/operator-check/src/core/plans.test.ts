@@ -59,6 +59,15 @@ describe("plans", () => {
     ).toEqual(expect.arrayContaining(["stale-restart:2:delete:secrets/a:1:pots:3", "crash-after:2:delete:secrets/a:1"]));
   });
 
+  it("show again, after a later step, what changed just before a deletion", () => {
+    const eventsOf = (resource: string, ...revisions: number[]) => revisions.map((revision) => ({ resource, name: "a", revision }));
+    const events = [...eventsOf("pots", 1, 11, 21), ...eventsOf("pods", 12, 15, 25), ...eventsOf("services", 16, 26)];
+    const plans = plan({ events, writes: [write("delete", "secrets", 14)], staleReadable: ["pots", "pods", "services"] });
+    expect(idsOf(plans, "stale-restart").filter((id) => /(pods|services):3$/.test(id) && id.startsWith("stale-restart:2"))).toEqual([
+      "stale-restart:2:delete:secrets/a:1:pods:3",
+    ]);
+  });
+
   it("follow one run of each kind and stage to the last step", () => {
     const crashes = plan().filter(({ kind, step }) => kind === "crash-after" && step === 0);
     expect(crashes.map(({ endsEarly }) => endsEarly)).toEqual([false, true]);

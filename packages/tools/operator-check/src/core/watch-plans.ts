@@ -29,8 +29,10 @@ export function planStaleRestarts(trace: Trace, stage: Stage, names: Names): Can
       const resources = resourcesOf(unseen);
       return [...resources, ...(resources.length > 1 ? [undefined] : [])].flatMap((resource) => {
         const isEdited = resource === undefined || edited.includes(resource);
-        // The edited resource drives every decision. Another one matters while the step that changed it is the latest.
-        if (resource === undefined ? !isDeletion && last !== stage : !isEdited && last !== stage) return [];
+        // The edited resource drives every decision. Another one matters while the step that changed it is the latest, or if its
+        // change may have caused the deletion.
+        const causes = isDeletion ? resourcesOf(eventsBetween(trace, stage.revisionBefore, revision)) : [];
+        if (last !== stage && (resource === undefined ? !isDeletion : !isEdited && !causes.includes(resource))) return [];
         return candidate("stale-restart", `${write ?? step + 1}:${resource ?? "all"}:${last.step + 1}`, {
           step,
           lastStep: last.step,
