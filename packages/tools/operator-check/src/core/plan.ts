@@ -10,6 +10,8 @@ export interface Plan extends PlanSummary {
   readonly read?: string | undefined;
   /** The watch lags from the start of the step, so also for the user's changes. Default: from the operator's first write. */
   readonly isEarly?: boolean;
+  /** The former leader exits after its stalled write, so it cannot repair what that did. Default: it continues for a moment. */
+  readonly exitsAtOnce?: boolean;
   /** From `requestKind`: the requests that the fault reaches. */
   readonly targets: readonly string[];
   /** Default: all resources. */

@@ -68,6 +68,11 @@ describe("plans", () => {
     ]);
   });
 
+  it("let a former leader exit after a late write only if the server accepts that write", () => {
+    const exits = (...writes: Write[]) => idsOf(plan({ writes }), "two-leaders").filter((id) => id.endsWith(":exit"));
+    expect(exits(write("patch", "secrets", 2), write("update", "pots", 3))).toEqual(["two-leaders:1:patch:secrets/a:1:exit"]);
+  });
+
   it("follow one run of each kind and stage to the last step", () => {
     const crashes = plan().filter(({ kind, step }) => kind === "crash-after" && step === 0);
     expect(crashes.map(({ endsEarly }) => endsEarly)).toEqual([false, true]);

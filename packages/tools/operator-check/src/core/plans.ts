@@ -67,6 +67,17 @@ function planWrites(trace: Trace, names: Names, steps: Steps): Candidate[] {
       });
     const followsDirectly = previous?.revisionAfter === write.revisionBefore && !seesSideEffects(steps);
     const isExec = subresource === "exec";
+    const stall = `The leader stalls in its ${request}, and resumes after another replica has taken over`;
+    // The server rejects a late conditional write, or a second object of one name, whatever it contains.
+    const isFenced = write.isConditional || (verb === "create" && !isRisky);
+    const deposed = plan("two-leaders", stall, isFenced ? `two-leaders ${originals.get(step)} ${verb}` : undefined);
+    const exited = {
+      ...deposed,
+      id: `${deposed.id}:exit`,
+      equivalence: `${deposed.equivalence} exit`,
+      description: `${stall}, only to exit`,
+      exitsAtOnce: true,
+    };
     return [
       plan("crash-after", `The operator crashes after its ${request}`),
       plan("crash-before", `The operator crashes before its ${request}`, followsDirectly ? `crash-after ${places[index - 1]}` : undefined),
@@ -75,16 +86,7 @@ function planWrites(trace: Trace, names: Names, steps: Steps): Candidate[] {
       // A client library either retries a 429, or returns it as it does a 500. Long-running requests are never throttled.
       ...(isExec ? [] : [plan("throttle", `The ${request} is throttled with 429`, `throttle ${verb} ${subresource}`)]),
       ...(write.isConditional ? [plan("conflict", `Another client writes first, so the ${request} fails with 409`)] : []),
-      ...(hasLeaderElection && !isExec
-        ? [
-            plan(
-              "two-leaders",
-              `The leader stalls in its ${request}, and resumes after another replica has taken over`,
-              // The server rejects a late conditional write, or a second object of one name, whatever it contains.
-              write.isConditional || (verb === "create" && !isRisky) ? `two-leaders ${originals.get(step)} ${verb}` : undefined,
-            ),
-          ]
-        : []),
+      ...(hasLeaderElection && !isExec ? [deposed, ...(isFenced || verb === "delete" ? [] : [exited])] : []),
     ];
   });
 }

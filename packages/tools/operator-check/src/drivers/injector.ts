@@ -157,11 +157,11 @@ export class Injector {
     if (this.#hasStepBegun && (plan.kind === "lagging-watch" || plan.kind === "expired-watch")) this.#holdWatches();
     const isPlanned = (earlier: readonly Write[]): boolean => !this.isTriggered && writeID(write, earlier, this.names) === plan.write;
     if (plan.kind === "crash-after" || plan.kind === "lost-response")
-      return (_, isEffective) => (isEffective && isPlanned(operator.recorder.writes.slice(0, -1)) ? this.#drop() : "send");
+      return (_, isEffective) => (isEffective && isPlanned(operator.recorder.writes.slice(0, -1)) ? this.#drop(replica) : "send");
     if (!isPlanned(operator.recorder.writes)) return undefined;
     switch (plan.kind) {
       case "crash-before":
-        return this.#drop();
+        return this.#drop(replica);
       case "throttle":
       case "server-error":
         this.#trigger();
@@ -169,15 +169,16 @@ export class Injector {
       case "conflict":
         return void (await this.#touch(call));
       case "two-leaders":
-        return void (await this.#depose(replica));
+        await this.#depose(replica);
+        return plan.exitsAtOnce ? () => this.#drop(replica) : undefined;
       default:
         return undefined;
     }
   }
 
-  #drop(): "drop" {
-    this.#trigger();
-    if (this.plan.kind !== "lost-response") void this.operator.kill();
+  #drop(replica: Replica): "drop" {
+    if (!this.isTriggered) this.#trigger();
+    if (this.plan.kind !== "lost-response") void this.operator.kill(replica);
     return "drop";
   }
 
