@@ -152,7 +152,8 @@ describeNeeding(["downloads", "go"], "a controller-runtime operator", () => {
 
   test("has a bug that two leaders show, and mistakes in its role", async () => {
     const report = await campaign("go/check.yaml", "check-then-create", "--faults=two-leaders");
-    expect(failuresOf(report)).toEqual(["two-leaders invariant"]);
+    // The former leader continues in one plan, and exits in the other.
+    expect(failuresOf(report)).toEqual(["two-leaders invariant", "two-leaders invariant"]);
     expect(report.permissions).toEqual({
       missing: ["create events"],
       unused: expect.arrayContaining([expect.stringMatching(/delete.* secrets/)]),
