@@ -5,6 +5,7 @@ import { lenjProgram, repository, run } from "./lab.js";
 
 const builds: Readonly<Record<string, string>> = {
   go: "go build -o operators",
+  java: "mvn --quiet package",
   kopf: "python3 -m venv env && env/bin/pip install -r requirements.txt",
   node: "npm install",
   rust: "cargo build",

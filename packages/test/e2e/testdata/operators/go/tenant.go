@@ -1,66 +1,51 @@
-// A Tenant gives a team a service account and a quota.
 package main
 
 import (
 	"context"
-	"errors"
 
-	corev1 "k8s.io/api/core/v1"
+	core "k8s.io/api/core/v1"
+	networking "k8s.io/api/networking/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 )
 
 type TenantSpec struct {
 	Pods int64 `json:"pods"`
 }
-
 type TenantStatus struct {
-	ObservedGeneration int64        `json:"observedGeneration,omitempty"`
-	LastSyncTime       *metav1.Time `json:"lastSyncTime,omitempty"`
+	Namespace string `json:"namespace,omitempty"`
 }
-
 type Tenant = Resource[TenantSpec, TenantStatus]
 
-type tenantReconciler struct {
-	client.Client
-	live client.Reader
-}
-
-func setupTenant(mgr ctrl.Manager) error {
-	register[TenantSpec, TenantStatus](mgr, "Tenant")
-	return ctrl.NewControllerManagedBy(mgr).For(&Tenant{}).Complete(&tenantReconciler{mgr.GetClient(), mgr.GetAPIReader()})
-}
-
-func (r *tenantReconciler) Reconcile(ctx context.Context, req ctrl.Request) (_ ctrl.Result, err error) {
-	var tenant Tenant
-	if err := r.live.Get(ctx, req.NamespacedName, &tenant); err != nil {
-		return ctrl.Result{}, client.IgnoreNotFound(err)
-	}
-	if tenant.Status.ObservedGeneration == tenant.Generation {
-		return ctrl.Result{}, nil
-	}
-	defer func() {
-		if err != nil && !bug {
-			return
+// tenant gives each Tenant an isolated namespace with a quota.
+func tenant(mgr ctrl.Manager) error {
+	register[Tenant]("Tenant")
+	c := mgr.GetClient()
+	sync := func(ctx context.Context, t *Tenant) error {
+		ns := &core.Namespace{ObjectMeta: named("", "tenant-"+t.Name)}
+		result, err := ensure(ctx, c, t, ns, func() {})
+		if err != nil {
+			return err
 		}
-		now := metav1.Now()
-		tenant.Status = TenantStatus{ObservedGeneration: tenant.Generation, LastSyncTime: &now}
-		err = errors.Join(err, r.Status().Update(ctx, &tenant))
-	}()
-
-	meta := metav1.ObjectMeta{Name: tenant.Name, Namespace: tenant.Namespace}
-	account := &corev1.ServiceAccount{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "ServiceAccount"}, ObjectMeta: meta}
-	quota := &corev1.ResourceQuota{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "ResourceQuota"}, ObjectMeta: meta}
-	quota.Spec.Hard = corev1.ResourceList{corev1.ResourcePods: *resource.NewQuantity(tenant.Spec.Pods, resource.DecimalSI)}
-	for _, child := range []client.Object{account, quota} {
-		if err := ctrl.SetControllerReference(&tenant, child, r.Scheme()); err != nil {
-			return ctrl.Result{}, err
+		// The policy never changes, so a new namespace is the only one that needs it.
+		if !bug || result == controllerutil.OperationResultCreated {
+			policy := &networking.NetworkPolicy{ObjectMeta: named(ns.Name, "deny-ingress")}
+			if _, err := ensure(ctx, c, t, policy, func() {
+				policy.Spec.PolicyTypes = []networking.PolicyType{networking.PolicyTypeIngress}
+			}); err != nil {
+				return err
+			}
 		}
-		if err := r.Patch(ctx, child, client.Apply, client.FieldOwner("tenant-operator"), client.ForceOwnership); err != nil {
-			return ctrl.Result{}, err
+		quota := &core.ResourceQuota{ObjectMeta: named(ns.Name, "tenant")}
+		if _, err := ensure(ctx, c, t, quota, func() {
+			quota.Spec.Hard = core.ResourceList{core.ResourcePods: *resource.NewQuantity(t.Spec.Pods, resource.DecimalSI)}
+		}); err != nil {
+			return err
 		}
+		return setStatus(ctx, c, t, TenantStatus{ns.Name})
 	}
-	return ctrl.Result{}, nil
+	return ctrl.NewControllerManagedBy(mgr).Named("tenant").For(&Tenant{}).
+		Owns(&core.Namespace{}).Owns(&networking.NetworkPolicy{}).Owns(&core.ResourceQuota{}).
+		Complete(reconciler(mgr.GetAPIReader(), sync))
 }

@@ -1,43 +1,48 @@
-"""A HostRecord is an entry in the shared ConfigMap that a DNS server reads."""
+"""Renders all HostRecords of a namespace into one hosts file for a DNS server."""
+import collections
 import os
+import threading
 
 import kopf
-from kubernetes import client, config
+from kubernetes import client
 
 BUG = os.environ.get("BUG") == "1"
-GROUP = "bench.example.com"
+RESOURCE = ("example.com", "v1", "hostrecords")
+known = collections.defaultdict(dict)  # namespace -> name -> spec
+loaded = set()
+lock = threading.Lock()
 
 
-@kopf.on.startup()
-def connect(**_):
-    config.load_kube_config(os.environ["KUBECONFIG"])
+def records(namespace):
+    if not BUG and namespace not in loaded:
+        group, version, plural = RESOURCE
+        items = client.CustomObjectsApi().list_namespaced_custom_object(group, version, namespace, plural)["items"]
+        known[namespace] = {i["metadata"]["name"]: i["spec"] for i in items if "deletionTimestamp" not in i["metadata"]}
+        loaded.add(namespace)
+    return known[namespace]
 
 
-ZONE = "dns-hosts"
+def publish(namespace):
+    lines = sorted(f"{spec['address']} {spec['host']}\n" for spec in records(namespace).values())
+    core, body = client.CoreV1Api(), {"metadata": {"name": "hosts"}, "data": {"hosts": "".join(lines)}}
+    try:
+        core.replace_namespaced_config_map("hosts", namespace, body)
+    except client.ApiException as error:
+        if error.status != 404:
+            raise
+        core.create_namespaced_config_map(namespace, body)
 
 
-def set_entry(namespace, name, line):
-    """Sets one key of the zone, or removes it if line is None."""
-    client.CoreV1Api().patch_namespaced_config_map(ZONE, namespace, {"data": {name: line}})
+@kopf.on.create(*RESOURCE)
+@kopf.on.update(*RESOURCE)
+def put(spec, name, namespace, **_):
+    with lock:
+        records(namespace)[name] = dict(spec)
+        publish(namespace)
 
 
-@kopf.on.resume(GROUP, "v1", "hostrecords")
-@kopf.on.create(GROUP, "v1", "hostrecords")
-@kopf.on.update(GROUP, "v1", "hostrecords")
-def publish(spec, name, namespace, logger, **_):
-    set_entry(namespace, name, f"{spec['address']} {spec['host']}")
-    logger.info("published %s", spec["host"])
-
-
-if BUG:
-
-    @kopf.on.event(GROUP, "v1", "hostrecords")
-    def withdraw(type, name, namespace, **_):
-        if type == "DELETED":
-            set_entry(namespace, name, None)
-
-else:
-
-    @kopf.on.delete(GROUP, "v1", "hostrecords")
-    def withdraw(name, namespace, **_):
-        set_entry(namespace, name, None)
+@kopf.on.delete(*RESOURCE)
+def remove(name, namespace, **_):
+    with lock:
+        records(namespace).pop(name, None)
+        publish(namespace)

@@ -1,46 +1,42 @@
-"""A Site is a Service with an Ingress."""
+"""Serves a static page with a ConfigMap, a Deployment and a Service. It refuses to take over other people's objects."""
 import os
 
 import kopf
-from kubernetes import client, config
+from kubernetes import client
 
 BUG = os.environ.get("BUG") == "1"
-GROUP = "bench.example.com"
+RESOURCE = ("example.com", "v1", "websites")
 
 
-@kopf.on.startup()
-def connect(**_):
-    config.load_kube_config(os.environ["KUBECONFIG"])
+def children(name, spec):
+    labels = {"website": name}
+    container = {"name": "web", "image": "nginx:1.27", "volumeMounts": [{"name": "page", "mountPath": "site"}]}
+    pod = {"containers": [container], "volumes": [{"name": "page", "configMap": {"name": name}}]}
+    template = {"metadata": {"labels": labels}, "spec": pod}
+    core, apps = client.CoreV1Api(), client.AppsV1Api()
+    yield core, "config_map", {"data": {"index.html": spec["page"]}}
+    yield apps, "deployment", {"spec": {"replicas": spec["replicas"], "selector": {"matchLabels": labels}, "template": template}}
+    yield core, "service", {"spec": {"selector": labels, "ports": [{"port": 80}]}}
 
 
-def create(call, namespace, body):
-    kopf.adopt(body)
-    try:
-        call(namespace, body)
-    except client.ApiException as error:
-        if error.status == 409:
-            return
-        invalid = 400 <= error.status < 500 if BUG else error.status in (400, 422)
-        if invalid:
-            raise kopf.PermanentError(f"the {body['kind']} was rejected: {error.reason}")
-        raise kopf.TemporaryError(f"cannot create the {body['kind']}: {error.reason}", delay=30)
-
-
-@kopf.on.create(GROUP, "v1", "sites")
-def expose(spec, name, namespace, **_):
-    create(client.CoreV1Api().create_namespaced_service, namespace, {
-        "apiVersion": "v1",
-        "kind": "Service",
-        "metadata": {"name": name},
-        "spec": {"selector": {"app": name}, "ports": [{"port": 80, "targetPort": spec["port"]}]},
-    })
-    backend = {"service": {"name": name, "port": {"number": 80}}}
-    create(client.NetworkingV1Api().create_namespaced_ingress, namespace, {
-        "apiVersion": "networking.k8s.io/v1",
-        "kind": "Ingress",
-        "metadata": {"name": name},
-        "spec": {"rules": [{
-            "host": spec["host"],
-            "http": {"paths": [{"path": "/", "pathType": "Prefix", "backend": backend}]},
-        }]},
-    })
+@kopf.on.create(*RESOURCE)
+@kopf.on.update(*RESOURCE)
+def deploy(spec, name, namespace, uid, reason, patch, **_):
+    for api, kind, child in children(name, spec):
+        child["metadata"] = {"name": name}
+        kopf.append_owner_reference(child)
+        try:
+            getattr(api, f"create_namespaced_{kind}")(namespace, child)
+        except client.ApiException as error:
+            if error.status != 409:
+                raise
+            if BUG and reason == "create":
+                foreign = True  # A new Website has no children yet.
+            else:
+                owners = getattr(api, f"read_namespaced_{kind}")(name, namespace).metadata.owner_references
+                foreign = all(owner.uid != uid for owner in owners or [])
+            if foreign:
+                patch.status["phase"] = "NameTaken"
+                raise kopf.PermanentError(f"{kind} {name} belongs to someone else")
+            getattr(api, f"patch_namespaced_{kind}")(name, namespace, child)
+    patch.status["phase"] = "Deployed"

@@ -1,11 +1,6 @@
-command:
-- ../operators
-- tenant
-setup:
-- crd.yaml
+command: [../operators, tenant]
+setup: [crd.yaml]
 steps:
-- apply: payments.yaml
-- patch: tenant/payments
-  merge:
-    spec:
-      pods: 20
+  - apply: blue.yaml
+  - { patch: tenant/blue, merge: { spec: { pods: 20 } } }
+  - apply: green.yaml

@@ -1,10 +1,10 @@
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
-  name: tenants.bench.example.com
+  name: tenants.example.com
 spec:
-  group: bench.example.com
-  scope: Namespaced
+  group: example.com
+  scope: Cluster
   names:
     kind: Tenant
     plural: tenants
@@ -13,21 +13,21 @@ spec:
   - name: v1
     served: true
     storage: true
+    subresources:
+      status: {}
     schema:
       openAPIV3Schema:
         type: object
         properties:
           spec:
             type: object
+            required:
+            - pods
             properties:
               pods:
                 type: integer
           status:
             type: object
             properties:
-              observedGeneration:
-                type: integer
-              lastSyncTime:
+              namespace:
                 type: string
-    subresources:
-      status: {}

@@ -1,12 +1,7 @@
-command:
-- ../env/bin/kopf
-- run
-- --standalone
-- --all-namespaces
-- ../hosts.py
-setup:
-- crd.yaml
-- setup.yaml
+command: [../env/bin/kopf, run, --standalone, --all-namespaces, ../hosts.py]
+setup: [crd.yaml]
 steps:
-- apply: printer.yaml
-- delete: hostrecord/printer
+  - apply: printer.yaml
+  - apply: wiki.yaml
+  - { patch: hostrecord/printer, merge: { spec: { address: 192.0.2.11 } } }
+  - delete: hostrecord/wiki

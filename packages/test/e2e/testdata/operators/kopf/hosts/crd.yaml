@@ -1,9 +1,9 @@
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
-  name: hostrecords.bench.example.com
+  name: hostrecords.example.com
 spec:
-  group: bench.example.com
+  group: example.com
   scope: Namespaced
   names:
     kind: HostRecord
@@ -19,8 +19,14 @@ spec:
         properties:
           spec:
             type: object
+            required:
+            - host
+            - address
             properties:
               host:
                 type: string
               address:
                 type: string
+          status:
+            type: object
+            x-kubernetes-preserve-unknown-fields: true

@@ -1,7 +1,7 @@
-apiVersion: bench.example.com/v1
+apiVersion: example.com/v1
 kind: HostRecord
 metadata:
   name: printer
 spec:
-  host: printer.office.example
-  address: 192.0.2.7
+  host: printer.office
+  address: 192.0.2.10

@@ -1,14 +1,14 @@
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
-  name: sites.bench.example.com
+  name: websites.example.com
 spec:
-  group: bench.example.com
+  group: example.com
   scope: Namespaced
   names:
-    kind: Site
-    plural: sites
-    singular: site
+    kind: Website
+    plural: websites
+    singular: website
   versions:
   - name: v1
     served: true
@@ -19,8 +19,14 @@ spec:
         properties:
           spec:
             type: object
+            required:
+            - page
+            - replicas
             properties:
-              host:
+              page:
                 type: string
-              port:
+              replicas:
                 type: integer
+          status:
+            type: object
+            x-kubernetes-preserve-unknown-fields: true

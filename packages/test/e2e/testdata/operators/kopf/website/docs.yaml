@@ -1,7 +1,7 @@
-apiVersion: bench.example.com/v1
-kind: Site
+apiVersion: example.com/v1
+kind: Website
 metadata:
   name: docs
 spec:
-  host: docs.example.com
-  port: 8080
+  page: Hello
+  replicas: 1

@@ -1,57 +1,68 @@
-//! Runs the operator that the first argument names.
-mod access;
-mod proxy;
-mod report;
-mod sandbox;
-mod tunnel;
+//! Runs one kube-rs operator: operators NAME.
+mod allowlist;
+mod appconfig;
+mod availability;
+mod binding;
 
-use kube::api::{ObjectMeta, PatchParams};
-use kube::{Client, Resource};
+use k8s_openapi::NamespaceResourceScope;
+use kube::api::{Api, Patch, PatchParams};
+use kube::runtime::controller::Action;
+use kube::{Client, Resource, ResourceExt, Result};
+use serde::de::DeserializeOwned;
+use serde_json::{json, Value};
+use std::{fmt::Debug, sync::Arc, time::Duration};
 
-pub type Result<T> = std::result::Result<T, kube::Error>;
+const RETRY: Duration = Duration::from_secs(15);
 
-pub fn bug() -> bool {
-    std::env::var("BUG").as_deref() == Ok("1")
+trait Namespaced: Resource<DynamicType = (), Scope = NamespaceResourceScope> + Clone + Debug + DeserializeOwned {}
+impl<K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + Clone + Debug + DeserializeOwned> Namespaced for K {}
+
+fn bug() -> bool {
+    std::env::var("BUG").is_ok_and(|value| value == "1")
 }
 
-pub fn has_code(error: &kube::Error, code: u16) -> bool {
-    matches!(error, kube::Error::Api(response) if response.code == code)
+/// The API for K in the namespace of an object.
+fn beside<K: Namespaced>(client: &Client, object: &impl Namespaced) -> Api<K> {
+    Api::namespaced(client.clone(), &object.namespace().unwrap_or_default())
 }
 
-pub fn apply_params() -> PatchParams {
-    PatchParams::apply("operators").force()
+/// Reads a cached object again. Returns None if it is gone or terminating.
+async fn current<K: Namespaced>(client: &Client, cached: &K) -> Result<Option<K>> {
+    let object = beside::<K>(client, cached).get_opt(&cached.name_any()).await?;
+    Ok(object.filter(|object| object.meta().deletion_timestamp.is_none()))
 }
 
-/// Metadata for a child of `owner`.
-pub fn child<K: Resource<DynamicType = ()>>(owner: &K, name: &str) -> ObjectMeta {
-    ObjectMeta {
-        name: Some(name.into()),
-        namespace: owner.meta().namespace.clone(),
-        owner_references: owner.controller_owner_ref(&()).map(|r| vec![r]),
-        ..Default::default()
-    }
+async fn apply<K: Namespaced>(api: &Api<K>, name: &str, mut body: Value) -> Result<K> {
+    body["apiVersion"] = json!(K::api_version(&()));
+    body["kind"] = json!(K::kind(&()));
+    body["metadata"]["name"] = json!(name);
+    api.patch(name, &PatchParams::apply("operators").force(), &Patch::Apply(body)).await
 }
 
-pub fn typed<K: serde::de::DeserializeOwned>(value: serde_json::Value) -> Result<K> {
-    serde_json::from_value(value).map_err(kube::Error::SerdeError)
+/// Applies a child that has the name of its owner.
+async fn apply_child<K: Namespaced>(client: &Client, owner: &impl Namespaced, mut body: Value) -> Result<K> {
+    body["metadata"]["ownerReferences"] = json!([owner.controller_owner_ref(&())]);
+    apply(&beside(client, owner), &owner.name_any(), body).await
 }
 
-pub async fn log<T, E: std::fmt::Debug>(result: std::result::Result<T, E>) {
-    if let Err(error) = result {
-        eprintln!("{error:?}");
-    }
+async fn set_status<K: Namespaced>(client: &Client, object: &K, status: Value) -> Result<K> {
+    let patch = Patch::Merge(json!({ "status": status }));
+    beside::<K>(client, object).patch_status(&object.name_any(), &PatchParams::default(), &patch).await
+}
+
+fn retry<K, C>(_: Arc<K>, error: &kube::Error, _: Arc<C>) -> Action {
+    eprintln!("reconcile failed: {error}");
+    Action::requeue(RETRY)
 }
 
 #[tokio::main]
 async fn main() -> Result<()> {
-    std::env::var("KUBECONFIG").expect("KUBECONFIG must be set");
     let client = Client::try_default().await?;
     match std::env::args().nth(1).as_deref() {
-        Some("access") => access::run(client).await,
-        Some("proxy") => proxy::run(client).await,
-        Some("report") => report::run(client).await,
-        Some("sandbox") => sandbox::run(client).await,
-        Some("tunnel") => tunnel::run(client).await,
+        Some("allowlist") => allowlist::run(client).await,
+        Some("appconfig") => appconfig::run(client).await,
+        Some("availability") => availability::run(client).await,
+        Some("binding") => binding::run(client).await,
         _ => panic!("usage: operators NAME"),
     }
     Ok(())

@@ -1,7 +1,0 @@
-command:
-- ../operators
-- backup
-setup:
-- crd.yaml
-steps:
-- apply: nightly.yaml

@@ -1,0 +1,6 @@
+apiVersion: example.com/v1
+kind: SigningKey
+metadata:
+  name: tokens
+spec:
+  issuer: login

@@ -1,7 +1,0 @@
-command:
-- ../operators
-- workspace
-setup:
-- crd.yaml
-steps:
-- apply: ada.yaml

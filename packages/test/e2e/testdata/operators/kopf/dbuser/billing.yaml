@@ -1,0 +1,6 @@
+apiVersion: example.com/v1
+kind: DatabaseUser
+metadata:
+  name: billing
+spec:
+  version: 1

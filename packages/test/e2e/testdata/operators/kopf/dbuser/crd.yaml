@@ -1,0 +1,29 @@
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: databaseusers.example.com
+spec:
+  group: example.com
+  scope: Namespaced
+  names:
+    kind: DatabaseUser
+    plural: databaseusers
+    singular: databaseuser
+  versions:
+  - name: v1
+    served: true
+    storage: true
+    schema:
+      openAPIV3Schema:
+        type: object
+        properties:
+          spec:
+            type: object
+            required:
+            - version
+            properties:
+              version:
+                type: integer
+          status:
+            type: object
+            x-kubernetes-preserve-unknown-fields: true

@@ -1,6 +1,0 @@
-apiVersion: bench.example.com/v1
-kind: Pool
-metadata:
-  name: ide
-spec:
-  size: 5

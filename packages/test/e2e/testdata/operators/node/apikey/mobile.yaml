@@ -1,0 +1,7 @@
+apiVersion: example.com/v1
+kind: ApiClient
+metadata:
+  name: mobile
+spec:
+  scopes:
+  - read

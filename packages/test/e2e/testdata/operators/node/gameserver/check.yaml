@@ -1,8 +1,0 @@
-command:
-- node
-- ../gameserver.js
-setup:
-- crd.yaml
-steps:
-- apply: arena.yaml
-- apply: castle.yaml

@@ -1,7 +1,0 @@
-command:
-- node
-- ../migration.js
-setup:
-- crd.yaml
-steps:
-- apply: add-index.yaml

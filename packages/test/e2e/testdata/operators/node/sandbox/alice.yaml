@@ -1,0 +1,6 @@
+apiVersion: example.com/v1
+kind: Sandbox
+metadata:
+  name: scratch
+spec:
+  user: alice

@@ -1,8 +1,0 @@
-command:
-- ../target/debug/operators
-- access
-setup:
-- crd.yaml
-steps:
-- apply: oncall.yaml
-- delete: grant/oncall

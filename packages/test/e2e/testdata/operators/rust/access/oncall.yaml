@@ -1,7 +1,0 @@
-apiVersion: bench.example.com/v1
-kind: Grant
-metadata:
-  name: oncall
-spec:
-  user: ada
-  role: view

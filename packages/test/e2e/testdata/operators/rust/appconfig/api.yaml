@@ -1,0 +1,8 @@
+apiVersion: example.com/v1
+kind: AppConfig
+metadata:
+  name: api
+spec:
+  deployment: api
+  settings:
+    LOG_LEVEL: info

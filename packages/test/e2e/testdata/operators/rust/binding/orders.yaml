@@ -1,0 +1,6 @@
+apiVersion: example.com/v1
+kind: ServiceBinding
+metadata:
+  name: orders
+spec:
+  service: postgres

@@ -1,6 +1,0 @@
-apiVersion: bench.example.com/v1
-kind: Proxy
-metadata:
-  name: edge
-spec:
-  upstream: blue:8080

@@ -1,7 +1,0 @@
-command:
-- ../target/debug/operators
-- sandbox
-setup:
-- crd.yaml
-steps:
-- apply: plugin.yaml

@@ -1,7 +1,0 @@
-command:
-- ../target/debug/operators
-- tunnel
-setup:
-- crd.yaml
-steps:
-- apply: office.yaml
