@@ -110,7 +110,7 @@ export function compareState(snapshot: Snapshot, comparison: Comparison): Sympto
 /** Events that leave no trace in the state: what is counted, the verb for it, and the oracle for too many. */
 const countedEvents = [
   ["removedJobs", "ran", "duplicate"],
-  ["restarts", "restarted its pods", "extra-deletion"],
+  ["restarts", "got a restart request", "extra-deletion"],
 ] as const;
 
 function compareEvents(snapshot: Snapshot, state: State, expectation: Expectation, comparison: Comparison): Symptom[] {

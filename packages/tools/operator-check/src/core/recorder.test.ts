@@ -60,8 +60,8 @@ describe("the recorder", () => {
     };
     expect(messagesOf(run(1, 2), run(3, 3, 4))).toEqual([]);
     expect([...messagesOf(run(1, 2), run(3)), ...messagesOf(run(1, 2), run(3, 4, 5))]).toEqual([
-      "Deployment/default/web never restarted its pods, but restarted its pods once without the fault",
-      "Deployment/default/web restarted its pods twice, but restarted its pods once without the fault",
+      "Deployment/default/web never got a restart request, but got a restart request once without the fault",
+      "Deployment/default/web got a restart request twice, but got a restart request once without the fault",
     ]);
   });
 
