@@ -60,6 +60,9 @@ export const isNoise = (object: KubeObject): boolean => noiseTypes.has(typeOf(ob
 export const isDerived = ({ metadata }: KubeObject): boolean =>
   metadata?.ownerReferences?.some(({ apiVersion }) => /^(apps|batch)\//.test(apiVersion ?? "")) === true;
 
+/** A change of its pod template replaces its pods. */
+export const rollsOut = (object: KubeObject): boolean => /^(Deployment|StatefulSet|DaemonSet)\.apps$/.test(typeOf(object));
+
 /** Its work is done, so its removal undoes nothing. */
 export const isFinishedJob = (object: KubeObject & { status?: { conditions?: { type: string; status: string }[] } }): boolean =>
   typeOf(object) === "Job.batch" &&

@@ -117,15 +117,20 @@ function compareEvents(snapshot: Snapshot, state: State, expectation: Expectatio
   const isIgnored = compileIgnore(comparison.ignore);
   return countedEvents.flatMap(([events, verb, oracle]) => {
     const counts = countSubjects(snapshot[events], comparison.reference.names);
-    // A Job that still exists is compared as an object. A workload may be restarted periodically.
-    const isExempt = (subject: string): boolean =>
-      events === "removedJobs" ? subject in state : expectation.driftingFields.some((key) => key.startsWith(`${subject} `));
     const describe = (count: number): string => (count === 0 ? `never ${verb}` : `${verb} ${times(count)}`);
     return keysOf(counts, ...expectation[events]).flatMap((subject) => {
+      // Jobs that still exist have run too. A difference in their number is a symptom of its own.
+      const [kept = 0, keptUsually = 0] = [state, expectation.state].map((one) => (events === "removedJobs" ? one[subject]?.count : 0));
       const [count, usual] = [counts[subject] ?? 0, expectation[events].map((run) => run[subject] ?? 0)];
       const wanted = Math.min(Math.max(count, comparison.hasSkippedStep ? 0 : Math.min(...usual)), Math.max(...usual));
-      if (count === wanted || isExempt(subject) || isIgnored(subject) || isUnstableObject(subject, expectation)) return [];
-      return [symptomOf(count > wanted ? oracle : "end-state", subject, `${describe(count)}, but ${describe(wanted)} without the fault`)];
+      if (count === wanted || kept !== keptUsually || isIgnored(subject) || isUnstableObject(subject, expectation)) return [];
+      // A workload may be restarted periodically.
+      if (events === "restarts" && expectation.driftingFields.some((key) => key.startsWith(`${subject} `))) {
+        comparison.onAccepted?.(keyOf({ subject, path: "spec.template" }));
+        return [];
+      }
+      const predicate = `${describe(kept + count)}, but ${describe(kept + wanted)} without the fault`;
+      return [symptomOf(count > wanted ? oracle : "end-state", subject, predicate)];
     });
   });
 }

@@ -38,24 +38,28 @@ describe("the recorder", () => {
   });
 
   it("counts the Jobs that finished and are gone, unless their owner took them along", () => {
-    const run = (suffixes: string[], ownerReferences: object[] = []) => {
-      const { recorder, remove } = record();
+    const run = (suffixes: string[], ownerReferences: object[] = [], kept: string[] = []) => {
+      const { recorder, put, remove } = record();
       const job = { apiVersion: "batch/v1", status: { conditions: [{ type: "Complete", status: "True" }] } };
       remove(a);
       for (const suffix of suffixes) remove(objectOf("Job", `job-${suffix}`, job, { generateName: "job-", ownerReferences }));
+      for (const suffix of kept) put(objectOf("Job", `job-${suffix}`, job, { generateName: "job-" }));
       return recorder.snapshot();
     };
     const judge = (snapshot: Snapshot) => messagesOf(run(["bbbbb"]), snapshot);
     expect(judge(run(["ccccc"]))).toEqual([]);
     expect(judge(run(["ccccc", "ddddd"]))).toEqual(["Job/default/job-* ran twice, but ran once without the fault"]);
     expect(judge(run(["ccccc"], [{ uid: a.metadata?.uid }]))).toEqual(["Job/default/job-* never ran, but ran once without the fault"]);
+    expect(messagesOf(run([], [], ["bbbbb"]), run(["ccccc"], [], ["ddddd"]))).toEqual([
+      "Job/default/job-* ran twice, but ran once without the fault",
+    ]);
   });
 
   it("counts the restarts of a workload, of which only a timestamp tells", () => {
     const run = (...seconds: number[]) => {
       const { recorder, put } = record();
       for (const second of seconds)
-        put(objectOf("Deployment", "web", { spec: { template: { restartedAt: `2025-01-01T00:00:0${second}Z` } } }));
+        put(objectOf("Deployment", "web", { apiVersion: "apps/v1", spec: { template: { restartedAt: `2025-01-01T00:00:0${second}Z` } } }));
       return recorder.snapshot();
     };
     expect(messagesOf(run(1, 2), run(3, 3, 4))).toEqual([]);

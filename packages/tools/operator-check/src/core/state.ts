@@ -1,6 +1,6 @@
 // Flattens objects into fields that can be compared between runs. A UID, address or generated name becomes the name of its object.
 import type { KubeObject } from "@lenj/client";
-import { identitiesOf, isBookkeeping, isDerived, maskOf, observedGenerations, unorderedLists } from "./masks.js";
+import { identitiesOf, isBookkeeping, isDerived, maskOf, observedGenerations, rollsOut, unorderedLists } from "./masks.js";
 import { canonicalName, type Names, noNames } from "./names.js";
 import type { Snapshot } from "./trace.js";
 
@@ -39,9 +39,7 @@ const generatedPrefixLengthMax = 58;
 
 /** A new one restarts the workload's pods, although the comparison sees no difference. */
 export const templateTimesOf = (object: KubeObject & { spec?: { template?: unknown } }): string =>
-  /^(Deployment|StatefulSet|DaemonSet)$/.test(object.kind ?? "")
-    ? (JSON.stringify(object.spec?.template ?? {}).match(times) ?? []).join()
-    : "";
+  rollsOut(object) ? (JSON.stringify(object.spec?.template ?? {}).match(times) ?? []).join() : "";
 
 function nameOf({ metadata = {} }: KubeObject, names: Names): string {
   const { name = "", generateName, labels } = metadata;

@@ -109,7 +109,8 @@ const maskTitles: Readonly<Record<MaskedField["reason"], string>> = {
   varies: "Fields that differ between runs without faults, of which only the presence, fixed words and relations are compared",
   unstable: "Fields and objects that only some runs without faults have, which are not compared",
   drifts: "Fields and objects that change as time passes, which are not compared",
-  accepted: "Differences that were accepted: a false condition, the PVC of a missed replica, or a copy of Kubernetes' bookkeeping",
+  accepted:
+    "Differences that were accepted: a false condition, the PVC of a missed replica, periodic restarts, or a copy of Kubernetes' bookkeeping",
   ignored: "Fields that the check file ignores",
   timestamp: "Fields whose timestamps are not compared",
   "built-in": "Fields and objects of Kubernetes' bookkeeping, which are not compared",
