@@ -1,8 +1,8 @@
-// The worker processes of a campaign. They are reused, because a warm process starts a cluster several times faster.
+// The worker processes of a campaign. Runs share them, one for each CPU, because a warm process runs a cluster several times faster.
 //
 // Owns:  the workers, each with a temporary directory; close() ends them.
 // K1. A worker has its own process group and exits when its channel closes, so it cleans up even if the campaign is killed.
-// K2. If copies of the operator collide on a port, each worker gets a network namespace. Where that is impossible, runs take turns.
+// K2. If copies of the operator collide on a port, each run gets a worker with a network namespace. Where that is impossible, runs take turns.
 // K3. At most `jobs` runs work at once, those of the lowest rank first. Runs that only wait do not count, unless `jobs` is 1.
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
@@ -17,6 +17,16 @@ export type WorkerReply = { readonly durationMs?: number } & (
   | { readonly trace: Trace }
   | { readonly error: string; readonly isPortConflict: boolean; readonly hasLookedAhead?: boolean }
 );
+
+export interface ToWorker {
+  readonly id: number;
+  readonly request: RunRequest;
+}
+
+export interface FromWorker {
+  readonly id: number;
+  readonly reply: WorkerReply | "waiting";
+}
 
 /** A run creates a cluster's worth of short-lived objects. */
 const nodeFlags = ["--min-semi-space-size=32", "--max-semi-space-size=32"];
@@ -40,6 +50,9 @@ function findIsolation(): string[] | undefined {
 class Worker {
   readonly #child: ChildProcess;
   readonly #ended: Promise<WorkerReply>;
+  readonly #runs = new Map<number, (reply: FromWorker["reply"]) => void>();
+  #lastID = 0;
+  #isRetired = false;
 
   constructor(prefix: readonly string[]) {
     const directory = mkdtempSync(join(tmpdir(), "lenj-check-"));
@@ -51,6 +64,7 @@ class Worker {
       directory,
     ];
     this.#child = spawn(program, args, { detached: process.platform !== "win32", stdio: ["ignore", "ignore", "pipe", "ipc"] });
+    this.#child.on("message", ({ id, reply }: FromWorker) => this.#runs.get(id)?.(reply));
     let log = "";
     this.#child.stderr?.on("data", (text: Buffer) => (log = (log + text).slice(-errorLengthMax)));
     this.#ended = once(this.#child, "exit")
@@ -61,14 +75,26 @@ class Worker {
       });
   }
 
-  run(request: RunRequest, onLongWait: () => void): Promise<WorkerReply> {
-    this.#child.send(request, () => {}); // A failure shows as its exit.
-    const reply = new Promise<WorkerReply>((resolve) =>
-      this.#child
-        .removeAllListeners("message")
-        .on("message", (message: WorkerReply | "waiting") => (message === "waiting" ? onLongWait() : resolve(message))),
+  get runCount(): number {
+    return this.#runs.size;
+  }
+
+  get isUsable(): boolean {
+    return !this.#isRetired && this.#child.connected;
+  }
+
+  async run(request: RunRequest, onLongWait: () => void): Promise<WorkerReply> {
+    const id = ++this.#lastID;
+    this.#child.send({ id, request } satisfies ToWorker, () => {}); // A failure shows as its exit.
+    const sent = new Promise<WorkerReply>((resolve) =>
+      this.#runs.set(id, (reply) => (reply === "waiting" ? onLongWait() : resolve(reply))),
     );
-    return Promise.race([reply, this.#ended]);
+    const reply = await Promise.race([sent, this.#ended]);
+    this.#runs.delete(id);
+    // A broken run may have left its cluster behind.
+    this.#isRetired ||= "error" in reply && !reply.isPortConflict;
+    if (this.#isRetired && this.runCount === 0) void this.close();
+    return reply;
   }
 
   async close(): Promise<void> {
@@ -81,7 +107,6 @@ export class Workers {
   /** How K2 was applied, for the report. */
   note: string | undefined;
   readonly #all = new Set<Worker>();
-  readonly #idle: Worker[] = [];
   readonly #queue: { readonly rank: number; readonly start: () => void }[] = [];
   #workingCount = 0;
   #waitingCount = 0;
@@ -129,19 +154,21 @@ export class Workers {
     for (; this.#queue.length > 0 && hasRoom(); this.#workingCount++) this.#queue.shift()?.start();
   }
 
+  #choose(): Worker {
+    const usable = [...this.#all].filter(({ isUsable }) => isUsable).sort((a, b) => a.runCount - b.runCount);
+    const mustShare = this.#prefix.length === 0 && usable.length >= availableParallelism();
+    const worker = usable.find(({ runCount }) => runCount === 0 || mustShare) ?? new Worker(this.#prefix);
+    this.#all.add(worker);
+    return worker;
+  }
+
   async #execute(request: RunRequest, onLongWait: () => void): Promise<WorkerReply | "outdated"> {
     const { note } = this;
-    const worker = this.#idle.pop() ?? new Worker(this.#prefix);
-    this.#all.add(worker);
-    const reply = await worker.run(request, onLongWait);
+    const reply = await this.#choose().run(request, onLongWait);
     if (this.#isClosed) throw new Error("Interrupted.");
-    const isPortConflict = "error" in reply && reply.isPortConflict;
-    if (isPortConflict && request.fault === undefined) this.separate();
+    if ("error" in reply && reply.isPortConflict && request.fault === undefined) this.separate();
     // A run that overlapped with a collision may have reached another run's webhook server.
-    const isOutdated = note !== this.note;
-    if (isOutdated || ("error" in reply && !isPortConflict)) void worker.close();
-    else this.#idle.push(worker);
-    return isOutdated ? "outdated" : reply;
+    return note === this.note ? reply : "outdated";
   }
 
   async close(): Promise<void> {
@@ -157,7 +184,6 @@ export class Workers {
     else this.#prefix = prefix;
     const effect = prefix === undefined ? "only one run was executed at a time" : "each run had a network namespace with only loopback";
     this.note = `The operator listens on a fixed port, so ${effect}. To avoid this, use $(FREE_PORT) or $(WEBHOOK_PORT) in command or env.`;
-    this.#idle.length = 0;
     for (const worker of this.#all) void worker.close();
   }
 }

@@ -18,11 +18,12 @@ const leadMs = 31_000;
 /** No run has this seed, so no run generates the UIDs of the setup again. */
 const setupSeed = 0x5e70b;
 const capacity = { cpu: "64", memory: "256Gi", pods: "250" };
-const setups = new WeakMap<Check, Records>();
+const setups = new WeakMap<Check, Promise<Records>>();
 
 export async function startInProcessTestbed(check: Check, { seed, directory, onChange }: TestbedOptions): Promise<Testbed> {
-  const records = setups.get(check) ?? (await applySetup(check));
-  setups.set(check, records);
+  const setup = setups.get(check) ?? applySetup(check);
+  setups.set(check, setup);
+  const records = await setup;
   const relay = await startWebhookRelay(check.webhooks, directory);
   const { cluster, plane, storage } = await assembleCluster({
     seed,
