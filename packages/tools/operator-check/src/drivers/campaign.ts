@@ -50,7 +50,7 @@ const furtherControlRunCount = 20;
 const attemptsMax = { usual: 2, afterDivergence: 4 };
 const comparingOracles: readonly Oracle[] = ["extra-deletion", "duplicate", "orphan", "end-state", "status"];
 const isDifference = (symptoms: readonly Symptom[]): boolean => symptoms.some(({ oracle }) => comparingOracles.includes(oracle));
-const fixedPort = "two replicas cannot listen on the same port; use $(FREE_PORT)";
+const fixedPort = "two replicas cannot listen on the same port; use $(FREE_PORT), or $(WEBHOOK_PORT) for the webhook server";
 
 const outOfBudget: Verdict = { outcome: "left-out", reason: "the budget ran out" };
 const undecided: Verdict = { outcome: "undecided", reason: "the budget ended before the operator had time to recover" };

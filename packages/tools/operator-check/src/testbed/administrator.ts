@@ -86,15 +86,15 @@ export class Administrator {
 
   async find({ kind, namespace, name }: Target): Promise<{ resource: ServedResource; key: ObjectKey; found: KubeObject | undefined }> {
     const served = await this.ports.discover();
-    const resource = served.find((one) =>
-      [one.kind.toLowerCase(), one.resource].some((word) => [word, `${word}.${one.group}`].includes(kind.toLowerCase())),
-    );
+    const findBy = (wordsOf: (one: ServedResource) => readonly string[]): ServedResource | undefined =>
+      served.find((one) => wordsOf(one).some((word) => [word, `${word}.${one.group}`].includes(kind.toLowerCase())));
+    const resource = findBy((one) => [one.kind.toLowerCase(), one.resource]) ?? findBy(({ shortNames = [] }) => shortNames);
     if (resource === undefined) {
       const hint = suggest(
         kind,
         served.map((one) => one.kind),
       );
-      throw new Error(`the cluster has no kind "${kind.replace(/\.$/, "")}".${hint || " Write its full name, or add its CRD to `setup`."}`);
+      throw new Error(`the cluster has no kind "${kind.replace(/\.$/, "")}".${hint || " Add its CRD to `setup`."}`);
     }
     const key = resource.namespaced ? { namespace, name } : { name };
     return { resource, key, found: await this.ports.client.get(resource, key).catch(ignoreNotFound) };

@@ -28,7 +28,7 @@ steps:
   - name: pod
     namespace: data
     apply: { apiVersion: v1, kind: Pod, metadata: { name: db, labels: { app: db } }, spec: { restartPolicy: Never, containers: [{ name: db, image: db }] } }
-  - { name: ready, namespace: data, wait: pod/db, for: condition=Ready }
+  - { name: ready, namespace: data, wait: po/db, for: condition=Ready }
   - { name: exec, namespace: data, run: kubectl exec db -- role >&2 }
   - { name: completed, namespace: data, wait: pod/db, for: object.status.phase == "Succeeded" }
 `;
