@@ -74,6 +74,29 @@ describe("a campaign", () => {
     timeoutMs,
   );
 
+  /** After its ConfigMap, and `delayMs` later, it writes a file that the last step looks for. */
+  const withSideEffect = (delayMs: number, retryMs: number | undefined, settings: object): string =>
+    writeCheck(
+      `process.on("uncaughtException", () => ${retryMs !== undefined} && setTimeout(create, ${retryMs}));
+      const finish = () => require("fs").writeFileSync(require("path").dirname(process.env.KUBECONFIG) + "/effect", "");
+      const create = () => call("POST", "", { metadata: { name: "b" } }).then(() => setTimeout(finish, ${delayMs}));
+      call("GET", "?watch=true&fieldSelector=metadata.name=a").then((events) => events.once("data", create));`,
+      { steps: [{ apply: "map.yaml" }, { run: 'test -e "$(dirname "$KUBECONFIG")/effect"' }], ...settings },
+    );
+
+  itNeeding(
+    ["linuxX64"],
+    "lets the operator finish before a command tests what it does outside the cluster",
+    async () => {
+      const outcomeOf = async (file: string) =>
+        (await runCampaign(await loadCheck(file), { replay: "lost-response:1:create:configmaps:1" })).plans[0]?.outcome;
+      expect(await outcomeOf(withSideEffect(100_000, 120_000, {}))).toBe("passed");
+      expect(await outcomeOf(withSideEffect(0, 4_000, { clock: "real", quiet: "500ms", recovery: "8s" }))).toBe("passed");
+      expect(await outcomeOf(withSideEffect(0, undefined, {}))).toBe("failed");
+    },
+    timeoutMs,
+  );
+
   it(
     "checks other plans while one waits in real time",
     async () => {

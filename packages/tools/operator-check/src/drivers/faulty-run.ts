@@ -4,6 +4,8 @@
 // U2. A state that matches the reference is accepted at once. A state that differs is accepted only after the operator's timers had time.
 // U3. A run that differs before its first fault continues without faults, as one more sample of what varies.
 // U4. The first plan that does not pass ends the run.
+// U5. A command may test what the operator does outside the cluster, so no state shows that the stages before it are finished. They get
+//     the time of U2 if that can be skipped, and in the last confirmation. Otherwise a command that fails gets it, and another attempt.
 import type { Names } from "../core/names.js";
 import { type Comparison, compareDeletions, compareState, sortSymptoms } from "../core/oracles.js";
 import type { Plan } from "../core/plan.js";
@@ -24,6 +26,7 @@ export interface Fault {
   readonly reference: Reference;
   /** The silence that U2 waits for, in real time and in skipped time. */
   readonly recovery: Pick<Patience, "quietMs" | "skipMs" | "skips" | "deadlineMs">;
+  readonly isLastConfirmation?: boolean | undefined;
 }
 
 /** A client waits for the Retry-After of one second. */
@@ -139,7 +142,9 @@ export class FaultyRun extends Run {
       await this.executeStep(step, this.#patience());
     } catch (error) {
       // A step may depend on what the fault delays, or on a webhook that it interrupts. A user would try again.
-      if (!(error instanceof StepError) || (!injector.isActive && wasTriggered === injector.isTriggered)) throw error;
+      const mayBeEarly =
+        wasTriggered && this.operator.check.steps[step]?.type === "run" && !this.#skipsAhead && !this.fault.isLastConfirmation;
+      if (!(error instanceof StepError && (injector.isActive || wasTriggered !== injector.isTriggered || mayBeEarly))) throw error;
       await injector.end();
       await this.quiescence.settle(this.#patience());
       await this.executeStep(step, this.#patience());
@@ -156,9 +161,22 @@ export class FaultyRun extends Run {
     if (await injector.afterStage(step)) await this.#judge();
   }
 
+  get #skipsAhead(): boolean {
+    return this.lookAheadMs > 0 && this.operator.clock.problem === undefined;
+  }
+
+  /** U5. */
+  #patienceBeforeCommand(): Patience {
+    const { isTriggered, plan } = this.#injector;
+    const { step, check } = this.operator;
+    const { recovery, isLastConfirmation } = this.fault;
+    if (isLastConfirmation && isTriggered && step <= plan.lastStep) return recovery;
+    return { quietMs: check.quietMs, skipMs: this.#skipsAhead ? recovery.skipMs : 0 };
+  }
+
   async #judge(): Promise<void> {
     const [injector, { quiescence }] = [this.#injector, this];
-    const { recorder, step } = this.operator;
+    const { recorder, step, check } = this.operator;
     let cached = { revision: -1, differences: [] as Symptom[], accepted: [] as string[] };
     const differences = (): Symptom[] => {
       const { revision } = recorder;
@@ -187,9 +205,13 @@ export class FaultyRun extends Run {
     }
     if (injector.isTriggered && step <= injector.plan.lastStep && differences().length === 0) {
       // The state may match only because the operator has not yet retried or restarted.
-      await injector.awaitReaction(undefined, this.lookAheadMs === 0 || this.operator.clock.problem !== undefined);
+      await injector.awaitReaction(undefined, !this.#skipsAhead);
       const quietMs = injector.plan.kind === "throttle" ? throttledMs : 0;
       await quiescence.settle({ quietMs, skipMs: this.lookAheadMs, skips: "coarse", isBrief: true });
+      await converge();
+    }
+    if (check.steps.slice(step + 1).some(({ type }) => type === "run") && differences().length === 0) {
+      await quiescence.settle(this.#patienceBeforeCommand());
       await converge();
     }
     const snapshot = recorder.snapshot();

@@ -114,7 +114,7 @@ export class Runs {
       const lateMs = Math.max(delays.resyncMs, this.#retryMs.get(series[0].kind) ?? 0);
       const lookAheadMs = this.#looksAhead ? Math.min(check.recoveryMs, Math.max(lookAheadMsMin, 1.25 * lateMs)) : 0;
       const recovery = { quietMs, skipMs, skips: isLastConfirmation ? "fine" : "usual", deadlineMs } as const;
-      return { quietMs: check.quietMs, lookAheadMs, fault: { series, names, reference, recovery } };
+      return { quietMs: check.quietMs, lookAheadMs, fault: { series, names, reference, recovery, isLastConfirmation } };
     });
     if (reply !== undefined && "trace" in reply) this.#learn(reply.trace, series[0]);
     return reply && { ...reply, version };
