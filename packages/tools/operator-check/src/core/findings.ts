@@ -1,9 +1,11 @@
 // Decides which symptoms repeat, and groups failed plans by cause.
-import type { Finding, PlanSummary, Symptom } from "../result.js";
-import { symptomKey } from "./reference.js";
+import type { Finding, Oracle, PlanSummary, Symptom } from "../result.js";
+import { compareDeletions, compareState } from "./oracles.js";
+import { type Reference, symptomKey } from "./reference.js";
+import { stateOf } from "./state.js";
 import type { Trace, Write } from "./trace.js";
 
-export interface Failure extends Pick<Trace, "symptoms" | "story"> {
+export interface Failure extends Pick<Trace, "symptoms" | "story" | "evidence"> {
   readonly plan: PlanSummary;
   readonly fingerprint: string;
 }
@@ -40,6 +42,23 @@ export function exceptEffects(symptoms: readonly Symptom[], effects: readonly st
     .map((symptom) => ({ ...symptom, fields: symptom.fields.filter((field) => isNew({ ...symptom, fields: [field] })) }));
 }
 
+const comparingOracles: readonly Oracle[] = ["extra-deletion", "duplicate", "orphan", "end-state", "status"];
+export const isDifference = ({ oracle }: Symptom): boolean => comparingOracles.includes(oracle);
+
+/** A reference that has learned more since the run allows one of its differences. */
+export function isExplained(
+  { symptoms, evidence }: Pick<Trace, "symptoms" | "evidence">,
+  reference: Reference,
+  ignore: readonly string[],
+): boolean {
+  if (evidence === undefined) return false;
+  const remaining = evidence.flatMap(({ snapshot, previous, ...rest }) => {
+    const comparison = { ...rest, reference, ignore, previous: previous && stateOf(previous, reference.names) };
+    return [...compareState(snapshot, comparison), ...compareDeletions(snapshot, comparison)];
+  });
+  return exceptEffects(symptoms.filter(isDifference), effectsOf(remaining)).length > 0;
+}
+
 export const allSymptomsOf = ({ symptoms, furtherResults = [] }: Finding): Symptom[] => [
   ...symptoms,
   ...furtherResults.flatMap((result) => result.symptoms),
@@ -49,9 +68,10 @@ export const allSymptomsOf = ({ symptoms, furtherResults = [] }: Finding): Sympt
 export function groupFailures(failures: readonly Failure[]): Finding[] {
   const findings = new Map<string, Failure & { otherPlans: PlanSummary[]; furtherResults: Pick<Finding, "plan" | "symptoms">[] }>();
   for (const failure of failures) {
-    const { plan, fingerprint } = failure;
+    const { plan, fingerprint, story } = failure;
     const finding = findings.get(fingerprint);
-    if (finding === undefined) findings.set(fingerprint, { ...failure, otherPlans: [], furtherResults: [] });
+    if (finding === undefined)
+      findings.set(fingerprint, { plan, symptoms: failure.symptoms, story, fingerprint, otherPlans: [], furtherResults: [] });
     else {
       const symptoms = exceptEffects(failure.symptoms, effectsOf(allSymptomsOf(finding)));
       finding.otherPlans.push(plan);

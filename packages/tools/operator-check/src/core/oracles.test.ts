@@ -1,6 +1,6 @@
 import type { KubeObject } from "@lenj/client";
 import { objectOf, traceOf } from "../testing/traces.js";
-import { commonSymptoms, fingerprintOf, groupFailures } from "./findings.js";
+import { commonSymptoms, fingerprintOf, groupFailures, isExplained } from "./findings.js";
 import { compareState, inspectState, symptomOf } from "./oracles.js";
 import { noFault } from "./plan.js";
 import { learnReference, symptomKey } from "./reference.js";
@@ -133,6 +133,16 @@ describe("findings", () => {
   it("keep only the fields that differ again", () => {
     expect(commonSymptoms(differs("a", "b"), differs("b", "c"))).toEqual(differs("b"));
     expect(commonSymptoms(differs("a"), differs("c"))).toEqual([]);
+  });
+
+  it("are explained by a later reference only if it allows one of their differences", () => {
+    const referenceOf = (...all: object[]) => learnReference(all.map((data) => traceOf([[secret(data)]])));
+    const usual = { choice: "heads", other: "a" };
+    const snapshot = { objects: [secret({ ...usual, choice: "tails" })], deleted: [] };
+    const evidence = { step: 0, snapshot, previous: undefined, hasSkippedStep: false };
+    const symptoms = compareState(snapshot, { ...evidence, reference: referenceOf(usual), ignore: [] });
+    const later = [{ other: "b" }, { choice: "tails" }].map((change) => referenceOf(usual, { ...usual, ...change }));
+    expect(later.map((reference) => isExplained({ symptoms, evidence: [evidence] }, reference, []))).toEqual([false, true]);
   });
 
   it("tell the operator's deletions apart by their step, but not the garbage collector's", () => {

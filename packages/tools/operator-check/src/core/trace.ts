@@ -64,6 +64,15 @@ export interface Stage extends Snapshot {
   readonly drift: readonly Update[];
 }
 
+/** A settled state that was compared with the reference. */
+export interface Evidence {
+  readonly step: number;
+  readonly snapshot: Snapshot;
+  /** After the previous step, if that settled. */
+  readonly previous: Snapshot | undefined;
+  readonly hasSkippedStep: boolean;
+}
+
 export interface Trace {
   /** Those that settled without a fault. */
   readonly stages: readonly Stage[];
@@ -80,6 +89,8 @@ export interface Trace {
   readonly passedCount: number;
   readonly isTriggered: boolean;
   readonly symptoms: readonly Symptom[];
+  /** The comparisons that gave any of `symptoms`. */
+  readonly evidence?: readonly Evidence[] | undefined;
   /** The state differed from the reference before the fault, so none was injected. */
   readonly hasDiverged: boolean;
   /** The budget ended while the state still differed. */

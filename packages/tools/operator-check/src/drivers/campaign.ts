@@ -6,13 +6,22 @@
 // C3. A difference from the reference is reported only if no control run, which has no fault, shows it.
 import { type Check, CheckError } from "../check.js";
 import { listMaskedFields, listUnmatchedPatterns, listUnreachedRequests } from "../core/coverage.js";
-import { commonSymptoms, effectsOf, exceptEffects, type Failure, fingerprintOf, groupFailures } from "../core/findings.js";
+import {
+  commonSymptoms,
+  effectsOf,
+  exceptEffects,
+  type Failure,
+  fingerprintOf,
+  groupFailures,
+  isDifference,
+  isExplained,
+} from "../core/findings.js";
 import { type Candidate, noFault, type Plan } from "../core/plan.js";
 import { derivePlans, selectPlans } from "../core/plans.js";
 import { symptomKey } from "../core/reference.js";
 import { arrangeSeries } from "../core/series.js";
 import type { Trace } from "../core/trace.js";
-import type { CampaignResult, FaultKind, Oracle, PlanResult, PlanSummary, Symptom } from "../result.js";
+import type { CampaignResult, FaultKind, PlanResult, PlanSummary } from "../result.js";
 import { reportPermissions } from "../testbed/permissions.js";
 import { type Attempt, Runs, referenceRunCount } from "./runs.js";
 import { defaultJobs, Workers } from "./workers.js";
@@ -48,8 +57,6 @@ const controlRunCount = 7;
 const furtherControlRunCount = 20;
 /** A run that breaks, misses its fault or differs before it gets further attempts. */
 const attemptsMax = { usual: 2, afterDivergence: 4 };
-const comparingOracles: readonly Oracle[] = ["extra-deletion", "duplicate", "orphan", "end-state", "status"];
-const isDifference = (symptoms: readonly Symptom[]): boolean => symptoms.some(({ oracle }) => comparingOracles.includes(oracle));
 const fixedPort = "two replicas cannot listen on the same port; use $(FREE_PORT), or $(WEBHOOK_PORT) for the webhook server";
 
 const outOfBudget: Verdict = { outcome: "left-out", reason: "the budget ran out" };
@@ -78,8 +85,6 @@ export async function runCampaign(check: Check, options: CampaignOptions = {}): 
     await workers.close();
   }
 }
-
-type Judged = Trace & { readonly version: number };
 
 class Campaign {
   /** By the ID of the plan, or by the fingerprint of what needs no fault. */
@@ -180,9 +185,9 @@ class Campaign {
     runs.deadlineMs = options.budgetMs === undefined ? undefined : Date.now() + options.budgetMs;
     let done = 0;
     this.#report("plans", done, plans.length);
-    const judged = new Map<Plan, { verdict: Verdict; version: number }>();
+    const judged = new Map<Plan, Verdict>();
     const onVerdict = (plan: Plan, verdict: Verdict): void => {
-      judged.set(plan, { verdict, version: runs.version });
+      judged.set(plan, verdict);
       if (verdict !== outOfBudget) this.#report("plans", ++done, plans.length);
     };
     await Promise.all(arrangeSeries(plans).map((series, rank) => this.#judgeSeries(series, rank, onVerdict)));
@@ -191,8 +196,9 @@ class Campaign {
     // What has been learned since may explain a failure.
     return Promise.all(
       plans.map(async (plan, rank) => {
-        const { verdict = outOfBudget, version = 0 } = judged.get(plan) ?? {};
-        if (version === runs.version || !isDifference(this.#failures.get(plan.id)?.symptoms ?? [])) return resultOf(plan, verdict);
+        const verdict = judged.get(plan) ?? outOfBudget;
+        const failure = this.#failures.get(plan.id);
+        if (failure === undefined || !isExplained(failure, runs.reference, this.check.ignore)) return resultOf(plan, verdict);
         this.#failures.delete(plan.id);
         return resultOf(plan, await this.#judge(plan, rank, false));
       }),
@@ -205,7 +211,7 @@ class Campaign {
     if (first === undefined) return;
     const isShared = others.length > 0 && !this.#lacksPort(first);
     const reply = isShared ? await this.runs.runSeries([first, ...others], { rank, isFirst: true }) : undefined;
-    const trace = reply !== undefined && "trace" in reply ? { ...reply.trace, version: reply.version } : undefined;
+    const trace = reply !== undefined && "trace" in reply ? reply.trace : undefined;
     const passedCount = trace?.passedCount ?? 0;
     for (const plan of series.slice(0, passedCount + 1))
       this.#addDuration(plan, Math.round((reply?.durationMs ?? 0) / Math.min(passedCount + 1, series.length)));
@@ -224,14 +230,14 @@ class Campaign {
     return kind === "two-leaders" && (this.#hasFixedPort || this.check.webhooks?.port !== undefined);
   }
 
-  async #attempt(plan: Plan, attempt: Attempt, number = 1): Promise<Judged | Verdict> {
+  async #attempt(plan: Plan, attempt: Attempt, number = 1): Promise<Trace | Verdict> {
     if (this.#lacksPort(plan)) return { outcome: "left-out", reason: fixedPort };
     const reply = await this.runs.runSeries([plan], { ...attempt, isFirst: attempt.isFirst === true && number === 1 });
     if (reply === undefined) return outOfBudget;
     this.#addDuration(plan, reply.durationMs ?? 0);
     const trace = "trace" in reply ? reply.trace : undefined;
     if (trace?.isUndecided) return undecided;
-    if (trace?.isTriggered) return { ...trace, version: reply.version };
+    if (trace?.isTriggered) return trace;
     if (number < attemptsMax[trace?.hasDiverged ? "afterDivergence" : "usual"]) return this.#attempt(plan, attempt, number + 1);
     if ("trace" in reply) return { outcome: "not-triggered" };
     if (plan.kind !== "two-leaders" || !reply.isPortConflict) {
@@ -244,13 +250,15 @@ class Campaign {
   }
 
   /** `shared` is a run of the plan's series, which counts as its first. */
-  async #judge(plan: Plan, rank: number, isFirst: boolean, shared?: Judged): Promise<Verdict> {
+  async #judge(plan: Plan, rank: number, isFirst: boolean, shared?: Trace): Promise<Verdict> {
+    const judgedBy = shared === undefined ? this.runs.reference : undefined;
     const first = shared ?? (await this.#attempt(plan, { rank, isFirst }));
     if ("outcome" in first) return first;
-    let { symptoms, writes, story } = first;
+    let { symptoms, writes, story, evidence } = first;
     if (symptoms.length === 0) return { outcome: "passed" };
-    if (isDifference(symptoms) && this.options.replay === undefined) await (this.#controls ??= this.runs.runControls(controlRunCount));
-    if (isDifference(symptoms) && first.version !== this.runs.version) return this.#judge(plan, rank, false);
+    if (symptoms.some(isDifference) && this.options.replay === undefined) await (this.#controls ??= this.runs.runControls(controlRunCount));
+    const { reference } = this.runs;
+    if (reference !== judgedBy && isExplained(first, reference, this.check.ignore)) return this.#judge(plan, rank, false);
     const identify = (): string => fingerprintOf(symptoms, this.check.steps[plan.step]?.title ?? "", writes);
     const isKnown = (): boolean => {
       const alike = [...this.#failures.values()].filter(({ fingerprint }) => fingerprint === identify());
@@ -262,17 +270,17 @@ class Campaign {
       if ("outcome" in again && again.outcome === "undecided") return again;
       const repeated = "outcome" in again ? [] : commonSymptoms(again.symptoms, symptoms);
       if (!("outcome" in again) && repeated.length > 0) {
-        ({ writes, story } = again);
+        ({ writes, story, evidence } = again);
         [symptoms, repeats, misses] = [repeated, repeats + 1, 0];
       } else if (shared !== undefined && repeats === 0 && !("outcome" in again) && again.symptoms.length > 0) {
         // The earlier faults of the series changed the symptom.
         return this.#judge(plan, rank, false);
       } else {
-        if (isDifference(symptoms)) this.#erratic.add(identify());
+        if (symptoms.some(isDifference)) this.#erratic.add(identify());
         if (++misses === 2) return { outcome: "unconfirmed", reason: `a symptom did not repeat (${first.symptoms[0]?.message})` };
       }
     }
-    this.#failures.set(plan.id, { plan: summaryOf(plan), symptoms, story, fingerprint: identify() });
+    this.#failures.set(plan.id, { plan: summaryOf(plan), symptoms, story, evidence, fingerprint: identify() });
     return { outcome: "failed", fingerprint: identify() };
   }
 }

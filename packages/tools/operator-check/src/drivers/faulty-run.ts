@@ -11,7 +11,7 @@ import { type Comparison, compareDeletions, compareState, sortSymptoms } from ".
 import type { Plan } from "../core/plan.js";
 import { type Reference, symptomKey } from "../core/reference.js";
 import { type State, stateOf } from "../core/state.js";
-import { type Stage, stagesOf, type Trace } from "../core/trace.js";
+import { type Evidence, type Snapshot, type Stage, stagesOf, type Trace } from "../core/trace.js";
 import type { Symptom } from "../result.js";
 import { Injector } from "./injector.js";
 import type { Operator } from "./operator.js";
@@ -29,6 +29,11 @@ export interface Fault {
   readonly isLastConfirmation?: boolean | undefined;
 }
 
+interface Settled {
+  readonly snapshot: Snapshot;
+  readonly state: State;
+}
+
 /** A client waits for the Retry-After of one second. */
 const throttledMs = 1_500;
 /** A command that runs for longer is taken to wait for the end of the fault. */
@@ -42,7 +47,8 @@ export class FaultyRun extends Run {
   #hasSkippedStep = false;
   #hasDiverged = false;
   /** After the previous stage, and after this one. */
-  #states: [previous?: State | undefined, current?: State] = [];
+  #states: [previous?: Settled | undefined, current?: Settled] = [];
+  readonly #evidence: Evidence[] = [];
 
   constructor(
     operator: Operator,
@@ -86,6 +92,7 @@ export class FaultyRun extends Run {
       isUndecided,
       hasDiverged: isSample && this.#hasDiverged,
       symptoms,
+      evidence: this.#evidence,
       accepted: [...this.#accepted],
     });
   }
@@ -113,7 +120,7 @@ export class FaultyRun extends Run {
 
   #comparison(): Comparison {
     const { step, check } = this.operator;
-    const [previous] = this.#states;
+    const previous = this.#states[0]?.state;
     return { reference: this.#injector.reference, previous, step, ignore: check.ignore, hasSkippedStep: this.#hasSkippedStep };
   }
 
@@ -219,11 +226,13 @@ export class FaultyRun extends Run {
     for (const field of cached.accepted) this.#accepted.add(field);
     if (injector.isTriggered) for (const symptom of symptoms) recorder.report(symptom);
     else this.#stages.push({ ...snapshot, step, revisionBefore: 0, revisionAfter: 0, silenceMsMax: 0, drift: [] });
+    if (injector.isTriggered && symptoms.length > 0)
+      this.#evidence.push({ step, snapshot, previous: this.#states[0]?.snapshot, hasSkippedStep: this.#hasSkippedStep });
     if (!injector.isTriggered && symptoms.length > 0) {
       this.#hasDiverged = true;
       injector.cancel();
     }
-    this.#states[1] = stateOf(snapshot, injector.reference.names);
+    this.#states[1] = { snapshot, state: stateOf(snapshot, injector.reference.names) };
     recorder.markSettled();
   }
 }

@@ -30,9 +30,6 @@ export interface Attempt {
   readonly isLastConfirmation?: boolean;
 }
 
-/** `version` is that of the reference that judged the run. */
-export type Reply = WorkerReply & { readonly version: number };
-
 export class Runs {
   readonly samples: Trace[] = [];
   readonly accesses = new Map<string, Access>();
@@ -42,8 +39,6 @@ export class Runs {
   reference: Reference = learnReference([]);
   /** Those of the first reference runs. The IDs of plans depend on them. */
   names: Names = noNames;
-  /** Grows when a sample has differed from the reference. */
-  version = 0;
   count = 0;
   /** When the budget ends, on the wall clock. */
   deadlineMs: number | undefined;
@@ -101,13 +96,11 @@ export class Runs {
   }
 
   /** Undefined if the budget has ended. */
-  async runSeries(series: Fault["series"], { rank, isFirst, isLastConfirmation }: Attempt): Promise<Reply | undefined> {
+  async runSeries(series: Fault["series"], { rank, isFirst, isLastConfirmation }: Attempt): Promise<WorkerReply | undefined> {
     const { check, delays, names } = this;
-    let { version } = this;
     const reply = await this.#run(rank, () => {
       const { deadlineMs, reference } = this;
       if (isFirst && deadlineMs !== undefined && Date.now() >= deadlineMs) return undefined;
-      version = this.version;
       const delayMs = Math.max(delays.resyncMs, delays.retryMs);
       const skipMs = Math.max(check.recoveryMs, 2 * delayMs);
       const quietMs = isLastConfirmation ? skipMs : Math.min(skipMs, Math.max(realRecoveryMsMin, 2 * delayMs));
@@ -117,7 +110,7 @@ export class Runs {
       return { quietMs: check.quietMs, lookAheadMs, fault: { series, names, reference, recovery, isLastConfirmation } };
     });
     if (reply !== undefined && "trace" in reply) this.#learn(reply.trace, series[0]);
-    return reply && { ...reply, version };
+    return reply;
   }
 
   #isComplete({ stages }: Trace): boolean {
@@ -132,9 +125,7 @@ export class Runs {
     }
     if (!(hasDiverged || plan.kind === "none") || !this.#isComplete(trace)) return;
     this.samples.push({ ...trace, symptoms: [] });
-    if (!hasDiverged) return;
-    this.reference = learnReference(this.samples);
-    this.version++;
+    if (hasDiverged) this.reference = learnReference(this.samples);
   }
 
   async #run(
