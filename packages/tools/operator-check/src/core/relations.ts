@@ -22,7 +22,7 @@ export interface Sample {
   readonly previous?: State | undefined;
 }
 
-/** A shorter text may occur in another, or recur, by chance. */
+/** A shorter text may recur by chance, or occur within a word. */
 const distinctLengthMin = 6;
 const digestLengthMin = 8;
 
@@ -33,7 +33,10 @@ function formsOf(value: string): string[] {
 }
 
 type Forms = readonly string[];
-const contains = (a: Forms, b: Forms): boolean => a.some((x) => b.some((y) => y.length >= distinctLengthMin && x.includes(y)));
+const hasWord = (text: string, word: string): boolean =>
+  word !== "" && text.includes(word) && new RegExp(`(?<![A-Za-z\\d])${word.replace(/\W/g, "\\$&")}(?![A-Za-z\\d])`).test(text);
+const contains = (a: Forms, b: Forms): boolean =>
+  a.some((x) => b.some((y) => (y.length < distinctLengthMin ? hasWord(x, y) : x.includes(y))));
 const digestsOf = (forms: Forms): string[] =>
   forms.flatMap((form) =>
     (["sha256", "sha1", "sha512"] as const).map((name) => createHash(name).update(form).digest("hex").slice(0, digestLengthMin)),
@@ -60,11 +63,18 @@ const operandsOf = ({ field, other }: Relation, { state, previous }: Sample): (s
 /** The strongest relation of each varying field with each other field that holds in every sample. */
 export function learnRelations(varying: readonly Place[], samples: readonly Sample[]): Relation[] {
   const forms = new Map<string, string[]>();
+  const test = (type: Relation["type"], operands: readonly (string | undefined)[]): boolean => {
+    const [a, b] = operands.map((value) => (value ? getOrInsert(forms, value, () => formsOf(value)) : undefined));
+    return a !== undefined && b !== undefined && relations[type](a, b);
+  };
+  // A text may have both "1" and "2" among its fixed words.
+  const isCoincidence = (relation: Relation): boolean => {
+    const pairs = samples.map((sample) => operandsOf(relation, sample));
+    const isShort = pairs.flat().some((value = "") => value.length < distinctLengthMin);
+    return relation.type !== "equal to" && isShort && pairs.every(([a]) => pairs.every(([, b]) => test(relation.type, [a, b])));
+  };
   const holds = (relation: Relation): boolean =>
-    samples.every((sample) => {
-      const [a, b] = operandsOf(relation, sample).map((value) => (value ? getOrInsert(forms, value, () => formsOf(value)) : undefined));
-      return a !== undefined && b !== undefined && relations[relation.type](a, b);
-    });
+    samples.every((sample) => test(relation.type, operandsOf(relation, sample))) && !isCoincidence(relation);
   const masked = Object.entries(samples[0]?.state ?? {})
     .flatMap(([subject, entry]) => Object.keys(entry.masked).map((path) => ({ subject, path })))
     .filter((place) => new Set(samples.map(({ state }) => valueAt(state, place))).size > 1);

@@ -123,6 +123,14 @@ describe("values that vary", () => {
     ]);
   });
 
+  it("must contain a short value if they have it as a word", () => {
+    const ports = (port: number, used = port): KubeObject[][] => [[thing({ port, url: `db:${used}/x`, key: `a${used}b` })]];
+    const references = [80, 443, 5432].map((port) => ports(port));
+    expect([differences(references, ports(81)), differences(references, ports(81, 8181))]).toEqual([[], ["url"]]);
+    const attempts = (count: number): KubeObject[][] => [[thing({ count, text: `1 of 2, id${count}` })]];
+    expect(differences([attempts(1), attempts(2)], attempts(3))).toEqual([]);
+  });
+
   it("must keep the words that they have in every run, also in base64", () => {
     const file = (password: string, level = "info"): KubeObject[][] => [[thing({ file: btoa(`password=${password}\nlevel=${level}\n`) })]];
     const references = passwords.map((password) => file(password));
