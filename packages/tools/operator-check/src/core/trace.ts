@@ -97,6 +97,8 @@ export interface Trace {
   readonly isUndecided: boolean;
   /** The longest silence after which the operator sent a request. */
   readonly delayMsMax: number;
+  /** The longest silence after which an object changed. */
+  readonly silenceMsMax?: number;
   /** Why the operator's clock ran in real time. */
   readonly clockProblem?: string | undefined;
   /** Names of what was left out as noise, such as "Event/*". */

@@ -74,6 +74,20 @@ describe("a campaign", () => {
     timeoutMs,
   );
 
+  itNeeding(
+    ["linuxX64"],
+    "passes an operator that counts short sleeps until its retry",
+    async () => {
+      const file = writeCheck(`(async () => {
+        while ((await call("POST", "", { metadata: { name: "b" } })).statusCode === 500)
+          for (let left = 200; left > 0; left--) await new Promise((resolve) => setTimeout(resolve, 1e3));
+      })();`);
+      const { plans } = await runCampaign(await loadCheck(file), { replay: "server-error:1:create:configmaps:1" });
+      expect(plans.map(({ outcome }) => outcome)).toEqual(["passed"]);
+    },
+    timeoutMs,
+  );
+
   /** After its ConfigMap, and `delayMs` later, it writes a file that the last step looks for. */
   const withSideEffect = (delayMs: number, retryMs: number | undefined, settings: object): string =>
     writeCheck(

@@ -57,6 +57,11 @@ const controlRunCount = 7;
 const furtherControlRunCount = 20;
 /** A run that breaks, misses its fault or differs before it gets further attempts. */
 const attemptsMax = { usual: 2, afterDivergence: 4 };
+/** Even the least patient run of a plan sees what the operator does within this silence. */
+const promptMsMax = 20_000;
+/** The more patient run shows that the operator was only unfinished in the other one. */
+const hasRecoveredLate = ({ symptoms, silenceMsMax = 0 }: Trace, failed: Trace): boolean =>
+  symptoms.length === 0 && silenceMsMax > Math.max(promptMsMax, 2 * (failed.silenceMsMax ?? 0));
 const fixedPort = "two replicas cannot listen on the same port; use $(FREE_PORT), or $(WEBHOOK_PORT) for the webhook server";
 
 const outOfBudget: Verdict = { outcome: "left-out", reason: "the budget ran out" };
@@ -275,6 +280,9 @@ class Campaign {
       } else if (shared !== undefined && repeats === 0 && !("outcome" in again) && again.symptoms.length > 0) {
         // The earlier faults of the series changed the symptom.
         return this.#judge(plan, rank, false);
+      } else if (repeats === 1 && !("outcome" in again) && hasRecoveredLate(again, first)) {
+        // A race may have spared one run.
+        if (++misses === 2) return { outcome: "passed" };
       } else {
         if (symptoms.some(isDifference)) this.#erratic.add(identify());
         if (++misses === 2) return { outcome: "unconfirmed", reason: `a symptom did not repeat (${first.symptoms[0]?.message})` };

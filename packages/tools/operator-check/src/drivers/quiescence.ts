@@ -58,9 +58,9 @@ const crashesMax = 4;
 const roundsMin = 30;
 /**
  * A skip goes to the next timeout, but at least this share of the silence so far, because runtimes have frequent timers of their own.
- * A periodic timer fires only once in a skip, so an operator that counts its attempts needs fine steps.
+ * A periodic timer fires only once in a skip, so an operator that counts its attempts or sleeps needs exact steps.
  */
-const skipShares = { coarse: 1 / 2, usual: 1 / 4, fine: 1 / 32 };
+const skipShares = { coarse: 1 / 2, usual: 1 / 4, exact: 0 };
 /** A leader must renew its lock in time. */
 const skipMsMax = { usual: 120_000, withLock: 5_000 };
 /** A short timer just after a write passes in real time, so that a loop behind a rate limiter keeps its rate. */

@@ -63,6 +63,7 @@ export abstract class Run {
       hasDiverged: false,
       isUndecided: false,
       delayMsMax: this.quiescence.delayMsMax,
+      silenceMsMax: this.quiescence.silenceMsMax,
       clockProblem: clock.problem,
       noise: [...recorder.noise],
       accepted: [],

@@ -106,7 +106,7 @@ export class Runs {
       const quietMs = isLastConfirmation ? skipMs : Math.min(skipMs, Math.max(realRecoveryMsMin, 2 * delayMs));
       const lateMs = Math.max(delays.resyncMs, this.#retryMs.get(series[0].kind) ?? 0);
       const lookAheadMs = this.#looksAhead ? Math.min(check.recoveryMs, Math.max(lookAheadMsMin, 1.25 * lateMs)) : 0;
-      const recovery = { quietMs, skipMs, skips: isLastConfirmation ? "fine" : "usual", deadlineMs } as const;
+      const recovery = { quietMs, skipMs, skips: isLastConfirmation ? "exact" : "usual", deadlineMs } as const;
       return { quietMs: check.quietMs, lookAheadMs, fault: { series, names, reference, recovery, isLastConfirmation } };
     });
     if (reply !== undefined && "trace" in reply) this.#learn(reply.trace, series[0]);
