@@ -1,5 +1,5 @@
 // What the in-process testbed and the lab testbed do alike.
-import { writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { findProgram } from "@lenj/base/programs";
 import { type ClientConfig, formatKubeconfig, type KubeObject } from "@lenj/client";
@@ -24,6 +24,9 @@ export function setupError(check: Check, { kind, metadata }: KubeObject, cause: 
   return new CheckError(`${check.file}: cannot apply ${kind}/${metadata?.name} of the setup: ${(cause as Error).message}`, { cause });
 }
 
+/** For what the operator and the steps of one run keep outside the cluster. */
+const sharedDirectoryOf = (directory: string): string => join(directory, "shared");
+
 /** Runs the commands of steps with the credentials of `config`, in the step's namespace. */
 export function commandRunner(check: Check, directory: string, config: ClientConfig): NonNullable<AdministratorPorts["run"]> {
   return (command, signal) => {
@@ -32,7 +35,7 @@ export function commandRunner(check: Check, directory: string, config: ClientCon
     writeFileSync(path, formatKubeconfig(parts), { mode: 0o600 });
     const kubectl = async (): Promise<string> => findProgram("kubectl") ?? Promise.reject(new Error("kubectl is not on the PATH"));
     // Each run has another port, for which kubectl would keep another cache in the home directory.
-    const variables = { KUBECACHEDIR: join(directory, "kubectl-cache") };
+    const variables = { KUBECACHEDIR: join(directory, "kubectl-cache"), RUN_DIR: sharedDirectoryOf(directory) };
     return new Commands({ variables, kubeconfig: async () => path, kubectl }, check.directory).run(command, signal);
   };
 }
@@ -48,10 +51,15 @@ export function commonParts(
 ): Pick<Testbed, "client" | "namespace" | "prepareReplica" | "executeStep" | "deleteLock"> {
   const { namespace } = check.serviceAccount ?? check;
   const commandPrefix = preparePodFiles(directory, { namespace, nameserver, webhookDirectory: check.webhooks && relay.directory });
+  const RUN_DIR = sharedDirectoryOf(directory);
+  mkdirSync(RUN_DIR);
   return {
     client: administrator.ports.client,
     namespace,
-    prepareReplica: async () => ({ ...(await relay.addReplica()), commandPrefix }),
+    prepareReplica: async () => {
+      const { env, isReady } = await relay.addReplica();
+      return { env: { ...env, RUN_DIR }, isReady, commandPrefix };
+    },
     executeStep: (index, signal) => administrator.execute(check.steps[index] as Step, signal),
     deleteLock: async (lock) => void (await administrator.delete(targetOf(lock, namespace))),
   };
