@@ -88,14 +88,32 @@ describe("a campaign", () => {
     timeoutMs,
   );
 
+  itNeeding(
+    ["linuxX64"],
+    "blames a failed step on time only if it fails in every reference run",
+    async () => {
+      const list = async (script: string, step: object) =>
+        runCampaign(
+          await loadCheck(writeCheck(`call("POST", "", { metadata: { name: "b" } }); ${script}`, { steps: [{ apply: "map.yaml" }, step] })),
+          {
+            isDryRun: true,
+          },
+        );
+      await expect(list("", { run: "! mkdir once" })).rejects.toThrow(/Step 2 .* failed.*Other reference runs finished/s);
+      const { notes } = await list('setTimeout(() => call("DELETE", "/a"), 300e3)', { delete: "configmap/a" });
+      expect(notes.join()).toContain("later than `quiet` was not checked");
+    },
+    timeoutMs,
+  );
+
   /** After its ConfigMap, and `delayMs` later, it writes a file that the last step looks for. */
   const withSideEffect = (delayMs: number, retryMs: number | undefined, settings: object): string =>
     writeCheck(
       `process.on("uncaughtException", () => ${retryMs !== undefined} && setTimeout(create, ${retryMs}));
-      const finish = () => require("fs").writeFileSync(require("path").dirname(process.env.KUBECONFIG) + "/effect", "");
+      const finish = () => require("fs").writeFileSync(process.env.RUN_DIR + "/effect", "");
       const create = () => call("POST", "", { metadata: { name: "b" } }).then(() => setTimeout(finish, ${delayMs}));
       call("GET", "?watch=true&fieldSelector=metadata.name=a").then((events) => events.once("data", create));`,
-      { steps: [{ apply: "map.yaml" }, { run: 'test -e "$(dirname "$KUBECONFIG")/effect"' }], ...settings },
+      { steps: [{ apply: "map.yaml" }, { run: 'test -e "$RUN_DIR/effect"' }], ...settings },
     );
 
   itNeeding(

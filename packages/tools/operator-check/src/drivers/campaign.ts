@@ -120,7 +120,13 @@ class Campaign {
     }
     const maskedFields = listMaskedFields(runs.reference, runs.samples, check.ignore, [...runs.accepted]);
     for (const { field } of maskedFields.filter(({ field, reason }) => reason === "unstable" && !field.includes(" ")))
-      runs.notes.add(`${field} was not compared, because its count differs between runs without faults. The operator may have a race.`);
+      runs.notes.add(
+        `${field} was not compared, because its count differs between runs without faults. The operator may have a race, or a timer that ends after about \`recovery\`.`,
+      );
+    if ([...this.#failures.values()].some(({ evidence = [] }) => evidence.length > 0))
+      runs.notes.add(
+        `The operator had at least ${Math.round(check.recoveryMs / 1_000)} s to repair each difference. If it retries or resyncs later, raise \`recovery\`.`,
+      );
     for (const pattern of listUnmatchedPatterns(runs.reference, check.ignore))
       runs.notes.add(`"${pattern}" under \`ignore\` matches nothing in a run without faults.`);
     const rank = ({ plan }: Failure): number => plans.findIndex(({ id }) => id === plan.id);

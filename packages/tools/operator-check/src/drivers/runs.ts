@@ -63,11 +63,16 @@ export class Runs {
     const runAll = async (patiences: readonly number[]): Promise<Trace[]> => {
       const replies = await Promise.all(patiences.map(runOne));
       const [error] = replies.flatMap((reply) => (reply !== undefined && "error" in reply ? [reply] : []));
-      if (error === undefined) return replies.flatMap((reply) => (reply !== undefined && "trace" in reply ? [reply.trace] : []));
+      const traces = replies.flatMap((reply) => (reply !== undefined && "trace" in reply ? [reply.trace] : []));
+      if (error === undefined) return traces;
+      if (traces.length > 0)
+        throw new CheckError(
+          `${error.error}\nOther reference runs finished. Look for a race, for state that runs share, or for something that expires after about \`recovery\`.`,
+        );
       // A step may count on something that expires.
       this.#looksAhead = false;
       this.notes.add(
-        `What the operator does later than \`quiet\` was not checked, because the steps fail if time passes between them. ${error.error.split("\n")[0]}`,
+        `What the operator does later than \`quiet\` was not checked, because all reference runs failed when \`recovery\` passed between the steps, and none without it. Unless something is meant to expire, that is a bug. ${error.error.split("\n")[0]}`,
       );
       return runAll(referencePatiences);
     };
