@@ -31,7 +31,7 @@ const maskedPaths: Readonly<Record<string, readonly string[]>> = {
   PersistentVolumeClaim: ["metadata.annotations.volume.kubernetes.io/selected-node"],
   "Deployment.apps": ["metadata.annotations.deployment.kubernetes.io/revision", ...history],
   "DaemonSet.apps": ["metadata.annotations.deprecated.daemonset.template.generation", ...history],
-  "StatefulSet.apps": ["status.currentRevision", "status.updateRevision", ...history],
+  "StatefulSet.apps": ["status.currentRevision", "status.currentReplicas", "status.updateRevision", ...history],
 };
 
 const compile = (paths: readonly string[]): RegExp =>

@@ -84,6 +84,15 @@ describe("the comparison with the reference", () => {
     expect([count("first", true), count("second", true), count("both", true), count("first", false)]).toEqual([0, 0, 1, 1]);
   });
 
+  it("does not miss what the operator keeps of a resource whose whole life it has missed", () => {
+    const trace = traceOf([[objectOf("Database", "a"), secret({})], [secret({})]]);
+    const count = (created: string[], hasSkippedStep: boolean, skippedStep = 0): number => {
+      const reference = learnReference([{ ...trace, stages: trace.stages.map((stage) => ({ ...stage, created })) }]);
+      return compareState({ objects: [], deleted: [] }, { reference, step: 1, ignore: [], hasSkippedStep, skippedStep }).length;
+    };
+    expect([count(["Secret a"], true), count(["Secret a"], false), count([], true), count(["Secret a"], true, 1)]).toEqual([0, 1, 1, 1]);
+  });
+
   it("tells missing objects, orphans and stuck finalizers apart", () => {
     expect(judge([[secret({})]], [objectOf("ConfigMap", "a"), terminating])).toEqual([
       "orphan ConfigMap/default/a",

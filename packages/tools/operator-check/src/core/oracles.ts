@@ -26,6 +26,8 @@ export interface Comparison {
   readonly ignore: readonly string[];
   /** The operator never saw the desired state of an earlier step. */
   readonly hasSkippedStep: boolean;
+  /** The first such step. */
+  readonly skippedStep?: number | undefined;
   /** The state of this run after the previous step, if that settled. */
   readonly previous?: State | undefined;
   /** Gets "SUBJECT PATH" or "SUBJECT" of each difference that a rule accepts. */
@@ -82,25 +84,35 @@ function compareExistence(subject: string, expected: Entry | undefined, actual: 
   return symptomOf(oracle, subject, `exists ${times(actual.count)}, but ${times(expected.count)} without the fault`);
 }
 
-/** What the steps ask for: the objects without an owner, apart from their status. */
+/** A StatefulSet keeps the PVCs of replicas that it once had, so they record history in every correct operator. */
+const isRetainedClaim = (subject: string): boolean => /^PersistentVolumeClaim\/.*-\d+$/.test(subject);
+
+/** What the steps ask for: their objects without an owner, apart from the status. */
 const desiredStateOf = (state: State): string =>
   JSON.stringify(
     keysOf(state)
-      .filter((subject) => !state[subject]?.hasOwner)
+      .filter((subject) => !(state[subject]?.hasOwner || state[subject]?.isByOperator || isRetainedClaim(subject)))
       .map((subject) => [subject, keysOf(state[subject]?.fields ?? {}).map((path) => [path, state[subject]?.fields[path]])] as const)
       .map(([subject, fields]) => [subject, fields.filter(([path]) => !path?.startsWith("status."))]),
   );
 
 /** If an operator misses a change and its reversal, it rightly stays in the state that it had before both. */
 export function compareState(snapshot: Snapshot, comparison: Comparison): Symptom[] {
-  const { reference, step, hasSkippedStep, previous } = comparison;
+  const { reference, step, hasSkippedStep, skippedStep = 0, previous } = comparison;
   const state = stateOf(withOriginals(snapshot, reference.originals), reference.names);
   const unexpected = stateOf({ ...snapshot, objects: exceptOriginals(snapshot.originals, reference.originals) }, reference.names);
   const stages = reference.stages.map((stage) => ({ ...stage, state: { ...unexpected, ...stage.state } }));
   const expected = stages.find((stage) => stage.step === step);
   invariant(expected !== undefined, () => `The reference has no step ${step}`);
-  const earlier = stages
-    .filter((stage) => hasSkippedStep && stage.step < step && desiredStateOf(stage.state) === desiredStateOf(expected.state))
+  const initialStage = (): Expectation => ({
+    ...expected,
+    step: -1,
+    state: { ...unexpected, ...stateOf(withOriginals(reference.initial, reference.originals), reference.names) },
+  });
+  const seenCount = stages.filter((stage) => stage.step < skippedStep).length;
+  const earlier = (hasSkippedStep ? [initialStage(), ...stages] : [])
+    .slice(seenCount)
+    .filter((stage) => stage.step < step && desiredStateOf(stage.state) === desiredStateOf(expected.state))
     .map((stage) => differencesOf({ state }, stage, comparison));
   const differences = differencesOf({ state, previous }, expected, comparison);
   const fewest = earlier.reduce((best, other) => (other.length < best.length ? other : best), differences);
@@ -200,8 +212,6 @@ function differencesOf(sample: Sample, expectation: Expectation, comparison: Com
   const isIgnored = compileIgnore(ignore);
   const rank = (subject: string): number => Number((state[subject] ?? wanted[subject])?.isDerived);
   const subjects = keysOf(wanted, state).filter((subject) => !isIgnored(subject) && !isUnstableObject(subject, expectation));
-  // A StatefulSet keeps the PVCs of replicas that it once had, so they record history in every correct operator.
-  const isRetainedClaim = (subject: string): boolean => /^PersistentVolumeClaim\/.*-\d+$/.test(subject);
   return subjects
     .sort((a, b) => rank(a) - rank(b))
     .flatMap((subject) => {

@@ -40,6 +40,16 @@ describe("plans", () => {
     expect(new Set(plans.map(({ id }) => id).filter((id) => /^[\w:./-]+$/.test(id))).size).toBe(plans.length);
   });
 
+  it("do not hide from the operator both the reason for a finalizer and the deletion that it holds", () => {
+    const held = objectOf("Secret", "a", {}, { finalizers: ["example.com/in-use"] });
+    const { stages } = traceOf([
+      [objectOf("Secret", "a")],
+      [held],
+      [{ ...held, metadata: { ...held.metadata, deletionTimestamp: "now" } }],
+    ]);
+    expect(idsOf(plan({ stages }), "missed-states")).toEqual(["1", "1-2", "2", "3"].map((place) => `missed-states:${place}`));
+  });
+
   it("have only faults that a real cluster can produce", () => {
     expect(idsOf(plan({ staleReadable: [] }), "stale-restart")).toEqual([]);
     expect(idsOf(plan({ hasLeaderElection: false }), "two-leaders")).toEqual([]);

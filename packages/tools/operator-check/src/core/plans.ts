@@ -5,6 +5,9 @@
 // P2. Only a write with a resourceVersion conflicts, and the object really changes first.
 // P3. A watch is delayed or expires. Its events are never reordered, or dropped while it continues.
 // P4. Two replicas run only if the operator uses leader election.
+// Nor is it derived if no operator could pass it:
+// P5. A finalizer cannot hold an object that is deleted before the operator has seen a reason to add it.
+import type { KubeObject } from "@lenj/client";
 import type { Step } from "../check.js";
 import type { FaultKind } from "../result.js";
 import { canonicalName, type Names } from "./names.js";
@@ -118,6 +121,15 @@ function planReads(trace: Trace, names: Names, steps: Steps): Candidate[] {
   });
 }
 
+/** P5. */
+function outrunsFinalizer({ kind, step, lastStep }: Candidate, { stages }: Trace): boolean {
+  const before = stages.findLast((stage) => stage.step < step)?.objects ?? [];
+  const isNew = ({ uid, finalizers = [] }: NonNullable<KubeObject["metadata"]>): boolean =>
+    finalizers.some((name) => !before.some(({ metadata }) => metadata?.uid === uid && metadata?.finalizers?.includes(name)));
+  const held = stages.filter((stage) => stage.step > step && stage.step <= lastStep).flatMap(({ objects }) => objects);
+  return kind !== "stale-restart" && held.some(({ metadata }) => metadata?.deletionTimestamp && isNew(metadata));
+}
+
 export function derivePlans(trace: Trace, names: Names, steps: Steps): Candidate[] {
   const originals = findOriginals(trace, names, steps);
   return [
@@ -127,7 +139,9 @@ export function derivePlans(trace: Trace, names: Names, steps: Steps): Candidate
       ...planStaleRestarts(trace, stage, names),
       ...planWatches(trace, stage, names, originals.get(stage.step)),
     ]),
-  ].map((plan) => ({ ...plan, endsEarly: !seesSideEffects(steps) }));
+  ]
+    .filter((plan) => !outrunsFinalizer(plan, trace))
+    .map((plan) => ({ ...plan, endsEarly: !seesSideEffects(steps) }));
 }
 
 /** Each plan lowers the score of the next one of its kind, so that a small budget tries every kind. */

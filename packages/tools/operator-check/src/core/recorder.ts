@@ -29,6 +29,8 @@ export class Recorder {
   readonly updates: Update[] = [];
   /** Such as "Event/*". */
   readonly noise = new Set<string>();
+  /** As in a snapshot. */
+  readonly created: string[] = [];
   lastChanged = "";
   /** Why an invariant could not be evaluated. */
   invariantError: string | undefined;
@@ -119,6 +121,7 @@ export class Recorder {
       restarts: [...this.#restarts],
       removedJobs: [...this.#removedJobs.values()],
       originals: [...this.#originals.values()],
+      created: [...this.created],
       former: [...this.#former],
       wallMs: this.wallMs,
     };

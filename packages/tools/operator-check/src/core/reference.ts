@@ -4,7 +4,7 @@ import { isBookkeeping } from "./masks.js";
 import { learnNames, type Names } from "./names.js";
 import { learnRelations, learnWords, type Place, type Relation } from "./relations.js";
 import { exceptOriginals, type State, stateOf, subjectOf, withOriginals } from "./state.js";
-import type { Stage, Trace } from "./trace.js";
+import type { Snapshot, Stage, Trace } from "./trace.js";
 
 export interface Expectation {
   readonly step: number;
@@ -28,6 +28,7 @@ export interface Expectation {
 
 export interface Reference {
   readonly names: Names;
+  readonly initial: Snapshot;
   readonly stages: readonly Expectation[];
   /** The first state of the objects older than the runs that one of them has written. */
   readonly originals: readonly KubeObject[];
@@ -108,6 +109,7 @@ export function learnReference(traces: readonly Trace[]): Reference {
   });
   return {
     names,
+    initial: traces[0]?.initial ?? { objects: [], deleted: [] },
     stages,
     originals,
     initialWatches: traces[0]?.initialWatches ?? [],

@@ -17,6 +17,7 @@ export interface Entry extends Flattened {
   readonly count: number;
   readonly isDerived: boolean;
   readonly hasOwner: boolean;
+  readonly isByOperator: boolean;
 }
 
 /** By "Kind/namespace/name". */
@@ -146,6 +147,7 @@ export function stateOf(snapshot: Snapshot, names: Names): State {
       count: group.length,
       isDerived: group.every(isDerived),
       hasOwner: group.every(({ metadata }) => metadata?.ownerReferences?.some(({ uid }) => live.has(uid))),
+      isByOperator: group.every(({ metadata }) => snapshot.created?.includes(metadata?.uid ?? "")),
       fields: merge(all.map(({ fields }) => fields)),
       masked: merge(all.map(({ masked }) => masked)),
     };

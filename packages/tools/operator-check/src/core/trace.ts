@@ -48,6 +48,8 @@ export interface Snapshot {
   readonly restarts?: readonly KubeObject[];
   /** The first state of those objects older than the run that it has changed or deleted. */
   readonly originals?: readonly KubeObject[];
+  /** The UIDs of the objects that the operator has created. */
+  readonly created?: readonly string[];
   /** The UIDs and addresses of deleted objects. */
   readonly former?: readonly (readonly [value: string, what: string])[];
   /** When the run began. */
@@ -71,9 +73,12 @@ export interface Evidence {
   /** After the previous step, if that settled. */
   readonly previous: Snapshot | undefined;
   readonly hasSkippedStep: boolean;
+  readonly skippedStep?: number | undefined;
 }
 
 export interface Trace {
+  /** In a reference run, the state before the first step. */
+  readonly initial?: Snapshot;
   /** Those that settled without a fault. */
   readonly stages: readonly Stage[];
   readonly writes: readonly Write[];

@@ -44,7 +44,7 @@ export class FaultyRun extends Run {
   #passedCount = 0;
   readonly #stages: Stage[] = [];
   readonly #accepted = new Set<string>();
-  #hasSkippedStep = false;
+  #skippedStep: number | undefined;
   #hasDiverged = false;
   /** After the previous stage, and after this one. */
   #states: [previous?: Settled | undefined, current?: Settled] = [];
@@ -71,7 +71,7 @@ export class FaultyRun extends Run {
         while (this.#beginNextPlan()) if (await this.#injector.afterStage(steps[0])) await this.#judge();
         const { isTriggered, plan } = this.#injector;
         if (isTriggered ? this.#symptoms().length > 0 : this.#hasDiverged && this.#passedCount > 0) break;
-        if (steps[0] >= plan.lastStep && (plan.endsEarly || !isTriggered) && !this.#hasDiverged) break;
+        if (steps[0] >= plan.lastStep && (plan.endsEarly || !isTriggered || this.#hasOtherHistory()) && !this.#hasDiverged) break;
       }
     } catch (error) {
       if (error instanceof StepError)
@@ -97,6 +97,18 @@ export class FaultyRun extends Run {
     });
   }
 
+  /** The state is right only because the operator missed a step, so the reference does not tell what must follow. */
+  #hasOtherHistory(): boolean {
+    const [, current] = this.#states;
+    const strict = { ...this.#comparison(), hasSkippedStep: false };
+    return (
+      this.#skippedStep !== undefined &&
+      !this.#injector.isActive &&
+      current !== undefined &&
+      compareState(current.snapshot, strict).length > 0
+    );
+  }
+
   /** Returns false unless the current plan has passed and another follows. */
   #beginNextPlan(): boolean {
     const { operator, quiescence, fault } = this;
@@ -118,10 +130,14 @@ export class FaultyRun extends Run {
     return sortSymptoms([...this.operator.recorder.symptoms.values()].filter((symptom) => !knownSymptoms.includes(symptomKey(symptom))));
   }
 
+  get #skipped(): Pick<Comparison, "hasSkippedStep" | "skippedStep"> {
+    return { hasSkippedStep: this.#skippedStep !== undefined, skippedStep: this.#skippedStep };
+  }
+
   #comparison(): Comparison {
     const { step, check } = this.operator;
     const previous = this.#states[0]?.state;
-    return { reference: this.#injector.reference, previous, step, ignore: check.ignore, hasSkippedStep: this.#hasSkippedStep };
+    return { reference: this.#injector.reference, previous, step, ignore: check.ignore, ...this.#skipped };
   }
 
   /** Nothing recovers while a fault lasts. Without a fault, nothing takes longer than in the reference runs. */
@@ -161,7 +177,7 @@ export class FaultyRun extends Run {
       await injector.endure();
       // The next step may count on the removal of an object that the operator's finalizer holds.
       if (injector.isActive && !recorder.objects.some(({ metadata }) => metadata?.deletionTimestamp))
-        return void (this.#hasSkippedStep = true);
+        return void (this.#skippedStep ??= step);
     }
     await this.#judge();
     if (this.#symptoms().length === 0) for (const wait of waits) await this.executeStep(wait, this.#patience());
@@ -227,7 +243,7 @@ export class FaultyRun extends Run {
     if (injector.isTriggered) for (const symptom of symptoms) recorder.report(symptom);
     else this.#stages.push({ ...snapshot, step, revisionBefore: 0, revisionAfter: 0, silenceMsMax: 0, drift: [] });
     if (injector.isTriggered && symptoms.length > 0)
-      this.#evidence.push({ step, snapshot, previous: this.#states[0]?.snapshot, hasSkippedStep: this.#hasSkippedStep });
+      this.#evidence.push({ step, snapshot, previous: this.#states[0]?.snapshot, ...this.#skipped });
     if (!injector.isTriggered && symptoms.length > 0) {
       this.#hasDiverged = true;
       injector.cancel();

@@ -193,7 +193,10 @@ export class Operator {
     const decision = call.isWrite && isRelevant ? await this.onWrite(write, call, replica) : undefined;
     if (decision !== undefined && typeof decision !== "function") return decision;
     return (code, object) => {
-      if (code === 201 && subresource === "") this.testbed.onCreated?.(object);
+      if (code === 201 && subresource === "") {
+        this.testbed.onCreated?.(object);
+        recorder.created.push(object.metadata?.uid ?? "");
+      }
       this.#recordAccess(call, code, object);
       this.hasStrictLock ||= isLock(object) && !/ kubernetes\/|^Go-http/.test(call.userAgent);
       if (isLock(object) && verb !== "delete") this.locks.set(`${resource}/${object.metadata?.name}`, object);

@@ -15,13 +15,14 @@ export class ReferenceRun extends Run {
     try {
       await quiescence.settle({ quietMs: check.quietMs, isBrief: true });
       const initialWatches = operator.leader?.proxy.watches.resources ?? [];
+      const initial = recorder.snapshot();
       const stages: Stage[] = [];
       for (const steps of stagesOf(check.steps)) stages.push(await this.#executeStage(steps));
       if (recorder.writes.length === 0 && recorder.symptoms.size === 0)
         throw operator.failure(
           "The operator wrote nothing, so there is nothing to check. It must have the permissions that it needs, and the steps must create a resource that it watches.",
         );
-      return this.trace({ stages, initialWatches });
+      return this.trace({ initial, stages, initialWatches });
     } catch (error) {
       if (!(error instanceof StepError || error instanceof UnsettledError)) throw error;
       const place = `step ${operator.step + 1} (${this.titleOf(operator.step)})`;
