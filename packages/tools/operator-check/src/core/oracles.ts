@@ -72,6 +72,13 @@ function findDormantCondition(path: string, expected: Fields, actual: Fields, ha
 }
 
 function compareExistence(subject: string, expected: Entry | undefined, actual: Entry | undefined): Symptom | undefined {
+  const surplus = (actual?.count ?? 0) - (expected?.count ?? 0);
+  if ((expected ?? actual)?.isEdit && surplus !== 0)
+    return symptomOf(
+      "end-state",
+      subject,
+      `${surplus < 0 ? "lacks a change that the operator makes" : "has a change that the operator does not make"} without the fault`,
+    );
   if (actual === undefined) return symptomOf("end-state", subject, "is missing");
   const finalizers = actual.fields["metadata.finalizers"];
   if (isTerminating(actual) && !isTerminating(expected) && finalizers !== undefined) return stuck(subject, finalizers);
@@ -91,7 +98,9 @@ const isRetainedClaim = (subject: string): boolean => /^PersistentVolumeClaim\/.
 const desiredStateOf = (state: State): string =>
   JSON.stringify(
     keysOf(state)
-      .filter((subject) => !(state[subject]?.hasOwner || state[subject]?.isByOperator || isRetainedClaim(subject)))
+      .filter(
+        (subject) => !(state[subject]?.hasOwner || state[subject]?.isByOperator || state[subject]?.isEdit || isRetainedClaim(subject)),
+      )
       .map((subject) => [subject, keysOf(state[subject]?.fields ?? {}).map((path) => [path, state[subject]?.fields[path]])] as const)
       .map(([subject, fields]) => [subject, fields.filter(([path]) => !path?.startsWith("status."))]),
   );
@@ -215,7 +224,8 @@ function differencesOf(sample: Sample, expectation: Expectation, comparison: Com
   return subjects
     .sort((a, b) => rank(a) - rank(b))
     .flatMap((subject) => {
-      if (hasSkippedStep && state[subject] === undefined && isRetainedClaim(subject)) {
+      const isRetained = isRetainedClaim(subject) || wanted[subject]?.isEdit;
+      if (hasSkippedStep && isRetained && (state[subject]?.count ?? 0) < (wanted[subject]?.count ?? 0)) {
         onAccepted?.(subject);
         return [];
       }

@@ -69,6 +69,22 @@ describe("the recorder", () => {
     ]);
   });
 
+  it("has only the operator's changes of a provisioned volume compared", () => {
+    const run = (path: string, policy?: string) => {
+      const { recorder, put } = record();
+      const annotations = { "pv.kubernetes.io/provisioned-by": "local" };
+      const volume = objectOf("PersistentVolume", "v", { spec: { path, policy } }, { namespace: undefined, annotations });
+      put(volume);
+      if (policy !== undefined) recorder.onEdit(volume, ["spec.policy"]);
+      return recorder.snapshot();
+    };
+    expect([run("/b", "Retain"), run("/b", "Delete"), run("/b")].map((one) => messagesOf(run("/a", "Retain"), one))).toEqual([
+      [],
+      ["PersistentVolume/v ends in a different state than without the fault"],
+      ["PersistentVolume/v lacks a change that the operator makes without the fault"],
+    ]);
+  });
+
   it("counts only the deletions of settled objects", () => {
     const { recorder, put, remove } = record();
     put(a);

@@ -40,6 +40,7 @@ export class Recorder {
   readonly #removedJobs = new Map<string, KubeObject>();
   readonly #restarts: KubeObject[] = [];
   readonly #originals = new Map<string, KubeObject>();
+  readonly #edits: Record<string, readonly string[]> = {};
   readonly #former = new Map<string, string>();
   readonly #isIgnored: IgnoreTest;
   readonly #invariants: readonly { readonly name: string; readonly expression: string; readonly assert: (objects: unknown) => void }[];
@@ -105,6 +106,12 @@ export class Recorder {
     this.#checkInvariants(`${subject} was ${type.toLowerCase()}`);
   }
 
+  /** The operator has changed these paths. */
+  onEdit(object: KubeObject, paths: readonly string[]): void {
+    const uid = object.metadata?.uid ?? "";
+    if (isBookkeeping(object) && paths.length > 0) this.#edits[uid] = [...new Set([...(this.#edits[uid] ?? []), ...paths])];
+  }
+
   /** From now on, the deletion of any current object counts. An operator may freely delete what it has only just created. */
   markSettled(): void {
     for (const uid of this.#objects.keys()) this.#settled.add(uid);
@@ -122,6 +129,7 @@ export class Recorder {
       removedJobs: [...this.#removedJobs.values()],
       originals: [...this.#originals.values()],
       created: [...this.created],
+      edits: { ...this.#edits },
       former: [...this.#former],
       wallMs: this.wallMs,
     };

@@ -18,6 +18,8 @@ export interface Entry extends Flattened {
   readonly isDerived: boolean;
   readonly hasOwner: boolean;
   readonly isByOperator: boolean;
+  /** It is a built-in controller's bookkeeping, with only the fields that the operator has changed. */
+  readonly isEdit: boolean;
 }
 
 /** By "Kind/namespace/name". */
@@ -137,17 +139,25 @@ export function stateOf(snapshot: Snapshot, names: Names): State {
   const live = new Set(snapshot.objects.map(({ metadata }) => metadata?.uid));
   const normalize = normalizerOf(snapshot, names);
   const groups = new Map<string, KubeObject[]>();
-  for (const object of snapshot.objects.filter((one) => !isBookkeeping(one))) {
+  const editsOf = ({ metadata }: KubeObject): readonly string[] | undefined => snapshot.edits?.[metadata?.uid ?? ""];
+  const comparedPartOf = (object: KubeObject): Flattened => {
+    const [whole, paths] = [flatten(object, normalize), editsOf(object)];
+    return paths === undefined
+      ? whole
+      : { fields: Object.fromEntries(Object.entries(whole.fields).filter(([path]) => paths.includes(path))), masked: {} };
+  };
+  for (const object of snapshot.objects.filter((one) => !isBookkeeping(one) || editsOf(one) !== undefined)) {
     const subject = subjectOf(object, names);
     groups.set(subject, [...(groups.get(subject) ?? []), object]);
   }
   const entryOf = (group: readonly KubeObject[]): Entry => {
-    const all = group.map((object) => flatten(object, normalize));
+    const all = group.map(comparedPartOf);
     return {
       count: group.length,
       isDerived: group.every(isDerived),
       hasOwner: group.every(({ metadata }) => metadata?.ownerReferences?.some(({ uid }) => live.has(uid))),
       isByOperator: group.every(({ metadata }) => snapshot.created?.includes(metadata?.uid ?? "")),
+      isEdit: group.every(isBookkeeping),
       fields: merge(all.map(({ fields }) => fields)),
       masked: merge(all.map(({ masked }) => masked)),
     };

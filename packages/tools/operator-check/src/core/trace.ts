@@ -50,6 +50,8 @@ export interface Snapshot {
   readonly originals?: readonly KubeObject[];
   /** The UIDs of the objects that the operator has created. */
   readonly created?: readonly string[];
+  /** By UID, the paths that it has changed in the bookkeeping of built-in controllers. */
+  readonly edits?: Readonly<Record<string, readonly string[]>>;
   /** The UIDs and addresses of deleted objects. */
   readonly former?: readonly (readonly [value: string, what: string])[];
   /** When the run began. */

@@ -233,6 +233,7 @@ export class Operator {
     if (write.verb === "deletecollection" ? object.items?.length === 0 : !isNewer && !isAction) return false;
     const changed = isAction ? [] : (recorder.changedFields.get(revision) ?? []);
     recorder.writes.push({ ...write, fields: changed.join(), revisionAfter: Math.max(revision, write.revisionBefore) });
+    recorder.onEdit(object, changed);
     const shown = changed.length > shownFieldsMax ? [...changed.slice(0, shownFieldsMax), "..."] : changed;
     recorder.tell("write", shown.length === 0 ? request : `${request} (${shown.join(", ")})`);
     if (!isAction) this.loops.onWrite(request, this.clock.nowMs);
