@@ -125,7 +125,20 @@ export function compareState(snapshot: Snapshot, comparison: Comparison): Sympto
     .map((stage) => differencesOf({ state }, stage, comparison));
   const differences = differencesOf({ state, previous }, expected, comparison);
   const fewest = earlier.reduce((best, other) => (other.length < best.length ? other : best), differences);
-  return [...fewest, ...compareEvents(snapshot, state, expected, comparison)];
+  const unreplaced = findUnreplaced(snapshot, comparison).filter(({ subject }) => !fewest.some((other) => other.subject === subject));
+  return [...fewest, ...unreplaced, ...compareEvents(snapshot, state, expected, comparison)];
+}
+
+/** An object that is deleted and created again, as a pod is for a restart, may look the same afterwards. */
+function findUnreplaced({ deleted, gone = deleted }: Snapshot, { reference, step, ignore, hasSkippedStep }: Comparison): Symptom[] {
+  const stages = hasSkippedStep ? [] : reference.stages.filter((stage) => stage.step <= step);
+  const [counts, isIgnored] = [countSubjects(gone, reference.names), compileIgnore(ignore)];
+  return Object.entries(stages.at(-1)?.deletionsMin ?? {}).flatMap(([subject, wanted]) => {
+    const count = counts[subject] ?? 0;
+    if (count >= wanted || isIgnored(subject) || stages.some((stage) => isUnstableObject(subject, stage))) return [];
+    const fact = count === 0 ? "was never deleted" : `was deleted ${times(count)}`;
+    return [symptomOf("end-state", subject, `${fact}, but ${times(wanted)} without the fault`)];
+  });
 }
 
 /** Events that leave no trace in the state: what is counted, the verb for it, and the oracle for too many. */

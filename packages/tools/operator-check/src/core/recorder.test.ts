@@ -5,7 +5,7 @@ import { compareDeletions, compareState } from "./oracles.js";
 import { Recorder } from "./recorder.js";
 import { learnReference, symptomKey } from "./reference.js";
 import { exceptOriginals } from "./state.js";
-import type { Snapshot } from "./trace.js";
+import type { Snapshot, Write } from "./trace.js";
 
 function record(expression = "true") {
   const recorder = new Recorder({ ignore: [], invariants: [{ name: "rule", expression }] });
@@ -82,6 +82,26 @@ describe("the recorder", () => {
       [],
       ["PersistentVolume/v ends in a different state than without the fault"],
       ["PersistentVolume/v lacks a change that the operator makes without the fault"],
+    ]);
+  });
+
+  it("shows whether a pod that the operator deletes was replaced, by whomever", () => {
+    const pod = (uid: string) => objectOf("Pod", "db-0", {}, { uid, ownerReferences: [{ apiVersion: "apps/v1", uid: "set" }] });
+    const run = (by?: "operator" | "workload") => {
+      const { recorder, put, remove } = record();
+      put(pod("first"));
+      recorder.markSettled();
+      if (by === "operator") recorder.writes.push({ verb: "delete", name: "db-0" } as Write);
+      if (by !== undefined) {
+        remove(pod("first"));
+        put(pod("second"));
+      }
+      return recorder.snapshot();
+    };
+    expect([run("operator"), run("workload"), run()].map((one) => messagesOf(run("operator"), one))).toEqual([
+      [],
+      [],
+      ["Pod/default/db-0 was never deleted, but once without the fault"],
     ]);
   });
 

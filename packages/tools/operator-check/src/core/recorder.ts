@@ -31,6 +31,8 @@ export class Recorder {
   readonly noise = new Set<string>();
   /** As in a snapshot. */
   readonly created: string[] = [];
+  /** The UIDs of what the operator has deleted as part of a collection. */
+  readonly collected = new Set<string>();
   lastChanged = "";
   /** Why an invariant could not be evaluated. */
   invariantError: string | undefined;
@@ -120,11 +122,13 @@ export class Recorder {
   snapshot(): Snapshot {
     // Workload controllers replace pods in any rollout.
     const isByOperator = ({ metadata }: KubeObject): boolean =>
-      this.writes.some(({ verb, name }) => verb === "delete" && name === metadata?.name);
+      this.collected.has(metadata?.uid ?? "") ||
+      this.writes.some(({ verb, subresource, name }) => (verb === "delete" || subresource === "eviction") && name === metadata?.name);
     const deleted = this.#deleted.filter((object) => !isDerived(object) || isByOperator(object));
     return {
       objects: this.objects,
       deleted,
+      gone: [...this.#deleted],
       restarts: [...this.#restarts],
       removedJobs: [...this.#removedJobs.values()],
       originals: [...this.#originals.values()],

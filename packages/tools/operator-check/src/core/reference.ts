@@ -11,6 +11,8 @@ export interface Expectation {
   readonly state: State;
   /** By subject: the most that any reference run had. */
   readonly deletions: Readonly<Record<string, number>>;
+  /** The fewest. */
+  readonly deletionsMin: Readonly<Record<string, number>>;
   /** For each reference run, by subject. */
   readonly removedJobs: readonly Readonly<Record<string, number>>[];
   readonly restarts: readonly Readonly<Record<string, number>>[];
@@ -93,10 +95,13 @@ export function learnReference(traces: readonly Trace[]): Reference {
     const variation = findVariation(samples.map(({ state }) => state));
     const varying = variation.varying.filter((place) => !drifting.has(keyOf(place)) && !drifting.has(place.subject));
     const counts = runs.map((run) => countSubjects(run.deleted, names));
+    const deletionsBy = (choose: (...all: number[]) => number): Record<string, number> =>
+      Object.fromEntries(keysOf(...counts).map((subject) => [subject, choose(...counts.map((count) => count[subject] ?? 0))]));
     return {
       step,
       state: samples[0]?.state ?? {},
-      deletions: Object.fromEntries(keysOf(...counts).map((subject) => [subject, Math.max(...counts.map((count) => count[subject] ?? 0))])),
+      deletions: deletionsBy(Math.max),
+      deletionsMin: deletionsBy(Math.min),
       removedJobs: runs.map((run) => countSubjects(run.removedJobs, names)),
       restarts: runs.map((run) => countSubjects(run.restarts, names)),
       silenceMsMax: Math.max(...runs.map(({ silenceMsMax }) => silenceMsMax)),

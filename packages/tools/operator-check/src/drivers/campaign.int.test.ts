@@ -106,6 +106,31 @@ describe("a campaign", () => {
     timeoutMs,
   );
 
+  it(
+    "finds a lost restart of pods that the operator deletes as a collection",
+    async () => {
+      const labels = { app: "web" };
+      const template = { metadata: { labels }, spec: { containers: [{ name: "web", image: "web" }] } };
+      const web = {
+        apiVersion: "apps/v1",
+        kind: "Deployment",
+        metadata: { name: "web" },
+        spec: { selector: { matchLabels: labels }, template },
+      };
+      const file = writeCheck(
+        `call("GET", "?watch=true&fieldSelector=metadata.name=a").then((events) => events.once("data", async () => {
+          if ((await call("POST", "", { metadata: { name: "b" } })).statusCode === 201) call("DELETE", "/../pods");
+        }));`,
+        { steps: [{ apply: web }, { apply: "map.yaml" }] },
+      );
+      const { findings } = await runCampaign(await loadCheck(file), { replay: "crash-after:2:create:configmaps:1" });
+      expect(findings.map(({ symptoms }) => symptoms[0]?.message)).toEqual([
+        "Pod/default/web-* was never deleted, but once without the fault",
+      ]);
+    },
+    timeoutMs,
+  );
+
   /** After its ConfigMap, and `delayMs` later, it writes a file that the last step looks for. */
   const withSideEffect = (delayMs: number, retryMs: number | undefined, settings: object): string =>
     writeCheck(

@@ -218,7 +218,7 @@ export class Operator {
   }
 
   /** Returns whether the write changed anything. */
-  #recordWrite(write: Write, code: number, object: KubeObject & { items?: unknown[] }): boolean {
+  #recordWrite(write: Write, code: number, object: KubeObject & { items?: KubeObject[] }): boolean {
     const { recorder } = this;
     const request = formatRequest(write);
     if (code >= 300) {
@@ -234,6 +234,7 @@ export class Operator {
     const changed = isAction ? [] : (recorder.changedFields.get(revision) ?? []);
     recorder.writes.push({ ...write, fields: changed.join(), revisionAfter: Math.max(revision, write.revisionBefore) });
     recorder.onEdit(object, changed);
+    if (write.verb === "deletecollection") for (const { metadata } of object.items ?? []) recorder.collected.add(metadata?.uid ?? "");
     const shown = changed.length > shownFieldsMax ? [...changed.slice(0, shownFieldsMax), "..."] : changed;
     recorder.tell("write", shown.length === 0 ? request : `${request} (${shown.join(", ")})`);
     if (!isAction) this.loops.onWrite(request, this.clock.nowMs);
