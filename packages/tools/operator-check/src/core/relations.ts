@@ -42,14 +42,19 @@ const digestsOf = (forms: Forms): string[] =>
     (["sha256", "sha1", "sha512"] as const).map((name) => createHash(name).update(form).digest("hex").slice(0, digestLengthMin)),
   );
 
+const dayMs = 86_400_000;
+const timeOf = (text: string): number =>
+  /^\d{10}$/.test(text) ? 1_000 * Number(text) : /^\d{4}-\d\d-\d\d/.test(text) ? Date.parse(text) : Number.NaN;
+
 /** By how a report describes the expected value. */
 const relations = {
   "equal to": (a: Forms, b: Forms): boolean => a.some((form) => b.includes(form)),
   containing: contains,
   "part of": (a: Forms, b: Forms): boolean => contains(b, a),
   "a hash of": (a: Forms, b: Forms): boolean => a.some((form) => /[0-9a-f]{8}/.test(form)) && contains(a, digestsOf(b)),
-  // A number may be a time, which a quick run repeats.
-  "other than": ([a = ""]: Forms, [b]: Forms): boolean => a !== b && a.length >= distinctLengthMin && !/^[\d.:TZ+ -]+$/.test(a),
+  // A number may be a time, which a quick run repeats, but not if it moves by days.
+  "other than": ([a = ""]: Forms, [b = ""]: Forms): boolean =>
+    /^[\d.:TZ+ -]+$/.test(a) ? Math.abs(timeOf(a) - timeOf(b)) > dayMs : a !== b && a.length >= distinctLengthMin,
 } as const;
 
 const valueAt = (state: State | undefined, { subject, path }: Place): string | undefined =>

@@ -144,6 +144,12 @@ describe("values that vary", () => {
     expect(differences(rotated, [state("another-one"), state("another-one")])).toContain("data.password");
   });
 
+  it("must move if they are times that move by days, but not by seconds", () => {
+    const expiries = (...seconds: number[]): KubeObject[][] => seconds.map((offset) => [thing({ expiresAt: 2e9 + offset })]);
+    const judge = (step: number) => differences([expiries(0, step), expiries(1, step + 1)], expiries(2, 2));
+    expect([judge(5e6), judge(10)]).toEqual([["expiresAt"], []]);
+  });
+
   it("are listed in the report", () => {
     const traces = runs.map((states) => traceOf(states));
     expect(listUnmatchedPatterns(learnReference(traces), ["Thing url", "Secret", "Secrte", "Thing ur"])).toEqual(["Secrte", "Thing ur"]);
