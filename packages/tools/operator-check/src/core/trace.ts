@@ -98,6 +98,8 @@ export interface Trace {
   readonly passedCount: number;
   readonly isTriggered: boolean;
   readonly symptoms: readonly Symptom[];
+  /** In a reference run, the stage of each symptom, by its key. */
+  readonly symptomSteps?: Readonly<Record<string, number>>;
   /** The comparisons that gave any of `symptoms`. */
   readonly evidence?: readonly Evidence[] | undefined;
   /** The state differed from the reference before the fault, so none was injected. */

@@ -178,8 +178,9 @@ class Campaign {
     const traces = await this.runs.runReferences(() => this.#report("reference runs", ++done, Math.max(done, referenceRunCount)));
     const all = traces.flatMap(({ symptoms, story }) => symptoms.map((symptom) => ({ symptom, story, key: symptomKey(symptom) })));
     for (const { symptom, story, key } of new Map(all.map((one) => [one.key, one])).values()) {
+      const step = traces.findLast(({ symptomSteps = {} }) => key in symptomSteps)?.symptomSteps?.[key] ?? 0;
       if (all.filter((other) => other.key === key).length > 1)
-        this.#failures.set(key, { plan: noFault, symptoms: [symptom], story, fingerprint: key });
+        this.#failures.set(key, { plan: { ...noFault, step }, symptoms: [symptom], story, fingerprint: key });
       else this.runs.notes.add(`Seen in only one run without faults, and not checked further: ${symptom.message}`);
     }
     return traces;

@@ -17,12 +17,16 @@ export class ReferenceRun extends Run {
       const initialWatches = operator.leader?.proxy.watches.resources ?? [];
       const initial = recorder.snapshot();
       const stages: Stage[] = [];
-      for (const steps of stagesOf(check.steps)) stages.push(await this.#executeStage(steps));
+      const symptomSteps: Record<string, number> = {};
+      for (const steps of stagesOf(check.steps)) {
+        stages.push(await this.#executeStage(steps));
+        for (const key of recorder.symptoms.keys()) symptomSteps[key] ??= steps[0];
+      }
       if (recorder.writes.length === 0 && recorder.symptoms.size === 0)
         throw operator.failure(
           "The operator wrote nothing, so there is nothing to check. It must have the permissions that it needs, and the steps must create a resource that it watches.",
         );
-      return this.trace({ initial, stages, initialWatches });
+      return this.trace({ initial, stages, initialWatches, symptomSteps });
     } catch (error) {
       if (!(error instanceof StepError || error instanceof UnsettledError)) throw error;
       const place = `step ${operator.step + 1} (${this.titleOf(operator.step)})`;
