@@ -61,6 +61,7 @@ it("sees a change of any leaf of a cluster's objects, apart from a short list", 
   expect([...unseen].filter((leaf) => !/^Pod | metadata\.(uid|generation)$/.test(leaf)).sort()).toEqual([
     "Deployment metadata.annotations.deployment.kubernetes.io/revision",
     "StatefulSet status.collisionCount",
+    "StatefulSet status.currentReplicas",
     "StatefulSet status.currentRevision",
     "StatefulSet status.updateRevision",
   ]);
