@@ -29,8 +29,7 @@ const byOracle: Readonly<Partial<Record<Oracle, string>>> = {
   crash: "Handle the error instead of exiting.",
   "hot-loop": "Write only if something changed, and retry with a backoff.",
   "stuck-finalizer": "Remove the finalizer even if there is nothing left to clean up.",
-  "extra-deletion":
-    "Check the owner's UID before you delete an object or set its owner reference, and send the object's UID as a precondition.",
+  "extra-deletion": "Check the owner's UID before a deletion or a new owner reference, and send the object's UID as a precondition.",
   duplicate: "Derive the object's name from its owner instead of generating one.",
   orphan: "Set the owner reference in the request that creates the object, or add a finalizer before it.",
   status: "Compute the status from the existing objects in every reconcile.",

@@ -113,7 +113,7 @@ const maskTitles: Readonly<Record<MaskedField["reason"], string>> = {
     "Differences that were accepted: a false condition, the PVC of a missed replica, periodic restarts, or a copy of Kubernetes' bookkeeping",
   ignored: "Fields that the check file ignores",
   timestamp: "Fields whose timestamps are not compared",
-  "built-in": "Fields and objects of Kubernetes' bookkeeping, which are not compared",
+  "built-in": "Fields and objects of Kubernetes' bookkeeping, which are not compared, and lists whose order is not",
 };
 
 /** The report's lists that are not empty, with their titles. A terminal shows only the length of a routine one. */
