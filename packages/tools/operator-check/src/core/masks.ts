@@ -84,8 +84,16 @@ export function isBookkeeping(object: KubeObject): boolean {
 }
 
 /** The values that the cluster has assigned to the object, and what they are. */
-export function identitiesOf(object: KubeObject): [value: string, what: "UID" | "address"][] {
-  const { spec, status } = object as { spec?: { clusterIPs?: string[] }; status?: { podIPs?: { ip: string }[] } };
+export function identitiesOf(object: KubeObject): [value: string, what: string][] {
+  const { spec, status } = object as {
+    spec?: { clusterIPs?: string[] };
+    status?: { podIPs?: { ip: string }[]; loadBalancer?: { ingress?: { ip?: string }[] } };
+  };
   const addresses = typeOf(object) === "Service" ? spec?.clusterIPs : typeOf(object) === "Pod" ? status?.podIPs?.map(({ ip }) => ip) : [];
-  return [[object.metadata?.uid ?? "", "UID"], ...(addresses ?? []).map((address): [string, "address"] => [address, "address"])];
+  // The Service may have asked for its external address.
+  const external = (typeOf(object) === "Service" ? (status?.loadBalancer?.ingress ?? []) : [])
+    .flatMap(({ ip }) => ip ?? [])
+    .filter((ip) => !JSON.stringify([spec, object.metadata?.annotations]).includes(ip));
+  const as = (what: string, values: readonly string[] = []): [string, string][] => values.map((value) => [value, what]);
+  return [[object.metadata?.uid ?? "", "UID"], ...as("address", addresses), ...as("external address", external)];
 }

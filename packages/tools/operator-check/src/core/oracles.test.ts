@@ -51,6 +51,15 @@ describe("the comparison with the reference", () => {
     expect(judge([[objectOf("Thing", "a", right)]], [objectOf("Thing", "a", wrong)])).toEqual([`end-state Thing/default/a ${path}`]);
   });
 
+  it("accepts another address of a load balancer, unless the Service has asked for one", () => {
+    const service = (ip: string, spec: object = {}) => [
+      objectOf("Service", "a", { spec, status: { loadBalancer: { ingress: [{ ip }] } } }),
+    ];
+    const asking = (ip: string) => service(ip, { loadBalancerIP: ip });
+    expect(judge([service("192.0.2.1")], service("192.0.2.2"))).toEqual([]);
+    expect(judge([asking("192.0.2.1")], asking("192.0.2.2"))).toHaveLength(1);
+  });
+
   it("masks a field only after the steps in which it varies", () => {
     const run = (first: string) => traceOf([[secret({ primary: first })], [secret({ primary: "db-2" })]]);
     const comparison = { reference: learnReference([run("db-0"), run("db-1")]), ignore: [], hasSkippedStep: false };
