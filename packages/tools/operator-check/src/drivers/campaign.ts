@@ -125,7 +125,7 @@ class Campaign {
       );
     if ([...this.#failures.values()].some(({ evidence = [] }) => evidence.length > 0))
       runs.notes.add(
-        `The operator had at least ${Math.round(check.recoveryMs / 1_000)} s to repair each difference. If it retries or resyncs later, raise \`recovery\`.`,
+        `\`recovery\` is set to ${Math.round(check.recoveryMs / 1_000)} s. Raise it if the operator retries or resyncs later than that.`,
       );
     for (const pattern of listUnmatchedPatterns(runs.reference, check.ignore))
       runs.notes.add(`"${pattern}" under \`ignore\` matches nothing in a run without faults.`);
