@@ -53,7 +53,7 @@ it("sees a change of any leaf of a cluster's objects, apart from a short list", 
       const changed = structuredClone(objects);
       const parent = path.slice(0, -1).reduce((value: unknown, key) => (value as Record<string, unknown>)[key], changed);
       (parent as Record<string, unknown>)[path.at(-1) ?? ""] = change ?? (Array.isArray(parent) ? null : undefined);
-      const symptoms = compareState({ objects: changed, deleted: [] }, { reference, step: 0, ignore: [], hasSkippedStep: false });
+      const symptoms = compareState({ objects: changed, deleted: [] }, { reference, step: 0, ignore: [] });
       if (symptoms.length === 0) unseen.add(`${objects[Number(path[0])]?.kind} ${path.slice(1).join(".").replace(/\.\d+/g, "[]")}`);
     }
   const masked = listMaskedFields(reference, traces, []).map(({ field }) => field.replace(/\/\S* /, " ").replace(/\[[^\]]*\]/g, "[]"));

@@ -7,7 +7,7 @@ import { learnReference, symptomKey } from "./reference.js";
 
 function judge(references: KubeObject[][], objects: KubeObject[], ignore: string[] = []): string[] {
   const reference = learnReference(references.map((state) => traceOf([state])));
-  return compareState({ objects, deleted: [] }, { reference, step: 0, ignore, hasSkippedStep: false }).map((symptom) =>
+  return compareState({ objects, deleted: [] }, { reference, step: 0, ignore }).map((symptom) =>
     [symptomKey(symptom), ...symptom.fields.map(({ path }) => path)].join(" "),
   );
 }
@@ -62,7 +62,7 @@ describe("the comparison with the reference", () => {
 
   it("masks a field only after the steps in which it varies", () => {
     const run = (first: string) => traceOf([[secret({ primary: first })], [secret({ primary: "db-2" })]]);
-    const comparison = { reference: learnReference([run("db-0"), run("db-1")]), ignore: [], hasSkippedStep: false };
+    const comparison = { reference: learnReference([run("db-0"), run("db-1")]), ignore: [] };
     const symptoms = [0, 1].map((step) => compareState({ objects: [secret({ primary: "db-9" })], deleted: [] }, { ...comparison, step }));
     expect(symptoms.map(({ length }) => length)).toEqual([0, 1]);
   });
@@ -88,18 +88,18 @@ describe("the comparison with the reference", () => {
       ),
     ];
     const reference = learnReference([traceOf([state(1, "first"), state(2, "both"), state(1, "second")])]);
-    const count = (survivor: string, hasSkippedStep: boolean): number =>
-      compareState({ objects: state(1, survivor), deleted: [] }, { reference, step: 2, ignore: [], hasSkippedStep }).length;
-    expect([count("first", true), count("second", true), count("both", true), count("first", false)]).toEqual([0, 0, 1, 1]);
+    const count = (survivor: string, skippedStep?: number): number =>
+      compareState({ objects: state(1, survivor), deleted: [] }, { reference, step: 2, ignore: [], skippedStep }).length;
+    expect([count("first", 0), count("second", 0), count("both", 0), count("first")]).toEqual([0, 0, 1, 1]);
   });
 
   it("does not miss what the operator keeps of a resource whose whole life it has missed", () => {
     const trace = traceOf([[objectOf("Database", "a"), secret({})], [secret({})]]);
-    const count = (created: string[], hasSkippedStep: boolean, skippedStep = 0): number => {
+    const count = (created: string[], skippedStep?: number): number => {
       const reference = learnReference([{ ...trace, stages: trace.stages.map((stage) => ({ ...stage, created })) }]);
-      return compareState({ objects: [], deleted: [] }, { reference, step: 1, ignore: [], hasSkippedStep, skippedStep }).length;
+      return compareState({ objects: [], deleted: [] }, { reference, step: 1, ignore: [], skippedStep }).length;
     };
-    expect([count(["Secret a"], true), count(["Secret a"], false), count([], true), count(["Secret a"], true, 1)]).toEqual([0, 1, 1, 1]);
+    expect([count(["Secret a"], 0), count(["Secret a"]), count([], 0), count(["Secret a"], 1)]).toEqual([0, 1, 1, 1]);
   });
 
   it("tells missing objects, orphans and stuck finalizers apart", () => {
@@ -157,7 +157,7 @@ describe("findings", () => {
     const referenceOf = (...all: object[]) => learnReference(all.map((data) => traceOf([[secret(data)]])));
     const usual = { choice: "heads", other: "a" };
     const snapshot = { objects: [secret({ ...usual, choice: "tails" })], deleted: [] };
-    const evidence = { step: 0, snapshot, previous: undefined, hasSkippedStep: false };
+    const evidence = { step: 0, snapshot, previous: undefined };
     const symptoms = compareState(snapshot, { ...evidence, reference: referenceOf(usual), ignore: [] });
     const later = [{ other: "b" }, { choice: "tails" }].map((change) => referenceOf(usual, { ...usual, ...change }));
     expect(later.map((reference) => isExplained({ symptoms, evidence: [evidence] }, reference, []))).toEqual([false, true]);

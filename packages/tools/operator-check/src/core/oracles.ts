@@ -24,9 +24,7 @@ export interface Comparison {
   readonly reference: Reference;
   readonly step: number;
   readonly ignore: readonly string[];
-  /** The operator never saw the desired state of an earlier step. */
-  readonly hasSkippedStep: boolean;
-  /** The first such step. */
+  /** The first earlier step whose desired state the operator never saw. */
   readonly skippedStep?: number | undefined;
   /** The state of this run after the previous step, if that settled. */
   readonly previous?: State | undefined;
@@ -107,7 +105,7 @@ const desiredStateOf = (state: State): string =>
 
 /** If an operator misses a change and its reversal, it rightly stays in the state that it had before both. */
 export function compareState(snapshot: Snapshot, comparison: Comparison): Symptom[] {
-  const { reference, step, hasSkippedStep, skippedStep = 0, previous } = comparison;
+  const { reference, step, skippedStep, previous } = comparison;
   const state = stateOf(withOriginals(snapshot, reference.originals), reference.names);
   const unexpected = stateOf({ ...snapshot, objects: exceptOriginals(snapshot.originals, reference.originals) }, reference.names);
   const stages = reference.stages.map((stage) => ({ ...stage, state: { ...unexpected, ...stage.state } }));
@@ -118,8 +116,8 @@ export function compareState(snapshot: Snapshot, comparison: Comparison): Sympto
     step: -1,
     state: { ...unexpected, ...stateOf(withOriginals(reference.initial, reference.originals), reference.names) },
   });
-  const seenCount = stages.filter((stage) => stage.step < skippedStep).length;
-  const earlier = (hasSkippedStep ? [initialStage(), ...stages] : [])
+  const seenCount = stages.filter((stage) => stage.step < (skippedStep ?? 0)).length;
+  const earlier = (skippedStep === undefined ? [] : [initialStage(), ...stages])
     .slice(seenCount)
     .filter((stage) => stage.step < step && desiredStateOf(stage.state) === desiredStateOf(expected.state))
     .map((stage) => differencesOf({ state }, stage, comparison));
@@ -130,8 +128,8 @@ export function compareState(snapshot: Snapshot, comparison: Comparison): Sympto
 }
 
 /** An object that is deleted and created again, as a pod is for a restart, may look the same afterwards. */
-function findUnreplaced({ deleted, gone = deleted }: Snapshot, { reference, step, ignore, hasSkippedStep }: Comparison): Symptom[] {
-  const stages = hasSkippedStep ? [] : reference.stages.filter((stage) => stage.step <= step);
+function findUnreplaced({ deleted, gone = deleted }: Snapshot, { reference, step, ignore, skippedStep }: Comparison): Symptom[] {
+  const stages = skippedStep !== undefined ? [] : reference.stages.filter((stage) => stage.step <= step);
   const [counts, isIgnored] = [countSubjects(gone, reference.names), compileIgnore(ignore)];
   return Object.entries(stages.at(-1)?.deletionsMin ?? {}).flatMap(([subject, wanted]) => {
     const count = counts[subject] ?? 0;
@@ -156,7 +154,7 @@ function compareEvents(snapshot: Snapshot, state: State, expectation: Expectatio
       // Jobs that still exist have run too. A difference in their number is a symptom of its own.
       const [kept = 0, keptUsually = 0] = [state, expectation.state].map((one) => (events === "removedJobs" ? one[subject]?.count : 0));
       const [count, usual] = [counts[subject] ?? 0, expectation[events].map((run) => run[subject] ?? 0)];
-      const wanted = Math.min(Math.max(count, comparison.hasSkippedStep ? 0 : Math.min(...usual)), Math.max(...usual));
+      const wanted = Math.min(Math.max(count, comparison.skippedStep !== undefined ? 0 : Math.min(...usual)), Math.max(...usual));
       if (count === wanted || kept !== keptUsually || isIgnored(subject) || isUnstableObject(subject, expectation)) return [];
       // A workload may be restarted periodically.
       if (events === "restarts" && expectation.driftingFields.some((key) => key.startsWith(`${subject} `))) {
@@ -186,7 +184,7 @@ function compareFields(
   sample: Sample,
   expectation: Expectation,
   isIgnored: IgnoreTest,
-  { hasSkippedStep, onAccepted }: Comparison,
+  { skippedStep, onAccepted }: Comparison,
 ): Difference[] {
   const { state: wanted, varyingFields, relations, fixedWords } = expectation;
   const [before, after] = [wanted[subject]?.fields ?? {}, sample.state[subject]?.fields ?? {}];
@@ -199,7 +197,7 @@ function compareFields(
       if (varyingFields.includes(key)) return !actual;
       const accepted = followsMaskedField(difference, wanted, sample.state)
         ? path
-        : findDormantCondition(path, before, after, hasSkippedStep);
+        : findDormantCondition(path, before, after, skippedStep !== undefined);
       if (accepted !== undefined) onAccepted?.(keyOf({ subject, path: accepted }));
       return accepted === undefined;
     });
@@ -229,7 +227,7 @@ function compareFields(
 }
 
 function differencesOf(sample: Sample, expectation: Expectation, comparison: Comparison): Symptom[] {
-  const { ignore, hasSkippedStep, onAccepted } = comparison;
+  const { ignore, skippedStep, onAccepted } = comparison;
   const [{ state }, { state: wanted }] = [sample, expectation];
   const isIgnored = compileIgnore(ignore);
   const rank = (subject: string): number => Number((state[subject] ?? wanted[subject])?.isDerived);
@@ -238,7 +236,7 @@ function differencesOf(sample: Sample, expectation: Expectation, comparison: Com
     .sort((a, b) => rank(a) - rank(b))
     .flatMap((subject) => {
       const isRetained = isRetainedClaim(subject) || wanted[subject]?.isEdit;
-      if (hasSkippedStep && isRetained && (state[subject]?.count ?? 0) < (wanted[subject]?.count ?? 0)) {
+      if (skippedStep !== undefined && isRetained && (state[subject]?.count ?? 0) < (wanted[subject]?.count ?? 0)) {
         onAccepted?.(subject);
         return [];
       }

@@ -16,7 +16,7 @@ function record(expression = "true") {
 function messagesOf(right: Snapshot, snapshot: Snapshot): string[] {
   const trace = traceOf([[]]);
   const reference = learnReference([{ ...trace, stages: trace.stages.map((stage) => ({ ...stage, ...right })) }]);
-  return compareState(snapshot, { reference, step: 0, ignore: [], hasSkippedStep: false }).map(({ message }) => message);
+  return compareState(snapshot, { reference, step: 0, ignore: [] }).map(({ message }) => message);
 }
 
 const [a, b] = [objectOf("Secret", "a"), objectOf("Secret", "b")];
@@ -111,7 +111,7 @@ describe("the recorder", () => {
     recorder.markSettled();
     put(b);
     [a, b].forEach(remove);
-    const comparison = { reference: learnReference([traceOf([[a]])]), step: 0, ignore: [], hasSkippedStep: false };
+    const comparison = { reference: learnReference([traceOf([[a]])]), step: 0, ignore: [] };
     expect(compareDeletions(recorder.snapshot(), comparison).map(symptomKey)).toEqual(["extra-deletion Secret/default/a"]);
   });
 

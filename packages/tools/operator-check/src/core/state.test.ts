@@ -14,7 +14,6 @@ function differences(references: KubeObject[][][], run: KubeObject[][], more: ob
     reference,
     step: run.length - 1,
     ignore: [],
-    hasSkippedStep: false,
     previous: previous && stateOf({ objects: previous, deleted: [] }, reference.names),
   };
   return compareState({ objects: last, deleted: [], ...more }, comparison).flatMap(({ fields }) => fields.map(({ path }) => path));
@@ -92,9 +91,7 @@ describe("an object that is older than the run", () => {
     const [right, run] = runs.map((objects) => ({ objects: objects ?? [], deleted: [], originals: objects ? [original] : [] }));
     const trace = traceOf([[]]);
     const reference = learnReference([{ ...trace, stages: trace.stages.map((stage) => ({ ...stage, ...right })) }]);
-    return compareState(run ?? { objects: [], deleted: [] }, { reference, step: 0, ignore: [], hasSkippedStep: false }).map(
-      ({ message }) => message,
-    );
+    return compareState(run ?? { objects: [], deleted: [] }, { reference, step: 0, ignore: [] }).map(({ message }) => message);
   }
 
   it("is compared in its first state if only one of the runs has written it", () => {

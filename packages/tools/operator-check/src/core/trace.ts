@@ -76,7 +76,6 @@ export interface Evidence {
   readonly snapshot: Snapshot;
   /** After the previous step, if that settled. */
   readonly previous: Snapshot | undefined;
-  readonly hasSkippedStep: boolean;
   readonly skippedStep?: number | undefined;
 }
 

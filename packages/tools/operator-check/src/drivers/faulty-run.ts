@@ -100,7 +100,7 @@ export class FaultyRun extends Run {
   /** The state is right only because the operator missed a step, so the reference does not tell what must follow. */
   #hasOtherHistory(): boolean {
     const [, current] = this.#states;
-    const strict = { ...this.#comparison(), hasSkippedStep: false };
+    const strict = { ...this.#comparison(), skippedStep: undefined };
     return (
       this.#skippedStep !== undefined &&
       !this.#injector.isActive &&
@@ -130,14 +130,10 @@ export class FaultyRun extends Run {
     return sortSymptoms([...this.operator.recorder.symptoms.values()].filter((symptom) => !knownSymptoms.includes(symptomKey(symptom))));
   }
 
-  get #skipped(): Pick<Comparison, "hasSkippedStep" | "skippedStep"> {
-    return { hasSkippedStep: this.#skippedStep !== undefined, skippedStep: this.#skippedStep };
-  }
-
   #comparison(): Comparison {
     const { step, check } = this.operator;
     const previous = this.#states[0]?.state;
-    return { reference: this.#injector.reference, previous, step, ignore: check.ignore, ...this.#skipped };
+    return { reference: this.#injector.reference, previous, step, ignore: check.ignore, skippedStep: this.#skippedStep };
   }
 
   /** Nothing recovers while a fault lasts. Without a fault, nothing takes longer than in the reference runs. */
@@ -243,7 +239,7 @@ export class FaultyRun extends Run {
     if (injector.isTriggered) for (const symptom of symptoms) recorder.report(symptom);
     else this.#stages.push({ ...snapshot, step, revisionBefore: 0, revisionAfter: 0, silenceMsMax: 0, drift: [] });
     if (injector.isTriggered && symptoms.length > 0)
-      this.#evidence.push({ step, snapshot, previous: this.#states[0]?.snapshot, ...this.#skipped });
+      this.#evidence.push({ step, snapshot, previous: this.#states[0]?.snapshot, skippedStep: this.#skippedStep });
     if (!injector.isTriggered && symptoms.length > 0) {
       this.#hasDiverged = true;
       injector.cancel();
