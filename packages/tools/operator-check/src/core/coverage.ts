@@ -4,7 +4,8 @@ import type { Access } from "../testbed.js";
 import { isBookkeeping } from "./masks.js";
 import { type Plan, requestKind } from "./plan.js";
 import { keyOf, type Reference } from "./reference.js";
-import { anyTime, compileIgnore } from "./state.js";
+import { compileIgnore } from "./state.js";
+import { anyTime } from "./times.js";
 import type { Trace } from "./trace.js";
 
 export function listMaskedFields(

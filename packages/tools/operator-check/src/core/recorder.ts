@@ -4,10 +4,11 @@ import { compileCondition } from "@lenj/experiments/conditions";
 import type { Check } from "../check.js";
 import type { StoryEntry, Symptom } from "../result.js";
 import type { Change } from "../testbed.js";
-import { identitiesOf, isBookkeeping, isDerived, isFinishedJob, isNoise } from "./masks.js";
+import { identitiesOf, isBookkeeping, isDerived, isFinishedJob, isNoise, rollsOut } from "./masks.js";
 import { noNames } from "./names.js";
 import { keysOf, symptomKey } from "./reference.js";
-import { compileIgnore, type Fields, flatten, type IgnoreTest, outdatedGeneration, subjectOf, templateTimesOf } from "./state.js";
+import { compileIgnore, type Fields, flatten, type IgnoreTest, outdatedGeneration, subjectOf } from "./state.js";
+import { findTimes, isOfRun, maskTimes, type RunTime } from "./times.js";
 import type { Snapshot, Update, Write } from "./trace.js";
 
 /** Beyond this, the oldest log line makes way for each new entry. */
@@ -49,7 +50,7 @@ export class Recorder {
 
   constructor(
     { invariants, ignore }: Pick<Check, "invariants" | "ignore">,
-    readonly wallMs?: number,
+    readonly time: RunTime = {},
   ) {
     this.#isIgnored = compileIgnore(ignore);
     this.#invariants = invariants.map((invariant) => ({ ...invariant, assert: compileCondition(invariant.expression, "objects") }));
@@ -78,7 +79,8 @@ export class Recorder {
     const uid = object.metadata?.uid ?? "";
     const subject = subjectOf(object, noNames);
     const known = this.#objects.get(uid)?.fields;
-    const [before, { fields }] = [known ?? (original === undefined || type === "ADDED" ? {} : flatten(original).fields), flatten(object)];
+    const fieldsOf = (one: KubeObject): Fields => flatten(one, (text) => maskTimes(text, this.time)).fields;
+    const [before, fields] = [known ?? (original === undefined || type === "ADDED" ? {} : fieldsOf(original)), fieldsOf(object)];
     const changed = keysOf(before, fields).filter((path) => before[path] !== fields[path] && !this.#isIgnored(subject, path));
     // A node's heartbeat does not make it an object of the run.
     if (object.kind === "Node" && type === "MODIFIED" && known === undefined && changed.length === 0) return;
@@ -97,7 +99,7 @@ export class Recorder {
       this.lastChanged = subject;
     }
     const previous = this.#objects.get(uid)?.object ?? original ?? object;
-    if (type === "MODIFIED" && templateTimesOf(object) !== templateTimesOf(previous)) this.#restarts.push(object);
+    if (type === "MODIFIED" && this.#templateTimesOf(object) !== this.#templateTimesOf(previous)) this.#restarts.push(object);
     if (type === "DELETED") for (const [value, what] of identitiesOf(object)) this.#former.set(value, what);
     if (type === "DELETED") this.#objects.delete(uid);
     else this.#objects.set(uid, { object, fields });
@@ -135,8 +137,13 @@ export class Recorder {
       created: [...this.created],
       edits: { ...this.#edits },
       former: [...this.#former],
-      wallMs: this.wallMs,
+      ...this.time,
     };
+  }
+
+  /** A new one restarts the workload's pods, although the comparison sees no difference. */
+  #templateTimesOf(object: KubeObject & { spec?: { template?: unknown } }): string {
+    return (rollsOut(object) ? findTimes(object.spec?.template) : []).filter((time) => isOfRun(time, this.time)).join();
   }
 
   #checkInvariants(cause: string): void {

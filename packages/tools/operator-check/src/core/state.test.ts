@@ -5,6 +5,7 @@ import { compareState } from "./oracles.js";
 import { learnReference } from "./reference.js";
 import { Silence } from "./silence.js";
 import { stateOf } from "./state.js";
+import { findTimes, maskTimes } from "./times.js";
 
 /** Each run has one state for each step. Returns the paths that differ after the last step. */
 function differences(references: KubeObject[][][], run: KubeObject[][], more: object = {}): string[] {
@@ -54,6 +55,12 @@ describe("fields", () => {
       stateOf({ objects: [thing({ at })], deleted: [], wallMs }, { stable: [], patterns: [] })["Thing/default/a"]?.fields;
     expect(["2027-01-01T10:12:00Z", "2030-01-01T00:00:00Z"].map((at) => fieldsAt(at)?.["at"])).toEqual(["<time>", "2030-01-01T00:00:00Z"]);
     expect(differ({ status: { a: 1, at: "2027-01-01T10:12:00Z" } }, { status: { a: 1 } })).toEqual(["status.at"]);
+  });
+
+  it("include a recent time that the user wrote, but not a Unix time of the run", () => {
+    const time = { wallMs: 1_798_797_600_000, givenTimes: findTimes([{ restartAt: "2027-01-01T09:00:00Z" }]) };
+    const texts = ["2027-01-01T09:00:00.000Z", "2027-01-01T10:00:01Z", "1798797601", "at 1798797601234", "1798797601.25", "1073741824"];
+    expect(texts.map((text) => maskTimes(text, time))).toEqual([texts[0], "<time>", "<time>", "at <time>", "<time>", texts[5]]);
   });
 
   it("follow an address to its Service, and tell a former address from the current one", () => {

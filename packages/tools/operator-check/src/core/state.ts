@@ -1,7 +1,8 @@
 // Flattens objects into fields that can be compared between runs. A UID, address or generated name becomes the name of its object.
 import type { KubeObject } from "@lenj/client";
-import { identitiesOf, isBookkeeping, isDerived, maskOf, observedGenerations, rollsOut, unorderedLists } from "./masks.js";
+import { identitiesOf, isBookkeeping, isDerived, maskOf, observedGenerations, unorderedLists } from "./masks.js";
 import { canonicalName, type Names, noNames } from "./names.js";
+import { maskTimes } from "./times.js";
 import type { Snapshot } from "./trace.js";
 
 export type Fields = Readonly<Record<string, string>>;
@@ -25,24 +26,15 @@ export interface Entry extends Flattened {
 /** By "Kind/namespace/name". */
 export type State = Readonly<Record<string, Entry>>;
 
-/** Stands for a timestamp of the run. */
-export const anyTime = "<time>";
 /** An observedGeneration gets this value without being written. */
 export const outdatedGeneration = "<outdated>";
 /** Ends the path of a list's items as a set, which can be compared even if their order is random. */
 export const itemsSuffix = "[*]";
 
-const times = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z| ?[+-]\d\d:?\d\d)?/g;
-/** It covers every time zone, and clocks that run ahead. */
-const runSpanMs = 36 * 3_600_000;
 const uidsAndAddresses = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\b\d+(\.\d+){3}\b/g;
 const [tokenVolumes, anyTokenVolume] = [/kube-api-access-\w{5}/g, "kube-api-access-*"];
 const generatedSuffix = /^[bcdfghjklmnpqrstvwxz2456789]{5}$/;
 const generatedPrefixLengthMax = 58;
-
-/** A new one restarts the workload's pods, although the comparison sees no difference. */
-export const templateTimesOf = (object: KubeObject & { spec?: { template?: unknown } }): string =>
-  rollsOut(object) ? (JSON.stringify(object.spec?.template ?? {}).match(times) ?? []).join() : "";
 
 function nameOf({ metadata = {} }: KubeObject, names: Names): string {
   const { name = "", generateName, labels } = metadata;
@@ -62,7 +54,7 @@ function keysOfItems(list: readonly unknown[]): string[] | undefined {
 }
 
 /** `ofRun` replaces the parts of a text that belong to one run. */
-export function flatten(object: KubeObject, ofRun: (text: string) => string = (text) => text.replace(times, anyTime)): Flattened {
+export function flatten(object: KubeObject, ofRun: (text: string) => string = maskTimes): Flattened {
   const fields: Record<string, string> = {};
   const masked: Record<string, string> = { "metadata.uid": object.metadata?.uid ?? "" };
   const mask = maskOf(object);
@@ -89,7 +81,8 @@ export function flatten(object: KubeObject, ofRun: (text: string) => string = (t
   return { fields, masked };
 }
 
-function normalizerOf({ objects, former = [], wallMs }: Snapshot, names: Names): (text: string) => string {
+function normalizerOf(snapshot: Snapshot, names: Names): (text: string) => string {
+  const { objects, former = [] } = snapshot;
   const identities = new Map([
     ...former.map(([value, what]) => [value, `<${what} of a deleted object>`] as const),
     ...objects.flatMap((object) =>
@@ -100,13 +93,13 @@ function normalizerOf({ objects, former = [], wallMs }: Snapshot, names: Names):
     .map((object) => [object.metadata?.name ?? "", nameOf(object, names)] as const)
     .filter(([name, alias]) => name !== alias)
     .sort(([a], [b]) => b.length - a.length);
-  const isOfRun = (time: string): boolean =>
-    wallMs === undefined || Math.abs(Date.parse(`${time.slice(0, 10)}T12:00Z`) - wallMs) < runSpanMs;
   return (text) =>
-    aliases
-      .reduce((result, [name, alias]) => result.replaceAll(name, alias), text)
-      .replace(uidsAndAddresses, (value) => identities.get(value) ?? value)
-      .replace(times, (time) => (isOfRun(time) ? anyTime : time));
+    maskTimes(
+      aliases
+        .reduce((result, [name, alias]) => result.replaceAll(name, alias), text)
+        .replace(uidsAndAddresses, (value) => identities.get(value) ?? value),
+      snapshot,
+    );
 }
 
 /** The fields of several objects: one value if all agree, and otherwise all values. */

@@ -3,6 +3,7 @@ import type { KubeObject } from "@lenj/client";
 import type { Step } from "../check.js";
 import type { StoryEntry, Symptom } from "../result.js";
 import type { Access } from "../testbed.js";
+import type { RunTime } from "./times.js";
 
 /** A request of the operator that changed something, or ran a command in a pod. */
 export interface Write {
@@ -38,7 +39,7 @@ export interface WatchEvent {
   readonly revision: number;
 }
 
-export interface Snapshot {
+export interface Snapshot extends RunTime {
   readonly objects: readonly KubeObject[];
   /** Objects that were part of a settled state and were deleted later, since the start of the run. */
   readonly deleted: readonly KubeObject[];
@@ -56,8 +57,6 @@ export interface Snapshot {
   readonly edits?: Readonly<Record<string, readonly string[]>>;
   /** The UIDs and addresses of deleted objects. */
   readonly former?: readonly (readonly [value: string, what: string])[];
-  /** When the run began. */
-  readonly wallMs?: number | undefined;
 }
 
 export interface Stage extends Snapshot {

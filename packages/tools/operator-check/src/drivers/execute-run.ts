@@ -5,6 +5,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { Check } from "../check.js";
 import { Recorder } from "../core/recorder.js";
+import { findTimes } from "../core/times.js";
 import type { Trace } from "../core/trace.js";
 import { startTestbed } from "../testbed/drivers/start-testbed.js";
 import { type Fault, FaultyRun } from "./faulty-run.js";
@@ -27,7 +28,7 @@ export interface RunRequest {
 export async function executeRun(request: RunRequest, parent: string, signal: AbortSignal, onLongWait: () => void): Promise<Trace> {
   const { check, seed, quietMs, lookAheadMs, lab, fault } = request;
   const directory = mkdtempSync(join(parent, "run-"));
-  const recorder = new Recorder(check, Date.now());
+  const recorder = new Recorder(check, { wallMs: Date.now(), givenTimes: findTimes([check.setup, check.steps]) });
   const testbed = await startTestbed(check, { seed, directory, lab, onChange: (change) => recorder.onChange(change) });
   const operator = new Operator({ ...check, quietMs }, testbed, recorder, directory);
   try {
