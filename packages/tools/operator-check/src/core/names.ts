@@ -1,10 +1,12 @@
-// Learns which parts of object names are random, so that objects of different runs can be matched.
+// Learns which parts of object names and keys are random, so that objects of different runs can be matched.
 
 export interface Names {
   /** Names that every reference run had. */
   readonly stable: readonly string[];
   /** Such as "backup-*". Each `*` is one word. */
   readonly patterns: readonly string[];
+  /** By "SUBJECT PATH" of each map or list that has a random key in every run, such as the ID of a signing key. */
+  readonly keys?: Readonly<Record<string, { readonly stable: readonly string[]; readonly prefix: string }>>;
 }
 
 export const noNames: Names = { stable: [], patterns: [] };
@@ -30,4 +32,22 @@ export function canonicalName(name: string, { stable, patterns }: Names): string
   const matches = (pattern: string[]): boolean =>
     pattern.length === words.length && pattern.every((word, index) => word === "*" || word === words[index]);
   return patterns.find((pattern) => matches(wordsOf(pattern))) ?? name;
+}
+
+/** Takes the keys of each run, by "SUBJECT PATH". */
+export function learnKeys(runs: readonly ReadonlyMap<string, ReadonlySet<string>>[]): NonNullable<Names["keys"]> {
+  const entries = [...(runs[0] ?? [])].flatMap(([parent, keys]) => {
+    const stable = [...keys].filter((key) => runs.every((run) => run.get(parent)?.has(key)));
+    const random = runs.map((run) => [...(run.get(parent) ?? [])].filter((key) => !stable.includes(key)));
+    if (random.some(({ length }) => length === 0)) return [];
+    const [first = "", ...others] = random.flat();
+    const prefixes = [...first.matchAll(/[-./_]/g)].map(({ index }) => first.slice(0, index + 1));
+    return [[parent, { stable, prefix: prefixes.findLast((prefix) => others.every((key) => key.startsWith(prefix))) ?? "" }] as const];
+  });
+  return Object.fromEntries(entries);
+}
+
+export function canonicalKey(parent: string, key: string, { keys }: Names): string {
+  const random = keys?.[parent];
+  return random === undefined || random.stable.includes(key) || !key.startsWith(random.prefix) ? key : `${random.prefix}*`;
 }

@@ -95,11 +95,11 @@ describe("the comparison with the reference", () => {
 
   it("does not miss what the operator keeps of a resource whose whole life it has missed", () => {
     const trace = traceOf([[objectOf("Database", "a"), secret({})], [secret({})]]);
-    const count = (created: string[], skippedStep?: number): number => {
+    const count = (created: Record<string, number>, skippedStep?: number): number => {
       const reference = learnReference([{ ...trace, stages: trace.stages.map((stage) => ({ ...stage, created })) }]);
       return compareState({ objects: [], deleted: [] }, { reference, step: 1, ignore: [], skippedStep }).length;
     };
-    expect([count(["Secret a"], 0), count(["Secret a"]), count([], 0), count(["Secret a"], 1)]).toEqual([0, 1, 1, 1]);
+    expect([count({ "Secret a": 0 }, 0), count({ "Secret a": 0 }), count({}, 0), count({ "Secret a": 0 }, 1)]).toEqual([0, 1, 1, 1]);
   });
 
   it("tells missing objects, orphans and stuck finalizers apart", () => {

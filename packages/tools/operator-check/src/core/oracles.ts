@@ -4,7 +4,7 @@ import type { KubeObject } from "@lenj/client";
 import type { Oracle, Symptom } from "../result.js";
 import { noNames } from "./names.js";
 import { countSubjects, type Expectation, keyOf, keysOf, type Reference } from "./reference.js";
-import { describeMissingWords, describeViolation, type Sample } from "./relations.js";
+import { describeViolation, describeWrongWords, type Sample } from "./relations.js";
 import {
   compileIgnore,
   type Entry,
@@ -14,8 +14,10 @@ import {
   type IgnoreTest,
   itemsSuffix,
   type State,
+  separator,
   stateOf,
   subjectOf,
+  superseded,
   withOriginals,
 } from "./state.js";
 import type { Snapshot } from "./trace.js";
@@ -179,6 +181,12 @@ function followsMaskedField({ path, expected, actual }: Difference, wanted: Stat
   );
 }
 
+/** After a missed step, the operator creates the objects of several steps at once, so none of them supersedes another. */
+function differsOnlyInAge({ expected = "", actual = "" }: Difference): boolean {
+  const valuesOf = (text: string): string => [...new Set(text.replaceAll(superseded, "").split(separator))].sort().join();
+  return expected.includes(superseded) && valuesOf(expected) === valuesOf(actual);
+}
+
 function compareFields(
   subject: string,
   sample: Sample,
@@ -195,6 +203,7 @@ function compareFields(
       const key = keyOf({ subject, path });
       if (expected === actual || isIgnored(subject, path) || isUnstable(key, expectation)) return false;
       if (varyingFields.includes(key)) return !actual;
+      if (skippedStep !== undefined && differsOnlyInAge(difference)) return false;
       const accepted = followsMaskedField(difference, wanted, sample.state)
         ? path
         : findDormantCondition(path, before, after, skippedStep !== undefined);
@@ -211,14 +220,12 @@ function compareFields(
     );
   };
   const broken = relations
-    .filter(
-      ({ field, other = field }) => field.subject === subject && !isIgnored(subject, field.path) && !isIgnored(other.subject, other.path),
-    )
+    .filter(({ field, other }) => field.subject === subject && !isIgnored(subject, field.path) && !isIgnored(other.subject, other.path))
     .map((relation) => ({ path: relation.field.path, expected: describeViolation(relation, sample), actual: after[relation.field.path] }))
     .filter(({ expected }) => expected !== undefined);
   const incomplete = Object.entries(after).flatMap(([path, actual]) => {
     const words = fixedWords[keyOf({ subject, path })];
-    const expected = words === undefined || isIgnored(subject, path) ? undefined : describeMissingWords(words, actual);
+    const expected = words === undefined || isIgnored(subject, path) ? undefined : describeWrongWords(words, actual);
     return expected === undefined ? [] : [{ path, expected, actual }];
   });
   return [...changed.filter((one) => !isSummary(one)), ...broken, ...incomplete].filter(

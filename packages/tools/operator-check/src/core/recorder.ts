@@ -31,7 +31,7 @@ export class Recorder {
   /** Such as "Event/*". */
   readonly noise = new Set<string>();
   /** As in a snapshot. */
-  readonly created: string[] = [];
+  readonly created: Record<string, number> = {};
   /** The UIDs of what the operator has deleted as part of a collection. */
   readonly collected = new Set<string>();
   lastChanged = "";
@@ -134,7 +134,7 @@ export class Recorder {
       restarts: [...this.#restarts],
       removedJobs: [...this.#removedJobs.values()],
       originals: [...this.#originals.values()],
-      created: [...this.created],
+      created: { ...this.created },
       edits: { ...this.#edits },
       former: [...this.#former],
       ...this.time,

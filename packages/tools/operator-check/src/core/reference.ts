@@ -1,9 +1,9 @@
 // Learns from runs without faults what every run must end with.
 import type { KubeObject } from "@lenj/client";
 import { isBookkeeping } from "./masks.js";
-import { learnNames, type Names } from "./names.js";
-import { learnRelations, learnWords, type Place, type Relation } from "./relations.js";
-import { exceptOriginals, type State, stateOf, subjectOf, withOriginals } from "./state.js";
+import { learnKeys, learnNames, type Names } from "./names.js";
+import { learnRelations, learnWords, type Place, type Relation, type Words } from "./relations.js";
+import { collectKeys, exceptOriginals, type State, stateOf, subjectOf, withOriginals } from "./state.js";
 import type { Snapshot, Stage, Trace } from "./trace.js";
 
 export interface Expectation {
@@ -25,7 +25,7 @@ export interface Expectation {
   readonly driftingFields: readonly string[];
   readonly relations: readonly Relation[];
   /** From `learnWords`, for each of `varyingFields`. */
-  readonly fixedWords: Readonly<Record<string, readonly string[]>>;
+  readonly fixedWords: Readonly<Record<string, Words>>;
 }
 
 export interface Reference {
@@ -77,12 +77,13 @@ const driftOf = ({ drift }: Stage, names: Names): string[] =>
 /** The first trace must have all stages. */
 export function learnReference(traces: readonly Trace[]): Reference {
   const complete = traces.filter(({ stages }) => stages.length === traces[0]?.stages.length);
-  const names = learnNames(
+  const objectNames = learnNames(
     complete.map(({ stages, writes }) => [
       ...stages.flatMap(({ objects }) => objects.flatMap(({ metadata }) => [metadata?.name ?? "", metadata?.namespace ?? ""])),
       ...writes.map(({ name }) => name),
     ]),
   );
+  const names = { ...objectNames, keys: learnKeys(complete.map(({ stages }) => collectKeys(stages, objectNames))) };
   const originals: KubeObject[] = [];
   for (const { stages } of complete) originals.push(...exceptOriginals(stages.at(-1)?.originals, originals));
   const histories = complete.map(({ stages }) => stages.map((stage) => stateOf(withOriginals(stage, originals), names)));

@@ -2,7 +2,7 @@
 import { getOrInsert } from "@lenj/base";
 import { decodeBase64, decodeUTF8, isUTF8 } from "@lenj/base/bytes";
 import { createHash } from "@lenj/base/hash";
-import type { State } from "./state.js";
+import { type State, separator } from "./state.js";
 
 export interface Place {
   readonly subject: string;
@@ -12,8 +12,9 @@ export interface Place {
 export interface Relation {
   readonly type: keyof typeof relations;
   readonly field: Place;
-  /** Undefined for the same field after the previous step. */
-  readonly other?: Place | undefined;
+  readonly other: Place;
+  /** `other` has its value after the previous step. It may then be the field itself. */
+  readonly isEarlier: boolean;
 }
 
 /** The states of one run after a step, and after the one before. */
@@ -60,9 +61,9 @@ const relations = {
 const valueAt = (state: State | undefined, { subject, path }: Place): string | undefined =>
   state?.[subject]?.fields[path] ?? state?.[subject]?.masked[path];
 
-const operandsOf = ({ field, other }: Relation, { state, previous }: Sample): (string | undefined)[] => [
+const operandsOf = ({ field, other, isEarlier }: Relation, { state, previous }: Sample): (string | undefined)[] => [
   valueAt(state, field),
-  other === undefined ? valueAt(previous, field) : valueAt(state, other),
+  valueAt(isEarlier ? previous : state, other),
 ];
 
 /** The strongest relation of each varying field with each other field that holds in every sample. */
@@ -80,42 +81,65 @@ export function learnRelations(varying: readonly Place[], samples: readonly Samp
   };
   const holds = (relation: Relation): boolean =>
     samples.every((sample) => test(relation.type, operandsOf(relation, sample))) && !isCoincidence(relation);
-  const masked = Object.entries(samples[0]?.state ?? {})
-    .flatMap(([subject, entry]) => Object.keys(entry.masked).map((path) => ({ subject, path })))
-    .filter((place) => new Set(samples.map(({ state }) => valueAt(state, place))).size > 1);
-  const strongest = (field: Place, other: Place | undefined, types: readonly Relation["type"][]): Relation[] =>
-    [types.map((type) => ({ type, field, other })).find(holds) ?? []].flat();
-  return varying.flatMap((field) => [
-    ...strongest(field, undefined, ["equal to", "other than"]),
-    ...varying.flatMap((other) => (other === field ? [] : strongest(field, other, ["equal to", "containing", "a hash of"]))),
-    ...masked.flatMap((other) => strongest(field, other, ["equal to", "containing", "part of"])),
-  ]);
+  const varyingIn = (time: keyof Sample, part: "fields" | "masked"): Place[] =>
+    Object.entries(samples[0]?.[time] ?? {})
+      .flatMap(([subject, entry]) => Object.keys(entry[part]).map((path) => ({ subject, path })))
+      .filter((place) => new Set(samples.map((sample) => valueAt(sample[time], place))).size > 1);
+  const [masked, earlier] = [varyingIn("state", "masked"), varyingIn("previous", "fields")];
+  return varying.flatMap((field) => {
+    const strongest = (other: Place, types: readonly Relation["type"][], isEarlier = false): Relation[] =>
+      [types.map((type) => ({ type, field, other, isEarlier })).find(holds) ?? []].flat();
+    const own = strongest(field, ["equal to", "other than"], true);
+    return [
+      ...own,
+      ...varying.flatMap((other) => (other === field ? [] : strongest(other, ["equal to", "containing", "a hash of"]))),
+      ...masked.flatMap((other) => strongest(other, ["equal to", "containing", "part of"])),
+      // A rotation or a rename moves a value to another field.
+      ...(own[0]?.type === "equal to" ? [] : earlier.flatMap((other) => strongest(other, ["equal to", "containing"], true))),
+    ];
+  });
 }
 
 /** What the field should be, if the sample breaks the relation. A missing value is a difference by itself. */
 export function describeViolation(relation: Relation, sample: Sample): string | undefined {
-  const { type, other } = relation;
+  const { type, field, other, isEarlier } = relation;
   const [a, b] = operandsOf(relation, sample);
   if (a === undefined || b === undefined || relations[type](formsOf(a), formsOf(b))) return undefined;
-  return `${type} ${other === undefined ? "its value after the previous step" : `${other.subject} ${other.path}`}, which is ${b}`;
+  const name = other.subject === field.subject && other.path === field.path ? "its value" : `${other.subject} ${other.path}`;
+  return `${type} ${name}${isEarlier ? " after the previous step" : ""}, which is ${b}`;
 }
 
 /** Without the bodies of PEM blocks, whose lines can agree by chance. */
+const textOf = (value: string): string => (formsOf(value).at(-1) ?? "").replace(/-----BEGIN.*?-----END/gs, "").trimEnd();
 const wordsOf = (value: string): string[] =>
-  (formsOf(value).at(-1) ?? "")
-    .replace(/-----BEGIN.*?-----END/gs, "")
+  textOf(value)
     .split(/[\s,;&@{}[\]]+/)
     .filter(Boolean);
 
-/** The words that a varying field has in every sample, such as the settings of a file that also holds a password. */
-export function learnWords(field: Place, samples: readonly Sample[]): string[] {
-  const [first = [], ...others] = samples.map(({ state }) => new Set(wordsOf(valueAt(state, field) ?? "")));
-  return [...first].filter((word) => others.every((words) => words.has(word)));
+export interface Words {
+  /** Such as the settings of a file that also holds a password. */
+  readonly fixed: readonly string[];
+  /** Of lines or merged values, if it is the same in every sample. */
+  readonly lineCount: number | undefined;
 }
 
-/** What the value should be, if it lacks some of the words. */
-export function describeMissingWords(words: readonly string[], value: string): string | undefined {
-  const present = new Set(wordsOf(value));
-  const missing = words.filter((word) => !present.has(word));
+const lineCountOf = (value: string): number => value.split(separator).flatMap((part) => textOf(part).split("\n")).length;
+
+/** What the text of a varying field has in every sample. */
+export function learnWords(field: Place, samples: readonly Sample[]): Words {
+  const values = samples.map(({ state }) => valueAt(state, field) ?? "");
+  const [first = [], ...others] = values.map((value) => new Set(wordsOf(value)));
+  const [lineCount, otherCount] = new Set(values.map(lineCountOf));
+  return {
+    fixed: [...first].filter((word) => others.every((words) => words.has(word))),
+    lineCount: otherCount === undefined ? lineCount : undefined,
+  };
+}
+
+/** What the value should be, if it lacks a word or has another number of lines. */
+export function describeWrongWords({ fixed, lineCount }: Words, value: string): string | undefined {
+  const [present, count] = [new Set(wordsOf(value)), lineCountOf(value)];
+  if (count !== (lineCount ?? count)) return `${lineCount} lines or values instead of ${count}`;
+  const missing = fixed.filter((word) => !present.has(word));
   return missing.length === 0 ? undefined : `containing ${missing.join(" ")}`;
 }

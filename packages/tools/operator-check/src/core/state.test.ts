@@ -73,6 +73,25 @@ describe("fields", () => {
     expect(differ({ cidr: "10.244.1.0/24" }, { cidr: "10.244.2.0/24" })).toEqual(["cidr"]);
   });
 
+  it("tell a generated name from one that a later step has superseded", () => {
+    const snapshot = (used: string, step = 1) => ({
+      objects: [
+        thing({ used }),
+        ...["key-bbbbb", "key-ccccc"].map((name) => objectOf("Secret", name, {}, { generateName: "key-", uid: uidOf(name) })),
+      ],
+      deleted: [],
+      created: { [uidOf("key-bbbbb")]: 0, [uidOf("key-ccccc")]: step },
+    });
+    const uidOf = (name: string): string => `000${name.slice(-5)}-0000-0000-0000-000000000000`;
+    const trace = traceOf([[]]);
+    const reference = learnReference([{ ...trace, stages: trace.stages.map((stage) => ({ ...stage, ...snapshot("key-ccccc") })) }]);
+    const comparison = { reference, step: 0, ignore: [] };
+    expect(compareState(snapshot("key-bbbbb"), comparison).flatMap(({ fields }) => fields)).toEqual([
+      { path: "used", expected: "key-*", actual: "key-*<superseded>" },
+    ]);
+    expect(compareState(snapshot("key-ccccc", 0), { ...comparison, skippedStep: 0 })).toEqual([]);
+  });
+
   it("leave out the random name of a pod's token volume, also where a volume is mounted twice", () => {
     const pod = (suffix: string): KubeObject[][] => [
       [objectOf("Pod", "p", { volumeMounts: [{ name: "a" }, { name: "a" }, { name: `kube-api-access-${suffix}` }] })],
@@ -143,9 +162,41 @@ describe("values that vary", () => {
 
   it("must stay as they were, or change, if they do so in every run", () => {
     expect(differences(runs, [state("another-one"), state("regenerated")])).toContain("data.password");
-    const rotated = passwords.map((password) => [state(password), state(`${password}-2`)]);
+    const rotated = passwords.map((password) => [state(password), state(password.toUpperCase())]);
     expect(differences(rotated, [state("another-one"), state("regenerated")])).toEqual([]);
     expect(differences(rotated, [state("another-one"), state("another-one")])).toContain("data.password");
+  });
+
+  it("must move to another field if they do so in every run", () => {
+    const rotation = (first: string, previous = first): KubeObject[][] => [
+      [thing({ current: first })],
+      [thing({ current: btoa(`!${first}`).slice(1), previous })],
+    ];
+    const references = passwords.map((password) => rotation(password));
+    expect([differences(references, rotation("another")), differences(references, rotation("another", "unused"))]).toEqual([
+      [],
+      ["previous"],
+    ]);
+  });
+
+  it("must keep their number of lines", () => {
+    const file = (...hashes: string[]): KubeObject[][] => [[thing({ users: btoa(hashes.map((hash) => `user:${hash}\n`).join("")) })]];
+    const references = passwords.map((password) => file(password));
+    expect([differences(references, file("a")), differences(references, file("a", "b"))]).toEqual([[], ["users"]]);
+  });
+
+  it("may be the keys of a map, which are then counted and related", () => {
+    const ring = (active: string, ids = [active], type = "rsa"): KubeObject[][] => [
+      [thing({ active, keys: { fixed: 1, ...Object.fromEntries(ids.map((id) => [`key-${id}`, { type }])) } })],
+    ];
+    const references = passwords.map((password) => ring(password));
+    const runs = [ring("fourth"), ring("fourth", ["eighth"]), ring("fourth", undefined, "ec"), ring("fourth", ["fourth", "eighth"])];
+    expect(runs.map((run) => differences(references, run))).toEqual([
+      [],
+      ["keys.key-*[key]"],
+      ["keys.key-*.type"],
+      ["keys.key-*.type", "keys.key-*[key]"],
+    ]);
   });
 
   it("must move if they are times that move by days, but not by seconds", () => {

@@ -1,7 +1,8 @@
 // Flattens objects into fields that can be compared between runs. A UID, address or generated name becomes the name of its object.
+import { getOrInsert } from "@lenj/base";
 import type { KubeObject } from "@lenj/client";
 import { identitiesOf, isBookkeeping, isDerived, maskOf, observedGenerations, unorderedLists } from "./masks.js";
-import { canonicalName, type Names, noNames } from "./names.js";
+import { canonicalKey, canonicalName, type Names, noNames } from "./names.js";
 import { maskTimes } from "./times.js";
 import type { Snapshot } from "./trace.js";
 
@@ -30,6 +31,10 @@ export type State = Readonly<Record<string, Entry>>;
 export const outdatedGeneration = "<outdated>";
 /** Ends the path of a list's items as a set, which can be compared even if their order is random. */
 export const itemsSuffix = "[*]";
+/** Between the values of several objects or keys that have one canonical name. */
+export const separator = " | ";
+/** Follows the canonical name of an object if the operator has created another of that name in a later step. */
+export const superseded = "<superseded>";
 
 const uidsAndAddresses = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\b\d+(\.\d+){3}\b/g;
 const [tokenVolumes, anyTokenVolume] = [/kube-api-access-\w{5}/g, "kube-api-access-*"];
@@ -53,36 +58,70 @@ function keysOfItems(list: readonly unknown[]): string[] | undefined {
   return keys.every((key) => typeof key === "string") && new Set(keys).size === keys.length ? keys : undefined;
 }
 
-/** `ofRun` replaces the parts of a text that belong to one run. */
-export function flatten(object: KubeObject, ofRun: (text: string) => string = maskTimes): Flattened {
+/** `ofRun` replaces the parts of a text that belong to one run. Where `rename` gives keys one name, a field has all their values. */
+export function flatten(
+  object: KubeObject,
+  ofRun: (text: string) => string = maskTimes,
+  rename: (path: string, key: string) => string = (_, key) => key,
+): Flattened {
   const fields: Record<string, string> = {};
   const masked: Record<string, string> = { "metadata.uid": object.metadata?.uid ?? "" };
   const mask = maskOf(object);
   const normalize = object.kind === "Pod" ? (text: string) => ofRun(text).replace(tokenVolumes, anyTokenVolume) : ofRun;
+  const add = (path: string, text: string, record = fields): void => {
+    const known = record[path];
+    record[path] = typeof known === "string" ? [...known.split(separator), text].sort().join(separator) : text;
+  };
   const visitList = (path: string, list: readonly unknown[]): void => {
     const texts = (): string[] => list.map((item) => normalize(typeof item === "string" ? item : JSON.stringify(item))).sort();
-    if (path === "metadata.finalizers") return void (fields[path] = texts().join(", "));
-    const keys = keysOfItems(list)?.map((key) => normalize(key));
-    if (list.length > 1 && keys === undefined) fields[path + itemsSuffix] = texts().join(", ");
-    if (list.length > 1 && keys !== undefined) (unorderedLists.test(path) ? masked : fields)[path] = keys.join(", ");
+    if (path === "metadata.finalizers") return add(path, texts().join(", "));
+    const keys = keysOfItems(list)?.map((key) => rename(path, normalize(key)));
+    if (list.length > 1 && keys === undefined) add(path + itemsSuffix, texts().join(", "));
+    if (list.length > 1 && keys !== undefined) add(path, keys.join(", "), unorderedLists.test(path) ? masked : fields);
     for (const [index, item] of list.entries()) visit(`${path}[${keys?.[index] ?? index}]`, item);
+  };
+  const visitEntry = (path: string, key: string, item: unknown): void => {
+    const name = rename(path, key);
+    if (name !== key) add(`${path}.${name}[key]`, key);
+    visit(`${path}${path && "."}${name}`, item);
   };
   const visit = (path: string, value: unknown): void => {
     if (value === undefined) return;
     if (mask.test(path)) masked[path] = typeof value === "object" ? "" : String(value);
-    else if (observedGenerations.test(path))
-      fields[path] = Number(value) === object.metadata?.generation ? "<current>" : outdatedGeneration;
-    else if (typeof value !== "object" || value === null) fields[path] = normalize(String(value));
-    else if (Object.keys(value).length === 0) (unorderedLists.test(path) ? masked : fields)[path] = JSON.stringify(value);
+    else if (observedGenerations.test(path)) add(path, Number(value) === object.metadata?.generation ? "<current>" : outdatedGeneration);
+    else if (typeof value !== "object" || value === null) add(path, normalize(String(value)));
+    else if (Object.keys(value).length === 0) add(path, JSON.stringify(value), unorderedLists.test(path) ? masked : fields);
     else if (Array.isArray(value)) visitList(path, value);
-    else for (const [key, item] of Object.entries(value)) visit(`${path}${path && "."}${normalize(key)}`, item);
+    else for (const [key, item] of Object.entries(value)) visitEntry(path, normalize(key), item);
   };
   visit("", object);
   return { fields, masked };
 }
 
+/** The keys of one run, for `learnKeys`. */
+export function collectKeys(snapshots: readonly Snapshot[], names: Names): Map<string, Set<string>> {
+  const keys = new Map<string, Set<string>>();
+  for (const snapshot of snapshots) {
+    const normalize = normalizerOf(snapshot, names);
+    for (const object of snapshot.objects) {
+      const subject = subjectOf(object, names);
+      flatten(object, normalize, (path, key) => {
+        getOrInsert(keys, `${subject} ${path}`, () => new Set()).add(key);
+        return key;
+      });
+    }
+  }
+  return keys;
+}
+
 function normalizerOf(snapshot: Snapshot, names: Names): (text: string) => string {
-  const { objects, former = [] } = snapshot;
+  const { objects, former = [], created = {} } = snapshot;
+  const stepOf = ({ metadata }: KubeObject): number => created[metadata?.uid ?? ""] ?? Number.NaN;
+  // Pods are replicas of each other, whatever their age.
+  const ageOf = (object: KubeObject): string =>
+    object.kind !== "Pod" && objects.some((other) => stepOf(other) > stepOf(object) && subjectOf(other, names) === subjectOf(object, names))
+      ? superseded
+      : "";
   const identities = new Map([
     ...former.map(([value, what]) => [value, `<${what} of a deleted object>`] as const),
     ...objects.flatMap((object) =>
@@ -90,7 +129,7 @@ function normalizerOf(snapshot: Snapshot, names: Names): (text: string) => strin
     ),
   ]);
   const aliases = objects
-    .map((object) => [object.metadata?.name ?? "", nameOf(object, names)] as const)
+    .map((object) => [object.metadata?.name ?? "", nameOf(object, names) + ageOf(object)] as const)
     .filter(([name, alias]) => name !== alias)
     .sort(([a], [b]) => b.length - a.length);
   return (text) =>
@@ -107,7 +146,7 @@ function merge(all: readonly Fields[]): Fields {
   if (all.length === 1) return all[0] ?? {};
   const valueAt = (path: string): string => {
     const values = all.map((fields) => fields[path] ?? "<unset>").sort();
-    return (values[0] === values.at(-1) ? values.slice(0, 1) : values).join(" | ");
+    return (values[0] === values.at(-1) ? values.slice(0, 1) : values).join(separator);
   };
   return Object.fromEntries([...new Set(all.flatMap(Object.keys))].map((path) => [path, valueAt(path)]));
 }
@@ -134,7 +173,8 @@ export function stateOf(snapshot: Snapshot, names: Names): State {
   const groups = new Map<string, KubeObject[]>();
   const editsOf = ({ metadata }: KubeObject): readonly string[] | undefined => snapshot.edits?.[metadata?.uid ?? ""];
   const comparedPartOf = (object: KubeObject): Flattened => {
-    const [whole, paths] = [flatten(object, normalize), editsOf(object)];
+    const subject = subjectOf(object, names);
+    const [whole, paths] = [flatten(object, normalize, (path, key) => canonicalKey(`${subject} ${path}`, key, names)), editsOf(object)];
     return paths === undefined
       ? whole
       : { fields: Object.fromEntries(Object.entries(whole.fields).filter(([path]) => paths.includes(path))), masked: {} };
@@ -149,7 +189,7 @@ export function stateOf(snapshot: Snapshot, names: Names): State {
       count: group.length,
       isDerived: group.every(isDerived),
       hasOwner: group.every(({ metadata }) => metadata?.ownerReferences?.some(({ uid }) => live.has(uid))),
-      isByOperator: group.every(({ metadata }) => snapshot.created?.includes(metadata?.uid ?? "")),
+      isByOperator: group.every(({ metadata }) => snapshot.created?.[metadata?.uid ?? ""] !== undefined),
       isEdit: group.every(isBookkeeping),
       fields: merge(all.map(({ fields }) => fields)),
       masked: merge(all.map(({ masked }) => masked)),

@@ -51,8 +51,8 @@ export interface Snapshot extends RunTime {
   readonly restarts?: readonly KubeObject[];
   /** The first state of those objects older than the run that it has changed or deleted. */
   readonly originals?: readonly KubeObject[];
-  /** The UIDs of the objects that the operator has created. */
-  readonly created?: readonly string[];
+  /** By UID, the step in which the operator has created an object. */
+  readonly created?: Readonly<Record<string, number>>;
   /** By UID, the paths that it has changed in the bookkeeping of built-in controllers. */
   readonly edits?: Readonly<Record<string, readonly string[]>>;
   /** The UIDs and addresses of deleted objects. */

@@ -195,7 +195,7 @@ export class Operator {
     return (code, object) => {
       if (code === 201 && subresource === "") {
         this.testbed.onCreated?.(object);
-        recorder.created.push(object.metadata?.uid ?? "");
+        recorder.created[object.metadata?.uid ?? ""] = this.step;
       }
       this.#recordAccess(call, code, object);
       this.hasStrictLock ||= isLock(object) && !/ kubernetes\/|^Go-http/.test(call.userAgent);
