@@ -19,6 +19,21 @@ export function commonSymptoms(first: readonly Symptom[], second: readonly Sympt
   });
 }
 
+/**
+ * If the operator works through its objects or keys in a random order, the same fault damages another one in each run.
+ * A random choice among them looks the same, but then the runs without faults differ in that kind too.
+ */
+export function repeatedSymptoms(latest: readonly Symptom[], earlier: readonly Symptom[], { stages }: Reference): Symptom[] {
+  const common = commonSymptoms(latest, earlier);
+  if (common.length > 0) return common;
+  const kindOf = (subject: string): string => subject.replace(/\/.*/, "");
+  const unstable = stages.flatMap(({ unstableFields }) => unstableFields.map(kindOf));
+  return latest.filter(
+    ({ oracle, subject }) =>
+      !unstable.includes(kindOf(subject)) && earlier.some((other) => other.oracle === oracle && kindOf(other.subject) === kindOf(subject)),
+  );
+}
+
 /** Plans have one cause if their most telling symptom is the same. The title of the step survives edits of the file, unlike its index. */
 export function fingerprintOf([symptom]: readonly Symptom[], stepTitle: string, writes: readonly Pick<Write, "verb" | "name">[]): string {
   if (symptom === undefined) return "";

@@ -1,6 +1,6 @@
 import type { KubeObject } from "@lenj/client";
 import { objectOf, traceOf } from "../testing/traces.js";
-import { commonSymptoms, fingerprintOf, groupFailures, isExplained } from "./findings.js";
+import { commonSymptoms, fingerprintOf, groupFailures, isExplained, repeatedSymptoms } from "./findings.js";
 import { compareState, inspectState, symptomOf } from "./oracles.js";
 import { noFault } from "./plan.js";
 import { learnReference, symptomKey } from "./reference.js";
@@ -151,6 +151,13 @@ describe("findings", () => {
   it("keep only the fields that differ again", () => {
     expect(commonSymptoms(differs("a", "b"), differs("b", "c"))).toEqual(differs("b"));
     expect(commonSymptoms(differs("a"), differs("c"))).toEqual([]);
+  });
+
+  it("may have another victim in each run, unless runs without faults choose at random too", () => {
+    const referenceOf = (...runs: KubeObject[][]) => learnReference(runs.map((state) => traceOf([state])));
+    expect(repeatedSymptoms(differs("a"), differs("c"), referenceOf([secret({})]))).toEqual(differs("a"));
+    expect(repeatedSymptoms(differs("a"), differs("c"), referenceOf([secret({})], [secret({ chosen: 1 })]))).toEqual([]);
+    expect(repeatedSymptoms(differs("a"), [symptomOf("end-state", "Job/a", "")], referenceOf([]))).toEqual([]);
   });
 
   it("are explained by a later reference only if it allows one of their differences", () => {
