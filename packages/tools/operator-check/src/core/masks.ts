@@ -48,6 +48,8 @@ export const unorderedLists = /^(metadata\.(finalizers|ownerReferences)|status\.
 /** By the same conventions, these fields repeat metadata.generation. */
 export const observedGenerations = /^status\.(conditions\[[^\]]*\]\.)?observedGeneration$/;
 
+export const isBuiltInFinalizer = (name: string): boolean => /^(kubernetes\.io\/|foregroundDeletion$|orphan$)/.test(name);
+
 /** It is used for leader election. */
 export const isLock = (object: KubeObject): boolean =>
   /^(Lease\.coordination\.k8s\.io|(Cluster)?KopfPeering\.(kopf\.dev|zalando\.org))$/.test(typeOf(object)) ||

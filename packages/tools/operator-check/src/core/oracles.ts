@@ -2,6 +2,7 @@
 import { invariant } from "@lenj/base";
 import type { KubeObject } from "@lenj/client";
 import type { Oracle, Symptom } from "../result.js";
+import { isBuiltInFinalizer } from "./masks.js";
 import { noNames } from "./names.js";
 import { countSubjects, type Expectation, keyOf, keysOf, type Reference } from "./reference.js";
 import { describeViolation, describeWrongWords, type Sample } from "./relations.js";
@@ -285,7 +286,7 @@ export function inspectState(objects: readonly KubeObject[], isLast: boolean, ig
     const subject = subjectOf(object, noNames);
     if (isIgnored(subject)) return [];
     const { deletionTimestamp, finalizers = [], uid } = object.metadata ?? {};
-    const custom = finalizers.filter((name) => !/^(kubernetes\.io\/|foregroundDeletion$|orphan$)/.test(name));
+    const custom = finalizers.filter((name) => !isBuiltInFinalizer(name));
     if (deletionTimestamp) return isLast && custom.length > 0 ? [stuck(subject, custom.join(", "))] : [];
     const workload = unready.find(({ metadata }) => metadata?.ownerReferences?.some((owner) => owner.uid === uid));
     const path = "status.conditions[Ready].status";

@@ -18,8 +18,10 @@ export interface Plan extends PlanSummary {
   readonly resource?: string | undefined;
   /** The stage at whose end the fault ends, or the operator restarts onto a stale cache. */
   readonly lastStep: number;
-  /** The run ends once it has recovered, because another plan of its kind continues from the same state. */
+  /** Another plan of its kind continues from the same state, so once it has recovered, the run may go on to another plan or end. */
   readonly endsEarly?: boolean;
+  /** Why it is left out. */
+  readonly obstacle?: string | undefined;
 }
 
 export interface Candidate extends Plan {

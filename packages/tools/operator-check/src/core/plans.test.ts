@@ -47,7 +47,21 @@ describe("plans", () => {
       [held],
       [{ ...held, metadata: { ...held.metadata, deletionTimestamp: "now" } }],
     ]);
-    expect(idsOf(plan({ stages }), "missed-states")).toEqual(["1", "1-2", "2", "3"].map((place) => `missed-states:${place}`));
+    expect(
+      idsOf(
+        plan({ stages }).filter(({ obstacle }) => obstacle),
+        "missed-states",
+      ),
+    ).toEqual(["missed-states:2-3"]);
+  });
+
+  it("throttle each request, unless the client library hides that from the operator", () => {
+    const count = (isByClientGo: boolean): number =>
+      idsOf(
+        plan({ writes: [write("create", "secrets", 2), write("create", "pots", 3)].map((one) => ({ ...one, isByClientGo })) }),
+        "throttle",
+      ).length;
+    expect([count(false), count(true)]).toEqual([2, 1]);
   });
 
   it("have only faults that a real cluster can produce", () => {

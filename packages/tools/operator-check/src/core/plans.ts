@@ -5,11 +5,12 @@
 // P2. Only a write with a resourceVersion conflicts, and the object really changes first.
 // P3. A watch is delayed or expires. Its events are never reordered, or dropped while it continues.
 // P4. Two replicas run only if the operator uses leader election.
-// Nor is it derived if no operator could pass it:
+// It is left out if no operator could pass it:
 // P5. A finalizer cannot hold an object that is deleted before the operator has seen a reason to add it.
 import type { KubeObject } from "@lenj/client";
 import type { Step } from "../check.js";
 import type { FaultKind } from "../result.js";
+import { isBuiltInFinalizer } from "./masks.js";
 import { canonicalName, type Names } from "./names.js";
 import { type Candidate, candidate, describeWrite, type faultScores, requestKind, writeID } from "./plan.js";
 import { stateOf } from "./state.js";
@@ -52,7 +53,10 @@ function planWrites(trace: Trace, names: Names, steps: Steps): Candidate[] {
     const request = describeWrite(write, names);
     const repeats = writes.slice(0, index).filter((other) => describeWrite(other, names) === request).length;
     const isSame = (other: Write): boolean =>
-      other.step === step && other.fields === write.fields && describeWrite(other, names) === request;
+      other.step === step &&
+      other.namespace === write.namespace &&
+      other.fields === write.fields &&
+      describeWrite(other, names) === request;
     if (writes.slice(0, index).filter(isSame).length >= repeatsMax) return [];
     const previous = writes[index - 1]?.step === step ? writes[index - 1] : undefined;
     // Neither a deletion nor the creation of a random name can simply be repeated.
@@ -86,8 +90,8 @@ function planWrites(trace: Trace, names: Names, steps: Steps): Candidate[] {
       plan("crash-before", `The operator crashes before its ${request}`, followsDirectly ? `crash-after ${places[index - 1]}` : undefined),
       plan("lost-response", `The ${request} succeeds, but its response is lost`),
       plan("server-error", `The ${request} fails with 500`),
-      // A client library either retries a 429, or returns it as it does a 500. Long-running requests are never throttled.
-      ...(isExec ? [] : [plan("throttle", `The ${request} is throttled with 429`, `throttle ${verb} ${subresource}`)]),
+      // Long-running requests are never throttled.
+      ...(isExec ? [] : [plan("throttle", `The ${request} is throttled with 429`, `throttle ${write.isByClientGo ? "" : request}`)]),
       ...(write.isConditional ? [plan("conflict", `Another client writes first, so the ${request} fails with 409`)] : []),
       ...(hasLeaderElection && !isExec ? [deposed, ...(isFenced || verb === "delete" ? [] : [exited])] : []),
     ];
@@ -125,7 +129,9 @@ function planReads(trace: Trace, names: Names, steps: Steps): Candidate[] {
 function outrunsFinalizer({ kind, step, lastStep }: Candidate, { stages }: Trace): boolean {
   const before = stages.findLast((stage) => stage.step < step)?.objects ?? [];
   const isNew = ({ uid, finalizers = [] }: NonNullable<KubeObject["metadata"]>): boolean =>
-    finalizers.some((name) => !before.some(({ metadata }) => metadata?.uid === uid && metadata?.finalizers?.includes(name)));
+    finalizers.some(
+      (name) => !isBuiltInFinalizer(name) && !before.some(({ metadata }) => metadata?.uid === uid && metadata?.finalizers?.includes(name)),
+    );
   const held = stages.filter((stage) => stage.step > step && stage.step <= lastStep).flatMap(({ objects }) => objects);
   return kind !== "stale-restart" && held.some(({ metadata }) => metadata?.deletionTimestamp && isNew(metadata));
 }
@@ -139,9 +145,11 @@ export function derivePlans(trace: Trace, names: Names, steps: Steps): Candidate
       ...planStaleRestarts(trace, stage, names),
       ...planWatches(trace, stage, names, originals.get(stage.step)),
     ]),
-  ]
-    .filter((plan) => !outrunsFinalizer(plan, trace))
-    .map((plan) => ({ ...plan, endsEarly: !seesSideEffects(steps) }));
+  ].map((plan) => ({
+    ...plan,
+    endsEarly: !seesSideEffects(steps),
+    obstacle: outrunsFinalizer(plan, trace) ? "an object would be deleted before the operator can add its finalizer" : undefined,
+  }));
 }
 
 /** Each plan lowers the score of the next one of its kind, so that a small budget tries every kind. */
@@ -157,7 +165,8 @@ export function selectPlans(candidates: readonly Candidate[]): Candidate[] {
     const count = counts.get(plan.kind) ?? 0;
     counts.set(plan.kind, count + 1);
     const endsEarly =
-      plan.endsEarly === true && [...classes.values()].some(({ kind, lastStep }) => kind === plan.kind && lastStep === plan.lastStep);
+      plan.endsEarly === true &&
+      [...classes.values()].some(({ kind, lastStep, obstacle }) => !obstacle && kind === plan.kind && lastStep === plan.lastStep);
     classes.set(plan.equivalence, { ...plan, endsEarly, score: plan.score * sameKindDecay ** count });
   }
   return [...classes.values()].sort(byScore);

@@ -3,6 +3,7 @@
 // S1. A plan starts only after the operator has recovered from the previous one, so each fault meets the reference state.
 // S2. The plans of a series are of one kind, so a restart never erases what another kind of fault has left in the operator's memory.
 // S3. A plan that must be followed to the last step is the last of its series. So is one that may rightly end in an earlier state.
+// S4. If the process survives the fault, the run goes on to the last step, because a dead worker or a held lock shows only then.
 import type { Plan } from "./plan.js";
 
 /** Longer series would leave workers idle at the end of a campaign. */
@@ -11,8 +12,12 @@ const lengthMax = 8;
 /** A stale restart does nothing before its last step has settled. */
 const isRestart = ({ kind }: Plan): boolean => kind === "stale-restart";
 
+export const keepsProcess = ({ kind }: Plan): boolean => !/^(crash-.*|stale-restart|missed-states|two-leaders)$/.test(kind);
+
+export const toLastStep = <T extends Plan>(plan: T): T => ({ ...plan, endsEarly: false });
+
 function canPrecede(plan: Plan, next: Plan): boolean {
-  if (!plan.endsEarly || plan.kind !== next.kind) return false;
+  if (!plan.endsEarly || plan.obstacle || next.obstacle || plan.kind !== next.kind) return false;
   return isRestart(plan) ? plan.lastStep <= next.lastStep : plan.step === plan.lastStep && plan.lastStep < next.step;
 }
 

@@ -13,8 +13,11 @@ export interface Write {
   readonly resource: string;
   readonly subresource: string;
   readonly name: string;
+  readonly namespace?: string;
   /** It may carry a resourceVersion, so it can conflict. */
   readonly isConditional: boolean;
+  /** client-go repeats a throttled request by itself, so the operator's code never sees the 429. */
+  readonly isByClientGo?: boolean;
   /** The paths that it changed, where they are known. */
   readonly fields?: string | undefined;
   readonly revisionBefore: number;
@@ -100,8 +103,10 @@ export interface Trace {
   readonly symptomSteps?: Readonly<Record<string, number>>;
   /** The comparisons that gave any of `symptoms`. */
   readonly evidence?: readonly Evidence[] | undefined;
-  /** The state differed from the reference before the fault, so none was injected. */
-  readonly hasDiverged: boolean;
+  /** What differed from the reference before the fault, so that none was injected. */
+  readonly divergence?: string | undefined;
+  /** A step that could not succeed while the fault lasted, so that the fault ended before it. */
+  readonly blockedStep?: number | undefined;
   /** The budget ended while the state still differed. */
   readonly isUndecided: boolean;
   /** The longest silence after which the operator sent a request. */

@@ -99,7 +99,9 @@ describe("a campaign", () => {
             isDryRun: true,
           },
         );
-      await expect(list("", { run: "! mkdir once" })).rejects.toThrow(/Step 2 .* failed.*Other reference runs finished/s);
+      await expect(list("", { run: "echo why; ! mkdir once" })).rejects.toThrow(
+        /Step 2 .* failed.*output: why.*Other reference runs finished/s,
+      );
       const { notes } = await list('setTimeout(() => call("DELETE", "/a"), 300e3)', { delete: "configmap/a" });
       expect(notes.join()).toContain("later than `quiet` was not checked");
     },
@@ -200,6 +202,30 @@ describe("a campaign", () => {
       expect(findings.map(({ plan, story }) => [plan.id, story.filter(({ type }) => type === "fault").length])).toEqual([
         ["server-error:2:create:configmaps:1", 1],
       ]);
+    },
+    timeoutMs,
+  );
+
+  itNeeding(
+    ["linuxX64"],
+    "finds damage to the process that shows only in a later step",
+    async () => {
+      // It stops working after it has repeated one particular request.
+      const file = writeCheck(
+        `let isStuck = false;
+        call("GET", "?watch=true").then((events) =>
+          require("readline").createInterface({ input: events }).on("line", async (line) => {
+            const { name } = JSON.parse(line).object.metadata;
+            if (name.length === 1 && !isStuck)
+              for (const copy of name === "a" ? ["a1", "a2", "a3"] : ["z1"])
+                while ((await call("POST", "", { metadata: { name: copy } })).statusCode === 500) isStuck = /a[23]/.test(copy);
+          }));`,
+        { steps: [{ apply: "map.yaml" }, { apply: { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "z" } } }] },
+      );
+      const { plans } = await runCampaign(await loadCheck(file), { faults: ["server-error"] });
+      expect(plans.flatMap(({ id, outcome }) => (outcome === "passed" ? [] : `${id} ${outcome}`))).toEqual(
+        [2, 3].map((number) => `server-error:1:create:configmaps:${number} failed`),
+      );
     },
     timeoutMs,
   );

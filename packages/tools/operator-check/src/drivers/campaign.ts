@@ -7,7 +7,6 @@
 import { type Check, CheckError } from "../check.js";
 import { listMaskedFields, listUnmatchedPatterns, listUnreachedRequests } from "../core/coverage.js";
 import {
-  commonSymptoms,
   effectsOf,
   exceptEffects,
   type Failure,
@@ -15,11 +14,12 @@ import {
   groupFailures,
   isDifference,
   isExplained,
+  repeatedSymptoms,
 } from "../core/findings.js";
 import { type Candidate, noFault, type Plan } from "../core/plan.js";
 import { derivePlans, selectPlans } from "../core/plans.js";
 import { symptomKey } from "../core/reference.js";
-import { arrangeSeries } from "../core/series.js";
+import { arrangeSeries, keepsProcess, toLastStep } from "../core/series.js";
 import type { Trace } from "../core/trace.js";
 import type { CampaignResult, FaultKind, PlanResult, PlanSummary } from "../result.js";
 import { reportPermissions } from "../testbed/permissions.js";
@@ -56,7 +56,7 @@ const controlRunCount = 7;
 /** A difference that comes and goes may be a rare random choice. Thirty runs miss one that is made every fifth time once in 800 campaigns. */
 const furtherControlRunCount = 20;
 /** A run that breaks, misses its fault or differs before it gets further attempts. */
-const attemptsMax = { usual: 2, afterDivergence: 4 };
+const attemptsMax = { usual: 2, afterDivergence: 6 };
 /** Even the least patient run of a plan sees what the operator does within this silence. */
 const promptMsMax = 20_000;
 /** The more patient run shows that the operator was only unfinished in the other one. */
@@ -66,6 +66,13 @@ const fixedPort = "two replicas cannot listen on the same port; use $(FREE_PORT)
 
 const outOfBudget: Verdict = { outcome: "left-out", reason: "the budget ran out" };
 const undecided: Verdict = { outcome: "undecided", reason: "the budget ended before the operator had time to recover" };
+
+function explainUntriggered({ divergence, symptoms }: Trace): Verdict {
+  const cause = divergence === undefined ? symptoms[0]?.message : `${divergence}; if that is random, list it under \`ignore\``;
+  return cause === undefined
+    ? { outcome: "not-triggered" }
+    : { outcome: "left-out", isBroken: true, reason: `its runs differed before the fault: ${cause}` };
+}
 
 const summaryOf = ({ id, kind, step, lastStep, description }: Plan): PlanSummary => ({
   id,
@@ -197,9 +204,9 @@ class Campaign {
     runs.deadlineMs = options.budgetMs === undefined ? undefined : Date.now() + options.budgetMs;
     let done = 0;
     this.#report("plans", done, plans.length);
-    const judged = new Map<Plan, Verdict>();
+    const judged = new Map<string, Verdict>();
     const onVerdict = (plan: Plan, verdict: Verdict): void => {
-      judged.set(plan, verdict);
+      judged.set(plan.id, verdict);
       if (verdict !== outOfBudget) this.#report("plans", ++done, plans.length);
     };
     await Promise.all(arrangeSeries(plans).map((series, rank) => this.#judgeSeries(series, rank, onVerdict)));
@@ -208,16 +215,16 @@ class Campaign {
     // What has been learned since may explain a failure.
     return Promise.all(
       plans.map(async (plan, rank) => {
-        const verdict = judged.get(plan) ?? outOfBudget;
+        const verdict = judged.get(plan.id) ?? outOfBudget;
         const failure = this.#failures.get(plan.id);
         if (failure === undefined || !isExplained(failure, runs.reference, this.check.ignore)) return resultOf(plan, verdict);
         this.#failures.delete(plan.id);
-        return resultOf(plan, await this.#judge(plan, rank, false));
+        return resultOf(plan, await this.#judge(toLastStep(plan), rank, false));
       }),
     );
   }
 
-  /** The first plan that does not pass is judged alone, and those after it get another run. */
+  /** The first plan that does not pass is judged alone. Those after it get another run, as do those before it that may have caused that. */
   async #judgeSeries(series: readonly Plan[], rank: number, onVerdict: (plan: Plan, verdict: Verdict) => void): Promise<void> {
     const [first, ...others] = series;
     if (first === undefined) return;
@@ -227,8 +234,9 @@ class Campaign {
     const passedCount = trace?.passedCount ?? 0;
     for (const plan of series.slice(0, passedCount + 1))
       this.#addDuration(plan, Math.round((reply?.durationMs ?? 0) / Math.min(passedCount + 1, series.length)));
-    for (const plan of series.slice(0, passedCount)) onVerdict(plan, { outcome: "passed" });
-    const [plan, ...rest] = series.slice(passedCount);
+    const [recovered, [plan, ...rest]] = [series.slice(0, passedCount), series.slice(passedCount)];
+    if (plan !== undefined && (keepsProcess(plan) || !trace?.isTriggered)) rest.unshift(...recovered.map(toLastStep));
+    else for (const one of recovered) onVerdict(one, { outcome: "passed" });
     if (plan === undefined) return;
     const verdict = trace?.isUndecided ? undecided : this.#judge(plan, rank, true, trace?.isTriggered ? trace : undefined);
     await Promise.all([Promise.resolve(verdict).then((one) => onVerdict(plan, one)), this.#judgeSeries(rest, rank, onVerdict)]);
@@ -243,15 +251,15 @@ class Campaign {
   }
 
   async #attempt(plan: Plan, attempt: Attempt, number = 1): Promise<Trace | Verdict> {
-    if (this.#lacksPort(plan)) return { outcome: "left-out", reason: fixedPort };
+    if (plan.obstacle !== undefined || this.#lacksPort(plan)) return { outcome: "left-out", reason: plan.obstacle ?? fixedPort };
     const reply = await this.runs.runSeries([plan], { ...attempt, isFirst: attempt.isFirst === true && number === 1 });
     if (reply === undefined) return outOfBudget;
     this.#addDuration(plan, reply.durationMs ?? 0);
     const trace = "trace" in reply ? reply.trace : undefined;
     if (trace?.isUndecided) return undecided;
     if (trace?.isTriggered) return trace;
-    if (number < attemptsMax[trace?.hasDiverged ? "afterDivergence" : "usual"]) return this.#attempt(plan, attempt, number + 1);
-    if ("trace" in reply) return { outcome: "not-triggered" };
+    if (number < attemptsMax[trace?.divergence ? "afterDivergence" : "usual"]) return this.#attempt(plan, attempt, number + 1);
+    if ("trace" in reply) return explainUntriggered(reply.trace);
     if (plan.kind !== "two-leaders" || !reply.isPortConflict) {
       // Findings are worth reporting even if the campaign is incomplete.
       if (this.#failures.size === 0) throw new CheckError(`Cannot run the plan ${plan.id}. ${reply.error}`);
@@ -280,7 +288,7 @@ class Campaign {
     for (let [repeats, misses] = [0, 0]; repeats < (isKnown() ? 1 : 2); ) {
       const again = await this.#attempt(plan, { rank, isLastConfirmation: repeats === 1 });
       if ("outcome" in again && again.outcome === "undecided") return again;
-      const repeated = "outcome" in again ? [] : commonSymptoms(again.symptoms, symptoms);
+      const repeated = "outcome" in again ? [] : repeatedSymptoms(again.symptoms, symptoms, this.runs.reference);
       if (!("outcome" in again) && repeated.length > 0) {
         ({ writes, story, evidence } = again);
         [symptoms, repeats, misses] = [repeated, repeats + 1, 0];

@@ -10,6 +10,7 @@ import type { Names } from "../core/names.js";
 import { type Comparison, compareDeletions, compareState, sortSymptoms } from "../core/oracles.js";
 import type { Plan } from "../core/plan.js";
 import { type Reference, symptomKey } from "../core/reference.js";
+import { keepsProcess } from "../core/series.js";
 import { type State, stateOf } from "../core/state.js";
 import { type Evidence, type Snapshot, type Stage, stagesOf, type Trace } from "../core/trace.js";
 import type { Symptom } from "../result.js";
@@ -45,7 +46,8 @@ export class FaultyRun extends Run {
   readonly #stages: Stage[] = [];
   readonly #accepted = new Set<string>();
   #skippedStep: number | undefined;
-  #hasDiverged = false;
+  #divergence: string | undefined;
+  #blockedStep: number | undefined;
   /** After the previous stage, and after this one. */
   #states: [previous?: Settled | undefined, current?: Settled] = [];
   readonly #evidence: Evidence[] = [];
@@ -70,8 +72,13 @@ export class FaultyRun extends Run {
         await this.#executeStage(steps);
         while (this.#beginNextPlan()) if (await this.#injector.afterStage(steps[0])) await this.#judge();
         const { isTriggered, plan } = this.#injector;
-        if (isTriggered ? this.#symptoms().length > 0 : this.#hasDiverged && this.#passedCount > 0) break;
-        if (steps[0] >= plan.lastStep && (plan.endsEarly || !isTriggered || this.#hasOtherHistory()) && !this.#hasDiverged) break;
+        if (isTriggered ? this.#symptoms().length > 0 : this.#divergence && this.#passedCount > 0) break;
+        if (
+          steps[0] >= plan.lastStep &&
+          ((plan.endsEarly && !keepsProcess(plan)) || !isTriggered || this.#hasOtherHistory()) &&
+          !this.#divergence
+        )
+          break;
       }
     } catch (error) {
       if (error instanceof StepError)
@@ -90,7 +97,8 @@ export class FaultyRun extends Run {
       passedCount,
       isTriggered,
       isUndecided,
-      hasDiverged: isSample && this.#hasDiverged,
+      divergence: isSample ? this.#divergence : undefined,
+      blockedStep: this.#blockedStep,
       symptoms,
       evidence: this.#evidence,
       accepted: [...this.#accepted],
@@ -122,7 +130,12 @@ export class FaultyRun extends Run {
 
   protected override async whileStepRuns(idleMs: number): Promise<void> {
     await super.whileStepRuns(idleMs);
-    if (idleMs > Math.max(this.operator.check.quietMs, commandMsMin)) await this.#injector.end();
+    if (idleMs > Math.max(this.operator.check.quietMs, commandMsMin)) await this.#endFaultEarly();
+  }
+
+  async #endFaultEarly(): Promise<void> {
+    if (this.#injector.isActive) this.#blockedStep = this.operator.step;
+    await this.#injector.end();
   }
 
   #symptoms(): Symptom[] {
@@ -164,12 +177,12 @@ export class FaultyRun extends Run {
       const mayBeEarly =
         wasTriggered && this.operator.check.steps[step]?.type === "run" && !this.#skipsAhead && !this.fault.isLastConfirmation;
       if (!(error instanceof StepError && (injector.isActive || wasTriggered !== injector.isTriggered || mayBeEarly))) throw error;
-      await injector.end();
+      await this.#endFaultEarly();
       await this.quiescence.settle(this.#patience());
       await this.executeStep(step, this.#patience());
     }
     const { plan } = injector;
-    if (step < plan.lastStep && (injector.isActive || (plan.kind === "lagging-watch" && step === plan.step && !this.#hasDiverged))) {
+    if (step < plan.lastStep && (injector.isActive || (plan.kind === "lagging-watch" && step === plan.step && !this.#divergence))) {
       await injector.endure();
       // The next step may count on the removal of an object that the operator's finalizer holds.
       if (injector.isActive && !recorder.objects.some(({ metadata }) => metadata?.deletionTimestamp))
@@ -241,7 +254,7 @@ export class FaultyRun extends Run {
     if (injector.isTriggered && symptoms.length > 0)
       this.#evidence.push({ step, snapshot, previous: this.#states[0]?.snapshot, skippedStep: this.#skippedStep });
     if (!injector.isTriggered && symptoms.length > 0) {
-      this.#hasDiverged = true;
+      this.#divergence ??= [symptoms[0]?.subject, symptoms[0]?.fields[0]?.path].filter(Boolean).join(" ");
       injector.cancel();
     }
     this.#states[1] = { snapshot, state: stateOf(snapshot, injector.reference.names) };

@@ -166,7 +166,7 @@ export class Operator {
   async #onCall(call: Call, replica: Replica): Promise<Decision> {
     const { recorder } = this;
     const { resource, query, body } = call;
-    const { verb, name, subresource, path } = call.info;
+    const { verb, name, namespace, subresource, path } = call.info;
     await (replica.clockSet ??= this.#setClock(replica, call));
     replica.hasConnected = true;
     const isRelevant = !this.#isNoise(resource, name);
@@ -188,8 +188,20 @@ export class Operator {
     }
     if (query.get("resourceVersion") === "0" && verb !== "get") this.staleReadable.add(resource);
     const isConditional = verb === "update" || (verb === "patch" && body.includes("resourceVersion"));
+    const isByClientGo = call.userAgent.includes(" kubernetes/");
     const { revision } = recorder;
-    const write = { step: this.step, verb, resource, subresource, name, isConditional, revisionBefore: revision, revisionAfter: revision };
+    const write = {
+      step: this.step,
+      verb,
+      resource,
+      subresource,
+      name,
+      namespace,
+      isConditional,
+      isByClientGo,
+      revisionBefore: revision,
+      revisionAfter: revision,
+    };
     const decision = call.isWrite && isRelevant ? await this.onWrite(write, call, replica) : undefined;
     if (decision !== undefined && typeof decision !== "function") return decision;
     return (code, object) => {
@@ -198,10 +210,10 @@ export class Operator {
         recorder.created[object.metadata?.uid ?? ""] = this.step;
       }
       this.#recordAccess(call, code, object);
-      this.hasStrictLock ||= isLock(object) && !/ kubernetes\/|^Go-http/.test(call.userAgent);
+      this.hasStrictLock ||= isLock(object) && !isByClientGo && !call.userAgent.startsWith("Go-http");
       if (isLock(object) && verb !== "delete") this.locks.set(`${resource}/${object.metadata?.name}`, object);
       if (!isRelevant || isNoise(object)) return "send";
-      this.loops.onRequest(request);
+      this.loops.onRequest(namespace ? `${request} in ${namespace}` : request);
       const isEffective = call.isWrite && this.#recordWrite({ ...write, name: name || (object.metadata?.name ?? "") }, code, object);
       return decision?.(code, isEffective) ?? "send";
     };
@@ -220,7 +232,8 @@ export class Operator {
   /** Returns whether the write changed anything. */
   #recordWrite(write: Write, code: number, object: KubeObject & { items?: KubeObject[] }): boolean {
     const { recorder } = this;
-    const request = formatRequest(write);
+    const isElsewhere = write.namespace && write.namespace !== this.check.namespace && write.resource !== "namespaces";
+    const request = formatRequest(write) + (isElsewhere ? ` in ${write.namespace}` : "");
     if (code >= 300) {
       recorder.tell("write", `${request} (failed with ${code})`);
       return false;

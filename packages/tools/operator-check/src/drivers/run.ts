@@ -6,6 +6,12 @@ import type { Patience, Quiescence } from "./quiescence.js";
 
 export class StepError extends Error {}
 
+const outputLengthMax = 300;
+
+/** A command's failure has its standard output. */
+const describeFailure = ({ message, output = "" }: Error & { output?: string }): string =>
+  output.trim() === "" ? message : `${message} (output: ${output.trim().slice(-outputLengthMax).replace(/\s+/g, " ")})`;
+
 export abstract class Run {
   constructor(
     readonly operator: Operator,
@@ -40,7 +46,7 @@ export abstract class Run {
       const timeout = AbortSignal.timeout(operator.check.timeoutMs);
       const work = operator.testbed
         .executeStep(step, AbortSignal.any([quiescence.signal, timeout]))
-        .catch((error: Error) => fail(timeout.aborted ? "it timed out" : error.message));
+        .catch((error: Error) => fail(timeout.aborted ? "it timed out" : describeFailure(error)));
       return quiescence.drive(work, (idleMs) => this.whileStepRuns(idleMs));
     };
     if (!(await isDone()) && !(await quiescence.settle({ ...patience, isDone }))) fail("its condition never held");
@@ -60,7 +66,6 @@ export abstract class Run {
       passedCount: 0,
       isTriggered: false,
       symptoms: sortSymptoms([...recorder.symptoms.values()]),
-      hasDiverged: false,
       isUndecided: false,
       delayMsMax: this.quiescence.delayMsMax,
       silenceMsMax: this.quiescence.silenceMsMax,

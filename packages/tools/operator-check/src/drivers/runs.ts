@@ -123,14 +123,14 @@ export class Runs {
   }
 
   #learn(trace: Trace, plan: Plan): void {
-    const { isTriggered, symptoms, isUndecided, hasDiverged, delayMsMax } = trace;
+    const { isTriggered, symptoms, isUndecided, divergence, delayMsMax } = trace;
     if (isTriggered && symptoms.length === 0 && !isUndecided) {
       this.#retryMs.set(plan.kind, Math.max(this.#retryMs.get(plan.kind) ?? 0, delayMsMax));
       this.delays.retryMs = Math.max(...this.#retryMs.values());
     }
-    if (!(hasDiverged || plan.kind === "none") || !this.#isComplete(trace)) return;
+    if (!(divergence || plan.kind === "none") || !this.#isComplete(trace)) return;
     this.samples.push({ ...trace, symptoms: [] });
-    if (hasDiverged) this.reference = learnReference(this.samples);
+    if (divergence) this.reference = learnReference(this.samples);
   }
 
   async #run(
@@ -144,17 +144,19 @@ export class Runs {
       return parts && { ...parts, check: this.check, seed: ++this.count, lab: this.lab };
     });
     if (reply === undefined) return undefined;
-    const { passedCount, isTriggered, hasDiverged, symptoms } = "trace" in reply ? reply.trace : ({} as Partial<Trace>);
+    const { passedCount, isTriggered, divergence, symptoms } = "trace" in reply ? reply.trace : ({} as Partial<Trace>);
     debug(
       "%s %d ms %j",
       id ?? "reference",
       reply.durationMs,
-      "error" in reply ? reply : { passedCount, isTriggered, hasDiverged, symptoms },
+      "error" in reply ? reply : { passedCount, isTriggered, divergence, symptoms },
     );
     if ("error" in reply) return reply;
-    const { accesses, accepted, clockProblem } = reply.trace;
+    const { accesses, accepted, clockProblem, blockedStep } = reply.trace;
     for (const field of accepted) this.accepted.add(field);
     for (const access of accesses) this.accesses.set(JSON.stringify(access), access);
+    if (blockedStep !== undefined)
+      this.notes.add(`Step ${blockedStep + 1} needs the operator's work, so some faults that were to last longer ended there.`);
     if (clockProblem !== undefined) this.notes.add(`The operator's clock ran in real time, because ${clockProblem}.`);
     return reply;
   }

@@ -72,8 +72,9 @@ export function describeVerdict({ findings, plans, lacksPermissions, permissions
       ? plural(findings.length, "finding")
       : `${plural(findings.length - knownCount, "new finding")}, ${knownCount} in the baseline`,
     ...(lacksPermissions ? [plural(permissions?.missing.length ?? 0, "missing permission")] : []),
-    ...(count("undecided") > 0 ? [`${plural(count("undecided"), "plan")} undecided`] : []),
-    ...(count("left-out") > 0 ? [`${plural(count("left-out"), "plan")} left out`] : []),
+    ...(["undecided", "unconfirmed", "not-triggered", "left-out"] as const)
+      .filter((outcome) => count(outcome) > 0)
+      .map((outcome) => `${plural(count(outcome), "plan")} ${outcome.replace("-", " ")}`),
   ].join(", ");
 }
 
@@ -100,13 +101,14 @@ export function describeCoverage({ plans, prunedCount, runCount, durationMs, del
       ? []
       : [`Undecided (${undecided[0]?.reason}): ${tally(undecided.map(({ kind }) => kind))}. Raise --budget.`]),
     `The operator's longest delay before a request was ${describeDelay(delays.resyncMs)} without faults${recovery}.`,
-    ...having("unconfirmed").map(({ id }) => `Plan ${id} showed a symptom that did not repeat.`),
+    ...having("unconfirmed").map(({ id, reason = "a symptom did not repeat" }) => `Plan ${id} is unconfirmed: ${reason}.`),
     ...notes,
   ];
 }
 
 const maskTitles: Readonly<Record<MaskedField["reason"], string>> = {
-  varies: "Fields that differ between runs without faults, of which only the presence, fixed words and relations are compared",
+  varies:
+    "Fields that differ between runs without faults, of which only the presence, fixed words, number of lines and relations are compared",
   unstable: "Fields and objects that only some runs without faults have, which are not compared",
   drifts: "Fields and objects that change as time passes, which are not compared",
   accepted:

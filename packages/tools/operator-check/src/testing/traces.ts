@@ -29,7 +29,6 @@ export const traceOf = (states: readonly (readonly KubeObject[])[], parts: Parti
   passedCount: 0,
   isTriggered: false,
   symptoms: [],
-  hasDiverged: false,
   isUndecided: false,
   delayMsMax: 0,
   noise: [],
