@@ -29,6 +29,7 @@ const maskedPaths: Readonly<Record<string, readonly string[]>> = {
     "status.*ontainerStatuses[*].*tate.terminated.containerID",
   ],
   PersistentVolumeClaim: ["metadata.annotations.volume.kubernetes.io/selected-node"],
+  "CronJob.batch": ["status"],
   "Deployment.apps": ["metadata.annotations.deployment.kubernetes.io/revision", ...history],
   "DaemonSet.apps": ["metadata.annotations.deprecated.daemonset.template.generation", ...history],
   "StatefulSet.apps": ["status.currentRevision", "status.currentReplicas", "status.updateRevision", ...history],
@@ -70,12 +71,18 @@ export const isFinishedJob = (object: KubeObject & { status?: { conditions?: { t
   typeOf(object) === "Job.batch" &&
   object.status?.conditions?.some(({ type, status }) => /^(Complete|Failed)$/.test(type) && status === "True") === true;
 
+/** Whether a run has it depends on the time of day. */
+export const isScheduledJob = (object: KubeObject): boolean =>
+  typeOf(object) === "Job.batch" && object.metadata?.annotations?.["batch.kubernetes.io/cronjob-scheduled-timestamp"] !== undefined;
+
 /** Bookkeeping of built-in controllers, which follows from objects that are compared. */
 export function isBookkeeping(object: KubeObject): boolean {
   const { labels = {}, annotations = {} } = object.metadata ?? {};
   switch (typeOf(object)) {
     case "ReplicaSet.apps":
       return isDerived(object);
+    case "Job.batch":
+      return isScheduledJob(object);
     case "PersistentVolume":
       return "pv.kubernetes.io/provisioned-by" in annotations;
     case "EndpointSlice.discovery.k8s.io":

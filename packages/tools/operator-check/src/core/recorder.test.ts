@@ -55,6 +55,18 @@ describe("the recorder", () => {
     ]);
   });
 
+  it("has the same state whether or not a CronJob was due", () => {
+    const { recorder, put } = record();
+    const apiVersion = "batch/v1";
+    put(objectOf("CronJob", "c", { apiVersion, status: {} }));
+    const before = recorder.snapshot();
+    put(objectOf("CronJob", "c", { apiVersion, status: { active: [{ name: "c-1" }] } }));
+    put(objectOf("Job", "c-1", { apiVersion }, { annotations: { "batch.kubernetes.io/cronjob-scheduled-timestamp": "now" } }));
+    put(objectOf("Pod", "p", {}, { ownerReferences: [{ uid: "Job c-1" }] }));
+    put(objectOf("Job", "manual", { apiVersion }));
+    expect(messagesOf(before, recorder.snapshot())).toEqual(["Job/default/manual is left behind without an owner"]);
+  });
+
   it("counts the restarts of a workload, of which only a timestamp tells", () => {
     const run = (...seconds: number[]) => {
       const { recorder, put } = record();

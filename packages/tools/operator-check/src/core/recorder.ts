@@ -4,7 +4,7 @@ import { compileCondition } from "@lenj/experiments/conditions";
 import type { Check } from "../check.js";
 import type { StoryEntry, Symptom } from "../result.js";
 import type { Change } from "../testbed.js";
-import { identitiesOf, isBookkeeping, isDerived, isFinishedJob, isNoise, rollsOut } from "./masks.js";
+import { identitiesOf, isBookkeeping, isDerived, isFinishedJob, isNoise, isScheduledJob, rollsOut } from "./masks.js";
 import { noNames } from "./names.js";
 import { keysOf, symptomKey } from "./reference.js";
 import { compileIgnore, type Fields, flatten, type IgnoreTest, outdatedGeneration, subjectOf } from "./state.js";
@@ -39,6 +39,8 @@ export class Recorder {
   invariantError: string | undefined;
   readonly #objects = new Map<string, { readonly object: KubeObject; readonly fields: Fields }>();
   readonly #settled = new Set<string>();
+  /** The UIDs of the Jobs of CronJobs, and of their pods. */
+  readonly #scheduled = new Set<string | undefined>();
   readonly #deleted: KubeObject[] = [];
   readonly #removedJobs = new Map<string, KubeObject>();
   readonly #restarts: KubeObject[] = [];
@@ -91,7 +93,12 @@ export class Recorder {
         revision,
         changed.filter((path) => fields[path] !== outdatedGeneration),
       );
-    for (const path of this.#isIgnored(subject) ? [] : type === "MODIFIED" ? changed : [""]) {
+    if (isScheduledJob(object)) this.#scheduled.add(uid);
+    if (object.kind === "Pod" && this.#scheduled.has(object.metadata?.ownerReferences?.[0]?.uid)) {
+      this.#scheduled.add(uid);
+      this.noise.add("Pod/* (of CronJobs)");
+    }
+    for (const path of this.#isIgnored(subject) || this.#scheduled.has(uid) ? [] : type === "MODIFIED" ? changed : [""]) {
       this.updates.push({
         object: { apiVersion: object.apiVersion ?? "", kind: object.kind ?? "", metadata: object.metadata ?? {} },
         path,
@@ -128,7 +135,7 @@ export class Recorder {
       this.writes.some(({ verb, subresource, name }) => (verb === "delete" || subresource === "eviction") && name === metadata?.name);
     const deleted = this.#deleted.filter((object) => !isDerived(object) || isByOperator(object));
     return {
-      objects: this.objects,
+      objects: this.objects.filter(({ kind, metadata }) => kind !== "Pod" || !this.#scheduled.has(metadata?.uid)),
       deleted,
       gone: [...this.#deleted],
       restarts: [...this.#restarts],
