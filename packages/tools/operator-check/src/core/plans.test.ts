@@ -55,6 +55,19 @@ describe("plans", () => {
     ).toEqual(["missed-states:2-3"]);
   });
 
+  it("do not hide the version whose pods an unfinished rollout keeps", () => {
+    const web = (generation: number, replicas: number) => [
+      objectOf("Deployment", "web", { apiVersion: "apps/v1", status: { replicas, updatedReplicas: 1 } }, { generation }),
+    ];
+    const { stages } = traceOf([web(1, 1), web(2, 2), web(3, 1)]);
+    expect(
+      idsOf(
+        plan({ stages }).filter(({ obstacle }) => obstacle),
+        "missed-states",
+      ),
+    ).toEqual(["missed-states:1-2"]);
+  });
+
   it("throttle each request, unless the client library hides that from the operator", () => {
     const count = (isByClientGo: boolean): number =>
       idsOf(

@@ -5,13 +5,10 @@
 // P2. Only a write with a resourceVersion conflicts, and the object really changes first.
 // P3. A watch is delayed or expires. Its events are never reordered, or dropped while it continues.
 // P4. Two replicas run only if the operator uses leader election.
-// It is left out if no operator could pass it:
-// P5. A finalizer cannot hold an object that is deleted before the operator has seen a reason to add it.
-import type { KubeObject } from "@lenj/client";
 import type { Step } from "../check.js";
 import type { FaultKind } from "../result.js";
-import { isBuiltInFinalizer } from "./masks.js";
 import { canonicalName, type Names } from "./names.js";
+import { findObstacle } from "./obstacles.js";
 import { type Candidate, candidate, describeWrite, type faultScores, requestKind, writeID } from "./plan.js";
 import { stateOf } from "./state.js";
 import type { Trace, Write } from "./trace.js";
@@ -125,17 +122,6 @@ function planReads(trace: Trace, names: Names, steps: Steps): Candidate[] {
   });
 }
 
-/** P5. */
-function outrunsFinalizer({ kind, step, lastStep }: Candidate, { stages }: Trace): boolean {
-  const before = stages.findLast((stage) => stage.step < step)?.objects ?? [];
-  const isNew = ({ uid, finalizers = [] }: NonNullable<KubeObject["metadata"]>): boolean =>
-    finalizers.some(
-      (name) => !isBuiltInFinalizer(name) && !before.some(({ metadata }) => metadata?.uid === uid && metadata?.finalizers?.includes(name)),
-    );
-  const held = stages.filter((stage) => stage.step > step && stage.step <= lastStep).flatMap(({ objects }) => objects);
-  return kind !== "stale-restart" && held.some(({ metadata }) => metadata?.deletionTimestamp && isNew(metadata));
-}
-
 export function derivePlans(trace: Trace, names: Names, steps: Steps): Candidate[] {
   const originals = findOriginals(trace, names, steps);
   return [
@@ -148,7 +134,7 @@ export function derivePlans(trace: Trace, names: Names, steps: Steps): Candidate
   ].map((plan) => ({
     ...plan,
     endsEarly: !seesSideEffects(steps),
-    obstacle: outrunsFinalizer(plan, trace) ? "an object would be deleted before the operator can add its finalizer" : undefined,
+    obstacle: findObstacle(plan, trace),
   }));
 }
 
