@@ -15,6 +15,7 @@ import { decodeText, lineAt } from "./decode-text.js";
 import loadYAMLLibrary from "./library.cjs";
 import { resolvePlain } from "./scalar.js";
 import { syntaxError } from "./syntax-error.js";
+import { parseUnindented } from "./unindented.js";
 import { YAMLError } from "./yaml-error.js";
 
 export interface YAMLDocument {
@@ -71,7 +72,8 @@ export function parseYAMLDocuments(
     // Directives alone make no document, and their problems lie with the stream.
     const stray = "empty" in documents ? [...documents.errors, ...documents.warnings][0] : undefined;
     if (stray !== undefined) throw syntaxError(stray, text);
-    return (documents as Document.Parsed[]).flatMap((document) => {
+    const mayBeUnindented = documents.some(({ errors }) => errors.some(({ code }) => code === "MISSING_CHAR" || code === "BAD_INDENT"));
+    return ((mayBeUnindented && parseUnindented(library, text, syntaxOnly)) || (documents as Document.Parsed[])).flatMap((document) => {
       const [problem] = document.errors;
       if (problem !== undefined) throw syntaxError(problem, text);
       if (document.directives.yaml.explicit === true && document.directives.yaml.version !== "1.1") {

@@ -94,6 +94,13 @@ describe("structure", () => {
     expect([value("---\na: 1\n---\n"), value(""), value("# only a comment\n")]).toEqual([{ a: 1 }, null, null]);
   });
 
+  it("ignores the indentation within quotes and brackets", () => {
+    expect(value("a:\n  b: 'x\n  y: z'\n  c: \"p\nq\"\n  d: [1,\n  {e:\n2}\n]\n  f: g\nh: 3")).toEqual({
+      a: { b: "x y: z", c: "p q", d: [1, { e: 2 }], f: "g" },
+      h: 3,
+    });
+  });
+
   it("ends lines as any system does", () => {
     for (const end of ["\n", "\r\n", "\r"]) expect(value(["a: |", "  x", "  y", "b: 1", ""].join(end))).toEqual({ a: "x\ny\n", b: 1 });
   });
