@@ -81,6 +81,14 @@ describe("createCustomResourceRules()", () => {
     ]);
   });
 
+  it.each<JSONSchemaProps>([
+    { not: { properties: { a: { maxLength: 0 } } } },
+    { oneOf: [{ properties: { a: { enum: ["x"] } } }, { properties: { a: { enum: ["y"] } } }] },
+  ])("accepts a valid update that leaves a field of %j unchanged", (junctor) => {
+    const rules = rulesOf({ type: "object", properties: { a: { type: "string" }, b: { type: "integer" } }, ...junctor });
+    expect(rules.validateUpdate(objectOf({ a: "x", b: 2 }), objectOf({ a: "x", b: 1 }))).toEqual([]);
+  });
+
   it("looks at the replicas that a scale subresource names", () => {
     const rules = createCustomResourceRules({ type: "object" }, { specReplicasPath: ".spec.replicas" });
     expect(rules.validateCreate(objectOf({ replicas: -1 })).map(formatFieldError)).toEqual([

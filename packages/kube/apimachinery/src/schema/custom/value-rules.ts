@@ -3,7 +3,7 @@
 // Owns:  the compiled form of a schema.
 // Not:   uniqueness in lists (list-types.ts), metadata (embedded.ts), rules in CEL.
 // V1. Every finding is reported, in upstream's words, also where those are odd: clients and people match on them.
-// V2. On update, what did not change is not reported (ratcheting).
+// V2. On update, what did not change is not reported (ratcheting). That does not apply within allOf, anyOf, oneOf and not.
 // Source: k8s.io/kube-openapi pkg/validation/validate, k8s.io/apiextensions-apiserver pkg/apiserver/validation.
 
 import { equalJSON } from "@lenj/cel";
@@ -80,7 +80,7 @@ class SchemaNode {
     return silent;
   }
 
-  validate(value: unknown, path: string, before: Correlated | undefined): Outcome {
+  validate(value: unknown, path: string, before?: Correlated): Outcome {
     const outcome = new Outcome();
     if (value === null || value === undefined) {
       outcome.checks = 1;
@@ -94,7 +94,7 @@ class SchemaNode {
       else outcome.add(finding);
       outcome.checks++;
     }
-    this.#checkJunctors(value, path, { before, outcome });
+    this.#checkJunctors(value, path, outcome);
     if (typeof value === "string") this.#checkString(value, path, outcome);
     else if (typeof value === "number" || typeof value === "bigint") this.#checkNumber(value, path, outcome);
     else if (Array.isArray(value)) this.#checkList(value, path, { before, outcome });
@@ -125,28 +125,27 @@ class SchemaNode {
       outcome.add(enumFinding(path, value, allowed));
   }
 
-  #checkJunctors(value: unknown, path: string, { before, outcome }: Progress): void {
-    if (this.#anyOf.length > 0) this.#checkAnyOf(value, path, { before, outcome });
-    if (this.#oneOf.length > 0) this.#checkOneOf(value, path, { before, outcome });
+  #checkJunctors(value: unknown, path: string, outcome: Outcome): void {
+    if (this.#anyOf.length > 0) this.#checkAnyOf(value, path, outcome);
+    if (this.#oneOf.length > 0) this.#checkOneOf(value, path, outcome);
     if (this.#allOf.length > 0) {
       let valid = 0;
       for (const branch of this.#allOf) {
-        const result = branch.validate(value, path, before);
+        const result = branch.validate(value, path);
         if (result.isValid) valid++;
         outcome.merge(result);
       }
       const none = valid === 0 ? ". None validated" : "";
       if (valid !== this.#allOf.length) outcome.add(plainFinding(`${quote(path)} must validate all the schemas (allOf)${none}`));
     }
-    if (this.#not?.validate(value, path, before).isValid === true)
-      outcome.add(plainFinding(`${quote(path)} must not validate the schema (not)`));
+    if (this.#not?.validate(value, path).isValid === true) outcome.add(plainFinding(`${quote(path)} must not validate the schema (not)`));
     outcome.checks += 2;
   }
 
-  #checkAnyOf(value: unknown, path: string, { before, outcome }: Progress): void {
+  #checkAnyOf(value: unknown, path: string, outcome: Outcome): void {
     let best: Outcome | undefined;
     for (const branch of this.#anyOf) {
-      const result = branch.validate(value, path, before);
+      const result = branch.validate(value, path);
       if (result.isValid) return outcome.merge(result);
       if (best === undefined || result.checks > best.checks) best = result;
     }
@@ -154,8 +153,8 @@ class SchemaNode {
     if (best !== undefined) outcome.merge(best);
   }
 
-  #checkOneOf(value: unknown, path: string, { before, outcome }: Progress): void {
-    const results = this.#oneOf.map((branch) => branch.validate(value, path, before));
+  #checkOneOf(value: unknown, path: string, outcome: Outcome): void {
+    const results = this.#oneOf.map((branch) => branch.validate(value, path));
     const valid = results.filter((result) => result.isValid);
     if (valid.length === 1) return outcome.merge(valid[0] as Outcome);
     const found = valid.length === 0 ? "Found none valid" : `Found ${valid.length} valid alternatives`;
