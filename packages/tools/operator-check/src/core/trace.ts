@@ -138,8 +138,20 @@ export const formatRequest = ({ verb, resource, name, subresource }: Pick<Write,
 const entriesBefore = 6;
 const entriesAfter = { write: 14, log: 8 };
 
+/** A write that is repeated, with at most log lines in between, becomes one entry. */
+function foldRepeats(story: readonly StoryEntry[]): StoryEntry[] {
+  const folded: (StoryEntry & { count: number })[] = [];
+  for (const entry of story) {
+    const index = entry.type === "write" ? folded.findLastIndex(({ type }) => type !== "log") : -1;
+    const [same] = folded[index]?.text === entry.text ? folded.splice(index) : [];
+    folded.push({ ...entry, count: (same?.count ?? 0) + 1 });
+  }
+  return folded.map(({ type, text, count }) => ({ type, text: count > 1 ? `${text}, ${count} times` : text }));
+}
+
 /** Keeps steps, faults and process events, and the writes and log lines around each fault, each exit and the end. */
-export function abridgeStory(story: readonly StoryEntry[]): StoryEntry[] {
+export function abridgeStory(whole: readonly StoryEntry[]): StoryEntry[] {
+  const story = foldRepeats(whole);
   const kept = new Set<StoryEntry>(story.slice(-entriesBefore));
   for (const [index, entry] of story.entries()) {
     if (entry.type === "write" || entry.type === "log") continue;
