@@ -2,6 +2,7 @@
 import { invariant } from "@lenj/base";
 import type { KubeObject } from "@lenj/client";
 import type { Oracle, Symptom } from "../result.js";
+import { type Difference, differsOnlyInAge, findDormantCondition, followsMaskedField } from "./harmless.js";
 import { isBuiltInFinalizer } from "./masks.js";
 import { noNames } from "./names.js";
 import { countSubjects, type Expectation, keyOf, keysOf, type Reference } from "./reference.js";
@@ -10,15 +11,12 @@ import {
   compileIgnore,
   type Entry,
   exceptOriginals,
-  type Fields,
   flatten,
   type IgnoreTest,
   itemsSuffix,
   type State,
-  separator,
   stateOf,
   subjectOf,
-  superseded,
   withOriginals,
 } from "./state.js";
 import type { Snapshot } from "./trace.js";
@@ -63,14 +61,6 @@ const times = (count: number): string => ["never", "once", "twice"][count] ?? `$
 const isTerminating = (entry: Entry | undefined): boolean => entry?.fields["metadata.deletionTimestamp"] !== undefined;
 const stuck = (subject: string, finalizers: string): Symptom =>
   symptomOf("stuck-finalizer", subject, `is still terminating, held by the finalizer ${finalizers}`);
-
-/** Many operators add a condition only once it has been true. A fault can make that happen, and only a missed step can prevent it. */
-function findDormantCondition(path: string, expected: Fields, actual: Fields, hasSkippedStep: boolean): string | undefined {
-  const condition = /^status\.conditions\[[^\]]*\]/.exec(path)?.[0];
-  if (/\[(Ready|Available)\]$/.test(condition ?? "")) return undefined;
-  const change = [expected, actual].map((fields) => fields[`${condition}.status`]).join();
-  return change === ",False" || (change === "False," && hasSkippedStep) ? condition : undefined;
-}
 
 function compareExistence(subject: string, expected: Entry | undefined, actual: Entry | undefined): Symptom | undefined {
   const surplus = (actual?.count ?? 0) - (expected?.count ?? 0);
@@ -168,24 +158,6 @@ function compareEvents(snapshot: Snapshot, state: State, expectation: Expectatio
       return [symptomOf(count > wanted ? oracle : "end-state", subject, predicate)];
     });
   });
-}
-
-type Difference = Symptom["fields"][number];
-
-/** The field repeats a masked one, such as a pod's node. Small numbers are often equal by chance, so their keys must agree too. */
-function followsMaskedField({ path, expected, actual }: Difference, wanted: State, state: State): boolean {
-  if (!expected || !actual) return false;
-  const isPlausible = (other: string): boolean =>
-    !/^\d+$/.test(expected) || path.toLowerCase().includes(other.slice(other.lastIndexOf(".") + 1).toLowerCase());
-  return Object.entries(wanted).some(([subject, { masked }]) =>
-    Object.keys(masked).some((other) => masked[other] === expected && state[subject]?.masked[other] === actual && isPlausible(other)),
-  );
-}
-
-/** After a missed step, the operator creates the objects of several steps at once, so none of them supersedes another. */
-function differsOnlyInAge({ expected = "", actual = "" }: Difference): boolean {
-  const valuesOf = (text: string): string => [...new Set(text.replaceAll(superseded, "").split(separator))].sort().join();
-  return expected.includes(superseded) && valuesOf(expected) === valuesOf(actual);
 }
 
 function compareFields(

@@ -70,6 +70,7 @@ describe("fields", () => {
     const runs = [state("10.96.0.5", "10.96.0.5")];
     expect(differences(runs, state("10.96.7.7", "10.96.7.7"))).toEqual([]);
     expect(differences(runs, state("10.96.7.7", "10.96.0.5"), { former: [["10.96.0.5", "address"]] })).toEqual(["peer"]);
+    expect(differences([state("10.96.0.5", "10-96-0-5.pod")], state("10.96.7.7", "10-96-7-7.pod"))).toEqual([]);
     expect(differ({ cidr: "10.244.1.0/24" }, { cidr: "10.244.2.0/24" })).toEqual(["cidr"]);
   });
 
@@ -107,6 +108,8 @@ describe("fields", () => {
     ]);
     const counted = (n: number): KubeObject[][] => [[thing({ status: { lastGeneration: n, rollouts: n } }, { generation: n })]];
     expect(differences([counted(2)], counted(3))).toEqual(["status.rollouts"]);
+    const told = (n: number, shown = n): KubeObject[][] => [[thing({ message: `Generation ${shown} is done.` }, { generation: n })]];
+    expect([differences([told(2)], told(3)), differences([told(2)], told(3, 1))]).toEqual([[], ["message"]]);
   });
 });
 

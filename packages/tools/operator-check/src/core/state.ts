@@ -36,7 +36,8 @@ export const separator = " | ";
 /** Follows the canonical name of an object if the operator has created another of that name in a later step. */
 export const superseded = "<superseded>";
 
-const uidsAndAddresses = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\b\d+(\.\d+){3}\b/g;
+/** In a DNS name, an address has dashes. */
+const uidsAndAddresses = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\b\d+([.-])\d+\2\d+\2\d+\b/g;
 const [tokenVolumes, anyTokenVolume] = [/kube-api-access-\w{5}/g, "kube-api-access-*"];
 const generatedSuffix = /^[bcdfghjklmnpqrstvwxz2456789]{5}$/;
 const generatedPrefixLengthMax = 58;
@@ -136,7 +137,7 @@ function normalizerOf(snapshot: Snapshot, names: Names): (text: string) => strin
     maskTimes(
       aliases
         .reduce((result, [name, alias]) => result.replaceAll(name, alias), text)
-        .replace(uidsAndAddresses, (value) => identities.get(value) ?? value),
+        .replace(uidsAndAddresses, (value) => identities.get(value) ?? identities.get(value.replaceAll("-", ".")) ?? value),
       snapshot,
     );
 }
