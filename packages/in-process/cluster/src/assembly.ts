@@ -4,7 +4,7 @@ import { SeededRandom, silentLogger } from "@lenj/base";
 import { resources } from "@lenj/client";
 import { parseNodeGroup } from "@lenj/node-autoscaler";
 import { Cluster } from "./cluster.js";
-import { type FaultyControlPlane, startControlPlane } from "./control-plane.js";
+import { type ControllerPorts, type FaultyControlPlane, startControlPlane } from "./control-plane.js";
 import { DecisionLog } from "./decisions.js";
 import { RealPace } from "./drivers/real-pace.js";
 import { RecordedStorage } from "./history.js";
@@ -22,6 +22,7 @@ export interface AssemblyOptions extends ClusterOptions {
   /** The initial contents of the store: those of another cluster with a different seed. */
   readonly records?: readonly { readonly key: string; readonly value: Uint8Array }[];
   readonly redirectWebhook?: (target: WebhookTarget) => WebhookTarget;
+  readonly controllers?: Pick<ControllerPorts, "config" | "selection">;
 }
 
 export interface Assembly {
@@ -54,6 +55,7 @@ export async function assembleCluster(options: AssemblyOptions): Promise<Assembl
   for (const { key, value } of records) await storage.create(key, value);
   const plane = await startControlPlane({
     ...ports,
+    ...options.controllers,
     storage,
     authorization,
     exec,

@@ -65,6 +65,8 @@ export interface ControllerPorts extends ProcessPorts {
   readonly external?: ControllerManagerPorts["external"];
   /** In place of the defaults. */
   readonly config?: Partial<ControllerManagerConfig>;
+  /** As --controllers has it. */
+  readonly selection?: readonly string[];
 }
 
 export interface ControlProcess {
@@ -99,7 +101,7 @@ let schemaTable: ReturnType<typeof loadSchemaTable> | undefined;
 const administrators = ["system:masters"];
 
 /** Starts one component of each kind. The clients of `clientOf` reconnect when the api-server restarts. */
-export async function startControlPlane(ports: ServerPorts): Promise<FaultyControlPlane> {
+export async function startControlPlane(ports: ServerPorts & Pick<ControllerPorts, "config" | "selection">): Promise<FaultyControlPlane> {
   let apiFaults: readonly ApiFaultRule[] = [];
   const interceptors = new Map<Interceptor, (() => void) | undefined>();
   const groupsOf = (user: string): readonly string[] => {
@@ -235,6 +237,7 @@ export function startControllers(
   const manager = createControllerManager(
     { ...ports, client, clientOf, queueMetrics: () => noQueueMetrics, volumeFolders: fakeVolumes("/volumes") },
     config,
+    ports.selection,
   );
   const election = startWork(ports, { lease: "kube-controller-manager", candidate, leader }, () => manager.start());
   return {

@@ -37,6 +37,8 @@ export interface TestbedOptions {
   readonly directory: string;
   /** The state directory of a running lab. Default: an in-process cluster. */
   readonly lab?: string | undefined;
+  /** Without this, the CronJobs of an in-process cluster create no Jobs, so that no outcome depends on the time of day. */
+  readonly runsCronJobs?: boolean;
   /** Receives every write after the setup, in order for each resource. */
   readonly onChange: (change: Change) => void;
 }

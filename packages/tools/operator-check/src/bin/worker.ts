@@ -3,7 +3,7 @@ import { setMaxListeners } from "node:events";
 import { rmSync } from "node:fs";
 import { executeRun, type RunRequest } from "../drivers/execute-run.js";
 import { PortConflictError } from "../drivers/operator.js";
-import { LateFailure } from "../drivers/reference-run.js";
+import { ReferenceFailure } from "../drivers/reference-run.js";
 import type { FromWorker, ToWorker, WorkerReply } from "../drivers/workers.js";
 
 /** The time for a run to clean up its cluster. */
@@ -37,7 +37,7 @@ process.on("message", ({ id, request }: ToWorker) => {
       (error: Error): WorkerReply => ({
         error: error.message,
         isPortConflict: error instanceof PortConflictError,
-        hasLookedAhead: error instanceof LateFailure,
+        ...(error instanceof ReferenceFailure && error.circumstances),
       }),
     )
     .then((reply) => send({ ...reply, durationMs: Math.round(performance.now() - startMs) }));

@@ -71,6 +71,8 @@ export const isFinishedJob = (object: KubeObject & { status?: { conditions?: { t
   typeOf(object) === "Job.batch" &&
   object.status?.conditions?.some(({ type, status }) => /^(Complete|Failed)$/.test(type) && status === "True") === true;
 
+export const isCronJob = (object: KubeObject): boolean => typeOf(object) === "CronJob.batch";
+
 /** Whether a run has it depends on the time of day. */
 export const isScheduledJob = (object: KubeObject): boolean =>
   typeOf(object) === "Job.batch" && object.metadata?.annotations?.["batch.kubernetes.io/cronjob-scheduled-timestamp"] !== undefined;

@@ -108,6 +108,28 @@ describe("a campaign", () => {
     timeoutMs,
   );
 
+  itNeeding(
+    ["linuxX64"],
+    "lets a CronJob run only if a step needs that",
+    async () => {
+      const template = { spec: { restartPolicy: "Never", containers: [{ name: "a", image: "a" }] } };
+      const apply = {
+        apiVersion: "batch/v1",
+        kind: "CronJob",
+        metadata: { name: "c" },
+        spec: { schedule: "* * * * *", jobTemplate: { spec: { template } } },
+      };
+      const list = async (...more: object[]) => {
+        const file = writeCheck('call("POST", "", { metadata: { name: "b" } })', { steps: [{ apply }, ...more], recovery: "2m" });
+        const { notes, maskedFields } = await runCampaign(await loadCheck(file), { isDryRun: true });
+        return [notes, maskedFields.some(({ field }) => field.startsWith("Job/"))];
+      };
+      expect(await list()).toEqual([["CronJobs created no Jobs, because no step waits for one."], false]);
+      expect(await list({ wait: "cronjob/c", for: "has(object.status.lastSuccessfulTime)" })).toEqual([[], true]);
+    },
+    timeoutMs,
+  );
+
   it(
     "finds a lost restart of pods that the operator deletes as a collection",
     async () => {

@@ -53,6 +53,8 @@ type Verdict = Pick<PlanResult, "outcome" | "reason" | "isBroken" | "fingerprint
 
 /** With the reference runs, ten runs agree on an even choice between two values once in 512 campaigns. */
 const controlRunCount = 7;
+/** Enough to show what differs only because less time passes than in a reference run. */
+const replayControlRunCount = 2;
 /** A difference that comes and goes may be a rare random choice. Thirty runs miss one that is made every fifth time once in 800 campaigns. */
 const furtherControlRunCount = 20;
 /** A run that breaks, misses its fault or differs before it gets further attempts. */
@@ -276,7 +278,8 @@ class Campaign {
     if ("outcome" in first) return first;
     let { symptoms, writes, story, evidence } = first;
     if (symptoms.length === 0) return { outcome: "passed" };
-    if (symptoms.some(isDifference) && this.options.replay === undefined) await (this.#controls ??= this.runs.runControls(controlRunCount));
+    if (symptoms.some(isDifference))
+      await (this.#controls ??= this.runs.runControls(this.options.replay === undefined ? controlRunCount : replayControlRunCount));
     const { reference } = this.runs;
     if (reference !== judgedBy && isExplained(first, reference, this.check.ignore)) return this.#judge(plan, rank, false);
     const identify = (): string => fingerprintOf(symptoms, this.check.steps[plan.step]?.title ?? "", writes);

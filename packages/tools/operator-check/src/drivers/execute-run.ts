@@ -20,16 +20,17 @@ export interface RunRequest {
   readonly quietMs: number;
   /** The silence to skip after each step of a reference run, or after a fault, to see what the operator's timers do. */
   readonly lookAheadMs: number;
+  readonly runsCronJobs: boolean;
   readonly lab?: string | undefined;
   /** Undefined for a reference run. */
   readonly fault?: Fault | undefined;
 }
 
 export async function executeRun(request: RunRequest, parent: string, signal: AbortSignal, onLongWait: () => void): Promise<Trace> {
-  const { check, seed, quietMs, lookAheadMs, lab, fault } = request;
+  const { check, seed, quietMs, lookAheadMs, lab, runsCronJobs, fault } = request;
   const directory = mkdtempSync(join(parent, "run-"));
   const recorder = new Recorder(check, { wallMs: Date.now(), givenTimes: findTimes([check.setup, check.steps]) });
-  const testbed = await startTestbed(check, { seed, directory, lab, onChange: (change) => recorder.onChange(change) });
+  const testbed = await startTestbed(check, { seed, directory, lab, runsCronJobs, onChange: (change) => recorder.onChange(change) });
   const operator = new Operator({ ...check, quietMs }, testbed, recorder, directory);
   try {
     const quiescence = new Quiescence(operator, signal, onLongWait);

@@ -1,17 +1,34 @@
 // A run without faults, which records the state after each stage.
 import { CheckError } from "../check.js";
+import { isCronJob } from "../core/masks.js";
 import { inspectState } from "../core/oracles.js";
 import { type Stage, stagesOf, type Trace } from "../core/trace.js";
 import { UnsettledError } from "./quiescence.js";
 import { Run, StepError } from "./run.js";
 
-/** A reference run has failed after it let time pass. */
-export class LateFailure extends CheckError {}
+/** Why a reference run that has failed might finish under other conditions. */
+export interface Circumstances {
+  readonly hasLookedAhead?: boolean;
+  readonly hasCronJob?: boolean;
+}
+
+export class ReferenceFailure extends CheckError {
+  constructor(
+    message: string,
+    readonly circumstances: Circumstances,
+  ) {
+    super(message);
+  }
+}
+
+const wroteNothing =
+  "The operator wrote nothing, so there is nothing to check. It must have the permissions that it needs, and the steps must create a resource that it watches.";
 
 export class ReferenceRun extends Run {
   async execute(): Promise<Trace> {
     const { operator, quiescence } = this;
     const { check, recorder } = operator;
+    const hasCronJob = (): boolean => [...check.setup, ...recorder.objects].some(isCronJob);
     try {
       await quiescence.settle({ quietMs: check.quietMs, isBrief: true });
       const initialWatches = operator.leader?.proxy.watches.resources ?? [];
@@ -23,16 +40,17 @@ export class ReferenceRun extends Run {
         for (const key of recorder.symptoms.keys()) symptomSteps[key] ??= steps[0];
       }
       if (recorder.writes.length === 0 && recorder.symptoms.size === 0)
-        throw operator.failure(
-          "The operator wrote nothing, so there is nothing to check. It must have the permissions that it needs, and the steps must create a resource that it watches.",
-        );
+        throw new ReferenceFailure(operator.failure(wroteNothing).message, { hasCronJob: hasCronJob() });
       return this.trace({ initial, stages, initialWatches, symptomSteps });
     } catch (error) {
       if (!(error instanceof StepError || error instanceof UnsettledError)) throw error;
       const place = `step ${operator.step + 1} (${this.titleOf(operator.step)})`;
       const outcome = error instanceof StepError ? `finish. ${error.message}` : `settle in ${place}. ${error.message}.`;
       const failure = operator.failure(`The reference run, which has no faults, did not ${outcome}`);
-      throw this.lookAheadMs > 0 && operator.clock.skippedMs > 3 * check.quietMs ? new LateFailure(failure.message) : failure;
+      throw new ReferenceFailure(failure.message, {
+        hasLookedAhead: this.lookAheadMs > 0 && operator.clock.skippedMs > 3 * check.quietMs,
+        hasCronJob: hasCronJob(),
+      });
     }
   }
 

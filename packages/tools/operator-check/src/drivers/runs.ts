@@ -3,6 +3,7 @@
 // L1. Every run without a fault is a sample for the reference, so the reference only ever allows more.
 import { debuglog } from "node:util";
 import { type Check, CheckError } from "../check.js";
+import { isCronJob } from "../core/masks.js";
 import { type Names, noNames } from "../core/names.js";
 import { noFault, type Plan } from "../core/plan.js";
 import { learnReference, type Reference } from "../core/reference.js";
@@ -10,6 +11,7 @@ import type { Trace } from "../core/trace.js";
 import type { Access } from "../testbed.js";
 import type { RunRequest } from "./execute-run.js";
 import type { Fault } from "./faulty-run.js";
+import type { Circumstances } from "./reference-run.js";
 import type { WorkerReply, Workers } from "./workers.js";
 
 /** NODE_DEBUG=lenj-check prints the outcome of each run. */
@@ -43,6 +45,7 @@ export class Runs {
   /** When the budget ends, on the wall clock. */
   deadlineMs: number | undefined;
   #looksAhead = true;
+  #runsCronJobs: boolean;
   /** The longest delay in a recovery from each kind of fault. */
   readonly #retryMs = new Map<Plan["kind"], number>();
 
@@ -50,13 +53,16 @@ export class Runs {
     readonly check: Check,
     readonly workers: Workers,
     readonly lab: string | undefined,
-  ) {}
+  ) {
+    this.#runsCronJobs = lab !== undefined;
+  }
 
   async runReferences(onDone: () => void): Promise<Trace[]> {
     const { quietMs, recoveryMs } = this.check;
+    const mayNeedJob = ({ hasCronJob = false }: Circumstances): boolean => hasCronJob && !this.#runsCronJobs;
     const runOne = async (patience: number): Promise<WorkerReply | undefined> => {
       const reply = await this.#run(0, () => ({ quietMs: patience * quietMs, lookAheadMs: this.#looksAhead ? recoveryMs : 0 }));
-      if (reply !== undefined && "error" in reply && !reply.hasLookedAhead) throw new CheckError(reply.error);
+      if (reply !== undefined && "error" in reply && !reply.hasLookedAhead && !mayNeedJob(reply)) throw new CheckError(reply.error);
       onDone();
       return reply;
     };
@@ -69,6 +75,10 @@ export class Runs {
         throw new CheckError(
           `${error.error}\nOther reference runs finished. Look for a race, for state that runs share, or for something that expires after about \`recovery\`.`,
         );
+      if (mayNeedJob(error)) {
+        this.#runsCronJobs = true;
+        return runAll(referencePatiences);
+      }
       // A step may count on something that expires.
       this.#looksAhead = false;
       this.notes.add(
@@ -81,6 +91,8 @@ export class Runs {
     const isBrief = !this.#looksAhead || traces.some(({ clockProblem }) => clockProblem !== undefined);
     if (isBrief && traces[0]?.stages.some(({ silenceMsMax }) => silenceMsMax > 0.9 * quietMs))
       traces.push(...(await runAll(traces.splice(1).map(() => referencePatiences[0]))));
+    if (!this.#runsCronJobs && [...this.check.setup, ...(traces[0]?.stages ?? []).flatMap(({ objects }) => objects)].some(isCronJob))
+      this.notes.add("CronJobs created no Jobs, because no step waits for one.");
     this.samples.push(...traces);
     this.reference = learnReference(traces);
     this.names = this.reference.names;
@@ -141,7 +153,7 @@ export class Runs {
     const reply = await this.workers.run(rank, () => {
       const parts = prepare();
       id = parts?.fault?.series.map((plan) => plan.id).join();
-      return parts && { ...parts, check: this.check, seed: ++this.count, lab: this.lab };
+      return parts && { ...parts, check: this.check, seed: ++this.count, lab: this.lab, runsCronJobs: this.#runsCronJobs };
     });
     if (reply === undefined) return undefined;
     const { passedCount, isTriggered, divergence, symptoms } = "trace" in reply ? reply.trace : ({} as Partial<Trace>);

@@ -12,10 +12,11 @@ import { join } from "node:path";
 import { findProgram, programFile } from "@lenj/base/programs";
 import type { Trace } from "../core/trace.js";
 import type { RunRequest } from "./execute-run.js";
+import type { Circumstances } from "./reference-run.js";
 
 export type WorkerReply = { readonly durationMs?: number } & (
   | { readonly trace: Trace }
-  | { readonly error: string; readonly isPortConflict: boolean; readonly hasLookedAhead?: boolean }
+  | ({ readonly error: string; readonly isPortConflict: boolean } & Circumstances)
 );
 
 export interface ToWorker {

@@ -18,9 +18,10 @@ const leadMs = 31_000;
 /** No run has this seed, so no run generates the UIDs of the setup again. */
 const setupSeed = 0x5e70b;
 const capacity = { cpu: "64", memory: "256Gi", pods: "250" };
+const withoutCronJobs = ["*", "-cronjob"];
 const setups = new WeakMap<Check, Promise<Records>>();
 
-export async function startInProcessTestbed(check: Check, { seed, directory, onChange }: TestbedOptions): Promise<Testbed> {
+export async function startInProcessTestbed(check: Check, { seed, directory, runsCronJobs, onChange }: TestbedOptions): Promise<Testbed> {
   const setup = setups.get(check) ?? applySetup(check);
   setups.set(check, setup);
   const records = await setup;
@@ -29,6 +30,7 @@ export async function startInProcessTestbed(check: Check, { seed, directory, onC
     seed,
     records: [...paddingOf(seed), ...records],
     authorization: "RBAC",
+    controllers: { selection: runsCronJobs ? ["*"] : withoutCronJobs, config: { clusterCIDRs: [podRangeOf(seed)] } },
     standardStorageClass: "never",
     startTime: new Date(Date.now() - leadMs),
     nodes: Array.from({ length: check.nodeCount }, (_, index) => ({
@@ -70,6 +72,9 @@ export async function startInProcessTestbed(check: Check, { seed, directory, onC
 const paddingOf = (seed: number): Records =>
   Array.from({ length: (seed * 37) % 101 }, (_, index) => ({ key: `/padding/${index}`, value: new Uint8Array() }));
 
+/** The same for the addresses of pods. */
+const podRangeOf = (seed: number): string => `10.${240 + (seed % 16)}.0.0/16`;
+
 async function applySetup(check: Check): Promise<Records> {
   const hasOwnClass = ofKind(check.setup, "StorageClass").some(
     ({ metadata }) => metadata?.name === "standard" || metadata?.annotations?.["storageclass.kubernetes.io/is-default-class"] === "true",
@@ -77,6 +82,7 @@ async function applySetup(check: Check): Promise<Records> {
   const { cluster, storage } = await assembleCluster({
     seed: setupSeed,
     nodes: 0,
+    controllers: { selection: withoutCronJobs },
     authorization: "RBAC",
     standardStorageClass: hasOwnClass ? "never" : "at-start",
     startTime: new Date(Date.now() - 2 * leadMs),
