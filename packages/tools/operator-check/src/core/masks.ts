@@ -43,6 +43,16 @@ const defaultMask = compile([]);
 /** Matches the paths that are not compared. */
 export const maskOf = (object: KubeObject): RegExp => masks.get(typeOf(object)) ?? defaultMask;
 
+/** The paths in which Kubernetes records states that an object has had. */
+const historyPaths: Readonly<Record<string, RegExp>> = {
+  Pod: /^status\.\w*ontainerStatuses\[[^\]]*\]\.(restartCount|lastState)/,
+  ResourceQuota: /^status\.used\./,
+  "HorizontalPodAutoscaler.autoscaling": /^status\.(lastScaleTime|conditions)/,
+  "Job.batch": /^status\.startTime$/,
+};
+
+export const recordsHistory = (object: KubeObject, path: string): boolean => historyPaths[typeOf(object)]?.test(path) === true;
+
 /** By Kubernetes' API conventions, these lists are sets, so their order records only which item came first. */
 export const unorderedLists = /^(metadata\.(finalizers|ownerReferences)|status\.conditions)$/;
 

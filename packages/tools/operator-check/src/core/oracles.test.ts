@@ -102,6 +102,32 @@ describe("the comparison with the reference", () => {
     expect([count({ "Secret a": 0 }, 0), count({ "Secret a": 0 }), count({}, 0), count({ "Secret a": 0 }, 1)]).toEqual([0, 1, 1, 1]);
   });
 
+  it("accepts what Kubernetes has recorded of a step only if the operator missed that step", () => {
+    const pod = (restartCount: number) => [objectOf("Pod", "a", { status: { containerStatuses: [{ name: "c", restartCount }] } })];
+    const comparison = { reference: learnReference([traceOf([pod(1)])]), step: 0, ignore: [] };
+    expect(
+      [0, undefined].map((skippedStep) => compareState({ objects: pod(0), deleted: [] }, { ...comparison, skippedStep }).length),
+    ).toEqual([0, 1]);
+  });
+
+  it("accepts a condition that is newer than in the reference, but not one that is older", () => {
+    const database = (observedGeneration: number) => [
+      objectOf("Database", "a", { status: { conditions: [{ type: "Created", observedGeneration }] } }, { generation: 2 }),
+    ];
+    expect([judge([database(1)], database(2)).length, judge([database(2)], database(1)).length]).toEqual([0, 1]);
+  });
+
+  it("does not report an ignored field through the list or map that holds it", () => {
+    expect(judge([[secret({})]], [secret({ error: "x" })], ["Secret data.error"])).toEqual([]);
+    const members = (id: string, retries = 0) => [
+      secret([
+        { id, retries },
+        { id, retries },
+      ]),
+    ];
+    expect(judge([members("x"), members("y")], members("z", 1), ["Secret data[*].retries"])).toEqual([]);
+  });
+
   it("tells missing objects, orphans and stuck finalizers apart", () => {
     expect(judge([[secret({})]], [objectOf("ConfigMap", "a"), terminating])).toEqual([
       "orphan ConfigMap/default/a",

@@ -2,23 +2,12 @@
 import { invariant } from "@lenj/base";
 import type { KubeObject } from "@lenj/client";
 import type { Oracle, Symptom } from "../result.js";
-import { type Difference, differsOnlyInAge, findDormantCondition, followsMaskedField } from "./harmless.js";
+import { compareFields } from "./field-differences.js";
 import { isBuiltInFinalizer } from "./masks.js";
 import { noNames } from "./names.js";
-import { countSubjects, type Expectation, keyOf, keysOf, type Reference } from "./reference.js";
-import { describeViolation, describeWrongWords, type Sample } from "./relations.js";
-import {
-  compileIgnore,
-  type Entry,
-  exceptOriginals,
-  flatten,
-  type IgnoreTest,
-  itemsSuffix,
-  type State,
-  stateOf,
-  subjectOf,
-  withOriginals,
-} from "./state.js";
+import { countSubjects, type Expectation, isUnstable, keyOf, keysOf, type Reference } from "./reference.js";
+import type { Sample } from "./relations.js";
+import { compileIgnore, type Entry, exceptOriginals, flatten, type State, stateOf, subjectOf, withOriginals } from "./state.js";
 import type { Snapshot } from "./trace.js";
 
 export interface Comparison {
@@ -160,52 +149,6 @@ function compareEvents(snapshot: Snapshot, state: State, expectation: Expectatio
   });
 }
 
-function compareFields(
-  subject: string,
-  sample: Sample,
-  expectation: Expectation,
-  isIgnored: IgnoreTest,
-  { skippedStep, onAccepted }: Comparison,
-): Difference[] {
-  const { state: wanted, varyingFields, relations, fixedWords } = expectation;
-  const [before, after] = [wanted[subject]?.fields ?? {}, sample.state[subject]?.fields ?? {}];
-  const changed = keysOf(before, after)
-    .map((path) => ({ path, expected: before[path], actual: after[path] }))
-    .filter((difference) => {
-      const { path, expected, actual } = difference;
-      const key = keyOf({ subject, path });
-      if (expected === actual || isIgnored(subject, path) || isUnstable(key, expectation)) return false;
-      if (varyingFields.includes(key)) return !actual;
-      if (skippedStep !== undefined && differsOnlyInAge(difference)) return false;
-      const accepted = followsMaskedField(difference, wanted, sample.state)
-        ? path
-        : findDormantCondition(path, before, after, skippedStep !== undefined);
-      if (accepted !== undefined) onAccepted?.(keyOf({ subject, path: accepted }));
-      return accepted === undefined;
-    });
-  // A list's items as a set matter only where their order is random.
-  const isSummary = ({ path }: Difference): boolean => {
-    const start = path.endsWith(itemsSuffix) ? `${path.slice(0, -itemsSuffix.length)}[` : undefined;
-    const isItem = (other: string): boolean => start !== undefined && other !== path && other.startsWith(start);
-    return (
-      changed.some((other) => isItem(other.path)) ||
-      (start !== undefined && !varyingFields.some((key) => key.startsWith(`${subject} ${start}`)))
-    );
-  };
-  const broken = relations
-    .filter(({ field, other }) => field.subject === subject && !isIgnored(subject, field.path) && !isIgnored(other.subject, other.path))
-    .map((relation) => ({ path: relation.field.path, expected: describeViolation(relation, sample), actual: after[relation.field.path] }))
-    .filter(({ expected }) => expected !== undefined);
-  const incomplete = Object.entries(after).flatMap(([path, actual]) => {
-    const words = fixedWords[keyOf({ subject, path })];
-    const expected = words === undefined || isIgnored(subject, path) ? undefined : describeWrongWords(words, actual);
-    return expected === undefined ? [] : [{ path, expected, actual }];
-  });
-  return [...changed.filter((one) => !isSummary(one)), ...broken, ...incomplete].filter(
-    (one, index, all) => all.findIndex(({ path }) => path === one.path) === index,
-  );
-}
-
 function differencesOf(sample: Sample, expectation: Expectation, comparison: Comparison): Symptom[] {
   const { ignore, skippedStep, onAccepted } = comparison;
   const [{ state }, { state: wanted }] = [sample, expectation];
@@ -229,9 +172,6 @@ function differencesOf(sample: Sample, expectation: Expectation, comparison: Com
         : [symptomOf("end-state", subject, "ends in a different state than without the fault", fields)];
     });
 }
-
-const isUnstable = (key: string, { unstableFields, driftingFields }: Expectation): boolean =>
-  unstableFields.includes(key) || driftingFields.includes(key);
 
 const isUnstableObject = (subject: string, expectation: Expectation): boolean =>
   isUnstable(subject, expectation) || (expectation.state[subject] === undefined && isUnstable(subject.replace(/\/.*/, "/*"), expectation));

@@ -50,6 +50,9 @@ export function countSubjects(objects: readonly KubeObject[] = [], names: Names)
 export const keysOf = (...records: readonly object[]): string[] => [...new Set(records.flatMap(Object.keys))].sort();
 export const keyOf = ({ subject, path }: Place): string => `${subject} ${path}`;
 
+export const isUnstable = (key: string, { unstableFields, driftingFields }: Expectation): boolean =>
+  unstableFields.includes(key) || driftingFields.includes(key);
+
 function findVariation(states: readonly State[]): { varying: Place[]; unstableFields: string[] } {
   const varying: Place[] = [];
   const unstableFields: string[] = [];

@@ -27,6 +27,7 @@ export interface Entry extends Flattened {
 /** By "Kind/namespace/name". */
 export type State = Readonly<Record<string, Entry>>;
 
+export const currentGeneration = "<current>";
 /** An observedGeneration gets this value without being written. */
 export const outdatedGeneration = "<outdated>";
 /** Ends the path of a list's items as a set, which can be compared even if their order is random. */
@@ -89,7 +90,8 @@ export function flatten(
   const visit = (path: string, value: unknown): void => {
     if (value === undefined) return;
     if (mask.test(path)) masked[path] = typeof value === "object" ? "" : String(value);
-    else if (observedGenerations.test(path)) add(path, Number(value) === object.metadata?.generation ? "<current>" : outdatedGeneration);
+    else if (observedGenerations.test(path))
+      add(path, Number(value) === object.metadata?.generation ? currentGeneration : outdatedGeneration);
     else if (typeof value !== "object" || value === null) add(path, normalize(String(value)));
     else if (Object.keys(value).length === 0) add(path, JSON.stringify(value), unorderedLists.test(path) ? masked : fields);
     else if (Array.isArray(value)) visitList(path, value);

@@ -35,8 +35,13 @@ const byOracle: Readonly<Partial<Record<Oracle, string>>> = {
   status: "Compute the status from the existing objects in every reconcile.",
 };
 
+const keptHistory = "If the difference is only a record of the missed state, such as its old Job, add the finding to a baseline.";
+
 export function remedyOf({ plan, symptoms: [symptom] }: Finding): string {
   // Kubernetes' own finalizer protects an object that is in use, so the mistake is the deletion.
   const isProtected = symptom?.oracle === "stuck-finalizer" && symptom.message.includes(" kubernetes.io/");
-  return [symptom && byOracle[isProtected ? "extra-deletion" : symptom.oracle], byFault[plan.kind]].filter(Boolean).join(" ");
+  const missesState = /^[\w-]+:\d+-\d+$/.test(plan.id) && /^(end-state|status)$/.test(symptom?.oracle ?? "");
+  return [symptom && byOracle[isProtected ? "extra-deletion" : symptom.oracle], byFault[plan.kind], missesState && keptHistory]
+    .filter(Boolean)
+    .join(" ");
 }

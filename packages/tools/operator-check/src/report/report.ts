@@ -112,7 +112,7 @@ const maskTitles: Readonly<Record<MaskedField["reason"], string>> = {
   unstable: "Fields and objects that only some runs without faults have, which are not compared",
   drifts: "Fields and objects that change as time passes, which are not compared",
   accepted:
-    "Differences that were accepted: a false condition, the PVC of a missed replica, periodic restarts, or a copy of Kubernetes' bookkeeping",
+    "Differences that were accepted: a false or newer condition, what Kubernetes keeps of a missed step, periodic restarts, or a copy of Kubernetes' bookkeeping",
   ignored: "Fields that the check file ignores",
   timestamp: "Fields whose timestamps are not compared",
   "built-in": "Fields and objects of Kubernetes' bookkeeping, which are not compared, and lists whose order is not",
