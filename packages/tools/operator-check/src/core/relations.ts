@@ -33,6 +33,10 @@ function formsOf(value: string): string[] {
   return bytes !== undefined && isUTF8(bytes) ? [value, decodeUTF8(bytes)] : [value];
 }
 
+/** The base64 within a text, such as the `auth` of a registry's credentials. */
+const decodeParts = (text: string): string[] =>
+  (text.match(/[A-Za-z\d+/]{11,}={0,2}/g) ?? []).flatMap((part) => (part === text ? [] : formsOf(part).slice(1)));
+
 type Forms = readonly string[];
 const hasWord = (text: string, word: string): boolean =>
   word !== "" && text.includes(word) && new RegExp(`(?<![A-Za-z\\d])${word.replace(/\W/g, "\\$&")}(?![A-Za-z\\d])`).test(text);
@@ -50,7 +54,7 @@ const timeOf = (text: string): number =>
 /** By how a report describes the expected value. */
 const relations = {
   "equal to": (a: Forms, b: Forms): boolean => a.some((form) => b.includes(form)),
-  containing: contains,
+  containing: (a: Forms, b: Forms): boolean => contains(a, b) || contains(a.flatMap(decodeParts), b),
   "part of": (a: Forms, b: Forms): boolean => contains(b, a),
   "a hash of": (a: Forms, b: Forms): boolean => a.some((form) => /[0-9a-f]{8}/.test(form)) && contains(a, digestsOf(b)),
   // A number may be a time, which a quick run repeats, but not if it moves by days.

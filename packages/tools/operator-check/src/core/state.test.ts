@@ -149,6 +149,14 @@ describe("values that vary", () => {
     ]);
   });
 
+  it("must contain a value that they have in base64 within base64", () => {
+    const login = (password: string, used = password): KubeObject[][] => [
+      [thing({ password, config: btoa(`{"auth":"${btoa(`user:${used}`)}"}`) })],
+    ];
+    const references = passwords.map((password) => login(password));
+    expect([differences(references, login("another")), differences(references, login("another", "outdated"))]).toEqual([[], ["config"]]);
+  });
+
   it("must contain a short value if they have it as a word", () => {
     const ports = (port: number, used = port): KubeObject[][] => [[thing({ port, url: `db:${used}/x`, key: `a${used}b` })]];
     const references = [80, 443, 5432].map((port) => ports(port));
