@@ -37,9 +37,23 @@ export function listMaskedFields(
     add("varies", varyingFields);
     add("unstable", unstableFields);
     add("drifts", driftingFields);
-    add("ignored", fields.filter(({ subject, path }) => isIgnored(subject, path)).map(keyOf));
+    add(
+      "ignored",
+      fields
+        .filter(({ subject, path }) => isIgnored(subject, path))
+        .map((place) => (isIgnored(place.subject) ? place.subject : keyOf(place))),
+    );
   }
   return [...reasons].map(([field, reason]) => ({ field, reason })).sort((a, b) => (a.field < b.field ? -1 : 1));
+}
+
+export function describeUnstableObjects({ stages }: Reference, ignore: readonly string[]): string[] {
+  const isIgnored = compileIgnore(ignore);
+  const subjects = stages.flatMap(({ unstableFields }) => unstableFields.filter((key) => !key.includes(" ") && !isIgnored(key)));
+  return [...new Set(subjects)].map((subject) => {
+    const steps = stages.flatMap(({ step, unstableFields }) => (unstableFields.includes(subject) ? step + 1 : [])).join(" and ");
+    return `${subject} was not compared after step ${steps}, because its count differs between runs without faults. The operator may have a race. If a timer is the cause, raise \`recovery\` above it.`;
+  });
 }
 
 /** `injected` are the plans whose fault was triggered and judged. */

@@ -5,7 +5,7 @@
 // C2. A campaign that has judged no fault and found nothing is an error, never a pass.
 // C3. A difference from the reference is reported only if no control run, which has no fault, shows it.
 import { type Check, CheckError } from "../check.js";
-import { listMaskedFields, listUnmatchedPatterns, listUnreachedRequests } from "../core/coverage.js";
+import { describeUnstableObjects, listMaskedFields, listUnmatchedPatterns, listUnreachedRequests } from "../core/coverage.js";
 import {
   effectsOf,
   exceptEffects,
@@ -128,10 +128,7 @@ class Campaign {
       throw new CheckError(`Nothing was checked: ${reason ?? "no fault was triggered"}.`);
     }
     const maskedFields = listMaskedFields(runs.reference, runs.samples, check.ignore, [...runs.accepted]);
-    for (const { field } of maskedFields.filter(({ field, reason }) => reason === "unstable" && !field.includes(" ")))
-      runs.notes.add(
-        `${field} was not compared, because its count differs between runs without faults. The operator may have a race, or a timer that ends after about \`recovery\`.`,
-      );
+    for (const note of describeUnstableObjects(runs.reference, check.ignore)) runs.notes.add(note);
     if ([...this.#failures.values()].some(({ evidence = [] }) => evidence.length > 0))
       runs.notes.add(
         `\`recovery\` is set to ${Math.round(check.recoveryMs / 1_000)} s. Raise it if the operator retries or resyncs later than that.`,

@@ -226,7 +226,7 @@ export class Quiescence {
       if (waitedMs + cpuMs > timeoutMs)
         throw operator.failure(
           replica.hasConnected
-            ? `The operator's webhook server did not listen within ${timeoutMs / 1_000} s. Check its port and certificate directory.`
+            ? `The operator's webhook server did not listen within ${timeoutMs / 1_000} s. Check its port and certificate directory, or set \`webhooks: false\`.`
             : `The operator did not connect to the cluster within ${timeoutMs / 1_000} s. It must use the kubeconfig that KUBECONFIG names.`,
         );
       await sleep(pollMsMax, undefined, { signal: this.signal });

@@ -36,10 +36,13 @@ const patches = {
 
 /** `detail` is for the default title. */
 const types = {
-  apply: shape({ fields: { apply: objectsField("Applies objects, with server-side apply.") } }, ({ apply }, reader, context: Context) => ({
-    type: "apply",
-    objects: objectsOf(reader, "apply", apply, context),
-  })),
+  apply: shape(
+    { fields: { apply: objectsField("Applies objects, with server-side apply. It deletes nothing, so upgrade a chart with `run`.") } },
+    ({ apply }, reader, context: Context) => ({
+      type: "apply",
+      objects: objectsOf(reader, "apply", apply, context),
+    }),
+  ),
   delete: shape(
     { fields: { delete: objectsField("Deletes objects. It also takes one KIND/NAME, but not in a list.") } },
     ({ delete: given }, reader, context: Context) => {

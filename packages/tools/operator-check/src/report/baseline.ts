@@ -41,6 +41,10 @@ export const isFixed = (entry: BaselineEntry, { findings, plans }: CampaignResul
   !findings.some(({ fingerprint }) => fingerprint === entry.fingerprint) &&
   plans.some(({ id, outcome }) => id === entry.plan && outcome === "passed");
 
+/** A fix may have removed the request of its plan. The entry stays, because it may belong to other faults or another check file. */
+export const hasLostPlan = (entry: BaselineEntry, { findings, plans }: CampaignResult): boolean =>
+  plans.length > 1 && !findings.some(({ fingerprint }) => fingerprint === entry.fingerprint) && !plans.some(({ id }) => id === entry.plan);
+
 export function planBaseline(entries: readonly BaselineEntry[], result: CampaignResult): BaselineEntry[] {
   const added = result.findings
     .filter((finding) => entryOf(finding, entries) === undefined)

@@ -2,7 +2,7 @@
 import { plural } from "@lenj/base";
 import { quoteIfNeeded } from "@lenj/lab";
 import type { CampaignResult, Finding, MaskedField, PlanResult } from "../result.js";
-import { type BaselineEntry, entryOf, findUnlisted, isFixed } from "./baseline.js";
+import { type BaselineEntry, entryOf, findUnlisted, hasLostPlan, isFixed } from "./baseline.js";
 import { remedyOf } from "./remedies.js";
 
 export interface ReportedFinding extends Finding {
@@ -50,6 +50,12 @@ export function buildReport(result: CampaignResult, baseline: readonly BaselineE
   const fixed = baseline
     .filter((entry) => isFixed(entry, result))
     .map(({ fingerprint }) => `The baseline's finding ${fingerprint} no longer occurs. Remove it with --update-baseline.`);
+  const unseen = baseline
+    .filter((entry) => hasLostPlan(entry, result))
+    .map(
+      ({ fingerprint, plan }) =>
+        `The baseline's finding ${fingerprint} did not occur, and this check has no plan ${plan}. If it is fixed, delete its entry.`,
+    );
   const lacksPermissions = needsPermissions && (result.permissions?.missing.length ?? 0) > 0;
   const isIncomplete = result.plans.some(({ isBroken, outcome }) => isBroken || outcome === "undecided");
   return {
@@ -58,7 +64,7 @@ export function buildReport(result: CampaignResult, baseline: readonly BaselineE
     lacksPermissions,
     ...result,
     findings,
-    notes: [...result.notes, ...findings.flatMap((finding) => noteOnEntry(finding, entryOf(finding, baseline))), ...fixed],
+    notes: [...result.notes, ...findings.flatMap((finding) => noteOnEntry(finding, entryOf(finding, baseline))), ...fixed, ...unseen],
   };
 }
 
@@ -109,7 +115,7 @@ export function describeCoverage({ plans, prunedCount, runCount, durationMs, del
 const maskTitles: Readonly<Record<MaskedField["reason"], string>> = {
   varies:
     "Fields that differ between runs without faults, of which only the presence, fixed words, number of lines and relations are compared",
-  unstable: "Fields and objects that only some runs without faults have, which are not compared",
+  unstable: "Fields and objects that only some runs without faults have after a step, which are not compared after that step",
   drifts: "Fields and objects that change as time passes, which are not compared",
   accepted:
     "Differences that were accepted: a false or newer condition, what Kubernetes keeps of a missed step, periodic restarts, or a copy of Kubernetes' bookkeeping",

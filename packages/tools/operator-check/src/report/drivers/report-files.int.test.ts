@@ -130,3 +130,10 @@ it.each([
   publishReports({ ...failed, findings: [], plans: [{ ...plan, outcome, durationMs: 1 }] }, { baseline, updateBaseline: true });
   expect(publishReports(failed, { baseline }).exitCode).toBe(exitCode);
 });
+
+it("points out a baseline entry whose plan is gone", () => {
+  const baseline = `${directory}/baseline.json`;
+  publishReports(failed, { baseline, updateBaseline: true });
+  const plans = ["a", "b"].map((id) => ({ ...plan, id, outcome: "passed" as const, durationMs: 1 }));
+  expect(publishReports({ ...failed, findings: [], plans }, { baseline }).text).toContain("f1 did not occur");
+});
