@@ -81,6 +81,10 @@ export const isFinishedJob = (object: KubeObject & { status?: { conditions?: { t
   typeOf(object) === "Job.batch" &&
   object.status?.conditions?.some(({ type, status }) => /^(Complete|Failed)$/.test(type) && status === "True") === true;
 
+/** Whether it still exists depends only on how much time has passed. */
+export const isExpiringJob = (object: KubeObject & { spec?: { ttlSecondsAfterFinished?: number } }): boolean =>
+  isFinishedJob(object) && object.spec?.ttlSecondsAfterFinished !== undefined && !isScheduledJob(object);
+
 export const isCronJob = (object: KubeObject): boolean => typeOf(object) === "CronJob.batch";
 
 /** Whether a run has it depends on the time of day. */

@@ -47,6 +47,8 @@ export const symptomOf = (oracle: Oracle, subject: string, predicate: string, fi
 });
 
 const times = (count: number): string => ["never", "once", "twice"][count] ?? `${count} times`;
+const compareCounts = (verb: string, ...counts: [actual: number, expected: number]): string =>
+  `${counts.map((count) => (count === 0 ? `never ${verb}` : `${verb} ${times(count)}`)).join(", but ")} without the fault`;
 const isTerminating = (entry: Entry | undefined): boolean => entry?.fields["metadata.deletionTimestamp"] !== undefined;
 const stuck = (subject: string, finalizers: string): Symptom =>
   symptomOf("stuck-finalizer", subject, `is still terminating, held by the finalizer ${finalizers}`);
@@ -59,6 +61,8 @@ function compareExistence(subject: string, expected: Entry | undefined, actual: 
       subject,
       `${surplus < 0 ? "lacks a change that the operator makes" : "has a change that the operator does not make"} without the fault`,
     );
+  if (expected?.isExpiring !== false && actual?.isExpiring !== false && surplus !== 0)
+    return symptomOf(surplus > 0 ? "duplicate" : "end-state", subject, compareCounts("ran", actual?.count ?? 0, expected?.count ?? 0));
   if (actual === undefined) return symptomOf("end-state", subject, "is missing");
   const finalizers = actual.fields["metadata.finalizers"];
   if (isTerminating(actual) && !isTerminating(expected) && finalizers !== undefined) return stuck(subject, finalizers);
@@ -131,7 +135,6 @@ function compareEvents(snapshot: Snapshot, state: State, expectation: Expectatio
   const isIgnored = compileIgnore(comparison.ignore);
   return countedEvents.flatMap(([events, verb, oracle]) => {
     const counts = countSubjects(snapshot[events], comparison.reference.names);
-    const describe = (count: number): string => (count === 0 ? `never ${verb}` : `${verb} ${times(count)}`);
     return keysOf(counts, ...expectation[events]).flatMap((subject) => {
       // Jobs that still exist have run too. A difference in their number is a symptom of its own.
       const [kept = 0, keptUsually = 0] = [state, expectation.state].map((one) => (events === "removedJobs" ? one[subject]?.count : 0));
@@ -143,14 +146,22 @@ function compareEvents(snapshot: Snapshot, state: State, expectation: Expectatio
         comparison.onAccepted?.(keyOf({ subject, path: "spec.template" }));
         return [];
       }
-      const predicate = `${describe(kept + count)}, but ${describe(kept + wanted)} without the fault`;
+      const predicate = compareCounts(verb, kept + count, kept + wanted);
       return [symptomOf(count > wanted ? oracle : "end-state", subject, predicate)];
     });
   });
 }
 
+/** How many of these objects may only be what remains of the steps that the operator has missed. */
+function countRemains(subject: string, { state, step }: Expectation, { stages }: Reference, skippedStep: number): number {
+  const { count = 0, isEdit, isExpiring } = state[subject] ?? {};
+  if (isRetainedClaim(subject) || isEdit) return count;
+  const countBefore = (end: number): number => stages.findLast((stage) => stage.step < end)?.state[subject]?.count ?? 0;
+  return isExpiring ? countBefore(step) - countBefore(skippedStep) : 0;
+}
+
 function differencesOf(sample: Sample, expectation: Expectation, comparison: Comparison): Symptom[] {
-  const { ignore, skippedStep, onAccepted } = comparison;
+  const { reference, ignore, skippedStep, onAccepted } = comparison;
   const [{ state }, { state: wanted }] = [sample, expectation];
   const isIgnored = compileIgnore(ignore);
   const rank = (subject: string): number => Number((state[subject] ?? wanted[subject])?.isDerived);
@@ -158,8 +169,8 @@ function differencesOf(sample: Sample, expectation: Expectation, comparison: Com
   return subjects
     .sort((a, b) => rank(a) - rank(b))
     .flatMap((subject) => {
-      const isRetained = isRetainedClaim(subject) || wanted[subject]?.isEdit;
-      if (skippedStep !== undefined && isRetained && (state[subject]?.count ?? 0) < (wanted[subject]?.count ?? 0)) {
+      const missingCount = (wanted[subject]?.count ?? 0) - (state[subject]?.count ?? 0);
+      if (skippedStep !== undefined && missingCount > 0 && missingCount <= countRemains(subject, expectation, reference, skippedStep)) {
         onAccepted?.(subject);
         return [];
       }

@@ -55,6 +55,40 @@ describe("the recorder", () => {
     ]);
   });
 
+  describe("with finished Jobs that have a TTL", () => {
+    function run(suffixes: string[], hasExpired: boolean, image = "a"): Snapshot {
+      const { recorder, put, remove } = record();
+      const job = {
+        apiVersion: "batch/v1",
+        spec: { ttlSecondsAfterFinished: 900, image },
+        status: { conditions: [{ type: "Complete", status: "True" }] },
+      };
+      const objects = suffixes.flatMap((suffix) => [
+        objectOf("Job", `job-${suffix}`, job, { generateName: "job-" }),
+        objectOf("Pod", suffix, {}, { ownerReferences: [{ apiVersion: "batch/v1", uid: `Job job-${suffix}` }] }),
+      ]);
+      objects.forEach(put);
+      recorder.markSettled();
+      if (hasExpired) objects.forEach(remove);
+      return recorder.snapshot();
+    }
+
+    it.each([true, false])("has the same state whether or not they have expired: %s", (hasExpired) => {
+      const others = [run(["ccccc"], !hasExpired), run(["ccccc", "ddddd"], !hasExpired), run(["ccccc"], true, "b")];
+      expect(others.map((one) => messagesOf(run(["bbbbb"], hasExpired), one))).toEqual([
+        [],
+        ["Job/default/job-* ran twice, but ran once without the fault"],
+        ["Job/default/job-* ends in a different state than without the fault"],
+      ]);
+    });
+
+    it("requires that of the current step, but not that of a missed one", () => {
+      const reference = learnReference([traceOf([run(["bbbbb"], false).objects, run(["bbbbb", "ccccc"], false).objects])]);
+      const count = (suffixes: string[]) => compareState(run(suffixes, false), { reference, step: 1, ignore: [], skippedStep: 0 }).length;
+      expect([count(["ddddd"]), count([])]).toEqual([0, 1]);
+    });
+  });
+
   it("has the same state whether or not a CronJob was due", () => {
     const { recorder, put } = record();
     const apiVersion = "batch/v1";

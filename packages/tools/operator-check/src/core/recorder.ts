@@ -4,7 +4,7 @@ import { compileCondition } from "@lenj/experiments/conditions";
 import type { Check } from "../check.js";
 import type { StoryEntry, Symptom } from "../result.js";
 import type { Change } from "../testbed.js";
-import { identitiesOf, isBookkeeping, isDerived, isFinishedJob, isNoise, isScheduledJob, rollsOut } from "./masks.js";
+import { identitiesOf, isBookkeeping, isDerived, isExpiringJob, isFinishedJob, isNoise, isScheduledJob, rollsOut } from "./masks.js";
 import { noNames } from "./names.js";
 import { keysOf, symptomKey } from "./reference.js";
 import { compileIgnore, type Fields, flatten, type IgnoreTest, outdatedGeneration, subjectOf } from "./state.js";
@@ -43,6 +43,8 @@ export class Recorder {
   readonly #scheduled = new Set<string | undefined>();
   readonly #deleted: KubeObject[] = [];
   readonly #removedJobs = new Map<string, KubeObject>();
+  /** By namespace and name, the last state of each finished Job with a TTL. It stays in the snapshots when it is gone. */
+  readonly #expiring = new Map<string, KubeObject>();
   readonly #restarts: KubeObject[] = [];
   readonly #originals = new Map<string, KubeObject>();
   readonly #edits: Record<string, readonly string[]> = {};
@@ -111,10 +113,20 @@ export class Recorder {
     if (type === "DELETED") this.#objects.delete(uid);
     else this.#objects.set(uid, { object, fields });
     if (type === "DELETED" && this.#settled.has(uid) && !isBookkeeping(object)) this.#deleted.push(object);
-    const hasLostOwner = object.metadata?.ownerReferences?.some((owner) => this.#former.has(owner.uid ?? ""));
-    if (type === "DELETED" && isFinishedJob(object) && !isDerived(object) && !hasLostOwner)
-      this.#removedJobs.set(`${object.metadata?.namespace}/${object.metadata?.name}`, object);
+    if (object.kind === "Job") this.#onJob(object, type === "DELETED");
     this.#checkInvariants(`${subject} was ${type.toLowerCase()}`);
+  }
+
+  #onJob(job: KubeObject, isDeleted: boolean): void {
+    const { namespace, name, ownerReferences = [], deletionTimestamp } = job.metadata ?? {};
+    const key = `${namespace}/${name}`;
+    const hasLostOwner = ownerReferences.some((owner) => this.#former.has(owner.uid ?? ""));
+    if (!isExpiringJob(job)) this.#expiring.delete(key);
+    else if (!deletionTimestamp) {
+      this.#expiring.set(key, job);
+      this.noise.add("Pod/* (of finished Jobs with a TTL)");
+    }
+    if (isDeleted && isFinishedJob(job) && !isExpiringJob(job) && !isDerived(job) && !hasLostOwner) this.#removedJobs.set(key, job);
   }
 
   /** The operator has changed these paths. */
@@ -133,9 +145,13 @@ export class Recorder {
     const isByOperator = ({ metadata }: KubeObject): boolean =>
       this.collected.has(metadata?.uid ?? "") ||
       this.writes.some(({ verb, subresource, name }) => (verb === "delete" || subresource === "eviction") && name === metadata?.name);
-    const deleted = this.#deleted.filter((object) => !isDerived(object) || isByOperator(object));
+    const deleted = this.#deleted.filter((object) => !(isDerived(object) || isExpiringJob(object)) || isByOperator(object));
+    const expiring = [...this.#expiring.values()];
+    const isTransient = ({ kind, metadata = {} }: KubeObject): boolean =>
+      (kind === "Pod" && this.#scheduled.has(metadata.uid)) ||
+      expiring.some((job) => job.metadata?.uid === (kind === "Pod" ? metadata.ownerReferences?.[0] : metadata)?.uid);
     return {
-      objects: this.objects.filter(({ kind, metadata }) => kind !== "Pod" || !this.#scheduled.has(metadata?.uid)),
+      objects: [...this.objects.filter((object) => !isTransient(object)), ...expiring],
       deleted,
       gone: [...this.#deleted],
       restarts: [...this.#restarts],
@@ -163,7 +179,7 @@ export class Recorder {
         this.report({
           oracle: "invariant",
           subject: name,
-          message: `The invariant "${name}" is violated after ${cause}: ${reason}`,
+          message: `The invariant "${name}" is violated after ${cause}${name === expression && reason.startsWith(name) ? "" : `: ${reason}`}`,
           fields: [],
         });
       }

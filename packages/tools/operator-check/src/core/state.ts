@@ -1,7 +1,7 @@
 // Flattens objects into fields that can be compared between runs. A UID, address or generated name becomes the name of its object.
 import { getOrInsert } from "@lenj/base";
 import type { KubeObject } from "@lenj/client";
-import { identitiesOf, isBookkeeping, isDerived, maskOf, observedGenerations, unorderedLists } from "./masks.js";
+import { identitiesOf, isBookkeeping, isDerived, isExpiringJob, maskOf, observedGenerations, unorderedLists } from "./masks.js";
 import { canonicalKey, canonicalName, type Names, noNames } from "./names.js";
 import { maskTimes } from "./times.js";
 import type { Snapshot } from "./trace.js";
@@ -22,6 +22,8 @@ export interface Entry extends Flattened {
   readonly isByOperator: boolean;
   /** It is a built-in controller's bookkeeping, with only the fields that the operator has changed. */
   readonly isEdit: boolean;
+  /** They are finished Jobs with a TTL, which may be gone. */
+  readonly isExpiring: boolean;
 }
 
 /** By "Kind/namespace/name". */
@@ -193,6 +195,7 @@ export function stateOf(snapshot: Snapshot, names: Names): State {
       isDerived: group.every(isDerived),
       hasOwner: group.every(({ metadata }) => metadata?.ownerReferences?.some(({ uid }) => live.has(uid))),
       isByOperator: group.every(({ metadata }) => snapshot.created?.[metadata?.uid ?? ""] !== undefined),
+      isExpiring: group.every(isExpiringJob),
       isEdit: group.every(isBookkeeping),
       fields: merge(all.map(({ fields }) => fields)),
       masked: merge(all.map(({ masked }) => masked)),

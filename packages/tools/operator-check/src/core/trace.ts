@@ -48,7 +48,7 @@ export interface Snapshot extends RunTime {
   readonly deleted: readonly KubeObject[];
   /** The same, together with the pods that a workload has replaced by itself. */
   readonly gone?: readonly KubeObject[];
-  /** Jobs that finished and were then removed, as a TTL does, since the start of the run. One for each name. */
+  /** Jobs that finished and were then removed without a TTL, since the start of the run. One for each name. */
   readonly removedJobs?: readonly KubeObject[];
   /** A workload for each change of a timestamp in its pod template, since the start of the run. */
   readonly restarts?: readonly KubeObject[];
