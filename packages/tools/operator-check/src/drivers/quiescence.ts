@@ -53,6 +53,8 @@ const clusterQuietMs = { usual: 35_000, withUnreadyPod: 180_000 };
 /** A step does not wait for a longer delay of a fake pod, because simulating it after every step would take minutes. */
 const scriptedMsMax = 600_000;
 const turnMs = 1_000;
+/** Long enough that a Job of fake pods finishes meanwhile, however quickly the operator starts. */
+const downtimeMs = 3_000;
 const crashesMax = 4;
 /** A step that exceeds its timeout in fewer rounds of changes is slow rather than endless. */
 const roundsMin = 30;
@@ -241,7 +243,7 @@ export class Quiescence {
     await operator.reap();
     if (operator.leader !== undefined || this.isDown) return false;
     if (operator.crashCount >= crashesMax) throw new UnsettledError("The operator keeps exiting");
-    await operator.testbed.advance(turnMs);
+    await operator.testbed.advance(downtimeMs);
     await this.start();
     return true;
   }
