@@ -26,7 +26,11 @@ export function addCheckOperator(program: Command, context: ProgramContext): voi
     )
     .argument("<file>", "check file (YAML)")
     .option("--budget <duration>", "start plans for this long, the most promising first (default: run all plans)", parseMilliseconds)
-    .option("--jobs <number>", "parallel runs (default: two for each CPU, and at most one for each GiB of memory)", parseCount)
+    .option(
+      "--jobs <number>",
+      "parallel runs (default: three for each CPU on Linux, two elsewhere, and at most one for each GiB of memory)",
+      parseCount,
+    )
     .option("--faults <kinds>", `inject only these faults, separated by commas: ${injectableFaults.join(", ")}`, (text) =>
       text.split(",").map(oneOf(...injectableFaults)),
     )

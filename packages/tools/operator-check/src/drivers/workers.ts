@@ -12,6 +12,7 @@ import { join } from "node:path";
 import { findProgram, programFile } from "@lenj/base/programs";
 import type { Trace } from "../core/trace.js";
 import type { RunRequest } from "./execute-run.js";
+import { canObserveThreads } from "./operator-process.js";
 import type { Circumstances } from "./reference-run.js";
 
 export type WorkerReply = { readonly durationMs?: number } & (
@@ -37,8 +38,8 @@ const errorLengthMax = 2_000;
 const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
 const workersMax = Math.max(1, Math.floor(memoryBytes / workerBytes));
 
-/** A run spends about half of its time making sure that the operator is idle. */
-export const defaultJobs = (): number => Math.min(2 * availableParallelism(), workersMax);
+/** A run spends most of its time making sure that the operator is idle. Without /proc, a busy host makes that less reliable. */
+export const defaultJobs = (): number => Math.min((canObserveThreads ? 3 : 2) * availableParallelism(), workersMax);
 
 /** The command prefix that gives a process its own loopback interface, if this host allows it. */
 function findIsolation(): string[] | undefined {
