@@ -1,0 +1,5 @@
+apiVersion: example.com/v1
+kind: Grant
+metadata: {name: auditors}
+spec:
+  namespaces: [billing, search, shop]

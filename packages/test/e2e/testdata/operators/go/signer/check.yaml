@@ -1,0 +1,5 @@
+command: [../operators, signer]
+setup: [setup.yaml]
+steps:
+- {apply: sessions.yaml}
+- {delete: signingkey/sessions}

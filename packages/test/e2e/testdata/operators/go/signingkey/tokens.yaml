@@ -1,6 +1,0 @@
-apiVersion: example.com/v1
-kind: SigningKey
-metadata:
-  name: tokens
-spec:
-  issuer: login

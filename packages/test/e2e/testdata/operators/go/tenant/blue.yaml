@@ -1,6 +1,0 @@
-apiVersion: example.com/v1
-kind: Tenant
-metadata:
-  name: blue
-spec:
-  pods: 10

@@ -1,0 +1,5 @@
+command: [../operators, tunnel]
+setup: [setup.yaml]
+steps:
+- {apply: database.yaml}
+- {apply: metrics.yaml}

@@ -1,0 +1,4 @@
+apiVersion: example.com/v1
+kind: Tunnel
+metadata: {name: metrics}
+spec: {gateway: edge}

@@ -1,7 +1,0 @@
-apiVersion: example.com/v1
-kind: Hibernation
-metadata:
-  name: staging
-spec:
-  selector: env=staging
-  asleep: true

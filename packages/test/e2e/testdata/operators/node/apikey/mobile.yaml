@@ -1,7 +1,0 @@
-apiVersion: example.com/v1
-kind: ApiClient
-metadata:
-  name: mobile
-spec:
-  scopes:
-  - read

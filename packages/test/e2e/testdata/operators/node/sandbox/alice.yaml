@@ -1,6 +1,0 @@
-apiVersion: example.com/v1
-kind: Sandbox
-metadata:
-  name: scratch
-spec:
-  user: alice

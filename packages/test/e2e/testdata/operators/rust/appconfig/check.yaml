@@ -1,5 +1,0 @@
-command: [../target/debug/operators, appconfig]
-setup: [crd.yaml, setup.yaml]
-steps:
-  - apply: api.yaml
-  - { patch: appconfig/api, merge: { spec: { settings: { LOG_LEVEL: debug } } } }

@@ -1,8 +1,0 @@
-apiVersion: example.com/v1
-kind: ServiceLevel
-metadata:
-  name: checkout
-spec:
-  deployment: checkout
-  min: 2
-  max: 4

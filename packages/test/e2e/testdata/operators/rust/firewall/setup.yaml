@@ -1,0 +1,22 @@
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: firewalls.example.com}
+spec:
+  group: example.com
+  scope: Namespaced
+  names: {kind: Firewall, plural: firewalls}
+  versions:
+  - name: v1
+    served: true
+    storage: true
+    subresources:
+      status: {}
+    schema:
+      openAPIV3Schema:
+        type: object
+        properties:
+          spec:
+            type: object
+            properties:
+              allow: {type: string}
+          status: {type: object, x-kubernetes-preserve-unknown-fields: true}

@@ -1,0 +1,5 @@
+command: [../target/debug/operators, volume]
+setup: [setup.yaml]
+steps:
+- {apply: scratch.yaml}
+- {apply: training.yaml}

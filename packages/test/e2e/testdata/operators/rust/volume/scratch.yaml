@@ -1,0 +1,4 @@
+apiVersion: example.com/v1
+kind: Workspace
+metadata: {name: scratch}
+spec: {team: support}
