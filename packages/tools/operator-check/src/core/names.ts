@@ -1,6 +1,9 @@
 // Learns which parts of object names and keys are random, so that objects of different runs can be matched.
+import { maskTimes, type RunTime } from "./times.js";
 
 export interface Names {
+  /** A time of the run within a name is random too, although the reference runs start in the same minute. */
+  readonly time?: RunTime;
   /** Names that every reference run had. */
   readonly stable: readonly string[];
   /** Such as "backup-*". Each `*` is one word. */
@@ -13,7 +16,9 @@ export const noNames: Names = { stable: [], patterns: [] };
 
 const wordsOf = (name: string): string[] => name.split(/([-.])/);
 
-export function learnNames(runs: readonly (readonly string[])[]): Names {
+export function learnNames(seen: readonly (readonly string[])[], { wallMs, givenTimes }: RunTime = {}): Names {
+  const time = { wallMs, givenTimes };
+  const runs = seen.map((names) => names.map((name) => maskTimes(name, time, "*")));
   const vocabularies = runs.map((names) => new Set(names.flatMap(wordsOf)));
   const all = [...new Set(runs.flat())];
   const patternOf = (name: string): string =>
@@ -21,12 +26,14 @@ export function learnNames(runs: readonly (readonly string[])[]): Names {
       .map((word) => (vocabularies.every((words) => words.has(word)) ? word : "*"))
       .join("");
   return {
+    time,
     stable: all.filter((name) => patternOf(name) === name),
     patterns: [...new Set(all.map(patternOf))].filter((pattern) => pattern.includes("*")).sort(),
   };
 }
 
-export function canonicalName(name: string, { stable, patterns }: Names): string {
+export function canonicalName(actual: string, { time, stable, patterns }: Names): string {
+  const name = time === undefined ? actual : maskTimes(actual, time, "*");
   if (name === "" || stable.includes(name)) return name;
   const words = wordsOf(name);
   const matches = (pattern: string[]): boolean =>

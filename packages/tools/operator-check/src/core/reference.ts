@@ -85,6 +85,7 @@ export function learnReference(traces: readonly Trace[]): Reference {
       ...stages.flatMap(({ objects }) => objects.flatMap(({ metadata }) => [metadata?.name ?? "", metadata?.namespace ?? ""])),
       ...writes.map(({ name }) => name),
     ]),
+    traces[0]?.stages[0],
   );
   const names = { ...objectNames, keys: learnKeys(complete.map(({ stages }) => collectKeys(stages, objectNames))) };
   const originals: KubeObject[] = [];

@@ -59,7 +59,7 @@ const relations = {
   "a hash of": (a: Forms, b: Forms): boolean => a.some((form) => /[0-9a-f]{8}/.test(form)) && contains(a, digestsOf(b)),
   // A number may be a time, which a quick run repeats, but not if it moves by days.
   "other than": ([a = ""]: Forms, [b = ""]: Forms): boolean =>
-    /^[\d.:TZ+ -]+$/.test(a) ? Math.abs(timeOf(a) - timeOf(b)) > dayMs : a !== b && a.length >= distinctLengthMin,
+    /^[\d.:TZ+ -]+$/.test(a + b) ? Math.abs(timeOf(a) - timeOf(b)) > dayMs : a !== b && a.length >= distinctLengthMin,
 } as const;
 
 const valueAt = (state: State | undefined, { subject, path }: Place): string | undefined =>

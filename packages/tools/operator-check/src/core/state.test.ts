@@ -1,6 +1,7 @@
 import type { KubeObject } from "@lenj/client";
 import { objectOf, traceOf } from "../testing/traces.js";
 import { listMaskedFields, listUnmatchedPatterns } from "./coverage.js";
+import { canonicalName, learnNames } from "./names.js";
 import { compareState } from "./oracles.js";
 import { learnReference } from "./reference.js";
 import { Silence } from "./silence.js";
@@ -62,6 +63,15 @@ describe("fields", () => {
     const texts = ["2027-01-01T09:00:00.000Z", "2027-01-01T10:00:01Z", "1798797601", "at 1798797601234", "1798797601.25", "1073741824"];
     expect(texts.map((text) => maskTimes(text, time))).toEqual([texts[0], "<time>", "<time>", "at <time>", "<time>", texts[5]]);
   });
+
+  it.each(["202701011001", "20270101-100159", "2027-01-01-10-01-59", "20270101t1001", "Fri, 01 Jan 2027 10:01:59"])(
+    "and names leave out the time %s, unless it is long ago",
+    (time) => {
+      const names = learnNames([["job-202701011000"]], { wallMs: 1_798_797_600_000 });
+      const old = `job-${time.replace("2027", "2026")}`;
+      expect([canonicalName(`job-${time}`, names), maskTimes(old, names.time)]).toEqual(["job-*", old]);
+    },
+  );
 
   it("follow an address to its Service, and tell a former address from the current one", () => {
     const state = (current: string, copy: string): KubeObject[][] => [
@@ -175,6 +185,7 @@ describe("values that vary", () => {
     expect(differences(runs, [state("another-one"), state("regenerated")])).toContain("data.password");
     const rotated = passwords.map((password) => [state(password), state(password.toUpperCase())]);
     expect(differences(rotated, [state("another-one"), state("regenerated")])).toEqual([]);
+    expect(differences(rotated, [state("1234abcd"), state("12345678")])).toEqual([]);
     expect(differences(rotated, [state("another-one"), state("another-one")])).toContain("data.password");
   });
 

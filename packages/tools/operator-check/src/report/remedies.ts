@@ -30,7 +30,8 @@ const byOracle: Readonly<Partial<Record<Oracle, string>>> = {
   "hot-loop": "Write only if something changed, and retry with a backoff.",
   "stuck-finalizer": "Remove the finalizer even if there is nothing left to clean up.",
   "extra-deletion": "Check the owner's UID before a deletion or a new owner reference, and send the object's UID as a precondition.",
-  duplicate: "Derive the object's name from its owner instead of generating one.",
+  duplicate:
+    "Derive the object's name from its owner instead of generating one. If the name must vary, delete surplus objects in every reconcile.",
   orphan: "Set the owner reference in the request that creates the object, or add a finalizer before it.",
   status: "Compute the status from the existing objects in every reconcile.",
 };
