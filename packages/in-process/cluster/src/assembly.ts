@@ -22,7 +22,7 @@ export interface AssemblyOptions extends ClusterOptions {
   /** The initial contents of the store: those of another cluster with a different seed. */
   readonly records?: readonly { readonly key: string; readonly value: Uint8Array }[];
   readonly redirectWebhook?: (target: WebhookTarget) => WebhookTarget;
-  readonly controllers?: Pick<ControllerPorts, "config" | "selection">;
+  readonly controllers?: Pick<ControllerPorts, "config" | "selection" | "notary">;
 }
 
 export interface Assembly {
@@ -53,16 +53,16 @@ export async function assembleCluster(options: AssemblyOptions): Promise<Assembl
   const storage = new RecordedStorage(clock);
   const ports = { clock, random, logger };
   for (const { key, value } of records) await storage.create(key, value);
+  const inRealTime = <T>(work: Promise<T>): Promise<T> => (pace instanceof VirtualPace ? pace.standStillDuring(work) : work);
+  const notary = options.controllers?.notary;
   const plane = await startControlPlane({
     ...ports,
     ...options.controllers,
+    ...(notary && { notary: { read: (pem) => inRealTime(notary.read(pem)), sign: (pem, terms) => inRealTime(notary.sign(pem, terms)) } }),
     storage,
     authorization,
     exec,
-    wrapWebhooks: (direct) => (target, body, limits) => {
-      const call = direct.call(redirectWebhook?.(target) ?? target, body, limits);
-      return pace instanceof VirtualPace ? pace.standStillDuring(call) : call;
-    },
+    wrapWebhooks: (direct) => (target, body, limits) => inRealTime(direct.call(redirectWebhook?.(target) ?? target, body, limits)),
   });
   const nodes = new Nodes(plane, ports, options.behaviourOf ?? (() => ({})));
   const settings = typeof options.nodes === "object" ? options.nodes : Array.from({ length: options.nodes ?? 1 }, () => ({}));

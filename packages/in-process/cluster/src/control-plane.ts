@@ -101,7 +101,9 @@ let schemaTable: ReturnType<typeof loadSchemaTable> | undefined;
 const administrators = ["system:masters"];
 
 /** Starts one component of each kind. The clients of `clientOf` reconnect when the api-server restarts. */
-export async function startControlPlane(ports: ServerPorts & Pick<ControllerPorts, "config" | "selection">): Promise<FaultyControlPlane> {
+export async function startControlPlane(
+  ports: ServerPorts & Pick<ControllerPorts, "config" | "selection" | "notary">,
+): Promise<FaultyControlPlane> {
   let apiFaults: readonly ApiFaultRule[] = [];
   const interceptors = new Map<Interceptor, (() => void) | undefined>();
   const groupsOf = (user: string): readonly string[] => {

@@ -39,6 +39,8 @@ export interface TestbedOptions {
   readonly lab?: string | undefined;
   /** Without this, the CronJobs of an in-process cluster create no Jobs, so that no outcome depends on the time of day. */
   readonly runsCronJobs?: boolean;
+  /** In PEM, the CA of an in-process cluster, whose key also signs tokens. All runs of a campaign have the same. */
+  readonly authority?: { readonly cert: string; readonly key: string } | undefined;
   /** Receives every write after the setup, in order for each resource. */
   readonly onChange: (change: Change) => void;
 }

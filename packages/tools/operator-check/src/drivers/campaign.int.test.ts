@@ -5,6 +5,7 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { itNeeding } from "@lenj/base/testing";
+import { createSigningRequest } from "@lenj/component-base/pki";
 import { loadCheck } from "../file/drivers/load-check.js";
 import { runCampaign } from "./campaign.js";
 
@@ -126,6 +127,31 @@ describe("a campaign", () => {
       };
       expect(await list()).toEqual([["CronJobs created no Jobs, because no step waits for one."], false]);
       expect(await list({ wait: "cronjob/c", for: "has(object.status.lastSuccessfulTime)" })).toEqual([[], true]);
+    },
+    timeoutMs,
+  );
+
+  it(
+    "has a cluster that issues tokens and certificates, with one CA in all runs",
+    async () => {
+      const annotations = { "kubernetes.io/service-account.name": "default" };
+      const { request } = await createSigningRequest({ commonName: "client" });
+      const spec = { request: btoa(request), signerName: "kubernetes.io/kube-apiserver-client", usages: ["client auth"] };
+      const steps = [
+        { apply: { apiVersion: "v1", kind: "Secret", type: "kubernetes.io/service-account-token", metadata: { name: "t", annotations } } },
+        { wait: "secret/t", for: '"ca.crt" in object.data' },
+        { wait: "configmap/kube-root-ca.crt" },
+        { apply: { apiVersion: "certificates.k8s.io/v1", kind: "CertificateSigningRequest", metadata: { name: "c" }, spec } },
+        { wait: "csr/c", for: "has(object.status.certificate)" },
+      ];
+      const file = writeCheck(
+        `const path = "/../../../../../apis/certificates.k8s.io/v1/certificatesigningrequests";
+        call("GET", path + "?watch=true").then((events) => require("readline").createInterface({ input: events }).once("line", (line) =>
+          call("PUT", path + "/c/approval", { ...JSON.parse(line).object, status: { conditions: [{ type: "Approved", status: "True" }] } })));`,
+        { steps },
+      );
+      const { learnedFields } = await runCampaign(await loadCheck(file), { isDryRun: true });
+      expect(learnedFields).toEqual(["CertificateSigningRequest/c status.certificate", "Secret/default/t data.token"]);
     },
     timeoutMs,
   );

@@ -4,6 +4,7 @@
 //     All but the first of these runs have no other fault.
 // C2. A campaign that has judged no fault and found nothing is an error, never a pass.
 // C3. A difference from the reference is reported only if no control run, which has no fault, shows it.
+import { createAuthority } from "@lenj/component-base/pki";
 import { type Check, CheckError } from "../check.js";
 import { describeUnstableObjects, listMaskedFields, listUnmatchedPatterns, listUnreachedRequests } from "../core/coverage.js";
 import {
@@ -85,6 +86,7 @@ const summaryOf = ({ id, kind, step, lastStep, description }: Plan): PlanSummary
 
 /** Rejects with a CheckError if nothing could be checked. */
 export async function runCampaign(check: Check, options: CampaignOptions = {}): Promise<CampaignResult> {
+  const authority = await createAuthority({ commonName: "kubernetes", validDays: 3_650, nowMs: Date.now() });
   options.signal?.throwIfAborted();
   const { lab, jobs = defaultJobs() } = options;
   const prefix = lab === undefined ? [] : await (await import("../testbed/drivers/lab-testbed.js")).labCommandPrefix(lab);
@@ -93,7 +95,7 @@ export async function runCampaign(check: Check, options: CampaignOptions = {}): 
   const close = (): void => void workers.close();
   options.signal?.addEventListener("abort", close);
   try {
-    return await new Campaign(check, options, new Runs(check, workers, lab)).execute();
+    return await new Campaign(check, options, new Runs(check, workers, lab, authority)).execute();
   } finally {
     options.signal?.removeEventListener("abort", close);
     await workers.close();
@@ -300,7 +302,11 @@ class Campaign {
         if (++misses === 2) return { outcome: "passed" };
       } else {
         if (symptoms.some(isDifference)) this.#erratic.add(identify());
-        if (++misses === 2) return { outcome: "unconfirmed", reason: `a symptom did not repeat (${first.symptoms[0]?.message})` };
+        if (++misses === 2)
+          return {
+            outcome: "unconfirmed",
+            reason: `a symptom did not repeat (${[first.symptoms[0]?.message, first.symptoms[0]?.fields[0]?.path].filter(Boolean).join(", in ")})`,
+          };
       }
     }
     this.#failures.set(plan.id, { plan: summaryOf(plan), symptoms, story, evidence, fingerprint: identify() });

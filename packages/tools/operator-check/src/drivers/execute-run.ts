@@ -8,6 +8,7 @@ import { Recorder } from "../core/recorder.js";
 import { findTimes } from "../core/times.js";
 import type { Trace } from "../core/trace.js";
 import { startTestbed } from "../testbed/drivers/start-testbed.js";
+import type { TestbedOptions } from "../testbed.js";
 import { type Fault, FaultyRun } from "./faulty-run.js";
 import { Operator } from "./operator.js";
 import { Quiescence } from "./quiescence.js";
@@ -21,16 +22,24 @@ export interface RunRequest {
   /** The silence to skip after each step of a reference run, or after a fault, to see what the operator's timers do. */
   readonly lookAheadMs: number;
   readonly runsCronJobs: boolean;
+  readonly authority: TestbedOptions["authority"];
   readonly lab?: string | undefined;
   /** Undefined for a reference run. */
   readonly fault?: Fault | undefined;
 }
 
 export async function executeRun(request: RunRequest, parent: string, signal: AbortSignal, onLongWait: () => void): Promise<Trace> {
-  const { check, seed, quietMs, lookAheadMs, lab, runsCronJobs, fault } = request;
+  const { check, seed, quietMs, lookAheadMs, lab, runsCronJobs, authority, fault } = request;
   const directory = mkdtempSync(join(parent, "run-"));
   const recorder = new Recorder(check, { wallMs: Date.now(), givenTimes: findTimes([check.setup, check.steps]) });
-  const testbed = await startTestbed(check, { seed, directory, lab, runsCronJobs, onChange: (change) => recorder.onChange(change) });
+  const testbed = await startTestbed(check, {
+    seed,
+    directory,
+    lab,
+    runsCronJobs,
+    authority,
+    onChange: (change) => recorder.onChange(change),
+  });
   const operator = new Operator({ ...check, quietMs }, testbed, recorder, directory);
   try {
     const quiescence = new Quiescence(operator, signal, onLongWait);

@@ -53,6 +53,7 @@ export class Runs {
     readonly check: Check,
     readonly workers: Workers,
     readonly lab: string | undefined,
+    readonly authority: RunRequest["authority"],
   ) {
     this.#runsCronJobs = lab !== undefined;
   }
@@ -153,7 +154,16 @@ export class Runs {
     const reply = await this.workers.run(rank, () => {
       const parts = prepare();
       id = parts?.fault?.series.map((plan) => plan.id).join();
-      return parts && { ...parts, check: this.check, seed: ++this.count, lab: this.lab, runsCronJobs: this.#runsCronJobs };
+      return (
+        parts && {
+          ...parts,
+          check: this.check,
+          seed: ++this.count,
+          lab: this.lab,
+          authority: this.authority,
+          runsCronJobs: this.#runsCronJobs,
+        }
+      );
     });
     if (reply === undefined) return undefined;
     const { passedCount, isTriggered, divergence, symptoms } = "trace" in reply ? reply.trace : ({} as Partial<Trace>);

@@ -2,6 +2,7 @@
 import { createInProcessDiscovery } from "@lenj/apiserver/in-process-client";
 import { type ClientConfig, type KubeObject, parseKubeconfig } from "@lenj/client";
 import { type Assembly, type AssemblyOptions, assembleCluster } from "@lenj/cluster/assembly";
+import { parseSigningRequest, signCertificateRequest } from "@lenj/component-base/pki";
 import type { Check } from "../../check.js";
 import type { Testbed, TestbedOptions } from "../../testbed.js";
 import { Administrator } from "../administrator.js";
@@ -10,6 +11,7 @@ import { scriptPods } from "../pod-scripts.js";
 import { commandRunner, commonParts, setupError, upstreamOf } from "./common.js";
 import { startWebhookRelay } from "./webhook-relay.js";
 
+type Controllers = NonNullable<AssemblyOptions["controllers"]>;
 type Records = NonNullable<AssemblyOptions["records"]>;
 
 const keyRoot = "/registry";
@@ -18,11 +20,13 @@ const leadMs = 31_000;
 /** No run has this seed, so no run generates the UIDs of the setup again. */
 const setupSeed = 0x5e70b;
 const capacity = { cpu: "64", memory: "256Gi", pods: "250" };
-const withoutCronJobs = ["*", "-cronjob"];
 const setups = new WeakMap<Check, Promise<Records>>();
 
-export async function startInProcessTestbed(check: Check, { seed, directory, runsCronJobs, onChange }: TestbedOptions): Promise<Testbed> {
-  const setup = setups.get(check) ?? applySetup(check);
+export async function startInProcessTestbed(
+  check: Check,
+  { seed, directory, runsCronJobs, authority, onChange }: TestbedOptions,
+): Promise<Testbed> {
+  const setup = setups.get(check) ?? applySetup(check, controllersOf({ seed: setupSeed, authority }));
   setups.set(check, setup);
   const records = await setup;
   const relay = await startWebhookRelay(check.webhooks, directory);
@@ -30,7 +34,7 @@ export async function startInProcessTestbed(check: Check, { seed, directory, run
     seed,
     records: [...paddingOf(seed), ...records],
     authorization: "RBAC",
-    controllers: { selection: runsCronJobs ? ["*"] : withoutCronJobs, config: { clusterCIDRs: [podRangeOf(seed)] } },
+    controllers: controllersOf({ seed, authority }, runsCronJobs),
     standardStorageClass: "never",
     startTime: new Date(Date.now() - leadMs),
     nodes: Array.from({ length: check.nodeCount }, (_, index) => ({
@@ -75,14 +79,20 @@ const paddingOf = (seed: number): Records =>
 /** The same for the addresses of pods. */
 const podRangeOf = (seed: number): string => `10.${240 + (seed % 16)}.0.0/16`;
 
-async function applySetup(check: Check): Promise<Records> {
+const controllersOf = ({ seed, authority }: Pick<TestbedOptions, "seed" | "authority">, runsCronJobs = false): Controllers => ({
+  selection: runsCronJobs ? ["*"] : ["*", "-cronjob"],
+  config: { clusterCIDRs: [podRangeOf(seed)], rootCA: authority?.cert ?? "", serviceAccountPrivateKey: authority?.key ?? "" },
+  ...(authority && { notary: { read: parseSigningRequest, sign: (pem, terms) => signCertificateRequest(authority, pem, terms) } }),
+});
+
+async function applySetup(check: Check, controllers: Controllers): Promise<Records> {
   const hasOwnClass = ofKind(check.setup, "StorageClass").some(
     ({ metadata }) => metadata?.name === "standard" || metadata?.annotations?.["storageclass.kubernetes.io/is-default-class"] === "true",
   );
   const { cluster, storage } = await assembleCluster({
     seed: setupSeed,
     nodes: 0,
-    controllers: { selection: withoutCronJobs },
+    controllers,
     authorization: "RBAC",
     standardStorageClass: hasOwnClass ? "never" : "at-start",
     startTime: new Date(Date.now() - 2 * leadMs),
