@@ -37,6 +37,16 @@ function formsOf(value: string): string[] {
 const decodeParts = (text: string): string[] =>
   (text.match(/[A-Za-z\d+/]{11,}={0,2}/g) ?? []).flatMap((part) => (part === text ? [] : formsOf(part).slice(1)));
 
+const entities: Readonly<Record<string, string>> = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };
+
+/** A password with punctuation is escaped in a URL, in a quoted string and in XML. */
+const unescapedFormsOf = (text: string): string[] =>
+  [
+    text.replace(/%([0-9a-f]{2})/gi, (_, hex) => String.fromCharCode(Number.parseInt(hex, 16))),
+    text.replace(/\\(?:u([0-9a-f]{4})|(\W))/gi, (_, hex, sign) => sign ?? String.fromCharCode(Number.parseInt(hex, 16))),
+    text.replace(/&(?:#(\d+)|(amp|lt|gt|quot|apos));/g, (_, code, name) => entities[name] ?? String.fromCharCode(Number(code))),
+  ].filter((form) => form !== text);
+
 type Forms = readonly string[];
 const hasWord = (text: string, word: string): boolean =>
   word !== "" && text.includes(word) && new RegExp(`(?<![A-Za-z\\d])${word.replace(/\W/g, "\\$&")}(?![A-Za-z\\d])`).test(text);
@@ -54,7 +64,7 @@ const timeOf = (text: string): number =>
 /** By how a report describes the expected value. */
 const relations = {
   "equal to": (a: Forms, b: Forms): boolean => a.some((form) => b.includes(form)),
-  containing: (a: Forms, b: Forms): boolean => contains(a, b) || contains(a.flatMap(decodeParts), b),
+  containing: (a: Forms, b: Forms): boolean => contains(a, b) || contains([...a.flatMap(decodeParts), ...a.flatMap(unescapedFormsOf)], b),
   "part of": (a: Forms, b: Forms): boolean => contains(b, a),
   "a hash of": (a: Forms, b: Forms): boolean => a.some((form) => /[0-9a-f]{8}/.test(form)) && contains(a, digestsOf(b)),
   // A number may be a time, which a quick run repeats, but not if it moves by days.
@@ -110,7 +120,7 @@ export function describeViolation(relation: Relation, sample: Sample): string | 
   const [a, b] = operandsOf(relation, sample);
   if (a === undefined || b === undefined || relations[type](formsOf(a), formsOf(b))) return undefined;
   const name = other.subject === field.subject && other.path === field.path ? "its value" : `${other.subject} ${other.path}`;
-  return `${type} ${name}${isEarlier ? " after the previous step" : ""}, which is ${b}`;
+  return `${type} ${name}${isEarlier ? " after the previous step" : ""}, which ${b.includes(separator) ? "has several values:" : "is"} ${b}`;
 }
 
 /** Without the bodies of PEM blocks, whose lines can agree by chance. */
@@ -143,7 +153,8 @@ export function learnWords(field: Place, samples: readonly Sample[]): Words {
 /** What the value should be, if it lacks a word or has another number of lines. */
 export function describeWrongWords({ fixed, lineCount }: Words, value: string): string | undefined {
   const [present, count] = [new Set(wordsOf(value)), lineCountOf(value)];
-  if (count !== (lineCount ?? count)) return `${lineCount} lines or values instead of ${count}`;
+  if (count !== (lineCount ?? count))
+    return `${lineCount === 1 ? "one line or value" : `${lineCount} lines or values`} instead of ${count}`;
   const missing = fixed.filter((word) => !present.has(word));
   return missing.length === 0 ? undefined : `containing ${missing.join(" ")}`;
 }

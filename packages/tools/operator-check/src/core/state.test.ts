@@ -167,6 +167,18 @@ describe("values that vary", () => {
     expect([differences(references, login("another")), differences(references, login("another", "outdated"))]).toEqual([[], ["config"]]);
   });
 
+  it.each([
+    ["a URL", encodeURIComponent],
+    ["JSON", (text: string) => JSON.stringify(text).replaceAll("&", "\\u0026")],
+    ["XML", (text: string) => text.replaceAll("&", "&amp;").replaceAll('"', "&#34;")],
+  ])("must contain a value that they have escaped as in %s", (_, escaped) => {
+    const login = (password: string, used = password): KubeObject[][] => [
+      [thing({ password: `${password}&"/`, config: btoa(`user:${escaped(`${used}&"/`)}@db`) })],
+    ];
+    const references = passwords.map((password) => login(password));
+    expect([differences(references, login("another")), differences(references, login("another", "outdated"))]).toEqual([[], ["config"]]);
+  });
+
   it("must contain a short value if they have it as a word", () => {
     const ports = (port: number, used = port): KubeObject[][] => [[thing({ port, url: `db:${used}/x`, key: `a${used}b` })]];
     const references = [80, 443, 5432].map((port) => ports(port));
