@@ -35,6 +35,7 @@ describe("the recorder", () => {
     const { recorder, put } = record("objects.all(o, o.spec.size > 0)");
     put(a);
     expect(recorder.invariantError).toMatch(/Cannot evaluate the invariant "rule".*spec/);
+    expect(recorder.symptoms.get("invariant rule")?.message).toBe(recorder.invariantError);
   });
 
   it("counts the Jobs that finished and are gone, unless their owner took them along", () => {

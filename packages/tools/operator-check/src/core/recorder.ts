@@ -14,6 +14,7 @@ import type { Snapshot, Update, Write } from "./trace.js";
 /** Beyond this, the oldest log line makes way for each new entry. */
 const storyLengthMax = 5_000;
 const lineLengthMax = 500;
+export const unevaluable = "Cannot evaluate the invariant";
 
 export class Recorder {
   readonly story: StoryEntry[] = [];
@@ -175,13 +176,12 @@ export class Recorder {
         assert(this.objects);
       } catch (error) {
         const reason = (error as Error).message;
-        if (!reason.startsWith(expression)) this.invariantError ??= `Cannot evaluate the invariant "${name}" after ${cause}: ${reason}`;
-        this.report({
-          oracle: "invariant",
-          subject: name,
-          message: `The invariant "${name}" is violated after ${cause}${name === expression && reason.startsWith(name) ? "" : `: ${reason}`}`,
-          fields: [],
-        });
+        const isFalse = reason.startsWith(expression);
+        const message = isFalse
+          ? `The invariant "${name}" is violated after ${cause}${name === expression ? "" : `: ${reason}`}`
+          : `${unevaluable} "${name}" after ${cause}: ${reason}`;
+        if (!isFalse) this.invariantError ??= message;
+        this.report({ oracle: "invariant", subject: name, message, fields: [] });
       }
     }
   }

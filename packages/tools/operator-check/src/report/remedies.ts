@@ -1,4 +1,5 @@
 // The usual remedy for a finding, from its fault and its first symptom. Pure.
+import { unevaluable } from "../core/recorder.js";
 import type { FaultKind, Finding, Oracle } from "../result.js";
 
 const resume =
@@ -39,6 +40,7 @@ const byOracle: Readonly<Partial<Record<Oracle, string>>> = {
 const keptHistory = "If the difference is only a record of the missed state, such as its old Job, add the finding to a baseline.";
 
 export function remedyOf({ plan, symptoms: [symptom] }: Finding): string {
+  if (symptom?.message.startsWith(unevaluable)) return "Make the invariant handle this state, which only a fault brings about.";
   // Kubernetes' own finalizer protects an object that is in use, so the mistake is the deletion.
   const isProtected = symptom?.oracle === "stuck-finalizer" && symptom.message.includes(" kubernetes.io/");
   const missesState = /^[\w-]+:\d+-\d+$/.test(plan.id) && /^(end-state|status)$/.test(symptom?.oracle ?? "");

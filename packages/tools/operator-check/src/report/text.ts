@@ -12,7 +12,7 @@ export function formatText(report: Report, isWhole: boolean = false): string {
   const findings = report.findings.map((finding, index) =>
     finding.known
       ? printable([`In the baseline: ${finding.title} (${finding.fingerprint})`])
-      : `${printable([`Finding ${index + 1}: ${finding.title}`])}\n${formatFinding(report, finding)}`,
+      : `${printable([`Finding ${index + 1}: ${cut(finding.title)}`])}\n${formatFinding(report, finding)}`,
   );
   return `${[
     printable([`Lenj operator check of ${report.file}`]),
