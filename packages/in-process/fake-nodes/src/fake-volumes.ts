@@ -70,10 +70,10 @@ function withRootCA(objects: APIObjects): APIObjects {
   const authority: corev1.ConfigMap = { metadata: { name: rootCA }, data: { "ca.crt": "" } };
   return {
     get: (...asked) => objects.get(...asked),
-    async getAll<T extends KubeObject>(...[gvr, namespace, names, signal]: Parameters<APIObjects["getAll"]>): Promise<Map<string, T>> {
+    async getAll<T extends KubeObject>(...[gvr, namespace, names, ...rest]: Parameters<APIObjects["getAll"]>): Promise<Map<string, T>> {
       const wanted = [...names];
       const others = wanted.filter((name) => name !== rootCA || gvr.resource !== "configmaps");
-      const found = others.length === 0 ? new Map<string, T>() : await objects.getAll<T>(gvr, namespace, others, signal);
+      const found = others.length === 0 ? new Map<string, T>() : await objects.getAll<T>(gvr, namespace, others, ...rest);
       if (others.length < wanted.length) found.set(rootCA, authority as unknown as T);
       return found;
     },

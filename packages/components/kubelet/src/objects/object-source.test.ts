@@ -37,3 +37,11 @@ it("prefers the current version", async () => {
   const { read, old } = await served(() => Promise.resolve({ data: { a: "2" } }));
   expect(await read(old)).toEqual({ data: { a: "2" } });
 });
+
+it("gives a new pod a change that came just after another pod's read", async () => {
+  let version = 0;
+  const { read } = await served(() => Promise.resolve({ data: { a: `${++version}` } }));
+  const versionFor = async (uid: string) => ((await read({ metadata: { uid } })) as typeof first).data.a;
+  expect(await Promise.all([versionFor("a"), versionFor("b")])).toEqual(["1", "1"]);
+  expect([await versionFor("a"), await versionFor("c")]).toEqual(["1", "2"]);
+});

@@ -14,8 +14,16 @@ import { orLastKnown } from "./last-known.js";
 const freshMs = 3_000;
 const entriesMax = 1024;
 
+interface Request {
+  readonly atMs: number;
+  readonly object: Promise<KubeObject | undefined>;
+  /** The UIDs of the pods that asked before the response came. Any other pod may be newer than a change of the object. */
+  readonly pods: Set<string | undefined>;
+  isPending: boolean;
+}
+
 interface Entry {
-  request?: { readonly atMs: number; readonly object: Promise<KubeObject | undefined> } | undefined;
+  request?: Request | undefined;
   /** The last response, and the wall-clock time at which it last counted as current. */
   known?: { readonly object: KubeObject | undefined; readonly currentAtMs: number };
 }
@@ -29,8 +37,8 @@ export class ObjectSource implements APIObjects {
   ) {}
 
   /**
-   * The object, at most three seconds old, or undefined when there is none. Other failures reject, unless a version is known that was
-   * current during the life of `pod`.
+   * The object, or undefined when there is none. If `pod` has read it before, it may be three seconds old. Other failures reject, unless
+   * a version is known that was current during the life of `pod`.
    */
   async get<T extends KubeObject>(
     gvr: GroupVersionResource,
@@ -46,17 +54,20 @@ export class ObjectSource implements APIObjects {
     this.#entries.delete(key);
     this.#entries.set(key, entry);
     if (this.#entries.size > entriesMax) this.#entries.delete(this.#entries.keys().next().value as string);
-    if (entry.request === undefined || atMs - entry.request.atMs >= freshMs) {
+    const uid = pod?.metadata?.uid;
+    if (entry.request === undefined || atMs - entry.request.atMs >= freshMs || !(entry.request.isPending || entry.request.pods.has(uid))) {
       // Not bound to the caller's signal: others may wait for the same response.
       const object = this.client.get<T>(gvr, namespace === undefined ? { name } : { namespace, name }).catch((error: unknown) => {
         if (isNotFound(error)) return undefined;
         entry.request = undefined;
         throw error;
       });
-      entry.request = { atMs, object };
+      entry.request = { atMs, object, pods: new Set(), isPending: true };
     }
     const { request, known } = entry;
+    request.pods.add(uid);
     const current = request.object.then((object) => {
+      request.isPending = false;
       if (entry.request === request) entry.known = { object, currentAtMs: this.clock.wallMs() };
       return object;
     });
