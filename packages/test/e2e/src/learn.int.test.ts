@@ -68,6 +68,8 @@ it("passes no check that found nothing to look at", async () => {
     "exec: nobody, command: echo a, output: a",
     "logs: -l app=none, output: a",
     "lab: size(lab.faults) > 0",
+    "never: get secrets, as: system:kube-controller-manager",
+    "only: get pods, as: system:kube-scheduler",
   ];
   const passing = ["absent: pod/web", "cannot: list secrets, as: visitor", "lab: size(lab.faults) == 0"];
   saveLesson({
@@ -79,6 +81,23 @@ it("passes no check that found nothing to look at", async () => {
   expect(output.match(/(?<=PASS {2}).*/g)).toEqual(passing);
 });
 
+it("waits for the rollout of a right answer, and says what a wrong one lacks", async () => {
+  await type("lenj learn start desired-state; kubectl create deployment api --image=lenj.local/web:2");
+  expect(await type("lenj learn check 1", 1)).toMatch(/is scaled to 1. Expected at least 2.*Found no pods -l.*SKIP {2}New pods/s);
+  const template =
+    '{"metadata":{"labels":{"tier":"backend"}},"spec":{"initContainers":[{"name":"a","image":"busybox","args":["sleep","5"]}]}}';
+  await type(`kubectl patch deployment api -p '{"spec":{"replicas":2,"template":${template}}}'`);
+  expect(await type("lenj learn check 1")).toMatch(/^Waiting for pod\/api-.*Testing: New pods.*: solved/s);
+});
+
+it("undoes a test that fails or is interrupted", async () => {
+  const run = "kubectl create configmap trace; within 5s false || fail Saw  nothing";
+  saveLesson({ check: `- { run: ${run}, undo: kubectl delete configmap trace, message: Test }` });
+  expect(await type("lenj learn start own.md && lenj learn check", 1)).toContain("FAIL  Test\n        Saw nothing\n");
+  await type("timeout 2 lenj learn check; sleep 1");
+  expect(await type("kubectl get configmap trace", 1)).toContain("NotFound");
+});
+
 it.each([
   [{ setup: "kubectl create configmap done" }, "own.md:2: the check passes right after the start"],
   [{ more: "```sh\nkubectl create configmap done\n```" }, "own.md:2: the check passes before the solution"],
@@ -86,6 +105,10 @@ it.each([
   [
     { solution: "kubectl create configmap done", more: section("Wrong repair", "sh", "kubectl create configmap done") },
     "own.md:18: the check passes after the wrong repair",
+  ],
+  [
+    { solution: "kubectl create configmap done", more: section("Alternative solution", "sh", "true") },
+    "own.md:18: the check fails after the alternative solution",
   ],
   [{ more: "```sh\necho a\n```\n```text\nb\n```" }, 'own.md:18: the output lacks the line "b"'],
   [{ more: "```sh fails\ntrue\n```" }, "own.md:18: the commands should fail"],

@@ -1,15 +1,20 @@
 // Evaluates checks against the cluster. An error, such as an API server that does not respond, fails the check.
 import type { KubeObject } from "@lenj/client";
 import { compileCondition, findMissingLine, workloadConditions } from "./conditions.js";
+import { describeFields, describeLab, describeWorkload, nameOf } from "./observations.js";
+import { findForbiddenGrants } from "./permissions.js";
 import type { Runner } from "./runner.js";
+import { runScriptCheck } from "./script-check.js";
 import type { Check } from "./unit.js";
 
-const detailLengthMax = 200;
+const detailLengthMax = 300;
 const concurrencyMax = 6;
 
 export interface CheckResult {
   readonly message: string;
   readonly isPassed: boolean;
+  /** It was not tried, because an earlier check has failed. */
+  readonly isSkipped?: boolean;
   /** What was found instead. May be empty. */
   readonly detail: string;
 }
@@ -17,61 +22,100 @@ export interface CheckResult {
 export const allPassed = (results: readonly CheckResult[]): boolean => results.every(({ isPassed }) => isPassed);
 
 export function formatResults(results: readonly CheckResult[]): string {
-  return results
-    .map(({ message, isPassed, detail }) => `  ${isPassed ? "PASS" : "FAIL"}  ${message}\n${detail && `        ${detail}\n`}`)
-    .join("");
+  const verdictOf = ({ isPassed, isSkipped }: CheckResult): string => (isPassed ? "PASS" : isSkipped ? "SKIP" : "FAIL");
+  return results.map((result) => `  ${verdictOf(result)}  ${result.message}\n${result.detail && `        ${result.detail}\n`}`).join("");
 }
 
-export async function runChecks(runner: Runner, checks: readonly Check[]): Promise<CheckResult[]> {
-  const run = (check: Check): Promise<CheckResult> =>
-    verify(runner, check).then(
-      () => ({ message: check.message, isPassed: true, detail: "" }),
-      (error: unknown) => ({ message: check.message, isPassed: false, detail: shorten((error as Error).message) }),
-    );
+const evaluate = (runner: Runner, check: Check): Promise<CheckResult> =>
+  verify(runner, check).then(
+    () => ({ message: check.message, isPassed: true, detail: "" }),
+    (error: unknown) => ({ message: check.message, isPassed: false, detail: shorten((error as Error).message) }),
+  );
+
+/** Runs the checks that change nothing. */
+export async function observe(runner: Runner, all: readonly Check[]): Promise<CheckResult[]> {
+  const checks = all.filter(({ type }) => type !== "run");
   const results: CheckResult[] = [];
-  while (results.length < checks.length)
-    results.push(...(await Promise.all(checks.slice(results.length, results.length + concurrencyMax).map(run))));
+  while (results.length < checks.length) {
+    const batch = checks.slice(results.length, results.length + concurrencyMax);
+    results.push(...(await Promise.all(batch.map((check) => evaluate(runner, check)))));
+  }
   runner.signal.throwIfAborted();
   return results;
 }
 
-const shorten = (text: string): string => text.replace(/\n.*/s, "").slice(0, detailLengthMax);
+/** Adds the `run` checks to the results of `observe`. They disturb the cluster, so each runs only if everything before it has passed. */
+export async function runScripts(
+  runner: Runner,
+  checks: readonly Check[],
+  observed: readonly CheckResult[],
+  onStart?: (message: string) => void,
+): Promise<CheckResult[]> {
+  const results = [...observed];
+  for (const check of checks.filter(({ type }) => type === "run")) {
+    if (allPassed(results)) {
+      onStart?.(check.message);
+      results.push(await evaluate(runner, check));
+    } else results.push({ message: check.message, isPassed: false, isSkipped: true, detail: "" });
+    runner.signal.throwIfAborted();
+  }
+  return results;
+}
 
-/** Throws Error if the check fails. */
+export const runChecks = async (runner: Runner, checks: readonly Check[]): Promise<CheckResult[]> =>
+  runScripts(runner, checks, await observe(runner, checks));
+
+function shorten(text: string): string {
+  const line = text.replace(/\n.*/s, "");
+  return line.length > detailLengthMax ? `${line.slice(0, detailLengthMax)}…` : line;
+}
+
+/** Throws Error with what it found if the check fails. */
 async function verify(runner: Runner, check: Check): Promise<void> {
   switch (check.type) {
     case "workload": {
-      const [object] = await select(runner, [check.object]);
+      const [object = {}] = await select(runner, [check.object]);
       const condition = compileCondition(workloadConditions[check.object.replace(/\/.*/, "")] as string, ["object", "replicas"]);
-      return ensure(condition.evaluate({ object, replicas: check.replicas }).value === true);
+      return ensure(condition.evaluate({ object, replicas: check.replicas }).value === true, () =>
+        describeWorkload(object, check.replicas),
+      );
     }
     case "get": {
       const objects = await select(runner, check.args);
       const condition = compileCondition(check.expression, ["object", "objects"]);
-      for (const object of objects) {
-        const { value, error } = condition.evaluate({ object, objects });
-        ensure(value === true, error && `${object.metadata?.name}: ${error.message}`);
-      }
+      for (const object of objects)
+        ensure(condition.evaluate({ object, objects }).value === true, () => describeFields(check.expression, object, objects));
       return;
     }
-    case "absent":
-      return ensure((await runner.get(...check.args)).length === 0);
+    case "absent": {
+      const objects = await runner.get<KubeObject>(...check.args);
+      return ensure(objects.length === 0, () => `${objects.map(nameOf).join(", ")} still exists.`);
+    }
     case "lab": {
-      const { value, error } = compileCondition(check.expression, ["lab"]).evaluate({
-        lab: { faults: [], ...(await runner.host.lab.status()) },
-      });
-      return ensure(value === true, error?.message);
+      const lab = { faults: [], ...(await runner.host.lab.status()) };
+      return ensure(compileCondition(check.expression, ["lab"]).evaluate({ lab }).value === true, () => describeLab(lab));
     }
     case "access": {
       const { stdout, output } = await runner.tryKubectl(["auth", "can-i", ...check.args, `--as=${check.user}`]);
       // A misspelled resource is denied too, with a warning.
-      ensure(/^(yes|no)\b/.test(stdout) && !output.includes("doesn't have a resource type"), output);
-      return ensure(stdout.startsWith("yes") === check.isAllowed);
+      ensure(/^(yes|no)\b/.test(stdout) && !output.includes("doesn't have a resource type"), () => output);
+      return ensure(
+        stdout.startsWith("yes") === check.isAllowed,
+        () => `${check.user} ${check.isAllowed ? "cannot" : "can"} ${check.args.join(" ")}.`,
+      );
     }
-    case "exec":
-      return ensureOutput(await runner.kubectl(["exec", ...check.args, "--", "sh", "-c", check.command]), check.output);
+    case "permissions": {
+      const grants = await findForbiddenGrants(runner, check);
+      return ensure(grants.length === 0, () => `${check.user} can ${check.isExhaustive ? "also " : ""}${grants.join("; ")}.`);
+    }
+    case "exec": {
+      const { exitCode, stdout, output } = await runner.tryKubectl(["exec", ...check.args, "--", "sh", "-c", check.command]);
+      return ensureOutput(exitCode === 0 ? stdout : output, check.output, exitCode === 0);
+    }
     case "logs":
       return ensureOutput(await runner.kubectl(["logs", ...check.args]), check.output);
+    case "run":
+      return runScriptCheck(runner, check);
   }
 }
 
@@ -79,14 +123,16 @@ async function verify(runner: Runner, check: Check): Promise<void> {
 async function select(runner: Runner, args: readonly string[]): Promise<KubeObject[]> {
   const result = JSON.parse(await runner.kubectl(["get", ...args, "-o", "json"])) as KubeObject & { items: KubeObject[] };
   const objects = (result.kind === "List" ? result.items : [result]).filter(({ metadata }) => metadata?.deletionTimestamp === undefined);
-  ensure(objects.length > 0, `found no ${args.join(" ")}`);
+  ensure(objects.length > 0, () => `Found no ${args.join(" ")}.`);
   return objects;
 }
 
-function ensureOutput(output: string, expected: string): void {
-  ensure(findMissingLine(output, expected) === undefined, `the output was ${JSON.stringify(output.trim())}`);
+function ensureOutput(output: string, expected: string, hasSucceeded = true): void {
+  const missing = findMissingLine(hasSucceeded ? output : "", expected);
+  const outcome = hasSucceeded ? "the output was" : "the command failed with";
+  ensure(missing === undefined, () => `Expected ${JSON.stringify(missing)}, but ${outcome} ${JSON.stringify(output.trim())}.`);
 }
 
-function ensure(isTrue: boolean, detail = ""): void {
-  if (!isTrue) throw new Error(detail);
+function ensure(isTrue: boolean, describe: () => string): void {
+  if (!isTrue) throw new Error(describe());
 }

@@ -3,8 +3,9 @@ import { readDurationMs, suggest } from "@lenj/lab";
 import { resolvePath } from "@lenj/shell/files";
 import type { Command, Process } from "@lenj/shell/process";
 import { listUnitFiles, listUnits } from "./catalog.js";
-import { allPassed, formatResults, runChecks } from "./checks.js";
+import { allPassed, formatResults } from "./checks.js";
 import { parseUnit, unitNameOf } from "./file/parse-unit.js";
+import { grade } from "./grade.js";
 import type { LearnHost } from "./host.js";
 import { resetUnit, startUnit } from "./lifecycle.js";
 import { lacksCgroups } from "./nodes.js";
@@ -89,14 +90,14 @@ function show(context: Context): void {
 }
 
 async function check(context: Context): Promise<boolean> {
-  const { host, stdout, option = "0s" } = context;
-  const waitMs = readDurationMs(option) ?? -1;
-  if (waitMs < 0) throw new Error(`Invalid --wait "${option}": must be a duration such as 30s or 2m.`);
+  const { host, stdout, option } = context;
+  const waitMs = option === undefined ? undefined : (readDurationMs(option) ?? -1);
+  if (waitMs !== undefined && waitMs < 0) throw new Error(`Invalid --wait "${option}": must be a duration such as 30s or 2m.`);
   const { unit, progress, tasks } = requireCurrent(context);
   const runner = new Runner(host, unit, context.signal);
   const passed = new Set(progress.passed);
   for (const task of tasks) {
-    const results = await runner.poll(waitMs, () => runChecks(runner, task.checks), allPassed);
+    const results = await grade(runner, task.checks, waitMs, (line) => stdout(`${line}\n`));
     const isPassed = allPassed(results);
     stdout(`${unit.kind === "incident" ? unit.title : task.title}: ${isPassed ? "solved" : "not solved yet"}\n${formatResults(results)}`);
     if (isPassed && task.explanation.length > 0) stdout(`\n${renderBlocks(task.explanation)}`);

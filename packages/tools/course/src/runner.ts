@@ -67,7 +67,7 @@ export class Runner {
   /** Returns the standard output. Throws Error with kubectl's message. */
   async kubectl(args: readonly string[], input?: string): Promise<string> {
     const { exitCode, stdout, output } = await this.tryKubectl(args, input);
-    if (exitCode !== 0) throw new Error(output.trim() || `exit code ${exitCode}`);
+    if (exitCode !== 0) throw new Error(output.replace(stdout, "").trim() || `exit code ${exitCode}`);
     return stdout;
   }
 
@@ -79,14 +79,14 @@ export class Runner {
     return result.kind === "List" ? result.items : [result as T];
   }
 
-  createTerminal(): Terminal {
+  createTerminal(extra: Readonly<Record<string, Command>> = {}): Terminal {
     const files = new MemoryFiles();
     const lenj: Command = (call) => {
       if (lenjCommands.includes(call.args[0] ?? "")) return this.host.lenj(call);
       call.stderr(`lenj ${call.args[0] ?? ""}: a lesson or incident can run only lenj ${lenjCommands.join(", ")}\n`);
       return 1;
     };
-    const commands = { ...standardCommands, kubectl: this.host.kubectl(this.unit.namespace), lenj };
+    const commands = { ...standardCommands, ...extra, kubectl: this.host.kubectl(this.unit.namespace), lenj };
     const shell = new Shell({ files, commands, clock: this.host.clock, cwd: "/" });
     return {
       write: (name, text) => files.write(`/${name}`, text),
@@ -124,10 +124,15 @@ export class Runner {
   }
 
   /** Returns the first result that is final, or the last one before the timeout. */
-  async poll<T>(timeoutMs: number, observe: () => Promise<T>, isFinal: (result: T) => boolean): Promise<T> {
+  async poll<T>(
+    timeoutMs: number,
+    observe: () => Promise<T>,
+    isFinal: (result: T) => boolean,
+    intervalMsMax: number = pollIntervalMs.max,
+  ): Promise<T> {
     const { clock } = this.host;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
-    for (let intervalMs = pollIntervalMs.first; ; intervalMs = Math.min(2 * intervalMs, pollIntervalMs.max)) {
+    for (let intervalMs = pollIntervalMs.first; ; intervalMs = Math.min(2 * intervalMs, intervalMsMax)) {
       const result = await observe();
       this.signal.throwIfAborted();
       const remainingMs = deadlineMs - clock.monotonicMs();

@@ -1,5 +1,5 @@
 // Works through a unit as a student would, and verifies that its checks tell right from wrong.
-import { allPassed, formatResults, runChecks } from "./checks.js";
+import { allPassed, type CheckResult, formatResults, observe, runScripts } from "./checks.js";
 import { UnitError } from "./file/blocks.js";
 import type { LearnHost } from "./host.js";
 import { resetUnit, startUnit } from "./lifecycle.js";
@@ -23,9 +23,14 @@ export interface TestOptions {
 export async function testUnit(host: LearnHost, file: UnitFile, options: TestOptions): Promise<void> {
   const start = async (): Promise<Walk> => new Walk(await startUnit(host, file, options.seed, options.signal), options);
   const solved = await (await start()).solveAll();
-  for (const task of solved) for (const repair of task.wrongRepairs) await (await start()).tryWrongRepair(task, repair);
+  for (const task of solved)
+    for (const answer of [...task.alternatives, ...task.wrongRepairs]) await (await start()).tryAnswer(task, answer);
   await resetUnit(host, options.signal);
 }
+
+/** Tests one alternative solution or wrong repair, in the unit that `runner` has just started. */
+export const testAnswer = (runner: Runner, task: Task, answer: Details, options: TestOptions): Promise<void> =>
+  new Walk(runner, options).tryAnswer(task, answer);
 
 class Walk {
   readonly #terminal: Terminal;
@@ -48,11 +53,12 @@ class Walk {
     return tasks;
   }
 
-  async tryWrongRepair(task: Task, repair: Details): Promise<void> {
+  async tryAnswer(task: Task, answer: Details): Promise<void> {
     const { blocks } = this.runner.unit;
     const position = blocks.findIndex((block) => block.type === "task" && block.number === task.number);
-    await this.#follow([...blocks.slice(0, position), ...repair.blocks]);
-    await this.#expectFailure(repair, task.checks, this.options.settleMs, "after the wrong repair");
+    await this.#follow([...blocks.slice(0, position), ...answer.blocks], 0);
+    if (answer.summary === "Wrong repair") await this.#expectFailure(answer, task.checks, this.options.settleMs, "after the wrong repair");
+    else await this.#expectPass({ ...task, line: answer.line }, "after the alternative solution");
   }
 
   #canRun(block: Block): boolean {
@@ -61,11 +67,11 @@ class Walk {
     return block.type !== "script" || !block.flags.includes("host") || this.options.terminal !== undefined;
   }
 
-  async #follow(blocks: readonly Block[]): Promise<void> {
+  async #follow(blocks: readonly Block[], settleMs: number = this.options.settleMs): Promise<void> {
     for (const block of blocks.filter(({ type }) => type !== "prose")) {
       if (!this.#canRun(block)) this.#report("SKIP", block, "needs real containers or the host's shell");
       else if (block.type === "task") {
-        await this.#expectFailure(block, block.checks, this.options.settleMs, "before the solution");
+        await this.#expectFailure(block, block.checks, settleMs, "before the solution");
         await this.#follow(block.solution);
         await this.#expectPass(block, "after the solution");
       } else {
@@ -87,14 +93,20 @@ class Walk {
     }
   }
 
+  /** As for a student, a `run` check gets one attempt. */
+  async #check(checks: readonly Check[], timeoutMs: number): Promise<CheckResult[]> {
+    return runScripts(this.runner, checks, await this.runner.poll(timeoutMs, () => observe(this.runner, checks), allPassed));
+  }
+
   async #expectFailure(at: Block, checks: readonly Check[], durationMs: number, when: string): Promise<void> {
-    const results = await this.runner.poll(durationMs, () => runChecks(this.runner, checks), allPassed);
+    const results = await this.#check(checks, durationMs);
     if (allPassed(results)) throw new UnitError(this.runner.unit, at.line, `the check passes ${when}`);
-    this.#report("PASS", at, `the check fails ${when}`);
+    const { message, detail } = results.find(({ isPassed }) => !isPassed) ?? {};
+    this.#report("PASS", at, `the check fails ${when} (${message}: ${detail})`);
   }
 
   async #expectPass(task: Task, when: string): Promise<void> {
-    const results = await this.runner.poll(patienceMs, () => runChecks(this.runner, task.checks), allPassed);
+    const results = await this.#check(task.checks, patienceMs);
     if (!allPassed(results))
       throw new UnitError(this.runner.unit, task.line, `the check fails ${when}:\n${formatResults(results).trimEnd()}`);
     this.#report("PASS", task, `the check passes ${when}`);

@@ -51,10 +51,19 @@ export interface Task extends Located {
   readonly hints: readonly (readonly Block[])[];
   readonly solution: readonly Block[];
   readonly explanation: readonly Block[];
+  readonly alternatives: readonly Details[];
   readonly wrongRepairs: readonly Details[];
 }
 
 export type Block = Prose | FileBlock | Script | Details | Task;
+
+/** `*` is any verb, group, resource or name. */
+export interface Permission {
+  readonly verbs: readonly string[];
+  readonly group: string;
+  readonly resource: string;
+  readonly name: string;
+}
 
 export type Check = { readonly message: string } & (
   | { readonly type: "workload"; readonly object: string; readonly replicas: number }
@@ -62,6 +71,9 @@ export type Check = { readonly message: string } & (
   | { readonly type: "absent"; readonly args: readonly string[] }
   | { readonly type: "lab"; readonly expression: string }
   | { readonly type: "access"; readonly args: readonly string[]; readonly user: string; readonly isAllowed: boolean }
+  /** If it is exhaustive, the user has at most these permissions. Otherwise the user has none of them. */
+  | { readonly type: "permissions"; readonly permissions: readonly Permission[]; readonly user: string; readonly isExhaustive: boolean }
+  | { readonly type: "run"; readonly script: string; readonly undo: string | undefined }
   | { readonly type: "exec"; readonly args: readonly string[]; readonly command: string; readonly output: string }
   | { readonly type: "logs"; readonly args: readonly string[]; readonly output: string }
 );

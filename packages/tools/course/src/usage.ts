@@ -19,7 +19,11 @@ export const subcommands: Readonly<Record<Verb, Subcommand>> = {
   check: {
     argument: "[exercise]",
     summary: "check the exercises or the repair; exits with 1 if a check fails",
-    option: { flag: "--wait", value: "<duration>", help: "repeat a failing check for up to this time (default: 0s)" },
+    option: {
+      flag: "--wait",
+      value: "<duration>",
+      help: "repeat a failing check for up to this time (default: up to 30s, while pods are starting)",
+    },
   },
   hint: { argument: "[exercise]", summary: "print the next hint (default: for the first unsolved exercise)" },
   solution: { argument: "[exercise]", summary: "print a solution without applying it" },

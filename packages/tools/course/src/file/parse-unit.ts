@@ -7,7 +7,7 @@ import { chooseValues, fillValues } from "./values.js";
 
 const textLengthMax = 2 ** 20;
 const unitSections = ["Values", "Setup", "Cleanup"];
-const taskSections = ["Hint", "Solution", "Check", "Explanation", "Wrong repair"];
+const taskSections = ["Hint", "Solution", "Check", "Explanation", "Alternative solution", "Wrong repair"];
 const taskHeading = /^(Exercise|Symptom)\b/;
 
 export const unitNameOf = (path: string): string => path.replace(/^.*[\\/]/, "").replace(/^\d+-|\.md$/g, "");
@@ -78,7 +78,7 @@ function readTask(file: UnitFile, group: readonly Block[], number: number): Task
   const title = headingOf(group[0]) ?? "";
   const missing = ["Solution", "Check"].find((summary) => sectionsOf(group, summary).length === 0);
   if (missing !== undefined) throw new UnitError(file, line, `"${title}" needs a <details><summary>${missing}</summary> section`);
-  for (const section of sectionsOf(group, "Solution", "Wrong repair"))
+  for (const section of sectionsOf(group, "Solution", "Alternative solution", "Wrong repair"))
     if (!section.blocks.some(({ type }) => type === "script"))
       throw new UnitError(file, section.line, `${section.summary} needs an sh block`);
   return {
@@ -91,6 +91,7 @@ function readTask(file: UnitFile, group: readonly Block[], number: number): Task
     hints: sectionsOf(group, "Hint").map(({ blocks }) => blocks),
     solution: contentOf(group, "Solution"),
     explanation: contentOf(group, "Explanation"),
+    alternatives: sectionsOf(group, "Alternative solution"),
     wrongRepairs: sectionsOf(group, "Wrong repair"),
   };
 }

@@ -1,7 +1,7 @@
 // The entries of a Check section.
 import { FieldReader, integer, matching, parsable, readOneOf, shape, text } from "@lenj/experiments/file/format/index";
 import { compileCondition, workloadConditions } from "../conditions.js";
-import type { Check, Details, UnitFile } from "../unit.js";
+import type { Check, Details, Permission, UnitFile } from "../unit.js";
 import { readYAMLSection } from "./yaml-section.js";
 
 const checksMax = 50;
@@ -10,6 +10,26 @@ const words = (value: string): string[] => value.trim().split(/\s+/);
 const kinds = Object.keys(workloadConditions);
 const output = matching("a string with some text to match", /[^\s\u2026]/).required("Lines that it must print.", "");
 const as = text.required("The user.", "");
+
+const permission = "[a-z*]+(,[a-z*]+)* +[a-z*][a-z\\d.*/-]*( +[^\\s,]+)?";
+const permissionLines = matching(
+  "lines of VERBS RESOURCE [NAME], such as `get,patch deployments.apps web` or `* pods/exec`",
+  new RegExp(`^(${permission} *(\\n|$))+$`),
+);
+
+function readPermission(line: string): Permission {
+  const [verbs = "", type = "", name = "*"] = words(line);
+  const [qualified = "", ...subresource] = type.split("/");
+  const [resource, ...group] = qualified.split(".");
+  return { verbs: verbs.split(","), group: group.join("."), resource: [resource, ...subresource].join("/"), name };
+}
+
+const policyOf = (lines: string, user: string, isExhaustive: boolean): object => ({
+  type: "permissions",
+  permissions: lines.trim().split("\n").map(readPermission),
+  user,
+  isExhaustive,
+});
 
 const types = {
   workload: shape(
@@ -68,6 +88,34 @@ const types = {
     user: as,
     isAllowed: false,
   })),
+  only: shape(
+    {
+      fields: {
+        only: permissionLines.required(
+          "Passes if the user can do nothing else in the lesson's namespace, and nothing elsewhere, beyond what every account can.",
+          "",
+        ),
+        as,
+      },
+    },
+    ({ only, as }) => policyOf(only, as, true),
+  ),
+  never: shape(
+    { fields: { never: permissionLines.required("Passes if the user can do none of this, to any object in any namespace.", ""), as } },
+    ({ never, as }) => policyOf(never, as, false),
+  ),
+  run: shape(
+    {
+      fields: {
+        run: text.required(
+          "A script that must succeed, and may change the cluster. It runs only after the other checks have passed, and has [three more commands](../course/teaching.md#test-behaviour).",
+          "",
+        ),
+        undo: text.optional("A script that runs afterwards, also after a failure or Ctrl-C. It has none of the first one's variables."),
+      },
+    },
+    ({ run, undo }) => ({ type: "run", script: run, undo }),
+  ),
   exec: shape(
     {
       fields: {
@@ -89,7 +137,9 @@ export const lessonCheckFormat = shape(
   {
     title: "Lesson check",
     oneOf: types,
-    fields: { message: text.required("Students see it while the check fails, so describe the goal and not the cause.", "") },
+    fields: {
+      message: text.required("Students see it while the check fails, above what was found. Describe the goal and not the cause.", ""),
+    },
   },
   ({ message }, reader) => ({ ...readOneOf(reader, types, undefined), message }) as Check,
 );
