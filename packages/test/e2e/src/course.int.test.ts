@@ -1,27 +1,12 @@
 // Every lesson and incident in the playground's session. LENJ_COURSE_SEED selects other values and another trace.
 import { listUnitFiles } from "@lenj/course/catalog";
 import { parseUnit } from "@lenj/course/file/parse-unit";
-import type { Terminal } from "@lenj/course/runner";
 import { testUnit } from "@lenj/course/test-unit";
 import { readContent } from "@lenj/playground/drivers/content";
 import { type Session, startSession } from "@lenj/playground/session/session";
-import { Shell } from "@lenj/shell/shell";
+import { seed, terminalOf, virtualMsMax } from "./course-session.js";
 
-const seed = Number(process.env["LENJ_COURSE_SEED"] ?? 1);
 const content = readContent();
-const virtualMsMax = 1_200_000;
-
-function terminalOf({ files, commands, cwd, lab }: Session, signal: AbortSignal): Terminal {
-  return {
-    write: (name, text) => files.write(`${cwd}/${name}`, text),
-    async run(script) {
-      let output = "";
-      const write = (text: string) => (output += text);
-      const shell = new Shell({ files, commands, cwd, clock: lab.clock });
-      return { exitCode: await shell.run(`set -e; ${script}`, { stdout: write, stderr: write, signal }), output };
-    },
-  };
-}
 
 async function describeCluster(session: Session): Promise<string> {
   const { output } = await session.run(`
