@@ -240,6 +240,56 @@ describeNeeding(["chromium"], "Chromium", () => {
     await browser.see(screen, /fine-0\s*~\s\$\s\^C\s*~\s\$\s*$/);
   });
 
+  for (const [width, height] of [
+    [1366, 650],
+    [1536, 730],
+  ] as const)
+    scenario(`shows what the demonstrations and lessons point to in ${width}x${height}`, async () => {
+      await browser.close();
+      browser = await Browser.open(`${served()}#/nodes`, { size: [width, height], colorScheme: "light" });
+      await browser.see("#counts", "3/3 nodes");
+      await press("Deploy an app");
+      await browser.see("#counts", "3/3 pods");
+      await expectInView(".course-bar, .dock .xterm", 2);
+      await expectInView(".node .pod-name", 3);
+      await paste("kubectl set image deployment/web web=lenj.local/web:2; kubectl rollout status deployment/web; echo done-$?\n");
+      await browser.see(screen, "done-0");
+      await browser.see(".node-cards", /^(?!(.*web-){4})/);
+      // The banner of a paused cluster takes some of the height.
+      await press("Pause");
+      await browser.see(".banner", "Paused");
+      await expectInView(".host", 10);
+      await expectInView(".host .name, .node .pod-name", 13);
+      await browser.choose(".pod-name", "web-");
+      await browser.see("#panel", "Pod in default");
+      await expectInView(".host", 10);
+      await browser.choose("#panel a", "Summary");
+      await browser.choose("[role=tab]", "Scheduling");
+      await expectInView(".filter-results li, .scores tfoot td", 6);
+      await browser.choose(".sidebar a", "Workloads");
+      await expectInView(".tree-name", 6);
+      await browser.choose(".tree-name a", "web");
+      await browser.choose("[role=tab]", "Writes");
+      await expectInView(".writes > li:nth-child(-n + 3)", 3);
+      await browser.choose(".sidebar a", "Raft");
+      await expectInView('[aria-label="Members"] :is(.raft-ring, tbody tr)', 4);
+    });
+
+  /** Waits for `count` elements. The window and their scrolling ancestors must show all of each, with text of at least 12 pixels. */
+  async function expectInView(selector: string, count: number): Promise<void> {
+    const all = `[...document.querySelectorAll(${JSON.stringify(selector)})]`;
+    await eventually(`${count} of ${selector}`, () => browser.evaluate<boolean>(`${all}.length === ${count}`), 60_000);
+    const hidden = await browser.evaluate(`${all}.filter((element) => {
+      const box = element.getBoundingClientRect();
+      const frames = [new DOMRect(0, 0, innerWidth, innerHeight)];
+      for (let parent = element.parentElement; parent; parent = parent.parentElement)
+        if (getComputedStyle(parent).overflow !== "visible") frames.push(parent.getBoundingClientRect());
+      const isOutside = ({ top, right, bottom, left }) => Math.max(top - box.top, box.right - right, box.bottom - bottom, left - box.left) > 1;
+      return box.height === 0 || frames.some(isOutside) || parseFloat(getComputedStyle(element).fontSize) < 12;
+    }).map((element) => element.textContent)`);
+    expect(hidden).toEqual([]);
+  }
+
   /** The first exercise's check fails, and passes after the commands of its solution. */
   async function solve(): Promise<void> {
     await browser.choose(".exercise button", "Check");

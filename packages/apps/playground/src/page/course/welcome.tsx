@@ -1,6 +1,7 @@
 // The first screen: what this is, three things to try, and the course.
 import type { Unit } from "@lenj/course/unit";
 import { useCluster } from "@lenj/dashboard/page/app/hooks";
+import { hrefToView } from "@lenj/dashboard/page/app/router";
 import { Badge } from "@lenj/dashboard/page/ui/basics";
 import { Icon, type IconName } from "@lenj/dashboard/page/ui/icon";
 import { toast } from "@lenj/dashboard/page/ui/toasts";
@@ -65,6 +66,8 @@ const Suggestion = ({ icon, title, text, onClick }: { icon: IconName; title: str
     type="button"
     onClick={() => {
       if (isNarrow()) isCourseOpen.value = false;
+      // The effect of each suggestion shows in this view.
+      location.hash = hrefToView("architecture");
       onClick();
     }}
   >

@@ -14,7 +14,7 @@ import { formatTime, TimeBar } from "./time-bar.js";
 const tabs = ["Terminal", "Editor", "History"].map((title) => ({ id: title.toLowerCase(), title }));
 /** Of the window's height. */
 const percents = {
-  terminal: storedSignal("terminal-height", isNarrow() ? 27 : 33),
+  terminal: storedSignal("terminal-height", isNarrow() || innerHeight < 800 ? 27 : 33),
   editor: storedSignal("editor-height", isNarrow() ? 40 : 55),
 };
 const currentHeight = () => (dockTab.value === "editor" ? percents.editor : percents.terminal);
