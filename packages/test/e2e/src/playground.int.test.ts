@@ -193,7 +193,18 @@ describeNeeding(["chromium"], "Chromium", () => {
     await browser.choose(".units button", "Desired state");
     await press("Start lesson");
     await browser.see(screen, "Started");
-    expect(await browser.evaluate(`document.querySelector(".diagram img").naturalWidth`)).toBeGreaterThan(0);
+    await browser.choose(".step-bar button", "Next");
+    await browser.see(".step-bar option:checked", /^2 of \d+: Declare the result/);
+    expect(await browser.text(".course-text")).not.toContain("After this lesson");
+    await browser.choose(".step-bar button", "Back");
+    await browser.see(".course-text", "After this lesson");
+    await goToStep("The control loop");
+    await eventually("the diagram", () => browser.evaluate<boolean>(`document.querySelector(".diagram img").naturalWidth > 0`), timeoutMs);
+    // These commands apply a file that only the step before lists.
+    await goToStep("Break it");
+    await browser.evaluate(`[...document.querySelectorAll(".commands button")].at(-1).click()`);
+    await browser.see(screen, "deployment.apps/web created");
+    await goToStep("Exercise 1");
     await solve();
     await browser.see(".course-bar", /1 of \d/);
     await press("Pause");
@@ -202,6 +213,19 @@ describeNeeding(["chromium"], "Chromium", () => {
     expect(await browser.accessibilityViolations()).toEqual([]);
     expect(await browser.evaluate("document.documentElement.scrollWidth")).toBe(420);
     await browser.page.setViewport({ width: 1280, height: 800 });
+  });
+
+  scenario("keeps the open lesson and its step across a reload", async () => {
+    await press("Contents");
+    await browser.choose(".units button", "Pods and sidecars");
+    await goToStep("Probes");
+    await browser.page.reload();
+    await browser.see(".banner", "Paused");
+    await browser.see(".course-text", /Pods and sidecars\s*Probes/);
+    await press("Contents");
+    await browser.choose(".units button", "Desired state");
+    await browser.see(".course-text h3", "Exercise 1");
+    await browser.see(".exercise [role=status]", "Solved");
   });
 
   scenario("carries a teacher's incident in a link, and asks before it runs the link's code", async () => {
@@ -288,6 +312,12 @@ describeNeeding(["chromium"], "Chromium", () => {
       return box.height === 0 || frames.some(isOutside) || parseFloat(getComputedStyle(element).fontSize) < 12;
     }).map((element) => element.textContent)`);
     expect(hidden).toEqual([]);
+  }
+
+  async function goToStep(title: string): Promise<void> {
+    const position = await browser.see(".step-bar option", new RegExp(`\\d+(?= of \\d+: ${title})`));
+    await browser.fill(".step-bar select", String(Number(position) - 1));
+    await browser.see(".course-text h3", title);
   }
 
   /** The first exercise's check fails, and passes after the commands of its solution. */

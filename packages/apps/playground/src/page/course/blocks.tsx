@@ -18,13 +18,15 @@ const textOf = ({ name }: FileBlock): string | undefined => reported("files")?.[
 const LabOnly = () => <Badge tone="muted">Needs a lab</Badge>;
 const whenStarted = (isStarted: boolean) => ({ disabled: !isStarted, title: isStarted ? undefined : "Start the lesson first" });
 
-export function Blocks({ blocks, isStarted }: { blocks: readonly Block[]; isStarted: boolean }) {
+/** `earlier`: the blocks of the steps before this one. */
+export function Blocks({ blocks, earlier = [], isStarted }: { blocks: readonly Block[]; earlier?: readonly Block[]; isStarted: boolean }) {
   return blocks.map((block, index) => {
     if (block.type === "prose") return <Markdown key={index} text={block.markdown} />;
     if (block.type === "file") return <FileListing key={index} block={block} />;
     if (block.type === "task") return <Exercise key={index} block={block} isStarted={isStarted} />;
     if (block.type === "details") return <Collapsed key={index} summary={block.summary} block={block.blocks} isStarted={isStarted} />;
-    return <Commands key={index} block={block} isStarted={isStarted} files={blocks.slice(0, index).filter((one) => one.type === "file")} />;
+    const files = [...earlier, ...blocks.slice(0, index)].filter((one) => one.type === "file");
+    return <Commands key={index} block={block} isStarted={isStarted} files={files} />;
   });
 }
 

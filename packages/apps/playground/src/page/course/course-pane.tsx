@@ -2,17 +2,22 @@
 import type { Unit } from "@lenj/course/unit";
 import { ErrorBoundary, IconButton } from "@lenj/dashboard/page/ui/basics";
 import { Icon } from "@lenj/dashboard/page/ui/icon";
-import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo, useRef } from "preact/hooks";
+import { type Step, stepsOf } from "../../course/steps.js";
 import { isCourseOpen, isNarrow, quote, runScript } from "../state/layout.js";
 import { isPaused, reported } from "../state/simulation.js";
 import { Blocks } from "./blocks.js";
-import { course, shownPath } from "./course-state.js";
+import { course, shownPath, shownSteps } from "./course-state.js";
 import { Markdown } from "./markdown.js";
+import { StepBar } from "./step-bar.js";
 import { Progress, Welcome } from "./welcome.js";
 
 export function CoursePane() {
   const current = reported("unit");
   const unit = [current, ...course.units].find((one) => one?.path === shownPath.value);
+  const steps = useMemo(() => (unit ? stepsOf(unit) : []), [unit]);
+  // A teacher's file may have become shorter.
+  const index = Math.min(shownSteps.value[shownPath.value] ?? 0, steps.length - 1);
   const body = useRef<HTMLElement>(null);
   const isOpened = useRef(false);
   useEffect(() => {
@@ -27,7 +32,7 @@ export function CoursePane() {
     // The button that had the focus is gone.
     if (document.activeElement === document.body && isOpened.current) body.current?.focus();
     isOpened.current = true;
-  }, [unit?.path]);
+  }, [unit?.path, index]);
   return (
     <aside class="course" aria-label="Course" hidden={!isCourseOpen.value}>
       <div class="course-bar">
@@ -47,9 +52,14 @@ export function CoursePane() {
         )}
         <IconButton icon="close" label="Close the course" onClick={() => (isCourseOpen.value = false)} />
       </div>
-      <section key={unit?.path} ref={body} class="course-text" tabIndex={-1}>
-        <ErrorBoundary>{unit ? <UnitText unit={unit} isStarted={unit === current} /> : <Welcome />}</ErrorBoundary>
+      <section key={`${unit?.path} ${index}`} ref={body} class="course-text" tabIndex={-1}>
+        <ErrorBoundary>
+          {unit ? <UnitText unit={unit} steps={steps} index={index} isStarted={unit === current} /> : <Welcome />}
+        </ErrorBoundary>
       </section>
+      {unit && steps.length > 1 && (
+        <StepBar steps={steps} index={index} onSelect={(next) => (shownSteps.value = { ...shownSteps.value, [unit.path]: next })} />
+      )}
     </aside>
   );
 }
@@ -59,15 +69,16 @@ function start({ name, path }: Unit): void {
   runScript(`lenj learn start ${quote(course.units.some((unit) => unit.path === path) ? name : path)}`);
 }
 
-function UnitText({ unit, isStarted }: { unit: Unit; isStarted: boolean }) {
+function UnitText({ unit, steps, index, isStarted }: { unit: Unit; steps: readonly Step[]; index: number; isStarted: boolean }) {
   const { units } = course;
-  const next = units.find((_, index) => units[index - 1]?.path === unit.path);
+  const next = units.find((_, position) => units[position - 1]?.path === unit.path);
   const [first] = unit.blocks;
   return (
     <>
-      <h2>{unit.title}</h2>
+      <h2 class={index > 0 ? "continued" : undefined}>{unit.title}</h2>
+      {index > 0 && <h3>{steps[index]?.title}</h3>}
       {isStarted || unit.kind === "lesson" || unit.isLabOnly ? (
-        <Blocks blocks={unit.blocks} isStarted={isStarted} />
+        <Blocks blocks={steps[index]?.blocks ?? []} earlier={steps.slice(0, index).flatMap(({ blocks }) => blocks)} isStarted={isStarted} />
       ) : (
         <>
           {first?.type === "prose" && <Markdown text={first.markdown.replace(/^## .*/ms, "")} />}
@@ -76,7 +87,7 @@ function UnitText({ unit, isStarted }: { unit: Unit; isStarted: boolean }) {
           </p>
         </>
       )}
-      {next && (
+      {next && index === steps.length - 1 && (
         <p>
           <button type="button" class="link" onClick={() => (shownPath.value = next.path)}>
             Next: {next.title}

@@ -1,11 +1,11 @@
-// The course as the page knows it. Solved exercises are kept apart from the cluster, so they outlive it.
+// The course as the page knows it. The student's progress is kept apart from the cluster, so it outlives the cluster.
 import type { Unit } from "@lenj/course/unit";
 import { effect, signal } from "@preact/signals";
 import type { PageContent } from "../../session/home.js";
 import { isCourseOpen } from "../state/layout.js";
 import { isShared } from "../state/sessions.js";
 import { isLoading, reported, started } from "../state/simulation.js";
-import { storedSignal } from "../state/storage.js";
+import { load, store, storedSignal } from "../state/storage.js";
 
 const embedded = document.getElementById("course")?.textContent ?? "";
 
@@ -13,7 +13,9 @@ export const course = JSON.parse(embedded) as PageContent;
 /** Whether a lesson lists a file with exactly this text. */
 export const isCourseFile = (text: string): boolean => embedded.includes(JSON.stringify(text).replaceAll("<", "\\u003c"));
 /** The path of the unit that the pane shows. Empty for the list. */
-export const shownPath = signal("");
+export const shownPath = signal(String(load("localStorage", "shown-path") ?? ""));
+/** The index of the open step, by the unit's path. */
+export const shownSteps = storedSignal<Readonly<Record<string, number>>>("shown-steps", {});
 /** Task numbers by the unit's path. */
 const solved = storedSignal<Readonly<Record<string, readonly number[]>>>("solved", {});
 
@@ -22,12 +24,18 @@ export function progressOf({ path, tasks }: Unit): { readonly done: number; read
   return { done: possible.filter(({ number }) => solved.value[path]?.includes(number)).length, total: possible.length };
 }
 
+// A shared session does not replace the lesson that the user has open.
+effect(() => void (isShared.value || store("localStorage", "shown-path", shownPath.value)));
+
 let startedPath: string | undefined;
+let hasLoaded = false;
 effect(() => {
   const path = reported("unit")?.path;
-  if (isLoading.value || path === startedPath) return;
-  startedPath = path;
-  if (path === undefined) return;
+  if (isLoading.value) return;
+  // A reload starts the unit again, but the user may have been reading another one.
+  const isNew = path !== startedPath && (hasLoaded || isShared.peek());
+  [startedPath, hasLoaded] = [path, true];
+  if (!isNew || path === undefined) return;
   shownPath.value = path;
   if (isShared.peek()) isCourseOpen.value = true;
 });

@@ -28,7 +28,7 @@ function render(token: MarkedToken): ComponentChildren {
       return null;
     case "heading":
       // The pane shows the title itself.
-      return token.depth > 1 && h(`h${Math.min(6, token.depth + 1)}`, null, renderAll(token.tokens));
+      return token.depth > 1 && h(`h${Math.max(3, token.depth)}`, null, renderAll(token.tokens));
     case "paragraph":
       return h(token.tokens.some(({ type }) => type === "image") ? "div" : "p", null, renderAll(token.tokens));
     case "blockquote":
