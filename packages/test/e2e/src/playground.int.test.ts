@@ -264,6 +264,30 @@ describeNeeding(["chromium"], "Chromium", () => {
     await browser.see(screen, /fine-0\s*~\s\$\s\^C\s*~\s\$\s*$/);
   });
 
+  scenario("watches in a second terminal, which a link and a rewind replay", async () => {
+    const [first, second] = ['[data-terminal="1"] .xterm-rows', '[data-terminal="2"] .xterm-rows'];
+    await press("New cluster");
+    await press("Start new cluster");
+    await press("Split");
+    await browser.see(second, /~\s\$/);
+    await browser.page.keyboard.type("kubectl get ns -w\n");
+    await browser.see(second, "kube-system");
+    await paste("kubectl create namespace watched\n");
+    await browser.see(second, "watched");
+    expect(await browser.text(first)).not.toContain("kube-system");
+    await press("Split");
+    await open(await share());
+    expect(await browser.see(".banner", /hash \w+/)).toBe("hash matches");
+    await browser.see(second, "watched");
+    await expectInView(".console", 2);
+    expect(await browser.accessibilityViolations()).toEqual([]);
+    await press("History");
+    await browser.choose('[data-kind="action"] button', "Go to just before");
+    await browser.see(".banner", "You are in the past");
+    await browser.choose(".dock [role=tab]", "Terminal");
+    await browser.see(second, /^(?!.*watched).*kube-system/s);
+  });
+
   for (const [width, height] of [
     [1366, 650],
     [1536, 730],

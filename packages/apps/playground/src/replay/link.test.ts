@@ -25,5 +25,6 @@ it.each([
   ["its end is invalid", linkOf({ ...recording, end: undefined })],
   ["action 2 is invalid", linkOf({ ...recording, actions: [action, { ...action, timeMs: 0 }] })],
   ["action 1 is invalid", linkOf({ ...recording, actions: [{ ...action, input: { type: "save", text: "" } }] })],
+  ["action 1 is invalid", linkOf({ ...recording, actions: [{ ...action, input: { ...action.input, terminal: 3 } }] })],
   ["more than 16 MiB", linkOf(" ".repeat(17 * 2 ** 20))],
 ])("reports: %s", (message, link) => expect(decodeLink(link)).rejects.toThrow(message));

@@ -1,12 +1,16 @@
 // A session as data: its seed, and each input with the step at which it arrived.
 import { isRequest, type Request } from "@lenj/dashboard/protocol/calls";
 
+export const terminalIds = [1, 2] as const;
+export type TerminalId = (typeof terminalIds)[number];
+
 export type TerminalInput =
   /** "line": typed and ended with Enter. "keys": typed in raw mode. "script": run by a button, once the terminal is free. */
   { readonly type: "line" | "keys" | "script"; readonly text: string } | { readonly type: "interrupt" } | { readonly type: "eof" };
 
 export type Input =
-  | TerminalInput
+  /** Default: terminal 1. */
+  | (TerminalInput & { readonly terminal?: TerminalId })
   | { readonly type: "save"; readonly path: string; readonly text: string }
   | { readonly type: "dashboard"; readonly request: Request };
 
@@ -64,12 +68,15 @@ function isPositionFrom(earliestMs: number, value: unknown): value is Position {
 }
 
 function isInput(value: unknown): boolean {
-  const { type, text, path, request } = fieldsOf(value);
+  const { type, text, path, request, terminal = 1 } = fieldsOf(value);
   if (type === "dashboard") return isRequest(request) && request.channel === "command";
   if (type === "save") return typeof path === "string" && typeof text === "string";
+  if (!terminalIds.includes(terminal as TerminalId)) return false;
   if (type === "line" || type === "keys" || type === "script") return typeof text === "string";
   return type === "interrupt" || type === "eof";
 }
+
+export const isInSecondTerminal = (input: Input): boolean => "terminal" in input && input.terminal === 2;
 
 /** One line for the timeline. Undefined for single keys and the like. */
 export function describeInput(input: Input): string | undefined {

@@ -12,6 +12,7 @@ const timeoutMs = 180_000;
 const options = { seed: 5, content: readContent() };
 let player: Player;
 let transcript = "";
+let secondTranscript = "";
 
 /** Returns the new output once it has `expected`, or by default once the shell is idle. */
 async function read(expected?: string): Promise<string> {
@@ -88,6 +89,31 @@ it("lets kubectl edit wait for the editor", async () => {
   expect(await read()).toContain("deployment.apps/web edited");
 });
 
+it("watches in the second terminal, which has its own shell, while the first acts", async () => {
+  const second = player.session.terminals[2];
+  await player.act({ type: "line", text: "cd examples; kubectl get configmaps -w", terminal: 2 });
+  expect(await enter("sleep 1; kubectl create configmap seen; sleep 1; pwd")).toContain("created\n/home/student\n");
+  await player.act({ type: "interrupt" });
+  expect(await read()).toBe("^C\n~ $ ");
+  expect(second.state.running).toContain("-w");
+  expect(await completeLine(player.session, "cat dep", 2)).toEqual(["deployment.yaml"]);
+  await player.act({ type: "interrupt", terminal: 2 });
+  await player.advance({ timeMs: player.position.timeMs + 60_000 }, () => second.state.running === undefined);
+  secondTranscript += second.takeOutput();
+  expect(secondTranscript).toMatch(/\nseen +0 .*\^C/s);
+});
+
+it("cancels a kubectl edit in the terminal that runs it", async () => {
+  const { editor, terminal, terminals } = player.session;
+  await player.act({ type: "line", text: "kubectl edit configmap seen", terminal: 2 });
+  await player.advance({ timeMs: player.position.timeMs + 60_000 }, () => editor.request !== undefined);
+  await player.act({ type: "interrupt" });
+  await player.advance({ timeMs: player.position.timeMs + 60_000 }, () => terminals[2].state.running === undefined);
+  secondTranscript += terminals[2].takeOutput();
+  expect(secondTranscript).toContain("edit configmap seen\n^C\n");
+  expect([editor.request, terminal.takeOutput()]).toEqual([undefined, ""]);
+});
+
 it.each([
   ["echo | etc", ["etcdctl"]],
   ["lenj kill sched", ["scheduler-1"]],
@@ -116,6 +142,7 @@ it(
     expect(replay.position.steps).toBe(steps + 1);
     for (let checks = 0, isDone = false; !isDone; ) isDone = await replay.advance(recording.end, () => ++checks % 37 === 0);
     expect(replay.session.terminal.takeOutput()).toBe(transcript);
+    expect(replay.session.terminals[2].takeOutput()).toBe(secondTranscript);
     expect(replay.isTraceEqual).toBe(true);
     await replay.session.close();
   },

@@ -1,4 +1,4 @@
-// A virtual lab with a student's terminal, files and dashboard commands.
+// A virtual lab with a student's two terminals, files and dashboard commands.
 //
 // S1. `receive` is the only way in which a page changes the session. The same inputs at the same steps give the same trace.
 // S2. No code of the user's is compiled unless `allowsCode` is set. The check is at the compiler, because a script can hide code.
@@ -16,13 +16,13 @@ import type { Command, Process } from "@lenj/shell/process";
 import { Shell } from "@lenj/shell/shell";
 import type { VirtualLab } from "@lenj/virtual-lab/types";
 import { startVirtualLab } from "@lenj/virtual-lab/virtual-lab";
-import type { Input } from "../replay/recording.js";
+import type { Input, TerminalId } from "../replay/recording.js";
 import { Editor } from "../terminal/editor.js";
 import { createEtcdctl, storeMembers, withFlagsLast } from "../terminal/etcdctl.js";
 import { greeting, help } from "../terminal/help.js";
 import { createLenj, runOnNode } from "../terminal/lenj.js";
 import { type Program, runProgram } from "../terminal/program.js";
-import { clearScreen, Terminal } from "../terminal/terminal.js";
+import { clearScreen, secondTerminalEnv, Terminal } from "../terminal/terminal.js";
 import { type Content, HomeFiles, home } from "./home.js";
 
 export interface SessionOptions {
@@ -56,7 +56,8 @@ export class Session {
   readonly seed: number;
   readonly files: HomeFiles;
   readonly editor = new Editor();
-  readonly terminal: Terminal;
+  /** Each has its own shell. They share the files and kubectl's namespace. */
+  readonly terminals: Readonly<Record<TerminalId, Terminal>>;
   readonly programs: readonly Program[];
   readonly commands: Readonly<Record<string, Command>>;
   readonly learnHost: LearnHost;
@@ -67,7 +68,6 @@ export class Session {
   refusedCode: string | undefined;
   /** Receives the replies to the dashboard's commands. */
   onReply: ((reply: Reply) => void) | undefined;
-  readonly #shell: Shell;
   readonly #dashboard: Dispatcher;
 
   constructor(
@@ -105,8 +105,9 @@ export class Session {
       help: print(help),
       clear: print(clearScreen),
     };
-    this.#shell = new Shell({ files: this.files, commands: this.commands, clock, cwd: home, env: { HOME: home, HOSTNAME: "playground" } });
-    this.terminal = new Terminal(this.#shell, greeting);
+    const shellWith = (env: Readonly<Record<string, string>>): Shell =>
+      new Shell({ files: this.files, commands: this.commands, clock, cwd: home, env: { HOME: home, HOSTNAME: "playground", ...env } });
+    this.terminals = { 1: new Terminal(shellWith({}), greeting), 2: new Terminal(shellWith(secondTerminalEnv), "") };
     this.experiments = createVirtualRuns(
       lab,
       Object.fromEntries(Object.entries(examples).map(([path, text]) => [path.replace("examples/", ""), text])),
@@ -117,8 +118,13 @@ export class Session {
     );
   }
 
+  /** The first terminal, in which buttons run their commands. */
+  get terminal(): Terminal {
+    return this.terminals[1];
+  }
+
   get cwd(): string {
-    return this.#shell.cwd;
+    return this.terminal.shell.cwd;
   }
 
   /** Call it only between two runs of the lab. An input that cannot be applied is reported in the terminal. */
@@ -126,7 +132,9 @@ export class Session {
     try {
       if (input.type === "dashboard") this.#dashboard.receive(input.request);
       else if (input.type === "save") this.#save(resolvePath(this.cwd, input.path), input.text);
-      else this.terminal.receive(input);
+      // The editor's Cancel names no terminal, and means the command that waits for it.
+      else if (input.type === "interrupt") this.terminals[input.terminal ?? this.editor.request?.terminal ?? 1].receive(input);
+      else this.terminals[input.terminal ?? 1].receive(input);
     } catch (error) {
       this.terminal.write(`\n${input.type}: ${messageOf(error)}\n`);
     }
@@ -141,7 +149,7 @@ export class Session {
     };
     const stop = new AbortController();
     try {
-      const running = this.#shell.run(script, { stdout: writerOf("stdout"), stderr: writerOf("stderr"), signal: stop.signal });
+      const running = this.terminal.shell.run(script, { stdout: writerOf("stdout"), stderr: writerOf("stderr"), signal: stop.signal });
       return { exitCode: await this.lab.finish(running, timeoutMs), ...texts };
     } catch (error) {
       stop.abort();
@@ -150,7 +158,7 @@ export class Session {
   }
 
   async close(): Promise<void> {
-    this.terminal.receive({ type: "interrupt" });
+    for (const terminal of Object.values(this.terminals)) terminal.receive({ type: "interrupt" });
     this.#dashboard.close();
     await this.lab.close();
   }

@@ -4,12 +4,14 @@ import { listUnits } from "@lenj/course/catalog";
 import { subcommands } from "@lenj/course/usage";
 import { complete } from "@lenj/lab-commands/completion";
 import { resolvePath } from "@lenj/shell/files";
+import type { TerminalId } from "../replay/recording.js";
 import { home } from "../session/home.js";
 import type { Session } from "../session/session.js";
 import { shapeOfProgram } from "./program.js";
 
 /** Candidates for the last word of `line`. */
-export async function completeLine(session: Session, line: string): Promise<string[]> {
+export async function completeLine(session: Session, line: string, terminal: TerminalId = 1): Promise<string[]> {
+  const { shell } = session.terminals[terminal];
   const [name = "", ...words] = (line.split(/[|;&(]/).at(-1) ?? "").trimStart().split(/\s+/);
   const word = words.at(-1);
   if (word === undefined)
@@ -18,7 +20,7 @@ export async function completeLine(session: Session, line: string): Promise<stri
       .sort();
   const isFile = ["-f", "--filename", ">", ">>", "<"].includes(words.at(-2) ?? "") && !words.includes("logs");
   const found = isFile ? [] : await completeArguments(session, name, words);
-  return (found.length > 0 ? found : listPaths(session, word)).filter((candidate) => candidate.startsWith(word));
+  return (found.length > 0 ? found : listPaths(session, shell.cwd, word)).filter((candidate) => candidate.startsWith(word));
 }
 
 async function completeArguments({ kubectl, programs, lab, learnHost }: Session, name: string, words: string[]): Promise<string[]> {
@@ -42,7 +44,7 @@ async function completeArguments({ kubectl, programs, lab, learnHost }: Session,
   return complete(shapeOfProgram(program), words, (argument) => targets ?? named[argument] ?? []);
 }
 
-function listPaths({ files, cwd }: Session, word: string): string[] {
+function listPaths({ files }: Session, cwd: string, word: string): string[] {
   const start = word.slice(0, word.lastIndexOf("/") + 1);
   const directory = resolvePath(cwd, start.replace(/^~/, home));
   if (files.typeOf(directory) !== "directory") return [];

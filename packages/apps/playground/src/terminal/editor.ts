@@ -2,6 +2,8 @@
 import { abortable } from "@lenj/base";
 import { FileError, resolvePath } from "@lenj/shell/files";
 import type { Command, Process } from "@lenj/shell/process";
+import type { TerminalId } from "../replay/recording.js";
+import { terminalOf } from "./terminal.js";
 
 export interface EditRequest {
   /** Increases with each request. */
@@ -9,6 +11,8 @@ export interface EditRequest {
   readonly path: string;
   /** A command waits until the file is saved. */
   readonly isAwaited: boolean;
+  /** Where that command runs. */
+  readonly terminal?: TerminalId;
 }
 
 export class Editor {
@@ -30,16 +34,17 @@ export class Editor {
   };
 
   /** Resolves with the saved text. */
-  readonly editText = async (text: string, { files, signal }: Process): Promise<string> => {
+  readonly editText = async (text: string, { files, env, signal }: Process): Promise<string> => {
     const id = ++this.#lastId;
     const path = `/tmp/kubectl-edit-${id}.yaml`;
     files.write(path, text);
-    this.request = { id, path, isAwaited: true };
+    this.request = { id, path, isAwaited: true, terminal: terminalOf(env) };
     try {
       return await abortable(signal, (resolve) => void this.#waiting.set(path, resolve));
     } finally {
       this.#waiting.delete(path);
-      this.request = undefined;
+      // The other terminal may have opened the editor since.
+      if (this.request?.id === id) this.request = undefined;
       files.remove(path);
     }
   };

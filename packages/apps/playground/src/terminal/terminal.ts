@@ -3,8 +3,9 @@
 // Owns: the foreground command and the input that nobody has read yet.
 // T1. A line goes to the foreground command if that reads it, and otherwise to the shell afterwards. A script only goes to the shell.
 // T2. An interrupt ends the foreground command and discards the unread input.
+import type { Process } from "@lenj/shell/process";
 import type { Shell } from "@lenj/shell/shell";
-import type { TerminalInput } from "../replay/recording.js";
+import type { TerminalId, TerminalInput } from "../replay/recording.js";
 import { shortenPath } from "../session/home.js";
 
 export interface TerminalState {
@@ -13,6 +14,10 @@ export interface TerminalState {
   readonly queued: number;
   readonly isRaw: boolean;
 }
+
+/** A command finds its terminal in its environment. */
+export const secondTerminalEnv = { LENJ_TERMINAL: "2" };
+export const terminalOf = (env: Process["env"]): TerminalId => (env["LENJ_TERMINAL"] === secondTerminalEnv.LENJ_TERMINAL ? 2 : 1);
 
 /** Older output that nobody took is dropped. */
 const outputLengthMax = 200_000;
@@ -28,7 +33,7 @@ export class Terminal {
   #isAtLineStart = true;
 
   constructor(
-    private readonly shell: Shell,
+    readonly shell: Shell,
     greeting: string,
   ) {
     this.write(greeting);

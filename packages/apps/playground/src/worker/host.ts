@@ -93,7 +93,7 @@ export class Host {
     const { lab } = this.session;
     const handlers = [
       ...startReadService({ ...lab.observer, clock: lab.clock, realClock: this.realClock, experiments: this.session.experiments }).handlers,
-      handle(completionQuery, ({ line }) => completeLine(this.session, line)),
+      handle(completionQuery, ({ line, terminal }) => completeLine(this.session, line, terminal)),
     ];
     return new Dispatcher(handlers, (reply) => this.send({ type: "reply", reply }));
   }
@@ -121,7 +121,9 @@ export class Host {
   #report(): void {
     const seek = this.#seek;
     const progress = seek && (this.#player.position.timeMs - seek.fromMs) / Math.max(1, seek.target.timeMs - seek.fromMs);
-    this.send({ type: "report", changes: this.#reporter.takeChanges(progress), output: this.session.terminal.takeOutput() });
+    const { terminals } = this.session;
+    const outputs = { 1: terminals[1].takeOutput(), 2: terminals[2].takeOutput() };
+    this.send({ type: "report", changes: this.#reporter.takeChanges(progress), outputs });
   }
 
   /** A message ends it early. */

@@ -1,7 +1,7 @@
 // The messages between the page and the worker. A worker runs one session; to rewind, the page starts another worker.
 import type { Unit } from "@lenj/course/unit";
 import { defineQuery, type Reply, type Request } from "@lenj/dashboard/protocol/calls";
-import type { Action, Checkpoint, Input, Position, Recording, Target } from "../replay/recording.js";
+import type { Action, Checkpoint, Input, Position, Recording, Target, TerminalId } from "../replay/recording.js";
 import type { Texts } from "../session/home.js";
 import type { EditRequest } from "../terminal/editor.js";
 import type { TerminalState } from "../terminal/terminal.js";
@@ -34,7 +34,8 @@ export interface Report {
   readonly isTraceEqual: boolean | undefined;
   /** From 0 to 1, during a seek. */
   readonly progress: number | undefined;
-  readonly terminal: TerminalState;
+  readonly terminal1: TerminalState;
+  readonly terminal2: TerminalState;
   readonly cwd: string;
   readonly files: Texts;
   /** The paths of the files that are not unchanged examples. */
@@ -48,9 +49,11 @@ export interface Report {
 }
 
 export type WorkerMessage =
-  | { readonly type: "report"; readonly changes: Partial<Report>; readonly output: string }
+  | { readonly type: "report"; readonly changes: Partial<Report>; readonly outputs: Readonly<Record<TerminalId, string>> }
   | { readonly type: "reply"; readonly reply: Reply }
   | ({ readonly type: "step"; readonly event: string } & Position)
   | { readonly type: "failure"; readonly message: string };
 
-export const completionQuery = defineQuery<{ readonly line: string }, readonly string[]>("playground.complete");
+export const completionQuery = defineQuery<{ readonly line: string; readonly terminal: TerminalId }, readonly string[]>(
+  "playground.complete",
+);

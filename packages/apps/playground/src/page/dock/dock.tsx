@@ -2,9 +2,12 @@
 import { useShortcuts } from "@lenj/dashboard/page/app/hooks";
 import { Empty, IconButton } from "@lenj/dashboard/page/ui/basics";
 import { Tabs } from "@lenj/dashboard/page/ui/tabs";
-import { describeInput } from "../../replay/recording.js";
-import { dockTab, focusTerminal, isDockOpen, isNarrow, showDock } from "../state/layout.js";
-import { act, reported, seek, seekBeforeAction, stepLog } from "../state/simulation.js";
+import { computed, effect } from "@preact/signals";
+import { useRef } from "preact/hooks";
+import { describeInput, isInSecondTerminal } from "../../replay/recording.js";
+import { dockTab, focusTerminal, isDockOpen, isNarrow, isSplit, showDock, toggleSplit } from "../state/layout.js";
+import { isShared } from "../state/sessions.js";
+import { reported, seek, seekBeforeAction, stepLog } from "../state/simulation.js";
 import { storedSignal } from "../state/storage.js";
 import { Banners } from "./banners.js";
 import { Console } from "./console.js";
@@ -20,6 +23,12 @@ const percents = {
 const currentHeight = () => (dockTab.value === "editor" ? percents.editor : percents.terminal);
 const [percentMin, percentMax] = [12, 70];
 
+// Whoever opens a link must see both of its terminals.
+const sharesSecondTerminal = computed(() => isShared.value && reported("actions")?.some(({ input }) => isInSecondTerminal(input)));
+effect(() => {
+  if (sharesSecondTerminal.value) isSplit.value = true;
+});
+
 export function Dock() {
   const [tab, isOpen] = [dockTab.value, isDockOpen.value];
   useShortcuts(({ key }) => key === "`" && focusTerminal());
@@ -29,6 +38,9 @@ export function Dock() {
       {isOpen && <Splitter />}
       <div class="dock-bar">
         <Tabs label="Tools" tabs={tabs} selected={tab} onSelect={showDock} />
+        <button type="button" class="button split" title="Show a second terminal" aria-pressed={isSplit.value} onClick={toggleSplit}>
+          Split
+        </button>
         <TimeBar />
         <IconButton
           icon="chevron"
@@ -44,10 +56,7 @@ export function Dock() {
         data-collapsed={!isOpen || undefined}
         style={{ height: `${currentHeight().value}dvh` }}
       >
-        <div class="console" inert={tab !== "terminal"}>
-          <Console />
-          <Foreground />
-        </div>
+        <Consoles isHidden={tab !== "terminal"} />
         {tab === "editor" && <FileEditor />}
         {tab === "history" && <History />}
       </div>
@@ -77,13 +86,15 @@ function Splitter() {
   );
 }
 
-/** A phone has no Ctrl-C. */
-function Foreground() {
-  const { running, queued = 0 } = reported("terminal") ?? {};
-  return running === undefined ? null : (
-    <button type="button" class="button foreground" title="Ctrl-C" onClick={() => act({ type: "interrupt" })}>
-      Interrupt{queued > 0 && ` (${queued} queued)`}
-    </button>
+/** The second terminal stays once it was opened, because it holds its own screen. */
+function Consoles({ isHidden }: { isHidden: boolean }) {
+  const wasSplit = useRef(false);
+  wasSplit.current ||= isSplit.value;
+  return (
+    <div class="consoles" inert={isHidden}>
+      <Console id={1} />
+      {wasSplit.current && <Console id={2} isHidden={!isSplit.value} />}
+    </div>
   );
 }
 
@@ -94,12 +105,14 @@ function History() {
     label: "Go to just before this action",
     go: () => seekBeforeAction(index),
     text: describeInput(action.input),
+    place: isInSecondTerminal(action.input) && "Terminal 2",
     kind: index < applied ? "action" : "future",
   }));
   const steps = stepLog.value.map((step) => ({
     ...step,
     text: `Step ${step.steps}: ${step.event}`,
     kind: "step",
+    place: false,
     label: "Go to this step",
     go: () => seek(step),
   }));
@@ -108,12 +121,13 @@ function History() {
     return <Empty title="No actions yet">Commands, saved files and single steps appear here. You can go back to each of them.</Empty>;
   return (
     <ol class="action-history">
-      {rows.map(({ timeMs, text, kind, label, go }, index) => (
+      {rows.map(({ timeMs, text, place, kind, label, go }, index) => (
         <li key={rows.length - index} data-kind={kind}>
           <code class="muted">{formatTime(timeMs, true)}</code>
           <code class="grow" title={text}>
             {text}
           </code>
+          {place && <small>{place}</small>}
           <IconButton icon={kind === "future" ? "forward" : "rewind"} label={label} onClick={go} />
         </li>
       ))}

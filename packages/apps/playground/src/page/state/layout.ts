@@ -1,6 +1,7 @@
 // Which panes are open, and the requests that open them.
 import { resolvePath } from "@lenj/shell/files";
 import { signal } from "@preact/signals";
+import type { TerminalId } from "../../replay/recording.js";
 import { home, type Texts } from "../../session/home.js";
 import { act, reported } from "./simulation.js";
 import { storedSignal } from "./storage.js";
@@ -9,6 +10,10 @@ export const isNarrow = (): boolean => matchMedia("(width < 900px)").matches;
 export const isCourseOpen = storedSignal("course-open", true);
 export const isDockOpen = signal(!isNarrow());
 export const dockTab = signal("terminal");
+/** Whether the second terminal is shown. */
+export const isSplit = storedSignal("split", false);
+/** The terminal that last had the focus. */
+export const focusedTerminal = signal<TerminalId>(1);
 export const dialog = signal<"share" | "new" | "licences" | undefined>(undefined);
 export const editedPath = storedSignal("edited-path", `${home}/examples/deployment.yaml`);
 /** Unsaved texts. */
@@ -35,7 +40,13 @@ export function editFile(path: string): void {
 
 export function focusTerminal(): void {
   showDock("terminal");
-  requestAnimationFrame(() => document.querySelector<HTMLElement>(".dock .xterm textarea")?.focus());
+  requestAnimationFrame(() => document.querySelector<HTMLElement>(`[data-terminal="${focusedTerminal.value}"] textarea`)?.focus());
+}
+
+export function toggleSplit(): void {
+  isSplit.value = !isSplit.value;
+  focusedTerminal.value = isSplit.value ? 2 : 1;
+  focusTerminal();
 }
 
 /** As one word for the shell. */

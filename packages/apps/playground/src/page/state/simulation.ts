@@ -3,7 +3,7 @@
 // Owns: the worker, and a copy of its last report. The copy outlives the worker, so a stuck one can be replaced without losing an action.
 import { DataSource } from "@lenj/dashboard/protocol/source";
 import { batch, computed, effect, type ReadonlySignal, signal } from "@preact/signals";
-import type { Input, Recording, Target } from "../../replay/recording.js";
+import { type Input, type Recording, type Target, type TerminalId, terminalIds } from "../../replay/recording.js";
 import type { PageMessage, Report, Start, WorkerMessage } from "../../worker/messages.js";
 
 /** From boot.ts. */
@@ -17,6 +17,18 @@ const startSecondsMax = 30;
 const idleSecondsMax = 600;
 const shownStepsMax = 100;
 
+/** A terminal replaces the functions when it opens. Until then, its output collects in `early`. */
+interface Screen {
+  early: string;
+  write(text: string): void;
+  reset(): void;
+}
+
+function createScreen(): Screen {
+  const screen: Screen = { early: "", write: (text) => (screen.early += text), reset: () => (screen.early = "") };
+  return screen;
+}
+
 export const source = new DataSource();
 export const started = signal<Start>({ recording: { seed: 1, actions: [] }, allowsCode: false });
 export const isPaused = signal(false);
@@ -26,8 +38,7 @@ export const isLoading = signal(true);
 export const failure = signal<string | undefined>(undefined);
 /** The latest single steps. */
 export const stepLog = signal<readonly { readonly steps: number; readonly timeMs: number; readonly event: string }[]>([]);
-/** The terminal sets these. */
-export const screen = { write: (_text: string): void => {}, reset: (): void => {} };
+export const screens: Readonly<Record<TerminalId, Screen>> = { 1: createScreen(), 2: createScreen() };
 
 const report = signal<Partial<Report>>({});
 const idleSeconds = signal(0);
@@ -64,7 +75,7 @@ export function start(next: Start): void {
   );
   send({ type: "start", ...next });
   send({ type: "speed", speed: effectiveSpeed.peek() });
-  screen.reset();
+  for (const id of terminalIds) screens[id].reset();
   batch(() => {
     const { actions, end } = next.recording;
     const { end: _, ...kept } = report.value;
@@ -123,7 +134,7 @@ function onMessage(message: WorkerMessage): void {
       failure.value = undefined;
       if (report.value.progress === undefined) isLoading.value = false;
     });
-    if (message.output !== "") screen.write(message.output);
+    for (const id of terminalIds) if (message.outputs[id] !== "") screens[id].write(message.outputs[id]);
   }
 }
 
