@@ -38,6 +38,10 @@ export class Shell {
     return this.#state.cwd;
   }
 
+  get aliases(): ReadonlyMap<string, string> {
+    return this.#state.aliases;
+  }
+
   /** Resolves with the exit code, which is 130 if the signal aborted. Background jobs run until the signal aborts. */
   async run(script: string, streams: Streams): Promise<number> {
     const state = this.#state;

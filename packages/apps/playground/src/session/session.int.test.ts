@@ -122,6 +122,15 @@ it.each([
   ["kubectl apply -f examples/dep", ["examples/deployment.yaml"]],
 ])("completes %s", async (line, expected) => expect(await completeLine(player.session, line)).toEqual(expected));
 
+it("completes through the aliases of its own terminal", async () => {
+  await enter("alias k=kubectl kgp='kubectl get pods' kaf='kubectl apply -f'");
+  const lines = ["kg", "k rollo", "echo; k logs cou", "kgp cou", "kaf examples/dep"];
+  const found: string[][] = [];
+  for (const line of lines) found.push(await completeLine(player.session, line));
+  expect(found).toEqual([["kgp"], ["rollout"], ["counter"], ["counter"], ["examples/deployment.yaml"]]);
+  expect(await completeLine(player.session, "k rollo", 2)).toEqual([]);
+});
+
 it(
   "restores a backup",
   async () => {

@@ -12,12 +12,12 @@ import { shapeOfProgram } from "./program.js";
 /** Candidates for the last word of `line`. */
 export async function completeLine(session: Session, line: string, terminal: TerminalId = 1): Promise<string[]> {
   const { shell } = session.terminals[terminal];
-  const [name = "", ...words] = (line.split(/[|;&(]/).at(-1) ?? "").trimStart().split(/\s+/);
-  const word = words.at(-1);
+  const [first = "", ...rest] = (line.split(/[|;&(]/).at(-1) ?? "").trimStart().split(/\s+/);
+  const word = rest.at(-1);
   if (word === undefined)
-    return Object.keys(session.commands)
-      .filter((command) => command.startsWith(name))
-      .sort();
+    return [...new Set([...Object.keys(session.commands), ...shell.aliases.keys()])].filter((command) => command.startsWith(first)).sort();
+  // Once, as the shell expands it.
+  const [name = "", ...words] = [...(shell.aliases.get(first) ?? first).trim().split(/\s+/), ...rest];
   const isFile = ["-f", "--filename", ">", ">>", "<"].includes(words.at(-2) ?? "") && !words.includes("logs");
   const found = isFile ? [] : await completeArguments(session, name, words);
   return (found.length > 0 ? found : listPaths(session, shell.cwd, word)).filter((candidate) => candidate.startsWith(word));
