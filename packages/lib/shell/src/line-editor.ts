@@ -1,4 +1,4 @@
-// Turns a terminal's keys into lines, with cursor movement, history and completion.
+// Turns a terminal's keys into lines, with cursor movement, history, its search, and completion.
 
 export interface LineEditorOptions {
   /** Receives the echo, with CR LF line endings. */
@@ -31,6 +31,8 @@ export class LineEditor {
   #prompt = "";
   #before = "";
   #after = "";
+  /** What Ctrl-R searches for. Undefined outside a search. */
+  #query: string | undefined;
 
   constructor(private readonly options: LineEditorOptions) {
     this.history = [...(options.history ?? [])];
@@ -50,11 +52,40 @@ export class LineEditor {
 
   input(keys: string): void {
     for (const key of splitKeys(keys)) {
+      if (this.#query !== undefined && this.#onSearchKey(key, this.#query)) continue;
       if (key.startsWith(escapeKey)) this.#onControl(controlOfSequence[key.slice(2)]);
       else if (key === "\x7f") this.#onControl("H");
       else if (key < " ") this.#onControl(String.fromCharCode(key.charCodeAt(0) + 64));
       else this.#insert(key);
     }
+  }
+
+  /** As in bash, any other key ends the search, keeps the line that was found, and has its usual effect. Returns false for those. */
+  #onSearchKey(key: string, query: string): boolean {
+    if (key === "\x12") this.#search(query, this.#historyIndex - 1);
+    else if (key === "\x7f") this.#search([...query].slice(0, -1).join(""), this.history.length);
+    else if (key >= " ") this.#search(query + key, this.#historyIndex);
+    else {
+      this.erase();
+      this.#query = undefined;
+      this.#draw();
+      return false;
+    }
+    return true;
+  }
+
+  /** Shows the latest line up to `lastIndex` that contains `query`. Without one, the line stays. */
+  #search(query: string, lastIndex: number): void {
+    const index = query === "" ? -1 : this.history.findLastIndex((line, at) => at <= lastIndex && line.includes(query));
+    this.erase();
+    this.#query = query;
+    if (index >= 0) [this.#historyIndex, this.#before, this.#after] = [index, this.history[index] ?? "", ""];
+    this.#draw();
+  }
+
+  get #shownPrompt(): string {
+    if (this.#query === undefined) return this.#prompt;
+    return `(${(this.#before + this.#after).includes(this.#query) ? "" : "failed "}reverse-i-search)\`${this.#query}': `;
   }
 
   #onControl(letter = ""): void {
@@ -76,6 +107,7 @@ export class LineEditor {
       M: () => this.#submit(),
       N: () => this.#recall(1),
       P: () => this.#recall(-1),
+      R: () => this.#search("", this.history.length),
       U: () => this.#set("", after),
       W: () => this.#set(before.replace(/\S*\s*$/, ""), after),
       delete: () => this.#set(before, tail),
@@ -132,7 +164,7 @@ export class LineEditor {
 
   #positionAfter(text: string): { row: number; column: number } {
     const columns = this.options.columns?.() ?? Number.POSITIVE_INFINITY;
-    const width = [...(this.#prompt.replace(colorPattern, "") + text)].length;
+    const width = [...(this.#shownPrompt.replace(colorPattern, "") + text)].length;
     return { row: Math.floor(width / columns), column: width % columns };
   }
 
@@ -148,7 +180,7 @@ export class LineEditor {
     // A terminal keeps its cursor in a full row until another character arrives.
     const wrap = end.column === 0 && end.row > 0 ? " \r" : "";
     const back = this.#after === "" ? "" : `${move(end.row - cursor.row, "A")}\r${move(cursor.column, "C")}`;
-    this.options.write(prefix + this.#prompt + line + wrap + back);
+    this.options.write(prefix + this.#shownPrompt + line + wrap + back);
   }
 }
 

@@ -146,6 +146,14 @@ describeNeeding(["chromium"], "Chromium", () => {
     await browser.press("ArrowUp");
     await browser.press("Enter");
     await browser.see(screen, "one-2");
+    await paste("echo other-$n\n");
+    await browser.see(screen, "other-2");
+    await paste("\x12echo");
+    await browser.see(screen, /search\)`echo':\secho\sother/);
+    await paste("\x12?");
+    await browser.see(screen, /failed\sreverse-i-search\)`echo\?':\sn=/);
+    await browser.press("Enter");
+    await browser.see(screen, "one-3");
     await paste("edit p.yaml\n");
     await browser.fill(
       ".file-editor textarea",

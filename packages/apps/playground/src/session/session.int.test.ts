@@ -61,6 +61,8 @@ it.each([
   ["lenj shell node-2 nft list ruleset", /table ip lenj-proxy/],
   ["sleep 2; etcdctl endpoint status | grep -c ', true, '", /\n1\n/],
   ["lenj kill; echo $?", /missing required argument 'process'.*\n1\n/s],
+  ["echo a\n\nhistory 2", /history 2\n +\d+ {2}echo a\n +\d+ {2}history 2\n~/],
+  ["history -c", /Usage: history/],
   ["lenj up", /The playground has no command "up".*New cluster/],
   ["lenj image pull x", /It has `lenj image define`/],
   ["lenj restore counter.js", /Cannot restore counter.js: /],

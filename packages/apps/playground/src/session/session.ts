@@ -20,9 +20,10 @@ import type { Input, TerminalId } from "../replay/recording.js";
 import { Editor } from "../terminal/editor.js";
 import { createEtcdctl, storeMembers, withFlagsLast } from "../terminal/etcdctl.js";
 import { greeting, help } from "../terminal/help.js";
+import { printHistory } from "../terminal/history.js";
 import { createLenj, runOnNode } from "../terminal/lenj.js";
 import { type Program, runProgram } from "../terminal/program.js";
-import { clearScreen, secondTerminalEnv, Terminal } from "../terminal/terminal.js";
+import { clearScreen, secondTerminalEnv, Terminal, terminalOf } from "../terminal/terminal.js";
 import { type Content, HomeFiles, home } from "./home.js";
 
 export interface SessionOptions {
@@ -103,6 +104,7 @@ export class Session {
       curl: onFirstNode("curl"),
       wget: onFirstNode("wget"),
       help: print(help),
+      history: (process) => printHistory(this.terminals[terminalOf(process.env)].history, process),
       clear: print(clearScreen),
     };
     const shellWith = (env: Readonly<Record<string, string>>): Shell =>

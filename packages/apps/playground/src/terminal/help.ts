@@ -16,5 +16,6 @@ ${Object.keys(standardCommands)
   .sort()
   .join(" ")
   .replace(/(.{1,76})(?: |$)/g, "  $1\n")}
-Tab completes, Up recalls, Ctrl-C interrupts, and Shift-Tab leaves the terminal.
+Tab completes, Ctrl-C interrupts, and Shift-Tab leaves the terminal.
+Up recalls earlier commands, Ctrl-R searches them, and \`history\` lists them.
 `;

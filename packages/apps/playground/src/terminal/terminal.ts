@@ -23,6 +23,8 @@ export const terminalOf = (env: Process["env"]): TerminalId => (env["LENJ_TERMIN
 const outputLengthMax = 200_000;
 
 export class Terminal {
+  /** The commands that this session has run here. */
+  readonly history: string[] = [];
   #unread: Exclude<TerminalInput, { type: "interrupt" }>[] = [];
   #reader: ((result: IteratorResult<string>) => void) | undefined;
   #foreground: { readonly script: string; readonly stop: AbortController } | undefined;
@@ -120,6 +122,7 @@ export class Terminal {
         this.#deliver();
       });
     this.#foreground = { script: script.trim(), stop };
+    if (script.trim() !== "") this.history.push(script.trim());
     await this.shell.run(script, {
       stdin: { [Symbol.asyncIterator]: () => ({ next }) },
       stdout: this.write,
