@@ -84,12 +84,16 @@ export function useSubmit(): {
   return { ...state, submit };
 }
 
-/** Handles keys that are meant for the page: not for a form control, a dialog or the browser. */
+/**
+ * Handles keys that are meant for the page: not for a form control, an editor, a dialog or the browser.
+ * While the page has an element with `data-expects-text`, users may type without having focused it, so no character is a shortcut.
+ */
 export function useShortcuts(onKey: (event: KeyboardEvent) => void): void {
   useLayoutEffect(() => {
     const listener = (event: KeyboardEvent): void => {
       const isTaken = event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey;
-      if (!isTaken && !(event.target as Element).closest("input, textarea, select, dialog")) onKey(event);
+      const isText = event.key.length === 1 && document.querySelector("[data-expects-text]") !== null;
+      if (!isTaken && !isText && !(event.target as Element).closest("input, textarea, select, dialog, [contenteditable]")) onKey(event);
     };
     document.addEventListener("keydown", listener);
     return () => document.removeEventListener("keydown", listener);

@@ -7,7 +7,7 @@ import { execInPod } from "../../protocol/commands.js";
 import { type ContainerRef, followLog, logLinesMax } from "../../protocol/reads.js";
 import type { TabProps } from "../app/extensions.js";
 import { useSource, useStream } from "../app/hooks.js";
-import { Notice } from "../ui/basics.js";
+import { Empty, Notice } from "../ui/basics.js";
 import { Terminal } from "../ui/terminal.js";
 
 /** Older output is dropped. */
@@ -112,7 +112,7 @@ export function TerminalTab(props: TabProps) {
   };
   return (
     <>
-      <form class="row" onSubmit={connect}>
+      <form class="row" data-expects-text onSubmit={connect}>
         {picker}
         <input
           class="grow"
@@ -125,6 +125,7 @@ export function TerminalTab(props: TabProps) {
           {session === 0 ? "Connect" : "Reconnect"}
         </button>
       </form>
+      {session === 0 && <Empty title="Not connected">Select Connect to run the command in the container.</Empty>}
       {session > 0 && <Terminal key={`${session} ${container.container}`} label={`Terminal in ${container.pod}`} onOpen={onOpen} />}
       <p class="muted">
         <code>
