@@ -38,6 +38,12 @@ export interface ContainerRef {
   readonly container: string;
 }
 
+export interface Problem {
+  /** Counts from 1. */
+  readonly line: number;
+  readonly message: string;
+}
+
 export const logLinesMax = 2_000;
 
 /** The lab's status, traffic and events, and summaries of all nodes and pods. */
@@ -49,4 +55,6 @@ export const watchObjects = defineStream<ObjectSelection, ObjectChanges>("watchO
 export const watchTable = defineStream<Omit<ObjectSelection, "fields">, ResourceTable>("watchTable");
 export const followLog = defineStream<ContainerRef & { readonly previous: boolean }, string>("followLog");
 export const readYAML = defineQuery<ObjectRef, string>("readYAML");
+/** Syntax errors, and violations of the cluster's schemas, in the order of their lines. */
+export const checkYAML = defineQuery<{ readonly text: string }, readonly Problem[]>("checkYAML");
 export const explainObject = defineQuery<ObjectRef, Explanation>("explainObject");

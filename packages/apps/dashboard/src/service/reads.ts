@@ -7,6 +7,7 @@ import { resourcePath } from "@lenj/client/rest/resource-path";
 import { type Handler, handle } from "../protocol/dispatcher.js";
 import * as reads from "../protocol/reads.js";
 import type { ReadAccess } from "./access.js";
+import { checkYAML } from "./check-yaml.js";
 import { DashboardFeed } from "./feed.js";
 import { createInsightReads } from "./insight/handlers.js";
 import { Kinds } from "./kinds.js";
@@ -56,6 +57,7 @@ export function startReadService(access: ReadAccess): ReadService {
       const [resource, key] = await kinds.locate(ref, signal);
       return formatYAML(dropManagedFields(await readObject(transport, resourcePath(resource, key), signal)));
     }),
+    handle(reads.checkYAML, ({ text }, { signal }) => checkYAML(transport, text, signal)),
     handle(reads.explainObject, (ref, { signal }) => explainObject(access, kinds, ref, signal)),
   ];
   return { handlers, close: () => feed.close() };
