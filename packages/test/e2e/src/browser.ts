@@ -118,6 +118,16 @@ export class Browser {
     })(${all(selector)}[0])`);
   }
 
+  /** Replaces the text of the editor in the matching element. */
+  async fillEditor(selector: string, text: string): Promise<void> {
+    await (await this.page.waitForSelector(`${selector} .cm-content`))?.focus();
+    await this.page.keyboard.down("Control");
+    await this.press("a");
+    await this.page.keyboard.up("Control");
+    await this.evaluate(`{ const clipboardData = new DataTransfer(); clipboardData.setData("text/plain", ${JSON.stringify(text)});
+      document.activeElement.dispatchEvent(new ClipboardEvent("paste", { clipboardData, bubbles: true, cancelable: true })); }`);
+  }
+
   press(key: KeyInput): Promise<void> {
     return this.page.keyboard.press(key);
   }

@@ -1,6 +1,7 @@
 // The dashboard's editor and its actions on workloads, on the playground's page. The tests continue each other's session.
 import { type ChildProcess, spawn } from "node:child_process";
 import { describeNeeding, freePort } from "@lenj/base/testing";
+import type { KeyInput } from "puppeteer-core";
 import { Browser } from "./browser.js";
 import { eventually, lenjProgram, stop } from "./lab.js";
 
@@ -12,6 +13,13 @@ describeNeeding(["chromium"], "the dashboard in the playground", () => {
   const scenario = (name: string, body: () => Promise<void>): void => it(name, body, timeoutMs);
   const type = (text: string): Promise<void> => browser.page.keyboard.type(text);
   const visit = (hash: string): Promise<unknown> => browser.evaluate(`location.hash = "#/${hash}"`);
+  const texts = (selector: string): Promise<string[]> =>
+    browser.evaluate(`[...document.querySelectorAll("${selector}")].map((one) => one.textContent)`);
+  const chord = async (modifier: KeyInput, key: KeyInput): Promise<void> => {
+    await browser.page.keyboard.down(modifier);
+    await browser.press(key);
+    await browser.page.keyboard.up(modifier);
+  };
   const shell = async (line: string): Promise<void> => {
     await browser.choose(".dock [role=tab]", "Terminal");
     await browser.page.waitForSelector(".console:not([inert]) .xterm textarea");
@@ -48,5 +56,76 @@ describeNeeding(["chromium"], "the dashboard in the playground", () => {
     expect(await browser.evaluate("location.hash")).not.toContain("q=");
     await browser.press("Escape");
     await browser.page.waitForSelector(".object-detail", { hidden: true });
+  });
+
+  scenario("indents with Tab, takes no text as a shortcut, and is left with Esc and Tab", async () => {
+    await shell("edit x.yaml");
+    await browser.page.waitForSelector(".file-editor .cm-content:focus");
+    await type("spec:\n");
+    await browser.press("Tab");
+    await type("replicas: 5\nt: 'a' # b\n");
+    await chord("Shift", "Tab");
+    await browser.press("Escape");
+    await type("zz");
+    await browser.press("Backspace");
+    expect(await texts(".cm-line")).toEqual(["spec:", "  replicas: 5", "  t: 'a' # b", "z"]);
+    expect(await Promise.all(["key", "literal", "string", "comment"].map((token) => browser.text(`.yaml-${token}`)))).toEqual([
+      "spec: replicas: t:",
+      "5",
+      "'a'",
+      "# b",
+    ]);
+    await expectNoShortcut();
+    await browser.see(".yaml-problems", "Line 4: could not find expected ':'");
+    await browser.fillEditor(".file-editor", "gone");
+    await chord("Control", "z");
+    await browser.see(".cm-content", "spec:");
+    await browser.press("Escape");
+    await browser.press("Tab");
+    expect(await browser.page.$(".cm-content:focus")).toBeNull();
+  });
+
+  scenario("saves a file that is not YAML, without highlighting", async () => {
+    await shell("edit notes.txt");
+    await browser.see(".file-editor option:checked", "notes.txt");
+    await browser.fillEditor(".file-editor", "key: one: two\n");
+    expect(await texts(".yaml-key")).toEqual([]);
+    await chord("Control", "s");
+    await shell("cat notes.txt");
+    await browser.see(".dock .xterm-rows", /key:.one:.two/);
+  });
+
+  scenario("marks the lines that violate the cluster's schema, in both themes", async () => {
+    await browser.choose(".top-bar button", "Create");
+    await browser.page.waitForSelector("dialog .cm-content:focus");
+    await browser.fillEditor("dialog", 'apiVersion: v1\nkind: Secret\ntype: "a" # b\nimmutable: 1\n---\napiVersion: v1\nkind: Pot');
+    await browser.see(".yaml-problems", /Line 4: "immutable" must be of type boolean.*Line 7: unknown kind "Pot"/);
+    expect(await texts(".yaml-problem")).toEqual(["immutable: 1", "kind: Pot"]);
+    for (const scheme of ["dark", "light"] as const) {
+      await browser.prefer(scheme);
+      await browser.page.waitForSelector(`html[data-theme=${scheme}]`);
+      expect(await browser.accessibilityViolations()).toEqual([]);
+    }
+    await browser.choose(".yaml-problems button", "Line 4");
+    await type("# ");
+    await browser.see(".yaml-problems", /^Line 7/);
+    await browser.press("Escape");
+    await browser.press("Tab");
+    expect(await browser.evaluate("document.activeElement.textContent")).toContain("Line 7");
+    await browser.press("Escape");
+    await browser.page.waitForSelector("dialog", { hidden: true });
+  });
+
+  scenario("edits an object, and shows the cluster's text again after Discard", async () => {
+    await visit("workloads?ns=default&object=Deployment.apps/default/web&tab=yaml");
+    await browser.see(".cm-content", "kind: Deployment");
+    await browser.page.focus(".cm-content");
+    await chord("Control", "End");
+    await type("extra: 1");
+    await browser.see(".yaml-problems", /^Line \d\d: unknown field "extra"$/);
+    await browser.choose(".object-detail button", "Discard");
+    await browser.see(".yaml-problems", /^$/);
+    await browser.see(".object-detail", "Type to edit");
+    expect(await browser.text(".cm-content")).not.toContain("extra");
   });
 });

@@ -99,7 +99,7 @@ export function insightTests(namespace: string, current: () => DashboardTest): v
       const load = "load: { requests: [{ service: north, port: 8080, perSecond: 5, timeout: 60s }] }";
       const run = async (text: string): Promise<void> => {
         await browser.evaluate(`document.querySelector(".experiment-file").open = true`);
-        await browser.fill(".experiment-file textarea", `name: <img/src=x>\nnamespace: ${namespace}\n${load}\n${text}`);
+        await browser.fillEditor(".experiment-file", `name: <img/src=x>\nnamespace: ${namespace}\n${load}\n${text}`);
         await browser.choose(".page-head button", "Run");
       };
       await visit("experiments");

@@ -67,9 +67,10 @@ describeLab("the dashboard", () => {
     expect(await browser.page.$("img")).toBeNull();
   };
   const edit = async (from: string, to: string): Promise<void> => {
-    await browser.see(".yaml-text", from);
-    await browser.evaluate(`{ const area = document.querySelector("textarea"), at = area.value.lastIndexOf("${from}");
-      area.focus(); area.setSelectionRange(at, at + ${from.length}); }`);
+    // The editor renders only the lines near its viewport, so the text is found in its state.
+    const select = `{ const view = document.querySelector(".cm-content")?.cmTile.root.view, at = view?.state.doc.toString().lastIndexOf("${from}");
+      if (at >= 0) { view.focus(); view.dispatch({ selection: { anchor: at, head: at + ${from.length} }, scrollIntoView: true }); } at >= 0 }`;
+    await eventually(`"${from}" in the editor`, () => browser.evaluate<boolean>(select));
     await browser.page.keyboard.type(to);
   };
 

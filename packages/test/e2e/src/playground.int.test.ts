@@ -155,8 +155,8 @@ describeNeeding(["chromium"], "Chromium", () => {
     await browser.press("Enter");
     await browser.see(screen, "one-3");
     await paste("edit p.yaml\n");
-    await browser.fill(
-      ".file-editor textarea",
+    await browser.fillEditor(
+      ".file-editor",
       "{ apiVersion: v1, kind: Pod, metadata: { name: edited }, spec: { containers: [{ name: web, image: 'lenj.local/web:1' }] } }",
     );
     await press("Apply");
@@ -169,8 +169,8 @@ describeNeeding(["chromium"], "Chromium", () => {
 
   scenario("steps, survives a reload, rewinds and branches", async () => {
     await browser.choose(".top-bar button", "Create");
-    await browser.fill(
-      "dialog textarea",
+    await browser.fillEditor(
+      "dialog",
       "{ apiVersion: v1, kind: Pod, metadata: { name: clicked }, spec: { containers: [{ name: web, image: 'lenj.local/web:1' }] } }",
     );
     await browser.choose("dialog button[type=submit]", "Create");

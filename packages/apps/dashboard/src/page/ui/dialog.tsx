@@ -8,7 +8,7 @@ export function Dialog({ title, onClose, children }: { title: string; onClose: (
   useLayoutEffect(() => {
     const dialog = element.current;
     dialog?.showModal();
-    dialog?.querySelector<HTMLElement>("input, textarea")?.focus();
+    dialog?.querySelector<HTMLElement>("input:enabled, textarea, [aria-multiline]:not([aria-readonly])")?.focus();
     return () => dialog?.close();
   }, []);
   return (

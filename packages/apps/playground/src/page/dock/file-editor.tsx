@@ -36,6 +36,7 @@ export function FileEditor() {
   const [path, files = {}, request] = [editedPath.value, reported("files"), reported("editRequest")];
   const text = drafts.value[path] ?? files[path] ?? "";
   const isAwaited = request?.isAwaited && request.path === path;
+  const isYAML = /\.(ya?ml|json)$/.test(path);
   const isChanged = text !== files[path];
   const save = (): void => {
     if (isChanged || isAwaited) act({ type: "save", path, text });
@@ -92,13 +93,19 @@ export function FileEditor() {
         <button type="button" class="button" title="Ctrl-S" disabled={!isChanged && !isAwaited} onClick={save}>
           Save
         </button>
-        {!isAwaited && /\.(ya?ml|json)$/.test(path) && (
+        {!isAwaited && isYAML && (
           <button type="button" class="button primary" title="Save, and run kubectl apply" onClick={apply}>
             Apply
           </button>
         )}
       </div>
-      <YamlEditor key={path} label="Text of the file" value={text} onInput={(next) => (drafts.value = { ...drafts.value, [path]: next })} />
+      <YamlEditor
+        key={path}
+        label="Text of the file"
+        value={text}
+        isPlain={!isYAML}
+        onInput={(next) => (drafts.value = { ...drafts.value, [path]: next })}
+      />
     </form>
   );
 }

@@ -35,7 +35,7 @@ export function runScript(text: string): void {
 export function editFile(path: string): void {
   editedPath.value = path;
   showDock("editor");
-  requestAnimationFrame(() => document.querySelector<HTMLElement>(".file-editor textarea")?.focus({ preventScroll: true }));
+  requestAnimationFrame(() => document.querySelector<HTMLElement>(".file-editor [role=textbox]")?.focus({ preventScroll: true }));
 }
 
 export function focusTerminal(): void {
