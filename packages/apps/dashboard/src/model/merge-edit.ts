@@ -1,8 +1,9 @@
 // A three-way merge of a user's edit into an object that others may have changed since. Lists are merged as a whole. Pure.
-import { isJSONObject, ownValue, stringifyExactJSON } from "@lenj/apimachinery";
+import { isJSONObject, ownValue } from "@lenj/apimachinery";
+import { equalJSON } from "@lenj/base";
 
-/** In a custom resource, an empty list differs from a missing one. */
-const isSame = (a: unknown, b: unknown): boolean => stringifyExactJSON(a) === stringifyExactJSON(b);
+/** In a custom resource, an empty list differs from a missing one. The order of keys can differ between two API servers. */
+const isSame = equalJSON;
 
 /** At the paths in `conflicts`, both sides made different changes, and `merged` has the user's. */
 export function mergeEdit(original: unknown, edited: unknown, current: unknown): { merged: unknown; conflicts: string[] } {
