@@ -128,4 +128,27 @@ describeNeeding(["chromium"], "the dashboard in the playground", () => {
     await browser.see(".object-detail", "Type to edit");
     expect(await browser.text(".cm-content")).not.toContain("extra");
   });
+
+  scenario("restarts a Deployment, and rolls it back to a chosen revision", async () => {
+    await browser.choose(".object-detail button", "Roll back");
+    await browser.see("dialog", "There is no earlier revision");
+    await browser.press("Escape");
+    await browser.choose(".object-detail button", "Restart");
+    await browser.choose("dialog button[type=submit]", "Restart");
+    await browser.see(".view .tree-name", "rev 2");
+    await shell("kubectl set image deployment/web web=lenj.local/web:2; kubectl rollout pause deployment/web");
+    await browser.see(".dock .xterm-rows", /web.paused/);
+    await browser.choose(".object-detail button", "Roll back");
+    await browser.see("dialog", /Revision 3 \(current\): lenj.local\/web:2.*--to-revision=2/);
+    await browser.choose("dialog label", "Revision 1");
+    await browser.see("dialog", "kubectl rollout undo deployment.apps/web -n default --to-revision=1");
+    await browser.choose("dialog button[type=submit]", "Roll back");
+    await browser.see("dialog [role=alert]", "cannot rollback a paused deployment");
+    await shell("kubectl rollout resume deployment/web");
+    await browser.see(".dock .xterm-rows", /web.resumed/);
+    await browser.choose("dialog button[type=submit]", "Roll back");
+    await browser.page.waitForSelector("dialog", { hidden: true });
+    await shell("kubectl rollout status deploy/web; kubectl get deploy web -o jsonpath='[{..image}|{..template.metadata.annotations}]'");
+    await browser.see(".dock .xterm-rows", "[lenj.local/web:1|]");
+  });
 });

@@ -21,6 +21,8 @@ export const workloadKinds = [
 /** The fields that are read of any of `workloadKinds`. */
 export interface Workload extends KubeObject {
   readonly revision?: number;
+  /** Of a ControllerRevision: a patch with the pod template. */
+  readonly data?: Workload;
   readonly spec?: Partial<Pick<batchv1.JobSpec, "completions" | "suspend"> & Pick<batchv1.CronJobSpec, "jobTemplate">> & {
     readonly replicas?: number;
     readonly paused?: boolean;
@@ -125,12 +127,15 @@ export const controllerOf = ({ metadata }: KubeObject): PodView["controller"] =>
 /** A StatefulSet labels its pods with the ControllerRevision's name, and a DaemonSet with the hash at the end of that name. */
 const hashKey = (owner: string, name = ""): string => `${owner} ${name.slice(name.lastIndexOf("-") + 1)}`;
 
+export const revisionNumberOf = ({ kind, metadata, revision }: Workload): number | undefined =>
+  kind === "ReplicaSet" ? Number(metadata?.annotations?.["deployment.kubernetes.io/revision"]) : revision;
+
 /** By the UID of a ReplicaSet, or the `hashKey` of a ControllerRevision. */
 function revisionsOf(workloads: readonly Workload[]): Map<string, Revision> {
   const newest = new Map<string, number>();
   const found = workloads.flatMap((workload) => {
-    const { kind, metadata, revision } = workload;
-    const number = kind === "ReplicaSet" ? Number(metadata?.annotations?.["deployment.kubernetes.io/revision"]) : revision;
+    const { kind, metadata } = workload;
+    const number = revisionNumberOf(workload);
     const owner = controllerOf(workload)?.uid;
     if (!number || owner === undefined) return [];
     newest.set(owner, Math.max(number, newest.get(owner) ?? 0));

@@ -2,6 +2,7 @@
 import type { Action } from "../model/actions.js";
 import type { WriteTrace } from "../model/messages.js";
 import type { ObjectRef } from "../model/object-ref.js";
+import type { Rollout } from "../model/rollout.js";
 import { defineCommand, type NoParams } from "./calls.js";
 import type { ContainerRef } from "./reads.js";
 
@@ -32,6 +33,8 @@ export const createObjects = defineCommand<
   { readonly created: readonly ObjectRef[]; readonly errors: readonly string[] }
 >("createObjects");
 export const scaleObject = defineCommand<{ readonly target: ObjectRef; readonly replicas: number }, void>("scaleObject");
+/** The result is a report. */
+export const rollOut = defineCommand<Rollout, string>("rollOut");
 export const deleteObject = defineCommand<{ readonly target: ObjectRef; readonly uid: string }, void>("deleteObject");
 /** Runs a command on a terminal. The result is its exit code. */
 export const execInPod = defineCommand<ContainerRef & { readonly command: readonly string[] }, number, string, TerminalInput>("execInPod");

@@ -9,6 +9,7 @@ import { createInsightCommands } from "./insight/handlers.js";
 import { Kinds } from "./kinds.js";
 import { changeLab } from "./lab-routes.js";
 import { applyEdit, createObjects, fieldManager } from "./manifests.js";
+import { rollOut } from "./rollout.js";
 import { traceWrite } from "./trace-write.js";
 
 const writeTimeoutMs = 60_000;
@@ -35,6 +36,7 @@ export function createCommandHandlers(access: ClusterAccess): Handler<"command">
       const [resource, key] = await new Kinds(transport).locate(target, signal);
       await client.patch(resource, key, { type: "merge", body: { spec: { replicas } } }, { subresource: "scale", fieldManager, signal });
     }),
+    handle(commands.rollOut, (rollout, { signal }) => rollOut(access, rollout, limited(signal))),
     handle(commands.deleteObject, async ({ target, uid }, context) => {
       const signal = limited(context.signal);
       const [resource, key] = await new Kinds(transport).locate(target, signal);

@@ -14,7 +14,7 @@ import { toast } from "../ui/toasts.js";
 import { YamlEditor } from "../ui/yaml-editor.js";
 import { newManifest } from "./drafts.js";
 
-type Closable = { readonly onClose: () => void };
+export type Closable = { readonly onClose: () => void };
 
 const example = `apiVersion: apps/v1
 kind: Deployment
@@ -94,7 +94,7 @@ interface CommandDialogProps extends Closable {
   readonly children: ComponentChildren;
 }
 
-function CommandDialog({ verb, subject, command, run, onClose, children }: CommandDialogProps) {
+export function CommandDialog({ verb, subject, command, run, onClose, children }: CommandDialogProps) {
   const { isBusy, error, submit } = useSubmit();
   const onSubmit = (event: Event): void => {
     event.preventDefault();

@@ -3,6 +3,7 @@ import type { KubeObject } from "@lenj/client";
 import { podTarget } from "@lenj/faults";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { formatKind, type ObjectRef, refOf } from "../../model/object-ref.js";
+import { rollingKinds } from "../../model/rollout.js";
 import type { DetailTab } from "../app/extensions.js";
 import { useCluster, useObjects, useShortcuts } from "../app/hooks.js";
 import { hrefToView, navigate, route } from "../app/router.js";
@@ -10,6 +11,7 @@ import { Badge, Empty, ErrorBoundary, IconButton, Notice, RevisionBadge } from "
 import { Tabs } from "../ui/tabs.js";
 import { DeleteDialog, ScaleDialog } from "./dialogs.js";
 import { hasDraft } from "./drafts.js";
+import { RestartDialog, RollbackDialog } from "./rollout.js";
 import { YamlTab } from "./yaml.js";
 
 const close = (): void => navigate({ params: { object: undefined, tab: undefined } });
@@ -65,7 +67,7 @@ export function ObjectDetail({ target, tabs }: { target: ObjectRef; tabs: readon
 
 function Actions({ object }: { object: KubeObject }) {
   const { tree, kinds } = useCluster();
-  const [dialog, setDialog] = useState<"scale" | "delete">();
+  const [dialog, setDialog] = useState<"scale" | "restart" | "rollback" | "delete">();
   const target = refOf(object);
   const node = tree.value.byId.get(object.metadata?.uid ?? "");
   const isScalable = kinds.value?.some((kind) => formatKind(kind) === formatKind(target) && kind.subresources.includes("scale"));
@@ -91,10 +93,22 @@ function Actions({ object }: { object: KubeObject }) {
           Scale
         </button>
       )}
+      {rollingKinds.includes(formatKind(target)) && (
+        <>
+          <button type="button" class="button" onClick={() => setDialog("restart")}>
+            Restart
+          </button>
+          <button type="button" class="button" onClick={() => setDialog("rollback")}>
+            Roll back
+          </button>
+        </>
+      )}
       <button type="button" class="button danger" onClick={() => setDialog("delete")}>
         Delete
       </button>
       {dialog === "scale" && <ScaleDialog {...props} />}
+      {dialog === "restart" && <RestartDialog {...props} />}
+      {dialog === "rollback" && <RollbackDialog {...props} />}
       {dialog === "delete" && <DeleteDialog {...props} />}
     </div>
   );
