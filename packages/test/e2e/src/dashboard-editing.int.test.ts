@@ -1,6 +1,7 @@
 // The dashboard's editor and its actions on workloads, on the playground's page. The tests continue each other's session.
 import { type ChildProcess, spawn } from "node:child_process";
-import { describeNeeding, freePort } from "@lenj/base/testing";
+import { existsSync, readFileSync } from "node:fs";
+import { describeNeeding, freePort, temporaryDirectory } from "@lenj/base/testing";
 import type { KeyInput } from "puppeteer-core";
 import { Browser } from "./browser.js";
 import { eventually, lenjProgram, stop } from "./lab.js";
@@ -150,5 +151,21 @@ describeNeeding(["chromium"], "the dashboard in the playground", () => {
     await browser.page.waitForSelector("dialog", { hidden: true });
     await shell("kubectl rollout status deploy/web; kubectl get deploy web -o jsonpath='[{..image}|{..template.metadata.annotations}]'");
     await browser.see(".dock .xterm-rows", "[lenj.local/web:1|]");
+  });
+
+  scenario("shows the log of a workload's pod with timestamps, and downloads it", async () => {
+    await browser.see("#counts", "3/3 pods");
+    await browser.choose(".object-detail [role=tab]", "Logs");
+    await browser.see("select[aria-label=Pod]", /^(web-\S+ \(Running\)){3}$/);
+    const pod = (await texts("select[aria-label=Pod] option"))[2]?.split(" ")[0] ?? "";
+    await browser.see(".container-log", /^Listening/);
+    await browser.choose(".object-detail label", "Timestamps");
+    await browser.fill("select[aria-label=Pod]", pod);
+    const line = await browser.see(".container-log", /^[\d-]+T[\d:.]+Z Listening.*/);
+    const downloadPath = temporaryDirectory();
+    await (await browser.page.createCDPSession()).send("Browser.setDownloadBehavior", { behavior: "allow", downloadPath });
+    await browser.choose(".object-detail button", "Download");
+    const file = `${downloadPath}/${pod}_web.log`;
+    await eventually("the download", () => existsSync(file) && readFileSync(file, "utf8").startsWith(line));
   });
 });

@@ -1,10 +1,13 @@
 // The built-in views and the tabs of an object, in the order in which they are shown.
 import type { KubeObject } from "@lenj/client";
+import { formatKind, refOf } from "../model/object-ref.js";
+import { workloadKinds } from "../model/workloads.js";
 import type { DetailTab, View } from "./app/extensions.js";
 import { Architecture } from "./architecture/architecture.js";
 import { LogsTab, TerminalTab } from "./detail/containers.js";
 import { SummaryTab } from "./detail/summary.js";
 import { WhyTab } from "./detail/why.js";
+import { WorkloadLogsTab } from "./detail/workload-logs.js";
 import { YamlTab } from "./detail/yaml.js";
 import { ExperimentsView } from "./insight/experiments.js";
 import { RaftView } from "./insight/raft.js";
@@ -36,6 +39,8 @@ export const views: readonly View[] = [
 ];
 
 const isPod = ({ apiVersion, kind }: KubeObject): boolean => apiVersion === "v1" && kind === "Pod";
+const hasPods = (object: KubeObject): boolean =>
+  object.kind !== "ControllerRevision" && workloadKinds.map(formatKind).includes(formatKind(refOf(object)));
 
 export const tabs: readonly DetailTab[] = [
   { id: "summary", title: "Summary", component: SummaryTab },
@@ -43,6 +48,7 @@ export const tabs: readonly DetailTab[] = [
   { id: "events", title: "Events", component: EventsTab },
   { id: "why", title: "Why", component: WhyTab },
   { id: "logs", title: "Logs", appliesTo: isPod, component: LogsTab },
+  { id: "logs", title: "Logs", appliesTo: hasPods, component: WorkloadLogsTab },
   { id: "terminal", title: "Terminal", appliesTo: isPod, component: TerminalTab },
   { id: "scheduling", title: "Scheduling", appliesTo: isPod, component: SchedulingTab },
   { id: "writes", title: "Writes", component: WritesTab },

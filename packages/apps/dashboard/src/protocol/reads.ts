@@ -38,6 +38,11 @@ export interface ContainerRef {
   readonly container: string;
 }
 
+export interface LogRequest extends ContainerRef {
+  readonly previous: boolean;
+  readonly timestamps: boolean;
+}
+
 export interface Problem {
   /** Counts from 1. */
   readonly line: number;
@@ -53,7 +58,7 @@ export const watchKinds = defineStream<NoParams, readonly ServedResource[]>("wat
 /** The first item has all objects. */
 export const watchObjects = defineStream<ObjectSelection, ObjectChanges>("watchObjects");
 export const watchTable = defineStream<Omit<ObjectSelection, "fields">, ResourceTable>("watchTable");
-export const followLog = defineStream<ContainerRef & { readonly previous: boolean }, string>("followLog");
+export const followLog = defineStream<LogRequest, string>("followLog");
 export const readYAML = defineQuery<ObjectRef, string>("readYAML");
 /** Syntax errors, and violations of the cluster's schemas, in the order of their lines. */
 export const checkYAML = defineQuery<{ readonly text: string }, readonly Problem[]>("checkYAML");

@@ -42,8 +42,8 @@ export function startReadService(access: ReadAccess): ReadService {
       const resource = await kinds.resolve(selection, context.signal);
       await poll(realClock, tablePollMs, context, () => readTable(transport, resource, selection.namespace, context.signal));
     }),
-    handle(reads.followLog, async ({ namespace, pod, container, previous }, { signal, emit }) => {
-      const query = { container, previous, follow: !previous, tailLines: reads.logLinesMax };
+    handle(reads.followLog, async ({ namespace, pod, container, previous, timestamps }, { signal, emit }) => {
+      const query = { container, previous, timestamps, follow: !previous, tailLines: reads.logLinesMax };
       const path = resourcePath(resources.pods, { namespace, name: pod, subresource: "log", query });
       const { body } = await getRaw(transport, { path, signal });
       emit("");

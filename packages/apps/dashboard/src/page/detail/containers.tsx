@@ -4,7 +4,7 @@ import type { corev1 } from "@lenj/proto/k8s";
 import type { Terminal as XTerm } from "@xterm/xterm";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { execInPod } from "../../protocol/commands.js";
-import { type ContainerRef, followLog, logLinesMax } from "../../protocol/reads.js";
+import { followLog, type LogRequest, logLinesMax } from "../../protocol/reads.js";
 import type { TabProps } from "../app/extensions.js";
 import { useSource, useStream } from "../app/hooks.js";
 import { Empty, Notice } from "../ui/basics.js";
@@ -34,7 +34,9 @@ function useContainer({ object, target }: TabProps) {
 export function LogsTab(props: TabProps) {
   const { container, status, picker } = useContainer(props);
   const [previous, setPrevious] = useState(false);
+  const [timestamps, setTimestamps] = useState(false);
   const [search, setSearch] = useState("");
+  const shownText = useRef("");
   return (
     <>
       <div class="row">
@@ -51,13 +53,26 @@ export function LogsTab(props: TabProps) {
           <input type="checkbox" checked={previous} onChange={() => setPrevious(!previous)} />
           Previous instance
         </label>
+        <label class="check">
+          <input type="checkbox" checked={timestamps} onChange={() => setTimestamps(!timestamps)} />
+          Timestamps
+        </label>
+        <button type="button" class="button" onClick={() => download(`${container.pod}_${container.container}.log`, shownText.current)}>
+          Download
+        </button>
       </div>
-      <Log key={status?.containerID} {...container} previous={previous} search={search} />
+      <Log key={status?.containerID} {...container} previous={previous} timestamps={timestamps} search={search} shownText={shownText} />
     </>
   );
 }
 
-function Log({ search, ...request }: ContainerRef & { previous: boolean; search: string }) {
+function download(name: string, text: string): void {
+  const href = URL.createObjectURL(new Blob([text], { type: "text/plain" }));
+  Object.assign(document.createElement("a"), { href, download: name }).click();
+  URL.revokeObjectURL(href);
+}
+
+function Log({ search, shownText, ...request }: LogRequest & { search: string; shownText: { current: string } }) {
   const { value, error } = useStream(
     followLog,
     request,
@@ -75,6 +90,7 @@ function Log({ search, ...request }: ContainerRef & { previous: boolean; search:
     .slice(-logLinesMax)
     .filter((line) => line.toLowerCase().includes(search.toLowerCase()))
     .join("\n");
+  shownText.current = text ?? "";
   const onScroll = ({ currentTarget: log }: { currentTarget: HTMLElement }) =>
     (isAtEnd.current = log.scrollHeight - log.scrollTop - log.clientHeight < 20);
   return (
