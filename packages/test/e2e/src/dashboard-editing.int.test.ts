@@ -168,4 +168,13 @@ describeNeeding(["chromium"], "the dashboard in the playground", () => {
     const file = `${downloadPath}/${pod}_web.log`;
     await eventually("the download", () => existsSync(file) && readFileSync(file, "utf8").startsWith(line));
   });
+
+  scenario("sorts workloads below their owners", async () => {
+    await shell("kubectl run broken --image=lenj.local/missing:1");
+    await visit("workloads?ns=default");
+    await browser.choose(".view th button", "Name");
+    await browser.see(".view .tree-name", /^Pod broken +Deployment web +ReplicaSet/);
+    await browser.choose(".view th button", "Name");
+    await browser.see(".view .tree-name", /^Deployment web +ReplicaSet.*Pod broken $/);
+  });
 });

@@ -1,6 +1,7 @@
 // A sortable table that renders only the rows near the viewport, and only the optional columns that fit.
 import type { ComponentChildren } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
+import { sortRows } from "../../model/sort-rows.js";
 import { compareNames } from "../../model/world.js";
 import { useWidth } from "../app/hooks.js";
 
@@ -30,9 +31,18 @@ export interface TableProps<Row> {
   readonly keyOf: (row: Row) => string | number | undefined;
   readonly columns: readonly Column<Row>[];
   readonly empty?: ComponentChildren;
+  /** For the rows of a tree, which are sorted among their siblings. */
+  readonly depthOf?: (row: Row) => number;
 }
 
-export function Table<Row>({ label, rows, keyOf, columns, empty = "Nothing matches the namespace and the search." }: TableProps<Row>) {
+export function Table<Row>({
+  label,
+  rows,
+  keyOf,
+  columns,
+  depthOf = () => 0,
+  empty = "Nothing matches the namespace and the search.",
+}: TableProps<Row>) {
   const frame = useRef<HTMLDivElement>(null);
   const available = useWidth(frame);
   const shown = useMemo(() => fitColumns(columns, available), [columns, available]);
@@ -40,7 +50,7 @@ export function Table<Row>({ label, rows, keyOf, columns, empty = "Nothing match
   const [order, setOrder] = useState({ title: "", sign: 1 });
   const sortBy = columns.find(({ title }) => title === order.title)?.sortBy;
   const sorted = useMemo(
-    () => (sortBy ? rows?.toSorted((a, b) => order.sign * compare(sortBy(a), sortBy(b))) : rows) ?? [],
+    () => (sortBy && rows ? sortRows(rows, (a, b) => order.sign * compare(sortBy(a), sortBy(b)), depthOf) : rows) ?? [],
     [rows, sortBy, order],
   );
   const count = Math.ceil(innerHeight / rowPixels) + 2 * spareRows;

@@ -45,7 +45,7 @@ function objectOf({ object }: Row) {
 const columns: readonly Column<Row>[] = [
   { title: "Age", width: 76, isOptional: true, render: ({ atMs }) => <Age sinceMs={atMs} />, sortBy: ({ atMs }) => -atMs },
   { title: "Reason", width: 160, render: reasonOf, sortBy: ({ object }) => object.reason ?? "" },
-  { title: "Object", width: 230, render: objectOf },
+  { title: "Object", width: 230, render: objectOf, sortBy: ({ object }) => object.involvedObject?.name ?? "" },
   { title: "Message", widthMin: 380, render: ({ object }) => object.message },
   namespaceColumn,
   { title: "Count", width: 76, isOptional: true, render: ({ count }) => count, sortBy: ({ count }) => count },

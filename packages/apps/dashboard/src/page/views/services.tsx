@@ -21,22 +21,28 @@ interface Row {
 /** An unknown state counts as ready, as it does for the proxy. */
 const isReady = ({ conditions }: Endpoint): boolean => conditions?.ready !== false;
 
-const ofService = ({ sortBy: _, ...column }: Column<Row>): Column<Row> => ({
+const ofService = (column: Column<Row>): Column<Row> => ({
   ...column,
   render: (row) => !row.endpoint && column.render(row),
 });
 
 const columns: readonly Column<Row>[] = [
-  { title: "Name", render: nameOf },
-  { title: "Endpoints", width: 130, render: readinessOf },
-  { title: "Address", width: 130, isOptional: true, render: addressOf },
+  { title: "Name", render: nameOf, sortBy: ({ object, endpoint }) => (endpoint?.targetRef ?? object.metadata)?.name ?? "" },
+  { title: "Endpoints", width: 130, render: readinessOf, sortBy: ({ endpoints }) => endpoints.filter(isReady).length },
+  { title: "Address", width: 130, isOptional: true, render: addressOf, sortBy: (row) => addressOf(row) ?? "" },
   {
     title: "Ports",
     width: 220,
     isOptional: true,
     render: ({ object, endpoint }) => endpoint?.ports ?? object.spec?.ports?.map(formatPort).join(", "),
   },
-  ofService({ title: "Type", width: 130, isOptional: true, render: ({ object }) => object.spec?.type }),
+  ofService({
+    title: "Type",
+    width: 130,
+    isOptional: true,
+    render: ({ object }) => object.spec?.type,
+    sortBy: ({ object }) => object.spec?.type ?? "",
+  }),
   ofService(namespaceColumn),
   ofService(ageColumn),
 ];
@@ -66,7 +72,15 @@ export function ServiceTable(props: { services: readonly corev1.Service[] | unde
     );
     return [{ id, object, endpoints }, ...endpoints.map((endpoint, index) => ({ id: `${id}/${index}`, object, endpoints, endpoint }))];
   });
-  return <Table label="Services and endpoints" rows={slices && rows?.sort(byName)} keyOf={({ id }) => id} columns={columns} />;
+  return (
+    <Table
+      label="Services and endpoints"
+      rows={slices && rows?.sort(byName)}
+      keyOf={({ id }) => id}
+      depthOf={({ endpoint }) => (endpoint ? 1 : 0)}
+      columns={columns}
+    />
+  );
 }
 
 function nameOf({ object, endpoint }: Row) {

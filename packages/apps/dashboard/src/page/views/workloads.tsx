@@ -8,14 +8,45 @@ import { filter } from "../app/router.js";
 import { Age, Badge, IconButton, ObjectLink, Page, RevisionBadge } from "../ui/basics.js";
 import { type Column, Table } from "../ui/table.js";
 
+/** An owner sorts by the restarts of all its pods. */
+const restartsOf = ({ pod, children }: TreeNode): number => children.reduce((sum, child) => sum + restartsOf(child), pod?.restarts ?? 0);
+
+function readyShareOf({ ready }: TreeNode): number {
+  const [count = 0, desired = 0] = ready.split("/").map(Number);
+  return desired === 0 ? 1 : count / desired;
+}
+
 const columns: readonly Column<TreeRow>[] = [
-  { title: "Status", width: 156, render: ({ node }) => node.status && <Badge tone={node.tone}>{node.status}</Badge> },
-  { title: "Ready", width: 92, isOptional: true, render: ({ node }) => node.ready },
-  { title: "Restarts", width: 80, isOptional: true, render: ({ node }) => node.pod?.restarts },
-  { title: "Namespace", width: 120, isOptional: true, render: ({ node, depth }) => depth === 0 && node.ref.namespace },
-  { title: "Node", width: 100, isOptional: true, render: ({ node: { pod } }) => pod?.node && <ObjectLink target={nodeRef(pod.node)} /> },
-  { title: "Images", width: 160, isOptional: true, render: ({ node }) => node.images },
-  { title: "Age", width: 76, isOptional: true, render: ({ node }) => <Age sinceMs={node.createdMs} /> },
+  {
+    title: "Status",
+    width: 156,
+    render: ({ node }) => node.status && <Badge tone={node.tone}>{node.status}</Badge>,
+    sortBy: ({ node }) => node.status,
+  },
+  { title: "Ready", width: 92, isOptional: true, render: ({ node }) => node.ready, sortBy: ({ node }) => readyShareOf(node) },
+  { title: "Restarts", width: 80, isOptional: true, render: ({ node }) => node.pod?.restarts, sortBy: ({ node }) => restartsOf(node) },
+  {
+    title: "Namespace",
+    width: 120,
+    isOptional: true,
+    render: ({ node, depth }) => depth === 0 && node.ref.namespace,
+    sortBy: ({ node }) => node.ref.namespace ?? "",
+  },
+  {
+    title: "Node",
+    width: 100,
+    isOptional: true,
+    render: ({ node: { pod } }) => pod?.node && <ObjectLink target={nodeRef(pod.node)} />,
+    sortBy: ({ node }) => node.pod?.node ?? "",
+  },
+  { title: "Images", width: 160, isOptional: true, render: ({ node }) => node.images, sortBy: ({ node }) => node.images },
+  {
+    title: "Age",
+    width: 76,
+    isOptional: true,
+    render: ({ node }) => <Age sinceMs={node.createdMs} />,
+    sortBy: ({ node }) => -node.createdMs || 0,
+  },
 ];
 
 export function Workloads() {
@@ -56,7 +87,8 @@ export function OwnershipTree({
       label={label}
       rows={roots && flattenTree(roots, isMatch, collapsed)}
       keyOf={({ node }) => node.id}
-      columns={[{ title: "Name", widthMin: 360, render: name }, ...columns]}
+      depthOf={({ depth }) => depth}
+      columns={[{ title: "Name", widthMin: 360, render: name, sortBy: ({ node }) => node.ref.name }, ...columns]}
       empty={roots?.length === 0 ? "There are no workloads yet. Add one with Create." : undefined}
     />
   );
