@@ -177,4 +177,10 @@ describeNeeding(["chromium"], "the dashboard in the playground", () => {
     await browser.choose(".view th button", "Name");
     await browser.see(".view .tree-name", /^Deployment web +ReplicaSet.*Pod broken $/);
   });
+
+  scenario("opens an object by its name in Health", async () => {
+    await visit("health");
+    await browser.choose(".findings a", "broken");
+    await browser.see(".object-detail h2", "broken");
+  });
 });

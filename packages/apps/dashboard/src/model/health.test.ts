@@ -74,6 +74,10 @@ describe("the health summary", () => {
       "b is not Ready",
       "a has DiskPressure",
     ]);
+    const targets = findingsOf({ ...look, problems: ["a/kubelet is down", "a is powered off"] }, nodes, []).map(
+      ({ target }) => target?.name,
+    );
+    expect(targets).toEqual([undefined, "a", "b", "a"]);
   });
 });
 

@@ -7,6 +7,7 @@ import type { Tone, TreeNode } from "./workloads.js";
 export interface Finding {
   readonly tone: Tone;
   readonly text: string;
+  /** The text begins with its name, or with its kind and name. */
   readonly target?: ObjectRef;
 }
 
@@ -18,7 +19,10 @@ const reported: readonly Tone[] = ["bad", "warn", "busy"];
 export function findingsOf({ atMs, status, problems }: Look, nodes: readonly NodeView[], workloads: readonly TreeNode[]): Finding[] {
   const inProblems = new Set(status?.nodes.filter(({ ready, power }) => !ready || power === "off").map(({ name }) => name));
   const findings: Finding[] = [
-    ...problems.map((text) => ({ tone: "bad" as const, text })),
+    ...problems.map((text) => {
+      const node = nodes.find(({ name }) => text.startsWith(`${name} `));
+      return { tone: "bad" as const, text, ...(node && { target: nodeRef(node.name) }) };
+    }),
     ...nodes.filter(({ name }) => !inProblems.has(name)).flatMap(ofNode),
     ...workloads.flatMap((workload) => ofWorkload(workload, atMs)),
     ...(status?.faults ?? [])

@@ -1,4 +1,5 @@
 // Everything behind the health summary.
+import type { ObjectRef } from "../../model/object-ref.js";
 import { useCluster } from "../app/hooks.js";
 import { Badge, Empty, Marked, ObjectLink, Page } from "../ui/basics.js";
 
@@ -23,21 +24,28 @@ export function Health() {
           {findings.value.slice(0, listedMax).map(({ tone, text, target }) => (
             <li key={`${target?.namespace} ${text}`}>
               <Badge tone={tone}>{severities[tone]}</Badge>
-              <span>
-                <Marked text={text} />
-                {target?.namespace && <span class="muted"> · {target.namespace}</span>}
-              </span>
-              {target && (
-                <ObjectLink target={target} tab="why">
-                  Why?
-                </ObjectLink>
-              )}
+              <span>{target ? <AboutObject text={text} target={target} /> : <Marked text={text} />}</span>
             </li>
           ))}
         </ul>
         {findings.value.length > listedMax && <Empty title={`${findings.value.length - listedMax} more`} />}
       </div>
     </Page>
+  );
+}
+
+function AboutObject({ text, target }: { text: string; target: ObjectRef }) {
+  const start = text.startsWith(`${target.kind} `) ? target.kind.length + 1 : 0;
+  return (
+    <>
+      {text.slice(0, start)}
+      <ObjectLink target={target} />
+      <Marked text={text.slice(start + target.name.length)} />
+      <span class="muted">{target.namespace && ` · ${target.namespace}`} · </span>
+      <ObjectLink target={target} tab="why">
+        Why?
+      </ObjectLink>
+    </>
   );
 }
 
