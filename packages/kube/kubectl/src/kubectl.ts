@@ -6,6 +6,7 @@ import { formatErrors, quote, UsageError, unsupported } from "./cli/errors.js";
 import { CommandLine, cut } from "./cli/flags.js";
 import { formatHelp, nextWords } from "./cli/help.js";
 import { Invocation, type Session } from "./cli/invocation.js";
+import { type Connection, defaultConnection, Kubeconfig } from "./cli/kubeconfig.js";
 import { type Route, route } from "./cli/route.js";
 import { globalFlags, outputFormatsOf, type Subcommand } from "./cli/subcommand.js";
 import { subcommands } from "./subcommands/index.js";
@@ -14,6 +15,8 @@ export interface KubectlOptions {
   readonly transport: RawTransport;
   /** The initial namespace, which `kubectl config set-context` changes. Default "default". */
   readonly namespace?: string;
+  /** The initial entries of the kubeconfig. Default: the context "lenj" of the user "admin". */
+  readonly connection?: Connection;
   /** Shows the text in an editor, and resolves with the saved text. Default: `kubectl edit` fails. */
   readonly edit?: Session["edit"];
 }
@@ -25,10 +28,10 @@ export interface Kubectl extends Command {
   complete(words: readonly string[], transport?: RawTransport): Promise<string[]>;
 }
 
-export function createKubectl({ transport, edit, namespace = "default" }: KubectlOptions): Kubectl {
-  const session: Session = { transport, edit, namespace };
+export function createKubectl({ transport, edit, connection = defaultConnection, namespace = "default" }: KubectlOptions): Kubectl {
+  const session: Session = { transport, edit, config: new Kubeconfig(connection, namespace) };
   return Object.assign((io: Process) => run(session, io), {
-    namespace: () => session.namespace,
+    namespace: () => session.config.namespaceOf(),
     complete: (words: readonly string[], source = transport) => complete(subcommands, { ...session, transport: source }, words),
   });
 }

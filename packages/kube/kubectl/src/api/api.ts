@@ -51,7 +51,7 @@ export class Api {
   readonly #warnings = new Set<string>();
 
   constructor(
-    private readonly transport: RawTransport,
+    private readonly transport: Pick<RawTransport, "request">,
     private readonly io: Process,
     flags: CommandLine,
   ) {

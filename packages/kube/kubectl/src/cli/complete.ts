@@ -42,7 +42,7 @@ async function candidatesAfter(
   const line = new CommandLine(rest, table, "");
   if (command?.usage === undefined) return line.args.length === 0 ? nextWords(commands, path) : [];
 
-  const namespace = line.text("namespace") ?? session.namespace;
+  const namespace = line.text("namespace") ?? session.config.namespaceOf(line.text("context"));
   const placeholder = /\w+/.exec(command.usage)?.[0];
   const [typeWord, nameWord] = cut(partial, "/");
   if (placeholder === "NODE") return names(resources.nodes);

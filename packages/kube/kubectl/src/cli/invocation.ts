@@ -6,12 +6,13 @@ import { Api, type Query } from "../api/api.js";
 import { discover, type ResourceType } from "../api/resource-types.js";
 import { createPrinter, qualifiedName } from "../print/printer.js";
 import type { CommandLine } from "./flags.js";
+import type { Kubeconfig } from "./kubeconfig.js";
 
 /** What outlives an invocation. */
 export interface Session {
   readonly transport: RawTransport;
   readonly edit?: ((text: string, io: Process) => Promise<string>) | undefined;
-  namespace: string;
+  readonly config: Kubeconfig;
   /** The result of the last discovery, for completion. */
   knownTypes?: readonly ResourceType[];
 }
@@ -21,6 +22,7 @@ const fieldValidations = { strict: "Strict", true: "Strict", warn: "Warn", ignor
 export class Invocation {
   readonly api: Api;
   readonly args: readonly string[];
+  readonly context: string;
   readonly namespace: string;
   readonly dryRun: "client" | "server" | undefined;
   /** Printed at the end, with exit code 1. */
@@ -36,13 +38,15 @@ export class Invocation {
     readonly manager: string,
   ) {
     this.args = flags.args;
-    this.namespace = flags.text("namespace") ?? session.namespace;
+    this.context = flags.text("context") ?? session.config.current;
+    this.namespace = flags.text("namespace") ?? session.config.namespaceOf(this.context);
     const dryRun = flags.all("dry-run").at(-1) ?? "none";
     if (dryRun !== "none" && dryRun !== "client" && dryRun !== "server")
       throw new Error(`Invalid dry-run value (${dryRun}). Must be "none", "server", or "client".`);
     this.dryRun = dryRun === "none" ? undefined : dryRun;
     this.printer = createPrinter(flags.text("output") ?? "", flags.is("show-managed-fields"));
-    this.api = new Api(session.transport, io, flags);
+    const problem = session.config.problemOf(this.context);
+    this.api = new Api(problem === undefined ? session.transport : { request: () => Promise.reject(new Error(problem)) }, io, flags);
   }
 
   async types(): Promise<readonly ResourceType[]> {

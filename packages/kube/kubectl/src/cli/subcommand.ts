@@ -19,6 +19,7 @@ export interface Subcommand {
 
 export const globalFlags = {
   "-n, --namespace=NAMESPACE": "namespace of the request",
+  "--context=NAME": "context of the kubeconfig (default: the current one)",
   "--as=USER": "impersonate a user, or system:serviceaccount:NAMESPACE:NAME",
   "--as-group=GROUP": "impersonate a group; repeatable",
   "--request-timeout=DURATION": "give up on a request after this time (default: never)",

@@ -1,13 +1,12 @@
-// The commands about the server and the context.
+// The commands about the server.
 import { kubernetesVersion } from "@lenj/base";
-import { apiVersionOf, qualifiedResource } from "@lenj/client";
+import { apiVersionOf, qualifiedResource, resources } from "@lenj/client";
+import type { corev1 } from "@lenj/proto/k8s";
 import { preferredTypes } from "../api/resource-types.js";
 import { unsupported } from "../cli/errors.js";
 import { noHeadersFlag, type Subcommand } from "../cli/subcommand.js";
 import { formatRows } from "../print/columns.js";
 import { sortBy } from "../print/order.js";
-
-const contextName = "lenj";
 
 const apiResources: Subcommand = {
   name: "api-resources",
@@ -60,22 +59,26 @@ const version: Subcommand = {
   },
 };
 
-const setContext: Subcommand = {
-  name: "config set-context",
-  usage: "--current --namespace=NAMESPACE",
-  summary: "Change the default namespace",
-  flags: { "--current": "change the current context" },
-  run(call) {
-    if (call.args.join(" ") !== (call.flags.is("current") ? "" : contextName)) throw unsupported("other contexts", "Use --current.");
-    if (call.flags.has("namespace")) call.session.namespace = call.flags.text("namespace") ?? "default";
-    call.print(`Context "${contextName}" modified.`);
+const clusterInfo: Subcommand = {
+  name: "cluster-info",
+  usage: "",
+  summary: "Show the addresses of the control plane and the cluster's services",
+  async run(call) {
+    if (call.args.length > 0) throw unsupported(`the command "cluster-info ${call.args[0]}"`, "Use 'kubectl get all -A -o yaml'.");
+    const namespace = call.flags.text("namespace") ?? "kube-system";
+    const labelSelector = "kubernetes.io/cluster-service=true";
+    const services = await call.api.list<corev1.Service>({ type: resources.services, namespace }, { labelSelector });
+    const { server } = call.session.config.connection.cluster[1];
+    call.print(`Kubernetes control plane is running at ${server}`);
+    for (const { metadata, spec } of services) {
+      const port = spec?.ports?.[0];
+      const scheme = port?.name === "https" || port?.port === 443 ? "https:" : "";
+      const name = scheme || port?.name ? `${scheme}${metadata?.name}:${port?.name ?? ""}` : metadata?.name;
+      const title = metadata?.labels?.["kubernetes.io/name"] ?? metadata?.name;
+      call.print(`${title} is running at ${server}/api/v1/namespaces/${namespace}/services/${name}/proxy`);
+    }
+    call.print("\nTo further debug and diagnose cluster problems, use 'kubectl cluster-info dump'.");
   },
 };
 
-const currentContext: Subcommand = {
-  name: "config current-context",
-  summary: "Show the name of the context",
-  run: (call) => call.print(contextName),
-};
-
-export const clusterCommands = [apiResources, apiVersions, version, setContext, currentContext];
+export const clusterCommands = [apiResources, apiVersions, version, clusterInfo];

@@ -2,6 +2,7 @@ import type { Subcommand } from "../cli/subcommand.js";
 import { apply, create, replace } from "./apply.js";
 import { canI, whoami } from "./auth.js";
 import { clusterCommands } from "./cluster.js";
+import { configCommands } from "./config.js";
 import { exec, logs } from "./containers.js";
 import { configGenerators } from "./create-config.js";
 import { rbacGenerators } from "./create-rbac.js";
@@ -30,5 +31,5 @@ export const subcommands: readonly Subcommand[] = [
   [get, describe, events, logs, exec, topPod, topNode, wait, explain],
   [apply, create, ...workloadGenerators, ...configGenerators, ...rbacGenerators, run, expose, deleteCommand],
   [edit, patch, replace, label, annotate, ...setCommands, scale, autoscale, rolloutStatus, ...rolloutCommands],
-  [cordon, uncordon, drain, taint, canI, whoami, ...clusterCommands],
+  [cordon, uncordon, drain, taint, canI, whoami, ...clusterCommands, ...configCommands],
 ].flat();

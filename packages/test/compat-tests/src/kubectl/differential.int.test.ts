@@ -15,6 +15,7 @@ import { SeededRandom } from "@lenj/base";
 import { describeNeeding } from "@lenj/base/testing";
 import { loadKubeconfig } from "@lenj/client";
 import { type Cluster, startCluster } from "@lenj/cluster";
+import type { Connection } from "@lenj/kubectl/cli/kubeconfig";
 import { NodeTransport } from "@lenj/kubectl/drivers/node-transport";
 import { createKubectl } from "@lenj/kubectl/kubectl";
 import type { Command, Process } from "@lenj/shell/process";
@@ -89,12 +90,15 @@ async function startSide(isReal: boolean): Promise<Side> {
     cluster.intercept({ user: "admin", verb }, () => reseed(cluster.history.length));
   const directory = mkdtempSync(join(tmpdir(), "lenj-kubectl-"));
   const kubeconfig = join(directory, "kubeconfig");
-  writeFileSync(kubeconfig, await cluster.kubeconfig());
+  const text = await cluster.kubeconfig();
+  writeFileSync(kubeconfig, text);
+  const { clusters, users, "current-context": context } = JSON.parse(text);
+  const connection: Connection = { context, cluster: [clusters[0].name, clusters[0].cluster], user: [users[0].name, users[0].user] };
   const transport = new NodeTransport(await loadKubeconfig(kubeconfig));
   const terminal = openTerminal({
     ...timeCommands(cluster),
     first,
-    kubectl: isReal ? realKubectl(kubeconfig) : createKubectl({ transport, edit }),
+    kubectl: isReal ? realKubectl(kubeconfig) : createKubectl({ transport, edit, connection }),
   });
   return {
     async run(line) {
@@ -111,7 +115,7 @@ async function startSide(isReal: boolean): Promise<Side> {
   };
 }
 
-for (const script of ["read.sh", "manifests.sh", "generate.sh", "change.sh", "operate.sh"])
+for (const script of ["read.sh", "manifests.sh", "generate.sh", "change.sh", "operate.sh", "config.sh"])
   describeNeeding([referenceKubectl], script, () => {
     let real: Side;
     let builtIn: Side;

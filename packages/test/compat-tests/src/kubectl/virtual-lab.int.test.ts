@@ -83,12 +83,23 @@ it.each([
   ["port-forward talker 80", 'the command "port-forward"'],
   ["create secret tls x", 'the command "create secret tls"'],
   ["apply -f app --prune", "the flag --prune"],
-  ["--context other get pods", "the flag --context"],
+  ["--kubeconfig other get pods", "the flag --kubeconfig"],
   ["get pods -o go-template=x", 'the output format "go-template"'],
   ["delete pod talker -o yaml", 'the output format "yaml"'],
 ])("refuses %s without a request", async (line, what) => {
   const { steps } = lab;
   expect(await run(`kubectl ${line}`)).toEqual({ stdout: "", stderr: expect.stringContaining(`does not support ${what}`), code: 1 });
+  expect(lab.steps).toBe(steps);
+});
+
+it.each([
+  ["set-context other --cluster=lenj --user=jane", 'authenticates only as "admin"'],
+  ["set-context other --cluster=far --user=admin", "reaches only https://127.0.0.1:6443"],
+  ["delete-context other", 'context "other" does not exist'],
+])("sends no request after config %s", async (change, reason) => {
+  await output(`kubectl config ${change}`);
+  const { steps } = lab;
+  expect(await run("kubectl --context other get pods")).toEqual({ stdout: "", stderr: expect.stringContaining(reason), code: 1 });
   expect(lab.steps).toBe(steps);
 });
 
