@@ -25,7 +25,7 @@ export function selectorQuery({ flags }: Invocation): Query {
 /** With `selectsAll`, a type without names means all its objects. */
 export async function resolveReferences(call: Invocation, args = call.args, selectsAll = false): Promise<Reference[]> {
   const { flags } = call;
-  if (flags.has("filename")) {
+  if (call.hasManifests) {
     if (args.length > 0) throw new Error("when paths, URLs, or stdin is provided as input, you may not specify resource arguments as well");
     if (flags.has("field-selector")) throw new Error("--field-selector cannot be combined with -f");
     const targets = await manifestTargets(call);
@@ -75,7 +75,7 @@ function checkName(name: string): void {
 
 /** The objects of -f as they are written, with their namespace filled in. */
 export async function manifestTargets(call: Invocation): Promise<Target[]> {
-  if (!call.flags.has("filename")) throw new Error("must specify -f");
+  if (!call.hasManifests) throw new Error("must specify -f");
   const selector = parseLabelSelector(call.flags.text("selector") ?? "");
   const manifests = await readManifests(call);
   const types = await call.types();

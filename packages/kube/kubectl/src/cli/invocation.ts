@@ -53,6 +53,10 @@ export class Invocation {
     return (this.session.knownTypes = this.#types ??= await discover((path, accept) => this.api.json("GET", path, { accept })));
   }
 
+  get hasManifests(): boolean {
+    return this.flags.has("filename");
+  }
+
   /** Undefined with --all-namespaces. */
   get scope(): string | undefined {
     return this.flags.is("all-namespaces") ? undefined : this.namespace;

@@ -25,8 +25,10 @@ export function route(commands: readonly Subcommand[], words: readonly string[])
       at += takesValue ? 2 : 1;
       continue;
     }
-    const remainders = commandsBelow(commands, path).map(({ name, aliases }) => ({ words: name.split(" ").slice(path.length), aliases }));
-    const next = remainders.find((one) => one.words[0] === word || (one.words.length === 1 && one.aliases?.includes(word)))?.words[0];
+    const next = commandsBelow(commands, path).flatMap(({ name, aliases, groupAliases }) => {
+      const [first, ...later] = name.split(" ").slice(path.length);
+      return first === word || [aliases, groupAliases][later.length]?.includes(word) ? [first] : [];
+    })[0];
     if (next === undefined) break;
     path.push(next);
     rest.splice(at, 1);

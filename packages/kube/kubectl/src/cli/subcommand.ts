@@ -7,6 +7,8 @@ export interface Subcommand {
   readonly name: string;
   /** Other spellings of the last word. */
   readonly aliases?: readonly string[];
+  /** Other spellings of the word before the last. */
+  readonly groupAliases?: readonly string[];
   /** The arguments. Completion follows the first placeholder: TYPE, POD or NODE. Without a usage, arguments are refused. */
   readonly usage?: string;
   readonly summary: string;

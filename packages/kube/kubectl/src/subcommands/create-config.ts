@@ -1,4 +1,5 @@
 import { encodeBase64 } from "@lenj/base/bytes";
+import type { corev1 } from "@lenj/proto/k8s";
 import { baseName, resolvePath } from "@lenj/shell/files";
 import { readFile } from "../api/manifests.js";
 import { quote } from "../cli/errors.js";
@@ -32,9 +33,37 @@ export const configGenerators = [
     summary: "Create a Secret from values or files",
     failure: "failed to create secret",
     flags: { ...dataFlags, "--type=TYPE": "type of the Secret (default Opaque)" },
-    generate(name, call) {
-      const data = Object.fromEntries([...readData(call)].map(([key, value]) => [key, encodeBase64(value)]));
-      return { apiVersion: "v1", kind: "Secret", metadata: { name }, type: call.flags.text("type"), data };
+    generate: (name, call) => secret(name, call.flags.text("type"), [...readData(call)]),
+  }),
+  generator({
+    name: "create secret docker-registry",
+    summary: "Create a Secret with registry credentials",
+    failure: "failed to create secret",
+    flags: {
+      "--docker-server=HOST": "registry (default: Docker Hub)",
+      "--docker-username=NAME": "user name",
+      "--docker-password=PASSWORD": "password",
+      "--docker-email=ADDRESS": "email address",
+      "--from-file=[KEY=]PATH": "use an existing config.json instead",
+    },
+    generate: (name, call) => secret(name, "kubernetes.io/dockerconfigjson", [[".dockerconfigjson", readRegistryConfig(call)]]),
+  }),
+  generator({
+    name: "create secret tls",
+    summary: "Create a Secret from a certificate and its key",
+    failure: "failed to create secret",
+    flags: { "--cert=PATH": "certificate in PEM format", "--key=PATH": "private key in PEM format" },
+    generate(name, { flags, io }) {
+      if (!flags.has("cert") || !flags.has("key")) throw new Error("key and cert must be specified");
+      const read = (flag: string, what: string, label: string): string => {
+        const text = readFile(io, flags.require(flag));
+        if (!text.includes(`${label}-----`)) throw new Error(`tls: failed to find any PEM data in ${what} input`);
+        return text;
+      };
+      return secret(name, "kubernetes.io/tls", [
+        ["tls.crt", read("cert", "certificate", "CERTIFICATE")],
+        ["tls.key", read("key", "key", "PRIVATE KEY")],
+      ]);
     },
   }),
   generator({
@@ -52,6 +81,22 @@ export const configGenerators = [
     },
   }),
 ];
+
+function secret(name: string, type: string | undefined, values: readonly [string, string][]): corev1.Secret {
+  const data = Object.fromEntries(values.map(([key, value]) => [key, encodeBase64(value)]));
+  return { apiVersion: "v1", kind: "Secret", metadata: { name }, type, data };
+}
+
+function readRegistryConfig({ flags, io }: Invocation): string {
+  const file = flags.text("from-file");
+  if (file !== undefined) return readFile(io, file.replace(/^\.dockerconfigjson=/, ""));
+  const [username, password, email, server = "https://index.docker.io/v1/"] = ["username", "password", "email", "server"].map((name) =>
+    flags.text(`docker-${name}`),
+  );
+  if (username === undefined || password === undefined)
+    throw new Error("either --from-file or the combination of --docker-username, --docker-password and --docker-server is required");
+  return JSON.stringify({ auths: { [server]: { username, password, email, auth: encodeBase64(`${username}:${password}`) } } });
+}
 
 function readData({ flags, io }: Invocation): Map<string, string> {
   const data = new Map<string, string>();

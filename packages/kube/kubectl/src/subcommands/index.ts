@@ -5,8 +5,10 @@ import { clusterCommands } from "./cluster.js";
 import { configCommands } from "./config.js";
 import { exec, logs } from "./containers.js";
 import { configGenerators } from "./create-config.js";
+import { networkGenerators } from "./create-network.js";
 import { rbacGenerators } from "./create-rbac.js";
 import { workloadGenerators } from "./create-workloads.js";
+import { certificateCommands, createToken } from "./credentials.js";
 import { deleteCommand } from "./delete.js";
 import { describe } from "./describe.js";
 import { cordon, drain, uncordon } from "./drain.js";
@@ -29,7 +31,8 @@ import { wait } from "./wait.js";
 /** In the order of the help. */
 export const subcommands: readonly Subcommand[] = [
   [get, describe, events, logs, exec, topPod, topNode, wait, explain],
-  [apply, create, ...workloadGenerators, ...configGenerators, ...rbacGenerators, run, expose, deleteCommand],
+  [apply, create, ...workloadGenerators, ...configGenerators, ...networkGenerators],
+  [...rbacGenerators, createToken, run, expose, deleteCommand],
   [edit, patch, replace, label, annotate, ...setCommands, scale, autoscale, rolloutStatus, ...rolloutCommands],
-  [cordon, uncordon, drain, taint, canI, whoami, ...clusterCommands, ...configCommands],
+  [cordon, uncordon, drain, taint, canI, whoami, ...certificateCommands, ...clusterCommands, ...configCommands],
 ].flat();

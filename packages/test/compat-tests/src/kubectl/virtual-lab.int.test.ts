@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describeNeeding } from "@lenj/base/testing";
-import { readBody } from "@lenj/client/raw/transport";
+import { type RawTransport, readBody } from "@lenj/client/raw/transport";
 import { createKubectl, type Kubectl } from "@lenj/kubectl/kubectl";
 import { inputOf } from "@lenj/shell/process";
 import type { VirtualLab } from "@lenj/virtual-lab/types";
@@ -81,7 +81,7 @@ it.each([
 
 it.each([
   ["port-forward talker 80", 'the command "port-forward"'],
-  ["create secret tls x", 'the command "create secret tls"'],
+  ["cp talker:/a b", 'the command "cp"'],
   ["apply -f app --prune", "the flag --prune"],
   ["--kubeconfig other get pods", "the flag --kubeconfig"],
   ["get pods -o go-template=x", 'the output format "go-template"'],
@@ -101,6 +101,42 @@ it.each([
   const { steps } = lab;
   expect(await run("kubectl --context other get pods")).toEqual({ stdout: "", stderr: expect.stringContaining(reason), code: 1 });
   expect(lab.steps).toBe(steps);
+});
+
+it("says why a virtual lab issues no token", async () => {
+  expect(await run("kubectl create token default")).toEqual({
+    stdout: "",
+    stderr: expect.stringContaining("no key to sign tokens"),
+    code: 1,
+  });
+});
+
+it("sends a TokenRequest, and prints the token of the response", async () => {
+  const requests: unknown[] = [];
+  const transport: RawTransport = {
+    exec: (request) => lab.user.transport.exec(request),
+    async request({ method, path, body = "" }) {
+      requests.push([method, path, JSON.parse(body).spec]);
+      return { status: 201, headers: {}, body: inputOf('{"status":{"token":"a.b.c"}}') };
+    },
+  };
+  const line = "kubectl create token ci -n team --duration=2h --audience=vault --bound-object-kind=Pod --bound-object-name=web";
+  expect(await openTerminal({ kubectl: createKubectl({ transport }) })(line)).toEqual({ stdout: "a.b.c", stderr: "", code: 0 });
+  const spec = { audiences: ["vault"], expirationSeconds: 7200, boundObjectRef: { apiVersion: "v1", kind: "Pod", name: "web" } };
+  expect(requests).toEqual([["POST", "/api/v1/namespaces/team/serviceaccounts/ci/token", spec]]);
+});
+
+// The real kubectl writes the host's time into the condition, so the differential test cannot compare this.
+it.each([
+  ["approve", "deny", "Approved"],
+  ["deny", "approve", "Denied"],
+])("lets certificate %s decide once", async (verb, opposite, type) => {
+  await output("kubectl create -f csr.yaml");
+  const line = `certificatesigningrequest.certificates.k8s.io/jane ${type.toLowerCase()}\n`;
+  expect(await output(`kubectl certificate ${verb} jane; kubectl certificate ${verb} -f csr.yaml`)).toBe(line + line);
+  expect((await run(`kubectl certificate ${opposite} csr/jane`)).stderr).toContain(`"jane" is already ${type}`);
+  expect(await output("kubectl get csr jane -o 'jsonpath={.status.conditions[*].type}'")).toBe(type);
+  await output("kubectl delete csr jane");
 });
 
 it("prints help and versions", async () => {
