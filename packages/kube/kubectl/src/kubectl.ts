@@ -62,7 +62,7 @@ async function run(session: Session, io: Process): Promise<number> {
     lifetime.abort();
   }
   io.stderr(formatErrors(errors, ["kubectl", ...found.path].join(" ")).replace(/\n?$/, "\n"));
-  return 1;
+  return found.command?.failureCode ?? 1;
 }
 
 /** Returns no command if the line asks for help. */

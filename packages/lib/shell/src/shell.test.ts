@@ -1,15 +1,15 @@
 import { setImmediate as settle } from "node:timers/promises";
 import { ManualClock } from "@lenj/base/testing";
-import { standardCommands } from "./commands.js";
 import { MemoryFiles } from "./files.js";
 import { Pipe } from "./pipe.js";
 import { Shell } from "./shell.js";
+import { terminalCommands } from "./terminal-commands.js";
 
 function start(script: string) {
   const [clock, stdin, controller] = [new ManualClock(), new Pipe(), new AbortController()];
   const seen = { output: "", terminate() {} };
   const write = (text: string) => void (seen.output += text);
-  const exited = new Shell({ files: new MemoryFiles(), commands: standardCommands, clock }).run(script, {
+  const exited = new Shell({ files: new MemoryFiles(), commands: terminalCommands, clock }).run(script, {
     stdin,
     stdout: write,
     stderr: write,

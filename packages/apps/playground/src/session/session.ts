@@ -10,10 +10,10 @@ import { Dispatcher } from "@lenj/dashboard/protocol/dispatcher";
 import { createCommandHandlers } from "@lenj/dashboard/service/commands";
 import { createVirtualRuns } from "@lenj/experiments/submitted/virtual";
 import { createKubectl, type Kubectl } from "@lenj/kubectl/kubectl";
-import { standardCommands } from "@lenj/shell/commands";
 import { resolvePath } from "@lenj/shell/files";
 import type { Command, Process } from "@lenj/shell/process";
 import { Shell } from "@lenj/shell/shell";
+import { terminalCommands } from "@lenj/shell/terminal-commands";
 import type { VirtualLab } from "@lenj/virtual-lab/types";
 import { startVirtualLab } from "@lenj/virtual-lab/virtual-lab";
 import type { Input, TerminalId } from "../replay/recording.js";
@@ -96,7 +96,7 @@ export class Session {
     this.programs = [lenj, etcdctl];
     this.learnHost = this.#createLearnHost((process) => runProgram(lenj, process));
     this.commands = {
-      ...standardCommands,
+      ...terminalCommands,
       ...Object.fromEntries(["edit", "vi", "vim", "nano"].map((name) => [name, this.editor.command])),
       kubectl,
       lenj: this.learnHost.lenj,

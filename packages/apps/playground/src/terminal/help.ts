@@ -1,4 +1,4 @@
-import { standardCommands } from "@lenj/shell/commands";
+import { terminalCommands } from "@lenj/shell/terminal-commands";
 
 export const greeting = "Try `kubectl get nodes`, or `help`.\n";
 
@@ -12,7 +12,7 @@ export const help = `Commands:
   edit FILE    open the editor          edit examples/pod.yaml
 
 The shell has pipes, redirections, variables, loops and these commands:
-${Object.keys(standardCommands)
+${Object.keys(terminalCommands)
   .sort()
   .join(" ")
   .replace(/(.{1,76})(?: |$)/g, "  $1\n")}

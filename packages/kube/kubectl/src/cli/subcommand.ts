@@ -15,6 +15,8 @@ export interface Subcommand {
   readonly flags?: FlagTable;
   /** The default field manager. Default: "kubectl-" and the first word of the name. */
   readonly manager?: string;
+  /** The exit code after an error. Default: 1. */
+  readonly failureCode?: number;
   /** May return an exit code. */
   run(call: Invocation): Promise<number | void> | void;
 }

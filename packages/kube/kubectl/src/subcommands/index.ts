@@ -11,6 +11,7 @@ import { workloadGenerators } from "./create-workloads.js";
 import { certificateCommands, createToken } from "./credentials.js";
 import { deleteCommand } from "./delete.js";
 import { describe } from "./describe.js";
+import { diff } from "./diff.js";
 import { cordon, drain, uncordon } from "./drain.js";
 import { edit } from "./edit.js";
 import { events } from "./events.js";
@@ -31,7 +32,7 @@ import { wait } from "./wait.js";
 /** In the order of the help. */
 export const subcommands: readonly Subcommand[] = [
   [get, describe, events, logs, exec, topPod, topNode, wait, explain],
-  [apply, create, ...workloadGenerators, ...configGenerators, ...networkGenerators],
+  [apply, diff, create, ...workloadGenerators, ...configGenerators, ...networkGenerators],
   [...rbacGenerators, createToken, run, expose, deleteCommand],
   [edit, patch, replace, label, annotate, ...setCommands, scale, autoscale, rolloutStatus, ...rolloutCommands],
   [cordon, uncordon, drain, taint, canI, whoami, ...certificateCommands, ...clusterCommands, ...configCommands],

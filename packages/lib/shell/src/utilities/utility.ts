@@ -1,4 +1,5 @@
 // What the utilities share: options, input files and POSIX regular expressions.
+import { messageOf } from "@lenj/base";
 import { resolvePath } from "../files.js";
 import { LineReader } from "../pipe.js";
 import { type Command, inputOf, type Process } from "../process.js";
@@ -16,6 +17,19 @@ export function utility(letters: string, run: (invocation: Invocation) => unknow
   return async (caller) => {
     const result = await run({ ...caller, ...parseOptions(letters, [...caller.args]) });
     return typeof result === "number" ? result : 0;
+  };
+}
+
+/** For a utility whose exit code 1 is a result, and not an error. */
+export function withFailureCode(name: string, code: number, command: Command): Command {
+  return async (caller) => {
+    try {
+      return await command(caller);
+    } catch (error) {
+      caller.signal.throwIfAborted();
+      caller.stderr(`${name}: ${messageOf(error)}\n`);
+      return code;
+    }
   };
 }
 

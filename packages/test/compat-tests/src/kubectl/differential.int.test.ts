@@ -115,7 +115,7 @@ async function startSide(isReal: boolean): Promise<Side> {
   };
 }
 
-for (const script of ["read.sh", "manifests.sh", "generate.sh", "change.sh", "operate.sh", "config.sh", "create.sh"])
+for (const script of ["read.sh", "manifests.sh", "generate.sh", "change.sh", "operate.sh", "config.sh", "create.sh", "diff.sh"])
   describeNeeding([referenceKubectl], script, () => {
     let real: Side;
     let builtIn: Side;
