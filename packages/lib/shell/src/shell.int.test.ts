@@ -9,7 +9,7 @@ import { Shell } from "./shell.js";
 import { terminalCommands } from "./terminal-commands.js";
 
 const dash = "/usr/bin/dash";
-const programsByFile = { "scripts.txt": [], "diff.txt": ["diff"] };
+const programsByFile = { "scripts.txt": [], "diff.txt": ["diff"], "jq.txt": ["jq"] };
 
 const needOf = (what: string): Need => ({ what, isMet: () => existsSync(`/usr/bin/${what}`) });
 

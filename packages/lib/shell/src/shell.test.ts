@@ -49,6 +49,23 @@ it("follows a file that does not exist yet", async () => {
   expect(run.output).toBe("one\ntwo\n");
 });
 
+it("repeats a command under watch until it is interrupted", async () => {
+  const run = start("watch -n 5 'echo x >> log; wc -l < log'");
+  await run.advance(5_000);
+  run.interrupt();
+  const title = "\x1b[H\x1b[2JEvery 5.0s: echo x >> log; wc -l < log\n\n";
+  expect([await run.exited, run.output]).toEqual([130, `${title}1\n${title}2\n`]);
+});
+
+it("lets jq print each value of a stream as soon as it is complete", async () => {
+  const run = start("jq .a");
+  await run.type('{"a": "}', '"}{"a"');
+  expect(run.output).toBe('"}"\n');
+  await run.type(": 2}");
+  expect(run.output).toBe('"}"\n2\n');
+  run.interrupt();
+});
+
 it("edits, continues, recalls and interrupts lines on a terminal", async () => {
   const run = start("sh > /dev/null; cat log");
   await run.type("cho ax\x7f >> log\x01e\r", "\x1b[A\r", "cat >> log <<E\rb\rE\r", "sleep 9; echo no >> log\r", "\x03");
@@ -60,6 +77,8 @@ it.each([
   ["\uFEFFecho a\r\necho b\r\n", "a\nb\n"],
   ["echo a\nfi", 'sh: 2: Syntax error: "fi" unexpected (expecting a command)\n'],
   ["f() { :; }", "sh: This shell does not support functions\n"],
+  ["jq -n 'splits(1)'", "jq: error: splits/1 is not defined, or this jq does not support it\n"],
+  ["echo NAME READY | jq .", 'jq: parse error: the input is not JSON: "NAME"\n'],
   ["grep -P a", "grep: option -P is not supported\n"],
   ["echo ./self > self; ./self", "sh: more than 100 nested shells\n"],
   ["constructor", "sh: constructor: not found\n"],
