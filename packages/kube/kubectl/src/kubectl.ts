@@ -19,6 +19,8 @@ export interface KubectlOptions {
   readonly connection?: Connection;
   /** Shows the text in an editor, and resolves with the saved text. Default: `kubectl edit` fails. */
   readonly edit?: Session["edit"];
+  /** Default: `kubectl port-forward` fails. */
+  readonly forwardPort?: Session["forwardPort"];
 }
 
 export interface Kubectl extends Command {
@@ -28,8 +30,14 @@ export interface Kubectl extends Command {
   complete(words: readonly string[], transport?: RawTransport): Promise<string[]>;
 }
 
-export function createKubectl({ transport, edit, connection = defaultConnection, namespace = "default" }: KubectlOptions): Kubectl {
-  const session: Session = { transport, edit, config: new Kubeconfig(connection, namespace) };
+export function createKubectl({
+  transport,
+  edit,
+  forwardPort,
+  connection = defaultConnection,
+  namespace = "default",
+}: KubectlOptions): Kubectl {
+  const session: Session = { transport, edit, forwardPort, config: new Kubeconfig(connection, namespace) };
   return Object.assign((io: Process) => run(session, io), {
     namespace: () => session.config.namespaceOf(),
     complete: (words: readonly string[], source = transport) => complete(subcommands, { ...session, transport: source }, words),

@@ -22,6 +22,7 @@ import { createEtcdctl, storeMembers, withFlagsLast } from "../terminal/etcdctl.
 import { greeting, help } from "../terminal/help.js";
 import { printHistory } from "../terminal/history.js";
 import { createLenj, runOnNode } from "../terminal/lenj.js";
+import { forwardPortIn } from "../terminal/port-forward.js";
 import { type Program, runProgram } from "../terminal/program.js";
 import { clearScreen, secondTerminalEnv, Terminal, terminalOf } from "../terminal/terminal.js";
 import { type Content, HomeFiles, home } from "./home.js";
@@ -171,7 +172,12 @@ export class Session {
   }
 
   #kubectlIn(namespace: string): Kubectl {
-    return createKubectl({ transport: this.lab.user.transport, namespace, edit: this.editor.editText });
+    return createKubectl({
+      transport: this.lab.user.transport,
+      namespace,
+      edit: this.editor.editText,
+      forwardPort: forwardPortIn(this.lab),
+    });
   }
 
   #refuseCode(source: string): never {

@@ -1,6 +1,7 @@
 // One run of a subcommand: its command line, its API client, its output and the errors that did not stop it.
 import type { KubeObject } from "@lenj/client";
 import type { RawTransport } from "@lenj/client/raw/transport";
+import type { corev1 } from "@lenj/proto/k8s";
 import type { Process } from "@lenj/shell/process";
 import { Api, type Query } from "../api/api.js";
 import { discover, type ResourceType } from "../api/resource-types.js";
@@ -8,10 +9,21 @@ import { createPrinter, qualifiedName } from "../print/printer.js";
 import type { CommandLine } from "./flags.js";
 import type { Kubeconfig } from "./kubeconfig.js";
 
+/** Listens until the signal aborts, and returns the local port. Port 0 selects a free one. */
+export type ForwardPort = (request: {
+  readonly pod: corev1.Pod;
+  readonly localPort: number;
+  readonly remotePort: number;
+  readonly signal: AbortSignal;
+  readonly onConnection: () => void;
+  readonly onError: (reason: string) => void;
+}) => number;
+
 /** What outlives an invocation. */
 export interface Session {
   readonly transport: RawTransport;
   readonly edit?: ((text: string, io: Process) => Promise<string>) | undefined;
+  readonly forwardPort?: ForwardPort | undefined;
   readonly config: Kubeconfig;
   /** The result of the last discovery, for completion. */
   knownTypes?: readonly ResourceType[];

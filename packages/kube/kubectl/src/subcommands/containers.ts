@@ -91,7 +91,7 @@ function explainMissingPod({ errors, namespace }: Invocation): void {
 }
 
 /** The pods of POD, of TYPE/NAME with the healthiest first, or of the selector. */
-async function findPods(call: Invocation, subject: string | undefined): Promise<corev1.Pod[]> {
+export async function findPods(call: Invocation, subject: string | undefined): Promise<corev1.Pod[]> {
   const args = subject === undefined ? ["pods"] : subject.includes("/") ? [subject] : ["pods", subject];
   const objects = (await fetchTargets<corev1.Pod>(call, args)).map(({ object }) => object);
   const [owner] = objects;

@@ -20,6 +20,7 @@ import { expose } from "./expose.js";
 import { get } from "./get.js";
 import { annotate, label } from "./label.js";
 import { patch } from "./patch.js";
+import { portForward } from "./port-forward.js";
 import { rolloutCommands } from "./rollout.js";
 import { rolloutStatus } from "./rollout-status.js";
 import { run } from "./run.js";
@@ -31,7 +32,7 @@ import { wait } from "./wait.js";
 
 /** In the order of the help. */
 export const subcommands: readonly Subcommand[] = [
-  [get, describe, events, logs, exec, topPod, topNode, wait, explain],
+  [get, describe, events, logs, exec, portForward, topPod, topNode, wait, explain],
   [apply, diff, create, ...workloadGenerators, ...configGenerators, ...networkGenerators],
   [...rbacGenerators, createToken, run, expose, deleteCommand],
   [edit, patch, replace, label, annotate, ...setCommands, scale, autoscale, rolloutStatus, ...rolloutCommands],
