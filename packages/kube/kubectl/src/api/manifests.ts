@@ -1,13 +1,11 @@
-// Reads the objects of -f.
-
-import { isJSONObject } from "@lenj/apimachinery";
-import { parseYAMLDocuments } from "@lenj/apimachinery/yaml";
-import { messageOf } from "@lenj/base";
+// Reads the objects of -f and -k.
 import type { KubeObject } from "@lenj/client";
 import { resolvePath } from "@lenj/shell/files";
 import { type Process, readAll } from "@lenj/shell/process";
 import { quote, unsupported } from "../cli/errors.js";
 import type { Invocation } from "../cli/invocation.js";
+import { buildKustomization } from "../kustomize/build.js";
+import { checkObject, parseDocuments, readFile } from "./documents.js";
 
 export interface Manifest {
   /** The file name, or "STDIN". */
@@ -17,6 +15,11 @@ export interface Manifest {
 
 export async function readManifests(call: Invocation): Promise<Manifest[]> {
   const { io, flags } = call;
+  const directory = flags.text("kustomize");
+  if (directory !== undefined) {
+    if (flags.has("filename")) throw new Error("only one of -f or -k can be specified");
+    return buildKustomization(io, directory).map((object) => ({ source: directory, object }));
+  }
   const manifests: Manifest[] = [];
   const paths = flags.list("filename").flatMap((path) => {
     if (/^https?:\/\//.test(path)) throw unsupported("URLs in -f", "Save the manifest in a file first.");
@@ -35,39 +38,10 @@ export async function readManifests(call: Invocation): Promise<Manifest[]> {
   return manifests;
 }
 
-export function readFile({ files, cwd }: Process, path: string): string {
-  if (files.typeOf(resolvePath(cwd, path)) === undefined) throw new Error(`error reading ${path}: no such file or directory`);
-  return files.read(resolvePath(cwd, path));
-}
-
 function listManifests(io: Process, directory: string, isRecursive: boolean): string[] {
   return io.files.list(resolvePath(io.cwd, directory)).flatMap((name) => {
     const path = `${directory.replace(/\/+$/, "")}/${name}`.replace(/^\.\//, "");
     if (io.files.typeOf(resolvePath(io.cwd, path)) === "directory") return isRecursive ? listManifests(io, path, true) : [];
     return /\.(json|ya?ml)$/.test(name) ? [path] : [];
   });
-}
-
-/** A List is replaced by its items. */
-export function parseDocuments(text: string, source: string): unknown[] {
-  try {
-    return parseYAMLDocuments(text).flatMap(({ value }) =>
-      isJSONObject(value) && Array.isArray(value["items"]) ? value["items"] : [value],
-    );
-  } catch (error) {
-    throw new Error(`error parsing ${source}: error converting YAML to JSON: ${messageOf(error)}`);
-  }
-}
-
-export function checkObject(value: unknown, source: string): KubeObject {
-  const problems = isJSONObject(value)
-    ? ["apiVersion", "kind"]
-        .filter((key) => typeof value[key] !== "string")
-        .map((key) => `${key} ${value[key] ? "isn't string type" : "not set"}`)
-    : ["invalid object to validate"];
-  if (problems.length === 0) return value as KubeObject;
-  const problem = problems.length === 1 ? problems[0] : `[${problems.join(", ")}]`;
-  throw new Error(
-    `error validating ${quote(source)}: error validating data: ${problem}; if you choose to ignore these errors, turn validation off with --validate=false`,
-  );
 }

@@ -75,7 +75,7 @@ function checkName(name: string): void {
 
 /** The objects of -f as they are written, with their namespace filled in. */
 export async function manifestTargets(call: Invocation): Promise<Target[]> {
-  if (!call.hasManifests) throw new Error("must specify -f");
+  if (!call.hasManifests) throw new Error("must specify one of -f and -k");
   const selector = parseLabelSelector(call.flags.text("selector") ?? "");
   const manifests = await readManifests(call);
   const types = await call.types();

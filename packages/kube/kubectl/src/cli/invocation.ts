@@ -66,7 +66,7 @@ export class Invocation {
   }
 
   get hasManifests(): boolean {
-    return this.flags.has("filename");
+    return this.flags.has("filename") || this.flags.has("kustomize");
   }
 
   /** Undefined with --all-namespaces. */

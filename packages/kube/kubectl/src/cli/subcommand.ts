@@ -32,6 +32,7 @@ export const globalFlags = {
 
 export const fileFlags = {
   "-f, --filename=FILE": "manifest file or directory, or - for standard input; repeatable",
+  "-k, --kustomize=DIRECTORY": "directory with a kustomization.yaml",
   "-R, --recursive": "also read the subdirectories of -f",
 };
 

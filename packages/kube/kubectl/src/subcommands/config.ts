@@ -2,7 +2,7 @@
 import { capitalize } from "@lenj/base";
 import { encodeBase64 } from "@lenj/base/bytes";
 import { resolvePath } from "@lenj/shell/files";
-import { readFile } from "../api/manifests.js";
+import { readFile } from "../api/documents.js";
 import { quote, UsageError, unsupported } from "../cli/errors.js";
 import type { FlagTable } from "../cli/flags.js";
 import type { Invocation } from "../cli/invocation.js";

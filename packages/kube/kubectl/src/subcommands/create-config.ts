@@ -1,7 +1,7 @@
 import { encodeBase64 } from "@lenj/base/bytes";
 import type { corev1 } from "@lenj/proto/k8s";
 import { baseName, resolvePath } from "@lenj/shell/files";
-import { readFile } from "../api/manifests.js";
+import { readFile } from "../api/documents.js";
 import { quote } from "../cli/errors.js";
 import { cut, parsePairs } from "../cli/flags.js";
 import type { Invocation } from "../cli/invocation.js";

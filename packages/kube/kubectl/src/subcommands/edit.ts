@@ -1,6 +1,6 @@
 import { ApiError, type KubeObject } from "@lenj/client";
 import { createPatch } from "../api/create-patch.js";
-import { checkObject, parseDocuments } from "../api/manifests.js";
+import { checkObject, parseDocuments } from "../api/documents.js";
 import { fetchTargets, type Target } from "../api/targets.js";
 import { formatErrors, unsupported } from "../cli/errors.js";
 import type { Invocation } from "../cli/invocation.js";

@@ -88,8 +88,8 @@ export const get: Subcommand = {
 
 async function getRaw({ args, flags, api, io }: Invocation): Promise<void> {
   if (args.length > 0) throw new Error("arguments may not be passed when --raw is specified");
-  if (["output", "watch", "selector", "filename"].some((name) => flags.has(name)))
-    throw new UsageError("--raw cannot be combined with -o, -w, -l or -f");
+  if (["output", "watch", "selector", "filename", "kustomize"].some((name) => flags.has(name)))
+    throw new UsageError("--raw cannot be combined with -o, -w, -l, -f or -k");
   for await (const chunk of api.stream("GET", flags.require("raw").replace(/^\/*/, "/"))) io.stdout(chunk);
 }
 

@@ -18,6 +18,7 @@ import { events } from "./events.js";
 import { explain } from "./explain.js";
 import { expose } from "./expose.js";
 import { get } from "./get.js";
+import { kustomize } from "./kustomize.js";
 import { annotate, label } from "./label.js";
 import { patch } from "./patch.js";
 import { portForward } from "./port-forward.js";
@@ -33,7 +34,7 @@ import { wait } from "./wait.js";
 /** In the order of the help. */
 export const subcommands: readonly Subcommand[] = [
   [get, describe, events, logs, exec, portForward, topPod, topNode, wait, explain],
-  [apply, diff, create, ...workloadGenerators, ...configGenerators, ...networkGenerators],
+  [apply, diff, kustomize, create, ...workloadGenerators, ...configGenerators, ...networkGenerators],
   [...rbacGenerators, createToken, run, expose, deleteCommand],
   [edit, patch, replace, label, annotate, ...setCommands, scale, autoscale, rolloutStatus, ...rolloutCommands],
   [cordon, uncordon, drain, taint, canI, whoami, ...certificateCommands, ...clusterCommands, ...configCommands],

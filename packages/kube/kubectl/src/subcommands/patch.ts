@@ -4,7 +4,7 @@ import { parseYAML } from "@lenj/apimachinery/yaml";
 import { messageOf } from "@lenj/base";
 import { ApiError, type KubeObject } from "@lenj/client";
 import { isEqual } from "../api/create-patch.js";
-import { readFile } from "../api/manifests.js";
+import { readFile } from "../api/documents.js";
 import { schemaOf } from "../api/resource-types.js";
 import { fetchTargets } from "../api/targets.js";
 import { quote } from "../cli/errors.js";

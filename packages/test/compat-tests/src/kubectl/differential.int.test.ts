@@ -115,7 +115,17 @@ async function startSide(isReal: boolean): Promise<Side> {
   };
 }
 
-for (const script of ["read.sh", "manifests.sh", "generate.sh", "change.sh", "operate.sh", "config.sh", "create.sh", "diff.sh"])
+for (const script of [
+  "read.sh",
+  "manifests.sh",
+  "generate.sh",
+  "change.sh",
+  "operate.sh",
+  "config.sh",
+  "create.sh",
+  "diff.sh",
+  "kustomize.sh",
+])
   describeNeeding([referenceKubectl], script, () => {
     let real: Side;
     let builtIn: Side;

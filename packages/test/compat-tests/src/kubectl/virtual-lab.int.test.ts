@@ -139,6 +139,20 @@ it.each([
   await output("kubectl delete csr jane");
 });
 
+it.each([
+  ["components: [a]", 'does not support the key "components"'],
+  ["labels: [{ fields: [] }]\\nresources: [pod.yaml]", 'does not support the key "fields" in labels'],
+  ["resources: [.]", "cycle detected"],
+  ["resources: [../pod.yaml]", "is not in or below '/k'"],
+  ["resources: [pod.yaml, pod.yaml]", "already registered id"],
+  ["resources: pod.yaml", "resources must be a list"],
+  ["replicas: [{ name: a, count: 1 }]", "resource with name a does not match"],
+  ["configMapGenerator: [{ name: a, behavior: merge }]", "cannot merge or replace"],
+])("refuses the kustomization %s", async (text, reason) => {
+  const result = await run(`mkdir -p k; cp pod.yaml k; echo '${text}' > k/kustomization.yaml; kubectl apply -k k`);
+  expect(result).toEqual({ stdout: "", stderr: expect.stringContaining(reason), code: 1 });
+});
+
 it("prints help and versions", async () => {
   expect(await output("kubectl")).toMatch(/rollout +status, history, undo/);
   expect(await output("kubectl help rollout undo")).toContain("--to-revision=N");
