@@ -9,6 +9,7 @@ import { Invocation, type Session } from "./cli/invocation.js";
 import { type Connection, defaultConnection, Kubeconfig } from "./cli/kubeconfig.js";
 import { type Route, route } from "./cli/route.js";
 import { globalFlags, outputFormatsOf, type Subcommand } from "./cli/subcommand.js";
+import { unknownCommand } from "./cli/unknown-command.js";
 import { subcommands } from "./subcommands/index.js";
 
 export interface KubectlOptions {
@@ -76,11 +77,8 @@ async function run(session: Session, io: Process): Promise<number> {
 /** Returns no command if the line asks for help. */
 function parse({ path, command, rest, operand }: Route): { command?: Subcommand; flags: CommandLine } {
   const name = ["kubectl", ...path].join(" ");
-  if (operand !== undefined && nextWords(subcommands, path).length > 0)
-    throw unsupported(
-      `the command ${quote([...path, operand].join(" "))}`,
-      `See '${name} --help' for its commands, or use the real kubectl with a lab.`,
-    );
+  const known = nextWords(subcommands, path);
+  if (operand !== undefined && known.length > 0) throw unknownCommand(path, operand, known);
   const table = { ...globalFlags, ...command?.flags };
   const flags = new CommandLine(rest, table, name);
   if (command === undefined || flags.is("help")) return { flags };

@@ -81,4 +81,11 @@ const clusterInfo: Subcommand = {
   },
 };
 
-export const clusterCommands = [apiResources, apiVersions, version, clusterInfo];
+const completion: Subcommand = {
+  name: "completion",
+  usage: "SHELL",
+  summary: "Print nothing but a comment, because completion is built in",
+  run: (call) => call.print("# Tab already completes kubectl's commands in this terminal."),
+};
+
+export const clusterCommands = [completion, apiResources, apiVersions, version, clusterInfo];

@@ -125,6 +125,7 @@ for (const script of [
   "create.sh",
   "diff.sh",
   "kustomize.sh",
+  "habits.sh",
 ])
   describeNeeding([referenceKubectl], script, () => {
     let real: Side;
