@@ -59,7 +59,13 @@ async function run(session: Session, io: Process): Promise<number> {
       io.stdout(formatHelp(subcommands, found.path));
       return 0;
     }
-    const call = new Invocation(session, { ...io, signal: lifetime.signal }, flags, command.manager ?? `kubectl-${found.path[0]}`);
+    const call = new Invocation(
+      session,
+      { ...io, signal: lifetime.signal },
+      flags,
+      command.manager ?? `kubectl-${found.path[0]}`,
+      found.path,
+    );
     errors = call.errors;
     const code = await command.run(call);
     if (errors.length === 0) return typeof code === "number" ? code : 0;

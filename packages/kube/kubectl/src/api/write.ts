@@ -26,6 +26,7 @@ export async function modify<T extends KubeObject>(
 ): Promise<KubeObject | undefined> {
   const desired = cloneJSON(target.object);
   change(desired);
+  call.record(desired);
   const patch = createPatch(target.object, desired);
   if (patch === undefined) return undefined;
   return call.dryRun === "client" ? desired : call.api.patch(target, patch.type, patch.body, call.writeQuery);

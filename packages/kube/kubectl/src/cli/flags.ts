@@ -53,6 +53,11 @@ export class CommandLine {
     }
   }
 
+  /** Each flag as --NAME=VALUE. */
+  format(): string[] {
+    return [...this.#values].flatMap(([name, values]) => values.map((value) => `--${name}=${value}`));
+  }
+
   has(name: string): boolean {
     return this.#values.has(name);
   }

@@ -48,7 +48,9 @@ export class Invocation {
     readonly io: Process,
     readonly flags: CommandLine,
     readonly manager: string,
+    readonly path: readonly string[],
   ) {
+    if (flags.has("record")) this.warn("Flag --record has been deprecated, --record will be removed in the future");
     this.args = flags.args;
     this.context = flags.text("context") ?? session.config.current;
     this.namespace = flags.text("namespace") ?? session.config.namespaceOf(this.context);
@@ -63,6 +65,13 @@ export class Invocation {
 
   async types(): Promise<readonly ResourceType[]> {
     return (this.session.knownTypes = this.#types ??= await discover((path, accept) => this.api.json("GET", path, { accept })));
+  }
+
+  /** With --record, annotates the object with the command line. */
+  record(object: KubeObject): void {
+    if (!this.flags.is("record")) return;
+    const cause = ["kubectl", ...this.path, ...this.args, ...this.flags.format()].join(" ");
+    object.metadata = { ...object.metadata, annotations: { ...object.metadata?.annotations, "kubernetes.io/change-cause": cause } };
   }
 
   get hasManifests(): boolean {

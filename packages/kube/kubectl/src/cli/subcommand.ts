@@ -54,7 +54,9 @@ export function outputFormatsOf(flags: FlagTable): string[] {
 }
 
 export const writeFlags = { ...outputFlags, ...dryRunFlag, "--field-manager=NAME": "manager that owns the written fields" };
+export const recordFlag = { "--record": "deprecated: store the command line in the annotation kubernetes.io/change-cause" };
 export const manifestFlags = {
+  ...recordFlag,
   ...fileFlags,
   ...writeFlags,
   "--validate[=strict]": "how to treat unknown fields: strict (default), warn or ignore",

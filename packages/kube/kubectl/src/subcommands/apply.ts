@@ -79,6 +79,7 @@ export const replace: Subcommand = {
 async function requireManifests(call: Invocation, verb: string): Promise<Target[]> {
   const targets = await manifestTargets(call);
   if (targets.length === 0 && call.errors.length === 0) throw new Error(`no objects passed to ${verb}`);
+  for (const { object } of targets) call.record(object);
   return targets;
 }
 

@@ -7,11 +7,11 @@ import { modify, typedForm } from "../api/write.js";
 import { quote } from "../cli/errors.js";
 import { parsePairs } from "../cli/flags.js";
 import type { Invocation } from "../cli/invocation.js";
-import { type Subcommand, selectionFlags, writeFlags } from "../cli/subcommand.js";
+import { recordFlag, type Subcommand, selectionFlags, writeFlags } from "../cli/subcommand.js";
 import { sortedEntries } from "../print/order.js";
 import { parseChanges } from "./label.js";
 
-const setFlags = { ...selectionFlags, ...writeFlags };
+const setFlags = { ...selectionFlags, ...writeFlags, ...recordFlag };
 const containersFlag = { "-c, --containers=NAME": "containers to change; * is a wildcard (default: all)" };
 
 const image: Subcommand = {
