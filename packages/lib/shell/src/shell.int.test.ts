@@ -9,7 +9,7 @@ import { Shell } from "./shell.js";
 import { terminalCommands } from "./terminal-commands.js";
 
 const dash = "/usr/bin/dash";
-const programsByFile = { "scripts.txt": [], "diff.txt": ["diff"], "jq.txt": ["jq"] };
+const programsByFile = { "scripts.txt": [], "diff.txt": ["diff"], "jq.txt": ["jq"], "awk.txt": ["awk"] };
 
 const needOf = (what: string): Need => ({ what, isMet: () => existsSync(`/usr/bin/${what}`) });
 

@@ -79,6 +79,8 @@ it.each([
   ["f() { :; }", "sh: This shell does not support functions\n"],
   ["jq -n 'splits(1)'", "jq: error: splits/1 is not defined, or this jq does not support it\n"],
   ["echo NAME READY | jq .", 'jq: parse error: the input is not JSON: "NAME"\n'],
+  ["seq 2 | less", "1\n2\n"],
+  ["awk '{n += $1}'", `awk: only one rule with print is supported, such as 'NR > 1 {print $1, $NF}' or '$3 != "Running"'\n`],
   ["grep -P a", "grep: option -P is not supported\n"],
   ["echo ./self > self; ./self", "sh: more than 100 nested shells\n"],
   ["constructor", "sh: constructor: not found\n"],

@@ -2,7 +2,15 @@
 import { standardCommands } from "./commands.js";
 import { jq } from "./jq/jq.js";
 import type { Command } from "./process.js";
+import { awk } from "./utilities/awk.js";
+import { which } from "./utilities/control.js";
 import { diff } from "./utilities/diff.js";
+import { contentsOf, utility } from "./utilities/utility.js";
 import { watch } from "./utilities/watch.js";
 
-export const terminalCommands: Readonly<Record<string, Command>> = { ...standardCommands, diff, jq, watch };
+/** The terminal scrolls, so it prints everything, as less does into a pipe. */
+const less = utility("RSFX", async (invocation) => {
+  for await (const chunk of contentsOf(invocation)) invocation.stdout(chunk);
+});
+
+export const terminalCommands: Readonly<Record<string, Command>> = { ...standardCommands, awk, diff, jq, less, watch, which };

@@ -36,9 +36,25 @@ export const env: Command = ({ args: [first = "printenv", ...args], ...parent })
 };
 
 export const xargs: Command = async ({ args, ...parent }) => {
-  if (args[0]?.startsWith("-")) throw new Error(`option ${args[0]} is not supported`);
-  const words = (await readAll(parent.stdin)).match(/\S+/g) ?? [];
-  return (await spawn([...(args.length === 0 ? ["echo"] : args), ...words], { ...parent, stdin: inputOf("") })) === 0 ? 0 : 123;
+  const words = [...args];
+  const marker = words[0]?.startsWith("-I") ? words.shift()?.slice(2) || words.shift() : undefined;
+  if (words[0]?.startsWith("-")) throw new Error(`option ${words[0]} is not supported`);
+  if (words.length === 0) words.push("echo");
+  const input = await readAll(parent.stdin);
+  const commands =
+    marker === undefined
+      ? [[...words, ...(input.match(/\S+/g) ?? [])]]
+      : (input.match(/\S.*/g) ?? []).map((line) => words.map((word) => word.split(marker).join(line)));
+  let code = 0;
+  for (const command of commands) if ((await spawn(command, { ...parent, stdin: inputOf("") })) !== 0) code = 123;
+  return code;
+};
+
+/** There are no executables, but `spawn` accepts these paths. */
+export const which: Command = ({ args, commands, stdout }) => {
+  const found = args.filter((name) => Object.hasOwn(commands, name));
+  for (const name of found) stdout(`/usr/bin/${name}\n`);
+  return found.length > 0 && found.length === args.length ? 0 : 1;
 };
 
 /** The signs of the difference for which each comparison holds. */
