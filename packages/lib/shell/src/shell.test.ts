@@ -76,6 +76,7 @@ it("edits, continues, recalls and interrupts lines on a terminal", async () => {
 it.each([
   ["\uFEFFecho a\r\necho b\r\n", "a\nb\n"],
   ["echo a\nfi", 'sh: 2: Syntax error: "fi" unexpected (expecting a command)\n'],
+  ["source <(kubectl completion bash)", "sh: This shell does not support <(...). Use a pipe or a file. Tab completion needs no setup.\n"],
   ["f() { :; }", "sh: This shell does not support functions\n"],
   ["jq -n 'splits(1)'", "jq: error: splits/1 is not defined, or this jq does not support it\n"],
   ["echo NAME READY | jq .", 'jq: parse error: the input is not JSON: "NAME"\n'],

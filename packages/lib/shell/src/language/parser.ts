@@ -52,6 +52,8 @@ class Parser extends Scanner {
   }
 
   #unexpected(expected: string): ShellError {
+    if (this.source.startsWith("<(", this.position - 1))
+      return new ShellError("This shell does not support <(...). Use a pipe or a file. Tab completion needs no setup.");
     if (this.isAtEnd) return new IncompleteScriptError(expected);
     const line = this.source.slice(0, this.position).split("\n").length;
     return new ShellError(`${line}: Syntax error: ${JSON.stringify(this.peek(/\w+|./sy))} unexpected (expecting ${expected})`);
