@@ -19,8 +19,7 @@ export async function buildPlayground(file: string): Promise<string> {
     bundle("dist/page/main.js"),
     bundle("src/page/style.css"),
   ]);
-  const { readContent, readPageContent } = (await import(pathToFileURL(inPackages("playground/dist/drivers/content.js")).href)) as {
-    readContent(this: void): object;
+  const { readPageContent } = (await import(pathToFileURL(inPackages("playground/dist/drivers/content.js")).href)) as {
     readPageContent(this: void): object;
   };
   const notices = noticesOf(worker.metafile, page.metafile);
@@ -38,9 +37,9 @@ export async function buildPlayground(file: string): Promise<string> {
 </head>
 <body>
 <div id="root"><p class="empty">Loading the Lenj playground…<noscript>It needs JavaScript.</noscript></p></div>
-<script id="worker" type="text/plain">${inScript(`"use strict";const lenjContent=${JSON.stringify(readContent())};${worker.text}`)}</script>
-<script>${bootScript}</script>
+<script id="worker" type="text/plain">${inScript(worker.text)}</script>
 <script id="course" type="application/json">${JSON.stringify(readPageContent()).replaceAll("<", "\\u003c")}</script>
+<script>${bootScript}</script>
 <template id="licences">${`${notices}\nLICENSE\n\n${read("LICENSE")}`.replaceAll("&", "&amp;").replaceAll("<", "&lt;")}</template>
 <script>${pageScript}</script>
 </body>

@@ -21,7 +21,12 @@ export function readContent(): Content {
 }
 
 export function readPageContent(): PageContent {
-  return { units: listUnits(readCourse()).map((unit) => ({ ...unit, setup: [], cleanup: [] })), diagrams: courseFiles(".svg") };
+  const { examples, course } = readContent();
+  const units = listUnits(course).map((unit) => ({ ...unit, setup: [], cleanup: [] }));
+  const files = Object.entries(course)
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([path, text]) => ({ path, text, unit: units.find((unit) => unit.path === path) }));
+  return { examples, files, diagrams: courseFiles(".svg") };
 }
 
 function courseFiles(extension: string): Texts {

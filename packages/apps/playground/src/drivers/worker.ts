@@ -5,7 +5,7 @@ import { startSession } from "../session/session.js";
 import { Host } from "../worker/host.js";
 import type { PageMessage, Start, WorkerMessage } from "../worker/messages.js";
 
-/** The build defines it before this bundle. */
+/** page/boot.ts defines it before this bundle. */
 declare const lenjContent: Content;
 declare function postMessage(message: WorkerMessage): void;
 declare function addEventListener(type: "message", listener: (event: { readonly data: PageMessage }) => void): void;

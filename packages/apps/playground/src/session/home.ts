@@ -5,16 +5,18 @@ import { MemoryFiles, resolvePath } from "@lenj/shell/files";
 /** Texts by their path. */
 export type Texts = Readonly<Record<string, string>>;
 
-/** What the worker embeds. */
+/** What a session starts with. */
 export interface Content {
   /** Relative to the home directory: "examples/pod.yaml". */
   readonly examples: Texts;
   readonly course: CourseFiles;
 }
 
-/** What the page embeds. It is parsed by the build, so that the course is there before the cluster. */
+/** What the page embeds. The build parses the units, so that the course is there before the cluster. */
 export interface PageContent {
-  readonly units: readonly Unit[];
+  readonly examples: Texts;
+  /** Each unit stands beside its text, so that gzip stores their words only once. */
+  readonly files: readonly { readonly path: string; readonly text: string; readonly unit: Unit | undefined }[];
   readonly diagrams: Texts;
 }
 
