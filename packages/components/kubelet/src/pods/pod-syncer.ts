@@ -277,9 +277,12 @@ export class PodSyncer {
       if (failure !== undefined) {
         waiting.set(step.name, failure);
         const wallNowMs = ports.clock.wallMs();
+        // The sum would lose a tiny rest of the delay, and virtual time would then never reach its end.
         retryAtMs = earliest(
           retryAtMs,
-          failure.retryAtMs === undefined ? wallNowMs + retryMs : wallNowMs + Math.max(failure.retryAtMs - ports.clock.monotonicMs(), 0),
+          failure.retryAtMs === undefined
+            ? wallNowMs + retryMs
+            : wallNowMs + Math.ceil(Math.max(failure.retryAtMs - ports.clock.monotonicMs(), 0)),
         );
       }
       input.onProgress(waiting);
