@@ -105,7 +105,7 @@ export class Session {
       curl: onFirstNode("curl"),
       wget: onFirstNode("wget"),
       help: print(help),
-      history: (process) => printHistory(this.terminals[terminalOf(process.env)].history, process),
+      history: (call) => printHistory(this.terminals[terminalOf(call.env)].history, call),
       clear: print(clearScreen),
     };
     const shellWith = (env: Readonly<Record<string, string>>): Shell =>

@@ -16,8 +16,8 @@ export interface TerminalState {
 }
 
 /** A command finds its terminal in its environment. */
-export const secondTerminalEnv = { LENJ_TERMINAL: "2" };
-export const terminalOf = (env: Process["env"]): TerminalId => (env["LENJ_TERMINAL"] === secondTerminalEnv.LENJ_TERMINAL ? 2 : 1);
+export const secondTerminalEnv = { TTY: "/dev/pts/2" };
+export const terminalOf = (env: Process["env"]): TerminalId => (env["TTY"] === secondTerminalEnv.TTY ? 2 : 1);
 
 /** Older output that nobody took is dropped. */
 const outputLengthMax = 200_000;
