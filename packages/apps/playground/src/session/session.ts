@@ -17,6 +17,7 @@ import { terminalCommands } from "@lenj/shell/terminal-commands";
 import type { VirtualLab } from "@lenj/virtual-lab/types";
 import { startVirtualLab } from "@lenj/virtual-lab/virtual-lab";
 import type { Input, TerminalId } from "../replay/recording.js";
+import { bashHabits } from "../terminal/bash-habits.js";
 import { Editor } from "../terminal/editor.js";
 import { createEtcdctl, storeMembers, withFlagsLast } from "../terminal/etcdctl.js";
 import { greeting, help } from "../terminal/help.js";
@@ -98,6 +99,7 @@ export class Session {
     this.learnHost = this.#createLearnHost((process) => runProgram(lenj, process));
     this.commands = {
       ...terminalCommands,
+      ...bashHabits,
       ...Object.fromEntries(["edit", "vi", "vim", "nano"].map((name) => [name, this.editor.command])),
       kubectl,
       lenj: this.learnHost.lenj,

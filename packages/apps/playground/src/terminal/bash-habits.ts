@@ -1,0 +1,32 @@
+// What students type from their habits with bash on a kubeadm cluster. What the playground cannot do says why.
+import type { Command } from "@lenj/shell/process";
+import { spawn } from "@lenj/shell/spawn";
+import { echo } from "@lenj/shell/utilities/output";
+
+const inLab = "Use it with a lab, which `lenj up` starts.";
+const ofHost = "Its nodes have no operating system. Use `lenj status`, and `lenj logs node-1/kubelet`.";
+const reasons: Readonly<Record<string, string>> = {
+  crictl: "Its containers are simulated. Use `kubectl get pods -A -o wide`.",
+  helm: `It runs no native executables. ${inLab}`,
+  journalctl: ofHost,
+  kubeadm: "Its cluster was not created by kubeadm, and has no certificates.",
+  openssl: `It runs no native executables. ${inLab}`,
+  systemctl: ofHost,
+};
+
+const refuse =
+  (name: string, reason: string): Command =>
+  ({ stderr }) => {
+    stderr(`The playground has no ${name}. ${reason}\n`);
+    return 127;
+  };
+
+export const bashHabits: Readonly<Record<string, Command>> = {
+  ...Object.fromEntries(Object.entries(reasons).map(([name, reason]) => [name, refuse(name, reason)])),
+  // This echo always interprets escapes, aliases are always expanded, and completion is built in.
+  echo: (call) => echo({ ...call, args: call.args[0] === "-e" ? call.args.slice(1) : call.args }),
+  shopt: (call) => (call.args.join(" ") === "-s expand_aliases" ? 0 : refuse("other shell options", "Its shell is not bash.")(call)),
+  complete: () => 0,
+  // There is only one user.
+  sudo: ({ args, ...parent }) => spawn(["env", ...args], parent),
+};
