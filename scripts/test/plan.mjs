@@ -15,4 +15,4 @@ export const quickFiles = [
 export const isQuick = (path) => quickFiles.some((pattern) => new RegExp(pattern).test(`/${path}`));
 
 /** The result of such a file does not depend on how much CPU time it gets. */
-export const runsInVirtualTime = (path) => suiteOf(path) === "unit" || /\/simulator\/src\/store\/|\/course\.int\./.test(path);
+export const runsInVirtualTime = (path) => suiteOf(path) === "unit" || /\/simulator\/src\/store\/|\/course(-answers)?\.int\./.test(path);

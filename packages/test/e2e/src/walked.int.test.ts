@@ -31,6 +31,7 @@ const compose = "deploy/test.sh";
 
 /** What a test cannot type as it stands there, the file that does the same, and the code there that does it. */
 const elsewhere: Readonly<Record<string, readonly [file: string, code: string]>> = {
+  "kubectl rollout undo": ["packages/test/compat-tests/src/kubectl/testdata/operate.sh", "kubectl rollout undo deploy/web"],
   "lenj token create": [e2e("two-machines.e2e"), 'must("token", "create")'],
   "lenj join": [e2e("two-machines.e2e"), 'const [program, ...args] = (await home.must("token"'],
   "lenj experiment explore mine.yaml --budget 10m": [e2e("experiments-in-process.int"), '"experiment", "explore"'],
