@@ -69,6 +69,8 @@ it("passes no check that found nothing to look at", async () => {
     "logs: -l app=none, output: a",
     "lab: size(lab.faults) > 0",
     "never: get secrets, as: system:kube-controller-manager",
+    "never: get secretz, as: visitor",
+    "never: get deployments, as: visitor",
     "only: get pods, as: system:kube-scheduler",
   ];
   const passing = ["absent: pod/web", "cannot: list secrets, as: visitor", "lab: size(lab.faults) == 0"];

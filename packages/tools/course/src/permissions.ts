@@ -33,7 +33,17 @@ export function findViolations(rules: readonly authorizationv1.ResourceRule[], p
   });
 }
 
+/** Nobody has a permission for a misspelled resource, so `never` would always pass. */
+async function ensureServed(runner: Runner, permissions: readonly Permission[]): Promise<void> {
+  const served = (await runner.kubectl(["api-resources", "-o", "name"])).split("\n");
+  for (const { group, resource } of permissions) {
+    const name = resource.replace(/\/.*/, "") + (group && `.${group}`);
+    if (!name.includes("*") && !served.includes(name)) throw new Error(`The check names ${name}, which the cluster does not serve.`);
+  }
+}
+
 export async function findForbiddenGrants(runner: Runner, check: Policy & { readonly user: string }): Promise<string[]> {
+  await ensureServed(runner, check.permissions);
   const own = runner.unit.namespace;
   const others = (await runner.get<KubeObject>("namespaces")).map(({ metadata }) => metadata?.name ?? "").filter((name) => name !== own);
   for (const namespace of [own, ...others]) {
