@@ -1,7 +1,7 @@
 // A Jest runner that builds what the tests import, and then runs the compiled tests as native ES modules in forked workers.
 // Jest's own runner links every module again for each file, which takes fifteen times as long. jest-circus runs the tests.
 import { fork, spawnSync } from "node:child_process";
-import { EventEmitter, once } from "node:events";
+import { EventEmitter, on, once } from "node:events";
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism, constants, setPriority } from "node:os";
 import { delimiter, relative } from "node:path";
@@ -25,6 +25,8 @@ const workerFlags = [
 const idleCPUsMin = 0.35;
 /** A file in the background gets no CPU time while a lab wants all of it. */
 const backgroundSlowdownMax = 10;
+/** A test in virtual time blocks the event loop, and may pass long after its timeout. */
+const overdueMsMax = Number(process.env.LENJ_TEST_OVERDUE_MS ?? 300_000);
 
 const projectOf = (test) => test.context.config.displayName.name;
 
@@ -158,9 +160,11 @@ class Worker {
   #child;
   #exited;
   #graceMs;
+  #overdueMsMax;
 
   constructor(id, coverageDirectory, isBackground) {
     this.#graceMs = coverageDirectory === undefined ? 500 : 60_000;
+    this.#overdueMsMax = overdueMsMax * (isBackground ? backgroundSlowdownMax : 1);
     this.#child = fork(new URL("./worker.mjs", import.meta.url), {
       execArgv: workerFlags,
       serialization: "advanced",
@@ -189,13 +193,27 @@ class Worker {
     if (isBackground) lowerPriority(this.#child.pid);
   }
 
-  /** Resolves with Jest's result for the file. */
+  /** Resolves with Jest's result for the file. A worker that is stuck in a test, in a hook or while it loads the file is killed. */
   async run(request) {
+    const messages = on(this.#child, "message");
+    const crashed = this.#exited.then(([code, signal]) => ({ error: new Error(`The test worker exited with ${signal ?? code}`) }));
+    let message = { step: { name: "loading the file", timeoutMs: request.globalConfig.testTimeout } };
     this.#child.send(request);
-    const crashed = this.#exited.then(([code, signal]) => [{ error: new Error(`The test worker exited with ${signal ?? code}`) }]);
-    const [{ error, result }] = await Promise.race([once(this.#child, "message"), crashed]);
-    if (error !== undefined) throw error;
-    return result;
+    while (message.step !== undefined) {
+      const { name, timeoutMs } = message.step;
+      let timer;
+      const stuck = new Promise((resolve) => {
+        timer = setTimeout(() => {
+          this.#child.kill("SIGKILL");
+          resolve({ error: new Error(`The test worker was stuck in "${name}", and was killed`) });
+        }, timeoutMs + this.#overdueMsMax);
+      });
+      message = await Promise.race([messages.next().then(({ value }) => value[0]), crashed, stuck]);
+      clearTimeout(timer);
+    }
+    await messages.return();
+    if (message.error !== undefined) throw message.error;
+    return message.result;
   }
 
   async stop() {

@@ -27,6 +27,12 @@ if (process.env.NODE_EXTRA_CA_CERTS !== undefined) process.env.LENJ_TEST_CA_CERT
 
 /** Tests run as compiled by tsc: a package's src/x.test.ts is its dist/x.test.js. */
 const compiledPath = (path) => path.replace(/(\/(?:packages\/[^/]+\/[^/]+|scripts))\/src\//, "$1/dist/").replace(/\.ts$/, ".js");
+// Jest's timers do not fire while the event loop is blocked, so the runner also keeps the time.
+circus.addEventHandler(({ name, test, hook }, { testTimeout }) => {
+  const begun = name === "test_fn_start" ? test : name === "hook_start" ? hook : undefined;
+  if (begun !== undefined) process.send({ step: { name: begun.name ?? begun.type, timeoutMs: begun.timeout || testTimeout } });
+});
+
 /** A file that runs twice in one worker must be evaluated twice. */
 let runs = 0;
 

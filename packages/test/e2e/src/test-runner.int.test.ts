@@ -16,6 +16,7 @@ it("reports every kind of failure, and the CPU time of a process that a test sta
     loads: 'throw new Error("a");',
     exits: 'it("a", () => process.exit(0));',
     hangs: 'it("a", () => new Promise(() => {}), 10);',
+    blocks: 'it("a loop", () => { for (;;); }, 10);',
   };
   for (const [name, text] of Object.entries(files)) writeFileSync(`${directory}/${name}.test.mjs`, text);
   const config = {
@@ -24,17 +25,25 @@ it("reports every kind of failure, and the CPU time of a process that a test sta
     testMatch: ["**/*.test.mjs"],
     runner: `${repository}scripts/jest-native/runner.mjs`,
     transform: {},
+    testTimeout: 30_000,
     cache: false,
     cacheDirectory: `${directory}/cache`,
   };
-  const env = { ...process.env, LENJ_TEST_BUILT: "1", LENJ_TEST_TIMES: `${directory}/times`, LENJ_E2E_STATE: undefined };
+  const env = {
+    ...process.env,
+    LENJ_TEST_BUILT: "1",
+    LENJ_TEST_OVERDUE_MS: "1000",
+    LENJ_TEST_TIMES: `${directory}/times`,
+    LENJ_E2E_STATE: undefined,
+  };
   const { code, stdout } = await run(
     process.execPath,
     ["node_modules/jest/bin/jest.js", "--json", "--maxWorkers=2", "--config", JSON.stringify(config)],
     { env },
   );
   const results: { name: string; status: string }[] = JSON.parse(stdout).testResults;
-  expect([code, results.length]).toEqual([1, 7]);
+  expect([code, results.length]).toEqual([1, 8]);
+  expect(stdout).toContain('stuck in \\"a loop\\"');
   expect(results.filter(({ status }) => status !== "failed").map(({ name }) => name)).toEqual([`${directory}/passes.test.mjs`]);
   const times = readFileSync(`${directory}/times`, "utf8").split("\n");
   if (process.platform === "linux") expect(JSON.parse(times.find((line) => line.includes("passes")) ?? "").cpu).toBeGreaterThan(0.4);
