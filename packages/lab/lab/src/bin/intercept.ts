@@ -68,14 +68,15 @@ async function findExceptions(): Promise<string> {
   return spareHandshakes(table, sockets.port, (await tryRun("ss", ["-Htn", "state", "syn-sent", "state", "syn-recv"])).stdout);
 }
 
-/** Connects as the pod would, and waits until the connection arrives here. */
-async function confirm(): Promise<void> {
+/** Connects as the pod would, and waits until the connection arrives here. A source port that R7 or conntrack remembers needs another try. */
+async function confirm(triesLeft = 2): Promise<void> {
   const signal = AbortSignal.timeout(confirmMsMax);
   const probe = connect(sockets.port, addressPlan.dnsServiceIP);
   try {
     await once(probe, "connect", { signal });
     while (![...sockets.clients].some(({ remotePort }) => remotePort === probe.localPort)) await setTimeout(5, undefined, { signal });
   } catch (error) {
+    if (triesLeft > 0 && !signal.aborted) return await confirm(triesLeft - 1);
     throw new Error(`a test connection to port ${port} was not intercepted: ${messageOf(error)}`);
   } finally {
     probe.destroy();
@@ -104,7 +105,7 @@ async function main(): Promise<void> {
     for (const [id, end] of ends) if (!listed.some((fault) => fault.id === id) && ends.delete(id)) end.abort();
     if (listed.length === 0) break;
     const exceptions = isFirst && http !== undefined ? await findExceptions() : "";
-    if (isFirst) await startRedirecting(ports, exceptions).then(confirm);
+    if (isFirst) await startRedirecting(ports, exceptions).then(() => confirm());
     if (isFirst && http !== undefined) {
       // Without these kernel modules, the fault still affects new connections.
       await runNft([], redirectOnlyToListeners(table, sockets.port, http.incoming) + exceptions).catch(() => {});
