@@ -38,6 +38,17 @@ const recreate =
     throw new Error(`Deleted the pods with ${selector}, and expected ${countMin} new ones to be Ready within a minute. Found ${found}.`);
   };
 
+/** `cordon NODE` lasts until the check ends. A node that the student has cordoned is not added to `cordoned`. */
+const cordon =
+  (runner: Runner, cordoned: string[]): Command =>
+  async ({ args: [name, extra] }) => {
+    if (name === undefined || extra !== undefined) throw new Error("usage: cordon NODE");
+    const [node] = await runner.get<corev1.Node>(`node/${name}`);
+    if (node?.spec?.unschedulable !== true) cordoned.push(name);
+    await runner.kubectl(["cordon", name]);
+    return 0;
+  };
+
 /** Throws Error with the text that the script gave to `fail`, or else with its last line. */
 export async function runScriptCheck(runner: Runner, { script, undo }: Extract<Check, { type: "run" }>): Promise<void> {
   let failure: string | undefined;
@@ -45,15 +56,19 @@ export async function runScriptCheck(runner: Runner, { script, undo }: Extract<C
     failure ??= args.join(" ").replace(/\s+/g, " ");
     return 1;
   };
+  const cordoned: string[] = [];
   const run = async (target: Runner, text: string, prefix: string): Promise<void> => {
-    const { exitCode, output } = await target.createTerminal({ fail, within: within(target), recreate: recreate(target) }).run(text);
+    const commands = { fail, within: within(target), recreate: recreate(target), cordon: cordon(target, cordoned) };
+    const { exitCode, output } = await target.createTerminal(commands).run(text);
     if (exitCode !== 0) failure ??= prefix + (output.trim().split("\n").at(-1) || `exit code ${exitCode}`);
   };
   try {
     await run(runner, script, "");
   } finally {
     // Also after Ctrl-C.
-    if (undo !== undefined) await run(new Runner(runner.host, runner.unit, new AbortController().signal), undo, "Cannot undo the test: ");
+    const cleaner = new Runner(runner.host, runner.unit, new AbortController().signal);
+    if (undo !== undefined) await run(cleaner, undo, "Cannot undo the test: ");
+    for (const name of cordoned) await run(cleaner, `kubectl uncordon ${name}`, "Cannot undo the test: ");
   }
   if (failure !== undefined) throw new Error(failure);
 }
