@@ -40,6 +40,7 @@ export function SchedulerView(): JSX.Element {
           columns={[
             {
               title: "Pod",
+              sortBy: ({ name }) => name,
               render: (one) => (
                 <a href={hrefTo({ params: { attempt: keyOf(one) } })} aria-current={one === selected}>
                   {one.name}
@@ -49,9 +50,10 @@ export function SchedulerView(): JSX.Element {
             {
               title: "Result",
               width: 136,
+              sortBy: resultOf,
               render: (one) => <Badge tone={one.feasibleCount === 0 ? "bad" : "good"}>{resultOf(one)}</Badge>,
             },
-            { title: "Age", width: 72, render: ({ timeMs }) => <Age sinceMs={timeMs} /> },
+            { title: "Age", width: 72, sortBy: ({ timeMs }) => -timeMs, render: ({ timeMs }) => <Age sinceMs={timeMs} /> },
           ]}
         />
         {selected !== undefined && (

@@ -67,16 +67,23 @@ export function WritesView(): JSX.Element {
         keyOf={({ revision }) => String(revision)}
         empty={isLoading ? "Loading…" : "No writes match"}
         columns={[
-          { title: "Revision", width: 88, render: ({ revision }) => <WriteLink revision={revision} /> },
-          { title: "Action", width: 136, render: (write) => <Action write={write} /> },
+          { title: "Revision", width: 88, sortBy: ({ revision }) => revision, render: ({ revision }) => <WriteLink revision={revision} /> },
+          { title: "Action", width: 136, sortBy: actionOf, render: (write) => <Action write={write} /> },
           {
             title: "Object",
+            sortBy: ({ kind, name }) => `${kind} ${name}`,
             render: (write) => <WrittenObject write={write} />,
           },
-          { title: "By", width: 210, isOptional: true, render: actorOf },
+          { title: "By", width: 210, isOptional: true, sortBy: actorOf, render: actorOf },
           { title: "Cause", width: 210, isOptional: true, render: (write) => <Causes write={write} /> },
-          { title: "Effects", width: 72, isOptional: true, render: ({ revision }) => graph.countEffects(revision) || "" },
-          { title: "Age", width: 72, isOptional: true, render: ({ timeMs }) => <Age sinceMs={timeMs} /> },
+          {
+            title: "Effects",
+            width: 72,
+            isOptional: true,
+            sortBy: ({ revision }) => graph.countEffects(revision),
+            render: ({ revision }) => graph.countEffects(revision) || "",
+          },
+          { title: "Age", width: 72, isOptional: true, sortBy: ({ timeMs }) => -timeMs, render: ({ timeMs }) => <Age sinceMs={timeMs} /> },
         ]}
       />
     </Page>
