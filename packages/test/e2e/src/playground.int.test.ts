@@ -258,6 +258,13 @@ describeNeeding(["chromium"], "Chromium", () => {
     await browser.see("details[open]", "targetPort");
   });
 
+  scenario("replays a link of release aaeec7b7, and says that its trace differs", async () => {
+    const link = readFileSync(`${repository}packages/test/e2e/testdata/playground-link-aaeec7b7.txt`, "utf8").trim();
+    await open(`${served()}#/nodes?replay=${link}`);
+    await browser.see(".banner", "hash differs");
+    await browser.see(screen, "from-a-release!");
+  });
+
   scenario("reports a different trace, and replaces a stuck worker", async () => {
     await open(await linkTo({ seed: 1, actions: [], end: { steps: 0, timeMs: 3_000, hash: "other" } }));
     await browser.see(".banner", "hash differs");
