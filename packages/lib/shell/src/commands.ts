@@ -1,9 +1,11 @@
 // The utilities that scripts can expect.
+import { awk } from "./awk/awk.js";
 import type { Command } from "./process.js";
 import { bracket, env, sleep, test, timeout, xargs } from "./utilities/control.js";
 import * as fileManagement from "./utilities/file-management.js";
 import * as filters from "./utilities/filters.js";
 import * as output from "./utilities/output.js";
+import { basename, chmod, find } from "./utilities/paths.js";
 import { grep, sed } from "./utilities/search.js";
 import { sh } from "./utilities/sh.js";
 
@@ -12,8 +14,13 @@ export const standardCommands: Readonly<Record<string, Command>> = {
   ...filters,
   ...output,
   "[": bracket,
+  awk,
+  basename,
+  chmod,
+  egrep: (caller) => grep({ ...caller, args: ["-E", ...caller.args] }),
   env,
   false: () => 1,
+  find,
   grep,
   sed,
   sh,

@@ -26,6 +26,16 @@ export const resolvePath = (cwd: string, path: string): string =>
 
 export const baseName = (path: string): string => path.slice(path.lastIndexOf("/") + 1);
 
+/** The same file system, with one more file that can be read. */
+export const withFile = (files: FileSystem, added: string, text: string): FileSystem => ({
+  typeOf: (path) => (path === added ? "file" : files.typeOf(path)),
+  read: (path) => (path === added ? text : files.read(path)),
+  write: files.write.bind(files),
+  list: files.list.bind(files),
+  createDirectory: files.createDirectory.bind(files),
+  remove: files.remove.bind(files),
+});
+
 /** A longer file gives ENOSPC, so that a runaway script cannot exhaust the memory. */
 const fileLengthMax = 64 * 1024 * 1024;
 

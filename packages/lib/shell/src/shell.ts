@@ -26,7 +26,7 @@ export class Shell {
       variables: new Map(Object.entries({ ...env, PWD: cwd, $: "1" })),
       exported: new Set(Object.keys(env)),
       aliases: new Map(),
-      options: new Set(),
+      options: new Set("B"),
       jobs: new Map(),
       cwd,
       positional,

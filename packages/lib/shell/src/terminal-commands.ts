@@ -2,9 +2,10 @@
 import { standardCommands } from "./commands.js";
 import { jq } from "./jq/jq.js";
 import type { Command } from "./process.js";
-import { awk } from "./utilities/awk.js";
-import { which } from "./utilities/control.js";
+import { column } from "./utilities/column.js";
+import { time, which } from "./utilities/control.js";
 import { diff } from "./utilities/diff.js";
+import { bash } from "./utilities/sh.js";
 import { contentsOf, utility } from "./utilities/utility.js";
 import { watch } from "./utilities/watch.js";
 
@@ -13,4 +14,15 @@ const less = utility("RSFX", async (invocation) => {
   for await (const chunk of contentsOf(invocation)) invocation.stdout(chunk);
 });
 
-export const terminalCommands: Readonly<Record<string, Command>> = { ...standardCommands, awk, diff, jq, less, watch, which };
+export const terminalCommands: Readonly<Record<string, Command>> = {
+  ...standardCommands,
+  bash,
+  column,
+  diff,
+  jq,
+  less,
+  more: less,
+  time,
+  watch,
+  which,
+};

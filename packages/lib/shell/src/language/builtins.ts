@@ -1,11 +1,12 @@
 // The commands that change the shell's own state.
 import { untilAborted } from "../cancellation.js";
 import { resolvePath } from "../files.js";
+import { escapeRegExp } from "./glob.js";
 import { type Context, Jump } from "./state.js";
 import { ShellError } from "./syntax.js";
 
 /** Returns the exit code; nothing means 0. */
-type Builtin = (args: readonly string[], context: Context) => Promise<number> | number | undefined;
+type Builtin = (args: readonly string[], context: Context, assigned: ReadonlyMap<string, string>) => Promise<number> | number | undefined;
 
 export const terminatedCode = 143;
 
@@ -37,8 +38,13 @@ export const builtins: ReadonlyMap<string, Builtin> = new Map(
     pwd: (_, { state, stdout }) => void stdout(`${state.cwd}\n`),
     cd: ([path], context) => {
       const { state, files } = context;
-      const directory = resolvePath(state.cwd, path ?? state.variables.get("HOME") ?? "/");
+      const directory = resolvePath(
+        state.cwd,
+        (path === "-" ? state.variables.get("OLDPWD") : (path ?? state.variables.get("HOME"))) ?? "/",
+      );
       if (files.typeOf(directory) !== "directory") return fail(context, `cd: can't cd to ${path}`, 2);
+      if (path === "-") context.stdout(`${directory}\n`);
+      state.variables.set("OLDPWD", state.cwd);
       state.cwd = directory;
       state.variables.set("PWD", directory);
       return 0;
@@ -46,24 +52,34 @@ export const builtins: ReadonlyMap<string, Builtin> = new Map(
     export: (assignments, { state }): undefined => {
       for (const assignment of assignments) state.exported.add(assign(state.variables, assignment));
     },
-    alias: (assignments, { state }): undefined => {
+    alias: (assignments, { state, stdout }): undefined => {
+      if (assignments.length === 0) for (const [name, text] of state.aliases) stdout(`alias ${name}='${text}'\n`);
       for (const assignment of assignments) assign(state.aliases, assignment);
+    },
+    unalias: (names, { state }): undefined => {
+      for (const name of names) state.aliases.delete(name);
     },
     unset: (names, { state }): undefined => {
       for (const name of names) state.variables.delete(name);
     },
     set: (args, { state }): undefined => {
-      for (const arg of args) {
-        if (!/^[-+][eux]+$/.test(arg)) throw new ShellError(`set: Illegal option ${arg}`);
+      for (const arg of args
+        .join(" ")
+        .replace(/o pipefail/g, "P")
+        .match(/\S+/g) ?? []) {
+        if (!/^[-+][euxBP]+$/.test(arg)) throw new ShellError(`set: Illegal option ${arg}`);
         for (const letter of arg.slice(1)) state.options[arg.startsWith("-") ? "add" : "delete"](letter);
       }
     },
-    read: async (args, { state, stdin, signal }) => {
+    read: async (args, { state, stdin, signal }, assigned) => {
       const line = await untilAborted(signal, stdin.readLine());
       const names = args.filter((arg) => arg !== "-r");
-      let rest = line.trim();
+      const separators = assigned.get("IFS") ?? state.variables.get("IFS") ?? " ";
+      const isBlank = separators.includes(" ");
+      const boundary = isBlank ? /\s+(.*)/ : new RegExp(`[${escapeRegExp(separators)}](.*)`);
+      let rest = isBlank ? line.trim() : line.replace(/\n$/, "");
       for (const [index, name] of names.entries()) {
-        const [first = "", others = ""] = index === names.length - 1 ? [rest] : rest.split(/\s+(.*)/);
+        const [first = "", others = ""] = index === names.length - 1 ? [rest] : rest.split(boundary);
         state.variables.set(name, first);
         rest = others;
       }

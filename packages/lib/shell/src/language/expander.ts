@@ -1,5 +1,7 @@
 // Word expansion: parameters, substitutions, field splitting and paths.
+import { withFile } from "../files.js";
 import { evaluateArithmetic } from "./arithmetic.js";
+import { expandBraces } from "./braces.js";
 import { escapePattern, expandPaths, matchesPattern } from "./glob.js";
 import type { Context } from "./state.js";
 import { ShellError, type Statement, type Word, type WordPart } from "./syntax.js";
@@ -7,9 +9,11 @@ import { ShellError, type Statement, type Word, type WordPart } from "./syntax.j
 export class Expander {
   /** The exit code of the last command substitution. */
   status = 0;
+  #descriptor = 63;
 
   constructor(
-    private readonly context: Context,
+    /** Its files include the output of each process substitution so far. */
+    public context: Context,
     private readonly runSubshell: (body: Statement, context: Context) => Promise<number>,
   ) {}
 
@@ -22,7 +26,7 @@ export class Expander {
 
   async fields(words: readonly Word[]): Promise<string[]> {
     const patterns: string[] = [];
-    for (const word of words) {
+    for (const word of this.context.state.options.has("B") ? words.flatMap(expandBraces) : words) {
       let isOpen = false;
       for (const part of word)
         for (const [index, piece] of (await this.#piecesOf(part)).entries()) {
@@ -46,7 +50,10 @@ export class Expander {
     if (part.type === "arithmetic") return String(evaluateArithmetic(await this.text(part.expression), this.context.state.variables));
     const output: string[] = [];
     this.status = await this.runSubshell(part.body, { ...this.context, stdout: (text) => void output.push(text) });
-    return output.join("").replace(/\n+$/, "");
+    if (part.type === "command") return output.join("").replace(/\n+$/, "");
+    const path = `/dev/fd/${this.#descriptor--}`;
+    this.context = { ...this.context, files: withFile(this.context.files, path, output.join("")) };
+    return path;
   }
 
   #lookUp(name: string): string | undefined {

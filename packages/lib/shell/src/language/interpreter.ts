@@ -1,13 +1,14 @@
 // Executes a syntax tree.
-import { delay } from "@lenj/base";
+import { attempt, delay } from "@lenj/base";
 import { childController } from "../cancellation.js";
-import { FileError } from "../files.js";
+import { FileError, resolvePath } from "../files.js";
 import { LineReader, Pipe } from "../pipe.js";
 import { inputOf } from "../process.js";
 import { spawn } from "../spawn.js";
+import { compileRegExp } from "../utilities/utility.js";
 import { builtins, terminatedCode } from "./builtins.js";
 import { Expander } from "./expander.js";
-import { escapePattern, matchesPattern } from "./glob.js";
+import { escapePattern, escapeRegExp, matchesPattern } from "./glob.js";
 import { parseScript } from "./parser.js";
 import { redirect } from "./redirect.js";
 import { type Context, copyState, environmentOf, Jump } from "./state.js";
@@ -18,6 +19,8 @@ const instantIterationsMax = 200;
 const iterationMs = 10;
 /** `wait` and `kill` know this many of the latest background jobs. */
 const jobsMax = 1_000;
+/** Stops a file that sources itself. */
+const evaluationDepthMax = 100;
 
 /** Throws Jump, ShellError, or the reason of the signal. */
 export async function execute(statement: Statement, context: Context): Promise<number> {
@@ -28,7 +31,7 @@ export async function execute(statement: Statement, context: Context): Promise<n
   state.pendingTrap = undefined;
   if (trap !== undefined) await execute(parseScript(trap), context);
   state.status = status;
-  const isFatal = status !== 0 && !isCondition && state.options.has("e") && ["simple", "|", "subshell"].includes(statement.type);
+  const isFatal = status !== 0 && !isCondition && state.options.has("e") && ["simple", "test", "|", "subshell"].includes(statement.type);
   if (isFatal) throw new Jump("exit", status);
   return status;
 }
@@ -49,6 +52,8 @@ async function dispatch(statement: Statement, context: Context): Promise<number>
   switch (statement.type) {
     case "simple":
       return await runSimple(statement, context);
+    case "test":
+      return await runTest(statement, context);
     case "redirected":
       return await runRedirected(statement, context);
     case "list":
@@ -100,23 +105,55 @@ async function runSimple({ words, assignments }: Statement & { type: "simple" },
   for (const [variable, word] of assignments) assigned.set(variable, await expander.text(word));
   context.signal.throwIfAborted();
   if (first === undefined) return expander.status;
-  const [name = "", ...args] = [...(state.aliases.get(first)?.trim().split(/\s+/) ?? [first]), ...rest];
+  const unalias = (word: string): string[] => state.aliases.get(word)?.trim().split(/\s+/) ?? [word];
+  const [name = "", ...args] = [
+    ...unalias(first),
+    ...rest.flatMap((word, index) => (first === "time" && index === 0 ? unalias(word) : word)),
+  ];
   if (state.options.has("x")) context.stderr(`+ ${[name, ...args].join(" ")}\n`);
-  if (name === "eval") return await execute(parseScript(args.join(" ")), context);
+  if (name === "eval") return await evaluate(args.join(" "), context);
+  if (name === "source" || name === ".") return await evaluate(expander.context.files.read(resolvePath(state.cwd, args[0] ?? "")), context);
   const builtin = builtins.get(name);
   // A container can bring a kill that knows its processes.
   const isReplaced = name === "kill" && state.jobs.size === 0 && "kill" in context.commands;
-  if (builtin !== undefined && !isReplaced) return (await builtin(args, context)) ?? 0;
-  const child = { ...context, cwd: state.cwd, env: { ...environmentOf(state), ...Object.fromEntries(assigned) } };
+  if (builtin !== undefined && !isReplaced) return (await builtin(args, context, assigned)) ?? 0;
+  const child = { ...expander.context, cwd: state.cwd, env: { ...environmentOf(state), ...Object.fromEntries(assigned) } };
   if (name !== "exec") return await spawn([name, ...args], { ...child, onTerminate: undefined });
   if (args.length === 0) throw new ShellError("exec: a command is required");
   throw new Jump("exit", await spawn(args, child));
 }
 
+async function evaluate(script: string, context: Context): Promise<number> {
+  const depth = (context.depth ?? 0) + 1;
+  if (depth > evaluationDepthMax) throw new ShellError(`More than ${evaluationDepthMax} nested calls of eval or source`);
+  const body = parseScript(script);
+  return body.type === "list" && body.statements.length === 0 ? 0 : await execute(body, { ...context, depth });
+}
+
+/** One test of `[[ ... ]]`. */
+async function runTest({ words }: Statement & { type: "test" }, context: Context): Promise<number> {
+  const expander = new Expander(context, runSubshell);
+  const args: string[] = [];
+  for (const word of words) {
+    const quote = args[1] === "=~" ? escapeRegExp : /^[=!]?=$/.test(args[1] ?? "") ? escapePattern : undefined;
+    args.push(await expander.text(word, quote));
+  }
+  const [left = "", operator = "", right] = args;
+  if (right === undefined || operator.startsWith("-"))
+    return await spawn(["test", ...args], { ...context, cwd: context.state.cwd, env: {} });
+  if (operator === "<" || operator === ">") return Number(!(operator === "<" ? left < right : left > right));
+  if (operator !== "=~") return Number(matchesPattern(right, left) === (operator === "!="));
+  return attempt(() => Number(!compileRegExp(right, true, "").test(left))) ?? 2;
+}
+
 async function runRedirected({ body, redirections }: Statement & { type: "redirected" }, outer: Context): Promise<number> {
   let context = outer;
   try {
-    for (const each of redirections) context = redirect(context, each, await new Expander(outer, runSubshell).text(each.target));
+    const expander = new Expander(outer, runSubshell);
+    for (const each of redirections) {
+      const target = await expander.text(each.target);
+      context = redirect({ ...context, files: expander.context.files }, each, target);
+    }
   } catch (error) {
     if (outer.state.options.has("e") && !outer.isCondition) throw error;
     return exitCodeOf(error, context);
@@ -143,9 +180,9 @@ async function runPipeline(left: Statement, right: Statement, context: Context):
   const reading = runSubshell(right, { ...context, stdin: new LineReader(pipe), terminal: undefined }).finally(() => {
     hasReader = false;
   });
-  const [, status] = await Promise.all([writing, reading]);
+  const [writerStatus, status] = await Promise.all([writing, reading]);
   writer.abort();
-  return status;
+  return status || (context.state.options.has("P") ? writerStatus : 0);
 }
 
 function startJob(body: Statement, context: Context): number {

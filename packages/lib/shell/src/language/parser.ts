@@ -2,7 +2,8 @@
 import { literal, Scanner } from "./scanner.js";
 import { IncompleteScriptError, type Redirection, ShellError, type Statement, type Word } from "./syntax.js";
 
-const keyword = /(if|then|elif|else|fi|while|until|for|in|do|done|case|esac|[{}!])(?=[\s;&|()<>]|$)|[()]|;;/y;
+const keyword = /(if|then|elif|else|fi|while|until|for|in|do|done|case|esac|[{}!]|\[\[|\]\])(?=[\s;&|()<>]|$)|[()]|;;/y;
+const redirectionStart = /&(?=>)|\d?(?=>|<(?!\())/y;
 const closingKeywords: readonly string[] = ["then", "elif", "else", "fi", "do", "done", "esac", ";;", "}", ")"];
 
 /** Throws ShellError. */
@@ -52,8 +53,6 @@ class Parser extends Scanner {
   }
 
   #unexpected(expected: string): ShellError {
-    if (this.source.startsWith("<(", this.position - 1))
-      return new ShellError("This shell does not support <(...). Use a pipe or a file. Tab completion needs no setup.");
     if (this.isAtEnd) return new IncompleteScriptError(expected);
     const line = this.source.slice(0, this.position).split("\n").length;
     return new ShellError(`${line}: Syntax error: ${JSON.stringify(this.peek(/\w+|./sy))} unexpected (expecting ${expected})`);
@@ -100,11 +99,32 @@ class Parser extends Scanner {
   #compound(): Statement | undefined {
     if (this.#accept("(")) return { type: "subshell", body: this.#listUntil(")") };
     if (this.#accept("{")) return this.#listUntil("}");
+    if (this.#accept("[[")) return this.#conditionUntil("]]");
     if (this.#accept("if")) return this.#if();
     if (this.#accept("for")) return this.#for();
     if (this.#accept("case")) return this.#case();
     const type = (["while", "until"] as const).find((word) => this.#accept(word));
     return type && { type, condition: this.#listUntil("do"), body: this.#listUntil("done") };
+  }
+
+  #conditionUntil(closing: string): Statement {
+    const body = this.#chain(/\|\|/y, () => this.#chain(/&&/y, () => this.#test()));
+    this.#expect(closing);
+    return body;
+  }
+
+  #test(): Statement {
+    if (this.#accept("!")) return { type: "not", body: this.#test() };
+    if (this.#accept("(")) return this.#conditionUntil(")");
+    const words: Word[] = [];
+    while (this.#token(/(?=\]\]|&&|\|\||[)\n]|$)/y) === undefined) {
+      const operator = this.take(/=~|[<>]/y);
+      const word = operator === undefined ? this.word() : [literal(operator, true)];
+      if (word.length === 0) throw this.#unexpected('"]]"');
+      words.push(word);
+      if (operator === "=~" && this.#token(/ */y) !== undefined) words.push(this.partsUntil(/\s/y, false));
+    }
+    return { type: "test", words };
   }
 
   #if(): Statement {
@@ -162,13 +182,14 @@ class Parser extends Scanner {
   }
 
   #readRedirections(into: Redirection[]): void {
-    for (let digit = this.#token(/\d?(?=[<>])/y); digit !== undefined; digit = this.#token(/\d?(?=[<>])/y)) {
-      const operator = this.take(/<<-?|>>|>&|[<>]/y) ?? "";
+    for (let digit = this.#token(redirectionStart); digit !== undefined; digit = this.#token(redirectionStart)) {
+      const operator = this.take(/<<[-<]?|>>|>&|[<>]/y) ?? "";
       const defaultDescriptor = operator.startsWith("<") ? 0 : 1;
-      const redirection = { descriptor: digit === "" ? defaultDescriptor : Number(digit), operator, target: this.#nextWord() };
+      const redirection = { descriptor: /\d/.test(digit) ? Number(digit) : defaultDescriptor, operator, target: this.#nextWord() };
       if (redirection.target.length === 0) throw this.#unexpected("a file name");
-      if (operator.startsWith("<<")) this.#hereDocuments.push(redirection);
+      if (/^<<-?$/.test(operator)) this.#hereDocuments.push(redirection);
       into.push(redirection);
+      if (digit === "&") into.push({ descriptor: 2, operator: ">&", target: [literal("1", true)] });
     }
   }
 

@@ -10,7 +10,11 @@ export function redirect(context: Context, { descriptor, operator }: Redirection
   if (descriptor > 2 || (operator === ">&" && !/^[12]$/.test(target))) throw new ShellError("Only file descriptors 0 to 2 are supported");
   if (operator.startsWith(">")) return { ...context, [descriptor === 2 ? "stderr" : "stdout"]: openOutput(context, operator, target) };
   const readFile = (): string => (target === "/dev/null" ? "" : context.files.read(resolvePath(context.state.cwd, target)));
-  return { ...context, terminal: undefined, stdin: new LineReader(inputOf(operator === "<" ? readFile() : target)) };
+  return {
+    ...context,
+    terminal: undefined,
+    stdin: new LineReader(inputOf(operator === "<" ? readFile() : operator === "<<<" ? `${target}\n` : target)),
+  };
 }
 
 function openOutput({ files, state, stdout, stderr }: Context, operator: string, target: string): (text: string) => void {

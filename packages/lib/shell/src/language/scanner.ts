@@ -1,4 +1,5 @@
 // Reads words: quotes, escapes, parameters and substitutions.
+import { unescapeText } from "../utilities/utility.js";
 import { IncompleteScriptError, ShellError, type Statement, type Word, type WordPart } from "./syntax.js";
 
 export const literal = (text: string, isQuoted: boolean): WordPart => ({ type: "text", text, isQuoted });
@@ -29,6 +30,7 @@ export abstract class Scanner {
   }
 
   protected word(): Word {
+    if (this.take(/<\(/y)) return [{ type: "process", body: this.substitution(), isQuoted: true }];
     const home: Word = this.take(/~(?=[/\s]|$)/y) ? [{ type: "parameter", name: "HOME", isQuoted: true }] : [];
     return [...home, ...this.partsUntil(/[ \t\n;&|()<>]/y, false)];
   }
@@ -42,9 +44,10 @@ export abstract class Scanner {
       const escaped = this.take(isQuoted ? escapable : /\\./sy);
       if (escaped !== undefined) parts.push(literal(escaped.slice(1), true));
       else if (!isQuoted && this.take(/'/y)) parts.push(this.#closedBy("'", literal(this.take(/[^']*/y) ?? "", true)));
+      else if (!isQuoted && this.take(/\$'/y)) parts.push(this.#closedBy("'", literal(unescapeText(this.take(/[^']*/y) ?? ""), true)));
       else if (!isQuoted && this.take(/""/y)) parts.push(literal("", true));
       else if (!isQuoted && this.take(/"/y)) for (const part of this.#closedBy('"', this.partsUntil(/"/y, true))) parts.push(part);
-      else parts.push(this.#expansion(isQuoted) ?? literal(this.take(/[\w./:=,-]+|./sy) ?? "", isQuoted));
+      else parts.push(this.#expansion(isQuoted) ?? literal(this.take(/[\w./:=-]+|./sy) ?? "", isQuoted));
     }
     return parts;
   }

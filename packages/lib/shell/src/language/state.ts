@@ -11,7 +11,7 @@ export interface ShellState {
   readonly variables: Map<string, string>;
   readonly exported: Set<string>;
   readonly aliases: Map<string, string>;
-  /** The letters of `set -eu`. */
+  /** The letters of `set -eu` and so on. B is brace expansion, and P is pipefail. */
   readonly options: Set<string>;
   readonly jobs: Map<string, Job>;
   cwd: string;
@@ -28,6 +28,8 @@ export interface Context extends Omit<Process, "args" | "env" | "cwd"> {
   readonly stdin: LineReader;
   /** The exit code is being tested, so `set -e` does not apply. */
   readonly isCondition?: boolean;
+  /** Of nested `eval` and `source`. */
+  readonly depth?: number;
 }
 
 /** Thrown to leave a script or a loop. */

@@ -3,7 +3,7 @@
 export type WordPart = { readonly isQuoted: boolean } & (
   | { readonly type: "text"; readonly text: string }
   | { readonly type: "parameter"; readonly name: string; readonly operator?: string; readonly operand?: Word }
-  | { readonly type: "command"; readonly body: Statement }
+  | { readonly type: "command" | "process"; readonly body: Statement }
   | { readonly type: "arithmetic"; readonly expression: Word }
 );
 
@@ -18,6 +18,7 @@ export interface Redirection {
 
 export type Statement =
   | { readonly type: "simple"; readonly assignments: readonly (readonly [string, Word])[]; readonly words: readonly Word[] }
+  | { readonly type: "test"; readonly words: readonly Word[] }
   | { readonly type: "redirected"; readonly body: Statement; readonly redirections: readonly Redirection[] }
   | { readonly type: "list"; readonly statements: readonly Statement[] }
   | { readonly type: "&&" | "||" | "|"; readonly left: Statement; readonly right: Statement }

@@ -30,6 +30,15 @@ export const timeout: Command = async ({ args: [interval, ...command], ...parent
   }
 };
 
+/** Commands use no CPU time, so it reports only the elapsed time. */
+export const time: Command = async ({ args, ...parent }) => {
+  const startMs = parent.clock.monotonicMs();
+  const code = await spawn(args, parent);
+  const seconds = (parent.clock.monotonicMs() - startMs) / 1_000;
+  parent.stderr(`\nreal\t${Math.floor(seconds / 60)}m${(seconds % 60).toFixed(3)}s\n`);
+  return code;
+};
+
 export const env: Command = ({ args: [first = "printenv", ...args], ...parent }) => {
   const [name = "", value] = first.split(/=(.*)/s);
   return value === undefined ? spawn([first, ...args], parent) : env({ ...parent, args, env: { ...parent.env, [name]: value } });
@@ -37,14 +46,21 @@ export const env: Command = ({ args: [first = "printenv", ...args], ...parent })
 
 export const xargs: Command = async ({ args, ...parent }) => {
   const words = [...args];
-  const marker = words[0]?.startsWith("-I") ? words.shift()?.slice(2) || words.shift() : undefined;
-  if (words[0]?.startsWith("-")) throw new Error(`option ${words[0]} is not supported`);
+  const options = new Map<string, string>();
+  while (words[0]?.startsWith("-")) {
+    const [, letter, value] = /^-([InL]|r$)(.*)/.exec(words[0]) ?? [];
+    if (letter === undefined) throw new Error(`option ${words[0]} is not supported`);
+    words.shift();
+    options.set(letter, letter === "r" ? "" : value || (words.shift() ?? ""));
+  }
   if (words.length === 0) words.push("echo");
-  const input = await readAll(parent.stdin);
-  const commands =
-    marker === undefined
-      ? [[...words, ...(input.match(/\S+/g) ?? [])]]
-      : (input.match(/\S.*/g) ?? []).map((line) => words.map((word) => word.split(marker).join(line)));
+  const marker = options.get("I");
+  const items = (await readAll(parent.stdin)).match(marker !== undefined || options.has("L") ? /\S.*/g : /\S+/g) ?? [];
+  const size = Math.max(1, parseInteger(options.get("n") ?? options.get("L") ?? `${items.length}`));
+  const commands = items.length === 0 && marker === undefined && !options.has("r") ? [words] : [];
+  for (const [index, item] of items.entries())
+    if (marker !== undefined) commands.push(words.map((word) => word.split(marker).join(item)));
+    else if (index % size === 0) commands.push([...words, ...items.slice(index, index + size).flatMap((one) => one.match(/\S+/g) ?? [])]);
   let code = 0;
   for (const command of commands) if ((await spawn(command, { ...parent, stdin: inputOf("") })) !== 0) code = 123;
   return code;
@@ -63,11 +79,11 @@ const comparisons = new Map(Object.entries({ "-eq": [0], "-ne": [-1, 1], "-lt": 
 function holds(args: readonly string[], caller: Process): boolean {
   const [first = "", second = "", third = ""] = args;
   if (args.length < 2) return first !== "";
-  if (args.length === 3 && (second === "=" || second === "!=")) return (first === third) === (second === "=");
+  if (args.length === 3 && /^[=!]?=$/.test(second)) return (first === third) === (second !== "!=");
   if (first === "!") return !holds(args.slice(1), caller);
   const signs = comparisons.get(second);
   if (args.length === 3 && signs !== undefined) return signs.includes(Math.sign(parseInteger(first) - parseInteger(third)));
-  if (args.length > 2 || !/^-[nzerfds]$/.test(first)) throw new Error(`${args.join(" ")}: unexpected operator`);
+  if (args.length > 2 || !/^-[nzerwxfds]$/.test(first)) throw new Error(`${args.join(" ")}: unexpected operator`);
   if (first === "-n" || first === "-z") return (second === "") === (first === "-z");
   const path = resolvePath(caller.cwd, second);
   const type = second === "" ? undefined : caller.files.typeOf(path);

@@ -9,7 +9,8 @@ function pathsOf({ operands, cwd }: Invocation, countMin = 1): string[] {
 }
 
 /** Files have no owner, mode or time, so -l shows the type and the size. */
-export const ls: Command = utility("1aAhl", ({ operands, options, files, cwd, stdout, stderr }) => {
+export const ls: Command = utility("1aAhlrt", ({ operands, options, files, cwd, stdout, stderr }) => {
+  if (options.has("t")) stderr("ls: files have no times here, so they are sorted by name\n");
   const format = (directory: string, name: string): string => {
     if (!options.has("l")) return name;
     const path = resolvePath(directory, name);
@@ -21,6 +22,7 @@ export const ls: Command = utility("1aAhl", ({ operands, options, files, cwd, st
   const sections = ofType("directory").map((operand) => {
     const directory = resolvePath(cwd, operand);
     const names = files.list(directory).filter((name) => options.has("a") || options.has("A") || !name.startsWith("."));
+    if (options.has("r")) names.reverse();
     return (operands.length > 1 ? `${operand}:\n` : "") + formatLines(names.map((name) => format(directory, name)));
   });
   stdout([formatLines(ofType("file").map((name) => format(cwd, name))), ...sections].filter(Boolean).join("\n"));
@@ -68,8 +70,14 @@ function copy(files: FileSystem, from: string, to: string, isRecursive: boolean)
   } else files.write(to, files.read(from));
 }
 
-export const cp: Command = utility("rf", (invocation) => {
-  for (const [from, to] of transfersOf(invocation)) copy(invocation.files, from, to, invocation.options.has("r"));
+export const cp: Command = utility("rRaf", (invocation) => {
+  for (const [from, to] of transfersOf(invocation))
+    copy(
+      invocation.files,
+      from,
+      to,
+      [..."rRa"].some((letter) => invocation.options.has(letter)),
+    );
 });
 
 export const mv: Command = utility("f", (invocation) => {
@@ -81,7 +89,7 @@ export const mv: Command = utility("f", (invocation) => {
 
 export const tee: Command = utility("a", async (invocation) => {
   const { files, options, stdin, stdout } = invocation;
-  const paths = pathsOf(invocation, 0);
+  const paths = pathsOf(invocation, 0).filter((path) => path !== "/dev/null");
   for (const path of paths) if (!options.has("a") || files.typeOf(path) === undefined) files.write(path, "");
   for await (const text of stdin) {
     stdout(text);

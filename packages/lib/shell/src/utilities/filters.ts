@@ -8,14 +8,27 @@ import { contentsOf, expandClasses, formatLines, linesOf, parseInteger, unescape
 const followIntervalMs = 1_000;
 const splitLines = (text: string): string[] => text.match(/[^\n]*\n|[^\n]+/g) ?? [];
 
-export const cat: Command = utility("", async (invocation) => {
-  for await (const text of contentsOf(invocation)) invocation.stdout(text);
+export const cat: Command = utility("n", async (invocation) => {
+  let number = 0;
+  if (!invocation.options.has("n")) for await (const text of contentsOf(invocation)) invocation.stdout(text);
+  else for await (const line of new LineReader(contentsOf(invocation)).lines()) invocation.stdout(`${`${++number}`.padStart(6)}\t${line}`);
 });
+
+export const tac: Command = utility("", async (invocation) =>
+  invocation.stdout(
+    splitLines(await readAll(contentsOf(invocation)))
+      .reverse()
+      .join(""),
+  ),
+);
 
 export const head: Command = utility("n:c:", async (invocation) => {
   const { options, stdout } = invocation;
   let remaining = parseInteger((options.get("c") ?? options.get("n"))?.[0] ?? "10");
-  if (remaining < 0) throw new Error("a negative count is not supported");
+  if (remaining < 0) {
+    const text = await readAll(contentsOf(invocation));
+    return stdout((options.has("c") ? [...text] : splitLines(text)).slice(0, remaining).join(""));
+  }
   if (remaining === 0) return;
   for await (const line of new LineReader(contentsOf(invocation)).lines()) {
     stdout(options.has("c") ? line.slice(0, remaining) : line);
@@ -50,29 +63,40 @@ export const wc: Command = utility("lwc", async (invocation) => {
   }
 });
 
-export const sort: Command = utility("nruk:", async (invocation) => {
+export const sort: Command = utility("nhruk:t:", async (invocation) => {
   const { options, stdout } = invocation;
-  const [from = 1, to] = options.get("k")?.[0]?.split(",").map(parseInteger) ?? [];
-  const keyOf = (line: string): string | number => {
-    const key = (line.match(/\s*\S+|\s+/g) ?? []).slice(from - 1, to).join("");
-    return options.has("n") ? Number.parseFloat(key) || 0 : key;
-  };
+  const separator = options.get("t")?.[0];
   const compare = <T>(left: T, right: T): number => Number(left > right) - Number(left < right);
+  const comparators = (options.get("k") ?? ["1"]).map((key) => {
+    const [, from, to, letters] = /^(\d+)(?:,(\d+))?([nhr]*)$/.exec(key.replace(/([nhr]+)(,.*)/, "$2$1")) ?? [];
+    if (from === undefined) throw new Error(`the key ${key} is not supported`);
+    const has = (letter: string): boolean => (letters ? letters.includes(letter) : options.has(letter));
+    const keyOf = (line: string): string | number => {
+      const fields = separator ? line.split(separator) : (line.match(/\s*\S+|\s+/g) ?? []);
+      const text = fields.slice(Number(from) - 1, to ? Number(to) : undefined).join(separator ?? "");
+      const power = has("h") ? " KMGT".indexOf(/^\s*[\d.]+([kKMGT])/.exec(text)?.[1]?.toUpperCase() ?? " ") : 0;
+      return has("n") || has("h") ? (Number.parseFloat(text) || 0) * 1024 ** power : text;
+    };
+    return (left: string, right: string) => compare(keyOf(left), keyOf(right)) * (has("r") ? -1 : 1);
+  });
+  const byKeys = (left: string, right: string): number => comparators.reduce((order, next) => order || next(left, right), 0);
+  const tieOrder = options.has("u") ? 0 : options.has("r") ? -1 : 1;
   const lines: string[] = [];
   for await (const line of linesOf(invocation)) lines.push(line);
-  lines.sort((left, right) => compare(keyOf(left), keyOf(right)) || compare(left, right));
-  if (options.has("r")) lines.reverse();
-  stdout(formatLines(lines.filter((line, index) => !options.has("u") || index === 0 || keyOf(line) !== keyOf(lines[index - 1] ?? ""))));
+  lines.sort((left, right) => byKeys(left, right) || compare(left, right) * tieOrder);
+  stdout(formatLines(lines.filter((line, index) => !options.has("u") || index === 0 || byKeys(line, lines[index - 1] ?? "") !== 0)));
 });
 
-export const uniq: Command = utility("c", async (invocation) => {
+export const uniq: Command = utility("cdu", async (invocation) => {
   const runs: { readonly line: string; count: number }[] = [];
   for await (const line of linesOf(invocation)) {
     const last = runs.at(-1);
     if (last?.line === line) last.count += 1;
     else runs.push({ line, count: 1 });
   }
-  for (const { line, count } of runs) invocation.stdout(`${invocation.options.has("c") ? `${count} `.padStart(8) : ""}${line}\n`);
+  for (const { line, count } of runs)
+    if (!invocation.options.has(count > 1 ? "u" : "d"))
+      invocation.stdout(`${invocation.options.has("c") ? `${count} `.padStart(8) : ""}${line}\n`);
 });
 
 export const cut: Command = utility("c:d:f:", async (invocation) => {

@@ -1,5 +1,6 @@
 // Utilities that print their arguments or their environment.
 import type { Command } from "../process.js";
+import { formatValues } from "./format.js";
 import { formatLines, parseInteger, unescapeText, utility } from "./utility.js";
 
 const sequenceLengthMax = 1_000_000;
@@ -12,16 +13,10 @@ export const echo: Command = ({ args, stdout }) => {
 
 export const printf: Command = ({ args: [format, ...values], stdout }) => {
   if (format === undefined) throw new Error("missing operand");
-  const convert = (directive: string, flag: string, width: string, type: string): string => {
-    if (type === "%") return "%";
-    if (type !== "s" && type !== "d") throw new Error(`${directive} is not supported`);
-    const text = type === "s" ? (values.shift() ?? "") : String(parseInteger(values.shift() ?? "0"));
-    return flag === "-" ? text.padEnd(Number(width)) : text.padStart(Number(width), flag || " ");
-  };
   let countBefore: number;
   do {
     countBefore = values.length;
-    stdout(unescapeText(format).replace(/%([-0]?)(\d*)(.)/g, convert));
+    stdout(formatValues(unescapeText(format), values, (text) => (/^-?\d*\.\d+$/.test(text) ? Number(text) : parseInteger(text))));
   } while (values.length > 0 && values.length < countBefore);
   return 0;
 };
@@ -56,6 +51,9 @@ export const date: Command = utility("u", ({ operands: [format = "+%a %b %e %T %
     .set("s", String(Math.floor(now.getTime() / 1_000)))
     .set("F", iso.slice(0, 10))
     .set("T", iso.slice(11, 19))
+    .set("y", iso.slice(2, 4))
+    .set("R", iso.slice(11, 16))
+    .set("z", "+0000")
     .set("Z", "UTC")
     .set("%", "%");
   stdout(`${format.slice(1).replace(/%(.)/g, (directive, letter: string) => fields.get(letter) ?? directive)}\n`);

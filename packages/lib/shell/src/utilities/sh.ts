@@ -9,7 +9,12 @@ import { Shell } from "../shell.js";
 /** Stops a script that runs itself. */
 const nestingMax = 100;
 
-export const sh: Command = async (caller) => {
+export const sh: Command = (caller) => runShell(caller, "set +B");
+
+/** The same shell, with brace expansion. */
+export const bash: Command = (caller) => runShell(caller, "set -B");
+
+async function runShell(caller: Process, setUp: string): Promise<number> {
   const operands = [...caller.args];
   let letters = "";
   while (operands[0]?.startsWith("-")) letters += operands.shift()?.slice(1);
@@ -19,10 +24,10 @@ export const sh: Command = async (caller) => {
   const script = letters.includes("c") ? (operands.shift() ?? "") : readFile(operands[0]);
   const shell = new Shell({ ...caller, env: { ...caller.env, SHLVL: String(level) }, positional: operands.length > 0 ? operands : ["sh"] });
   const options = letters.replace(/[cil-]/g, "");
-  if (options !== "" && (await shell.run(`set -${options}`, caller)) !== 0) return 2;
+  if ((await shell.run(options === "" ? setUp : `${setUp} -${options}`, caller)) !== 0) return 2;
   if (script === undefined && caller.terminal !== undefined) return await interact(shell, caller);
   return await shell.run(script ?? (await readAll(caller.stdin)), caller);
-};
+}
 
 async function interact(shell: Shell, caller: Process): Promise<number> {
   let typed = new Pipe();

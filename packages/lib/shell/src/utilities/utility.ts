@@ -10,12 +10,12 @@ export interface Invocation extends Process {
   readonly operands: readonly string[];
 }
 
-const longOptions: Readonly<Record<string, string>> = { "--decode": "-d" };
+const longOptions: Readonly<Record<string, string>> = { "--decode": "-d", "--ignore-case": "-i", "--wrap": "-w" };
 
 /** `letters` is an option string as for getopt. With "n:", -5 means -n 5. A result that is no number means exit code 0. */
 export function utility(letters: string, run: (invocation: Invocation) => unknown): Command {
   return async (caller) => {
-    const result = await run({ ...caller, ...parseOptions(letters, [...caller.args]) });
+    const result = await run({ ...caller, stdout: (text) => void caller.stdout(text), ...parseOptions(letters, [...caller.args]) });
     return typeof result === "number" ? result : 0;
   };
 }
@@ -41,7 +41,10 @@ function parseOptions(letters: string, args: string[]): Pick<Invocation, "option
       operands.push(arg);
       continue;
     }
-    const option = longOptions[arg] ?? (letters.includes("n:") ? arg.replace(/^-(?=\d)/, "-n") : arg);
+    // Output has no colors and no buffer.
+    if (/^--(colou?r|line-buffered)\b/.test(arg)) continue;
+    const short = arg.replace(/^(--[\w-]+)=?/, (whole, name: string) => longOptions[name] ?? whole);
+    const option = short.replace(/^-(?=\d)/, letters.includes("n:") ? "-n" : letters.includes("C:") ? "-C" : "-");
     const [letter, rest] = [option.charAt(1), option.slice(2)];
     if (!letters.includes(letter)) throw new Error(`option ${arg} is not supported`);
     const takesValue = letters.includes(`${letter}:`);
