@@ -9,7 +9,7 @@ import { annotations, type cri, type Draft } from "@lenj/kubelet";
 import { childController, untilAborted } from "@lenj/shell/cancellation";
 import { resolvePath } from "@lenj/shell/files";
 import { Pipe } from "@lenj/shell/pipe";
-import { type FileSystem, inputOf, type Process } from "@lenj/shell/process";
+import { inputOf, type Process } from "@lenj/shell/process";
 import { spawn } from "@lenj/shell/spawn";
 import { type Image, mebibyte, type System } from "../images/image.js";
 import { type Handler, NetworkError } from "../network/messages.js";
@@ -17,12 +17,15 @@ import type { NetworkNamespace } from "../network/network.js";
 import { ContainerClock } from "./container-clock.js";
 import { CPU } from "./cpu.js";
 import { ContainerLog } from "./log.js";
+import type { MountedFiles } from "./mounts.js";
+import type { ProcessTable } from "./processes.js";
 
 export interface ContainerOptions {
   readonly config: Draft<cri.ContainerConfig>;
   readonly image: Image;
   readonly namespace: NetworkNamespace;
-  readonly files: FileSystem;
+  readonly files: MountedFiles;
+  readonly processes: ProcessTable;
   readonly hostname: string;
   /** The limits of a container that has none. */
   readonly node: { readonly milliCPU: number; readonly memoryBytes: number };
@@ -38,7 +41,9 @@ export class Container implements Workload, System {
   readonly clock: ContainerClock;
   readonly random: Random;
   readonly namespace: NetworkNamespace;
-  readonly files: FileSystem;
+  readonly files: MountedFiles;
+  readonly processes: ProcessTable;
+  readonly imageName: string;
   readonly user: System["user"];
   readonly log: ContainerLog;
   /** Its timers also fire while the container is paused. */
@@ -53,14 +58,17 @@ export class Container implements Workload, System {
   #onExit: ((exit: Exit) => void) | undefined;
 
   constructor(readonly options: ContainerOptions) {
-    const { config, image, namespace, files, hostname } = options;
+    const { config, image, namespace, files, processes, hostname } = options;
     const { clock, random } = namespace.host.network;
-    const { runAsUser, runAsGroup } = config.linux?.securityContext ?? {};
+    const { runAsUser, runAsGroup, supplementalGroups = [] } = config.linux?.securityContext ?? {};
+    const gid = Number(runAsGroup?.value ?? 0);
     this.clock = new ContainerClock(clock);
     this.random = random;
     this.namespace = namespace;
     this.files = files;
-    this.user = { uid: Number(runAsUser?.value ?? 0), gid: Number(runAsGroup?.value ?? 0) };
+    this.processes = processes;
+    this.imageName = config.image?.userSpecifiedImage ?? "";
+    this.user = { uid: Number(runAsUser?.value ?? 0), gid, groups: [...new Set([gid, ...supplementalGroups.map(Number)])] };
     this.log = new ContainerLog(clock);
     this.#kernelClock = new ContainerClock(clock);
     this.#cpu = new CPU(clock);
@@ -70,7 +78,7 @@ export class Container implements Workload, System {
       cwd: workingDirOf(config, image),
       files,
       clock: this.clock,
-      commands: image.commands(this),
+      commands: processes.track(image.commands(this), this.user.uid),
     };
   }
 

@@ -19,11 +19,11 @@ export function writeFile(files: FileSystem, path: string, text: string): void {
 }
 
 export class MountedFiles implements FileSystem {
-  readonly #mounts: readonly Mount[];
+  readonly mounts: readonly Mount[];
 
   /** Of several mounts on one path, the last counts. */
   constructor(root: Omit<Mount, "target">, mounts: readonly Mount[]) {
-    this.#mounts = [{ ...root, target: "/" }, ...mounts].sort((one, other) => one.target.length - other.target.length);
+    this.mounts = [{ ...root, target: "/" }, ...mounts].sort((one, other) => one.target.length - other.target.length);
     for (const { target } of mounts) root.files.createDirectory(resolvePath(target, ".."));
   }
 
@@ -40,7 +40,7 @@ export class MountedFiles implements FileSystem {
   }
 
   list(path: string): string[] {
-    const mountPoints = this.#mounts.flatMap(({ target }) =>
+    const mountPoints = this.mounts.flatMap(({ target }) =>
       target !== "/" && resolvePath(target, "..") === path ? [baseName(target)] : [],
     );
     return [...new Set([...this.#access(path, "read", (files, inner) => files.list(inner)), ...mountPoints])].sort();
@@ -52,20 +52,19 @@ export class MountedFiles implements FileSystem {
 
   /** A mount point is emptied, but stays. */
   remove(path: string): void {
-    if (this.#mounts.some(({ target }) => prefixOf(target).startsWith(prefixOf(path)))) {
+    if (this.mounts.some(({ target }) => prefixOf(target).startsWith(prefixOf(path)))) {
       if (this.typeOf(path) === "directory") for (const name of this.list(path)) this.remove(resolvePath(path, name));
       throw new FileError("EACCES", path);
     }
     this.#access(path, "write", (files, inner) => files.remove(inner));
   }
 
+  mountOf(path: string): Mount {
+    return this.mounts.findLast((one) => prefixOf(path).startsWith(prefixOf(one.target))) as Mount;
+  }
+
   #access<T>(path: string, mode: "read" | "write", use: (files: FileSystem, innerPath: string) => T): T {
-    const {
-      target,
-      files,
-      source = "/",
-      isReadOnly,
-    } = this.#mounts.findLast((one) => prefixOf(path).startsWith(prefixOf(one.target))) as Mount;
+    const { target, files, source = "/", isReadOnly } = this.mountOf(path);
     if (mode === "write" && isReadOnly) throw new FileError("EROFS", path);
     try {
       return use(files, resolvePath(source, `./${path.slice(target.length)}`));

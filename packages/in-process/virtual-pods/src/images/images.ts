@@ -1,21 +1,62 @@
 // The images that virtual nodes can pull.
 import { withDefaultTag } from "@lenj/kubelet/containers";
-import { curl } from "./http-clients.js";
+import { baseName } from "@lenj/shell/files";
+import { spawn } from "@lenj/shell/spawn";
 import type { Image } from "./image.js";
-import { nginxImage } from "./nginx.js";
+import { redisImage } from "./redis.js";
 import { type Compiler, compileScript } from "./script-compiler.js";
-import { tools } from "./tools.js";
+import { publicTools } from "./tools.js";
 import { node, webImage } from "./web.js";
+import { httpdImage, httpEchoImage, nginxImage } from "./web-servers.js";
 
 const pause: Image = {
   entrypoint: ["/pause"],
   commands: () => ({ "/pause": ({ onTerminate }) => new Promise((resolve) => onTerminate?.(() => resolve(0))) }),
 };
 
-const busybox: Image = { cmd: ["sh"], commands: (system) => ({ ...tools(system), curl: curl(system) }) };
+const busybox: Image = { cmd: ["sh"], commands: publicTools };
+/** Its entrypoint runs the arguments as a command, or else passes them to curl. */
+const curlImage: Image = {
+  entrypoint: ["/entrypoint.sh"],
+  uid: 100,
+  commands: (system) => ({
+    ...publicTools(system),
+    "/entrypoint.sh": ({ args, ...parent }) =>
+      spawn(Object.hasOwn(parent.commands, baseName(args[0] ?? "")) ? args : ["curl", ...args], parent),
+  }),
+};
+const withBash: Image = { ...busybox, cmd: ["bash"] };
 
-/** What counts as a release of a public image. Tutorials break rollouts with tags such as 1.161, which must not match. */
-const releaseTag = /:(latest|stable|mainline|alpine|musl|glibc|uclibc|[13](\.\d\d?){0,2})(-(alpine|musl|glibc|uclibc))?$/;
+/** Each stand-in for a public image, with a pattern for its major versions. */
+const publicImages: readonly (readonly [name: string, majors: string, image: Image])[] = [
+  ["registry.k8s.io/pause", "3", pause],
+  ["busybox", "1", busybox],
+  ["alpine", "3", busybox],
+  ["bash", "[45]", withBash],
+  ["debian", "1[0-3]", withBash],
+  ["ubuntu", "1[68]|2[0-6]", withBash],
+  ["curlimages/curl", "7\\.\\d\\d|8", curlImage],
+  ["nicolaka/netshoot", "v0", withBash],
+  ["dnsutils", "1", busybox],
+  ["nginx", "1", nginxImage(80, 0)],
+  ["nginxinc/nginx-unprivileged", "1", nginxImage(8080, 101)],
+  ["httpd", "2", httpdImage],
+  ["hashicorp/http-echo", "[01]", httpEchoImage],
+  ["redis", "[3-8]", redisImage],
+];
+
+const variant = "latest|stable|mainline|alpine[\\d.]*|musl|glibc|uclibc|slim|perl|bullseye|bookworm|trixie|focal|jammy|noble";
+
+/** Tutorials break rollouts with tags such as 1.91 and 1.161, which must not match. */
+const isRelease = (tag: string, majors: string): boolean =>
+  new RegExp(`^(${variant}|(${majors})(\\.[0-3]?\\d(\\.\\d\\d?)?)?)(-(${variant}))*$`).test(tag);
+
+/** Tutorials pull busybox and dnsutils from several repositories. */
+const withoutMirror = (name: string): string =>
+  name
+    .replace(/^(registry\.k8s\.io|(k8s\.)?gcr\.io|tutum)\/([\w-]+\/)?(jessie-)?(?=(busybox|dnsutils):)/, "")
+    .replace(/^radial\/busyboxplus:(curl|latest)$/, "busybox:latest");
+
 const scriptPath = "/app/main.js";
 
 const canonical = (name: string): string => withDefaultTag(name).replace(/^(docker\.io\/)?(library\/)?/, "");
@@ -29,24 +70,22 @@ export class Images {
     return compileScript(source);
   };
 
-  /** A name without a tag stands for all releases. */
   readonly #images = new Map<string, Image>([
     ["lenj.local/web:1", webImage("1", this.#compile)],
     ["lenj.local/web:2", webImage("2", this.#compile)],
     ["lenj.local/web:latest", webImage("2", this.#compile)],
     ["lenj.local/pause:1", pause],
-    ["registry.k8s.io/pause", pause],
-    ["busybox", busybox],
-    ["nginx", nginxImage],
   ]);
 
   names(): string[] {
-    return [...this.#images.keys()];
+    return [...publicImages.map(([name]) => name), ...this.#images.keys()];
   }
 
   /** Throws if there is none. */
   get(name: string): Image {
-    const image = this.#images.get(canonical(name)) ?? this.#images.get(canonical(name).replace(releaseTag, ""));
+    const [repository, tag = ""] = withoutMirror(canonical(name)).split(":");
+    const image =
+      this.#images.get(canonical(name)) ?? publicImages.find(([known, majors]) => known === repository && isRelease(tag, majors))?.[2];
     if (image === undefined) throw new Error(`${name}: not found. The simulated images are: ${this.names().join(", ")}`);
     return image;
   }

@@ -9,6 +9,7 @@ import type { FileSystem } from "@lenj/shell/process";
 import { Container, workingDirOf } from "../containers/container.js";
 import { execIn } from "../containers/exec.js";
 import { type Mount, MountedFiles } from "../containers/mounts.js";
+import { ProcessTable } from "../containers/processes.js";
 import type { Images } from "../images/images.js";
 import { type Host, NetworkNamespace } from "../network/network.js";
 
@@ -17,6 +18,8 @@ interface Sandbox {
   readonly hostname: string;
   /** The files that the runtime writes for all its containers. */
   readonly etc: FileSystem;
+  /** For `shareProcessNamespace`. PID 1 is reserved for the sandbox. */
+  readonly processes: ProcessTable;
 }
 
 export interface RunningPod {
@@ -28,6 +31,8 @@ export interface RunningPod {
 
 const sandboxStartMs = 300;
 const pullMs = 200;
+/** NamespaceMode.POD of the CRI. */
+const podNamespaceMode = 0;
 
 export class VirtualRuntime extends MemoryRuntime<Container> {
   readonly #sandboxes = new Map<string, Sandbox>();
@@ -65,7 +70,7 @@ export class VirtualRuntime extends MemoryRuntime<Container> {
     for (const { hostPort = 0, containerPort = 0 } of config.portMappings ?? []) namespace.hostPorts.set(hostPort, containerPort);
     const hostname = config.hostname || this.facts.hostname;
     const etc = new MemoryFiles({ "/hostname": `${hostname}\n`, "/resolv.conf": formatResolvConf(config.dnsConfig ?? {}) });
-    this.#sandboxes.set(id, { namespace, hostname, etc });
+    this.#sandboxes.set(id, { namespace, hostname, etc, processes: new ProcessTable(2) });
     return id;
   }
 
@@ -92,8 +97,7 @@ export class VirtualRuntime extends MemoryRuntime<Container> {
 
   async pullImage(name: string): Promise<string> {
     await delay(this.ports.clock, pullMs);
-    this.images.get(name);
-    return this.addImage(name, 0n);
+    return this.addImage(name, BigInt(this.images.get(name).uid ?? 0));
   }
 
   async execSync(id: string, command: readonly string[], timeoutSeconds: number, { signal }: CallLimits = {}): Promise<CommandResult> {
@@ -121,7 +125,9 @@ export class VirtualRuntime extends MemoryRuntime<Container> {
       ...sandbox.etc.list("/").map((name) => ({ target: `/etc/${name}`, files: sandbox.etc, source: `/${name}` })),
       ...(config.mounts ?? []).map((mount) => this.#mount(mount)),
     ]);
-    return new Container({ ...sandbox, config, image, files, node: this.facts });
+    const { pid, targetId = "" } = config.linux?.securityContext?.namespaceOptions ?? {};
+    const processes = pid === podNamespaceMode ? sandbox.processes : (this.find(targetId)?.workload.processes ?? new ProcessTable());
+    return new Container({ ...sandbox, config, image, files, processes, node: this.facts });
   }
 
   #mount({ containerPath = "", hostPath, readonly: isReadOnly = false }: Draft<cri.Mount>): Mount {
