@@ -21,12 +21,16 @@ const refuse =
     return 127;
   };
 
+const echoOptions = new Map(Object.entries({ "-e": [], "-en": ["-n"], "-ne": ["-n"] }));
+
 export const bashHabits: Readonly<Record<string, Command>> = {
   ...Object.fromEntries(Object.entries(reasons).map(([name, reason]) => [name, refuse(name, reason)])),
   // This echo always interprets escapes, aliases are always expanded, and completion is built in.
-  echo: (call) => echo({ ...call, args: call.args[0] === "-e" ? call.args.slice(1) : call.args }),
+  echo: (call) => echo({ ...call, args: call.args.flatMap((arg, index) => (index === 0 ? (echoOptions.get(arg) ?? arg) : arg)) }),
   shopt: (call) => (call.args.join(" ") === "-s expand_aliases" ? 0 : refuse("other shell options", "Its shell is not bash.")(call)),
   complete: () => 0,
+  command: ({ args: [first = "true", ...args], ...parent }) => spawn([first === "-v" ? "which" : first, ...args], parent),
   // There is only one user.
+  whoami: (call) => echo({ ...call, args: ["student"] }),
   sudo: ({ args, ...parent }) => spawn(["env", ...args], parent),
 };
