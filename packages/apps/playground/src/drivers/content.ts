@@ -4,10 +4,13 @@ import { readdirSync, readFileSync } from "node:fs";
 import { lenjPath } from "@lenj/base/installation";
 import { listUnits } from "@lenj/course/catalog";
 import { readCourse } from "@lenj/course/drivers/course-files";
+import type { Unit } from "@lenj/course/unit";
 import type { Content, PageContent, Texts } from "../session/home.js";
 
 /** They need an image, an ingress proxy or a CSI driver that only a lab has. */
 const labOnly = /^(database|gateway|ingress|volume-snapshot)/;
+/** The parts of a unit that only the worker needs, which parses the text itself. */
+const unshown = /^(setup|cleanup|checks|alternatives|wrongRepairs)$/;
 
 export function readContent(): Content {
   const paths = ["examples/", "examples/experiments/"].flatMap((directory) =>
@@ -22,10 +25,8 @@ export function readContent(): Content {
 
 export function readPageContent(): PageContent {
   const { examples, course } = readContent();
-  const units = listUnits(course).map((unit) => ({ ...unit, setup: [], cleanup: [] }));
-  const files = Object.entries(course)
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([path, text]) => ({ path, text, unit: units.find((unit) => unit.path === path) }));
+  const units = JSON.parse(JSON.stringify(listUnits(course), (key, value: unknown) => (unshown.test(key) ? [] : value))) as Unit[];
+  const files = units.map((unit) => ({ path: unit.path, text: course[unit.path] ?? "", unit }));
   return { examples, files, diagrams: courseFiles(".svg") };
 }
 

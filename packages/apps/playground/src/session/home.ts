@@ -16,7 +16,7 @@ export interface Content {
 export interface PageContent {
   readonly examples: Texts;
   /** Each unit stands beside its text, so that gzip stores their words only once. */
-  readonly files: readonly { readonly path: string; readonly text: string; readonly unit: Unit | undefined }[];
+  readonly files: readonly { readonly path: string; readonly text: string; readonly unit: Unit }[];
   readonly diagrams: Texts;
 }
 

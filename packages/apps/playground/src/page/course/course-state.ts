@@ -10,7 +10,7 @@ import { load, store, storedSignal } from "../state/storage.js";
 const embedded = document.getElementById("course")?.textContent ?? "";
 const { files, diagrams } = JSON.parse(embedded) as PageContent;
 
-export const course = { units: files.flatMap(({ unit }) => unit ?? []), diagrams };
+export const course = { units: files.map(({ unit }) => unit), diagrams };
 /** Whether a lesson lists a file with exactly this text. */
 export const isCourseFile = (text: string): boolean => embedded.includes(JSON.stringify(text).replaceAll("<", "\\u003c"));
 /** The path of the unit that the pane shows. Empty for the list. */
