@@ -3,7 +3,17 @@
 // J1. The caller chooses the algorithm. A token whose header names another one is rejected.
 // Source: RFC 7515, RFC 7518 §3.
 
-import { constants, createHash, createHmac, createPublicKey, type KeyObject, sign, timingSafeEqual, verify } from "node:crypto";
+import {
+  constants,
+  createHash,
+  createHmac,
+  createPublicKey,
+  createSecretKey,
+  type KeyObject,
+  sign,
+  timingSafeEqual,
+  verify,
+} from "node:crypto";
 import { attempt } from "@lenj/base";
 
 export type JWTAlgorithm = `${"RS" | "PS" | "ES" | "HS"}${256 | 384 | 512}` | "EdDSA";
@@ -21,6 +31,9 @@ export function serviceAccountKey(key: KeyObject): Required<JWTKey> {
   const der = (key.type === "private" ? createPublicKey(key) : key).export({ type: "spki", format: "der" });
   return { algorithm: key.asymmetricKeyType === "ec" ? "ES256" : "RS256", key, id: createHash("sha256").update(der).digest("base64url") };
 }
+
+/** An HS256 key, the only kind that a browser has (jwt.web.ts). */
+export const sharedKey = (secret: string): JWTKey => ({ algorithm: "HS256", key: createSecretKey(secret, "utf8") });
 
 /** `header` holds additional header parameters, such as `typ`. */
 export function signJWT(key: JWTKey, claims: object, header: object = {}): string {

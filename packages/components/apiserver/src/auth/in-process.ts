@@ -1,5 +1,6 @@
-// Authentication and authorization of an api-server inside a test: client certificates only, and no files.
-import type { Clock } from "@lenj/base";
+// Authentication and authorization of an api-server inside a test: without files, and with tokens only if it is given a secret.
+import type { Clock, Random } from "@lenj/base";
+import { sharedKey } from "@lenj/component-base/jwt";
 import { namespacesHook, priorityClassesHook } from "../bootstrap/system-objects.js";
 import { privilegedGroupAuthorizer, unionOf } from "./authorization/union.js";
 import { NodeAuthorizer } from "./node/authorizer.js";
@@ -7,6 +8,8 @@ import type { Authenticator, AuthModule, Authorizer, ObjectReader } from "./port
 import { RBACAuthorizer } from "./rbac/authorizer.js";
 import { createRolesHook, rolesHook } from "./rbac/bootstrap.js";
 import { reviewHandlers } from "./reviews/handlers.js";
+import { checkBoundToken } from "./service-accounts/bound-tokens.js";
+import { tokenRequestHandler } from "./service-accounts/token-requests.js";
 
 const authenticator: Authenticator = {
   authenticate: ({ clientCertificate: shown }) =>
@@ -57,4 +60,26 @@ export function createNodeAndRBACAuth(reader: ObjectReader, clock: Clock): AuthM
       for (const one of indexed) one.close();
     },
   };
+}
+
+/** Adds service account tokens, signed with HS256: TokenRequest, TokenReview and bearer authentication. */
+export function withTokens(
+  auth: AuthModule,
+  secret: string,
+  ports: { readonly reader: ObjectReader; readonly clock: Clock; readonly random: Random },
+): AuthModule {
+  const { reader, clock } = ports;
+  const key = sharedKey(secret);
+  const keys = { signing: key, verifying: [key] };
+  const issuer = "https://kubernetes.default.svc.cluster.local";
+  const settings = { issuers: [issuer], audiences: [issuer] } as const;
+  const check = checkBoundToken(key, reader, clock);
+  const either: Authenticator = {
+    authenticate: (credentials, signal) =>
+      credentials.bearerToken === undefined
+        ? auth.authenticator.authenticate(credentials, signal)
+        : check(credentials.bearerToken, settings.audiences, signal),
+  };
+  const reviews = reviewHandlers({ ...auth, ...settings, authenticator: either, serviceAccounts: { check }, clock });
+  return { ...auth, authenticator: either, reviews: reviews.set("/serviceaccounts/token", tokenRequestHandler(keys, settings, ports)) };
 }
