@@ -2,10 +2,11 @@
 //
 // B1. The backup is written to new disks first, so a bad file leaves the lab running.
 import { delay } from "@lenj/base";
-import { concatBytes, equalBytes } from "@lenj/base/bytes";
+import { concatBytes, decodeUTF8, equalBytes } from "@lenj/base/bytes";
 import { createHash } from "@lenj/base/hash";
 import { BoltReader } from "@lenj/bbolt";
 import { type LabClient, LabError } from "@lenj/lab";
+import { crc32c, decodeMain } from "@lenj/mvcc";
 import { writeLog, writeState } from "@lenj/store/testing";
 import type { APIServers } from "./api/api-servers.js";
 import { startProcesses } from "./bring-up.js";
@@ -39,12 +40,28 @@ export async function restoreBackup(file: Uint8Array, servers: APIServers, mirro
   await startProcesses(servers);
 }
 
-async function openBackup(file: Uint8Array): Promise<BoltReader> {
+/** What `etcdutl snapshot status` reports. */
+export async function backupStatus(file: Uint8Array): Promise<Record<"hash" | "revision" | "totalKey" | "totalSize", number>> {
+  const reader = await openBackup(file, "read the snapshot");
+  const status = { hash: 0, revision: 0, totalKey: 0, totalSize: reader.sizeBytes };
+  for await (const { name, bucket } of reader.buckets()) {
+    status.hash = crc32c(name, status.hash);
+    for await (const entries of reader.entries(bucket))
+      for (const { key, value } of entries) {
+        status.hash = crc32c(value, crc32c(key, status.hash));
+        status.totalKey++;
+        if (decodeUTF8(name) === "key") status.revision = decodeMain(key);
+      }
+  }
+  return status;
+}
+
+async function openBackup(file: Uint8Array, purpose = "restore"): Promise<BoltReader> {
   const database = concatBytes([file.subarray(0, -hashBytes)]);
   if (!equalBytes(createHash("sha256").update(database).digest(), file.subarray(-hashBytes)))
     throw new LabError(
       "INVALID_ARGUMENT",
-      "Cannot restore: the file is not a store snapshot, or it is damaged (its SHA-256 does not match)",
+      `Cannot ${purpose}: the file is not a store snapshot, or it is damaged (its SHA-256 does not match)`,
     );
   return await BoltReader.open({ sizeBytes: database.length, read: async (offset, length) => database.subarray(offset, offset + length) });
 }

@@ -9,6 +9,7 @@ import { certificate } from "@lenj/virtual-world";
 import { APILink } from "./api/api-link.js";
 import type { APIServers } from "./api/api-servers.js";
 import type { Program, ProgramPorts } from "./kernel/lab-process.js";
+import { createNotary } from "./pki/notary.js";
 
 type Start = (ports: ProgramPorts & { readonly client: ApiClient }, link: APILink) => Program;
 
@@ -37,10 +38,11 @@ export function addComponents(servers: APIServers): void {
     };
     supervisor.add({ name, kind, boot }, address);
   };
+  const notary = createNotary(supervisor);
   add("controller-manager-1", "controller-manager", controllerManagerAddress, systemUser("kube-controller-manager"), (ports, link) => {
     const clientOf = (account: string): ApiClient => link.clientOf(serviceAccount(account, "kube-controller-manager"));
     const external = <T>(work: Promise<T>): Promise<T> => supervisor.loop.external(ports.clock, work);
-    return startControllers({ ...ports, external, clientOf, discovery: link, config: controllerConfig }, candidateOf(ports));
+    return startControllers({ ...ports, external, clientOf, notary, discovery: link, config: controllerConfig }, candidateOf(ports));
   });
   add("scheduler-1", "scheduler", schedulerAddress, systemUser("kube-scheduler"), (ports) => startScheduler(ports, candidateOf(ports)));
   add("dns-1", "dns", dnsAddress(1), serviceAccount("coredns", "lenj-dns"), (ports) => nodes.pods.startDNS(dnsAddress(1), ports));

@@ -20,8 +20,9 @@ export function createObserver(servers: APIServers, mirror: Mirror, lab: LabServ
   const { loop, events } = servers.supervisor;
   const clock = loop.observerClock;
   const start = async (): Promise<{ readonly server: APIServer; readonly client: ApiClient }> => {
-    const settings = servers.settings(clock);
-    const server = await assembleAPIServer({ clock, random: new SeededRandom(0), logger: silentLogger, storage: mirror, settings });
+    const random = new SeededRandom(0);
+    const settings = servers.settings(clock, random);
+    const server = await assembleAPIServer({ clock, random, logger: silentLogger, storage: mirror, settings });
     // Its caches and custom resources load in promise jobs.
     await delay(clock, 0);
     return { server, client: createInProcessClient(server, administrator) };

@@ -61,6 +61,8 @@ export interface VirtualLab {
   /** Like the calls of `user`, using a node or defining an image is part of the simulation. */
   readonly nodes: ReadonlyMap<string, VirtualNode>;
   readonly images: VirtualPods["images"];
+  /** The listener runs inside the simulation, whenever a kubelet reports that it cannot pull an image. */
+  onPullFailure(listener: (image: string) => void): void;
   /** Sends an HTTP request into the cluster, from the node with the fewest faults. */
   readonly fetch: VirtualNode["fetch"];
   traceHash(): string;

@@ -4,7 +4,7 @@ import { APILink } from "./api/api-link.js";
 import { APIServers } from "./api/api-servers.js";
 import { administrator } from "./api/exchange.js";
 import { createBackend } from "./backend/backend.js";
-import { recordStatusChanges, recordWrites } from "./backend/reactions.js";
+import { recordStatusChanges, recordWrites, watchPullFailures } from "./backend/reactions.js";
 import { Supervisor } from "./backend/supervisor.js";
 import { restoreBackup } from "./backup.js";
 import { bringUp } from "./bring-up.js";
@@ -26,6 +26,7 @@ export async function startVirtualLab(options: VirtualLabOptions): Promise<Virtu
   const stores = createStoreHosts({ supervisor, mirror, checker: options.raftChecker });
   const nodes = new Nodes(supervisor, checkInteger("nodes", options.nodes ?? 3, 1, 250));
   const servers = new APIServers(supervisor, stores, nodes, {
+    seed: options.seed,
     apiServers: checkInteger("apiServers", options.apiServers ?? 1, 1, 5),
     evictionAfterSeconds: checkInteger("evictionAfterSeconds", options.evictionAfterSeconds ?? 300, 0, 2 ** 31 - 1),
   });
@@ -60,6 +61,7 @@ export async function startVirtualLab(options: VirtualLabOptions): Promise<Virtu
     observer,
     nodes: nodes.byName,
     images: nodes.pods.images,
+    onPullFailure: (listener) => watchPullFailures(mirror, listener),
     fetch: nodes.fetch,
     runUntil: (timeMs, isDone) => loop.run(timeMs, isDone),
     skipTo: (timeMs) => loop.skipTo(timeMs),

@@ -2,8 +2,8 @@
 import type { APIServer, APIServerSettings } from "@lenj/apiserver/assembly";
 import { runCompactor } from "@lenj/apiserver/compactor";
 import { EtcdStorage } from "@lenj/apiserver/etcd-storage";
-import { createNodeAndRBACAuth } from "@lenj/apiserver/in-process-auth";
-import { type Clock, delay } from "@lenj/base";
+import { createNodeAndRBACAuth, withTokens } from "@lenj/apiserver/in-process-auth";
+import { type Clock, delay, type Random } from "@lenj/base";
 import { startAPIServer } from "@lenj/cluster/control-plane";
 import { HealthChecks } from "@lenj/component-base";
 import type { ApiFaultRule } from "@lenj/faults";
@@ -16,6 +16,7 @@ import { keyRoot } from "../store/mirror.js";
 import { connectStore, storeEndpoints } from "../store/store-client.js";
 import type { StoreHost } from "../store/store-host.js";
 import { NodeRelay } from "./node-relay.js";
+import { restrictSubjects } from "./subject-restriction.js";
 
 const compactionIntervalMs = 300_000;
 const readinessPeriodMs = 100;
@@ -23,6 +24,7 @@ const readinessPeriodMs = 100;
 export type ServerProcess = LabProcess<Program & { readonly server: APIServer }>;
 
 export interface ServerOptions {
+  readonly seed: number;
   readonly apiServers: number;
   readonly evictionAfterSeconds: number;
 }
@@ -65,15 +67,19 @@ export class APIServers {
   }
 
   /** What the observer's server, which has no host, shares with the others. */
-  settings(clock: Clock, host?: string): Partial<APIServerSettings> {
+  settings(clock: Clock, random: Random, host?: string): Partial<APIServerSettings> {
     const relay = new NodeRelay(this.nodes, host);
-    const { evictionAfterSeconds: seconds } = this.options;
+    const { seed, evictionAfterSeconds: seconds } = this.options;
     return {
       relay,
       askKubelet: relay.askKubelet,
       kubelets: { preferredAddressTypes: ["InternalIP"], cert: undefined, key: undefined, ca: undefined, connectTimeoutMs: 0 },
-      createAuth: async ({ reader }) => createNodeAndRBACAuth(reader, clock),
-      admission: { enabled: ["NodeRestriction"], disabled: [], tolerationSeconds: { notReady: seconds, unreachable: seconds } },
+      createAuth: async ({ reader }) => withTokens(createNodeAndRBACAuth(reader, clock), `virtual lab ${seed}`, { reader, clock, random }),
+      admission: {
+        enabled: ["NodeRestriction"],
+        disabled: ["CertificateSubjectRestriction"],
+        tolerationSeconds: { notReady: seconds, unreachable: seconds },
+      },
       createWebhooks: () => ({ call: () => Promise.reject(new Error("a virtual lab cannot call webhooks")), close: () => {} }),
       build: { commit: "", buildDate: "1970-01-01T00:00:00Z", runtimeVersion: "virtual", platform: "linux/amd64" },
     };
@@ -90,11 +96,12 @@ export class APIServers {
       health,
       storage: new EtcdStorage(client, clock, storeEndpoints, logger, keyRoot, random),
       settings: {
-        ...this.settings(clock, incarnation.host),
+        ...this.settings(clock, random, incarnation.host),
         loadDescriptions: () => incarnation.loop.external(clock, loadDescriptions()),
         compact: (signal, isPaused) => runCompactor({ client, clock, logger, isPaused, intervalMs: compactionIntervalMs }, signal),
       },
     });
+    restrictSubjects(server);
     do await delay(clock, readinessPeriodMs);
     while (!(await health.report("readyz", { exclude: ["etcd"] })).healthy);
     server.faults.set(this.#rules);

@@ -23,6 +23,14 @@ export function recordWrites(supervisor: Supervisor, mirror: Mirror): void {
   });
 }
 
+export function watchPullFailures(mirror: Mirror, listener: (image: string) => void): void {
+  mirror.listeners.add((change) => {
+    if (!change.key.startsWith(`${keyRoot}events/`)) return;
+    const [, image] = /^Failed to pull image "(.+?)"/.exec(decodeObject<corev1.Event>(change)?.message ?? "") ?? [];
+    if (image !== undefined) listener(image);
+  });
+}
+
 /** Runs as long as virtual time does. */
 export async function recordStatusChanges(supervisor: Supervisor, lab: LabService): Promise<never> {
   for (let before = await lab.status(); ; ) {
