@@ -19,10 +19,14 @@ import { startVirtualLab } from "@lenj/virtual-lab/virtual-lab";
 import type { Input, TerminalId } from "../replay/recording.js";
 import { bashHabits } from "../terminal/bash-habits.js";
 import { Editor } from "../terminal/editor.js";
+import { etcdutl } from "../terminal/etcd-snapshots.js";
 import { createEtcdctl, storeMembers, withFlagsLast } from "../terminal/etcdctl.js";
 import { greeting, help } from "../terminal/help.js";
 import { printHistory } from "../terminal/history.js";
-import { createLenj, runOnNode } from "../terminal/lenj.js";
+import { ImageNotices } from "../terminal/image-notices.js";
+import { createLenj } from "../terminal/lenj.js";
+import { createSSH, runOnNode, sudo } from "../terminal/node-shell.js";
+import { createOpenSSL } from "../terminal/openssl.js";
 import { forwardPortIn } from "../terminal/port-forward.js";
 import { type Program, runProgram } from "../terminal/program.js";
 import { clearScreen, secondTerminalEnv, Terminal, terminalOf } from "../terminal/terminal.js";
@@ -72,6 +76,7 @@ export class Session {
   /** Receives the replies to the dashboard's commands. */
   onReply: ((reply: Reply) => void) | undefined;
   readonly #dashboard: Dispatcher;
+  readonly #imageNotices: ImageNotices;
 
   constructor(
     readonly lab: VirtualLab,
@@ -82,6 +87,7 @@ export class Session {
     if (options.allowsCode === false) lab.images.beforeCompile = (source) => this.#refuseCode(source);
     this.seed = options.seed;
     this.files = new HomeFiles(examples);
+    this.#imageNotices = new ImageNotices(lab, (text) => this.terminal.notify(text));
     this.kubectl = this.#kubectlIn("default");
     const kubectl: Command = (process) => this.kubectl(process);
     const lenj = createLenj({
@@ -90,12 +96,12 @@ export class Session {
       namespace: () => this.kubectl.namespace(),
       learn: (process) => this.#learn(process),
     });
-    const etcdctl = createEtcdctl((endpoints) => user.etcd(endpoints));
+    const etcdctl = createEtcdctl((endpoints) => user.etcd(endpoints), user.saveBackup);
     const onFirstNode =
       (name: string): Command =>
       (process) =>
         runOnNode(lab, { ...process, args: ["node-1", name, ...process.args] });
-    this.programs = [lenj, etcdctl];
+    this.programs = [lenj, etcdctl, etcdutl];
     this.learnHost = this.#createLearnHost((process) => runProgram(lenj, process));
     this.commands = {
       ...terminalCommands,
@@ -104,8 +110,11 @@ export class Session {
       kubectl,
       lenj: this.learnHost.lenj,
       etcdctl: (process) => runProgram(etcdctl, { ...process, args: withFlagsLast(process.args) }),
-      curl: onFirstNode("curl"),
-      wget: onFirstNode("wget"),
+      etcdutl: (process) => runProgram(etcdutl, { ...process, args: withFlagsLast(process.args) }),
+      ...Object.fromEntries(["curl", "wget", "systemctl", "journalctl", "crictl"].map((name) => [name, onFirstNode(name)])),
+      sudo,
+      ssh: createSSH(lab),
+      openssl: createOpenSSL(new SeededRandom(~options.seed)),
       help: print(help),
       history: (call) => printHistory(this.terminals[terminalOf(call.env)].history, call),
       clear: print(clearScreen),
@@ -173,9 +182,9 @@ export class Session {
     this.editor.onSaved(path, text);
   }
 
-  #kubectlIn(namespace: string): Kubectl {
+  #kubectlIn(namespace: string, transport = this.lab.user.transport): Kubectl {
     return createKubectl({
-      transport: this.lab.user.transport,
+      transport,
       namespace,
       edit: this.editor.editText,
       forwardPort: forwardPortIn(this.lab),
@@ -205,7 +214,7 @@ export class Session {
       lab: this.lab.user.lab,
       hasContainers: false,
       state: { read: () => state, write: (text) => (state = text) },
-      kubectl: (namespace) => this.#kubectlIn(namespace),
+      kubectl: (namespace) => this.#kubectlIn(namespace, this.#imageNotices.silencing(this.lab.user.transport)),
       lenj,
       useNamespace: (namespace): undefined => {
         this.kubectl = this.#kubectlIn(namespace);

@@ -4,14 +4,9 @@ import { spawn } from "@lenj/shell/spawn";
 import { echo } from "@lenj/shell/utilities/output";
 
 const inLab = "Use it with a lab, which `lenj up` starts.";
-const ofHost = "Its nodes have no operating system. Use `lenj status`, and `lenj logs node-1/kubelet`.";
 const reasons: Readonly<Record<string, string>> = {
-  crictl: "Its containers are simulated. Use `kubectl get pods -A -o wide`.",
   helm: `It runs no native executables. ${inLab}`,
-  journalctl: ofHost,
-  kubeadm: "Its cluster was not created by kubeadm, and has no certificates.",
-  openssl: `It runs no native executables. ${inLab}`,
-  systemctl: ofHost,
+  kubeadm: "Its cluster was not created by kubeadm, and has no certificate files.",
 };
 
 const refuse =

@@ -38,7 +38,10 @@ itNeeding(
       await eventually("the store", () => real("etcdctl get a").status === 0, 90_000);
       const expected = real(script);
       expect(expected.status).toBe(0);
-      const program = createEtcdctl(() => createEtcdClient({ endpoints: [url] }));
+      const program = createEtcdctl(
+        () => createEtcdClient({ endpoints: [url] }),
+        () => Promise.reject(new Error("the script saves no snapshot")),
+      );
       const shell = new Shell({
         files: new MemoryFiles(),
         clock: new SystemClock(),

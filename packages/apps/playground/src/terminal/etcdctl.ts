@@ -1,4 +1,5 @@
 // The everyday commands of etcdctl, with its output. They use all members of the lab's store unless --endpoints is given.
+import { messageOf } from "@lenj/base";
 import { type Bytes, decodeUTF8, encodeUTF8 } from "@lenj/base/bytes";
 import { type CallOptions, type EtcdClient, prefixEnd } from "@lenj/etcd-client";
 import { ordinals, storeAddress, storePorts } from "@lenj/lab";
@@ -6,12 +7,18 @@ import { parseMilliseconds, parseWholeNumber } from "@lenj/lab-commands/parsers"
 import type { OptionSyntax, Runnable } from "@lenj/lab-commands/syntax";
 import { readAll } from "@lenj/shell/process";
 import { formatBytes, formatTable } from "@lenj/store/print-status";
+import { oneOf, snapshotRestore, snapshotStatus, writeSnapshot } from "./etcd-snapshots.js";
 import type { Program, ProgramContext, Subcommand } from "./program.js";
+
+type Connect = (endpoints: readonly string[]) => EtcdClient;
+type SaveBackup = (endpoint?: string) => Promise<Uint8Array>;
 
 interface Context extends ProgramContext {
   readonly etcd: EtcdClient;
   readonly endpoints: readonly string[];
   readonly call: CallOptions;
+  readonly connect: Connect;
+  readonly saveBackup: SaveBackup;
 }
 
 interface Flags {
@@ -32,19 +39,13 @@ type Range = [key: string, end?: string];
 const endpointOf = (member: number): string => `https://${storeAddress(member)}:${storePorts.client}`;
 export const storeMembers = ordinals(3).map((member) => ({ name: `store-${member}`, endpoint: endpointOf(member) }));
 
-const oneOf =
-  (...choices: string[]) =>
-  (text: string): string => {
-    if (!choices.includes(text)) throw new Error(`Must be ${choices.join(" or ")}.`);
-    return text;
-  };
-
 const range = [{ usage: "<key>" }, { usage: "[range_end]" }];
 const prefix: OptionSyntax = { usage: "--prefix", help: "select all keys that start with the key" };
 const writeOut: OptionSyntax = { usage: "-w, --write-out <format>", help: "simple (default) or table", parse: oneOf("simple", "table") };
 const commonOptions: readonly OptionSyntax[] = [
   { usage: "--endpoints <list>", help: `members to use, such as store-1 or ${endpointOf(1)} (default: all)` },
   { usage: "--command-timeout <duration>", help: "how long to wait for a response (default: 5s)", parse: parseMilliseconds },
+  ...["cacert", "cert", "key"].map((name) => ({ usage: `--${name} <file>`, help: "ignored: the playground's store has no TLS" })),
 ];
 
 const commands: readonly Runnable<Context>[] = [
@@ -103,6 +104,22 @@ const commands: readonly Runnable<Context>[] = [
     run: showEndpoints,
   },
   {
+    name: "endpoint health",
+    description: "check that each member can serve a linearizable read",
+    options: [writeOut, { usage: "--cluster", help: "use all members" }],
+    run: checkEndpoints,
+  },
+  {
+    name: "snapshot save",
+    description: "save a backup of the store",
+    arguments: [{ usage: "<file>" }],
+    async run(context, [file]: [string]) {
+      const { endpoints, saveBackup } = context;
+      writeSnapshot(context, file, await saveBackup(endpoints.length === 1 ? endpoints[0] : undefined));
+    },
+  },
+  snapshotStatus,
+  {
     name: "member list",
     description: "list the members of the store",
     options: [writeOut],
@@ -121,18 +138,26 @@ const commands: readonly Runnable<Context>[] = [
   },
 ];
 
-export function createEtcdctl(connect: (endpoints: readonly string[]) => EtcdClient): Program {
+export function createEtcdctl(connect: Connect, saveBackup: SaveBackup): Program {
   const connected = commands.map(
     (command): Subcommand => ({
       ...command,
       options: [...(command.options ?? []), ...commonOptions],
       async run(context, args, flags: Flags) {
         const endpoints =
-          (flags.cluster ? undefined : flags.endpoints)?.split(",").map(resolveEndpoint) ?? storeMembers.map(({ endpoint }) => endpoint);
+          (flags.cluster ? undefined : (flags.endpoints ?? context.env["ETCDCTL_ENDPOINTS"]))?.split(",").map(resolveEndpoint) ??
+          storeMembers.map(({ endpoint }) => endpoint);
         const etcd = connect(endpoints);
         try {
           await command.run(
-            { ...context, etcd, endpoints, call: { signal: context.signal, timeoutMs: flags.commandTimeout ?? 5_000 } },
+            {
+              ...context,
+              etcd,
+              endpoints,
+              connect,
+              saveBackup,
+              call: { signal: context.signal, timeoutMs: flags.commandTimeout ?? 5_000 },
+            },
             args,
             flags,
           );
@@ -146,8 +171,7 @@ export function createEtcdctl(connect: (endpoints: readonly string[]) => EtcdCli
     name: "etcdctl",
     description: "Read and write the cluster's store directly.",
     errorPrefix: "Error",
-    groups: { "Commands:": connected },
-    alternatives: new Map([["snapshot", "Use `lenj store snapshot save`."]]),
+    groups: { "Commands:": [...connected, snapshotRestore] },
   };
 }
 
@@ -198,7 +222,25 @@ async function showEndpoints({ etcd, call, endpoints, stdout, stderr, fail, sign
   );
 }
 
+async function checkEndpoints({ connect, call, endpoints, clock, stdout, fail, signal }: Context, _: unknown, flags: Flags): Promise<void> {
+  const rows: string[][] = [];
+  for (const endpoint of endpoints) {
+    const [etcd, startMs] = [connect([endpoint]), clock.monotonicMs()];
+    const problem = await etcd.range({ key: encodeUTF8("health") }, call).then(() => "", messageOf);
+    const took = `${Math.round(clock.monotonicMs() - startMs)}ms`;
+    await etcd.close();
+    signal.throwIfAborted();
+    if (problem !== "") fail();
+    const verdict =
+      problem === "" ? `healthy: successfully committed proposal: took = ${took}` : `unhealthy: failed to commit proposal: ${problem}`;
+    rows.push(flags.writeOut === "table" ? [endpoint, String(problem === ""), took, problem] : [`${endpoint} is ${verdict}`]);
+  }
+  stdout(formatRows(["ENDPOINT", "HEALTH", "TOOK", "ERROR"], rows, flags));
+}
+
+/** As on a control plane node, localhost is the first member. */
 function resolveEndpoint(text: string): string {
+  if (/^(https?:\/\/)?(\[?127\.0\.0\.1\]?|localhost):2379$/.test(text)) return endpointOf(1);
   const member = storeMembers.find(({ name, endpoint }) => [name, endpoint, endpoint.replace("https://", "")].includes(text));
   if (member === undefined)
     throw new Error(`Unknown endpoint ${JSON.stringify(text)}: must be one of ${storeMembers.flatMap(Object.values).join(", ")}`);

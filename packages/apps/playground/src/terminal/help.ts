@@ -9,6 +9,10 @@ export const help = `Commands:
   lenj image   write your own image     lenj image define --help
   etcdctl      read the store           etcdctl get /registry/ --prefix --keys-only
   curl, wget   send HTTP from node-1    curl http://CLUSTER-IP
+  ssh NODE     work on a node           ssh node-2 systemctl status kubelet
+  systemctl    control the kubelet      systemctl restart kubelet; journalctl -u kubelet
+  crictl       list containers          crictl ps -a
+  openssl      create practice keys     openssl help
   edit FILE    open the editor          edit examples/pod.yaml
 
 The shell has pipes, redirections, variables, loops and these commands:

@@ -58,14 +58,9 @@ export function inspectionCommands(lab: VirtualLab, current: () => string): Subc
     {
       ...logsSyntax,
       async run({ stdout, signal }, [name]: [string], { follow, tail }: TailOptions) {
-        let lines = lab.logs(name);
-        for (const line of tailOf(lines, tail)) stdout(`${line}\n`);
-        while (follow) {
-          await delay(clock, followMs, signal);
-          const last = lines.at(-1) ?? "";
-          lines = lab.logs(name);
-          for (const line of lines.slice(lines.lastIndexOf(last) + 1)) stdout(`${line}\n`);
-        }
+        const print = (line: string): void => stdout(`${line}\n`);
+        tailOf(lab.logs(name), tail).forEach(print);
+        if (follow) await followLog(lab, name, signal, print);
       },
     },
     {
@@ -85,6 +80,16 @@ export function inspectionCommands(lab: VirtualLab, current: () => string): Subc
       },
     },
   ];
+}
+
+/** Prints the lines that a process logs from now on. */
+export async function followLog(lab: VirtualLab, name: string, signal: AbortSignal, print: (line: string) => void): Promise<never> {
+  for (let lines = lab.logs(name); ; ) {
+    await delay(lab.clock, followMs, signal);
+    const last = lines.at(-1) ?? "";
+    lines = lab.logs(name);
+    for (const line of lines.slice(lines.lastIndexOf(last) + 1)) print(line);
+  }
 }
 
 function tailOf(lines: readonly string[], tail: string): readonly string[] {

@@ -1,12 +1,11 @@
 // `lenj` for a virtual lab.
-import { decodeBase64, encodeBase64 } from "@lenj/base/bytes";
-import { unknownName } from "@lenj/lab";
+import { decodeBase64 } from "@lenj/base/bytes";
 import { faultCommands } from "@lenj/lab-commands/faults";
-import { standardCommands } from "@lenj/shell/commands";
-import { resolvePath } from "@lenj/shell/files";
-import type { Command, Process } from "@lenj/shell/process";
+import type { Command } from "@lenj/shell/process";
 import type { VirtualLab } from "@lenj/virtual-lab/types";
+import { writeSnapshot } from "./etcd-snapshots.js";
 import { inspectionCommands, labContextOf, readFile } from "./lenj-inspection.js";
+import { runOnNode } from "./node-shell.js";
 import type { Program, Subcommand } from "./program.js";
 
 export interface LenjParts {
@@ -57,7 +56,7 @@ export function createLenj({ lab, kubectl, namespace, learn }: LenjParts): Progr
         ...imageCommands(lab),
         {
           name: "shell",
-          description: "run curl, wget or nft on a node",
+          description: "run a shell or a command on a node",
           arguments: [{ usage: "<node>" }],
           delegate: (caller) => runOnNode(lab, caller),
         },
@@ -67,30 +66,13 @@ export function createLenj({ lab, kubectl, namespace, learn }: LenjParts): Progr
   };
 }
 
-/** The arguments are the node and the command. */
-export function runOnNode({ nodes }: VirtualLab, caller: Process): Promise<number> | number {
-  const [nodeName = "-", ...rest] = caller.args;
-  if (nodeName.startsWith("-")) throw new Error("Usage: lenj shell <node> [command...]");
-  const node = nodes.get(nodeName);
-  if (node === undefined) throw unknownName("node", nodeName, [...nodes.keys()]);
-  const [name = "sh", ...args] = rest[0] === "--" ? rest.slice(1) : rest;
-  const commands: Record<string, Command> = { ...standardCommands, ...node.commands };
-  const command = Object.hasOwn(commands, name) ? commands[name] : undefined;
-  if (command === undefined) throw new Error(`${name} needs a lab. The playground's nodes have ${Object.keys(node.commands).join(", ")}.`);
-  return command({ ...caller, args, commands, env: { ...caller.env, HOSTNAME: nodeName } });
-}
-
-/** The playground's files hold only text, so a backup is in base64. */
 function backupCommands({ user }: VirtualLab): Subcommand[] {
   return [
     {
       name: "store snapshot save",
       description: "save a backup of the store",
       arguments: [{ usage: "<file>" }],
-      async run({ files, cwd, stdout }, [file]: [string]) {
-        files.write(resolvePath(cwd, file), encodeBase64(await user.saveBackup()));
-        stdout(`Snapshot saved at ${file}\n`);
-      },
+      run: async (context, [file]: [string]) => writeSnapshot(context, file, await user.saveBackup()),
     },
     {
       name: "restore",

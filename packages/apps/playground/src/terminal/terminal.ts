@@ -57,6 +57,14 @@ export class Terminal {
     this.#isAtLineStart = text.endsWith("\n") || text === clearScreen;
   };
 
+  /** Writes a line of its own, and a new prompt if the shell is waiting. */
+  notify(text: string): void {
+    this.write(`${this.#isAtLineStart ? "" : "\n"}${text}\n`);
+    if (this.#foreground !== undefined) return;
+    if (this.#partial === "") this.#prompt();
+    else this.write("> ");
+  }
+
   /** The output since the last call. */
   takeOutput(): string {
     const output = this.#output;
