@@ -7,9 +7,11 @@ import { CommandLine, cut } from "./cli/flags.js";
 import { formatHelp, nextWords } from "./cli/help.js";
 import { Invocation, type Session } from "./cli/invocation.js";
 import { type Connection, defaultConnection, Kubeconfig } from "./cli/kubeconfig.js";
+import { openKubeconfig } from "./cli/kubeconfig-file.js";
 import { type Route, route } from "./cli/route.js";
 import { globalFlags, outputFormatsOf, type Subcommand } from "./cli/subcommand.js";
 import { unknownCommand } from "./cli/unknown-command.js";
+import { baseFormat } from "./print/printer.js";
 import { subcommands } from "./subcommands/index.js";
 
 export interface KubectlOptions {
@@ -59,8 +61,9 @@ async function run(session: Session, io: Process): Promise<number> {
       io.stdout(formatHelp(subcommands, found.path));
       return 0;
     }
+    const file = openKubeconfig(session.config.connection, io, flags.text("kubeconfig"), found.path[0] === "config");
     const call = new Invocation(
-      session,
+      file ? { ...session, config: file.config } : session,
       { ...io, signal: lifetime.signal },
       flags,
       command.manager ?? `kubectl-${found.path[0]}`,
@@ -68,6 +71,7 @@ async function run(session: Session, io: Process): Promise<number> {
     );
     errors = call.errors;
     const code = await command.run(call);
+    file?.save();
     if (errors.length === 0) return typeof code === "number" ? code : 0;
   } catch (error) {
     io.signal.throwIfAborted();
@@ -91,7 +95,7 @@ function parse({ path, command, rest, operand }: Route): { command?: Subcommand;
   if (!command.usage?.includes("-- ")) flags.args.push(...flags.trailing.splice(0));
   if (command.usage === undefined && flags.args.length > 0) throw new UsageError(`Unexpected args: [${flags.args.join(" ")}]`);
   const [format] = cut(flags.text("output") ?? "", "=");
-  if (format !== "" && !outputFormatsOf(table).includes(format))
+  if (format !== "" && !outputFormatsOf(table).includes(baseFormat(format)))
     throw unsupported(`the output format ${quote(format)} for this command`, `Use one of: ${outputFormatsOf(table).join(", ")}.`);
   return { command, flags };
 }

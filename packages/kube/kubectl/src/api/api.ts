@@ -48,6 +48,7 @@ export const ignoreNotFound = ignoring(isNotFound);
 export class Api {
   readonly headers: Readonly<Record<string, string | string[]>>;
   readonly #timeoutMs: number | undefined;
+  readonly #verbosity: number;
   readonly #warnings = new Set<string>();
 
   constructor(
@@ -57,6 +58,7 @@ export class Api {
   ) {
     const user = flags.text("as");
     this.#timeoutMs = flags.durationMs("request-timeout");
+    this.#verbosity = flags.integer("v") ?? 0;
     this.headers = {
       "user-agent": componentAgent("kubectl"),
       ...(user !== undefined && { "impersonate-user": user }),
@@ -76,6 +78,7 @@ export class Api {
         ...(body !== undefined && { body: formatJSON(body) }),
         signal: deadline?.signal ?? signal,
       });
+      if (this.#verbosity >= 6) this.io.stderr(`"Response" verb="${method}" url="${path}" status=${response.status}\n`);
       this.#printWarnings(response.headers["warning"] ?? "");
       if (response.status >= 300) throw await readError(response);
       yield* response.body;

@@ -48,5 +48,6 @@ export async function createGenerated<T extends KubeObject>(call: Invocation, ge
   if (type === undefined) throw new Error(`the server does not serve ${generated.kind} in ${generated.apiVersion}`);
   const namespace = type.namespaced ? (generated.metadata?.namespace ?? call.namespace) : undefined;
   const object = typedForm({ ...generated, metadata: { ...generated.metadata, ...(call.flags.has("namespace") && { namespace }) } });
-  return call.dryRun === "client" ? object : call.api.create({ type, namespace }, object, call.writeQuery);
+  const body = call.flags.is("save-config") ? withLastApplied(object) : object;
+  return call.dryRun === "client" ? body : call.api.create({ type, namespace }, body, call.writeQuery);
 }

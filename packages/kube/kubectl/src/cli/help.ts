@@ -31,7 +31,7 @@ export function formatHelp(commands: readonly Subcommand[], path: readonly strin
   return alignTabs(`${paragraphs.filter(Boolean).join("\n\n")}\n`);
 }
 
-function formatFlags(title: string, flags: FlagTable): string {
+export function formatFlags(title: string, flags: FlagTable): string {
   return [title, ...Object.entries(flags).map(([syntax, help]) => `  ${syntax.startsWith("--") ? "    " : ""}${syntax}\t${help}`)].join(
     "\n",
   );

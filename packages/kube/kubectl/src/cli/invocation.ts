@@ -4,9 +4,10 @@ import type { RawTransport } from "@lenj/client/raw/transport";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Process } from "@lenj/shell/process";
 import { Api, type Query } from "../api/api.js";
+import { readFile } from "../api/documents.js";
 import { discover, type ResourceType } from "../api/resource-types.js";
-import { createPrinter, qualifiedName } from "../print/printer.js";
-import type { CommandLine } from "./flags.js";
+import { baseFormat, createPrinter, qualifiedName } from "../print/printer.js";
+import { type CommandLine, cut } from "./flags.js";
 import type { Kubeconfig } from "./kubeconfig.js";
 
 /** Listens until the signal aborts, and returns the local port. Port 0 selects a free one. */
@@ -35,7 +36,10 @@ export class Invocation {
   readonly api: Api;
   readonly args: readonly string[];
   readonly context: string;
-  readonly namespace: string;
+  /** `cp` takes it from an argument. */
+  namespace: string;
+  /** The value of -o, with the template of --template or of a file filled in. */
+  readonly output: string;
   readonly dryRun: "client" | "server" | undefined;
   /** Printed at the end, with exit code 1. */
   readonly errors: unknown[] = [];
@@ -58,7 +62,12 @@ export class Invocation {
     if (dryRun !== "none" && dryRun !== "client" && dryRun !== "server")
       throw new Error(`Invalid dry-run value (${dryRun}). Must be "none", "server", or "client".`);
     this.dryRun = dryRun === "none" ? undefined : dryRun;
-    this.printer = createPrinter(flags.text("output") ?? "", flags.is("show-managed-fields"));
+    const [format, template = flags.text("template")] = cut(flags.text("output") ?? "", "=");
+    this.output =
+      template === undefined
+        ? format
+        : `${baseFormat(format) || "go-template"}=${format.endsWith("-file") ? readFile(io, template) : template}`;
+    this.printer = createPrinter(this.output, flags.is("show-managed-fields"));
     const problem = session.config.problemOf(this.context);
     this.api = new Api(problem === undefined ? session.transport : { request: () => Promise.reject(new Error(problem)) }, io, flags);
   }

@@ -4,7 +4,8 @@ import { quote } from "./errors.js";
 
 /** The fields of a cluster, a context or a user. */
 export type Entry = Record<string, string | boolean | undefined>;
-export type EntryKind = "cluster" | "context" | "user";
+export const entryKinds = ["cluster", "context", "user"] as const;
+export type EntryKind = (typeof entryKinds)[number];
 
 /** What the transport is connected to. */
 export interface Connection {

@@ -21,12 +21,16 @@ export interface Subcommand {
   run(call: Invocation): Promise<number | void> | void;
 }
 
+export const noEffect = "accepted, but has no effect";
+
 export const globalFlags = {
+  "--kubeconfig=FILE": "kubeconfig file (default: the one in memory)",
   "-n, --namespace=NAMESPACE": "namespace of the request",
   "--context=NAME": "context of the kubeconfig (default: the current one)",
   "--as=USER": "impersonate a user, or system:serviceaccount:NAMESPACE:NAME",
   "--as-group=GROUP": "impersonate a group; repeatable",
   "--request-timeout=DURATION": "give up on a request after this time (default: never)",
+  "-v, --v=N": "from 6 on, log each request",
   "-h, --help": "show the command's help",
 };
 
@@ -44,7 +48,8 @@ export const selectionFlags = { ...fileFlags, ...selectorFlag, "--all": "select 
 export const dryRunFlag = { "--dry-run[=client]": "change nothing: client skips the request, server sends it without storing the result" };
 
 export const outputFlags = {
-  "-o, --output=FORMAT": "yaml, json, name or jsonpath=TEMPLATE",
+  "-o, --output=FORMAT": "yaml, json, name, jsonpath=TEMPLATE or go-template=TEMPLATE",
+  "--template=TEMPLATE": "same as -o go-template=TEMPLATE",
   "--show-managed-fields": "keep managedFields in YAML and JSON output",
 };
 
@@ -54,6 +59,7 @@ export function outputFormatsOf(flags: FlagTable): string[] {
 }
 
 export const writeFlags = { ...outputFlags, ...dryRunFlag, "--field-manager=NAME": "manager that owns the written fields" };
+export const saveConfigFlag = { "--save-config": "record the manifest for a later kubectl apply" };
 export const recordFlag = { "--record": "deprecated: store the command line in the annotation kubernetes.io/change-cause" };
 export const manifestFlags = {
   ...recordFlag,

@@ -1,8 +1,12 @@
 // The error for a word that names no command.
 import { quote, unsupported } from "./errors.js";
 
-/** The real kubectl has these, so they are no typos. */
-const missingCommands = ["alpha", "attach", "cp", "debug", "options", "plugin", "proxy"];
+/** The real kubectl has these, so they are no typos. Each has its advice. */
+const missingCommands = new Map([
+  ["alpha", undefined],
+  ["plugin", "Plugins are executables, which this terminal cannot run."],
+  ["proxy", "It cannot listen for API requests. Use kubectl get --raw PATH."],
+]);
 /** cobra's SuggestionsMinimumDistance. */
 const editsMax = 2;
 
@@ -15,10 +19,10 @@ function isNear(a: string, b: string, edits: number): boolean {
 }
 
 export function unknownCommand(path: readonly string[], word: string, known: readonly string[]): Error {
-  if (path.length > 0 || missingCommands.includes(word))
+  if (path.length > 0 || missingCommands.has(word))
     return unsupported(
       `the command ${quote([...path, word].join(" "))}`,
-      `See '${["kubectl", ...path].join(" ")} --help' for its commands, or use the real kubectl with a lab.`,
+      missingCommands.get(word) ?? `See '${["kubectl", ...path].join(" ")} --help' for its commands, or use the real kubectl with a lab.`,
     );
   const typed = word.toLowerCase();
   const near = known.filter((name) => name.startsWith(typed) || isNear(typed, name, editsMax));

@@ -5,7 +5,7 @@ import * as config from "./config.js";
 import { describeEvents } from "./events.js";
 import { describeGeneric } from "./generic.js";
 import { type Lines, render } from "./lines.js";
-import { describeNetworkPolicy, describeService } from "./network.js";
+import { describeIngress, describeNetworkPolicy, describeService } from "./network.js";
 import { describeNode } from "./node.js";
 import { describePod } from "./pod.js";
 import { describeBinding, describeRole, describeServiceAccount } from "./rbac.js";
@@ -24,6 +24,7 @@ const withEvents: Describers = {
   PersistentVolume: describeVolume,
   PersistentVolumeClaim: describeClaim,
   "StorageClass.storage.k8s.io": describeStorageClass,
+  "Ingress.networking.k8s.io": describeIngress,
   "Deployment.apps": workloads.describeDeployment,
   "ReplicaSet.apps": workloads.describeReplicaSet,
   "StatefulSet.apps": workloads.describeStatefulSet,

@@ -1,7 +1,9 @@
 import { formatLabelSelector, formatLabels } from "@lenj/apimachinery";
+import { messageOf } from "@lenj/base";
 import { resources } from "@lenj/client";
 import type { corev1, discoveryv1, networkingv1 } from "@lenj/proto/k8s";
 import type { Invocation } from "../cli/invocation.js";
+import { formatValue } from "../print/json.js";
 import { ignoreForbidden } from "./events.js";
 import { annotations, field, fields, heading, identity, type Lines, labels, optional, section } from "./lines.js";
 
@@ -9,12 +11,7 @@ const endpointsShown = 3;
 
 export async function describeService(service: corev1.Service, call: Invocation): Promise<Lines> {
   const { metadata, spec = {}, status } = service;
-  const slices = await call.api
-    .list<discoveryv1.EndpointSlice>(
-      { type: resources.endpointSlices, namespace: metadata?.namespace },
-      { labelSelector: `kubernetes.io/service-name=${metadata?.name}` },
-    )
-    .catch(ignoreForbidden);
+  const slices = await listSlices(call, metadata?.namespace, metadata?.name);
   const ingress = status?.loadBalancer?.ingress?.map(({ ip, ipMode, hostname }) => (ip && ipMode ? `${ip} (${ipMode})` : (ip ?? hostname)));
   return [
     heading(service),
@@ -34,6 +31,47 @@ export async function describeService(service: corev1.Service, call: Invocation)
     optional("Internal Traffic Policy", spec.internalTrafficPolicy),
     optional("HealthCheck NodePort", spec.healthCheckNodePort),
     optional("Traffic Distribution", spec.trafficDistribution),
+  ];
+}
+
+function listSlices({ api }: Invocation, namespace?: string, service?: string): Promise<discoveryv1.EndpointSlice[] | undefined> {
+  const labelSelector = `kubernetes.io/service-name=${service}`;
+  return api.list<discoveryv1.EndpointSlice>({ type: resources.endpointSlices, namespace }, { labelSelector }).catch(ignoreForbidden);
+}
+
+export async function describeIngress(ingress: networkingv1.Ingress, call: Invocation): Promise<Lines> {
+  const { metadata: { name, namespace } = {}, spec = {}, status } = ingress;
+  const formatBackend = async (backend: networkingv1.IngressBackend | undefined): Promise<string> => {
+    if (!backend?.service) return backend ? formatValue(backend.resource) : "<default>";
+    const { name: service, port } = backend.service;
+    const endpoints = await call.api.get<corev1.Service>({ type: resources.services, namespace, name: service }).then(
+      async ({ spec: { ports } = {} }) => {
+        const served = ports?.find((one) => (port?.name ? one.name === port.name : one.port === port?.number));
+        return formatEndpoints((await listSlices(call, namespace, service)) ?? [], served?.name);
+      },
+      (error: unknown) => `<error: ${messageOf(error)}>`,
+    );
+    return `${service}:${port?.name ?? port?.number} (${endpoints})`;
+  };
+  const fallback = await formatBackend(spec.defaultBackend);
+  const rules: string[] = [];
+  for (const { host = "*", http } of spec.rules ?? []) {
+    if (http) rules.push(`${host}\t`);
+    for (const { path = "", backend } of http?.paths ?? []) rules.push(`  \t${path} \t${await formatBackend(backend)}`);
+  }
+  return [
+    [field("Name", name), labels(ingress), field("Namespace", namespace)],
+    fields({
+      Address: status?.loadBalancer?.ingress?.map(({ ip, hostname }) => ip ?? hostname).join(),
+      "Ingress Class": spec.ingressClassName ?? "<none>",
+      "Default backend": fallback,
+    }),
+    section(
+      "TLS",
+      spec.tls?.map(({ secretName, hosts = [] }) => `${secretName ? `${secretName} terminates` : "SNI routes"} ${hosts}`),
+    ),
+    section("Rules", ["Host\tPath\tBackends", "----\t----\t--------", rules.length > 0 ? rules : `*\t*\t${fallback}`]),
+    annotations(ingress),
   ];
 }
 

@@ -2,8 +2,9 @@
 import { parseAPIVersion } from "@lenj/apimachinery";
 import type { KubeObject } from "@lenj/client";
 import { cut } from "../cli/flags.js";
+import { compileGoTemplate } from "./go-template.js";
 import { formatJSON } from "./json.js";
-import { compileTemplate } from "./json-path.js";
+import { compileField, compileTemplate } from "./json-path.js";
 import { formatYAML } from "./yaml.js";
 
 type Printable = KubeObject & { readonly items?: readonly KubeObject[] };
@@ -32,7 +33,11 @@ export function createPrinter(output: string, showManagedFields: boolean): ((obj
   if (output === "yaml") return (object) => (printed++ > 0 ? "---\n" : "") + formatYAML(visible(object));
   if (output === "json") return (object) => `${formatJSON(visible(object), "    ")}\n`;
   if (output === "name") return (object) => (object.items ?? [object]).map((item) => `${qualifiedName(item)}\n`).join("");
-  if (format !== "jsonpath") return undefined;
+  if (!/^(jsonpath|go-template)/.test(format)) return undefined;
   if (!template) throw new Error("template format specified but no template given");
-  return compileTemplate(template);
+  if (format === "jsonpath-as-json") return (object) => `${formatJSON(compileField(template)(object), "    ")}\n`;
+  return (format === "jsonpath" ? compileTemplate : compileGoTemplate)(template);
 }
+
+/** "go-template-file" and "template" are forms of "go-template". */
+export const baseFormat = (format: string): string => format.replace(/-file$/, "").replace(/^template$/, "go-template");

@@ -2,10 +2,11 @@
 import { kubernetesVersion } from "@lenj/base";
 import { apiVersionOf, qualifiedResource, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
-import { preferredTypes } from "../api/resource-types.js";
-import { unsupported } from "../cli/errors.js";
-import { noHeadersFlag, type Subcommand } from "../cli/subcommand.js";
-import { formatRows } from "../print/columns.js";
+import { expandTypes, preferredTypes } from "../api/resource-types.js";
+import { formatFlags } from "../cli/help.js";
+import { allNamespacesFlag, globalFlags, noHeadersFlag, type Subcommand } from "../cli/subcommand.js";
+import { alignTabs, formatRows } from "../print/columns.js";
+import { formatJSON } from "../print/json.js";
 import { sortBy } from "../print/order.js";
 
 const apiResources: Subcommand = {
@@ -15,6 +16,7 @@ const apiResources: Subcommand = {
     "--api-group=GROUP": "only types of this API group",
     "--namespaced": "only namespaced types; with =false, only cluster-scoped ones",
     "--verbs=VERBS": "only types that support these verbs",
+    "--categories=NAMES": "only types in these categories",
     "--sort-by=FIELD": "name or kind",
     "-o, --output=FORMAT": "wide or name",
     ...noHeadersFlag,
@@ -22,7 +24,8 @@ const apiResources: Subcommand = {
   async run(call) {
     const { flags } = call;
     const selected = preferredTypes(await call.types()).filter(
-      ({ group, namespaced, verbs }) =>
+      ({ group, namespaced, verbs, categories }) =>
+        flags.list("categories").every((name) => categories?.includes(name)) &&
         group === (flags.all("api-group").at(-1) ?? group) &&
         namespaced === flags.is("namespaced", namespaced) &&
         flags.list("verbs").every((verb) => verbs.includes(verb)),
@@ -51,20 +54,20 @@ const apiVersions: Subcommand = {
 const version: Subcommand = {
   name: "version",
   summary: "Show the client and server versions",
-  flags: { "--client": "do not contact the server" },
+  flags: { "--client": "do not contact the server", "-o, --output=FORMAT": "yaml or json" },
   async run(call) {
-    call.print(`Client Version: ${kubernetesVersion}+lenj`);
-    if (!call.flags.is("client"))
-      call.print(`Server Version: ${(await call.api.json<{ gitVersion: string }>("GET", "/version")).gitVersion}`);
+    const clientVersion = { gitVersion: `${kubernetesVersion}+lenj` };
+    const serverVersion = call.flags.is("client") ? undefined : await call.api.json<typeof clientVersion>("GET", "/version");
+    if (call.printer) return call.io.stdout(call.printer({ clientVersion, serverVersion }));
+    call.print(`Client Version: ${clientVersion.gitVersion}`);
+    if (serverVersion) call.print(`Server Version: ${serverVersion.gitVersion}`);
   },
 };
 
 const clusterInfo: Subcommand = {
   name: "cluster-info",
-  usage: "",
   summary: "Show the addresses of the control plane and the cluster's services",
   async run(call) {
-    if (call.args.length > 0) throw unsupported(`the command "cluster-info ${call.args[0]}"`, "Use 'kubectl get all -A -o yaml'.");
     const namespace = call.flags.text("namespace") ?? "kube-system";
     const labelSelector = "kubernetes.io/cluster-service=true";
     const services = await call.api.list<corev1.Service>({ type: resources.services, namespace }, { labelSelector });
@@ -81,6 +84,17 @@ const clusterInfo: Subcommand = {
   },
 };
 
+const dump: Subcommand = {
+  name: "cluster-info dump",
+  summary: "Print the nodes, events and workloads as JSON",
+  flags: allNamespacesFlag,
+  async run(call) {
+    for (const type of expandTypes(await call.types(), "no,ev,rc,svc,ds,deploy,rs,po"))
+      for (const namespace of type.namespaced && call.scope ? new Set(["kube-system", call.scope]) : [undefined])
+        call.print(formatJSON(await call.api.get({ type, namespace }), "    "));
+  },
+};
+
 const completion: Subcommand = {
   name: "completion",
   usage: "SHELL",
@@ -88,4 +102,10 @@ const completion: Subcommand = {
   run: (call) => call.print("# Tab already completes kubectl's commands in this terminal."),
 };
 
-export const clusterCommands = [completion, apiResources, apiVersions, version, clusterInfo];
+const options: Subcommand = {
+  name: "options",
+  summary: "List the global flags",
+  run: (call) => call.print(alignTabs(formatFlags("Global flags:", globalFlags))),
+};
+
+export const clusterCommands = [completion, options, apiResources, apiVersions, version, clusterInfo, dump];

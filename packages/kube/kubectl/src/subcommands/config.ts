@@ -6,7 +6,7 @@ import { readFile } from "../api/documents.js";
 import { quote, UsageError, unsupported } from "../cli/errors.js";
 import type { FlagTable } from "../cli/flags.js";
 import type { Invocation } from "../cli/invocation.js";
-import type { Entry, EntryKind } from "../cli/kubeconfig.js";
+import { type Entry, type EntryKind, entryKinds } from "../cli/kubeconfig.js";
 import { noHeadersFlag, type Subcommand } from "../cli/subcommand.js";
 import { formatRows } from "../print/columns.js";
 import { sortedEntries } from "../print/order.js";
@@ -14,7 +14,6 @@ import { formatYAML } from "../print/yaml.js";
 
 /** In messages, where kubectl has the path of its file. */
 const location = "kubeconfig";
-const kinds = ["cluster", "context", "user"] as const;
 const fileFields = ["certificate-authority", "client-certificate", "client-key"];
 const fields: Readonly<Record<EntryKind, readonly string[]>> = {
   cluster: ["server", "certificate-authority", "insecure-skip-tls-verify", "tls-server-name"],
@@ -43,7 +42,8 @@ const view: Subcommand = {
   flags: {
     "--minify": "show only what the current context uses",
     "--raw": "show certificates, tokens and passwords",
-    "-o, --output=FORMAT": "yaml, json or jsonpath=TEMPLATE",
+    "--flatten": "same as --raw",
+    "-o, --output=FORMAT": "yaml, json, jsonpath=TEMPLATE or go-template=TEMPLATE",
   },
   run(call) {
     const { flags, context } = call;
@@ -51,12 +51,12 @@ const view: Subcommand = {
     const isMinified = flags.is("minify");
     if (isMinified && !config.entries.context.has(context))
       throw new Error(context === "" ? "current-context must exist in order to minify" : `cannot locate context ${context}`);
-    const lists = kinds.map((kind) => {
+    const lists = entryKinds.map((kind) => {
       const items = namesOf(call, kind)
         .filter((name) => !isMinified || name === (kind === "context" ? context : config.fieldOf(context, kind)))
         .map((name) => {
           const entry = { ...requiredFields[kind], ...Object.fromEntries(sortedEntries(config.entries[kind].get(name))) };
-          return { name, [kind]: flags.is("raw") ? entry : redact(entry) };
+          return { name, [kind]: flags.is("raw") || flags.is("flatten") ? entry : redact(entry) };
         });
       return [`${kind}s`, items.length === 0 ? null : items] as const;
     });
@@ -180,7 +180,7 @@ const setProperty = (verb: "set" | "unset"): Subcommand => ({
   run(call) {
     const { config } = call.session;
     const [property = "", value] = requireArgs(call, verb === "set" ? 2 : 1);
-    const kind = kinds.find((one) => property.startsWith(`${one}s.`));
+    const kind = entryKinds.find((one) => property.startsWith(`${one}s.`));
     const field = kind && fields[kind].find((one) => property.endsWith(`.${one}`));
     if (property === "current-context") config.current = value ?? "";
     else if (kind === undefined || (field === undefined && verb === "set"))
@@ -234,5 +234,5 @@ const deleteEntry = (kind: EntryKind): Subcommand => ({
 
 export const configCommands: readonly Subcommand[] = [
   [view, currentContext, getContexts, getNames("cluster"), getNames("user"), useContext],
-  [setContext, setCluster, setCredentials, setProperty("set"), setProperty("unset"), renameContext, ...kinds.map(deleteEntry)],
+  [setContext, setCluster, setCredentials, setProperty("set"), setProperty("unset"), renameContext, ...entryKinds.map(deleteEntry)],
 ].flat();

@@ -7,11 +7,11 @@ import { fetchTargets } from "../api/targets.js";
 import { hasFinished, nameOf, selectedPods } from "../api/workloads.js";
 import { UsageError } from "../cli/errors.js";
 import type { Invocation } from "../cli/invocation.js";
-import { type Subcommand, selectorFlag } from "../cli/subcommand.js";
+import { noEffect, type Subcommand, selectorFlag } from "../cli/subcommand.js";
 import { sortBy } from "../print/order.js";
 import { timedOut } from "./wait.js";
 
-const containerFlags = {
+export const containerFlags = {
   "-c, --container=NAME": "container (default: the first)",
   "--pod-running-timeout=DURATION": "how long to wait until TYPE/NAME has a pod (default 20s)",
 };
@@ -33,6 +33,8 @@ export const logs: Subcommand = {
     "--tail=N": "number of recent lines (default: all, or 10 with -l)",
     "--since=DURATION": "only lines newer than this",
     "--since-time=TIME": "only lines after this RFC 3339 time",
+    "--limit-bytes=N": "most bytes to print",
+    "--max-log-requests=N": noEffect,
     "--timestamps": "put the time before each line",
     "--prefix": "put the pod and container before each line",
     "--all-containers": "print the logs of all containers",
@@ -115,7 +117,7 @@ export async function findPods(call: Invocation, subject: string | undefined): P
   throw new Error(timedOut);
 }
 
-function defaultContainer(call: Invocation, { metadata, spec }: corev1.Pod): string {
+export function defaultContainer(call: Invocation, { metadata, spec }: corev1.Pod): string {
   const names = spec?.containers.map(({ name }) => name) ?? [];
   const annotated = metadata?.annotations?.["kubectl.kubernetes.io/default-container"] ?? "";
   if (names.includes(annotated)) return annotated;
@@ -125,8 +127,13 @@ function defaultContainer(call: Invocation, { metadata, spec }: corev1.Pod): str
   return names[0] ?? "";
 }
 
-export async function printLog({ flags, api, io }: Invocation, pod: corev1.Pod, container: string, follow: boolean): Promise<void> {
-  const tail = flags.integer("tail") ?? (flags.has("selector") ? 10 : -1);
+export async function printLog(
+  { flags, api, io }: Invocation,
+  pod: corev1.Pod,
+  container: string,
+  follow: boolean,
+  tail = flags.integer("tail") ?? (flags.has("selector") ? 10 : -1),
+): Promise<void> {
   const query = {
     container,
     follow,
@@ -134,6 +141,7 @@ export async function printLog({ flags, api, io }: Invocation, pod: corev1.Pod, 
     timestamps: flags.is("timestamps"),
     tailLines: tail !== -1 && String(tail),
     sinceSeconds: Math.ceil((flags.durationMs("since") ?? 0) / 1000),
+    limitBytes: flags.text("limit-bytes"),
     sinceTime: flags.text("since-time"),
   };
   const prefix = flags.is("prefix") || flags.is("all-pods") ? `[pod/${nameOf(pod)}/${container}] ` : "";

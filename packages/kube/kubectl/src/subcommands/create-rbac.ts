@@ -1,7 +1,7 @@
 import type { rbacv1 } from "@lenj/proto/k8s";
 import { findType } from "../api/resource-types.js";
 import { PlainError, quote } from "../cli/errors.js";
-import { cut } from "../cli/flags.js";
+import { type CommandLine, cut } from "../cli/flags.js";
 import type { Invocation } from "../cli/invocation.js";
 import type { Subcommand } from "../cli/subcommand.js";
 import { sortBy } from "../print/order.js";
@@ -20,6 +20,7 @@ function role(kind: "Role" | "ClusterRole"): Subcommand {
       "--verb=VERBS": "allowed verbs, such as get,list,watch",
       "--resource=TYPES": "resources, such as pods,pods/log,deployments",
       "--resource-name=NAME": "allow only this object; repeatable",
+      ...(kind === "ClusterRole" && { "--non-resource-url=PATHS": "allowed paths, such as /logs/*" }),
     },
     generate: async (name, call) => ({ apiVersion, kind, metadata: { name }, rules: await rulesOf(call) }),
   });
@@ -27,7 +28,9 @@ function role(kind: "Role" | "ClusterRole"): Subcommand {
 
 async function rulesOf(call: Invocation): Promise<rbacv1.PolicyRule[]> {
   const { flags } = call;
-  for (const name of ["verb", "resource"]) if (!flags.has(name)) throw new Error(`at least one ${name} must be specified`);
+  const nonResourceURLs = flags.list("non-resource-url");
+  for (const name of nonResourceURLs.length > 0 ? ["verb"] : ["verb", "resource"])
+    if (!flags.has(name)) throw new Error(`at least one ${name} must be specified`);
   const verbs = flags.list("verb").includes("*") ? ["*"] : [...new Set(flags.list("verb"))];
   for (const verb of verbs) if (!standardVerbs.includes(verb)) call.warn(`Warning: '${verb}' is not a standard resource verb`);
   const byGroup = new Map<string, Set<string>>();
@@ -39,13 +42,26 @@ async function rulesOf(call: Invocation): Promise<rbacv1.PolicyRule[]> {
     byGroup.set(group, new Set(byGroup.get(group)).add(subresource === undefined ? resource : `${resource}/${subresource}`));
   }
   const resourceNames = flags.all("resource-name");
-  return sortBy([...byGroup], ([group]) => group).map(([group, names]) => ({
+  const rules = sortBy([...byGroup], ([group]) => group).map(([group, names]) => ({
     apiGroups: [group],
     resources: [...names],
     resourceNames,
     verbs,
   }));
+  return nonResourceURLs.length > 0 ? [...rules, { nonResourceURLs, verbs }] : rules;
 }
+
+export const subjectFlags = {
+  "--user=NAME": "grant the role to a user; repeatable",
+  "--group=NAME": "grant the role to a group; repeatable",
+  "--serviceaccount=NAMESPACE:NAME": "grant the role to a service account; repeatable",
+};
+
+export const subjectsOf = (flags: CommandLine): rbacv1.Subject[] => [
+  ...flags.all("user").map((name) => ({ apiGroup, kind: "User", name })),
+  ...flags.all("group").map((name) => ({ apiGroup, kind: "Group", name })),
+  ...flags.all("serviceaccount").map(serviceAccountSubject),
+];
 
 function binding(kind: "RoleBinding" | "ClusterRoleBinding"): Subcommand {
   return generator<rbacv1.RoleBinding>({
@@ -55,9 +71,7 @@ function binding(kind: "RoleBinding" | "ClusterRoleBinding"): Subcommand {
     flags: {
       ...(kind === "RoleBinding" && { "--role=NAME": "Role to grant" }),
       "--clusterrole=NAME": "ClusterRole to grant",
-      "--user=NAME": "grant it to a user; repeatable",
-      "--group=NAME": "grant it to a group; repeatable",
-      "--serviceaccount=NAMESPACE:NAME": "grant it to a service account; repeatable",
+      ...subjectFlags,
     },
     generate(name, { flags }) {
       if (kind === "RoleBinding" && flags.has("role") === flags.has("clusterrole"))
@@ -67,12 +81,7 @@ function binding(kind: "RoleBinding" | "ClusterRoleBinding"): Subcommand {
         kind: flags.has("role") ? "Role" : "ClusterRole",
         name: flags.text("role") ?? flags.require("clusterrole"),
       };
-      const subjects = [
-        ...flags.all("user").map((user) => ({ apiGroup, kind: "User", name: user })),
-        ...flags.all("group").map((group) => ({ apiGroup, kind: "Group", name: group })),
-        ...flags.all("serviceaccount").map(serviceAccountSubject),
-      ];
-      return { apiVersion, kind, metadata: { name }, roleRef, subjects };
+      return { apiVersion, kind, metadata: { name }, roleRef, subjects: subjectsOf(flags) };
     },
   });
 }

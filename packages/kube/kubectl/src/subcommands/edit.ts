@@ -4,7 +4,7 @@ import { checkObject, parseDocuments } from "../api/documents.js";
 import { fetchTargets, type Target } from "../api/targets.js";
 import { formatErrors, unsupported } from "../cli/errors.js";
 import type { Invocation } from "../cli/invocation.js";
-import { fileFlags, type Subcommand } from "../cli/subcommand.js";
+import { fileFlags, recordFlag, type Subcommand } from "../cli/subcommand.js";
 import { qualifiedName, withoutManagedFields } from "../print/printer.js";
 import { formatYAML } from "../print/yaml.js";
 
@@ -14,7 +14,7 @@ export const edit: Subcommand = {
   name: "edit",
   usage: "TYPE NAME | TYPE/NAME",
   summary: "Change an object in an editor",
-  flags: { ...fileFlags, "--subresource=NAME": "edit status or scale" },
+  flags: { ...fileFlags, ...recordFlag, "--subresource=NAME": "edit status or scale" },
   async run(call) {
     const { edit: openEditor } = call.session;
     if (openEditor === undefined) throw unsupported("edit in this terminal", "Use kubectl patch or kubectl apply.");
@@ -46,6 +46,7 @@ async function save(call: Invocation, target: Target, text: string): Promise<voi
   if (documents.length !== 1) throw new Error("the edited text must hold exactly one object");
   const edited: KubeObject = checkObject(documents[0], "the edited text");
   if (qualifiedName(edited) !== qualifiedName(target.object)) throw new Error("At least one of apiVersion, kind and name was changed");
+  call.record(edited);
   const patch = createPatch(withoutManagedFields(target.object), edited);
   if (patch !== undefined) await call.api.patch(target, patch.type, patch.body, call.manifestQuery);
   call.report(edited, patch === undefined ? "skipped" : "edited");

@@ -21,6 +21,7 @@ export const expose: Subcommand = {
     "--name=NAME": "name of the Service (default: the object's name)",
     "--type=TYPE": "ClusterIP (default), NodePort or LoadBalancer",
     "--cluster-ip=IP": "fixed address, or None for a headless Service",
+    "--external-ip=IP": "additional address",
     "--session-affinity=AFFINITY": "None (default) or ClientIP",
     "--selector=KEY=VALUE,...": "pod labels (default: the object's selector)",
     "-l, --labels=KEY=VALUE,...": "labels of the Service (default: the object's labels)",
@@ -39,6 +40,7 @@ export const expose: Subcommand = {
         ports: servicePorts(object, flags),
         type: flags.text("type"),
         clusterIP: flags.text("cluster-ip"),
+        externalIPs: flags.list("external-ip"),
         sessionAffinity: flags.text("session-affinity"),
       };
       call.report(await createGenerated(call, { apiVersion: "v1", kind: "Service", metadata, spec }), "exposed");

@@ -2,7 +2,7 @@ import type { KubeObject } from "@lenj/client";
 import { createGenerated } from "../api/write.js";
 import { failedTo, UsageError } from "../cli/errors.js";
 import type { Invocation } from "../cli/invocation.js";
-import { type Subcommand, writeFlags } from "../cli/subcommand.js";
+import { type Subcommand, saveConfigFlag, writeFlags } from "../cli/subcommand.js";
 
 interface Generator<T> extends Omit<Subcommand, "run"> {
   /** The prefix of API errors, where kubectl has one. */
@@ -15,7 +15,7 @@ export function generator<T extends KubeObject>(definition: Generator<T>): Subco
   return {
     usage: "NAME",
     ...definition,
-    flags: { ...definition.flags, ...writeFlags },
+    flags: { ...definition.flags, ...writeFlags, ...saveConfigFlag },
     async run(call) {
       const [name] = call.args;
       if (name === undefined || call.args.length > 1) throw new UsageError(`exactly one NAME is required, got ${call.args.length}`);

@@ -8,6 +8,7 @@ import {
   allNamespacesFlag,
   fieldSelectorFlag,
   fileFlags,
+  noEffect,
   noHeadersFlag,
   outputFlags,
   type Subcommand,
@@ -32,7 +33,8 @@ export const get: Subcommand = {
   summary: "List objects, or print them in full",
   flags: {
     ...outputFlags,
-    "-o, --output=FORMAT": "wide, yaml, json, name, jsonpath=TEMPLATE or custom-columns=HEADER:PATH,...",
+    "-o, --output=FORMAT":
+      "wide, yaml, json, name, jsonpath=TEMPLATE, jsonpath-as-json=PATH, go-template=TEMPLATE or custom-columns=HEADER:PATH,...",
     ...allNamespacesFlag,
     ...selectorFlag,
     ...fieldSelectorFlag,
@@ -47,12 +49,13 @@ export const get: Subcommand = {
     "--sort-by=PATH": "sort by a field, such as .metadata.creationTimestamp",
     "--ignore-not-found": "succeed if an object does not exist",
     "--subresource=NAME": "read the status or scale subresource",
+    "--chunk-size=N": noEffect,
     "--raw=PATH": "print the response for an API path, such as /readyz",
   },
   async run(call) {
     const { flags } = call;
     if (flags.has("raw")) return getRaw(call);
-    const [format, spec] = cut(flags.text("output") ?? "", "=");
+    const [format, spec] = cut(call.output, "=");
     const custom = format === "custom-columns" ? customColumns(spec) : undefined;
     const accept = (call.printer ?? custom) === undefined ? tableMediaType : undefined;
     if (accept === undefined && flags.is("show-labels"))

@@ -3,10 +3,19 @@ import { fetchTargets, splitChanges } from "../api/targets.js";
 import { modify } from "../api/write.js";
 import { parsePairs } from "../cli/flags.js";
 import type { Invocation } from "../cli/invocation.js";
-import { allNamespacesFlag, fieldSelectorFlag, type Subcommand, selectionFlags, writeFlags } from "../cli/subcommand.js";
+import { allNamespacesFlag, fieldSelectorFlag, recordFlag, type Subcommand, selectionFlags, writeFlags } from "../cli/subcommand.js";
+import { pairs } from "../describe/lines.js";
 
 const usage = "TYPE NAME KEY=VALUE... KEY-...";
-const flags = { "--overwrite": "replace existing values", ...selectionFlags, ...fieldSelectorFlag, ...allNamespacesFlag, ...writeFlags };
+const flags = {
+  "--overwrite": "replace existing values",
+  "--list": "print the current values",
+  ...recordFlag,
+  ...selectionFlags,
+  ...fieldSelectorFlag,
+  ...allNamespacesFlag,
+  ...writeFlags,
+};
 
 export const label: Subcommand = { name: "label", usage, summary: "Add or remove labels", flags, run: (call) => change(call, "label") };
 export const annotate: Subcommand = {
@@ -31,6 +40,10 @@ export function parseChanges(words: readonly string[], what: string): { added: R
 
 async function change(call: Invocation, what: "label" | "annotation"): Promise<void> {
   const [objects, changes] = splitChanges(call, what);
+  if (changes.length === 0 && call.flags.is("list")) {
+    for (const { object } of await fetchTargets(call, objects)) for (const pair of pairs(object.metadata?.[`${what}s`])) call.print(pair);
+    return;
+  }
   if (changes.length === 0) throw new Error(`at least one ${what} update is required`);
   const { added, removed } = parseChanges(changes, what);
   await call.each(await fetchTargets(call, objects), async (target) => {

@@ -7,9 +7,10 @@ import { isEqual } from "../api/create-patch.js";
 import { readFile } from "../api/documents.js";
 import { schemaOf } from "../api/resource-types.js";
 import { fetchTargets } from "../api/targets.js";
+import { modify } from "../api/write.js";
 import { quote } from "../cli/errors.js";
 import type { Invocation } from "../cli/invocation.js";
-import { fileFlags, type Subcommand, writeFlags } from "../cli/subcommand.js";
+import { fileFlags, recordFlag, type Subcommand, writeFlags } from "../cli/subcommand.js";
 import { qualifiedName } from "../print/printer.js";
 
 export const patch: Subcommand = {
@@ -21,6 +22,7 @@ export const patch: Subcommand = {
     "--patch-file=FILE": "read the patch from a file",
     "--type=TYPE": "strategic (default), merge or json",
     "--subresource=NAME": "patch status, scale or resize",
+    ...recordFlag,
     ...fileFlags,
     ...writeFlags,
   },
@@ -39,7 +41,10 @@ export const patch: Subcommand = {
         call.dryRun === "client"
           ? patchLocally(object, type, body)
           : await call.api.patch(target, type, body, call.writeQuery).catch(explain);
-      call.io.stdout(call.printer?.(patched) ?? `${qualifiedName(patched)} patched${isEqual(patched, object) ? " (no change)" : ""}\n`);
+      const recorded = call.flags.is("record") ? await modify(call, { ...target, object: patched }, () => undefined) : undefined;
+      call.io.stdout(
+        call.printer?.(recorded ?? patched) ?? `${qualifiedName(patched)} patched${isEqual(patched, object) ? " (no change)" : ""}\n`,
+      );
     });
   },
 };

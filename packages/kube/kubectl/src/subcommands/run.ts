@@ -1,35 +1,40 @@
-// A RawTransport cannot attach. `run -i` therefore opens a shell through exec, and follows the log of any other command.
 import { applyMergePatch, type JSONObject, parseJSON } from "@lenj/apimachinery";
-import { resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { requireType } from "../api/resource-types.js";
-import { hasFinished, nameOf } from "../api/workloads.js";
 import { createGenerated } from "../api/write.js";
 import { UsageError } from "../cli/errors.js";
 import { parsePairs } from "../cli/flags.js";
 import type { Invocation } from "../cli/invocation.js";
-import { type Subcommand, writeFlags } from "../cli/subcommand.js";
-import { execute, printLog, terminalFlags } from "./containers.js";
+import { type Subcommand, saveConfigFlag, writeFlags } from "../cli/subcommand.js";
+import { attachToNew, shellOf } from "./attach.js";
+import { terminalFlags } from "./containers.js";
 import { deleteObjects } from "./delete.js";
-import { timedOut } from "./wait.js";
+
+export const containerSpecFlags = {
+  "--image=IMAGE": "container image",
+  "--image-pull-policy=POLICY": "Always, IfNotPresent or Never",
+  "--env=KEY=VALUE": "environment variable; repeatable",
+  ...terminalFlags,
+  "-i, --stdin": "show the output; pass standard input if the command is a shell",
+  "--attach": "show the output until the container exits",
+};
 
 export const run: Subcommand = {
   name: "run",
   usage: "NAME --image=IMAGE [-- ARG...]",
   summary: "Run one pod",
   flags: {
-    "--image=IMAGE": "container image",
-    "--image-pull-policy=POLICY": "Always, IfNotPresent or Never",
+    ...containerSpecFlags,
     "--command": "use the words after -- as the command instead of its arguments",
-    "--env=KEY=VALUE": "environment variable; repeatable",
     "-l, --labels=KEY=VALUE,...": "labels (default run=NAME)",
     "--annotations=KEY=VALUE": "annotation; repeatable",
     "--port=N": "port that the container listens on",
     "--restart=POLICY": "Always (default), OnFailure or Never",
     "--overrides=JSON": "JSON merge patch for the pod",
-    ...terminalFlags,
-    "-i, --stdin": "show the output; pass standard input if the command is a shell",
-    "--attach": "show the output until the container exits",
+    "--expose": "also create a Service for --port",
+    "--privileged": "run a privileged container",
+    "--timeout=DURATION": "with --rm, how long to wait for the deletion",
+    ...saveConfigFlag,
     "--rm": "with -i or --attach, delete the pod afterwards",
     "--pod-running-timeout=DURATION": "how long to wait for the container to start (default 1m)",
     ...writeFlags,
@@ -44,11 +49,20 @@ export const run: Subcommand = {
     if (flags.is("rm") && !attaches) throw new UsageError("--rm should only be used for attached containers");
     if (attaches && call.dryRun)
       throw new UsageError("--dry-run=[server|client] can't be used with attached containers options (--attach, --stdin, or --tty)");
-    const shell = flags.is("stdin") && /^((\/\w+)*\/)?(b?a)?sh$|^$/.test(words.join(" ")) ? (words[0] ?? "sh") : undefined;
-    const pod = await createGenerated(call, generatePod(call, name, words, flags.is("stdin") && (!attaches || shell !== undefined)));
+    if (flags.is("expose") && !flags.has("port")) throw new UsageError("--port must be set when exposing a service");
+    const shell = shellOf(call, words);
+    const generated = generatePod(call, name, words, flags.is("stdin") && (!attaches || shell !== undefined));
+    const pod = await createGenerated(call, generated);
+    if (flags.is("expose")) {
+      const port = flags.integer("port");
+      const spec = { selector: generated.metadata?.labels, ports: [{ port, protocol: "TCP", targetPort: port }] };
+      const labels = flags.has("labels") ? spec.selector : undefined;
+      call.report(await createGenerated(call, { apiVersion: "v1", kind: "Service", metadata: { name, labels }, spec }), "created");
+      if (call.output === "yaml") call.print("---");
+    }
     if (!attaches) return call.report(pod, "created");
     try {
-      return await attach(call, pod, shell);
+      return await attachToNew(call, pod, generated.spec?.containers[0]?.name ?? name, shell, generated.spec?.restartPolicy === "Never");
     } finally {
       const reference = { type: requireType(await call.types(), "pods"), namespace: call.namespace, name };
       // The container's own shell is idle and ignores SIGTERM, so a grace period would only be a delay.
@@ -57,15 +71,25 @@ export const run: Subcommand = {
   },
 };
 
-function generatePod({ flags }: Invocation, name: string, words: string[], stdin: boolean): corev1.Pod {
+export function generateContainer({ flags }: Invocation, name: string): corev1.Container {
+  const env = Object.entries(parsePairs(flags.all("env"), "env")).map(([key, value]) => ({ name: key, value }));
+  return {
+    name,
+    image: flags.text("image"),
+    imagePullPolicy: flags.choice("image-pull-policy", ["Always", "IfNotPresent", "Never"]),
+    env: env.length > 0 ? env : undefined,
+  };
+}
+
+function generatePod(call: Invocation, name: string, words: string[], stdin: boolean): corev1.Pod {
+  const { flags } = call;
   const restartPolicy = flags.choice("restart", ["Always", "OnFailure", "Never"]) ?? "Always";
   const containerPort = flags.integer("port");
   const container: corev1.Container = {
-    name,
+    ...generateContainer(call, name),
     image: flags.require("image"),
-    imagePullPolicy: flags.choice("image-pull-policy", ["Always", "IfNotPresent", "Never"]),
+    securityContext: flags.is("privileged") ? { privileged: true } : undefined,
     [flags.is("command") ? "command" : "args"]: words,
-    env: Object.entries(parsePairs(flags.all("env"), "env")).map(([key, value]) => ({ name: key, value })),
     ports: containerPort === undefined ? [] : [{ containerPort }],
     stdin,
     stdinOnce: stdin,
@@ -80,34 +104,4 @@ function generatePod({ flags }: Invocation, name: string, words: string[], stdin
     spec: { containers: [container], dnsPolicy: "ClusterFirst", restartPolicy },
   };
   return applyMergePatch(pod as JSONObject, parseJSON(flags.text("overrides") ?? "{}") as JSONObject) as corev1.Pod;
-}
-
-async function attach(call: Invocation, created: corev1.Pod, shell: string | undefined): Promise<number> {
-  const address = { type: resources.pods, namespace: call.namespace, name: nameOf(created) };
-  const container = created.spec?.containers[0]?.name ?? "";
-  let status: corev1.ContainerStatus | undefined;
-  const waitUntil = (timeoutMs: number, isDone: () => unknown): Promise<boolean> =>
-    call.api.until<corev1.Pod>(address, timeoutMs, (pod) => {
-      if (pod === undefined) throw new Error(`pod ${address.name} was deleted`);
-      status = pod.status?.containerStatuses?.find(({ name }) => name === container);
-      return hasFinished(pod) || Boolean(isDone());
-    });
-  const hasStarted = (): unknown => status?.state?.running ?? status?.state?.terminated ?? status?.lastState?.terminated;
-  if (!(await waitUntil(call.flags.durationMs("pod-running-timeout") ?? 60_000, hasStarted))) throw new Error(timedOut);
-  if (shell !== undefined && status?.state?.running) return execute(call, created, container, [shell]);
-  if (call.flags.is("stdin") && call.io.terminal === undefined) void refuseInput(call);
-  await printLog(call, created, container, true);
-  if (created.spec?.restartPolicy !== "Never") return 0;
-  await waitUntil(Number.POSITIVE_INFINITY, () => false);
-  const { exitCode = 1, reason = "Unknown" } = status?.state?.terminated ?? {};
-  if (exitCode !== 0) call.warn(`pod ${address.namespace}/${address.name} terminated (${reason})`);
-  return exitCode;
-}
-
-async function refuseInput(call: Invocation): Promise<void> {
-  const first = await call.io.stdin[Symbol.asyncIterator]()
-    .next()
-    .catch(() => undefined);
-  if (first?.done === false)
-    call.errors.push(new Error("the built-in kubectl run passes standard input only to a shell. Use kubectl exec -i."));
 }

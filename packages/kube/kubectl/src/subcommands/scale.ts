@@ -1,8 +1,8 @@
 import type { autoscalingv1, autoscalingv2 } from "@lenj/proto/k8s";
 import { groupKind } from "../api/resource-types.js";
 import { fetchTargets } from "../api/targets.js";
-import { createGenerated } from "../api/write.js";
-import { dryRunFlag, fileFlags, outputFlags, type Subcommand, selectionFlags, writeFlags } from "../cli/subcommand.js";
+import { createGenerated, modify } from "../api/write.js";
+import { dryRunFlag, fileFlags, outputFlags, recordFlag, type Subcommand, selectionFlags, writeFlags } from "../cli/subcommand.js";
 
 export const scale: Subcommand = {
   name: "scale",
@@ -12,6 +12,7 @@ export const scale: Subcommand = {
   flags: {
     "--replicas=N": "desired number of pods",
     "--current-replicas=N": "fail unless this is the current number",
+    ...recordFlag,
     ...selectionFlags,
     ...outputFlags,
     ...dryRunFlag,
@@ -29,6 +30,7 @@ export const scale: Subcommand = {
       if (actual !== expected) throw new Error(`Expected replicas to be ${expected}, was ${actual}`);
       if (call.dryRun !== "client")
         await call.api.patch(address, "merge", { metadata: current?.metadata, spec: { replicas } }, call.writeQuery);
+      if (call.flags.is("record")) await modify(call, target, () => undefined);
       call.report(target.object, "scaled");
     });
   },

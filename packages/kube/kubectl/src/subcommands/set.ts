@@ -1,14 +1,16 @@
 import { canonicalQuantity } from "@lenj/apimachinery";
 import { ApiError } from "@lenj/client";
-import type { corev1 } from "@lenj/proto/k8s";
+import type { corev1, rbacv1 } from "@lenj/proto/k8s";
+import { isEqual } from "../api/create-patch.js";
 import { fetchTargets, flagReference, splitChanges } from "../api/targets.js";
 import { podSpecOf, type Workload } from "../api/workloads.js";
 import { modify, typedForm } from "../api/write.js";
 import { quote } from "../cli/errors.js";
 import { parsePairs } from "../cli/flags.js";
 import type { Invocation } from "../cli/invocation.js";
-import { recordFlag, type Subcommand, selectionFlags, writeFlags } from "../cli/subcommand.js";
+import { noEffect, recordFlag, type Subcommand, selectionFlags, writeFlags } from "../cli/subcommand.js";
 import { sortedEntries } from "../print/order.js";
+import { subjectFlags, subjectsOf } from "./create-rbac.js";
 import { parseChanges } from "./label.js";
 
 const setFlags = { ...selectionFlags, ...writeFlags, ...recordFlag };
@@ -43,6 +45,7 @@ const env: Subcommand = {
     "--from=TYPE/NAME": "add the keys of a ConfigMap or Secret",
     "--keys=KEYS": "with --from, add only these keys",
     "--prefix=PREFIX": "put this before each name",
+    "--overwrite": noEffect,
     "--list": "print the variables instead of changing them",
     ...setFlags,
   },
@@ -113,7 +116,21 @@ const serviceAccount: Subcommand = {
     }),
 };
 
-export const setCommands = [image, env, resourceRequirements, selector, serviceAccount];
+const subject: Subcommand = {
+  name: "set subject",
+  usage: "TYPE NAME",
+  summary: "Add subjects to a RoleBinding or ClusterRoleBinding",
+  flags: { ...subjectFlags, ...setFlags },
+  run: (call) =>
+    update(call, call.args, "subjects", (object) => {
+      if (!object.kind?.endsWith("RoleBinding")) throw new Error("setting subjects is only supported for RoleBinding/ClusterRoleBinding");
+      const { subjects = [] } = object as rbacv1.RoleBinding;
+      const added = subjectsOf(call.flags).filter((one) => !subjects.some((other) => isEqual(one, other)));
+      Object.assign(object, { subjects: [...subjects, ...added] });
+    }),
+};
+
+export const setCommands = [image, env, resourceRequirements, selector, serviceAccount, subject];
 
 const failures: Readonly<Record<string, string>> = {
   image: "image update to pod template:",

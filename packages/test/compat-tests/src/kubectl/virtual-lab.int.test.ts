@@ -73,7 +73,7 @@ it.each([
   ["get -n kube-s", ["kube-system"]],
   ["-n kube-system get svc kube-d", ["kube-dns"]],
   ["get pods --show-l", ["--show-labels"]],
-  ["get pods -o j", ["json", "jsonpath"]],
+  ["get pods -o j", ["json", "jsonpath", "jsonpath-as-json"]],
   ["get nonsense ", []],
 ])("completes %j", async (line, candidates) => {
   expect(await kubectl.complete(line.split(" "), lab.observer.transport)).toEqual(candidates);
@@ -81,10 +81,10 @@ it.each([
 
 it.each([
   ["port-forward talker 80", 'the command "port-forward"'],
-  ["cp talker:/a b", 'the command "cp"'],
-  ["apply -f app --prune", "the flag --prune"],
-  ["--kubeconfig other get pods", "the flag --kubeconfig"],
-  ["get pods -o go-template=x", 'the output format "go-template"'],
+  ["proxy", 'the command "proxy"'],
+  ["create -f app --edit", "the flag --edit"],
+  ["--token other get pods", "the flag --token"],
+  ["get pods -o xml", 'the output format "xml"'],
   ["delete pod talker -o yaml", 'the output format "yaml"'],
 ])("refuses %s without a request", async (line, what) => {
   const { steps } = lab;
@@ -153,7 +153,14 @@ it.each([
   expect(result).toEqual({ stdout: "", stderr: expect.stringContaining(reason), code: 1 });
 });
 
+it("dumps the cluster, and logs requests with -v=6", async () => {
+  expect(await output("kubectl cluster-info dump")).toMatch(/"NodeList".*"kube-dns".*"talker"/s);
+  expect((await run("kubectl get pod talker -v=6")).stderr).toContain('url="/api/v1/namespaces/default/pods/talker" status=200');
+});
+
 it("prints help and versions", async () => {
+  expect(await output("kubectl options")).toContain("--kubeconfig=FILE");
+  expect(JSON.parse(await output("kubectl version -o json"))).toHaveProperty("serverVersion.major", "1");
   expect(await output("kubectl")).toMatch(/rollout +status, history, undo/);
   expect(await output("kubectl help rollout undo")).toContain("--to-revision=N");
   expect(await output("kubectl version")).toMatch(/^Client Version: v1\..*\nServer Version: v1\./);
@@ -177,6 +184,67 @@ it("runs a command or a shell in a temporary pod", async () => {
   });
   expect(await output(`echo hostname | ${temporary} sh`)).toBe('tmp\npod "tmp" deleted\n');
   expect(await run(`echo lost | ${temporary} cat`)).toMatchObject({ stderr: expect.stringContaining("only to a shell"), code: 1 });
+});
+
+it.each([
+  ["--restart=Never --image=busybox -- missing", /terminated \(StartError\)\n.*missing/],
+  ["--image=busybox -- missing", /terminated \(StartError\)\n.*missing/],
+  ["--image=missing:1 -- ls", /^Warning: container tmp: .*missing:1/],
+])("says why run %s does not start", async (rest, reason) => {
+  const { stderr, code } = await run(`kubectl run tmp --rm -i ${rest}`);
+  expect(stderr).toMatch(reason);
+  expect(code).not.toBe(0);
+});
+
+it("copies files and directories in both directions", async () => {
+  await output("kubectl run box --image=busybox -- sleep 3600 && kubectl wait pod/box --for=condition=Ready");
+  await output("mkdir -p tree/empty 'tree/a b' && echo one > 'tree/a b/c' && touch tree/.hidden");
+  await output("kubectl cp tree box:/tmp && kubectl cp -n kube-system pod.yaml default/box:/tmp/renamed -c box");
+  expect(await output("kubectl exec box -- cat '/tmp/tree/a b/c'")).toBe("one\n");
+  await output("kubectl cp box:/tmp/tree back && kubectl cp box:/tmp/renamed new/file");
+  expect(await output("cat new/file")).toBe(await output("cat pod.yaml"));
+  expect(await output("cat 'back/a b/c' back/.hidden && test -d back/empty")).toBe("one\n");
+  expect(await run("kubectl cp box:/missing lost")).toMatchObject({ stderr: expect.stringContaining("No such file"), code: 1 });
+});
+
+it("debugs a pod, a copy and a node, and attaches again", async () => {
+  const debug = "kubectl debug -qi --profile=general --image=busybox";
+  expect(await output(`${debug} box --target=box -- hostname`)).toBe("box\n");
+  expect(await output(`echo 'echo $A' | ${debug} box -c shell --env=A=b`)).toBe("b\n");
+  expect(await output("echo 'echo $A' | kubectl attach -i box -c shell")).toBe("b\n");
+  expect(await output(`${debug} box --copy-to=copy -- hostname`)).toBe("copy\n");
+  expect(await output(`echo 'test -d /host && echo mounted' | ${debug} node/node-2`)).toBe("mounted\n");
+  expect(await output("kubectl get pods -l app.kubernetes.io/managed-by=kubectl-debug -o jsonpath={..nodeName}")).toContain("node-2");
+  await output("kubectl delete pod box copy --now; kubectl delete pod -l app.kubernetes.io/managed-by=kubectl-debug --now");
+});
+
+it("applies without a warning after create --save-config", async () => {
+  await output(
+    "kubectl create cm saved --from-literal=a=b --save-config; kubectl create cm saved --dry-run=client -o yaml | kubectl apply -f -",
+  );
+  expect(await output("kubectl get cm saved -o jsonpath={.data}")).toBe("");
+});
+
+it("keeps the changes of --kubeconfig in its file", async () => {
+  await output("kubectl config view --raw > copy.conf; kubectl --kubeconfig copy.conf config set-context --current -n kube-system");
+  expect(await output("kubectl --kubeconfig copy.conf get svc kube-dns -o name")).toBe("service/kube-dns\n");
+  expect(kubectl.namespace()).toBe("default");
+  expect((await run("kubectl --kubeconfig other.kubeconfig get pods")).stderr).toContain("has another server");
+});
+
+it.each([
+  ["{{if .kind}}", "{{if}} has no {{end}}"],
+  ["{{.kind", "unclosed action"],
+  ["{{slice .kind 1}}", 'unexpected "slice"'],
+  ["{{.metadata.a-b}}", 'unexpected ".metadata.a-b"'],
+  ["{{$a}}", 'undefined variable "$a"'],
+  ["{{eq .kind 1}}", "incompatible types"],
+])("refuses the template %s", async (template, reason) => {
+  expect(await run(`kubectl get deploy web --template='${template}'`)).toEqual({
+    stdout: "",
+    stderr: expect.stringContaining(reason),
+    code: 1,
+  });
 });
 
 it("opens the editor again after a mistake", async () => {
