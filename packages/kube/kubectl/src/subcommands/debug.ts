@@ -26,6 +26,8 @@ const profiles: Readonly<Record<string, corev1.SecurityContext | undefined>> = {
   sysadmin: { privileged: true },
 };
 
+const newContainerFields = { resources: {}, terminationMessagePolicy: "File" } as const;
+
 export const debug: Subcommand = {
   name: "debug",
   usage: "POD | node/NAME [-- COMMAND...]",
@@ -89,7 +91,7 @@ function inform(call: Invocation, line: string): void {
 
 const addEphemeral: Mode = (call, target, container) => {
   const desired = cloneJSON(target.object);
-  const added = { ...container, targetContainerName: call.flags.text("target") };
+  const added = { ...container, ...newContainerFields, targetContainerName: call.flags.text("target") };
   if (desired.spec) desired.spec.ephemeralContainers = [...(desired.spec.ephemeralContainers ?? []), added];
   const patch = createPatch(target.object, desired)?.body;
   return call.api.patch({ ...target, subresource: "ephemeralcontainers" }, "strategic", patch, call.writeQuery);
@@ -109,7 +111,7 @@ const debugCopy: Mode = (call, { object: { metadata, spec } }, container, profil
   const existing = containers.find(({ name }) => name === container.name);
   if (existing !== undefined)
     Object.assign(existing, container.command && { args: undefined }, JSON.parse(JSON.stringify(container)) as object);
-  else if (flags.has("image")) containers.push({ ...container, image: container.image });
+  else if (flags.has("image")) containers.push({ ...container, ...newContainerFields, image: container.image });
   else if (flags.has("container") || container.command || !flags.has("set-image"))
     throw new Error("you must specify --image, --set-image or an existing container with --copy-to.");
   return createGenerated(call, {
@@ -117,6 +119,7 @@ const debugCopy: Mode = (call, { object: { metadata, spec } }, container, profil
     kind: "Pod",
     metadata: {
       name: flags.text("copy-to"),
+      namespace: call.namespace,
       labels: hasProfile ? undefined : metadata?.labels,
       annotations: isLegacy ? metadata?.annotations : undefined,
     },
