@@ -1,4 +1,7 @@
+import { delay, ignoring } from "@lenj/base";
+import { isConflict } from "@lenj/client";
 import type { autoscalingv1, autoscalingv2 } from "@lenj/proto/k8s";
+import { retryDelayMs } from "../api/api.js";
 import { groupKind } from "../api/resource-types.js";
 import { fetchTargets } from "../api/targets.js";
 import { createGenerated, modify } from "../api/write.js";
@@ -25,11 +28,15 @@ export const scale: Subcommand = {
     if (targets.length === 0 && call.errors.length === 0) throw new Error("no objects passed to scale");
     await call.each(targets, async (target) => {
       const address = { ...target, subresource: "scale" };
-      const current = expected === undefined ? undefined : await call.api.get<autoscalingv1.Scale>(address);
-      const actual = current && (current.spec?.replicas ?? 0);
-      if (actual !== expected) throw new Error(`Expected replicas to be ${expected}, was ${actual}`);
-      if (call.dryRun !== "client")
-        await call.api.patch(address, "merge", { metadata: current?.metadata, spec: { replicas } }, call.writeQuery);
+      // The Scale carries a resourceVersion as a precondition, and a status update in between causes a conflict.
+      for (;;) {
+        const current = expected === undefined ? undefined : await call.api.get<autoscalingv1.Scale>(address);
+        const actual = current && (current.spec?.replicas ?? 0);
+        if (actual !== expected) throw new Error(`Expected replicas to be ${expected}, was ${actual}`);
+        const body = { metadata: current?.metadata, spec: { replicas } };
+        if (call.dryRun === "client" || (await call.api.patch(address, "merge", body, call.writeQuery).catch(ignoring(isConflict)))) break;
+        await delay(call.io.clock, retryDelayMs, call.io.signal);
+      }
       if (call.flags.is("record")) await modify(call, target, () => undefined);
       call.report(target.object, "scaled");
     });

@@ -255,6 +255,25 @@ it("opens the editor again after a mistake", async () => {
   expect(await output("kubectl get deploy web -o jsonpath={.spec.replicas}")).toBe("2");
 });
 
+it("repeats scale --current-replicas after a conflict", async () => {
+  await output(`kubectl create deploy raced ${image}`);
+  let patches = 0;
+  const transport: RawTransport = {
+    exec: (request) => lab.user.transport.exec(request),
+    async request(request) {
+      if (request.method === "PATCH" && patches++ === 0) await openTerminal({ kubectl }, lab.clock)("kubectl label deploy raced a=b");
+      return lab.user.transport.request(request);
+    },
+  };
+  const scaling = openTerminal(
+    { kubectl: createKubectl({ transport }) },
+    lab.clock,
+  )("kubectl scale deploy raced --current-replicas=1 --replicas=0");
+  expect(await lab.finish(scaling)).toEqual({ stdout: "deployment.apps/raced scaled\n", stderr: "", code: 0 });
+  expect(patches).toBeGreaterThan(1);
+  await output("kubectl delete deploy raced");
+});
+
 it("times out on the lab's clock", async () => {
   const startMs = lab.clock.monotonicMs();
   expect((await run("kubectl wait --for=delete pod/talker --timeout=5s")).stderr).toBe(
