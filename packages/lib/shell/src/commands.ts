@@ -5,7 +5,7 @@ import { bracket, env, sleep, test, timeout, xargs } from "./utilities/control.j
 import * as fileManagement from "./utilities/file-management.js";
 import * as filters from "./utilities/filters.js";
 import * as output from "./utilities/output.js";
-import { basename, chmod, find } from "./utilities/paths.js";
+import { basename, chmod, find, mktemp } from "./utilities/paths.js";
 import { grep, sed } from "./utilities/search.js";
 import { sh } from "./utilities/sh.js";
 
@@ -22,6 +22,7 @@ export const standardCommands: Readonly<Record<string, Command>> = {
   false: () => 1,
   find,
   grep,
+  mktemp,
   sed,
   sh,
   sleep,

@@ -117,7 +117,7 @@ it("cancels a kubectl edit in the terminal that runs it", async () => {
 });
 
 it.each([
-  ["echo | etc", ["etcdctl"]],
+  ["echo | etc", ["etcdctl", "etcdutl"]],
   ["lenj kill sched", ["scheduler-1"]],
   ["lenj store snapshot s", ["save"]],
   ["kubectl logs cou", ["counter"]],

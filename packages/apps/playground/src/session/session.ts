@@ -17,7 +17,7 @@ import { terminalCommands } from "@lenj/shell/terminal-commands";
 import type { VirtualLab } from "@lenj/virtual-lab/types";
 import { startVirtualLab } from "@lenj/virtual-lab/virtual-lab";
 import type { Input, TerminalId } from "../replay/recording.js";
-import { bashHabits } from "../terminal/bash-habits.js";
+import { bashHabits, explainingSystemObjects } from "../terminal/bash-habits.js";
 import { Editor } from "../terminal/editor.js";
 import { etcdutl } from "../terminal/etcd-snapshots.js";
 import { createEtcdctl, storeMembers, withFlagsLast } from "../terminal/etcdctl.js";
@@ -89,7 +89,7 @@ export class Session {
     this.files = new HomeFiles(examples);
     this.#imageNotices = new ImageNotices(lab, (text) => this.terminal.notify(text));
     this.kubectl = this.#kubectlIn("default");
-    const kubectl: Command = (process) => this.kubectl(process);
+    const kubectl = explainingSystemObjects((process) => this.kubectl(process));
     const lenj = createLenj({
       lab,
       kubectl,

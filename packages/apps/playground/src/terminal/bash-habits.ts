@@ -16,6 +16,23 @@ const refuse =
     return 127;
   };
 
+const kubeadmObject = /\b(coredns|etcd|kubeadm-config|kube-(apiserver|controller-manager|proxy|scheduler))\b/;
+
+/** Says why the objects are missing that kubeadm creates in kube-system. */
+export const explainingSystemObjects =
+  (kubectl: Command): Command =>
+  async (call) => {
+    let errors = "";
+    const stderr = (text: string): void => {
+      errors = (errors + text).slice(-1_000);
+      call.stderr(text);
+    };
+    const code = await kubectl({ ...call, stderr });
+    if (call.args.join().includes("kube-system") && errors.includes("(NotFound)") && kubeadmObject.test(errors))
+      call.stderr("The playground's control plane, proxies and DNS server are not pods, and have no ConfigMaps. See `lenj status`.\n");
+    return code;
+  };
+
 const echoOptions = new Map(Object.entries({ "-e": [], "-en": ["-n"], "-ne": ["-n"] }));
 
 export const bashHabits: Readonly<Record<string, Command>> = {

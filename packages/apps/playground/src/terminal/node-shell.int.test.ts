@@ -89,10 +89,10 @@ it(
   async () => {
     const { commands, learnHost, terminal } = session;
     Object.assign(commands, { setup: learnHost.kubectl("default") });
-    await output(`kubectl create deployment redis --image=redis:7 --replicas=2; kubectl run b --image=docker.io/nginx:1.161
+    await output(`kubectl create deployment redis --image=postgres:16 --replicas=2; kubectl run b --image=docker.io/nginx:1.161
     kubectl run c --image=lenj.local/wbe:2; env setup run d --image=ngnix; sleep 60`);
     expect(await output("kubectl get pods b c d --no-headers | grep -c Image")).toBe("3\n");
-    expect(terminal.takeOutput().match(/simulate the image \S+/g)).toEqual(["simulate the image redis:7,"]);
+    expect(terminal.takeOutput().match(/simulate the image \S+/g)).toEqual(["simulate the image postgres:16,"]);
   },
   timeoutMs,
 );

@@ -33,6 +33,16 @@ export const basename: Command = utility("", ({ operands: [path = "", suffix = "
   stdout(`${name.endsWith(suffix) ? name.slice(0, name.length - suffix.length) : name}\n`);
 });
 
+export const mktemp: Command = utility("d", ({ options, operands, files, stdout }) => {
+  if (operands.length > 0) throw new Error("templates are not supported");
+  let number = 1;
+  while (files.typeOf(`/tmp/tmp.${number}`) !== undefined) number++;
+  const path = `/tmp/tmp.${number}`;
+  if (options.has("d")) files.createDirectory(path);
+  else files.write(path, "");
+  stdout(`${path}\n`);
+});
+
 /** Files have no modes, and each can be executed. So this only checks that they exist. */
 export const chmod: Command = utility("R", (invocation) => {
   for (const path of invocation.operands.slice(1)) walk(invocation, path, 0);

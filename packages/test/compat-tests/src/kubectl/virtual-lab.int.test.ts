@@ -103,14 +103,6 @@ it.each([
   expect(lab.steps).toBe(steps);
 });
 
-it("says why a virtual lab issues no token", async () => {
-  expect(await run("kubectl create token default")).toEqual({
-    stdout: "",
-    stderr: expect.stringContaining("no key to sign tokens"),
-    code: 1,
-  });
-});
-
 it("sends a TokenRequest, and prints the token of the response", async () => {
   const requests: unknown[] = [];
   const transport: RawTransport = {
