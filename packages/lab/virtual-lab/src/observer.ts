@@ -6,7 +6,7 @@ import { createInProcessClient } from "@lenj/apiserver/in-process-client";
 import { delay, SeededRandom, silentLogger } from "@lenj/base";
 import { type ApiClient, InterceptedClient } from "@lenj/client";
 import { assembleAPIServer } from "@lenj/cluster/control-plane";
-import { type ActiveFault, LabError, LabService } from "@lenj/lab";
+import { type ActiveFault, LabError, LabService, type LabStatus } from "@lenj/lab";
 import type { APIServers } from "./api/api-servers.js";
 import { administrator, serveREST } from "./api/exchange.js";
 import { rawTransportOf } from "./api/raw-transport.js";
@@ -64,6 +64,10 @@ class ObservedLab extends LabService {
       ([name, run]) => [name, readingOperations.includes(name) ? run : refuse] as const,
     );
     super({ ...lab.backend, operations: Object.fromEntries(operations) }, ports);
+  }
+
+  override status(): Promise<LabStatus> {
+    return this.lab.knownStatus();
   }
 
   override async faults(): Promise<ActiveFault[]> {

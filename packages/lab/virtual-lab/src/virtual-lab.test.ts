@@ -185,3 +185,10 @@ it("takes a set of nodes in the lab API, and its ID in other calls", async () =>
   expect(await own.finish(api.clear({ ids: [id] }))).toEqual([{ subject: "node-3", text: "powered on" }]);
   await own.close();
 });
+
+it("shows the active faults in the observer's status", async () => {
+  await lab.finish(lab.user.lab.inject({ type: "delay", target: "store-2", delayMs: 5 }));
+  expect((await lab.observer.lab.status()).faults).toMatchObject([{ fault: { type: "delay", target: "store-2" } }]);
+  await lab.finish(lab.user.lab.clear({}));
+  expect((await lab.observer.lab.status()).faults).toEqual([]);
+});

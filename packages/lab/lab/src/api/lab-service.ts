@@ -75,7 +75,15 @@ export class LabService implements LabClient {
   }
 
   async status(): Promise<LabStatus> {
-    const [status, faults] = await Promise.all([this.backend.status(), this.#activeFaults()]);
+    return this.#statusOf(...(await Promise.all([this.backend.status(), this.#activeFaults()])));
+  }
+
+  /** With `knownFaults`, so it changes nothing. */
+  async knownStatus(): Promise<LabStatus> {
+    return this.#statusOf(await this.backend.status(), this.knownFaults);
+  }
+
+  #statusOf(status: Awaited<ReturnType<LabBackend["status"]>>, faults: ActiveFault[]): LabStatus {
     const { ended, failures: failedUndos } = this.#keeper;
     const found = {
       ...status,
