@@ -1,5 +1,6 @@
 // Evaluates checks against the cluster. An error, such as an API server that does not respond, fails the check.
 import type { KubeObject } from "@lenj/client";
+import type { LabStatus } from "@lenj/lab";
 import { compileCondition, findMissingLine, workloadConditions } from "./conditions.js";
 import { describeFields, describeLab, describeWorkload, nameOf } from "./observations.js";
 import { findForbiddenGrants } from "./permissions.js";
@@ -7,7 +8,7 @@ import type { Runner } from "./runner.js";
 import { runScriptCheck } from "./script-check.js";
 import type { Check } from "./unit.js";
 
-const detailLengthMax = 300;
+const detailLengthMax = 400;
 const concurrencyMax = 6;
 
 export interface CheckResult {
@@ -82,9 +83,14 @@ async function verify(runner: Runner, check: Check): Promise<void> {
     }
     case "get": {
       const objects = await select(runner, check.args);
-      const condition = compileCondition(check.expression, ["object", "objects"]);
+      const condition = compileCondition(check.expression, ["object", "objects", "lab"]);
+      const lab = /\blab\./.test(check.expression) ? await statusOf(runner) : {};
+      const expected = check.expected === undefined ? "" : ` Expected ${check.expected}.`;
       for (const object of objects)
-        ensure(condition.evaluate({ object, objects }).value === true, () => describeFields(check.expression, object, objects));
+        ensure(
+          condition.evaluate({ object, objects, lab }).value === true,
+          () => describeFields(check.expression, object, objects) + expected,
+        );
       return;
     }
     case "absent": {
@@ -92,7 +98,7 @@ async function verify(runner: Runner, check: Check): Promise<void> {
       return ensure(objects.length === 0, () => `${objects.map(nameOf).join(", ")} still exists.`);
     }
     case "lab": {
-      const lab = { faults: [], ...(await runner.host.lab.status()) };
+      const lab = await statusOf(runner);
       return ensure(compileCondition(check.expression, ["lab"]).evaluate({ lab }).value === true, () => describeLab(lab));
     }
     case "access": {
@@ -110,6 +116,8 @@ async function verify(runner: Runner, check: Check): Promise<void> {
     }
     case "exec": {
       const { exitCode, stdout, output } = await runner.tryKubectl(["exec", ...check.args, "--", "sh", "-c", check.command]);
+      const [, stopped] = /container not found \("(.+)"\)/.exec(output) ?? [];
+      ensure(exitCode === 0 || stopped === undefined, () => `The container ${stopped} is not running. See its logs.`);
       return ensureOutput(exitCode === 0 ? stdout : output, check.output, exitCode === 0);
     }
     case "logs":
@@ -118,6 +126,8 @@ async function verify(runner: Runner, check: Check): Promise<void> {
       return runScriptCheck(runner, check);
   }
 }
+
+const statusOf = async ({ host }: Runner): Promise<LabStatus> => ({ faults: [], ...(await host.lab.status()) });
 
 /** Never empty, because every condition holds for no objects. */
 async function select(runner: Runner, args: readonly string[]): Promise<KubeObject[]> {
@@ -130,7 +140,7 @@ async function select(runner: Runner, args: readonly string[]): Promise<KubeObje
 function ensureOutput(output: string, expected: string, hasSucceeded = true): void {
   const missing = findMissingLine(hasSucceeded ? output : "", expected);
   const outcome = hasSucceeded ? "the output was" : "the command failed with";
-  ensure(missing === undefined, () => `Expected ${JSON.stringify(missing)}, but ${outcome} ${JSON.stringify(output.trim())}.`);
+  ensure(missing === undefined, () => `Expected ${JSON.stringify(missing)}, but ${outcome} "${output.trim().replace(/\s+/g, " ")}".`);
 }
 
 function ensure(isTrue: boolean, describe: () => string): void {

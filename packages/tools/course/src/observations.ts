@@ -5,6 +5,7 @@ import type { LabStatus } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 
 const valueLengthMax = 120;
+const retryAdvice = " The last attempt to create a pod failed. The next may take minutes, unless you run `kubectl rollout restart`.";
 
 export const nameOf = ({ kind = "", metadata }: KubeObject): string => `${kind.toLowerCase()}/${metadata?.name}`;
 
@@ -37,7 +38,10 @@ function pathsBelow(variable: string, expression: string): string[] {
 export function describeFields(expression: string, object: KubeObject, objects: readonly KubeObject[]): string {
   const variables = [["object", object] as const, ...objects.map((one, index) => [`objects\\[${index}\\]`, one] as const)];
   const fields = variables.flatMap(([variable, source]) =>
-    pathsBelow(variable, expression).map((path) => [nameOf(source), formatField(source, path.slice(1))] as const),
+    pathsBelow(variable, expression)
+      .filter((path, _, all) => !all.some((other) => other.startsWith(`${path}[*]`)))
+      .filter((path) => valueAt(source, path) !== undefined || !expression.includes(`!has(object${path})`))
+      .map((path) => [nameOf(source), formatField(source, path.slice(1))] as const),
   );
   const sentences = [...new Set(fields.map(([name]) => name))].map(
     (name) => `In ${name}, ${[...new Set(fields.flatMap(([other, text]) => (other === name ? text : [])))].join("; ")}.`,
@@ -66,13 +70,16 @@ export function describeWorkload(object: KubeObject, replicasMin: number): strin
   const desired = count("spec.replicas", "status.desiredNumberScheduled");
   if (desired < replicasMin) return `${name} is scaled to ${desired}. Expected at least ${replicasMin}.`;
   if (count("status.observedGeneration") < count("metadata.generation")) return `No controller has observed the last change of ${name}.`;
+  const isRejected = (valueAt(object, "status.conditions[*].type") as unknown[] | undefined)?.includes("ReplicaFailure");
   const updated = `, of which ${count("status.updatedReplicas", "status.updatedNumberScheduled")} up to date`;
   const pods = `${plural(count("status.replicas", "status.currentNumberScheduled"), "pod")}${object.kind === "ReplicaSet" ? "" : updated}`;
-  return `${name} has ${pods}, and ${count("status.availableReplicas", "status.numberAvailable")} available. Expected ${desired} of each.`;
+  return `${name} has ${pods}, and ${count("status.availableReplicas", "status.numberAvailable")} available. Expected ${desired} of each.${isRejected ? retryAdvice : ""}`;
 }
 
 export function describeLab({ processes, cuts }: Pick<LabStatus, "processes" | "cuts">): string {
-  const stopped = processes.filter(({ state }) => state !== "running").map(({ name, state }) => `${name} is ${state}`);
+  const stopped = processes
+    .filter(({ state }) => state !== "running")
+    .map(({ name, state }) => `${name} is ${state === "held" ? "stopped" : state}`);
   const leader = processes.find(({ kind, role }) => kind === "store" && role === "leader")?.name ?? "unknown";
   const partitions = cuts.length === 0 ? "There is no partition" : `Partitioned: ${cuts.map((cut) => cut.join(" from ")).join(", ")}`;
   return `${stopped.join(", ") || "All processes are running"}. ${partitions}. The store's leader is ${leader}.`;

@@ -24,7 +24,7 @@ const within =
 /** `recreate SELECTOR` deletes these pods, and waits until as many new ones are Ready. It leaves their workload unchanged. */
 const recreate =
   (runner: Runner): Command =>
-  async ({ args: [selector, extra] }) => {
+  async ({ args: [selector, extra], stderr }) => {
     if (selector === undefined || extra !== undefined) throw new Error("usage: recreate SELECTOR");
     const list = (): Promise<corev1.Pod[]> => runner.get("pods", "-l", selector);
     const old = await list();
@@ -35,7 +35,8 @@ const recreate =
     const pods = await runner.poll(recreateMsMax, list, isDone, intervalMsMax);
     if (isDone(pods)) return 0;
     const found = pods.map((pod) => `${nameOf(pod)} (${reasonOf(pod)})`).join(", ") || "none";
-    throw new Error(`Deleted the pods with ${selector}, and expected ${countMin} new ones to be Ready within a minute. Found ${found}.`);
+    stderr(`Deleted the pods with ${selector}, and expected ${countMin} new ones to be Ready within a minute. Found ${found}.\n`);
+    return 1;
   };
 
 /** `cordon NODE` lasts until the check ends. A node that the student has cordoned is not added to `cordoned`. */

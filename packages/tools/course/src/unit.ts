@@ -67,7 +67,7 @@ export interface Permission {
 
 export type Check = { readonly message: string } & (
   | { readonly type: "workload"; readonly object: string; readonly replicas: number }
-  | { readonly type: "get"; readonly args: readonly string[]; readonly expression: string }
+  | { readonly type: "get"; readonly args: readonly string[]; readonly expression: string; readonly expected?: string | undefined }
   | { readonly type: "absent"; readonly args: readonly string[] }
   | { readonly type: "lab"; readonly expression: string }
   | { readonly type: "access"; readonly args: readonly string[]; readonly user: string; readonly isAllowed: boolean }

@@ -34,7 +34,7 @@ export function labContextOf(
     withLab: (use) => use(user.lab),
     namespace: async () => namespace(),
     sleep: (durationMs) => delay(clock, durationMs, signal),
-    describeEviction: async () => "Its pods are evicted after 5 min. Fast-forward to see that.",
+    describeEviction: async () => "Its pods are evicted after 5 min, unless their tolerations differ. Fast-forward to see that.",
   };
 }
 

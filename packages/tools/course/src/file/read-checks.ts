@@ -48,12 +48,13 @@ const types = {
     {
       fields: {
         get: text.required("Passes if `kubectl get` finds something with these arguments, such as `pods -l app=web`.", ""),
-        expect: parsable((source) => compileCondition(source, ["object", "objects"])).optional(
-          "CEL that must be true for each `object`. `objects` is the whole list, without objects that are being deleted.",
+        expect: parsable((source) => compileCondition(source, ["object", "objects", "lab"])).optional(
+          "CEL that must be true for each `object`. `objects` is the whole list, without objects that are being deleted. `lab` is as in a `lab` check.",
         ),
+        expected: text.optional('Completes "Expected ..." after the values that a failed `expect` has found.'),
       },
     },
-    ({ get, expect = "true" }) => ({ type: "get", args: words(get), expression: expect }),
+    ({ get, expect = "true", expected }) => ({ type: "get", args: words(get), expression: expect, expected }),
   ),
   absent: shape(
     { fields: { absent: matching("KIND/NAME", /^[\w.]+\/\S/).required("Passes if the object does not exist.", "") } },

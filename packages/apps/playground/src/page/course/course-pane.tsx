@@ -5,7 +5,7 @@ import { Icon } from "@lenj/dashboard/page/ui/icon";
 import { useEffect, useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import { type Step, stepsOf } from "../../course/steps.js";
 import { isCourseOpen, isNarrow, quote, runScript } from "../state/layout.js";
-import { isPaused, reported } from "../state/simulation.js";
+import { isLoading, isPaused, reported } from "../state/simulation.js";
 import { Blocks } from "./blocks.js";
 import { course, shownPath, shownSteps } from "./course-state.js";
 import { Markdown } from "./markdown.js";
@@ -46,7 +46,12 @@ export function CoursePane() {
         )}
         <span class="grow">{unit && <Progress unit={unit} />}</span>
         {unit && !unit.isLabOnly && (
-          <button type="button" class={unit === current ? "button" : "button primary"} onClick={() => start(unit)}>
+          <button
+            type="button"
+            class={unit === current ? "button" : "button primary"}
+            disabled={isLoading.value}
+            onClick={() => start(unit)}
+          >
             {unit === current ? "Restart" : `Start ${unit.kind}`}
           </button>
         )}
