@@ -2,12 +2,11 @@
 //
 // B1. The backup is written to new disks first, so a bad file leaves the lab running.
 import { delay } from "@lenj/base";
-import { concatBytes, decodeUTF8, equalBytes } from "@lenj/base/bytes";
+import { concatBytes, equalBytes } from "@lenj/base/bytes";
 import { createHash } from "@lenj/base/hash";
 import { BoltReader } from "@lenj/bbolt";
 import { type LabClient, LabError } from "@lenj/lab";
-import { crc32c, decodeMain } from "@lenj/mvcc";
-import { writeLog, writeState } from "@lenj/store/testing";
+import { type SnapshotStatus, snapshotStatus, writeLog, writeState } from "@lenj/store/testing";
 import type { APIServers } from "./api/api-servers.js";
 import { startProcesses } from "./bring-up.js";
 import type { Mirror } from "./store/mirror.js";
@@ -40,20 +39,8 @@ export async function restoreBackup(file: Uint8Array, servers: APIServers, mirro
   await startProcesses(servers);
 }
 
-/** What `etcdutl snapshot status` reports. */
-export async function backupStatus(file: Uint8Array): Promise<Record<"hash" | "revision" | "totalKey" | "totalSize", number>> {
-  const reader = await openBackup(file, "read the snapshot");
-  const status = { hash: 0, revision: 0, totalKey: 0, totalSize: reader.sizeBytes };
-  for await (const { name, bucket } of reader.buckets()) {
-    status.hash = crc32c(name, status.hash);
-    for await (const entries of reader.entries(bucket))
-      for (const { key, value } of entries) {
-        status.hash = crc32c(value, crc32c(key, status.hash));
-        status.totalKey++;
-        if (decodeUTF8(name) === "key") status.revision = decodeMain(key);
-      }
-  }
-  return status;
+export async function backupStatus(file: Uint8Array): Promise<SnapshotStatus> {
+  return await snapshotStatus(await openBackup(file, "read the snapshot"));
 }
 
 async function openBackup(file: Uint8Array, purpose = "restore"): Promise<BoltReader> {

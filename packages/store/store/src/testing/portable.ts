@@ -1,5 +1,6 @@
 // For the simulator: the real parts, to be run over a network, disks and time of its own.
 
+export { type SnapshotStatus, snapshotStatus } from "../backup/snapshot-status.js";
 export type { HashReport } from "../core/compare-hashes.js";
 export { writeLog, writeState } from "../drivers/backup/restored-data.js";
 export { CorruptionChecker } from "../drivers/corruption-checker.js";
