@@ -54,6 +54,30 @@ describe("garbage collector", () => {
     await cluster.close();
   });
 
+  it.each([
+    ["of another kind", "shop", "ReplicaSet"],
+    ["in another namespace", "default", "Deployment"],
+  ])("deletes an object whose owner's UID and name are those of an object %s", async (_, namespace, kind) => {
+    const cluster = await chain();
+    const uid = cluster.client.objects(resources.deployments)[0]?.metadata?.uid ?? "";
+    const ownerReferences = [{ apiVersion: "apps/v1", kind, name: "web", uid }];
+    await cluster.client.create(resources.pods, podNamed("stray", { namespace, ownerReferences }));
+    await cluster.pass(1_000);
+    expect(left(cluster)).toEqual([1, 1, 1]);
+    await cluster.close();
+  });
+
+  it("keeps a cluster-scoped object that names a namespaced owner", async () => {
+    const cluster = await chain();
+    const uid = cluster.client.objects(resources.deployments)[0]?.metadata?.uid ?? "";
+    const ownerReferences = [{ apiVersion: "apps/v1", kind: "Deployment", name: "web", uid }];
+    await cluster.client.create(resources.nodes, { metadata: { name: "kept", ownerReferences } });
+    await cluster.client.delete(resources.deployments, key);
+    await cluster.pass(1_000);
+    expect([...left(cluster), cluster.client.objects(resources.nodes).length]).toEqual([0, 0, 0, 1]);
+    await cluster.close();
+  });
+
   it("asks nothing at its start about objects that are listed before their owner", async () => {
     const seed = async (client: TestServer): Promise<void> => {
       const owner = await client.create(resources.pods, { apiVersion: "v1", kind: "Pod", ...podNamed("z") });

@@ -185,13 +185,14 @@ class GarbageCollector {
   }
 
   #isSettled(node: GraphNode): boolean {
-    return !node.isDeleting && node.owners.every((owner) => this.#isSolid(owner));
+    return !node.isDeleting && node.owners.every((owner) => this.#isSolid(node, owner));
   }
 
   /** Whether an owner is there and stays, as far as the watches have shown. */
-  #isSolid({ uid, name }: metav1.OwnerReference): boolean {
+  #isSolid(dependent: GraphNode, { uid, name, kind }: metav1.OwnerReference): boolean {
     const known = this.#graph.get(uid);
-    return known !== undefined && !known.isDeleting && known.name === name;
+    if (known === undefined || known.isDeleting) return false;
+    return known.name === name && known.resource.kind === kind && (known.namespace ?? dependent.namespace) === dependent.namespace;
   }
 
   /** Undefined: an owner is of a kind nobody here knows, so the object is left alone. */
@@ -200,7 +201,8 @@ class GarbageCollector {
     for (const owner of owners) {
       const entry = this.#catalog.findByKind(owner.apiVersion, owner.kind);
       if (entry === undefined) return undefined;
-      if (this.#isSolid(owner)) {
+      // A cluster-scoped object cannot name a namespaced owner. As upstream, it is then never collected.
+      if (this.#isSolid(node, owner) || (entry.namespaced && node.namespace === undefined)) {
         states.set(owner.uid, "solid");
         continue;
       }
