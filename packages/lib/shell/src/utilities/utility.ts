@@ -91,11 +91,26 @@ const classes: Readonly<Record<string, string>> = {
 
 export const expandClasses = (text: string): string => text.replace(/\[:(\w+):\]/g, (whole, name: string) => classes[name] ?? whole);
 
+/** From POSIX's syntax, with GNU's additions, to JavaScript's. Source: POSIX, chapter 9. */
+function translateRegExp(pattern: string, isExtended: boolean): string {
+  const tokens = pattern.match(/\[\^?\]?(?:\[:\w+:\]|[^\]])*\]|\\?./gs) ?? [];
+  const translate = (token: string, index: number): string => {
+    if (token.startsWith("[")) return expandClasses(token.replace(/^(\[\^?)\]/, "$1\\]"));
+    if (token === "\\<" || token === "\\>") return token === "\\<" ? "\\b(?=\\w)" : "\\b(?<=\\w)";
+    if (isExtended) return token;
+    // In a basic expression, a backslash gives these characters their special meaning. Others have it only in some places.
+    if (/^\\[(){}|+?]$/.test(token)) return token.slice(1);
+    const isFirst = [undefined, "\\(", "\\|"].includes(tokens[index - 1]);
+    const isLast = [undefined, "\\)", "\\|"].includes(tokens[index + 1]);
+    const isLiteral = { "^": !isFirst, $: !isLast, "*": isFirst || (index === 1 && tokens[0] === "^") }[token] ?? /^[(){}|+?]$/.test(token);
+    return isLiteral ? `\\${token}` : token;
+  };
+  return tokens.map(translate).join("");
+}
+
 export function compileRegExp(pattern: string, isExtended: boolean, flags: string): RegExp {
-  // In a basic regular expression, a backslash gives these characters their special meaning.
-  const toggle = (token: string): string => (token.length === 1 ? `\\${token}` : token.replace(/^\\(?=[(){}|+?])/, ""));
   try {
-    return new RegExp(expandClasses(isExtended ? pattern : pattern.replace(/\\.|[(){}|+?]/g, toggle)), flags);
+    return new RegExp(translateRegExp(pattern, isExtended), flags);
   } catch {
     throw new Error(`invalid regular expression: ${pattern}`);
   }
