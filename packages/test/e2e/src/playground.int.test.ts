@@ -201,6 +201,9 @@ describeNeeding(["chromium"], "Chromium", () => {
     await browser.choose(".units button", "Desired state");
     await press("Start lesson");
     await browser.see(screen, "Started");
+    await browser.choose(".top-bar button", "Create");
+    await browser.see("dialog", "kubectl create -n learn-desired-state");
+    await browser.press("Escape");
     await browser.choose(".step-bar button", "Next");
     await browser.see(".step-bar option:checked", /^2 of \d+: Declare the result/);
     expect(await browser.text(".course-text")).not.toContain("After this lesson");

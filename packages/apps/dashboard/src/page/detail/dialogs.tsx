@@ -12,7 +12,7 @@ import { Notice } from "../ui/basics.js";
 import { Dialog } from "../ui/dialog.js";
 import { toast } from "../ui/toasts.js";
 import { YamlEditor } from "../ui/yaml-editor.js";
-import { newManifest } from "./drafts.js";
+import { defaultNamespace, newManifest } from "./drafts.js";
 
 export type Closable = { readonly onClose: () => void };
 
@@ -37,7 +37,7 @@ spec:
 
 export function CreateDialog({ onClose }: Closable) {
   const source = useSource();
-  const request = { yaml: newManifest.value ?? example, namespace: namespace.value || "default" };
+  const request = { yaml: newManifest.value ?? example, namespace: namespace.value || defaultNamespace.value };
   const run = async (): Promise<string> => {
     const { created, errors } = await source.command(createObjects, request);
     const report = created.map(({ kind, name }) => `${kind} ${name} created`);

@@ -7,6 +7,8 @@ const drafts = signal<Readonly<Record<string, Edit | undefined>>>({});
 
 /** The text of the Create dialog. */
 export const newManifest = signal<string>();
+/** Where the Create dialog puts an object without a namespace while the page shows all namespaces. */
+export const defaultNamespace = signal("default");
 
 export const draftOf = (target: ObjectRef): Edit | undefined => drafts.value[formatRef(target)];
 export const hasDraft = (target: ObjectRef): boolean => draftOf(target) !== undefined;

@@ -1,5 +1,6 @@
 // The course as the page knows it. The student's progress is kept apart from the cluster, so it outlives the cluster.
 import type { Unit } from "@lenj/course/unit";
+import { defaultNamespace } from "@lenj/dashboard/page/detail/drafts";
 import { effect, signal } from "@preact/signals";
 import type { PageContent } from "../../session/home.js";
 import { isCourseOpen } from "../state/layout.js";
@@ -27,6 +28,8 @@ export function progressOf({ path, tasks }: Unit): { readonly done: number; read
 
 // A shared session does not replace the lesson that the user has open.
 effect(() => void (isShared.value || store("localStorage", "shown-path", shownPath.value)));
+
+effect(() => void (defaultNamespace.value = reported("unit")?.namespace ?? "default"));
 
 let startedPath: string | undefined;
 let hasLoaded = false;
