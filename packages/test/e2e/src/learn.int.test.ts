@@ -92,6 +92,16 @@ it("waits for the rollout of a right answer, and says what a wrong one lacks", a
   expect(await type("lenj learn check 1")).toMatch(/^Waiting for pod\/api-.*Testing: New pods.*: solved/s);
 });
 
+it("runs a test once, also with --wait", async () => {
+  saveLesson({ check: "- { run: kubectl create configmap once && fail First, message: Test }" });
+  expect(await type("lenj learn start own.md && lenj learn check --wait 1m", 1)).toContain("FAIL  Test\n        First\n");
+});
+
+it("passes a right answer however often its test restarts a server", async () => {
+  await type("lenj learn start endless-restarts; lenj learn solution | grep 'kubectl patch' | sh; kubectl rollout status deployment");
+  for (let round = 0; round < 7; round++) expect(await type("lenj learn check")).toMatch(/Solved.\n$/);
+});
+
 it("undoes a test that fails or is interrupted", async () => {
   const run = "kubectl create configmap trace; within 5s false || fail Saw  nothing";
   saveLesson({ check: `- { run: ${run}, undo: kubectl delete configmap trace, message: Test }` });

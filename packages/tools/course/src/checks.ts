@@ -1,7 +1,7 @@
 // Evaluates checks against the cluster. An error, such as an API server that does not respond, fails the check.
 import type { KubeObject } from "@lenj/client";
 import type { LabStatus } from "@lenj/lab";
-import { compileCondition, findMissingLine, workloadConditions } from "./conditions.js";
+import { compileCondition, findMissingLine, splitConjunction, workloadConditions } from "./conditions.js";
 import { describeFields, describeLab, describeWorkload, nameOf } from "./observations.js";
 import { findForbiddenGrants } from "./permissions.js";
 import type { Runner } from "./runner.js";
@@ -83,14 +83,16 @@ async function verify(runner: Runner, check: Check): Promise<void> {
     }
     case "get": {
       const objects = await select(runner, check.args);
-      const condition = compileCondition(check.expression, ["object", "objects", "lab"]);
+      const conditions = splitConjunction(check.expression).map((text) => ({
+        text,
+        program: compileCondition(text, ["object", "objects", "lab"]),
+      }));
       const lab = /\blab\./.test(check.expression) ? await statusOf(runner) : {};
       const expected = check.expected === undefined ? "" : ` Expected ${check.expected}.`;
-      for (const object of objects)
-        ensure(
-          condition.evaluate({ object, objects, lab }).value === true,
-          () => describeFields(check.expression, object, objects) + expected,
-        );
+      for (const object of objects) {
+        const unmet = conditions.filter(({ program }) => program.evaluate({ object, objects, lab }).value !== true);
+        ensure(unmet.length === 0, () => describeFields(unmet.map(({ text }) => text).join(" && "), object, objects) + expected);
+      }
       return;
     }
     case "absent": {
@@ -99,7 +101,7 @@ async function verify(runner: Runner, check: Check): Promise<void> {
     }
     case "lab": {
       const lab = await statusOf(runner);
-      return ensure(compileCondition(check.expression, ["lab"]).evaluate({ lab }).value === true, () => describeLab(lab));
+      return ensure(compileCondition(check.expression, ["lab"]).evaluate({ lab }).value === true, () => describeLab(check.expression, lab));
     }
     case "access": {
       const { stdout, output } = await runner.tryKubectl(["auth", "can-i", ...check.args, `--as=${check.user}`]);
@@ -117,7 +119,7 @@ async function verify(runner: Runner, check: Check): Promise<void> {
     case "exec": {
       const { exitCode, stdout, output } = await runner.tryKubectl(["exec", ...check.args, "--", "sh", "-c", check.command]);
       const [, stopped] = /container not found \("(.+)"\)/.exec(output) ?? [];
-      ensure(exitCode === 0 || stopped === undefined, () => `The container ${stopped} is not running. See its logs.`);
+      ensure(exitCode === 0 || stopped === undefined, () => `The container ${stopped} is not running. \`kubectl describe pod\` says why.`);
       return ensureOutput(exitCode === 0 ? stdout : output, check.output, exitCode === 0);
     }
     case "logs":
@@ -133,7 +135,7 @@ const statusOf = async ({ host }: Runner): Promise<LabStatus> => ({ faults: [], 
 async function select(runner: Runner, args: readonly string[]): Promise<KubeObject[]> {
   const result = JSON.parse(await runner.kubectl(["get", ...args, "-o", "json"])) as KubeObject & { items: KubeObject[] };
   const objects = (result.kind === "List" ? result.items : [result]).filter(({ metadata }) => metadata?.deletionTimestamp === undefined);
-  ensure(objects.length > 0, () => `Found no ${args.join(" ")}.`);
+  ensure(objects.length > 0, () => `Found no ${args.join(" ")} in the namespace ${runner.unit.namespace}.`);
   return objects;
 }
 

@@ -1,4 +1,4 @@
-import { findMissingLine } from "./conditions.js";
+import { findMissingLine, splitConjunction } from "./conditions.js";
 
 it.each([
   ["web-abc   1/1  Running\r\n", "web-… 1/1 Running …", undefined],
@@ -14,4 +14,12 @@ it.each([
   ["", "a", "a"],
 ])("the output %j with the pattern %j lacks %j", (output, expected, missing) => {
   expect(findMissingLine(output, expected)).toBe(missing);
+});
+
+it.each([
+  ['a.?b.orValue(1) == 1 && c.all(x, x && y) && d == "&& ("', ["a.?b.orValue(1) == 1", "c.all(x, x && y)", 'd == "&& ("']],
+  ["a && b || c", ["a && b || c"]],
+  ["a ? b && c : d", ["a ? b && c : d"]],
+])("splits %s into what must all be true", (expression, operands) => {
+  expect(splitConjunction(expression)).toEqual(operands);
 });

@@ -56,3 +56,15 @@ function matches(line: string, pattern: string): boolean {
   }
   return padded.slice(offset).endsWith(last);
 }
+
+/** The operands of an expression of the form `a && b`. Any other expression is its only operand. */
+export function splitConjunction(expression: string): string[] {
+  const operands = [""];
+  let depth = 0;
+  for (const token of expression.match(/"(?:\\.|[^"])*"|'(?:\\.|[^'])*'|&&|\|\||\.\?|./gs) ?? []) {
+    depth += Number(/^[([{]/.test(token)) - Number(/^[)\]}]/.test(token));
+    if (depth === 0 && (token === "||" || token === "?")) return [expression];
+    operands.push(depth === 0 && token === "&&" ? "" : operands.pop() + token);
+  }
+  return operands.map((operand) => operand.trim());
+}

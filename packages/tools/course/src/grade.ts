@@ -1,7 +1,7 @@
 // Checks a task for a student, who may ask just after a right answer.
 import type { KubeObject } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
-import { allPassed, type CheckResult, observe, runChecks, runScripts } from "./checks.js";
+import { allPassed, type CheckResult, observe, runScripts } from "./checks.js";
 import { isReady, nameOf, reasonOf } from "./observations.js";
 import type { Runner } from "./runner.js";
 import type { Check } from "./unit.js";
@@ -28,7 +28,13 @@ export async function grade(
   waitMs: number | undefined,
   report: (line: string) => void,
 ): Promise<CheckResult[]> {
-  if (waitMs !== undefined) return runner.poll(waitMs, () => runChecks(runner, checks), allPassed);
+  const observed = await (waitMs === undefined
+    ? observeRollout(runner, checks, report)
+    : runner.poll(waitMs, () => observe(runner, checks), allPassed));
+  return runScripts(runner, checks, observed, (message) => report(`Testing: ${message} ...`));
+}
+
+async function observeRollout(runner: Runner, checks: readonly Check[], report: (line: string) => void): Promise<CheckResult[]> {
   const { clock } = runner.host;
   let [activeMs, isReported, isSettled] = [clock.monotonicMs(), false, false];
   const attempt = async (): Promise<CheckResult[]> => {
@@ -42,5 +48,5 @@ export async function grade(
   };
   const observed = await runner.poll(rolloutMsMax, attempt, (results) => isSettled || allPassed(results), graceMs);
   if (isReported && !isSettled && !allPassed(observed)) report("Pods are still starting. To wait longer, add --wait 2m.");
-  return runScripts(runner, checks, observed, (message) => report(`Testing: ${message} ...`));
+  return observed;
 }

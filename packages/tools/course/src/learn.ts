@@ -100,7 +100,8 @@ async function check(context: Context): Promise<boolean> {
     const results = await grade(runner, task.checks, waitMs, (line) => stdout(`${line}\n`));
     const isPassed = allPassed(results);
     stdout(`${unit.kind === "incident" ? unit.title : task.title}: ${isPassed ? "solved" : "not solved yet"}\n${formatResults(results)}`);
-    if (isPassed && task.explanation.length > 0) stdout(`\n${renderBlocks(task.explanation)}`);
+    // The explanation may push the verdict out of a small terminal.
+    if (isPassed && task.explanation.length > 0) stdout(`\n${renderBlocks(task.explanation)}\nSolved.\n`);
     if (isPassed) passed.add(task.number);
     else passed.delete(task.number);
   }

@@ -20,3 +20,14 @@ it("gives the counts of a workload", () => {
     "deployment/web has 3 pods, of which 1 up to date, and 0 available. Expected 2 of each.",
   ]);
 });
+
+it("gives each condition with its status", () => {
+  const conditions = [
+    { type: "A", status: "True" },
+    { type: "B", status: "False", reason: "Why" },
+  ];
+  const object = { ...node, status: { conditions } };
+  expect(describeFields('object.status.conditions.exists(c, c.type == "B" && c.status == "True")', object, [object])).toBe(
+    "In node/n, the conditions are A=True, B=False (Why).",
+  );
+});

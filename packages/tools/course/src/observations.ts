@@ -9,6 +9,12 @@ const retryAdvice = " The last attempt to create a pod failed. The next may take
 
 export const nameOf = ({ kind = "", metadata }: KubeObject): string => `${kind.toLowerCase()}/${metadata?.name}`;
 
+/** With a pod's node, and whether a node is cordoned. */
+function placeOf(object: KubeObject): string {
+  const node = valueAt(object, "spec.nodeName");
+  return `${nameOf(object)}${node ? ` on ${node}` : valueAt(object, "spec.unschedulable") ? " (cordoned)" : ""}`;
+}
+
 /** `[*]` gives a list with a value for each item. */
 function valueAt(root: unknown, path: string): unknown {
   const [key, ...rest] = path.match(/\w+|\*/g) ?? [];
@@ -17,9 +23,17 @@ function valueAt(root: unknown, path: string): unknown {
   return valueAt((root as Record<string, unknown> | null | undefined)?.[key], rest.join("."));
 }
 
+function formatConditions(object: KubeObject): string {
+  const conditions = valueAt(object, "status.conditions") as corev1.PodCondition[];
+  const texts = conditions.map(({ type, status, reason }) => `${type}=${status}${reason ? ` (${reason})` : ""}`);
+  return `the conditions are ${texts.join(", ") || "empty"}`;
+}
+
 function formatField(object: KubeObject, path: string): string {
   const value = valueAt(object, path);
-  const text = (Array.isArray(value) && value.length > 0 ? value : [value]).map((one) => JSON.stringify(one) ?? "not set").join(", ");
+  if (path.startsWith("status.conditions[*]") && Array.isArray(value)) return formatConditions(object);
+  const values = (Array.isArray(value) && value.length > 0 ? value : [value]).filter((one) => one !== undefined);
+  const text = values.map((one) => JSON.stringify(one)).join(", ") || "not set";
   return `${path} is ${text.length > valueLengthMax ? `${text.slice(0, valueLengthMax)}…` : text}`;
 }
 
@@ -46,7 +60,7 @@ export function describeFields(expression: string, object: KubeObject, objects: 
   const sentences = [...new Set(fields.map(([name]) => name))].map(
     (name) => `In ${name}, ${[...new Set(fields.flatMap(([other, text]) => (other === name ? text : [])))].join("; ")}.`,
   );
-  if (sentences.length === 0 || /\bobjects\b(?!\[)/.test(expression)) sentences.push(`Found ${objects.map(nameOf).join(", ")}.`);
+  if (sentences.length === 0 || /\bobjects\b(?!\[)/.test(expression)) sentences.push(`Found ${objects.map(placeOf).join(", ")}.`);
   return sentences.join(" ");
 }
 
@@ -76,11 +90,15 @@ export function describeWorkload(object: KubeObject, replicasMin: number): strin
   return `${name} has ${pods}, and ${count("status.availableReplicas", "status.numberAvailable")} available. Expected ${desired} of each.${isRejected ? retryAdvice : ""}`;
 }
 
-export function describeLab({ processes, cuts }: Pick<LabStatus, "processes" | "cuts">): string {
+/** The processes, and the partitions and the leader if the expression reads them. */
+export function describeLab(expression: string, { processes, cuts }: Pick<LabStatus, "processes" | "cuts">): string {
   const stopped = processes
     .filter(({ state }) => state !== "running")
     .map(({ name, state }) => `${name} is ${state === "held" ? "stopped" : state}`);
   const leader = processes.find(({ kind, role }) => kind === "store" && role === "leader")?.name ?? "unknown";
   const partitions = cuts.length === 0 ? "There is no partition" : `Partitioned: ${cuts.map((cut) => cut.join(" from ")).join(", ")}`;
-  return `${stopped.join(", ") || "All processes are running"}. ${partitions}. The store's leader is ${leader}.`;
+  const sentences = [stopped.join(", ") || "All processes are running"];
+  if (expression.includes("cuts")) sentences.push(partitions);
+  if (expression.includes("role")) sentences.push(`The store's leader is ${leader}`);
+  return `${sentences.join(". ")}.`;
 }
