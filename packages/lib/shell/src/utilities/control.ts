@@ -80,6 +80,12 @@ function holds(args: readonly string[], caller: Process): boolean {
   const [first = "", second = "", third = ""] = args;
   if (args.length < 2) return first !== "";
   if (args.length === 3 && /^[=!]?=$/.test(second)) return (first === third) === (second !== "!=");
+  for (const operator of ["-o", "-a"]) {
+    const at = args.indexOf(operator, 1);
+    if (at < 0 || at === args.length - 1) continue;
+    const sides = [args.slice(0, at), args.slice(at + 1)].map((side) => holds(side, caller));
+    return operator === "-o" ? sides.includes(true) : !sides.includes(false);
+  }
   if (first === "!") return !holds(args.slice(1), caller);
   const signs = comparisons.get(second);
   if (args.length === 3 && signs !== undefined) return signs.includes(Math.sign(parseInteger(first) - parseInteger(third)));
