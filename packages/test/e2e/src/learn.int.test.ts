@@ -92,6 +92,21 @@ it("waits for the rollout of a right answer, and says what a wrong one lacks", a
   expect(await type("lenj learn check 1")).toMatch(/^Waiting for pod\/api-.*Testing: New pods.*: solved/s);
 });
 
+it.each(["controller-manager-1", "scheduler-1"])("waits until a restarted %s is at work", async (name) => {
+  const setup = `lenj kill ${name} --hold; kubectl create deployment web --image=lenj.local/web:1; sleep 60`;
+  saveLesson({ setup, check: "- { workload: deployment/web, message: Up }" });
+  expect(await type("lenj learn start own.md && lenj learn check", 1)).not.toContain("Waiting");
+  expect(await type(`lenj start ${name} && lenj learn check`)).toContain(": solved");
+});
+
+it("waits for the end of a rollout, whenever its last pod becomes Ready", async () => {
+  const setup = "kubectl create deployment web --image=lenj.local/web:1 --replicas=2; kubectl rollout status deployment/web";
+  saveLesson({ setup, check: "- { workload: deployment/web, message: Up }" });
+  await type("lenj learn start own.md");
+  for (let tenths = 0; tenths < 20; tenths++)
+    await type(`kubectl set env deployment/web N=${tenths}; sleep ${tenths / 10}; lenj learn check`);
+});
+
 it("runs a test once, also with --wait", async () => {
   saveLesson({ check: "- { run: kubectl create configmap once && fail First, message: Test }" });
   expect(await type("lenj learn start own.md && lenj learn check --wait 1m", 1)).toContain("FAIL  Test\n        First\n");

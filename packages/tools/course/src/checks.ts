@@ -9,6 +9,7 @@ import { runScriptCheck } from "./script-check.js";
 import type { Check } from "./unit.js";
 
 const detailLengthMax = 400;
+const grantsShownMax = 3;
 const concurrencyMax = 6;
 
 export interface CheckResult {
@@ -114,7 +115,8 @@ async function verify(runner: Runner, check: Check): Promise<void> {
     }
     case "permissions": {
       const grants = await findForbiddenGrants(runner, check);
-      return ensure(grants.length === 0, () => `${check.user} can ${check.isExhaustive ? "also " : ""}${grants.join("; ")}.`);
+      const shown = grants.slice(0, grantsShownMax).join("; ") + (grants.length > grantsShownMax ? "; and more" : "");
+      return ensure(grants.length === 0, () => `${check.user} can ${check.isExhaustive ? "also " : ""}${shown}.`);
     }
     case "exec": {
       const { exitCode, stdout, output } = await runner.tryKubectl(["exec", ...check.args, "--", "sh", "-c", check.command]);
@@ -142,7 +144,14 @@ async function select(runner: Runner, args: readonly string[]): Promise<KubeObje
 function ensureOutput(output: string, expected: string, hasSucceeded = true): void {
   const missing = findMissingLine(hasSucceeded ? output : "", expected);
   const outcome = hasSucceeded ? "the output was" : "the command failed with";
-  ensure(missing === undefined, () => `Expected ${JSON.stringify(missing)}, but ${outcome} "${output.trim().replace(/\s+/g, " ")}".`);
+  ensure(
+    missing === undefined,
+    () =>
+      `Expected ${JSON.stringify(missing)}, but ${outcome} "${output
+        .trim()
+        .replace(/\s*\n\s*/g, " / ")
+        .replace(/\s+/g, " ")}".`,
+  );
 }
 
 function ensure(isTrue: boolean, describe: () => string): void {

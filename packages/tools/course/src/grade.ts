@@ -1,6 +1,6 @@
 // Checks a task for a student, who may ask just after a right answer.
 import type { KubeObject } from "@lenj/client";
-import type { corev1 } from "@lenj/proto/k8s";
+import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { allPassed, type CheckResult, observe, runScripts } from "./checks.js";
 import { isReady, nameOf, reasonOf } from "./observations.js";
 import type { Runner } from "./runner.js";
@@ -12,13 +12,26 @@ const graceMs = 2000;
 const rolloutMsMax = 30_000;
 
 function isStarting(pod: corev1.Pod, nowMs: number): boolean {
-  const isNew = nowMs - Date.parse(pod.metadata?.creationTimestamp ?? "") < rolloutMsMax;
+  const starts = [pod.metadata?.creationTimestamp, ...(pod.status?.containerStatuses ?? []).map(({ state }) => state?.running?.startedAt)];
+  const isNew = starts.some((time) => nowMs - Date.parse(time ?? "") < rolloutMsMax);
   return isNew && !isReady(pod) && /^(Pending|ContainerCreating|PodInitializing|Running)$/.test(reasonOf(pod));
 }
 
-async function findStartingPod(runner: Runner): Promise<KubeObject | undefined> {
-  const pods = await runner.get<corev1.Pod>("pods", "--request-timeout=2s").catch(() => []);
-  return pods.find((pod) => isStarting(pod, runner.host.clock.wallMs()));
+/** Its controller or the scheduler has not seen it as it is now. */
+function isUnobserved(object: KubeObject): boolean {
+  if (object.kind === "Pod") return !(object as corev1.Pod).spec?.nodeName && !(object as corev1.Pod).status?.conditions?.length;
+  return ((object as appsv1.Deployment).status?.observedGeneration ?? 0) < (object.metadata?.generation ?? 0);
+}
+
+/** An object that is about to change without the student's help. */
+async function findChanging(runner: Runner): Promise<KubeObject | undefined> {
+  const { clock, lab } = runner.host;
+  const objects = await runner.get<KubeObject>("pods,deployments", "--request-timeout=2s").catch(() => []);
+  const starting = objects.find((object) => object.kind === "Pod" && isStarting(object as corev1.Pod, clock.wallMs()));
+  const unobserved = objects.find(isUnobserved);
+  if (starting !== undefined || unobserved === undefined) return starting;
+  // A component that has just been started must first wait for its predecessor's Lease.
+  return (await lab.status()).processes.every(({ state }) => state === "running") ? unobserved : undefined;
 }
 
 /** Without `waitMs`, it waits only while pods are starting. `report` gets a line whenever something takes a while. */
@@ -36,14 +49,16 @@ export async function grade(
 
 async function observeRollout(runner: Runner, checks: readonly Check[], report: (line: string) => void): Promise<CheckResult[]> {
   const { clock } = runner.host;
-  let [activeMs, isReported, isSettled] = [clock.monotonicMs(), false, false];
+  let quietSinceMs: number | undefined;
+  let [isReported, isSettled] = [false, false];
   const attempt = async (): Promise<CheckResult[]> => {
-    isSettled = clock.monotonicMs() - activeMs >= graceMs;
+    isSettled = quietSinceMs !== undefined && clock.monotonicMs() - quietSinceMs >= graceMs;
     const results = await observe(runner, checks);
-    const pod = allPassed(results) ? undefined : await findStartingPod(runner);
-    if (pod === undefined) return results;
-    if (!isReported) report(`Waiting for ${nameOf(pod)} to start ...`);
-    [activeMs, isReported, isSettled] = [clock.monotonicMs(), true, false];
+    const changing = allPassed(results) ? undefined : await findChanging(runner);
+    quietSinceMs = changing === undefined ? (quietSinceMs ?? clock.monotonicMs()) : undefined;
+    if (changing === undefined) return results;
+    if (!isReported) report(`Waiting for ${nameOf(changing)} to start ...`);
+    [isReported, isSettled] = [true, false];
     return results;
   };
   const observed = await runner.poll(rolloutMsMax, attempt, (results) => isSettled || allPassed(results), graceMs);

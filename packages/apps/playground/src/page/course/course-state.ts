@@ -1,5 +1,6 @@
 // The course as the page knows it. The student's progress is kept apart from the cluster, so it outlives the cluster.
 import type { Unit } from "@lenj/course/unit";
+import { navigate } from "@lenj/dashboard/page/app/router";
 import { defaultNamespace } from "@lenj/dashboard/page/detail/drafts";
 import { effect, signal } from "@preact/signals";
 import type { PageContent } from "../../session/home.js";
@@ -42,6 +43,8 @@ effect(() => {
   if (!isNew || path === undefined) return;
   shownPath.value = path;
   if (isShared.peek()) isCourseOpen.value = true;
+  // The objects of the previous unit are gone.
+  else navigate({ params: { object: undefined } }, { replace: true });
 });
 
 let lastPassed: readonly number[] = [];
