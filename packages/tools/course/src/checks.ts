@@ -8,7 +8,9 @@ import type { Runner } from "./runner.js";
 import { runScriptCheck } from "./script-check.js";
 import type { Check } from "./unit.js";
 
-const detailLengthMax = 400;
+const detailLengthMax = 500;
+/** Leaves room for what was expected. */
+const fieldsLengthMax = 300;
 const grantsShownMax = 3;
 const concurrencyMax = 6;
 
@@ -31,7 +33,7 @@ export function formatResults(results: readonly CheckResult[]): string {
 const evaluate = (runner: Runner, check: Check): Promise<CheckResult> =>
   verify(runner, check).then(
     () => ({ message: check.message, isPassed: true, detail: "" }),
-    (error: unknown) => ({ message: check.message, isPassed: false, detail: shorten((error as Error).message) }),
+    (error: unknown) => ({ message: check.message, isPassed: false, detail: shorten((error as Error).message, detailLengthMax) }),
   );
 
 /** Runs the checks that change nothing. */
@@ -67,9 +69,9 @@ export async function runScripts(
 export const runChecks = async (runner: Runner, checks: readonly Check[]): Promise<CheckResult[]> =>
   runScripts(runner, checks, await observe(runner, checks));
 
-function shorten(text: string): string {
+function shorten(text: string, lengthMax: number): string {
   const line = text.replace(/\n.*/s, "");
-  return line.length > detailLengthMax ? `${line.slice(0, detailLengthMax)}…` : line;
+  return line.length > lengthMax ? `${line.slice(0, lengthMax)}…` : line;
 }
 
 /** Throws Error with what it found if the check fails. */
@@ -92,7 +94,10 @@ async function verify(runner: Runner, check: Check): Promise<void> {
       const expected = check.expected === undefined ? "" : ` Expected ${check.expected}.`;
       for (const object of objects) {
         const unmet = conditions.filter(({ program }) => program.evaluate({ object, objects, lab }).value !== true);
-        ensure(unmet.length === 0, () => describeFields(unmet.map(({ text }) => text).join(" && "), object, objects) + expected);
+        ensure(
+          unmet.length === 0,
+          () => shorten(describeFields(unmet.map(({ text }) => text).join(" && "), object, objects), fieldsLengthMax) + expected,
+        );
       }
       return;
     }

@@ -5,7 +5,8 @@ import type { LabStatus } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 
 const valueLengthMax = 120;
-const retryAdvice = " The last attempt to create a pod failed. The next may take minutes, unless you run `kubectl rollout restart`.";
+const retryAdvice =
+  " Its last attempt to create a pod failed: `kubectl describe replicasets` says why. After a repair, the next may take minutes, unless you scale down and up again.";
 
 export const nameOf = ({ kind = "", metadata }: KubeObject): string => `${kind.toLowerCase()}/${metadata?.name}`;
 
