@@ -1,6 +1,6 @@
 // The commands that reach into containers: logs and exec.
 import { delay, messageOf } from "@lenj/base";
-import { resources } from "@lenj/client";
+import { isNotFound, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { pathOf, retryDelayMs } from "../api/api.js";
 import { fetchTargets } from "../api/targets.js";
@@ -88,8 +88,7 @@ export const exec: Subcommand = {
 };
 
 function explainMissingPod({ errors, namespace }: Invocation): void {
-  if (messageOf(errors[0]).endsWith("not found"))
-    throw new Error(`error from server (NotFound): ${messageOf(errors.pop())} in namespace "${namespace}"`);
+  if (isNotFound(errors[0])) throw new Error(`error from server (NotFound): ${messageOf(errors.pop())} in namespace "${namespace}"`);
 }
 
 /** The pods of POD, of TYPE/NAME with the healthiest first, or of the selector. */
