@@ -97,7 +97,10 @@ const UnitList = ({ title, units }: { title: string; units: readonly Unit[] }) =
 export function Progress({ unit }: { unit: Unit }) {
   const { done, total } = progressOf(unit);
   if (unit.isLabOnly) return <Badge tone="muted">Needs a lab</Badge>;
-  return done === 0 ? null : <Badge tone={done === total ? "good" : "busy"}>{done === total ? "Done" : `${done} of ${total}`}</Badge>;
+  if (done === 0) return null;
+  const isRepeated = reported("unit")?.path === unit.path && (reported("passed") ?? []).length < done;
+  const label = (done === total ? "Done" : `${done} of ${total}`) + (isRepeated ? " earlier" : "");
+  return <Badge tone={done === total ? "good" : "busy"}>{label}</Badge>;
 }
 
 async function loadFile(input: HTMLInputElement): Promise<void> {
