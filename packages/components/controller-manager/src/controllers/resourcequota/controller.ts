@@ -7,7 +7,7 @@ import type { corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
 import type { CatalogEntry } from "../../core/resource-catalog.js";
 import { metadataOnly } from "../../observe/metadata-only.js";
-import { planQuota } from "./plan.js";
+import { freesRoom, isSettled, planQuota } from "./plan.js";
 
 /** Changes of a namespace's objects that are counted together. */
 const BATCH_MS = 200;
@@ -17,6 +17,11 @@ const SYNC_WAIT_MS = 5_000;
 /** What counts more than their number, so that they are needed whole. */
 const whole = [resources.pods, resources.services, resources.persistentVolumeClaims];
 
+interface Count {
+  readonly counted: Amounts;
+  readonly unlisted: string[];
+}
+
 export function createResourceQuotaController(context: ControllerContext): Controller {
   const { informers, clock } = context;
   const quotas = informers.informer<corev1.ResourceQuota>(resources.resourceQuotas);
@@ -25,11 +30,18 @@ export function createResourceQuotaController(context: ControllerContext): Contr
     whole.map((resource) => [qualifiedResource(resource), informers.informer<KubeObject>(resource)]),
   );
   const bookedAtMs = new Map<string, number>();
+  /** The quotas whose last booking the caches have shown (RQ2). */
+  const caughtUp = new Set<string>();
   quotas.addHandler({
     onUpdate: (before, after) => {
-      if (hasMore(before, after)) bookedAtMs.set(objectName(after), clock.monotonicMs());
+      if (!hasMore(before, after)) return;
+      bookedAtMs.set(objectName(after), clock.monotonicMs());
+      caughtUp.delete(objectName(after));
     },
-    onDelete: (quota) => bookedAtMs.delete(objectName(quota)),
+    onDelete: (quota) => {
+      bookedAtMs.delete(objectName(quota));
+      caughtUp.delete(objectName(quota));
+    },
   });
 
   /** Makes caches as quotas name what nobody counted before. Undefined: it has not synced in time. */
@@ -58,14 +70,16 @@ export function createResourceQuotaController(context: ControllerContext): Contr
     return cache.hasSynced ? cache : undefined;
   };
 
-  const count = async (quota: corev1.ResourceQuota, signal: AbortSignal): Promise<{ counted: Amounts; unlisted: string[] }> => {
+  const count = async (quota: corev1.ResourceQuota, source: "cache" | "live", signal: AbortSignal): Promise<Count> => {
+    const namespace = quota.metadata?.namespace;
     const names = Object.keys(quota.spec?.hard ?? {});
     const { entries } = await context.catalog.read({ maxAgeMs: CATALOG_AGE_MS, signal });
     const named = entries.filter((entry) => entry.namespaced && entry.verbs.includes("watch") && names.some(quotaRulesOf(entry).counts));
     let counted: Amounts = new Map();
     const unlisted: string[] = [];
     for (const entry of named) {
-      const objects = (await cacheOf(entry, signal))?.lister.list(quota.metadata?.namespace);
+      const cache = await cacheOf(entry, signal);
+      const objects = source === "live" ? await cache?.listLive?.({ namespace, signal }) : cache?.lister.list(namespace);
       if (objects === undefined) unlisted.push(qualifiedResource(entry));
       else
         counted = addAmounts(
@@ -88,7 +102,14 @@ export function createResourceQuotaController(context: ControllerContext): Contr
       const object = quotas.lister.getByKey(name);
       if (object === undefined) return undefined;
       const booked = bookedAtMs.get(name);
-      return { object, ...(await count(object, signal)), bookedMsAgo: booked === undefined ? undefined : clock.monotonicMs() - booked };
+      const cached = await count(object, "cache", signal);
+      const bookedMsAgo = booked === undefined ? undefined : clock.monotonicMs() - booked;
+      const used = parseAmounts(object.status?.used);
+      const isFirst = [...cached.counted.keys()].some((one) => !used.has(one));
+      const isDoubted = isFirst || (freesRoom(cached.counted, used) && !caughtUp.has(name) && isSettled(bookedMsAgo));
+      const live = isDoubted ? await count(object, "live", signal) : undefined;
+      if (booked === bookedAtMs.get(name) && !freesRoom(cached.counted, live?.counted ?? used)) caughtUp.add(name);
+      return { object, ...(live ?? cached), bookedMsAgo };
     },
     plan: ({ unlisted, ...observed }) => ({
       ...planQuota(observed),

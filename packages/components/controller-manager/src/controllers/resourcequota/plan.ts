@@ -2,6 +2,7 @@
 //
 // RQ1. The api-server books what it lets in before the object exists. Usage goes down only when nothing was booked for a while: until then
 //      a cache may not show yet what was booked.
+// RQ2. A cache that has lost its watch lags for longer. Until it has shown what was booked, only the api-server's own list frees room.
 // Source: pkg/controller/resourcequota/resource_quota_controller.go syncResourceQuota.
 import { type Amounts, formatAmounts, parseAmounts } from "@lenj/api/quota";
 import type { Plan } from "@lenj/controller-runtime";
@@ -20,15 +21,20 @@ export interface ObservedQuota {
   readonly bookedMsAgo: number | undefined;
 }
 
+export const isSettled = (bookedMsAgo: number | undefined): boolean => bookedMsAgo === undefined || bookedMsAgo >= BOOKING_MS;
+
+/** Whether a count is below `used` for some name, or is the first for it. */
+export const freesRoom = (counted: Amounts, used: Amounts): boolean =>
+  [...counted].some(([name, amount]) => (used.get(name)?.compare(amount) ?? 1) > 0);
+
 export function planQuota({ object, counted, bookedMsAgo }: ObservedQuota): Plan {
   const hard = object.spec?.hard ?? {};
   const before = parseAmounts(object.status?.used);
-  const isSettled = bookedMsAgo === undefined || bookedMsAgo >= BOOKING_MS;
   const used = new Map([...before].filter(([name]) => name in hard));
   let isHeldBack = false;
   for (const [name, amount] of counted) {
     const isLess = (before.get(name)?.compare(amount) ?? 0) > 0;
-    if (isLess && !isSettled) isHeldBack = true;
+    if (isLess && !isSettled(bookedMsAgo)) isHeldBack = true;
     else if (before.get(name)?.equals(amount) !== true) used.set(name, amount);
   }
   const status = { hard, used: formatAmounts(used) };

@@ -69,6 +69,35 @@ describe("resource quota controller", () => {
     await close();
   });
 
+  it("frees no room because of a cache that has lost its watch", async () => {
+    const { client, pass, close } = await startTestCluster({ controllers: [createResourceQuotaController] });
+    const quota = () => client.objects<corev1.ResourceQuota>(resources.resourceQuotas)[0];
+    const metadata = (name: string) => ({ name, namespace: "shop" });
+    client.onCall = ({ verb, resource }) => {
+      if (verb === "watch" && resource === "pods") throw apiErrorFromBody(500, "");
+    };
+    client.breakWatches();
+    await pass(1_000);
+    await client.seed(resources.pods, { metadata: metadata("a") });
+    await client.seed(resources.resourceQuotas, { metadata: metadata("q"), spec: { hard: { pods: "2" } } });
+    await pass(5_000);
+    expect(quota()?.status?.used).toEqual({ pods: "1" });
+    // What admission does for a second pod.
+    await client.update(
+      resources.resourceQuotas,
+      { ...quota(), status: { hard: { pods: "2" }, used: { pods: "2" } } },
+      { subresource: "status" },
+    );
+    await client.seed(resources.pods, { metadata: metadata("b") });
+    await pass(2 * RECOUNT_MS);
+    expect(quota()?.status?.used).toEqual({ pods: "2" });
+    await client.delete(resources.pods, metadata("a"));
+    client.onCall = undefined;
+    await pass(60_000);
+    expect(quota()?.status?.used).toEqual({ pods: "1" });
+    await close();
+  });
+
   it("follows a resource whose informer was stopped, as when its CRD is deleted and created again", async () => {
     const { client, context, pass, close } = await startTestCluster({ controllers: [createResourceQuotaController] });
     const metadata = { namespace: "shop", name: "q" };
