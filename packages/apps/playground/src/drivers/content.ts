@@ -9,7 +9,7 @@ import type { Content, PageContent, Texts } from "../session/home.js";
 
 /** They need an image, an ingress proxy or a CSI driver that only a lab has. */
 const labOnly = /^(database|gateway|ingress|volume-snapshot)/;
-/** The parts of a unit that only the worker needs, which parses the text itself. */
+/** Only the worker needs these parts of a unit, and its line numbers. It parses the text itself. */
 const unshown = /^(setup|cleanup|checks|alternatives|wrongRepairs)$/;
 
 export function readContent(): Content {
@@ -25,7 +25,8 @@ export function readContent(): Content {
 
 export function readPageContent(): PageContent {
   const { examples, course } = readContent();
-  const units = JSON.parse(JSON.stringify(listUnits(course), (key, value: unknown) => (unshown.test(key) ? [] : value))) as Unit[];
+  const shown = (key: string, value: unknown): unknown => (key === "line" ? undefined : unshown.test(key) ? [] : value);
+  const units = JSON.parse(JSON.stringify(listUnits(course), shown)) as Unit[];
   const files = units.map((unit) => ({ path: unit.path, text: course[unit.path] ?? "", unit }));
   return { examples, files, diagrams: courseFiles(".svg") };
 }
