@@ -76,7 +76,7 @@ describeLab("the course", () => {
     await lab.up();
     exports = await lab.mustLenj("env");
     expect(await namespace()).toBe("learn-connection-refused");
-    const solution = /```sh\n(.*?)```/s.exec(await lab.mustLenj("learn", "solution"))?.[1] ?? "false";
+    const solution = /^ {4}(kubectl .*)/m.exec(await lab.mustLenj("learn", "solution"))?.[1] ?? "false";
     expect(await lab.shell(solution)).toMatchObject({ code: 0 });
     expect(await lab.mustLenj("learn", "check", "--wait", "2m")).toContain("targetPort");
     // An experiment's objects stay out of the lesson's namespace.
