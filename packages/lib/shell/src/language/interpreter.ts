@@ -100,16 +100,13 @@ function runSubshell(body: Statement, context: Context): Promise<number> {
 async function runSimple({ words, assignments }: Statement & { type: "simple" }, context: Context): Promise<number> {
   const { state } = context;
   const expander = new Expander(context, runSubshell);
-  const [first, ...rest] = await expander.fields(words);
-  const assigned = first === undefined ? state.variables : new Map<string, string>();
+  const [name, ...args] = await expander.fields(words);
+  const assigned = name === undefined ? state.variables : new Map<string, string>();
   for (const [variable, word] of assignments) assigned.set(variable, await expander.text(word));
   context.signal.throwIfAborted();
-  if (first === undefined) return expander.status;
-  const unalias = (word: string): string[] => state.aliases.get(word)?.trim().split(/\s+/) ?? [word];
-  const [name = "", ...args] = [
-    ...unalias(first),
-    ...rest.flatMap((word, index) => (first === "time" && index === 0 ? unalias(word) : word)),
-  ];
+  if (name === undefined) return expander.status;
+  const aliased = expandAlias([name, ...args], assigned, context);
+  if (aliased !== undefined) return await evaluate(aliased.script, { ...context, expanding: [...(context.expanding ?? []), aliased.name] });
   if (state.options.has("x")) context.stderr(`+ ${[name, ...args].join(" ")}\n`);
   if (name === "eval") return await evaluate(args.join(" "), context);
   if (name === "source" || name === ".") return await evaluate(expander.context.files.read(resolvePath(state.cwd, args[0] ?? "")), context);
@@ -121,6 +118,21 @@ async function runSimple({ words, assignments }: Statement & { type: "simple" },
   if (name !== "exec") return await spawn([name, ...args], { ...child, onTerminate: undefined });
   if (args.length === 0) throw new ShellError("exec: a command is required");
   throw new Jump("exit", await spawn(args, child));
+}
+
+/** The command as a script, if it begins with an alias, or with `time` and an alias. */
+function expandAlias(
+  fields: readonly string[],
+  assigned: ReadonlyMap<string, string>,
+  { state, expanding }: Context,
+): { readonly name: string; readonly script: string } | undefined {
+  const position = fields[0] === "time" ? 1 : 0;
+  const name = fields[position] ?? "";
+  const text = state.aliases.get(name);
+  if (text === undefined || expanding?.includes(name)) return undefined;
+  const quote = (field: string): string => `'${field.replaceAll("'", "'\\''")}'`;
+  const assignments = [...assigned].map(([variable, value]) => `${variable}=${quote(value)}`);
+  return { name, script: [...assignments, ...fields.slice(0, position), text, ...fields.slice(position + 1).map(quote)].join(" ") };
 }
 
 async function evaluate(script: string, context: Context): Promise<number> {

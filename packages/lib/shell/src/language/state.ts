@@ -30,6 +30,8 @@ export interface Context extends Omit<Process, "args" | "env" | "cwd"> {
   readonly isCondition?: boolean;
   /** Of nested `eval` and `source`. */
   readonly depth?: number;
+  /** The aliases whose text is being executed, in which their own names are commands. */
+  readonly expanding?: readonly string[];
 }
 
 /** Thrown to leave a script or a loop. */
