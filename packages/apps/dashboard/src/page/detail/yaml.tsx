@@ -45,8 +45,15 @@ export function YamlTab({ object, target }: TabProps) {
       <Notice tone="bad">{error}</Notice>
       {draft && conflicts.length > 0 && (
         <Notice tone="warn">
-          Conflict: another client changed <code>{conflicts.join(", ")}</code> while you were editing. Nothing was applied. Overwrite that
-          change, or discard yours.
+          Conflict: another client{" "}
+          {conflicts.includes("metadata.uid") ? (
+            "deleted and recreated the object"
+          ) : (
+            <>
+              changed <code>{conflicts.join(", ")}</code>
+            </>
+          )}{" "}
+          while you were editing. Nothing was applied. Overwrite that change, or discard yours.
         </Notice>
       )}
       <div class="row">
