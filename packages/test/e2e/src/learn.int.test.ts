@@ -92,6 +92,12 @@ it("waits for the rollout of a right answer, and says what a wrong one lacks", a
   expect(await type("lenj learn check 1")).toMatch(/^Waiting for pod\/api-.*Testing: New pods.*: solved/s);
 });
 
+it("waits while a Ready pod is not available yet", async () => {
+  const setup = `kubectl create deployment web --image=lenj.local/web:1; kubectl patch deployment web -p '{"spec":{"minReadySeconds":20}}'`;
+  saveLesson({ setup, check: "- { workload: deployment/web, message: Up }" });
+  expect(await type("lenj learn start own.md && lenj learn check")).toContain(": solved");
+});
+
 it.each(["controller-manager-1", "scheduler-1"])("waits until a restarted %s is at work", async (name) => {
   const setup = `lenj kill ${name} --hold; kubectl create deployment web --image=lenj.local/web:1; sleep 60`;
   saveLesson({ setup, check: "- { workload: deployment/web, message: Up }" });

@@ -23,11 +23,16 @@ function isUnobserved(object: KubeObject): boolean {
   return ((object as appsv1.Deployment).status?.observedGeneration ?? 0) < (object.metadata?.generation ?? 0);
 }
 
+/** A Ready pod has yet to last for `minReadySeconds`. */
+const isMaturing = ({ status }: appsv1.Deployment): boolean => (status?.readyReplicas ?? 0) > (status?.availableReplicas ?? 0);
+
 /** An object that is about to change without the student's help. */
 async function findChanging(runner: Runner): Promise<KubeObject | undefined> {
   const { clock, lab } = runner.host;
   const objects = await runner.get<KubeObject>("pods,deployments", "--request-timeout=2s").catch(() => []);
-  const starting = objects.find((object) => object.kind === "Pod" && isStarting(object as corev1.Pod, clock.wallMs()));
+  const starting = objects.find((object) =>
+    object.kind === "Pod" ? isStarting(object as corev1.Pod, clock.wallMs()) : isMaturing(object as appsv1.Deployment),
+  );
   const unobserved = objects.find(isUnobserved);
   if (starting !== undefined || unobserved === undefined) return starting;
   // A component that has just been started must first wait for its predecessor's Lease.
