@@ -215,6 +215,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
   const routes = withJournalRoute(documents, handlerContext.journal);
   const rest = new RESTFront({
     context: handlerContext,
+    responseCompression: settings.responseCompression,
     pipeline,
     aggregator,
     nonResource: settings.apiFaults === undefined ? routes : withFaultRoute(routes, faults, settings.apiFaults),

@@ -43,6 +43,7 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
   const server = await startServer(
     {
       ...emulatedAPI(emulation, options.runtimeConfig),
+      responseCompression: emulation.gates["APIResponseCompression"],
       loadDescriptions,
       convertYAML: createYAMLConverter(context.logger),
       storage,

@@ -63,6 +63,8 @@ export interface APIServerSettings {
   readonly kubelets: KubeletAccess;
   /** In place of the kubelets themselves, where nodes have none. */
   readonly askKubelet?: AskKubelet;
+  /** Whether large responses are compressed for clients that accept gzip. Default: unless the client connects over loopback. */
+  readonly responseCompression?: boolean | undefined;
   /** Carries logs, exec, proxies and aggregated APIs. Default: sockets. */
   readonly relay?: Relay | undefined;
   /** Whose health `componentstatuses` tells, by name. */

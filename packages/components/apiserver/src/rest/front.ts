@@ -27,18 +27,20 @@ export interface RESTFrontOptions {
   readonly nonResource: NonResourceHandler;
   /** Other servers, which answer some groups. */
   readonly aggregator: Pick<Aggregator, "serve">;
+  readonly responseCompression?: boolean | undefined;
 }
 
 export class RESTFront {
   constructor(readonly options: RESTFrontOptions) {}
 
   async serve(exchange: Exchange): Promise<void> {
-    const { context, pipeline } = this.options;
+    const { context, pipeline, responseCompression } = this.options;
     const answerOf = (record: RequestRecord): Answer => ({
       exchange,
       codec: context.codec,
       nowMs: () => context.clock.wallMs(),
       audit: record.audit,
+      responseCompression,
     });
     await pipeline.serve(arrivalOf(exchange), {
       dispatch: async (record, signal) => {

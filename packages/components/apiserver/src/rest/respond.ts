@@ -39,6 +39,7 @@ export interface Answer {
   readonly codec: ObjectCodec;
   readonly nowMs: () => number;
   readonly audit: AuditNotes;
+  readonly responseCompression?: boolean | undefined;
 }
 
 /** What the client accepts of what the kind has. Throws StatusError NotAcceptable. */
@@ -116,7 +117,7 @@ export async function sendBytes(
 ): Promise<void> {
   const { exchange } = answer;
   const all = { "content-type": contentTypeOf(representation), ...headers };
-  if (sizeOf(chunks) > gzipThresholdBytes && acceptsGzip(exchange)) {
+  if (sizeOf(chunks) > gzipThresholdBytes && shouldCompress(answer)) {
     const compressed = await compress(chunks, { level: 1 });
     return exchange.send(code, { ...all, "content-encoding": "gzip", vary: "Accept-Encoding" }, compressed);
   }
@@ -185,6 +186,10 @@ export function isPretty(exchange: Exchange): boolean {
   if (wanted) return /^(1|t|T|true|TRUE|True)$/.test(wanted);
   return /^(curl|Wget|Mozilla\/5\.0)/.test(exchange.header("user-agent") ?? "");
 }
+
+/** Over loopback, gzip only costs both sides time. */
+export const shouldCompress = ({ exchange, responseCompression }: Answer): boolean =>
+  (responseCompression ?? !/^(::1$|(::ffff:)?127\.)/.test(exchange.remoteAddress)) && acceptsGzip(exchange);
 
 export function acceptsGzip(exchange: Exchange): boolean {
   return (exchange.header("accept-encoding") ?? "")

@@ -47,6 +47,11 @@ describe.each([
 });
 
 it("compresses a list of many pieces", async () => {
-  const { bytes } = await front.request("GET", path, { headers: { "accept-encoding": "gzip" } });
+  const { bytes } = await front.request("GET", path, { headers: { "accept-encoding": "gzip" }, remoteAddress: "10.0.0.1" });
   expect(gunzipSync(bytes).equals((await list("")).bytes)).toBe(true);
+});
+
+it.each(["127.0.0.1", "::1", "::ffff:127.0.0.1"])("does not compress for a client at %s", async (remoteAddress) => {
+  const { headers, bytes } = await front.request("GET", path, { headers: { "accept-encoding": "gzip" }, remoteAddress });
+  expect([headers["content-encoding"], bytes.equals((await list("")).bytes)]).toEqual([undefined, true]);
 });

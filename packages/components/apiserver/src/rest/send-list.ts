@@ -22,7 +22,7 @@ import {
   tableOf,
   tableRowOf,
 } from "./encode.js";
-import { acceptsGzip, includeObjectOf, isPretty, sendBytes } from "./respond.js";
+import { includeObjectOf, isPretty, sendBytes, shouldCompress } from "./respond.js";
 
 /** Shorter lists are encoded before the response begins, so that it has a Content-Length. */
 const longListItems = 512;
@@ -43,7 +43,7 @@ export async function sendList(request: ListRequest, result: ListResult, wanted:
   const representation = { ...wanted, encoding };
   if (result.states.length < longListItems || exchange.sendPieces === undefined)
     return sendBytes(answer, 200, representation, await context.slicer.run(result.states, collect(pieces), call.signal));
-  const isCompressed = acceptsGzip(exchange);
+  const isCompressed = shouldCompress(answer);
   const headers = {
     "content-type": contentTypeOf(representation),
     ...(isCompressed && { "content-encoding": "gzip", vary: "Accept-Encoding" }),

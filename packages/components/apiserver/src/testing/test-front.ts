@@ -11,6 +11,8 @@ import type { TestAssembly } from "./test-assembly.js";
 export interface TestRequest {
   /** Lower-case names. */
   readonly headers?: Readonly<Record<string, string | readonly string[]>>;
+  /** Default: loopback. */
+  readonly remoteAddress?: string;
   /** Objects are sent as JSON. */
   readonly body?: object | string | Uint8Array;
 }
@@ -94,7 +96,13 @@ class Received {
   }
 }
 
-function exchangeOf(method: string, url: string, { headers = {}, body }: TestRequest, received: Received, signal: AbortSignal): Exchange {
+function exchangeOf(
+  method: string,
+  url: string,
+  { headers = {}, body, remoteAddress = "127.0.0.1" }: TestRequest,
+  received: Received,
+  signal: AbortSignal,
+): Exchange {
   const [path = "", rawQuery = ""] = url.split("?");
   const isObject = typeof body === "object" && !(body instanceof Uint8Array);
   const bytes = body === undefined ? Buffer.alloc(0) : isObject ? Buffer.from(JSON.stringify(body)) : Buffer.from(body as string);
@@ -112,7 +120,7 @@ function exchangeOf(method: string, url: string, { headers = {}, body }: TestReq
     path,
     query: new URLSearchParams(rawQuery),
     rawQuery: rawQuery === "" ? "" : `?${rawQuery}`,
-    remoteAddress: "127.0.0.1",
+    remoteAddress,
     clientCertificate: undefined,
     signal,
     header: (name) => joined[name],

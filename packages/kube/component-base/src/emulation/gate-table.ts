@@ -7,6 +7,7 @@
 //   on        Lenj always behaves as if the gate were on.
 //   off       Lenj always behaves as if the gate were off.
 //   api       The gate switches fields or resources in the API server. A release after it is the first in which Lenj can turn it on.
+//   both      The component that has the feature follows the gate.
 //   internal  The gate changes only how upstream's components are implemented, or applies only to Windows.
 //
 // Source: test/compatibility_lifecycle/reference of Kubernetes 1.35 to 1.37, the metrics of kube-apiserver 1.33 and 1.34, client-go/features.
@@ -22,7 +23,7 @@ AllowServiceLBStatusOnNonLB 00... off
 AllowUnsafeMalformedObjectDeletion 00001 off
 AnonymousAuthConfigurableEndpoints 1TTTT on
 AnyVolumeDataSource TTTTT on
-APIResponseCompression 11111 on
+APIResponseCompression 11111 both
 APIServerIdentity 11111 off
 APIServerTracing 1TTTT off
 APIServerWebhookAuthenticationToken ....0 off

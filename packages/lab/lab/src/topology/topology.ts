@@ -71,7 +71,7 @@ export function planTopology(config: LabConfig, paths: LabPaths): Topology {
   const topology = {
     hosts,
     processes: withLabFlags(
-      withComponentSettings(processes, config, paths).map((spec) => withKindGates(spec, config)),
+      withComponentSettings(processes, config, paths).map((spec) => withoutCompression(withKindGates(spec, config))),
       config,
     ),
   };
@@ -82,6 +82,12 @@ export function planTopology(config: LabConfig, paths: LabPaths): Topology {
 function withKindGates(spec: ProcessSpec, { kind, kubernetesVersion }: LabConfig): ProcessSpec {
   if (kind === undefined || kubernetesVersion !== undefined || spec.kind !== "apiserver" || spec.program !== undefined) return spec;
   return { ...spec, args: [`--feature-gates=${gatesBeyondUpstream().map((name) => `${name}=false`)}`, ...spec.args] };
+}
+
+/** A lab's clients are on its own computer, although they do not connect over loopback. The user's own gates follow, and override this. */
+function withoutCompression(spec: ProcessSpec): ProcessSpec {
+  if (spec.kind !== "apiserver" || spec.program !== undefined) return spec;
+  return { ...spec, args: ["--feature-gates=APIResponseCompression=false", ...spec.args] };
 }
 
 const emulatingKinds: readonly ProcessKind[] = [
