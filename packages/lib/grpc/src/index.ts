@@ -9,4 +9,5 @@ export { unsentBytesMax } from "./drivers/lean/limits.js";
 export { createWebDriver, type WebDriver, type WebDriverOptions } from "./drivers/lean/web/web-driver.js";
 export type { WebStream } from "./drivers/lean/web/web-stream.js";
 export { idlePageTimeoutMs, Listener, type ListenerOptions, type ListenerTLS, type ListenerTLSLimits } from "./drivers/listener.js";
+export { BurstTLSServer } from "./drivers/tls-server.js";
 export * from "./portable.js";

@@ -8,7 +8,7 @@ import { defined } from "@lenj/base";
 import { createTLSFilesCheck, readTLSFiles } from "@lenj/component-base";
 import { createServerDriver, Listener, type ListenerTLS, type ListenerTLSLimits, type RpcDriver, type RpcDriverOptions } from "@lenj/grpc";
 import type { TLSFiles } from "../config.js";
-import { refusalOf } from "./tls/admission.js";
+import { hasRules, refusalOf } from "./tls/admission.js";
 import { cipherList } from "./tls/cipher-suites.js";
 
 /** Requests under way get this long when the face shuts down. */
@@ -55,7 +55,7 @@ export class Face {
   #limitsOf(files: TLSFiles): ListenerTLSLimits {
     return {
       ...versionsOf(files),
-      refusalOf: (certificate) => refusalOf(certificate, files.admission),
+      ...(hasRules(files.admission) && { refusalOf: (certificate) => refusalOf(certificate, files.admission) }),
       onRefused: (address, reason) => this.options.logger.warn("rejected connection", { address, reason }),
     };
   }

@@ -6,9 +6,9 @@ import { once } from "node:events";
 import { createServer as createHTTP1Server, type Server as HTTP1Server, type IncomingMessage } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { createServer as createTLSServer, type Server as TLSServer, type TLSSocket } from "node:tls";
+import type { Server as TLSServer, TLSSocket } from "node:tls";
 import { closerOf, type Logger, silentLogger } from "@lenj/base";
-import { createWebDriver, type WebDriver } from "@lenj/grpc";
+import { BurstTLSServer, createWebDriver, type WebDriver } from "@lenj/grpc";
 import { chosenGrpcDriver } from "@lenj/grpc/driver-choice";
 import type { Exchange } from "../../rest/exchange.js";
 import { certificateOf } from "../client-certificate.js";
@@ -58,7 +58,7 @@ export class HTTPServer {
     });
     this.#http1.on("upgrade", onUpgrade);
     this.#http1.setTimeout(0);
-    this.#server = createTLSServer({
+    this.#server = new BurstTLSServer({
       cert: tls.cert,
       key: tls.key,
       minVersion: "TLSv1.2",

@@ -16,6 +16,9 @@ export interface AdmissionRules {
   readonly allowedHostnames: readonly string[];
 }
 
+export const hasRules = ({ crlFile, allowedCNs, allowedHostnames }: AdmissionRules): boolean =>
+  crlFile !== "" || allowedCNs.length > 0 || allowedHostnames.length > 0;
+
 /** Why a connection is refused; undefined: it is not. `certificate` is an empty object when none was shown. */
 export function refusalOf(
   certificate: DetailedPeerCertificate,
