@@ -35,6 +35,7 @@ const aims: readonly Aim[] = [
   { row: /^slowest write that reached a follower .*, max/, of: "figure", atMost: 1_000 },
   { row: /^create(, 3 KB| a pod), (cold|warm)$/, of: "ratio", atLeast: 1.5 },
   { row: /^get, 3 KB, (cold|warm)$/, of: "ratio", atLeast: 2.5 },
+  { row: /^list \d+ pods under writes, (cold|warm)$/, of: "ratio", atLeast: 1.5 },
   { row: /^list \d+ pods under writes, no gzip or decoding, (cold|warm)$/, of: "ratio", atLeast: 4 },
   { row: /^last of \d+ watchers has a write, (cold|warm)$/, of: "ratio", atMost: 0.7 },
   { row: /^memory of the api-server after that$/, of: "ratio", atMost: 0.6 },
@@ -58,6 +59,7 @@ const aims: readonly Aim[] = [
   { row: /^idle: memory of its \d+ processes/, of: "figure", atMost: 350 },
   { row: /^idle: memory of an in-process cluster/, of: "figure", atMost: 150 },
   { row: /^examples\/deployment.yaml created until/, of: "figure", atMost: 2 },
+  { row: /^etcdctl check perf .*: slowest request$/, of: "figure", atMost: 0.5 },
   { row: /^npm start, from a fresh clone/, of: "figure", atMost: 25 },
 ];
 

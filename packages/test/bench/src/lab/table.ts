@@ -12,11 +12,12 @@ import { intFlag } from "@lenj/component-base";
 import type { appsv1 } from "@lenj/proto/k8s";
 import { note } from "../aims.js";
 import { namesFlag, readFlags } from "../read-flags.js";
+import { runCheckPerf } from "../store/check-perf.js";
 import { median } from "../store/load.js";
 import { usageOf } from "../store/usage.js";
 import { familyOf, memoryOf, startedWith } from "./processes.js";
 
-const parts = ["install", "lab", "compact", "one-process"];
+const parts = ["install", "lab", "compact", "one-process", "check-perf"];
 const root = lenjPath();
 const program = `${root}/packages/cli/dist/main.js`;
 const manifest = `${root}/examples/deployment.yaml`;
@@ -43,6 +44,7 @@ export async function benchLab(argv: readonly string[]): Promise<void> {
     if (values.only.includes("lab")) await measureLab(`${folder}/lab`, values, false);
     if (values.only.includes("compact")) await measureLab(`${folder}/compact`, values, true);
     if (values.only.includes("one-process")) await measureOneProcess(values.nodes);
+    if (values.only.includes("check-perf")) await measureCheckPerf(`${folder}/check-perf`, values.rounds);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
@@ -72,7 +74,7 @@ async function measureLab(
   isCompact: boolean,
 ): Promise<void> {
   const row = (name: string, value: number, unit: string): void => print(`${name}${isCompact ? ", compact" : ""}`, value, unit);
-  const lenj = (...args: string[]): void => run(process.execPath, [program, "--state", state, ...args]);
+  const lenj = (...args: string[]): string => run(process.execPath, [program, "--state", state, ...args]);
   const up = (): number => secondsOf(() => lenj("up", "--nodes", String(nodes), "--no-pull-through", ...(isCompact ? ["--compact"] : [])));
   const emptySeconds = emptyStartSeconds();
   const startRows = (name: string, seconds: number): void => {
@@ -107,6 +109,22 @@ async function measureLab(
   } finally {
     lenj("down", "--purge");
   }
+}
+
+/** Its 200 clients each connect to all members at once, over TLS. Each round has a new lab, whose code V8 has not optimized yet. */
+async function measureCheckPerf(state: string, rounds: number): Promise<void> {
+  const lenj = (...args: string[]): string => run(process.execPath, [program, "--state", state, ...args]);
+  const slowest: number[] = [];
+  for (let round = 0; round < rounds; round += 1)
+    try {
+      lenj("up", "--no-pull-through");
+      const variables = [...lenj("env").matchAll(/(ETCDCTL_\w+)='(.*)'/g)].map(([, name, value]) => [name, value]);
+      const lines = await runCheckPerf([], Object.fromEntries(variables) as NodeJS.ProcessEnv, "m");
+      slowest.push(Number(/Slowest request took\D*([\d.]+)s/.exec(lines.join("\n"))?.[1]));
+    } finally {
+      lenj("down", "--purge");
+    }
+  print("etcdctl check perf --load=m on a new lab: slowest request", median(slowest), "s");
 }
 
 /** The cluster of tests, open to kubectl, with the example deployed. Its nodes only pretend to run pods. */
@@ -152,12 +170,13 @@ function secondsOf(work: () => void): number {
   return (performance.now() - startedMs) / 1_000;
 }
 
-function run(command: string, args: readonly string[], environment: NodeJS.ProcessEnv = {}): void {
-  const { status, stderr, error } = spawnSync(command, args, {
+function run(command: string, args: readonly string[], environment: NodeJS.ProcessEnv = {}): string {
+  const { status, stdout, stderr, error } = spawnSync(command, args, {
     encoding: "utf8",
     env: { ...process.env, ...environment, LENJ_PULL_THROUGH: "off" },
   });
   if (status !== 0) throw new Error(`${command} ${args.join(" ")} failed: ${error?.message ?? stderr}`);
+  return stdout;
 }
 
 function print(name: string, value: number, unit: string): void {

@@ -7,17 +7,21 @@ export const checkLoads = ["s", "m", "l"] as const;
 export type CheckLoad = (typeof checkLoads)[number];
 
 /** Returns the check's own lines: throughput, slowest request, standard deviation, and its verdict. */
-export async function checkPerf(cluster: BenchCluster, load: CheckLoad): Promise<string[]> {
+export function checkPerf(cluster: BenchCluster, load: CheckLoad): Promise<string[]> {
   const authority = cluster.options.certificates?.authorityFile;
   const args = [`--endpoints=${cluster.endpoints.join(",")}`, ...(authority === undefined ? [] : [`--cacert=${authority}`])];
+  return runCheckPerf(args, {}, load);
+}
+
+export async function runCheckPerf(args: readonly string[], environment: NodeJS.ProcessEnv, load: CheckLoad): Promise<string[]> {
   const child = spawn("setsid", ["--wait", "etcdctl", ...args, "check", "perf", `--load=${load}`], {
     stdio: ["ignore", "pipe", "pipe"],
-    env: { ...process.env, ETCDCTL_API: "3" },
+    env: { ...process.env, ...environment, ETCDCTL_API: "3" },
   });
   let output = "";
   for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk: Buffer) => (output += chunk.toString()));
   await once(child, "close");
-  const lines = output.split(/[\r\n]+/).filter((line) => /^(PASS|FAIL)/.test(line));
+  const lines = output.split(/[\r\n]+/).filter((line) => /^(PASS|FAIL|Slowest|Stddev)/.test(line));
   if (lines.length === 0) throw new Error(`Cannot parse the output of etcdctl check perf:\n${output}`);
   return lines;
 }
