@@ -119,6 +119,18 @@ describe("WatchCache", () => {
     expect(() => cache.watch(everything, 5)).not.toThrow();
   });
 
+  it("forgets old events although no new one arrives", () => {
+    const { cache, clock } = cacheAt(1, [], { historyMin: 2, historyMs: 1_000 });
+    for (let revision = 2; revision <= 6; revision += 1) {
+      apply(cache, "a", revision);
+      clock.advance(100);
+    }
+    expect(() => cache.watch(everything, 1)).not.toThrow();
+    clock.advance(2_000);
+    expect(() => cache.watch(everything, 3)).toThrow("too old resource version: 3 (4)");
+    expect(() => cache.watch(everything, 4)).not.toThrow();
+  });
+
   it("W2 offers events to a taker while the queue is awaited, and keeps their order when it takes none", async () => {
     const { cache } = cacheAt(5);
     const watcher = cache.watch(everything, 5);

@@ -9,7 +9,7 @@
 // Source: k8s.io/apiserver pkg/storage/cacher.
 
 import { type KubernetesObject, newExpired } from "@lenj/apimachinery";
-import { BoundedQueue, type Clock, invariant } from "@lenj/base";
+import { BoundedQueue, type Clock, invariant, type Timer } from "@lenj/base";
 import BTreeModule from "sorted-btree";
 import type { CacheEvent, Selection } from "./cache-event.js";
 import { CachedObject } from "./cached-object.js";
@@ -83,6 +83,7 @@ export class WatchCache {
   #inOrder: Tree = new BTree<string, Slot>(undefined, byKey);
   #ring: { event: CacheEvent; atMs: number }[] = [];
   #ringStart = 0;
+  #expiry: Timer | undefined;
   #revision = 0;
   #oldestWatchable = 0;
   #isReady = false;
@@ -245,6 +246,7 @@ export class WatchCache {
   /** Ends all watchers and forgets everything: nothing will keep the cache up to date any more. */
   close(): void {
     this.#isClosed = true;
+    this.#expiry?.cancel();
     this.#isReady = false;
     this.#endWatchers("stopped");
     this.#observers.clear();
@@ -280,6 +282,11 @@ export class WatchCache {
       () => `W1: event ${event.revision} after ${last?.event.revision}`,
     );
     this.#ring.push({ event, atMs: nowMs });
+    this.#expire(nowMs);
+  }
+
+  /** Also runs without a new event, so that a resource which has gone quiet does not keep a burst's objects. */
+  #expire(nowMs: number): void {
     for (;;) {
       const count = this.#ring.length - this.#ringStart;
       const oldest = this.#ring[this.#ringStart];
@@ -293,6 +300,11 @@ export class WatchCache {
       this.#ring = this.#ring.slice(this.#ringStart);
       this.#ringStart = 0;
     }
+    if (this.#ring.length - this.#ringStart <= this.#historyMin) return;
+    this.#expiry ??= this.#clock.after(this.#historyMs, () => {
+      this.#expiry = undefined;
+      this.#expire(this.#clock.monotonicMs());
+    });
   }
 
   #tellObservers(before: CachedObject | undefined, after: CachedObject | undefined): void {
