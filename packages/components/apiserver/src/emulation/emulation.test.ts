@@ -17,7 +17,7 @@ it("has a row for each gate of the schema, and a state for each release in each 
   const fields = kubernetesReleases.flatMap((release) => Object.values(loadSchemaTable(release).types).flatMap((type) => type.fields));
   expect(fields.filter(({ gate }) => gate !== undefined && !featureGates().has(gate))).toEqual([]);
   for (const [name, { states, support }] of featureGates())
-    expect(`${name} ${states} ${support}`).toMatch(new RegExp(`^\\w+ [.01FT]{${kubernetesReleases.length}} (on|off|api|internal)$`));
+    expect(`${name} ${states} ${support}`).toMatch(new RegExp(`^\\w+ [.01FT]{${kubernetesReleases.length}} (on|off|api|both|internal)$`));
 });
 
 it.each([
