@@ -120,7 +120,9 @@ async function measureCheckPerf(state: string, rounds: number): Promise<void> {
       lenj("up", "--no-pull-through");
       const variables = [...lenj("env").matchAll(/(ETCDCTL_\w+)='(.*)'/g)].map(([, name, value]) => [name, value]);
       const lines = await runCheckPerf([], Object.fromEntries(variables) as NodeJS.ProcessEnv, "m");
-      slowest.push(Number(/Slowest request took\D*([\d.]+)s/.exec(lines.join("\n"))?.[1]));
+      const [, seconds] = /Slowest request took\D*([\d.]+)s/.exec(lines.join("\n")) ?? [];
+      if (seconds === undefined) throw new Error(`etcdctl check perf reported no slowest request:\n${lines.join("\n")}`);
+      slowest.push(Number(seconds));
     } finally {
       lenj("down", "--purge");
     }
