@@ -143,6 +143,21 @@ describeLab("an experiment", () => {
       await lab.must(["wait", "--for=condition=Established", "crd/pools.example.com"]);
     });
 
+    // It comes first, while the garbage collector is unlikely to know the CRD.
+    it("keeps the user's pod that it has adopted", async () => {
+      const namespace = await lab.namespace("taken");
+      await lab.must(["apply", "-n", namespace, "-f", save("own", settings("a"), { apiVersion: "v1", kind: "Pod", ...template })]);
+      const createdMs = Date.now();
+      await eventually("a later creationTimestamp", () => Date.now() > createdMs + 1_000);
+      const patch = JSON.stringify({ metadata: { ownerReferences: [{ ...owner, name: "app", uid: "'$uid'", controller: true }] } });
+      const adopt = `uid=$(kubectl -n ${namespace} get pool/app -o jsonpath={.metadata.uid}); kubectl -n ${namespace} patch pod/app -p '${patch}'`;
+      const manifests = [save("pool", { ...owner, metadata })];
+      expect(await run("taken", { namespace, manifests, steps: [{ at: 0, run: adopt }] })).toMatchObject({ code: 0 });
+      expect(await lab.must(["get", "-n", namespace, "pools"])).toBe("");
+      expect(await lab.must(["get", "-n", namespace, "pod/app", "-o", "yaml"])).not.toMatch(/ownerReferences|deletionTimestamp/);
+      await lab.must(["delete", "-n", namespace, "pod/app", "--grace-period=1"]);
+    });
+
     it("does not vouch for a scale that no operator has seen", async () => {
       const file = {
         manifests: [save("pool", { ...owner, metadata, spec: { size: 1 } })],
@@ -158,20 +173,6 @@ describeLab("an experiment", () => {
       expect(await run("late", { namespace: "late", manifests, setup, load: { requests: [{ service: "app" }] } })).toMatchObject({
         code: 0,
       });
-    });
-
-    it("keeps the user's pod that it has adopted", async () => {
-      const namespace = await lab.namespace("taken");
-      await lab.must(["apply", "-n", namespace, "-f", save("own", settings("a"), { apiVersion: "v1", kind: "Pod", ...template })]);
-      const createdMs = Date.now();
-      await eventually("a later creationTimestamp", () => Date.now() > createdMs + 1_000);
-      const patch = JSON.stringify({ metadata: { ownerReferences: [{ ...owner, name: "app", uid: "'$uid'", controller: true }] } });
-      const adopt = `uid=$(kubectl -n ${namespace} get pool/app -o jsonpath={.metadata.uid}); kubectl -n ${namespace} patch pod/app -p '${patch}'`;
-      const manifests = [save("pool", { ...owner, metadata })];
-      expect(await run("taken", { namespace, manifests, steps: [{ at: 0, run: adopt }] })).toMatchObject({ code: 0 });
-      expect(await lab.must(["get", "-n", namespace, "pools"])).toBe("");
-      expect(await lab.must(["get", "-n", namespace, "pod/app", "-o", "yaml"])).not.toMatch(/ownerReferences|deletionTimestamp/);
-      await lab.must(["delete", "-n", namespace, "pod/app", "--grace-period=1"]);
     });
 
     it.each([
