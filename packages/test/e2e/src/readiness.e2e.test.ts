@@ -417,6 +417,13 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     expect(stdout).toContain(`HTTPS: port ${JSON.parse(readFileSync(`${lab.state}/lab.json`, "utf8")).ports.ingress[1]}`);
   });
 
+  it("finishes a start whose steps nobody reads", async () => {
+    await lab.mustLenj("down");
+    const [program = "", ...args] = [...lab.prefix, process.execPath, lenjProgram, "--state", lab.state, "up"];
+    await run("sh", ["-c", '"$@" | true', "sh", program, ...args]);
+    expect(await lab.lenj("status")).toMatchObject({ code: 0 });
+  });
+
   it("restarts on its ports when its socket is gone", async () => {
     const readPorts = () => JSON.parse(readFileSync(`${lab.state}/lab.json`, "utf8")).ports;
     const ports = readPorts();

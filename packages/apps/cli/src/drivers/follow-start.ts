@@ -17,8 +17,9 @@ import { createLabClient, type Lab, type LabChannel, openChannel, supervisorMeth
 
 export type Progress = (text: string) => void;
 
-/** Returns a function that prints a step with the seconds since this call. */
+/** Returns a function that prints a step with the seconds since this call. The command then finishes even if nobody reads its steps. */
 export function startProgress(): Progress {
+  process.stdout.on("error", () => {});
   const startedMs = performance.now();
   return (text) => void process.stdout.write(`[${((performance.now() - startedMs) / 1000).toFixed(1).padStart(5)} s] ${text}\n`);
 }

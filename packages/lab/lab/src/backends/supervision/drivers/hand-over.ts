@@ -37,7 +37,9 @@ export async function handOver(child: ChildProcess, paths: LabPaths, listeners: 
 
 /** Collects the start message and the listeners that follow it. */
 export function receiveStart(): Promise<[SupervisorStart, Server[]]> {
-  return new Promise((resolve) => {
+  return new Promise((resolve, reject) => {
+    // Otherwise the listeners that have arrived would accept connections for ever, and serve none.
+    process.once("disconnect", () => reject(new Error("`lenj up` has exited")));
     let start: SupervisorStart | undefined;
     const listeners: Server[] = [];
     process.on("message", (message: SupervisorStart | { type: "listener" }, handle) => {
