@@ -92,6 +92,7 @@ export class Replica {
         this.stall.look();
         this.#firstQuorum.look();
         this.#reportMissingLeader();
+        this.#truncation.dropOldEntries();
         this.node.tick();
         if (this.node.hasReady()) this.#pump();
       },
