@@ -9,6 +9,7 @@ import { loadDescriptions } from "@lenj/proto/k8s-schema";
 import { createAuth } from "./auth/index.js";
 import type { ClusterAuthentication } from "./bootstrap/cluster-authentication.js";
 import { parseIPRange } from "./core/ip-range.js";
+import { keptEncodings, keptEncodingsAgeMs } from "./core/kept-encodings.js";
 import { parsePortRange } from "./core/port-bitmap.js";
 import { readAdmissionConfiguration } from "./drivers/files/open-admission.js";
 import { openAudit } from "./drivers/files/open-audit.js";
@@ -97,9 +98,11 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
     context,
   );
   const stopWatching = watchTLSFiles(tlsFiles, (material) => server.replaceCertificate(serverTLS(material)));
+  const aging = setInterval(() => keptEncodings.forgetOlder(), keptEncodingsAgeMs);
   return {
     failed: server.failed,
     close: async () => {
+      clearInterval(aging);
       stopWatching();
       await server.close();
       closeStorage();

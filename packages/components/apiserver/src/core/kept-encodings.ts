@@ -9,6 +9,9 @@ import { allocBytes, allocUnpooled, type Bytes, encodeUTF8, utf8Length, writeUTF
 /** Bytes of encodings kept at most, of all objects together. */
 export const keptEncodingsBytesMax = 256 * 1024 * 1024;
 
+/** An encoding is kept for one to two times this. */
+export const keptEncodingsAgeMs = 90_000;
+
 const slabBytes = 256 * 1_024;
 /** Larger ones lie by themselves. */
 const packedBytesMax = 32 * 1_024;
@@ -33,7 +36,7 @@ export class KeptEncodings {
     const kept = typeof made === "string" ? this.#packText(made) : made.length > packedBytesMax ? made : this.#pack(made);
     encodings.set(form, kept);
     this.#newerBytes += kept.length;
-    if (this.#newerBytes >= this.#bytesMax / 2) this.#forgetOlder();
+    if (this.#newerBytes >= this.#bytesMax / 2) this.forgetOlder();
     return kept;
   }
 
@@ -58,7 +61,8 @@ export class KeptEncodings {
     return place;
   }
 
-  #forgetOlder(): void {
+  /** To be called every `keptEncodingsAgeMs`, too. One encoding that stays keeps its whole slab. */
+  forgetOlder(): void {
     for (const old of this.#older) old.deref()?.clear();
     this.#older = this.#newer;
     this.#newer = [];
