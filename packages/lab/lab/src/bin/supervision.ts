@@ -1,7 +1,7 @@
 // What the supervisor of every lab on this host has, and how its start ends.
 import { messageOf, SystemClock } from "@lenj/base";
 import { type ApiClient, createApiClient, loadKubeconfig } from "@lenj/client";
-import { createLogger } from "@lenj/component-base";
+import { createLogger, releaseMemoryWhenIdle } from "@lenj/component-base";
 import { Progress } from "../backends/supervision/drivers/progress.js";
 import { EventLog } from "../events/drivers/event-log.js";
 import type { Lab } from "../state/drivers/lab-state.js";
@@ -17,6 +17,7 @@ export class Supervision {
   constructor(readonly lab: Lab) {
     this.events = new EventLog(lab.paths, this.clock);
     this.events.add("lab", "starts");
+    releaseMemoryWhenIdle();
   }
 
   async connectAs(user: string): Promise<ApiClient> {

@@ -58,7 +58,7 @@ export function runProgramSync(program: AssembledProgram): number {
 }
 
 /** Open files that no directory lists. */
-function openNameless(contents: readonly Uint8Array[]): number[] {
+export function openNameless(contents: readonly Uint8Array[]): number[] {
   const directory = mkdtempSync(`${tmpdir()}/lenj-program-`);
   try {
     return contents.map((content, place) => {

@@ -1,0 +1,38 @@
+// Returns a burst's memory to the kernel. V8 collects garbage only while a process allocates, and glibc keeps what is freed.
+import { setTimeout as sleep } from "node:timers/promises";
+import { ReleaseSchedule } from "../release-schedule.js";
+
+/** Each wait is up to twice this, so that processes which started together do not all collect at once. */
+const sampleMs = 10_000;
+/** Collecting a larger heap at once could outlast a Raft election timeout. */
+const heapBytesMax = 128e6;
+/** V8 frees buffers on another thread. */
+const sweepMs = 500;
+
+/** For the rest of the process's life, which it does not prolong. */
+export function releaseMemoryWhenIdle(): void {
+  // Node.js may lack the inspector, or refuse it.
+  watch().catch(() => {});
+}
+
+async function watch(): Promise<void> {
+  const schedule = new ReleaseSchedule();
+  for (;;) {
+    const before = performance.eventLoopUtilization();
+    await sleep(sampleMs * (1 + Math.random()), undefined, { ref: false });
+    const { utilization } = performance.eventLoopUtilization(before);
+    if (!schedule.isDue({ atMs: performance.now(), utilization, residentBytes: process.memoryUsage.rss() })) continue;
+    if (process.memoryUsage().heapUsed < heapBytesMax) await collectGarbage();
+    (await import("@lenj/syscalls/trim")).trimHeap();
+    schedule.onReleased(performance.now(), process.memoryUsage.rss());
+  }
+}
+
+/** Unlike `gc()`, this needs no flag, compacts the heap and shrinks the young generation. The session opens no port. */
+async function collectGarbage(): Promise<void> {
+  const session = new (await import("node:inspector")).Session();
+  session.connect();
+  await new Promise((resolve) => session.post("HeapProfiler.collectGarbage", resolve));
+  await sleep(sweepMs, undefined, { ref: false });
+  session.disconnect();
+}
