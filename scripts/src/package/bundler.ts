@@ -64,8 +64,12 @@ export async function bundlePrograms(entries: Entries, outdir: string): Promise<
   };
   writeFileSync(`${outdir}/files.json`, JSON.stringify(Object.fromEntries(Object.keys(entries).map((name) => [name, filesOf(name)]))));
   for (const name of Object.keys({ ...entries, ...libraries })) {
-    const run = `require("./code-cache.cjs").runCached(require.resolve("./${name}.code.cjs"),"${idOf(outdir, name)}")`;
-    writeFileSync(`${outdir}/${name}.js`, `#!/usr/bin/env node\nmodule.exports=${run};\n`, { mode: 0o755 });
+    const text = `#!/usr/bin/env node
+const cache=require("./code-cache.cjs");
+if(require.main===module)cache.applyV8Flags("${name}");
+module.exports=cache.runCached(require.resolve("./${name}.code.cjs"),"${idOf(outdir, name)}");
+`;
+    writeFileSync(`${outdir}/${name}.js`, text, { mode: 0o755 });
   }
   // The loader of ES modules is a twentieth of a small program's start.
   writeFileSync(`${outdir}/package.json`, '{"type":"commonjs"}\n');

@@ -1,4 +1,4 @@
-// The V8 flags that Lenj starts its programs with, besides the size of the young generation.
+// The V8 flags of Lenj's programs, besides the size of the young generation. A bundle sets its own.
 
 const v8Major = Number.parseInt(process.versions.v8, 10);
 /** From Node.js 23 on, a quick compiler comes first, and V8 optimizes late by itself. */
@@ -13,8 +13,11 @@ const flagsOfComponent: Readonly<Record<string, readonly string[]>> = {
   // On a large host, V8 lets a busy process grow to four times its live heap.
   store: ["--heap-growing-percent=50"],
   kubelet: optimizeLate,
+  proxy: optimizeLate,
   runtime: [...optimizeLate, ...plainWebAssembly],
   helper: plainWebAssembly,
+  "lab-host-helper": plainWebAssembly,
+  "lab-remote-hosts": plainWebAssembly,
 };
 
 /** `components` share one process. Node.js does not start with an unknown flag, so a V8 newer than that of Node.js 24 gets none. */

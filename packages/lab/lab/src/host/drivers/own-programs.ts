@@ -11,5 +11,6 @@ export function ownProgram(kind: string): string {
 
 /** What Node.js is given to run `file`, in which these components are. */
 export function nodeArgs(kinds: readonly ProgramKind[], file: string): string[] {
-  return [...v8FlagsOf(kinds), ...nodeFlagsOf(kinds, !isBundle(file)), file];
+  const setsOwnFlags = isBundle(file) && kinds.length === 1;
+  return [...(setsOwnFlags ? [] : v8FlagsOf(kinds)), ...nodeFlagsOf(kinds, !isBundle(file)), file];
 }
