@@ -80,6 +80,7 @@ async function benchAll(argv: readonly string[]): Promise<void> {
     store: [`--etcd=${etcd}`],
     scale: [`--etcd=${etcd}`],
     slow: [`--etcd=${etcd}`],
+    lab: [`--etcd=${etcd}`, ...(upstream === "" ? [] : [`--upstream=${upstream}`])],
     api: [`--etcd=${etcd}`, ...(upstream === "" ? [] : [`--kube-apiserver=${upstream}/kube-apiserver`])],
     large: [`--etcd=${etcd}`, ...(upstream === "" ? [] : [`--kube-apiserver=${upstream}/kube-apiserver`])],
     network: ["kube-proxy", "coredns"].filter((name) => existsSync(`${upstream}/${name}`)).map((name) => `--${name}=${upstream}/${name}`),

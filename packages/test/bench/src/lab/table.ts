@@ -1,50 +1,67 @@
 // `npm run bench:lab`: how long people wait for a lab, and what it costs while nobody uses it.
 
-import { spawn, spawnSync } from "node:child_process";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { cpus, tmpdir } from "node:os";
+import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseYAML } from "@lenj/apimachinery/yaml";
 import { lenjPath } from "@lenj/base/installation";
 import { createApiClient, type KubeObject, loadKubeconfig, resources } from "@lenj/client";
-import { intFlag } from "@lenj/component-base";
+import { type FlagValues, intFlag, stringFlag } from "@lenj/component-base";
 import type { appsv1 } from "@lenj/proto/k8s";
-import { note } from "../aims.js";
-import { namesFlag, readFlags } from "../read-flags.js";
+import { etcdFlag, missing, namesFlag, readFlags } from "../read-flags.js";
 import { runCheckPerf } from "../store/check-perf.js";
 import { median } from "../store/load.js";
 import { usageOf } from "../store/usage.js";
-import { familyOf, memoryOf, startedWith } from "./processes.js";
+import { BenchLab, run } from "./bench-lab.js";
+import { measureAfterLoad, measureSoak } from "./memory.js";
+import { memoryOf } from "./processes.js";
+import { print, printBeside } from "./rows.js";
+import { withUpstream } from "./upstream.js";
 
-const parts = ["install", "lab", "compact", "one-process", "check-perf"];
+const usualParts = ["install", "start", "idle", "many-nodes", "compact", "one-process", "check-perf", "after-load"];
 const root = lenjPath();
-const program = `${root}/packages/cli/dist/main.js`;
+const program = `${root}/dist/programs/cli.js`;
 const manifest = `${root}/examples/deployment.yaml`;
 const flags = {
-  only: namesFlag("Parts to run", parts),
-  nodes: intFlag("Nodes of the lab", 3),
-  rounds: intFlag("Number of measurements of a restart and of the example's deployment", 3),
-  idle: intFlag("Seconds for which the idle lab is measured", 30),
+  only: namesFlag('Parts to run ("lab" is start and idle)', [...usualParts, "lab", "soak"], usualParts),
+  nodes: intFlag("Nodes of the lab; many-nodes has ten times as many", 3),
+  rounds: intFlag("Number of measurements of each row", 3),
+  idle: intFlag("Seconds of each measurement of the idle lab", 30),
+  "soak-minutes": intFlag("Duration of the soak", 180),
+  lenj: stringFlag("The lenj command to measure, such as node_modules/.bin/lenj of an installed package; default: this checkout's"),
+  upstream: stringFlag("Directory with kube-apiserver, kube-scheduler and kube-controller-manager; without it only Lenj is measured"),
+  etcd: etcdFlag,
 } as const;
+type Values = FlagValues<typeof flags>;
 const availableMsMax = 120_000;
-/** What starting has left to do is not the idle lab's. */
+/** What starting has left to do is not the idle cluster's. */
 const settleMs = 40_000;
 /** V8 compacts the heap of each process a few times in its first two minutes. */
 const steadyMs = 130_000;
 
 export async function benchLab(argv: readonly string[]): Promise<void> {
-  const values = readFlags("lab", flags, argv);
+  const values = readFlags("lab", flags, argv, ({ lenj, upstream }) => [...missing("lenj", lenj), ...missing("upstream", upstream)]);
+  const { only, nodes, rounds } = values;
   const folder = mkdtempSync(`${tmpdir()}/lenj-bench-`);
+  const lab = new BenchLab(resolve(values.lenj || program), `${folder}/lab`);
+  const size = `--nodes=${nodes}`;
   console.log(
-    `A lab of ${values.nodes} nodes on ${cpus().length} CPUs (${cpus()[0]?.model}); medians of ${values.rounds} where repeated.\n`,
+    `A lab of ${nodes} nodes on ${cpus().length} CPUs (${cpus()[0]?.model}), Node.js ${process.version}; medians of ${rounds}.\n`,
   );
   try {
-    if (values.only.includes("install")) measureInstall(`${folder}/clone`);
-    if (values.only.includes("lab")) await measureLab(`${folder}/lab`, values, false);
-    if (values.only.includes("compact")) await measureLab(`${folder}/compact`, values, true);
-    if (values.only.includes("one-process")) await measureOneProcess(values.nodes);
-    if (values.only.includes("check-perf")) await measureCheckPerf(`${folder}/check-perf`, values.rounds);
+    if (only.includes("install")) measureInstall(`${folder}/clone`);
+    if (only.includes("start") || only.includes("lab")) await measureStarts(lab, values, "", [size]);
+    if (only.includes("idle") || only.includes("lab")) await measureIdle(lab, values, "", [size]);
+    if (only.includes("many-nodes")) await measureStarts(lab, values, `, ${nodes * 10} nodes`, [`--nodes=${nodes * 10}`]);
+    if (only.includes("compact"))
+      for (const measure of [measureStarts, measureIdle]) await measure(lab, values, ", compact", [size, "--compact"]);
+    if (only.includes("one-process")) await measureOneProcess(nodes);
+    if (only.includes("check-perf")) await measureCheckPerf(lab, rounds);
+    if (only.includes("after-load")) await measureAfterLoad(lab, rounds);
+    if (only.includes("soak")) await measureSoak(lab, values.soakMinutes);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
@@ -64,68 +81,73 @@ function measureInstall(clone: string): void {
   }
 }
 
-/** Without NODE_EXTRA_CA_CERTS, which would triple it. */
-const emptyStartSeconds = (): number =>
-  median(Array.from({ length: 15 }, () => secondsOf(() => spawnSync(process.execPath, ["-e", ""], { env: {} }))));
+/** Each round has a new lab, and then a new control plane of upstream's. */
+async function measureStarts(lab: BenchLab, values: Values, label: string, flags: readonly string[]): Promise<void> {
+  const up = (): number => secondsOf(() => lab.lenj("up", ...flags));
+  const [first, again, theirs]: [number[], number[], number[]] = [[], [], []];
+  for (let round = 0; round < values.rounds; round += 1) {
+    try {
+      first.push(up());
+      lab.lenj("down");
+      again.push(up());
+    } finally {
+      lab.lenj("down", "--purge");
+    }
+    if (label === "") theirs.push(...(await withUpstream(`${lab.state}-upstream`, values, async (_, seconds) => seconds)));
+  }
+  printBeside(`lenj up, the first time${label}`, "s", first, theirs);
+  printBeside(`lenj up, with state${label}`, "s", again, theirs);
+}
 
-async function measureLab(
-  state: string,
-  { nodes, rounds, idle }: { nodes: number; rounds: number; idle: number },
-  isCompact: boolean,
-): Promise<void> {
-  const row = (name: string, value: number, unit: string): void => print(`${name}${isCompact ? ", compact" : ""}`, value, unit);
-  const lenj = (...args: string[]): string => run(process.execPath, [program, "--state", state, ...args]);
-  const up = (): number => secondsOf(() => lenj("up", "--nodes", String(nodes), "--no-pull-through", ...(isCompact ? ["--compact"] : [])));
-  const emptySeconds = emptyStartSeconds();
-  const startRows = (name: string, seconds: number): void => {
-    row(name, seconds, "s");
-    row(`${name}, in starts of an empty Node.js`, seconds / emptySeconds, "starts");
+/** Both sides idle at the same time. */
+async function measureIdle(lab: BenchLab, values: Values, label: string, flags: readonly string[]): Promise<void> {
+  const observe = async (pids: readonly number[]): Promise<{ percent: number; megabytes: number }[]> => {
+    const rounds = [];
+    await sleep(steadyMs);
+    for (let round = 0; round < values.rounds; round += 1) {
+      const before = usageOf(pids).cpuSeconds;
+      await sleep(values.idle * 1_000);
+      rounds.push({ percent: ((usageOf(pids).cpuSeconds - before) / values.idle) * 100, megabytes: memoryOf(pids) / 1e6 });
+    }
+    return rounds;
   };
   try {
-    startRows("lenj up, the first time", up());
-    const steady = sleep(steadyMs);
-    await sleep(settleMs);
-    const family = [...familyOf(Number(readFileSync(`${state}/world.pid`, "utf8"))), ...startedWith(`host-helper.js\0${state}\0`)];
-    const idlePercent = async (): Promise<number> => {
-      const before = usageOf(family).cpuSeconds;
-      await sleep(idle * 1_000);
-      return ((usageOf(family).cpuSeconds - before) / idle) * 100;
-    };
-    row(`idle: share of one CPU, after ${settleMs / 1_000} s`, await idlePercent(), "%");
-    await steady;
-    row(`idle: share of one CPU, after ${steadyMs / 1_000} s`, await idlePercent(), "%");
-    row(`idle: memory of its ${family.length} processes (PSS)`, memoryOf(family) / 1e6, "MB");
+    lab.lenj("up", ...flags);
+    const [ours, [theirs = []]] = await Promise.all([
+      observe(lab.pids()),
+      label === "" ? withUpstream(`${lab.state}-upstream`, values, observe) : [],
+    ]);
+    for (const [name, unit, key] of [
+      ["share of one CPU", "%", "percent"],
+      ["memory (PSS)", "MB", "megabytes"],
+    ] as const)
+      printBeside(
+        `idle: ${name}${label}`,
+        unit,
+        ours.map((round) => round[key]),
+        theirs.map((round) => round[key]),
+      );
     const available = "examples/deployment.yaml created until its 3 replicas are available";
-    row(`${available}, with pulls`, await deploy(`${state}/kubeconfig`), "s");
+    print(`${available}, with pulls${label}`, await deploy(lab.kubeconfig), "s");
     const deployed: number[] = [];
-    for (let round = 0; round < rounds; round += 1) deployed.push(await deploy(`${state}/kubeconfig`));
-    row(available, median(deployed), "s");
-    const again: number[] = [];
-    for (let round = 0; round < rounds; round += 1) {
-      lenj("down");
-      again.push(up());
-    }
-    startRows("lenj up, with state", median(again));
+    while (deployed.length < values.rounds) deployed.push(await deploy(lab.kubeconfig));
+    print(available + label, median(deployed), "s");
   } finally {
-    lenj("down", "--purge");
+    lab.lenj("down", "--purge");
   }
 }
 
 /** Its 200 clients each connect to all members at once, over TLS. Each round has a new lab, whose code V8 has not optimized yet. */
-async function measureCheckPerf(state: string, rounds: number): Promise<void> {
-  const lenj = (...args: string[]): string => run(process.execPath, [program, "--state", state, ...args]);
+async function measureCheckPerf(lab: BenchLab, rounds: number): Promise<void> {
   const slowest: number[] = [];
-  for (let round = 0; round < rounds; round += 1)
-    try {
-      lenj("up", "--no-pull-through");
-      const variables = [...lenj("env").matchAll(/(ETCDCTL_\w+)='(.*)'/g)].map(([, name, value]) => [name, value]);
+  while (slowest.length < rounds)
+    await lab.use(async () => {
+      const variables = [...lab.lenj("env").matchAll(/(ETCDCTL_\w+)='(.*)'/g)].map(([, name, value]) => [name, value]);
       const lines = await runCheckPerf([], Object.fromEntries(variables) as NodeJS.ProcessEnv, "m");
       const [, seconds] = /Slowest request took\D*([\d.]+)s/.exec(lines.join("\n")) ?? [];
       if (seconds === undefined) throw new Error(`etcdctl check perf reported no slowest request:\n${lines.join("\n")}`);
       slowest.push(Number(seconds));
-    } finally {
-      lenj("down", "--purge");
-    }
+    });
   print("etcdctl check perf --load=m on a new lab: slowest request", median(slowest), "s");
 }
 
@@ -170,18 +192,4 @@ function secondsOf(work: () => void): number {
   const startedMs = performance.now();
   work();
   return (performance.now() - startedMs) / 1_000;
-}
-
-function run(command: string, args: readonly string[], environment: NodeJS.ProcessEnv = {}): string {
-  const { status, stdout, stderr, error } = spawnSync(command, args, {
-    encoding: "utf8",
-    env: { ...process.env, ...environment, LENJ_PULL_THROUGH: "off" },
-  });
-  if (status !== 0) throw new Error(`${command} ${args.join(" ")} failed: ${error?.message ?? stderr}`);
-  return stdout;
-}
-
-function print(name: string, value: number, unit: string): void {
-  note(name, { ours: value, unit });
-  console.log(`${name.padEnd(78)} ${value.toPrecision(3).padStart(8)} ${unit}`);
 }

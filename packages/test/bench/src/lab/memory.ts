@@ -1,0 +1,56 @@
+// Whether a lab returns the memory of a load, and whether it stays level under a long one.
+import { setTimeout as sleep } from "node:timers/promises";
+import { median } from "../store/load.js";
+import type { BenchLab } from "./bench-lab.js";
+import { runLoadRound } from "./load.js";
+import { memoryOf } from "./processes.js";
+import { print } from "./rows.js";
+
+const settleMs = 60_000;
+const loadRounds = 6;
+const idleMs = 300_000;
+const soakRoundMs = 60_000;
+/** A killed API server is back within it. */
+const restartMs = 15_000;
+
+const megabytesOf = (lab: BenchLab): number => memoryOf(lab.pids()) / 1e6;
+
+export async function measureAfterLoad(lab: BenchLab, rounds: number): Promise<void> {
+  const samples: { before: number; loaded: number; after: number }[] = [];
+  while (samples.length < rounds)
+    await lab.use(async () => {
+      await sleep(settleMs);
+      const before = megabytesOf(lab);
+      for (let round = 0; round < loadRounds; round += 1) await runLoadRound(lab.kubeconfig, round);
+      const loaded = megabytesOf(lab);
+      await sleep(idleMs);
+      samples.push({ before, loaded, after: megabytesOf(lab) });
+    });
+  for (const [when, key] of [
+    ["before a load", "before"],
+    ["right after it", "loaded"],
+    ["five idle minutes later", "after"],
+  ] as const)
+    print(`memory ${when} (PSS)`, median(samples.map((sample) => sample[key])), "MB");
+  print("memory five idle minutes after a load, relative to before", median(samples.map(({ before, after }) => after / before)), "times");
+}
+
+/** One round of load a minute. In the second half, the API server is also killed after each round. */
+export async function measureSoak(lab: BenchLab, minutes: number): Promise<void> {
+  await lab.use(async () => {
+    for (const [half, name] of ["soak", "soak with kills"].entries()) {
+      const samples: number[] = [];
+      for (let round = 0; round < minutes / 2; round += 1) {
+        const next = sleep(soakRoundMs);
+        await runLoadRound(lab.kubeconfig, half * minutes + round);
+        if (half === 1) lab.lenj("kill", "apiserver-1");
+        await Promise.all([next, sleep(restartMs)]);
+        samples.push(megabytesOf(lab));
+      }
+      console.log(`${name}, MB by minute: ${samples.map(Math.round).join(" ")}`);
+      // In the first third, the store's history and V8's compiled code still grow.
+      const third = (n: number): number => median(samples.slice((n * samples.length) / 3, ((n + 1) * samples.length) / 3));
+      print(`${name}: memory in its last third, relative to the second`, third(2) / third(1), "times");
+    }
+  });
+}
