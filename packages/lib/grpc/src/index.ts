@@ -1,3 +1,4 @@
+export { afterAccepting } from "./drivers/accept-first.js";
 export { chosenGrpcDriver, type GrpcDriverName, grpcDriverVariable, isGrpcDriverName } from "./drivers/driver-choice.js";
 export { createServerDriver, createUnaryClient, openClientStream } from "./drivers/factories.js";
 export { channelCredentials, channelOptions } from "./drivers/grpc-js/channel.js";

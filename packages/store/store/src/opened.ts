@@ -3,6 +3,7 @@
 // Owns:  the order of opening and closing.
 // Not:   listening (member), when it is opened anew (in-service).
 import type { Clock, Logger, Random } from "@lenj/base";
+import { afterAccepting } from "@lenj/grpc";
 import { ConfChangeContext } from "@lenj/proto/raft";
 import type { ConfChange, MemoryLog } from "@lenj/raft";
 import type { Registry } from "prom-client";
@@ -14,7 +15,6 @@ import type { LevelBackend } from "./drivers/level/level-backend.js";
 import { levelFolder } from "./drivers/level/level-folder.js";
 import type { LevelLog } from "./drivers/level/level-log.js";
 import { openData } from "./drivers/level/open-data.js";
-import { nextTurn } from "./drivers/next-turn.js";
 import { grpcStateSource } from "./drivers/peer/grpc-state-source.js";
 import { peerCredentials, peerTLS } from "./drivers/peer/peer-client.js";
 import type { PeerCounts } from "./drivers/peer/peer-counts.js";
@@ -104,7 +104,7 @@ async function open(parts: MemberParts, identity: Identity, initialPeers: readon
       },
       {
         clock,
-        nextTurn,
+        nextTurn: afterAccepting,
         random,
         logger,
         state,

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { connect } from "node:tls";
-import { BurstTLSServer, handshakesPerTurnMax } from "./tls-server.js";
+import { BurstTLSServer, handshakesPerTurn } from "./tls-server.js";
 
 const psk = Buffer.alloc(32, 1);
 const ciphers = "TLS_AES_128_GCM_SHA256";
@@ -40,7 +40,7 @@ it("begins a burst of handshakes in batches, and completes all whose clients hav
   held[39]?.destroy(new Error("reset while it waited"));
 
   expect(await Promise.all(replies)).toEqual([...Array(39).fill("hello"), ""]);
-  expect(Math.max(...beganByTurn.values())).toBe(handshakesPerTurnMax);
+  expect(Math.max(...beganByTurn.values())).toBeLessThanOrEqual(handshakesPerTurn.max);
   isCounting = false;
   front.close();
 });

@@ -1,35 +1,33 @@
 // A TLS server that shares the event loop between a burst of handshakes and its established connections.
-//
-// libuv accepts one connection in each turn of the loop. If each began its handshake at once, a busy server would need seconds for a burst.
-// So turns stay short while connections arrive, and the handshakes follow in small batches.
 import { constants } from "node:crypto";
 import type { Socket } from "node:net";
 import { type SecureContextOptions, Server, type TlsOptions } from "node:tls";
+import { afterAccepting, onAccepted } from "./accept-first.js";
 
-/** About 10 ms of CPU time. */
-export const handshakesPerTurnMax = 8;
-/** A steady stream of connections must not starve the handshakes. */
-const acceptingTurnsMax = 32;
+/** A handshake takes 1 to 2 ms. So they get about half of a busy loop's time, and the turns of a quiet one stay short. */
+export const handshakesPerTurn = { min: 2, max: 32, oneForEachMs: 2.5 } as const;
 
 export class BurstTLSServer extends Server {
   readonly #waiting: Socket[] = [];
-  #hasAccepted = false;
-  #acceptingTurns = 0;
 
   constructor(options: TlsOptions) {
     super(options);
     const [beginHandshake] = this.listeners("connection") as [(socket: Socket) => void];
+    let sinceMs = 0;
     const turn = (): void => {
-      this.#acceptingTurns = this.#hasAccepted ? (this.#acceptingTurns + 1) % acceptingTurnsMax : 0;
-      this.#hasAccepted = false;
-      const batch = this.#waiting.splice(0, this.#acceptingTurns === 0 ? handshakesPerTurnMax : 0);
-      if (this.#waiting.length > 0) setImmediate(turn);
+      const { min, max, oneForEachMs } = handshakesPerTurn;
+      const batch = this.#waiting.splice(0, Math.min(max, min + (performance.now() - sinceMs) / oneForEachMs));
+      if (this.#waiting.length > 0) awaitTurn();
       for (const socket of batch) if (!socket.destroyed) beginHandshake.call(this, socket);
+    };
+    const awaitTurn = (): void => {
+      sinceMs = performance.now();
+      afterAccepting(turn);
     };
     this.off("connection", beginHandshake).on("connection", (socket: Socket) => {
       socket.on("error", () => socket.destroy());
-      this.#hasAccepted = true;
-      if (this.#waiting.push(socket) === 1) setImmediate(turn);
+      onAccepted();
+      if (this.#waiting.push(socket) === 1) awaitTurn();
     });
   }
 
