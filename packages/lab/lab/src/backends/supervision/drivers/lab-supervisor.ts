@@ -1,4 +1,5 @@
 import type { Server } from "node:net";
+import { SystemClock } from "@lenj/base";
 import { programFile } from "@lenj/base/programs";
 import type { ApiFaultSet, LinkQuality } from "@lenj/faults";
 import type { LabStatus, NodeStatus, ProcessStatus } from "../../../api/control.js";
@@ -18,6 +19,7 @@ import type { ProcessOptions } from "../../namespaces/drivers/supervised-process
 import { SupervisedProcess, sizeOf } from "../../namespaces/drivers/supervised-process.js";
 import { relay } from "../../namespaces/network/drivers/relay.js";
 import type { HostFlow } from "../../namespaces/network/host-flows.js";
+import { StoreAdmission } from "../../namespaces/network/store-admission.js";
 import { ComponentRuns } from "../component-runs.js";
 import type { LabNetwork } from "../lab-network.js";
 import { Partitions } from "../partitions.js";
@@ -42,6 +44,7 @@ export abstract class LabSupervisor {
   );
   readonly #closers: (() => void | Promise<void>)[] = [];
   readonly #replacement: StoreReplacement;
+  readonly #admission = new StoreAdmission(new SystemClock());
   /** How far the clocks of processes are ahead. */
   readonly skewsMs = new Map<string, number>();
   /** What an api-server gets when it starts. */
@@ -148,7 +151,14 @@ export abstract class LabSupervisor {
     const isStore = name.startsWith("store-");
     const address = isStore ? this.host(name).address : clusterAddress(this.config);
     const port = isStore ? storePorts.client : name === "grpc" ? apiserverPorts.grpc : apiserverPorts.rest;
-    this.#closers.push(relay(server, () => ({ address, port })));
+    const target = { address, port };
+    this.#closers.push(relay(server, () => (isStore ? this.#admit(name, address).then(() => target) : target)));
+  }
+
+  async #admit(member: string, address: string): Promise<void> {
+    const { isRunning, isPaused } = this.process(member);
+    // No connection waits for a member that cannot respond.
+    if (isRunning && !isPaused && !this.isIsolated(address)) await this.#admission.admit(member === "store-1");
   }
 
   addCloser(close: () => void | Promise<void>): void {
