@@ -63,6 +63,7 @@ const aims: readonly Aim[] = [
   { row: /^idle: memory of an in-process cluster/, of: "figure", atMost: 150 },
   { row: /^examples\/deployment.yaml created until/, of: "figure", atMost: 2 },
   { row: /^etcdctl check perf .*: slowest request$/, of: "figure", atMost: 0.5 },
+  { row: /^slowest write during \d+ handshakes/, of: "figure", atMost: 250 },
   { row: /^npm start, from a fresh clone/, of: "figure", atMost: 25 },
 ];
 

@@ -16,12 +16,13 @@ import { runCheckPerf } from "../store/check-perf.js";
 import { median } from "../store/load.js";
 import { usageOf } from "../store/usage.js";
 import { BenchLab, run } from "./bench-lab.js";
+import { measureHandshakes } from "./handshakes.js";
 import { measureAfterLoad, measureSoak } from "./memory.js";
 import { memoryOf } from "./processes.js";
 import { print, printBeside } from "./rows.js";
 import { withUpstream } from "./upstream.js";
 
-const usualParts = ["install", "start", "idle", "many-nodes", "compact", "one-process", "check-perf", "after-load"];
+const usualParts = ["install", "start", "idle", "many-nodes", "compact", "one-process", "check-perf", "handshakes", "after-load"];
 const root = lenjPath();
 const program = `${root}/dist/programs/cli.js`;
 const manifest = `${root}/examples/deployment.yaml`;
@@ -60,6 +61,7 @@ export async function benchLab(argv: readonly string[]): Promise<void> {
       for (const measure of [measureStarts, measureIdle]) await measure(lab, values, ", compact", [size, "--compact"]);
     if (only.includes("one-process")) await measureOneProcess(nodes);
     if (only.includes("check-perf")) await measureCheckPerf(lab, rounds);
+    if (only.includes("handshakes")) await measureHandshakes(lab, rounds);
     if (only.includes("after-load")) await measureAfterLoad(lab, rounds);
     if (only.includes("soak")) await measureSoak(lab, values.soakMinutes);
   } finally {
@@ -142,8 +144,7 @@ async function measureCheckPerf(lab: BenchLab, rounds: number): Promise<void> {
   const slowest: number[] = [];
   while (slowest.length < rounds)
     await lab.use(async () => {
-      const variables = [...lab.lenj("env").matchAll(/(ETCDCTL_\w+)='(.*)'/g)].map(([, name, value]) => [name, value]);
-      const lines = await runCheckPerf([], Object.fromEntries(variables) as NodeJS.ProcessEnv, "m");
+      const lines = await runCheckPerf([], lab.etcdctlVariables(), "m");
       const [, seconds] = /Slowest request took\D*([\d.]+)s/.exec(lines.join("\n")) ?? [];
       if (seconds === undefined) throw new Error(`etcdctl check perf reported no slowest request:\n${lines.join("\n")}`);
       slowest.push(Number(seconds));
