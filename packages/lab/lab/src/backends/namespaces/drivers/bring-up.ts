@@ -31,6 +31,8 @@ import { removeSystemPodObjects } from "../system-pods/drivers/remove-objects.js
 /** A wait polls at a thirtieth of the time that it has taken so far, within these bounds. */
 const pollMsMin = 50;
 const pollMsMax = 2_000;
+/** Observing the nodes takes CPU time from their start. */
+const pollMsPerNode = 12;
 /** Metrics are costly for a replica that is starting. The first response of the API server ends this wait early. */
 const storePollMs = 3_000;
 const fakeNodesPerStep = 100;
@@ -75,7 +77,9 @@ export async function bringUp(options: BringUpOptions): Promise<void> {
   const isKubelet = (name: string): boolean => name.endsWith("/kubelet");
   await until(options, () => holdsFor(options, (name) => name.startsWith("controller-manager") || name.startsWith("scheduler")));
   progress.step("scheduler and controller-manager: working");
-  const ready = (await until(options, () => holdsFor(options, (name) => isKubelet(name) || name.startsWith("controller-manager"))))
+  const nodesHold = (): Promise<Condition[] | undefined> =>
+    holdsFor(options, (name) => isKubelet(name) || name.startsWith("controller-manager"));
+  const ready = (await until(options, nodesHold, pollMsMin + pollMsPerNode * nodesOf(config).length))
     .filter(({ type, isMet }) => type === "Node" && isMet)
     .map(({ subject }) => subject);
   const fakes = await untilFakeNodesReady(options);
@@ -128,12 +132,13 @@ async function storesSettle({ config, supervisor, progress }: BringUpOptions): P
 export async function until<T>(
   { clock, signal }: Pick<BringUpOptions, "clock" | "signal">,
   probe: () => Promise<T | undefined>,
+  pauseMsMin = pollMsMin,
 ): Promise<T> {
   for (const startedMs = clock.monotonicMs(); ; ) {
     signal.throwIfAborted();
     const found = await probe();
     if (found !== undefined) return found;
-    await delay(clock, Math.min(pollMsMax, Math.max(pollMsMin, (clock.monotonicMs() - startedMs) / 30)), signal);
+    await delay(clock, Math.min(pollMsMax, Math.max(pauseMsMin, (clock.monotonicMs() - startedMs) / 30)), signal);
   }
 }
 

@@ -4,7 +4,7 @@ import { type ApiClient, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Condition, LabStatus } from "../../../api/control.js";
 import type { ReadStores } from "../../../events/drivers/record-reactions.js";
-import { flagValue } from "../../../status/component-flags.js";
+import { type Component, flagValue } from "../../../status/component-flags.js";
 import { ConditionObserver } from "../../../status/drivers/conditions.js";
 import { connectDirectly, probeMsMax } from "../../../status/drivers/probes.js";
 import { readPage } from "../../../status/drivers/read-page.js";
@@ -53,9 +53,8 @@ export class StatusObserver {
     return { ...summary, conditions: [...conditions, ...start, ...egress, ...this.#findStopped()] };
   };
 
-  get #hasNoDNS(): boolean {
-    const { supervisor } = this;
-    return supervisor.config.hasSystemPods === true && supervisor.components.every(({ kind }) => kind !== "dns");
+  #hasNoDNS(components: readonly Component[]): boolean {
+    return this.supervisor.config.hasSystemPods === true && components.every(({ kind }) => kind !== "dns");
   }
 
   /** What the user has stopped by removing its system pods. */
@@ -63,7 +62,7 @@ export class StatusObserver {
     const { supervisor } = this;
     const proxies = supervisor.specs.filter(({ name, kind }) => kind === "proxy" && !supervisor.isWanted(name));
     return [
-      ...(this.#hasNoDNS
+      ...(this.#hasNoDNS(supervisor.components)
         ? [
             "cluster DNS is stopped: coredns has no pod on a node. If it is scaled down, run `kubectl scale -n kube-system deployment/coredns --replicas=2`",
           ]
@@ -76,8 +75,10 @@ export class StatusObserver {
   observeConditions(isWanted?: (name: string) => boolean, nodes = this.#readNodes()): Promise<Condition[]> {
     const { supervisor, progress } = this;
     const groupNodes = nodesOf(supervisor.config).flatMap(({ name, group }) => (group === undefined ? [] : name));
+    // Each reading looks at every process.
+    const { components } = supervisor;
     return this.conditions.observe({
-      components: supervisor.components.filter(({ name }) => isWanted?.(name) ?? true),
+      components: components.filter(({ name }) => isWanted?.(name) ?? true),
       isComponentsOnly: isWanted !== undefined,
       nodes,
       hasOtherNodes: (supervisor.config.pretendNodes ?? 0) > 0 || (supervisor.config.nodeGroups ?? []).length > 0,
@@ -87,23 +88,23 @@ export class StatusObserver {
       connect: (to, signal) => (supervisor.isIsolated(to.address) ? Promise.reject(new Error("partitioned")) : connectDirectly(to, signal)),
       readLog: (name) => supervisor.process(name).readLog(name),
       probeDNSService: async (node, name) =>
-        this.#hasNoDNS ? undefined : probeDNSService(node, name, this.#podRangeOf(node, await nodes)),
-      dnsFaultsOf: (node) => this.#describeDNSFaults(node),
+        this.#hasNoDNS(components) ? undefined : probeDNSService(node, name, this.#podRangeOf(node, components, await nodes)),
+      dnsFaultsOf: (node) => this.#describeDNSFaults(node, components),
     });
   }
 
   /** Undefined where CNI plugins may connect pods in another way than the built-in network does. */
-  #podRangeOf(node: string, nodes: readonly corev1.Node[] = []): string | undefined {
-    const runtime = this.supervisor.components.find(({ name }) => name === `${node}/runtime`);
+  #podRangeOf(node: string, components: readonly Component[], nodes: readonly corev1.Node[] = []): string | undefined {
+    const runtime = components.find(({ name }) => name === `${node}/runtime`);
     const plugins = `${this.supervisor.paths.state}/cni`;
     if (runtime === undefined || flagValue(runtime, "cni-conf-dir") !== plugins) return undefined;
     if (existsSync(plugins) && readdirSync(plugins).length > 0) return undefined;
     return nodes.find(({ metadata }) => metadata?.name === node)?.spec?.podCIDRs?.find((range) => !range.includes(":"));
   }
 
-  #describeDNSFaults(node: string): string {
+  #describeDNSFaults(node: string, components: readonly Component[]): string {
     const { supervisor } = this;
-    const servers = supervisor.components.filter(({ kind }) => kind === "dns").map(({ name }) => supervisor.hostOfProcess(name));
+    const servers = components.filter(({ kind }) => kind === "dns").map(({ name }) => supervisor.hostOfProcess(name));
     const cuts = supervisor.partitions.cuts.filter((cut) => cut.includes(node) && servers.some((server) => cut.includes(server)));
     const faults = [...cuts, ...[node, ...servers].flatMap((host) => supervisor.linkOf(host) ?? [])];
     return faults.length === 0 ? "" : JSON.stringify(faults);

@@ -104,14 +104,15 @@ export class BridgeNetwork {
   async attach(host: Host): Promise<void> {
     if (!this.#interfaces.has(host.name)) this.#interfaces.set(host.name, `h${this.#interfaces.size}`);
     const link = this.#interface(host.name);
-    await run("ip", ["netns", "add", host.name]);
-    await this.filter.onAttached(link, host.name);
     await run("ip", ["-batch", "-"], {
       input: [
+        `netns add ${host.name}`,
         `link add ${link} type veth peer name eth0 ${this.filter.addressOption(link)} netns ${host.name}`,
         `link set ${link} master ${addressPlan.bridge} up`,
       ].join("\n"),
     });
+    // Before the host's end of the link is up.
+    await this.filter.onAttached(link, host.name);
     const isNode = host.kind === "node";
     await run("ip", ["-n", host.name, "-batch", "-"], {
       input: [
