@@ -17,7 +17,7 @@ export const moduleStart = "(function(exports,require,module,__filename,__dirnam
 export const moduleEnd = "\n})";
 
 /** Every program with flags of its own loads these, and they load most others. */
-const usualBuiltins = ["crypto", "fs/promises", "http2", "https", "zlib"];
+const usualBuiltins = ["crypto", "dns", "fs/promises", "http2", "https", "os", "timers/promises", "zlib"];
 
 /**
  * Before Node.js 24, any V8 flag invalidates the code cache of the built-in modules, which doubles the start of a small program.
@@ -75,17 +75,20 @@ function removeIfAllowed(file: string): void {
 
 function keepLater(script: Script, cache: string, briefCache: string): void {
   const startedMs = performance.now();
-  const written = new Set<string>();
+  const writtenBytes = new Map<string, number>();
   const keep = (file: string): void => {
     process.off("exit", onExit);
     // Of several processes that started together, the first keeps writing it.
-    if (existsSync(file) && !written.has(file)) return;
-    written.add(file);
+    if (existsSync(file) && !writtenBytes.has(file)) return;
     const draft = `${file}.${process.pid}`;
     try {
       accessSync(dirname(file), constants.W_OK);
+      const data = script.createCachedData();
+      // The garbage collector may have dropped code that only the start runs.
+      if (data.length <= (writtenBytes.get(file) ?? 0)) return;
+      writtenBytes.set(file, data.length);
       // Half a file after a power cut would break every later start.
-      writeFileSync(draft, script.createCachedData(), { flush: true });
+      writeFileSync(draft, data, { flush: true });
       renameSync(draft, file);
     } catch {
       removeIfAllowed(draft);

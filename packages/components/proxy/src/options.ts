@@ -42,7 +42,7 @@ export function validateProxyOptions(options: ProxyOptions): string[] {
       `--cluster-cidr must be a range of addresses, or one of IPv4 and one of IPv6, got ${JSON.stringify(options.clusterCidr)}`,
     );
   for (const [flag, value] of Object.entries({ "dns-addresses": options.dnsAddresses, "ingress-addresses": options.ingressAddresses })) {
-    if (!listOf(value).every((entry) => isIP(entry) !== 0 || isRange(entry)))
+    if (!listOf(value).every((entry) => isRange(entry) || isIP(entry) !== 0))
       problems.push(`--${flag} must be addresses or ranges separated by commas, got ${JSON.stringify(value)}`);
   }
   for (const [flag, value] of Object.entries({

@@ -1,5 +1,5 @@
 // JSON request bodies.
-import { parseExactJSON, stringifyExactJSON } from "@lenj/apimachinery/schema";
+import { parseExactJSON, stringifyExactJSON } from "@lenj/apimachinery/exact-json";
 import { isApiError } from "../errors.js";
 
 /** The largest int64 as JSON.stringify prints it after JSON.parse has rounded it to a double. It is out of range. */

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { stringifyExactJSON } from "@lenj/apimachinery/schema";
+import { stringifyExactJSON } from "@lenj/apimachinery/exact-json";
 import { parseYAMLDocuments } from "@lenj/apimachinery/yaml";
 import type { KubeObject } from "../api-client.js";
 

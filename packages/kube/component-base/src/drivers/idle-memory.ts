@@ -1,4 +1,5 @@
 // Returns a burst's memory to the kernel. V8 collects garbage only while a process allocates, and glibc keeps what is freed.
+import type { EventLoopUtilization } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ReleaseSchedule } from "../release-schedule.js";
 
@@ -17,8 +18,7 @@ export function releaseMemoryWhenIdle(): void {
 
 async function watch(): Promise<void> {
   const schedule = new ReleaseSchedule();
-  for (;;) {
-    const before = performance.eventLoopUtilization();
+  for (let before: EventLoopUtilization | undefined; ; before = performance.eventLoopUtilization()) {
     await sleep(sampleMs * (1 + Math.random()), undefined, { ref: false });
     const { utilization } = performance.eventLoopUtilization(before);
     if (!schedule.isDue({ atMs: performance.now(), utilization, residentBytes: process.memoryUsage.rss() })) continue;

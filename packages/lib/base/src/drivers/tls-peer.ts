@@ -15,7 +15,7 @@ export interface TLSPeer {
  * (RFC 6066, section 3), so one that stands for the address is sent; servers with one certificate do not look at it.
  */
 export function tlsPeerOf(target: string): TLSPeer {
-  const host = /^\[(.+)\](?::\d+)?$/.exec(target)?.[1] ?? (isIP(target) === 6 ? target : target.replace(/:\d+$/, ""));
+  const host = /^\[(.+)\](?::\d+)?$/.exec(target)?.[1] ?? target.replace(/^([^:]*):\d+$/, "$1");
   if (isIP(host) === 0) return {};
   return {
     serverName: `ip-${host.split(/[.:]+/).filter(Boolean).join("-")}`,

@@ -15,6 +15,7 @@ const flagsOfComponent: Readonly<Record<string, readonly string[]>> = {
   kubelet: optimizeLate,
   proxy: optimizeLate,
   runtime: [...optimizeLate, ...plainWebAssembly],
+  "lab-supervise": optimizeLate,
   helper: plainWebAssembly,
   "lab-host-helper": plainWebAssembly,
   "lab-remote-hosts": plainWebAssembly,
