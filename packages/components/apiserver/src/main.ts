@@ -15,6 +15,7 @@ import { readAdmissionConfiguration } from "./drivers/files/open-admission.js";
 import { openAudit } from "./drivers/files/open-audit.js";
 import { componentChecks } from "./drivers/outbound/component-checks.js";
 import { WebhookClient } from "./drivers/outbound/webhook-client.js";
+import { compactionRecord } from "./drivers/store/compaction-record.js";
 import { runCompactor } from "./drivers/store/compactor.js";
 import { openStorage } from "./drivers/store/open-storage.js";
 import { createYAMLConverter } from "./drivers/yaml-converter.js";
@@ -85,7 +86,11 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
       compact:
         options.etcdCompactionInterval === 0
           ? undefined
-          : (signal, isPaused) => runCompactor({ isPaused, client, clock, logger, intervalMs: options.etcdCompactionInterval }, signal),
+          : (signal, isPaused) =>
+              runCompactor(
+                { isPaused, client, clock, logger, intervalMs: options.etcdCompactionInterval, record: compactionRecord(client, clock) },
+                signal,
+              ),
       shutdownDelayMs: options.shutdownDelayDuration,
       eventTTLSeconds: Math.ceil(options.eventTtl / 1_000),
       build: {

@@ -1,13 +1,22 @@
 // Forgets old revisions of the store: every interval what was current one interval ago.
 //
 // All api-servers of a cluster run this; the one that wins the transaction on the lock key compacts.
-// C1. Nothing younger than one interval is ever compacted, whichever api-server does it.
+// C1. Nothing younger than one interval is ever compacted, whichever api-server does it, unless its clock has jumped across a restart.
 // Source: k8s.io/apiserver pkg/storage/etcd3/compact.go.
 import { type Clock, delay, type Logger } from "@lenj/base";
-import { encodeUTF8 } from "@lenj/base/bytes";
+import { type Bytes, encodeUTF8 } from "@lenj/base/bytes";
 import type { EtcdClient } from "@lenj/etcd-client";
 
-const lockKey = encodeUTF8("compact_rev_key");
+export const lockKey: Bytes = encodeUTF8("compact_rev_key");
+
+export type Operation = NonNullable<NonNullable<Parameters<EtcdClient["txn"]>[0]["success"]>[number]>;
+
+export interface CompactionRecord {
+  /** Joins the transaction of each turn. */
+  write(): Operation;
+  /** The lock key's version, and a revision that is one interval old after `waitMs`. */
+  resume(intervalMs: number, signal: AbortSignal): Promise<{ version: number; revision: number; waitMs: number }>;
+}
 
 export interface CompactorOptions {
   readonly client: EtcdClient;
@@ -15,17 +24,20 @@ export interface CompactorOptions {
   readonly logger: Logger;
   readonly intervalMs: number;
   readonly isPaused?: () => boolean;
+  /** Without it, the first compaction comes after two intervals. */
+  readonly record?: CompactionRecord;
 }
 
 /** Runs until aborted. A failed attempt is repeated at the next interval. */
-export async function runCompactor({ client, clock, logger, intervalMs, isPaused }: CompactorOptions, signal: AbortSignal): Promise<void> {
-  let version = 0;
-  let revision = 0;
-  while (!signal.aborted) {
+export async function runCompactor(options: CompactorOptions, signal: AbortSignal): Promise<void> {
+  const { client, clock, logger, intervalMs, isPaused, record } = options;
+  const fresh = { version: 0, revision: 0, waitMs: intervalMs };
+  let { version, revision, waitMs } = record === undefined ? fresh : await record.resume(intervalMs, signal).catch(() => fresh);
+  for (; !signal.aborted; waitMs = intervalMs) {
     try {
-      await delay(clock, intervalMs, signal);
+      await delay(clock, waitMs, signal);
       if (isPaused?.() === true) continue;
-      const step = await takeTurn(client, { version, revision });
+      const step = await takeTurn(client, { version, revision }, record);
       if (step.isMine && revision > 0) {
         await client.compact({ revision });
         logger.debug("Compacted the store", { revision });
@@ -41,10 +53,14 @@ export async function runCompactor({ client, clock, logger, intervalMs, isPaused
 async function takeTurn(
   client: EtcdClient,
   last: { version: number; revision: number },
+  record: CompactionRecord | undefined,
 ): Promise<{ isMine: boolean; version: number; revision: number }> {
   const response = await client.txn({
     compare: [{ result: 0, target: 0, key: lockKey, targetUnion: { $case: "version", value: BigInt(last.version) } }],
-    success: [{ request: { $case: "requestPut", value: { key: lockKey, value: encodeUTF8(String(last.revision)) } } }],
+    success: [
+      { request: { $case: "requestPut", value: { key: lockKey, value: encodeUTF8(String(last.revision)) } } },
+      ...(record === undefined ? [] : [record.write()]),
+    ],
     failure: [{ request: { $case: "requestRange", value: { key: lockKey } } }],
   });
   const revision = response.header?.revision ?? 0;
