@@ -83,12 +83,15 @@ async function run({ path, config, globalConfig, env }) {
  * for snapshots and its own handler of stray errors, so it gets one that stores nothing.
  */
 async function importCircus() {
-  const { AsyncLocalStorage } = asyncHooks;
-  asyncHooks.AsyncLocalStorage = class {
+  const name = "AsyncLocalStorage";
+  const original = Object.getOwnPropertyDescriptor(asyncHooks, name);
+  class EmptyStorage {
     run = (_store, callback) => callback();
     getStore = () => undefined;
-  };
-  return await import("jest-circus").finally(() => (asyncHooks.AsyncLocalStorage = AsyncLocalStorage));
+  }
+  // In newer versions of Node.js it is a getter without a setter.
+  Reflect.defineProperty(asyncHooks, name, { value: EmptyStorage });
+  return await import("jest-circus").finally(() => Reflect.defineProperty(asyncHooks, name, original));
 }
 
 const describeTest = ({ testPath, duration, errors, status }) => ({
