@@ -43,6 +43,7 @@ class GrpcJsDriver implements RpcDriver {
   readonly #server: Server;
   readonly #injector: ReturnType<Server["createConnectionInjector"]>;
   readonly #peers = new Map<string, RpcPeer>();
+  readonly #sockets = new Set<Duplex>();
 
   constructor(readonly options: RpcDriverOptions) {
     this.#server = new Server({
@@ -68,12 +69,18 @@ class GrpcJsDriver implements RpcDriver {
 
   accept(socket: Duplex, peer: RpcPeer): void {
     this.#peers.set(peer.address, peer);
-    socket.once("close", () => this.#peers.delete(peer.address));
+    this.#sockets.add(socket);
+    socket.once("close", () => {
+      this.#peers.delete(peer.address);
+      this.#sockets.delete(socket);
+    });
     this.#injector.injectConnection(socket);
   }
 
-  drain(): Promise<void> {
-    return new Promise((resolve) => this.#server.tryShutdown(() => resolve()));
+  async drain(): Promise<void> {
+    await new Promise((resolve) => this.#server.tryShutdown(resolve));
+    // On Node.js 24, grpc-js does not wait for injected connections.
+    await Promise.all([...this.#sockets].map((socket) => socket.destroyed || new Promise((resolve) => socket.once("close", resolve))));
   }
 
   close(): Promise<void> {
