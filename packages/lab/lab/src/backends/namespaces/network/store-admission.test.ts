@@ -25,14 +25,14 @@ async function connectAll(clients: number, everyMs: number) {
 }
 
 it("delays no connection outside a burst", async () => {
-  const { first, others } = await connectAll(100, 20);
+  const { first, others } = await connectAll(100, 5);
   expect(Math.max(...first, ...others)).toBe(0);
 });
 
 it("serves the first member before the others in a burst", async () => {
   const { first, others } = await connectAll(200, 1);
   expect(Math.max(...first)).toBe(0);
-  expect(Math.min(...others.slice(16))).toBeGreaterThan(400);
+  expect(Math.min(...others.slice(48))).toBeGreaterThan(400);
 });
 
 it("bounds the wait under a steady load, and then delays no more", async () => {

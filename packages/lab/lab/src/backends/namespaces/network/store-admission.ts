@@ -6,7 +6,7 @@
 import type { Clock } from "@lenj/base";
 
 /** So many connections within `burstMs` are a burst. */
-const burstSize = 8;
+const burstSize = 24;
 const burstMs = 100;
 /** The first member gets this long for the last handshakes of a burst. */
 const handshakesMs = 400;

@@ -152,13 +152,14 @@ export abstract class LabSupervisor {
     const address = isStore ? this.host(name).address : clusterAddress(this.config);
     const port = isStore ? storePorts.client : name === "grpc" ? apiserverPorts.grpc : apiserverPorts.rest;
     const target = { address, port };
-    this.#closers.push(relay(server, () => (isStore ? this.#admit(name, address).then(() => target) : target)));
+    this.#closers.push(relay(server, () => (isStore ? this.#admit(name).then(() => target) : target)));
   }
 
-  async #admit(member: string, address: string): Promise<void> {
+  async #admit(member: string): Promise<void> {
     const { isRunning, isPaused } = this.process(member);
-    // No connection waits for a member that cannot respond.
-    if (isRunning && !isPaused && !this.isIsolated(address)) await this.#admission.admit(member === "store-1");
+    // Clients must not be steered to a member that cannot serve them.
+    const isWell = isRunning && !isPaused && this.linkOf(member) === undefined && !this.partitions.cuts.some((cut) => cut.includes(member));
+    if (isWell) await this.#admission.admit(member === "store-1");
   }
 
   addCloser(close: () => void | Promise<void>): void {
