@@ -1,4 +1,5 @@
 export { readFilePart } from "./drivers/file-part.js";
+export { secure } from "./drivers/secure.js";
 export { clientSecureContext, type TLSMaterial } from "./drivers/secure-context.js";
 export { closerOf } from "./drivers/server-closer.js";
 export { slowHandshakes } from "./drivers/slow-handshakes.js";

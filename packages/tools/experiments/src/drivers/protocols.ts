@@ -6,9 +6,8 @@ import { connect as connectHTTP2, type IncomingHttpHeaders } from "node:http2";
 import { isIP } from "node:net";
 import { unescape as unescapeURL } from "node:querystring";
 import type { Duplex } from "node:stream";
-import { connect as connectTLS } from "node:tls";
 import { brotliDecompressSync, unzipSync } from "node:zlib";
-import { attempt } from "@lenj/base";
+import { attempt, secure } from "@lenj/base";
 import { healthpb } from "@lenj/proto/etcd";
 import type { Check } from "../experiment.js";
 import { type HTTPRequest, type HTTPResponse, methodOf } from "../run/requests.js";
@@ -27,8 +26,9 @@ export async function requestHTTP(socket: Duplex, given: HTTPRequest): Promise<H
   const servername = isIP(hostname) === 0 ? hostname : "";
   // Node.js would send the body of a GET or DELETE without a length.
   const needsLength = send !== undefined && !Object.keys(headers).some((name) => name.toLowerCase() === "transfer-encoding");
+  const connection = protocol === "https:" ? await secure({ socket, servername, rejectUnauthorized: false }) : socket;
   const call = request({
-    createConnection: () => (protocol === "https:" ? connectTLS({ socket, servername, rejectUnauthorized: false }) : socket),
+    createConnection: () => connection,
     method: methodOf(given),
     path: path ?? pathname + search,
     headers: { host, connection: "close", ...(needsLength && { "content-length": Buffer.byteLength(send) }), ...headers },

@@ -5,8 +5,7 @@ import { readFileSync } from "node:fs";
 import { get, type IncomingMessage } from "node:http";
 import { connect, type Socket } from "node:net";
 import { json } from "node:stream/consumers";
-import { connect as connectTLS } from "node:tls";
-import { messageOf } from "@lenj/base";
+import { messageOf, secure } from "@lenj/base";
 import { type JournalPage, journalPath } from "@lenj/base/journal";
 import { connectInside } from "../../api/drivers/tunnels.js";
 import { unknownName } from "../../api/errors.js";
@@ -42,10 +41,10 @@ export async function readJournal({ paths, hosts, tunnel }: JournalNetwork, name
     socket = tunnel === undefined ? connect({ host, port }) : await connectInside(tunnel, `${host}:${port}`, signal);
     if (socket.on("error", () => {}).connecting) await once(socket, "connect", { signal });
     // Their certificates may be self-signed, so they get no credentials.
-    if (kind === "scheduler" || kind === "controller-manager") socket = connectTLS({ socket, rejectUnauthorized: false });
+    if (kind === "scheduler" || kind === "controller-manager") socket = await secure({ socket, rejectUnauthorized: false }, signal);
     if (kind === "apiserver") {
       const [ca, cert, key] = ["ca.crt", "admin.crt", "admin.key"].map((file) => readFileSync(`${paths.pki}/${file}`));
-      socket = connectTLS({ socket, host, ca, cert, key });
+      socket = await secure({ socket, host, ca, cert, key }, signal);
     }
     const path = `${journalPath}?cursor=${encodeURIComponent(cursor)}`;
     // `once` and `json` report errors.

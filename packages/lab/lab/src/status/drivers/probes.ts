@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
 import { connect, type Socket } from "node:net";
-import { connect as connectTLS } from "node:tls";
+import { secure } from "@lenj/base";
 import packet from "dns-packet";
 import type { Endpoint } from "../component-flags.js";
 
@@ -40,7 +40,8 @@ async function probe<T>(
 /** The HTTP status code of a health check. The request has no credentials, so the certificate may be self-signed. */
 export function probeHealth(open: Connect, endpoint: Endpoint, path: string, isSecure: boolean): Promise<number | undefined> {
   return probe(open, endpoint, async (socket, signal) => {
-    const createConnection = (): Socket => (isSecure ? connectTLS({ socket, rejectUnauthorized: false }) : socket);
+    const connection = isSecure ? await secure({ socket, rejectUnauthorized: false }, signal) : socket;
+    const createConnection = (): Socket => connection;
     const request = get({ host: endpoint.address, port: endpoint.port, path, signal, createConnection }).on("error", () => {});
     const [response] = (await once(request, "response")) as [IncomingMessage];
     request.destroy();
