@@ -13,7 +13,12 @@ const soakRoundMs = 60_000;
 /** A killed API server is back within it. */
 const restartMs = 15_000;
 
-const megabytesOf = (lab: BenchLab): number => memoryOf(lab.pids()) / 1e6;
+/** Throws Error unless the lab is ready: processes that have died take no memory. */
+function megabytesOf(lab: BenchLab): number {
+  const bytes = memoryOf(lab.pids());
+  lab.lenj("status");
+  return bytes / 1e6;
+}
 
 export async function measureAfterLoad(lab: BenchLab, rounds: number): Promise<void> {
   const samples: { before: number; loaded: number; after: number }[] = [];
