@@ -35,12 +35,14 @@ it("begins a burst of handshakes in batches, and completes all whose clients hav
     await once(socket, "readable");
     held.push(socket);
   }
+  // In turns that take no time, each batch has the smallest size.
+  const now = jest.spyOn(performance, "now").mockReturnValue(0);
   count();
   for (const socket of held) server.emit("connection", socket);
   held[39]?.destroy(new Error("reset while it waited"));
 
-  expect(await Promise.all(replies)).toEqual([...Array(39).fill("hello"), ""]);
-  expect(Math.max(...beganByTurn.values())).toBeLessThanOrEqual(handshakesPerTurn.max);
+  expect(await Promise.all(replies).finally(() => now.mockRestore())).toEqual([...Array(39).fill("hello"), ""]);
+  expect(Math.max(...beganByTurn.values())).toBe(handshakesPerTurn.min);
   isCounting = false;
   front.close();
 });
