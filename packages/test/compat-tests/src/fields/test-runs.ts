@@ -1,6 +1,6 @@
 // Runs one file of tests again and again in a process of its own, with one module of the product replaced there and in what it starts.
 import { type ChildProcess, execFileSync, fork } from "node:child_process";
-import { once } from "node:events";
+import { on, once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -20,6 +20,8 @@ export interface Outcome {
 }
 
 interface Answer {
+  /** Announces a test or a hook; the answer follows. */
+  readonly step?: object;
   readonly error?: { readonly message: string };
   readonly result?: { readonly testResults: readonly { fullName: string; status: string; failureMessages: string[] }[] };
 }
@@ -63,7 +65,7 @@ export class TestRuns {
       globalConfig,
       env: { LENJ_HIDDEN: hidden },
     });
-    const [{ error, result }] = (await Promise.race([once(this.#worker, "message"), this.#exited.then(() => [{}])])) as [Answer];
+    const { error, result } = await Promise.race([this.#answer(), this.#exited.then((): Answer => ({}))]);
     clearTimeout(timer);
     if (result === undefined) throw new Error(`${this.test} did not run to its end: ${error?.message ?? "its process has ended"}`);
     const withStatus = (wanted: string) => result.testResults.filter(({ status }) => status === wanted);
@@ -71,6 +73,11 @@ export class TestRuns {
       passed: withStatus("passed").length,
       failed: withStatus("failed").map(({ fullName, failureMessages }) => `${fullName}: ${failureMessages[0]?.split("\n")[0]}`),
     };
+  }
+
+  async #answer(): Promise<Answer> {
+    for await (const [message] of on(this.#worker, "message") as AsyncIterable<[Answer]>) if (message.step === undefined) return message;
+    return {};
   }
 
   async close(): Promise<void> {
