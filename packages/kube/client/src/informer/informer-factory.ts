@@ -1,5 +1,5 @@
 // Creates one informer per resource and selection, and owns the reflectors that feed them.
-import { type Clock, type Logger, type Random, silentLogger, TaskGroup } from "@lenj/base";
+import { type Clock, type Logger, type Notifier, type Random, silentLogger, TaskGroup } from "@lenj/base";
 import type { ApiClient, GroupVersionResource, KubeObject, SelectOptions, TypedResource } from "../api-client.js";
 import { qualifiedResource } from "../resources.js";
 import type { StoredOf } from "../stored.js";
@@ -38,6 +38,7 @@ export class InformerFactory {
   readonly #logger: Logger;
   readonly #entries = new Map<string, Entry>();
   readonly #tasks = new TaskGroup();
+  readonly #unanswered = new Set<Notifier>();
   /** In order of their first use: the position is part of the key. */
   readonly #transforms: unknown[] = [undefined];
 
@@ -74,7 +75,7 @@ export class InformerFactory {
       });
       entry = {
         informer,
-        reflector: new Reflector(informer, select, { ...this.#options, logger: this.#logger }),
+        reflector: new Reflector(informer, select, { ...this.#options, logger: this.#logger, unanswered: this.#unanswered }),
         stop: new AbortController(),
         isStarted: false,
       };

@@ -167,6 +167,24 @@ describe("Informer", () => {
     await factory.close();
   });
 
+  it.each([
+    ["did not respond", unavailableError("connection refused"), true],
+    ["was overloaded", apiErrorFromBody(429, "too many requests"), false],
+  ])("retries with another informer that succeeds only if the server had not responded: it %s", async (_, error, isRetried) => {
+    const { client, factory, informer } = setUp();
+    client.onCall = () => {
+      throw error;
+    };
+    factory.start();
+    await settle();
+    client.onCall = () => {};
+    const secrets = factory.informer(resources.secrets);
+    factory.start();
+    await settle();
+    expect([secrets.hasSynced, informer.hasSynced]).toEqual([true, isRetried]);
+    await factory.close();
+  });
+
   it("finds objects by index, also through updates", async () => {
     const { client, factory, informer } = setUp();
     informer.addIndex("owner", (object) => (object.data?.["owner"] === undefined ? [] : [object.data["owner"]]));

@@ -6,11 +6,12 @@
 //     complete state, which replaces the store in one step.
 // R3. Every failure waits with backoff; a watch that delivered anything resets it. A healthy end is resumed at once.
 // R4. An optional built-in resource that the server has never served counts as empty, and is checked again once a minute.
+// R5. A wait for a server that did not respond ends as soon as it responds to another reflector of the same client.
 // The only suspension points are the api-server's responses and the backoff wait.
 // Upstream: client-go tools/cache/reflector.go.
-import { type Clock, type Logger, messageOf, pause, type Random } from "@lenj/base";
+import { type Clock, type Logger, messageOf, Notifier, pause, type Random } from "@lenj/base";
 import type { ApiClient, KubeObject, SelectOptions, WatchEvent } from "../api-client.js";
-import { ApiError, isApiError, isExpired, isNotFound } from "../errors.js";
+import { ApiError, isApiError, isExpired, isNotFound, NO_RESPONSE_CODE } from "../errors.js";
 import { isOptionalResource } from "../optional-resources.js";
 import { objectName, qualifiedResource } from "../resources.js";
 import { Backoff } from "./backoff.js";
@@ -35,6 +36,8 @@ export interface ReflectorDependencies {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
+  /** The waits of the client's reflectors to which the server did not respond. */
+  readonly unanswered: Set<Notifier>;
 }
 
 export class Reflector<T extends KubeObject> {
@@ -100,7 +103,10 @@ export class Reflector<T extends KubeObject> {
       // A server that came back with an older history answers a future resource version with Timeout: start over.
       if (isApiError(error) && error.reason === "Timeout") this.#resourceVersion = undefined;
     }
-    await pause(this.#deps.clock, this.#backoff.nextMs(), signal);
+    const wait = new Notifier();
+    if (isApiError(error) && error.code === NO_RESPONSE_CODE) this.#deps.unanswered.add(wait);
+    await wait.wait(this.#deps.clock, this.#backoff.nextMs(), signal);
+    this.#deps.unanswered.delete(wait);
   }
 
   /** A rejected watch is logged once a minute. The client itself logs when there is no response. */
@@ -148,6 +154,7 @@ export class Reflector<T extends KubeObject> {
       eventCount += 1;
       this.#backoff.reset();
       if (event.type === "ERROR") throw new ApiError(event.object);
+      if (eventCount === 1) for (const wait of this.#deps.unanswered) wait.notify();
       if (pending === undefined) this.#onLiveEvent(event);
       else if (this.#onInitialEvent(pending, event)) {
         this.#informer.applyReplace(pending.values());
