@@ -2,8 +2,9 @@
 //
 // Not:   files on disk: program and launcher have no name any more when they run.
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
-import { closeSync, mkdtempSync, openSync, rmSync, writeFileSync } from "node:fs";
+import { accessSync, closeSync, constants, mkdtempSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
+import { messageOf } from "@lenj/base";
 import { encodeLauncher } from "../elf.js";
 import type { AssembledProgram } from "../program.js";
 import type { Architecture } from "../syscall-table.js";
@@ -11,6 +12,9 @@ import type { Architecture } from "../syscall-table.js";
 export interface SpawnOptions {
   /** A command that becomes the program, such as nsenter with its arguments. */
   readonly through?: readonly string[];
+  readonly env?: NodeJS.ProcessEnv;
+  /** The standard error of `through` is a pipe. */
+  readonly hasErrorOutput?: boolean;
   readonly timeoutMs?: number;
   /** Its standard input is a pipe, too. */
   readonly hasInput?: boolean;
@@ -30,12 +34,14 @@ export function architecture(): Architecture {
 
 /** Its standard output is a pipe. */
 export function spawnProgram(program: AssembledProgram, options: SpawnOptions = {}): ChildProcess {
-  const { through = [], timeoutMs, hasInput = false, hasChannel = false, file } = options;
+  const { through = [], env, timeoutMs, hasErrorOutput = false, hasInput = false, hasChannel = false, file } = options;
   const files = openNameless([encodeLauncher(architecture()), program.image]);
   const [command = "", ...args] = [...through, "/proc/self/fd/3", "/proc/self/fd/4"];
+  const channel = hasChannel ? "ipc" : (file ?? "ignore");
   try {
     return spawn(command, args, {
-      stdio: [hasInput ? "pipe" : "ignore", "pipe", "ignore", ...files, ...(hasChannel ? ["ipc" as const] : [file ?? ("ignore" as const)])],
+      stdio: [hasInput ? "pipe" : "ignore", "pipe", hasErrorOutput ? "pipe" : "ignore", ...files, channel],
+      env,
       timeout: timeoutMs,
     });
   } finally {
@@ -57,12 +63,25 @@ export function runProgramSync(program: AssembledProgram): number {
   }
 }
 
-/** Open files that no directory lists. */
+/** Open, executable files that no directory lists. Hardened hosts mount /tmp with noexec, but a lab and each node have their own /run. */
 export function openNameless(contents: readonly Uint8Array[]): number[] {
-  const directory = mkdtempSync(`${tmpdir()}/lenj-program-`);
+  try {
+    return openIn(tmpdir(), contents);
+  } catch (error) {
+    try {
+      return openIn("/run", contents);
+    } catch {
+      throw new Error(`Cannot run a program from ${tmpdir()}: ${messageOf(error)}. Set TMPDIR to a directory that allows it.`);
+    }
+  }
+}
+
+function openIn(parent: string, contents: readonly Uint8Array[]): number[] {
+  const directory = mkdtempSync(`${parent}/lenj-program-`);
   try {
     return contents.map((content, place) => {
       writeFileSync(`${directory}/${place}`, content, { mode: 0o700 });
+      accessSync(`${directory}/${place}`, constants.X_OK);
       return openSync(`${directory}/${place}`, "r");
     });
   } finally {
