@@ -3,3 +3,4 @@ export * from "./elf.js";
 export * from "./kernel-constants.js";
 export * from "./program.js";
 export * from "./syscall-table.js";
+export * from "./udp-query.js";

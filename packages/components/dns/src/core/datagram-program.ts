@@ -8,6 +8,7 @@ import {
   AF_INET,
   type Architecture,
   type AssembledProgram,
+  MSG_DONTWAIT,
   MSG_WAITALL,
   offsetPointer,
   type Pointer,
@@ -18,11 +19,10 @@ import {
   programBytesMax,
   SIGCHLD,
   SIGKILL,
+  SOCK_DGRAM,
   type Variable,
 } from "@lenj/syscalls";
 
-const SOCK_DGRAM = 2;
-const MSG_DONTWAIT = 0x40;
 const MSG_WAITFORONE = 0x10000;
 const mapPrivateAnonymousFixed = 0x32;
 /** Of struct sockaddr_in, iovec and mmsghdr. */

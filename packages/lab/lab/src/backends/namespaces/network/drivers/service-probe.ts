@@ -1,20 +1,13 @@
 // Queries the DNS Service as a pod does: from a network namespace behind the node, through its forwarding and its proxy's rules, and back.
-import { formatIP, parseIPRange } from "@lenj/base";
-import { systemPath, tryRun } from "../../../../host/drivers/run.js";
+import { once } from "node:events";
+import { formatIP, messageOf, parseIPRange } from "@lenj/base";
+import { assembleUDPQuery } from "@lenj/syscalls";
+import { architecture, spawnProgram } from "@lenj/syscalls/spawn";
+import packet from "dns-packet";
+import { systemPath } from "../../../../host/drivers/run.js";
 import { addressPlan } from "../../../../topology/addresses.js";
 
-/** Each attempt has its own port: conntrack remembers where an earlier query went. */
-const query = `
-const [server, name] = process.argv.slice(1);
-(async () => {
-  for (const timeout of [100, 200, 400, 1200]) {
-    const resolver = new (require("node:dns").promises.Resolver)({ timeout, tries: 1 });
-    resolver.setServers([server]);
-    resolver.resolve4(name).then(() => process.exit(0), () => {});
-    await new Promise((resolve) => setTimeout(resolve, timeout));
-  }
-  process.exit(1);
-})();`;
+const timeoutsMs = [100, 200, 400, 1_200];
 
 /** The link of the built-in pod network. The kernel removes it with the namespace, but not at once, so each has its own name. */
 const attach = `node=$1 link=lenj$$ address=$2 gateway=$3; shift 3
@@ -36,15 +29,32 @@ exec "$@"`;
  * which no pod gets. Without a range it comes from the node itself. Two probes of one node must not overlap.
  */
 export async function probeDNSService(node: string, name: string, podCIDR: string | undefined): Promise<string | undefined> {
-  const command = [process.execPath, "-e", query, addressPlan.dnsServiceIP, name];
-  const options = { env: { PATH: systemPath() } };
+  const query = packet.encode({ type: "query", id: 1, flags: packet.RECURSION_DESIRED, questions: [{ type: "A", name }] });
   const first = podCIDR === undefined ? undefined : parseIPRange(podCIDR).first;
-  const { code, stderr } = await (first === undefined
-    ? tryRun("nsenter", [`--net=/run/netns/${node}`, "--", ...command], options)
-    : tryRun(
-        "unshare",
-        ["--net", "sh", "-ec", attach, "sh", node, formatIP(first, "IPv4"), formatIP(first + 1n, "IPv4"), ...command],
-        options,
-      ));
-  return code === 0 ? undefined : (stderr.trim().split("\n")[0] ?? "");
+  const through =
+    first === undefined
+      ? ["nsenter", `--net=/run/netns/${node}`, "--"]
+      : ["unshare", "--net", "sh", "-ec", attach, "sh", node, formatIP(first, "IPv4"), formatIP(first + 1n, "IPv4")];
+  try {
+    const program = assembleUDPQuery(architecture(), { address: addressPlan.dnsServiceIP, port: 53, query, timeoutsMs });
+    const child = spawnProgram(program, { through, env: { PATH: systemPath() }, hasErrorOutput: true });
+    let [isResolved, errors] = [false, ""];
+    child.stderr?.on("data", (chunk: Buffer) => (errors += chunk));
+    child.stdout?.on("data", (response: Buffer) => {
+      isResolved ||= hasAddress(response);
+      if (isResolved) child.kill("SIGKILL");
+    });
+    await once(child, "close");
+    return isResolved ? undefined : (errors.trim().split("\n")[0] ?? "");
+  } catch (error) {
+    return messageOf(error);
+  }
+}
+
+function hasAddress(response: Buffer): boolean {
+  try {
+    return packet.decode(response).answers?.some(({ type }) => type === "A") === true;
+  } catch {
+    return false;
+  }
 }

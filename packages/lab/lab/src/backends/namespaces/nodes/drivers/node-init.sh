@@ -9,8 +9,8 @@ mount -t sysfs sysfs /sys
 case "$2" in
 1)
   mount -t tmpfs tmpfs /sys/fs/cgroup
+  (cd /sys/fs/cgroup && mkdir -p . $5)
   for controller in $5; do
-    mkdir "/sys/fs/cgroup/$controller"
     case "$controller" in systemd) options="none,name=systemd" ;; *) options="$controller" ;; esac
     mount -t cgroup -o "$options" cgroup "/sys/fs/cgroup/$controller"
     case "$controller" in *,*) for part in $(echo "$controller" | tr , ' '); do ln -s "$controller" "/sys/fs/cgroup/$part"; done ;; esac
