@@ -55,3 +55,12 @@ it.each(["127.0.0.1", "::1", "::ffff:127.0.0.1"])("does not compress for a clien
   const { headers, bytes } = await front.request("GET", path, { headers: { "accept-encoding": "gzip" }, remoteAddress });
   expect([headers["content-encoding"], bytes.equals((await list("")).bytes)]).toEqual([undefined, true]);
 });
+
+it.each([
+  [true, "127.0.0.1", "gzip"],
+  [false, "10.0.0.1", undefined],
+])("follows APIResponseCompression=%s for a client at %s", async (responseCompression, remoteAddress, encoding) => {
+  await using other = await startTestAssembly({ declarations: builtinResources, storage: test.storage, responseCompression });
+  const { headers } = await new TestFront(other).request("GET", path, { headers: { "accept-encoding": "gzip" }, remoteAddress });
+  expect(headers["content-encoding"]).toBe(encoding);
+});

@@ -31,6 +31,7 @@ export interface TestAssemblyOptions {
   readonly components?: APIServerSettings["components"];
   readonly kubelets?: APIServerSettings["kubelets"];
   readonly serviceRanges?: APIServerSettings["serviceRanges"];
+  readonly responseCompression?: boolean;
   readonly webhooks?: WebhookCaller;
   /** It answers reviews, too. Default: everybody may do everything. */
   readonly authorizer?: Authorizer;
@@ -60,6 +61,7 @@ export async function startTestAssembly(options: TestAssemblyOptions = {}): Prom
     {
       ...settings,
       declarations,
+      responseCompression: options.responseCompression,
       admission: { ...settings.admission, ...(typeof plugins !== "string" && { plugins }) },
       ...defined({ components: options.components, kubelets: options.kubelets, serviceRanges: options.serviceRanges }),
       ...(authorizer !== undefined && {
