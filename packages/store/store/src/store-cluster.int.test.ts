@@ -46,6 +46,24 @@ describeNeeding(["etcdctl"], "a cluster of three", () => {
     await cluster.close();
   });
 
+  it("names the hashed revision in the header of HashKV while writes go on", async () => {
+    let isDone = false;
+    const write = async () => {
+      while (!isDone) await client.put({ key: bytes("k"), value: Buffer.alloc(1_000) });
+    };
+    const writers = Array.from({ length: 8 }, write);
+    try {
+      for (let n = 0; n < 20; n += 1) {
+        const response = await fetch(`${cluster.addresses[0]?.clientURL}/v3/maintenance/hashkv`, { method: "POST", body: "{}" });
+        const { header, hash_revision } = (await response.json()) as { header: { revision: string }; hash_revision: string };
+        expect(header.revision).toBe(hash_revision);
+      }
+    } finally {
+      isDone = true;
+      await Promise.all(writers);
+    }
+  });
+
   it("serves etcdctl at any member", () => {
     for (const [number, endpoint] of cluster.endpoints.entries()) {
       const at = { endpoints: [endpoint] };

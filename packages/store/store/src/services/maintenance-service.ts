@@ -66,7 +66,8 @@ export function maintenanceService(context: ServiceContext): RpcHandlers {
     }),
     hashKv: async (request: etcdserverpb.HashKVRequest): Promise<etcdserverpb.HashKVResponse> => {
       const hashed = await measured("hashRevision", () => hashKeySpace(backend, replica.state.space, request.revision));
-      return { header: header(replica.state.space.currentRevision), ...hashed };
+      // Clients before 3.6 take the header's revision for that of the hash, and writes go on during hashing.
+      return { header: header(request.revision === 0 ? hashed.hashRevision : replica.state.space.currentRevision), ...hashed };
     },
     moveLeader: (request: etcdserverpb.MoveLeaderRequest): etcdserverpb.MoveLeaderResponse => {
       if (!replica.isLeader) throw new StoreError("NOT_LEADER");
