@@ -39,6 +39,11 @@ describeLab("a new default lab", () => {
       await lab.mustLenj("partition", "dns-1");
       expect(await lab.lenj("status")).toMatchObject({ code: 1, stdout: expect.stringContaining("cannot reach the DNS servers") });
       await lab.mustLenj("heal");
+      for (const host of ["dns-1", "node-1", "store-1", "scheduler-1", "apiserver-1"]) {
+        await lab.mustLenj("delay", host, "600ms");
+        expect([host, await lab.lenj("status")]).toMatchObject([host, { code: 0, stdout: expect.not.stringContaining("not responding") }]);
+        await lab.mustLenj("clear", "--all");
+      }
       await lab.mustLenj("partition", "scheduler-1", "apiserver-1");
       await eventually("the Lease to expire", async () =>
         (await lab.status()).includes("has let the Lease kube-system/kube-scheduler expire"),

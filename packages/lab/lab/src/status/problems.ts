@@ -58,7 +58,7 @@ export function findProblems(status: LabStatus): Problem[] {
     ...[...processes.filter(({ kind }) => apiClientKinds.includes(kind)), ...nodes]
       .filter(({ name }) => isCutFromAPI(name, status))
       .map((one) => ({
-        text: `${one.name} is partitioned from the api-server: end that fault with \`lenj clear\``,
+        text: `${one.name} is partitioned from the api-server: end that fault with \`lenj clear --all\``,
         isBlocking: "kind" in one ? isRequired.process(one) : isRequired.node(one.name) === true,
       })),
     ...(apiAnswers ? [] : [blocking("the api-server is not responding")]),

@@ -7,6 +7,7 @@ import { readFile } from "node:fs/promises";
 import { type ApiClient, type GroupVersionResource, resources } from "@lenj/client";
 import type { coordinationv1, corev1, discoveryv1 } from "@lenj/proto/k8s";
 import type { Condition } from "../../api/control.js";
+import { addressPlan } from "../../topology/addresses.js";
 import {
   type Component,
   type ConfigFile,
@@ -87,8 +88,12 @@ export class ConditionObserver {
   /** The DNS Service as last read. A query that reached an earlier version of it proves nothing. */
   #dnsService = "";
 
-  constructor(private readonly client: ApiClient) {
-    this.#admission = new AdmissionObserver(client);
+  /** `timeoutMs` is that of each probe. */
+  constructor(
+    private readonly client: ApiClient,
+    private readonly timeoutMs: () => number = () => probeMsMax,
+  ) {
+    this.#admission = new AdmissionObserver(client, timeoutMs);
   }
 
   /** Empty if the api-server does not respond. */
@@ -154,9 +159,9 @@ export class ConditionObserver {
         return finding(`has let the Lease ${name.namespace}/${name.name} expire`);
     }
     if (endpoint === undefined) return finding();
-    let code = await probeHealth(connect, endpoint, "/readyz", true);
+    let code = await probeHealth(connect, endpoint, "/readyz", true, this.timeoutMs());
     // Upstream's controller manager has no /readyz, and neither have its older schedulers.
-    if (code === 401 || code === 403 || code === 404) code = await probeHealth(connect, endpoint, "/healthz", true);
+    if (code === 401 || code === 403 || code === 404) code = await probeHealth(connect, endpoint, "/healthz", true, this.timeoutMs());
     return finding(code === 200 ? undefined : code === undefined ? "is not responding" : "fails its readiness check");
   }
 
@@ -205,7 +210,7 @@ export class ConditionObserver {
 
   /** These are the resources that users encrypt. */
   async #observeStoredObjects(): Promise<Finding[]> {
-    const options = { limit: 1, signal: AbortSignal.timeout(probeMsMax) };
+    const options = { limit: 1, signal: AbortSignal.timeout(this.timeoutMs()) };
     const lists = await Promise.allSettled([resources.secrets, resources.configMaps].map((one) => this.client.list<object>(one, options)));
     const [found] = lists.flatMap(
       (list) => (list.status === "rejected" && /cannot read the stored object.*/.exec(String(list.reason))) || [],
@@ -248,7 +253,7 @@ export class ConditionObserver {
   async #observeDNS({ connect }: LabView, servers: readonly Component[]): Promise<Finding[]> {
     if (servers.length === 0) return [];
     const query = (server: Component): boolean | Promise<boolean> =>
-      server.startedAtMs !== undefined && probeDNS(connect, server.address, apiNameOf(server));
+      server.startedAtMs !== undefined && probeDNS(connect, server.address, apiNameOf(server), this.timeoutMs());
     const [endpoints, ...answers] = await Promise.all([this.#readDNSEndpoints(), ...servers.map(query)]);
     const findings = servers.map(({ name, address, args }, position): Finding => {
       const configMap = flagValue({ args }, "config-map");
@@ -268,7 +273,7 @@ export class ConditionObserver {
     const [service, slices] = await Promise.all([
       this.#get<corev1.Service>(resources.services, { namespace: "kube-system", name: "kube-dns" }),
       this.client
-        .list<discoveryv1.EndpointSlice>(resources.endpointSlices, { ...request, signal: AbortSignal.timeout(probeMsMax) })
+        .list<discoveryv1.EndpointSlice>(resources.endpointSlices, { ...request, signal: AbortSignal.timeout(this.timeoutMs()) })
         .catch(() => undefined),
     ]);
     if (service !== undefined) this.#dnsService = JSON.stringify(service.spec);
@@ -284,7 +289,7 @@ export class ConditionObserver {
     const finding = (problem?: string): Finding => ({ type: "Proxy", subject: proxy.name, problem: problem && `${proxy.name} ${problem}` });
     if (proxy.startedAtMs === undefined) return finding("is not running");
     const endpoint = healthEndpointOf(proxy);
-    const code = endpoint === undefined ? 200 : await probeHealth(connect, endpoint, "/healthz", false);
+    const code = endpoint === undefined ? 200 : await probeHealth(connect, endpoint, "/healthz", false, this.timeoutMs());
     if (code !== 200) return finding(code === undefined ? "is not responding" : "has not synced its rules");
     // A proxy may have synced before the DNS Service existed, and kube-proxy reports health before its first sync.
     if (probeDNSService === undefined || flagValue(proxy, "proxy-mode") === "routes") return finding();
@@ -295,10 +300,13 @@ export class ConditionObserver {
     // A fault that drops only some packets must not make the status flap.
     const reason = await this.#queries.run(node, setting, faults === "" ? queryAgeMsMax : Infinity, () => probeDNSService(node, name));
     if (reason === undefined) return finding();
-    if (faults !== "") return finding("cannot reach the DNS servers, and that path has a network fault: end it with `lenj clear`");
+    if (faults !== "")
+      return finding(
+        "cannot reach the DNS servers, and that path has a network fault, which may be the cause: end it with `lenj clear --all`",
+      );
     if (reason !== "") return { ...finding(), problem: `${node} cannot connect a pod to its network: ${reason}` };
     return finding(
-      "does not forward to the DNS Service, or its node cannot reach the DNS servers, or kube-dns or the node's firewall was edited",
+      `does not forward to the DNS Service, or its node cannot reach the DNS servers, or kube-dns (which must serve ${addressPlan.dnsServiceIP}:53) or the node's firewall was edited`,
     );
   }
 
@@ -309,7 +317,7 @@ export class ConditionObserver {
   }
 
   #get<T extends object>(resource: GroupVersionResource, name: { namespace: string; name: string }): Promise<T | undefined> {
-    return this.client.get<T>(resource, name, { signal: AbortSignal.timeout(probeMsMax) }).catch(() => undefined);
+    return this.client.get<T>(resource, name, { signal: AbortSignal.timeout(this.timeoutMs()) }).catch(() => undefined);
   }
 }
 

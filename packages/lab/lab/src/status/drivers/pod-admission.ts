@@ -123,12 +123,15 @@ export class AdmissionObserver {
   #dryRuns: Promise<unknown> | undefined;
   #last: { readonly problem: AdmissionProblem | undefined; readonly expiresAtMs: number } | undefined;
 
-  constructor(private readonly client: ApiClient) {}
+  constructor(
+    private readonly client: ApiClient,
+    private readonly timeoutMs: () => number = () => probeMsMax,
+  ) {}
 
   /** After the time of a probe, the previous result stands if it is recent, so that a slow webhook does not make a polled status flap. */
   async observeWrites(): Promise<AdmissionProblem | undefined> {
     this.#dryRuns ??= this.#executeDryRuns();
-    await Promise.race([this.#dryRuns, setTimeout(probeMsMax, undefined, { ref: false })]);
+    await Promise.race([this.#dryRuns, setTimeout(this.timeoutMs(), undefined, { ref: false })]);
     const isRecent = this.#last !== undefined && performance.now() < this.#last.expiresAtMs;
     return isRecent ? this.#last?.problem : { text: dryRunPendingText, isDenial: false };
   }
@@ -161,7 +164,7 @@ export class AdmissionObserver {
       const { status } = await this.client.create<authorizationv1.SubjectAccessReview>(
         resources.subjectAccessReviews,
         { apiVersion: "authorization.k8s.io/v1", kind: "SubjectAccessReview", spec },
-        { signal: AbortSignal.timeout(probeMsMax) },
+        { signal: AbortSignal.timeout(this.timeoutMs()) },
       );
       return status?.allowed === true ? undefined : `${user} may not ${action}: check its ClusterRole and ClusterRoleBinding`;
     } catch (error) {

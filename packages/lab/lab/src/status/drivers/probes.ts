@@ -7,6 +7,12 @@ import packet from "dns-packet";
 import type { Endpoint } from "../component-flags.js";
 
 export const probeMsMax = 2_000;
+/** With more, a pod's resolver gives up too. */
+const toleratedDelayMsMax = 2_000;
+
+/** What a probe's timeout must grow by under these network faults: five round trips, as for a list that the API server confirms with the store. */
+export const allowanceMsOf = (links: readonly ({ readonly delayMs?: number | undefined } | undefined)[]): number =>
+  10 * Math.min(toleratedDelayMsMax, Math.max(0, ...links.map((link) => link?.delayMs ?? 0)));
 
 export type Connect = (endpoint: Endpoint, signal: AbortSignal) => Promise<Socket>;
 
@@ -23,9 +29,10 @@ export const connectDirectly: Connect = async ({ address, port }, signal) => {
 async function probe<T>(
   open: Connect,
   endpoint: Endpoint,
+  timeoutMs: number,
   use: (socket: Socket, signal: AbortSignal) => Promise<T>,
 ): Promise<T | undefined> {
-  const signal = AbortSignal.timeout(probeMsMax);
+  const signal = AbortSignal.timeout(timeoutMs);
   let socket: Socket | undefined;
   try {
     socket = (await open(endpoint, signal)).on("error", () => {});
@@ -38,8 +45,14 @@ async function probe<T>(
 }
 
 /** The HTTP status code of a health check. The request has no credentials, so the certificate may be self-signed. */
-export function probeHealth(open: Connect, endpoint: Endpoint, path: string, isSecure: boolean): Promise<number | undefined> {
-  return probe(open, endpoint, async (socket, signal) => {
+export function probeHealth(
+  open: Connect,
+  endpoint: Endpoint,
+  path: string,
+  isSecure: boolean,
+  timeoutMs = probeMsMax,
+): Promise<number | undefined> {
+  return probe(open, endpoint, timeoutMs, async (socket, signal) => {
     const connection = isSecure ? await secure({ socket, rejectUnauthorized: false }, signal) : socket;
     const createConnection = (): Socket => connection;
     const request = get({ host: endpoint.address, port: endpoint.port, path, signal, createConnection }).on("error", () => {});
@@ -50,8 +63,8 @@ export function probeHealth(open: Connect, endpoint: Endpoint, path: string, isS
 }
 
 /** Whether a DNS server returns an address for this name, over TCP. */
-export async function probeDNS(open: Connect, address: string, name: string): Promise<boolean> {
-  const answers = await probe(open, { address, port: 53 }, async (socket, signal) => {
+export async function probeDNS(open: Connect, address: string, name: string, timeoutMs: number): Promise<boolean> {
+  const answers = await probe(open, { address, port: 53 }, timeoutMs, async (socket, signal) => {
     signal.addEventListener("abort", () => socket.destroy(), { once: true });
     socket.write(packet.streamEncode({ type: "query", id: 1, questions: [{ type: "A", name }] }));
     let bytes = Buffer.alloc(0);

@@ -6,6 +6,7 @@ import type { Change } from "../../../api/lab-client.js";
 import type { ReadStores } from "../../../events/drivers/record-reactions.js";
 import type { Lab } from "../../../state/drivers/lab-state.js";
 import { ConditionObserver } from "../../../status/drivers/conditions.js";
+import { allowanceMsOf, probeMsMax } from "../../../status/drivers/probes.js";
 import { readPage } from "../../../status/drivers/read-page.js";
 import { isNodeReady } from "../../../status/node-ready.js";
 import { NodeZones } from "../../../status/node-zones.js";
@@ -53,7 +54,7 @@ export class ComposeBackend implements LabBackend {
     readonly client: ApiClient,
   ) {
     this.#engine = new ContainerEngine(lab);
-    this.#conditions = new ConditionObserver(client);
+    this.#conditions = new ConditionObserver(client, () => probeMsMax + this.#allowanceMs);
     this.network = new ContainerNetwork(this.#engine, new FaultFile(lab.paths.state));
     const targets = new Targets(this.#engine, this.network);
     const volumes = new ContainerVolumes(this.#engine);
@@ -69,9 +70,13 @@ export class ComposeBackend implements LabBackend {
     };
   }
 
+  get #allowanceMs(): number {
+    return allowanceMsOf(this.network.faults.links);
+  }
+
   readonly status: LabBackend["status"] = async () => {
     const containers = await this.#engine.containers();
-    const listed = this.client.list<corev1.Node>(resources.nodes, { signal: AbortSignal.timeout(apiMsMax) }).then(
+    const listed = this.client.list<corev1.Node>(resources.nodes, { signal: AbortSignal.timeout(apiMsMax + this.#allowanceMs) }).then(
       ({ items }) => items,
       () => undefined,
     );
@@ -230,7 +235,7 @@ export class ComposeBackend implements LabBackend {
     const read = async (store: Container): Promise<[string, StoreStatus][]> => {
       const url = `http://${addressOf(store)}:${storePorts.metrics}/metrics`;
       // A Linux host reaches containers without the gateway, too.
-      const text = await (tunnel === undefined ? readPage(url) : readPageInside(tunnel, url));
+      const text = await (tunnel === undefined ? readPage(url, this.#allowanceMs) : readPageInside(tunnel, url));
       if (text === undefined) return [];
       const status = parseStoreStatus(text);
       onRead?.(nameOf(store), status);

@@ -6,7 +6,7 @@ import type { Condition, LabStatus } from "../../../api/control.js";
 import type { ReadStores } from "../../../events/drivers/record-reactions.js";
 import { type Component, flagValue } from "../../../status/component-flags.js";
 import { ConditionObserver } from "../../../status/drivers/conditions.js";
-import { connectDirectly, probeMsMax } from "../../../status/drivers/probes.js";
+import { allowanceMsOf, connectDirectly, probeMsMax } from "../../../status/drivers/probes.js";
 import { readPage } from "../../../status/drivers/read-page.js";
 import { isNodeReady } from "../../../status/node-ready.js";
 import { NodeZones } from "../../../status/node-zones.js";
@@ -29,18 +29,23 @@ export class StatusObserver {
     private readonly client: ApiClient,
     private readonly progress: Progress,
   ) {
-    this.conditions = new ConditionObserver(client);
+    this.conditions = new ConditionObserver(client, () => probeMsMax + this.#allowanceMs);
+  }
+
+  /** A component behind a slow link still works. */
+  get #allowanceMs(): number {
+    return allowanceMsOf(this.supervisor.hosts.map(({ name }) => this.supervisor.linkOf(name)));
   }
 
   /** Without conditions, which cost more to observe. */
   readonly summary = async (nodes = this.#readNodes()): Promise<LabStatus> => {
-    const [stores, found] = await Promise.all([readStores(this.supervisor.config), nodes]);
+    const [stores, found] = await Promise.all([readStores(this.supervisor.config, undefined, this.#allowanceMs), nodes]);
     const ready = found && new Set(found.filter(isNodeReady).map(({ metadata }) => metadata?.name ?? ""));
     const status = this.supervisor.status(this.progress.phase, stores, ready);
     return { ...status, nodes: this.#zones.addTo(status.nodes, found) };
   };
 
-  readonly readStores: ReadStores = (onRead) => readStores(this.supervisor.config, onRead);
+  readonly readStores: ReadStores = (onRead) => readStores(this.supervisor.config, onRead, this.#allowanceMs);
 
   readonly status = async (): Promise<LabStatus> => {
     const nodes = this.#readNodes();
@@ -88,7 +93,9 @@ export class StatusObserver {
       connect: (to, signal) => (supervisor.isIsolated(to.address) ? Promise.reject(new Error("partitioned")) : connectDirectly(to, signal)),
       readLog: (name) => supervisor.process(name).readLog(name),
       probeDNSService: async (node, name) =>
-        this.#hasNoDNS(components) ? undefined : probeDNSService(node, name, this.#podRangeOf(node, components, await nodes)),
+        this.#hasNoDNS(components)
+          ? undefined
+          : probeDNSService(node, name, this.#podRangeOf(node, components, await nodes), this.#allowanceMs),
       dnsFaultsOf: (node) => this.#describeDNSFaults(node, components),
     });
   }
@@ -113,7 +120,7 @@ export class StatusObserver {
   /** Fake nodes are left out, because there may be a thousand. Undefined if the api-server does not respond. */
   async #readNodes(): Promise<readonly corev1.Node[] | undefined> {
     const { config } = this.supervisor;
-    const signal = AbortSignal.timeout(probeMsMax);
+    const signal = AbortSignal.timeout(probeMsMax + this.#allowanceMs);
     const names = nodesOf(config).map(({ name }) => name);
     // A joined node may read only itself.
     const selector =
@@ -125,10 +132,14 @@ export class StatusObserver {
 }
 
 /** Replicas by name, from their metrics; those that do not answer are absent. */
-export async function readStores(config: LabConfig, onRead?: Parameters<ReadStores>[0]): Promise<ReadonlyMap<string, StoreStatus>> {
+export async function readStores(
+  config: LabConfig,
+  onRead?: Parameters<ReadStores>[0],
+  allowanceMs = 0,
+): Promise<ReadonlyMap<string, StoreStatus>> {
   const found = await Promise.all(
     ordinals(config.storeReplicas).map(async (n): Promise<[string, StoreStatus] | undefined> => {
-      const metrics = await readPage(`http://${storeAddress(n)}:${storePorts.metrics}/metrics`);
+      const metrics = await readPage(`http://${storeAddress(n)}:${storePorts.metrics}/metrics`, allowanceMs);
       if (metrics === undefined) return undefined;
       const status = parseStoreStatus(metrics);
       onRead?.(`store-${n}`, status);

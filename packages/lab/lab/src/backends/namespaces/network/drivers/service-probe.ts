@@ -7,7 +7,7 @@ import packet from "dns-packet";
 import { systemPath } from "../../../../host/drivers/run.js";
 import { addressPlan } from "../../../../topology/addresses.js";
 
-const timeoutsMs = [100, 200, 400, 1_200];
+const attemptsMs = [100, 200, 400, 1_200];
 
 /** The link of the built-in pod network. The kernel removes it with the namespace, but not at once, so each has its own name. */
 const attach = `node=$1 link=lenj$$ address=$2 gateway=$3; shift 3
@@ -28,8 +28,14 @@ exec "$@"`;
  * Returns why `name` does not resolve, which may be empty, or undefined if it does. The query comes from the network address of `podCIDR`,
  * which no pod gets. Without a range it comes from the node itself. Two probes of one node must not overlap.
  */
-export async function probeDNSService(node: string, name: string, podCIDR: string | undefined): Promise<string | undefined> {
+export async function probeDNSService(
+  node: string,
+  name: string,
+  podCIDR: string | undefined,
+  allowanceMs: number,
+): Promise<string | undefined> {
   const query = packet.encode({ type: "query", id: 1, flags: packet.RECURSION_DESIRED, questions: [{ type: "A", name }] });
+  const timeoutsMs = attemptsMs.map((ms, n) => (n < attemptsMs.length - 1 ? ms : ms + allowanceMs));
   const first = podCIDR === undefined ? undefined : parseIPRange(podCIDR).first;
   const through =
     first === undefined
