@@ -105,7 +105,11 @@ export function defineController<Observed extends { readonly object: KubeObject 
       },
       signal,
     );
-    if (isNamespaceTerminating) return undefined;
+    if (isNamespaceTerminating) {
+      const status = definition.writesStatusWhileTerminating === true ? plan.status?.(failure, written) : undefined;
+      if (status !== undefined) await writeStatus(key, object, { status, annotations: {} }, { signal, causes });
+      return undefined;
+    }
     const status = plan.status?.(failure, written);
     const outcome = formatOutcome({ plan, failure, statusBefore: (object as { status?: unknown }).status, status });
     if (outcome !== undefined) logger.info("Decided", { kind: definition.kind, object: key, outcome });

@@ -86,6 +86,8 @@ export interface ControllerDefinition<Observed extends { readonly object: KubeOb
   readonly workers?: number;
   /** A plan's `requeueAfterMs` only postpones its writes, which therefore keep their causes. Default: false. */
   readonly keepsCauses?: boolean;
+  /** Write the status also if a terminating namespace refuses a create. Needed where finalizers wait for the status. Default: false. */
+  readonly writesStatusWhileTerminating?: boolean;
   /** Every cache that `observe` reads. No reconcile starts before all of them have synced. */
   readonly watches: readonly Watch[];
   /**

@@ -2,7 +2,7 @@
 //
 // X1. Every write has a precondition: the resource version that it was planned from, or the object's UID.
 // X2. The first failure ends the plan. NotFound is a failure only for a create.
-// X3. Nothing can be created in a terminating namespace; that is not a failure.
+// X3. Nothing can be created in a terminating namespace; that ends the plan, but is neither reported nor retried.
 // X4. AlreadyExists means that the cache is behind: the key is retried, and no failure event is recorded.
 
 import { invariant, type Logger } from "@lenj/base";
@@ -35,6 +35,7 @@ export interface ExecutionPorts {
 
 export interface Execution {
   readonly failure: ActionFailure | undefined;
+  /** The failure is only that. */
   readonly isNamespaceTerminating: boolean;
 }
 
@@ -53,10 +54,7 @@ export async function executeActions(actions: readonly Action[], ports: Executio
     };
     if (group[0]?.verb === "create") await slowStartBatch(group.length, (ordinal) => run(group[ordinal] as Action));
     else await Promise.allSettled(group.map(run));
-    if (failure !== undefined)
-      return isNamespaceTerminating(failure.error)
-        ? { failure: undefined, isNamespaceTerminating: true }
-        : { failure, isNamespaceTerminating: false };
+    if (failure !== undefined) return { failure, isNamespaceTerminating: isNamespaceTerminating(failure.error) };
   }
   return { failure: undefined, isNamespaceTerminating: false };
 }

@@ -30,6 +30,8 @@ export function createJobController(context: ControllerContext): Controller {
     component: "job-controller",
     resource,
     workers: config.concurrentJobSyncs,
+    // A namespace deletes its pods before its Jobs, and a pod goes only once the status has recorded its end.
+    writesStatusWhileTerminating: true,
     watches: [watch(jobs, itself), watch(pods, ownerNames(jobs, KIND.kind, selectorOf), { batchMs: POD_BATCH_MS })],
     observe: async (name, signal) => {
       const object = jobs.lister.getByKey(name);

@@ -1,4 +1,4 @@
-import { resources } from "@lenj/client";
+import { ApiError, resources } from "@lenj/client";
 import type { batchv1, corev1 } from "@lenj/proto/k8s";
 import { startTestCluster, type TestCluster } from "../../testing/test-cluster.js";
 import { planExpiry } from "../ttl-after-finished/controller.js";
@@ -225,6 +225,17 @@ describe("job controller", () => {
     await cluster.pass(15_000);
     expect(pods()).toHaveLength(1);
     expect(await status()).toMatchObject({ terminating: 1 });
+  });
+
+  it("lets pods go that succeed while a terminating namespace refuses their successors", async () => {
+    await start({ parallelism: 2, completions: 4 });
+    cluster.client.onCall = ({ verb }) => {
+      const details = { causes: [{ reason: "NamespaceTerminating" }] };
+      if (verb === "create") throw new ApiError({ code: 403, reason: "Forbidden", message: "the namespace is being terminated", details });
+    };
+    await end(() => 0, 1_000);
+    expect(await status()).toMatchObject({ succeeded: 2 });
+    expect(pods().map(({ metadata }) => metadata?.finalizers ?? [])).toEqual([[], []]);
   });
 
   it("lets pods go whose job is gone", async () => {
