@@ -1,6 +1,6 @@
-// The lab's ingress proxy, which runs on the fabric from the first Ingress, Gateway API or request for one on: most labs have none.
-import type { Clock, Logger, Random } from "@lenj/base";
-import { type ApiClient, type GroupVersionResource, InformerFactory, resources } from "@lenj/client";
+// The lab's ingress proxy. It runs on the fabric only while there is an Ingress, the Gateway API or a recent request: most labs have none.
+import type { Clock, Logger, Random, Timer } from "@lenj/base";
+import { type ApiClient, type GroupVersionResource, InformerFactory, type KubeObject, resources } from "@lenj/client";
 import { addressPlan, dnsAddress, dnsReplicasOf, ingressAddressesOf, ordinals } from "../../../../topology/addresses.js";
 import type { LabConfig, LabPaths } from "../../../../topology/config.js";
 import { gatewayDefinition } from "../../../../topology/ingress-objects.js";
@@ -9,6 +9,8 @@ import type { RelayTarget } from "./relay.js";
 
 /** Nobody waits for it but clients, who may have more patience. */
 export const ingressProcess = { healthPort: 10254, readyMsMax: 300_000 } as const;
+/** A chart that is reinstalled finds the proxy running. */
+const unusedMs = 60_000;
 const definitions: GroupVersionResource = { group: "apiextensions.k8s.io", version: "v1", resource: "customresourcedefinitions" };
 
 export const ingressArgs = (paths: LabPaths, config: Pick<LabConfig, "hasIPv6" | "ports" | "dnsReplicas" | "hasSystemPods">): string[] => [
@@ -25,8 +27,12 @@ export const ingressArgs = (paths: LabPaths, config: Pick<LabConfig, "hasIPv6" |
 export class IngressOnDemand {
   readonly #process: Gateway;
   readonly #logger: Logger;
+  readonly #clock: Clock;
   readonly #informers: InformerFactory;
   #started: Promise<void> | undefined;
+  /** Ingresses, and the CRD of Gateways. */
+  #objects = 0;
+  #stopTimer: Timer | undefined;
 
   constructor(
     process: Gateway,
@@ -34,38 +40,62 @@ export class IngressOnDemand {
   ) {
     this.#process = process;
     this.#logger = ports.logger;
+    this.#clock = ports.clock;
     this.#informers = new InformerFactory(ports);
   }
 
   /** From now on it starts when it is needed. */
   watch(): void {
     const onAdd = (): void => {
+      this.#objects += 1;
+      this.#planStop();
       this.#start().catch((error: unknown) => this.#logger.warn("The ingress proxy is not ready yet", { error }));
     };
-    this.#informers.informer(resources.ingresses).addHandler({ onAdd });
-    this.#informers.informer(definitions, { fieldSelector: `metadata.name=${gatewayDefinition}` }).addHandler({ onAdd });
+    const onDelete = (): void => {
+      this.#objects -= 1;
+      this.#planStop();
+    };
+    this.#informers.informer(resources.ingresses, { transform: keepMetadata }).addHandler({ onAdd, onDelete });
+    const gateways = { fieldSelector: `metadata.name=${gatewayDefinition}`, transform: keepMetadata };
+    this.#informers.informer(definitions, gateways).addHandler({ onAdd, onDelete });
     this.#informers.start();
   }
 
   /** Where a connection for it goes. */
   async locate(port: 80 | 443): Promise<RelayTarget> {
-    await this.#start();
+    this.#stopTimer?.cancel();
+    await this.#start().finally(() => this.#planStop());
     return { address: addressPlan.ingressAddress, port };
   }
 
   async close(): Promise<void> {
     await this.#informers.close();
+    this.#stopTimer?.cancel();
     await this.#process.close();
   }
 
   #start(): Promise<void> {
     if (this.#started === undefined) {
       this.#started = this.#process.acquire();
-      void this.#informers.close();
-      this.#started.catch(() => {
-        this.#started = undefined;
+      const started = this.#started;
+      started.catch(() => {
+        if (this.#started === started) this.#started = undefined;
       });
     }
     return this.#started;
   }
+
+  #planStop(): void {
+    this.#stopTimer?.cancel();
+    if (this.#objects > 0) return;
+    this.#stopTimer = this.#clock.after(unusedMs, () => {
+      // A start that fails has released the process.
+      this.#started?.then(() => this.#process.release()).catch(() => {});
+      this.#started = undefined;
+    });
+  }
 }
+
+const keepMetadata = ({ metadata: { name = "", namespace = "", uid = "", resourceVersion = "" } = {} }: KubeObject): KubeObject => ({
+  metadata: { name, namespace, uid, resourceVersion },
+});

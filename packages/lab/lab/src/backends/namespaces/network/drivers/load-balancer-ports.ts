@@ -1,6 +1,6 @@
 // Tells the helper on the machine's side for which Services to listen there.
 //
-// Owns:  the way into Services, from the first of type LoadBalancer on.
+// Owns:  the way into Services, while there is one of type LoadBalancer.
 import type { Clock, Random } from "@lenj/base";
 import { type ApiClient, InformerFactory, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -12,6 +12,8 @@ export class LoadBalancerPorts {
   readonly #informers: InformerFactory;
   #send: ((port: ServicePort) => void) | undefined;
   #entered: Promise<void> | undefined;
+  /** Keeps the changes in order across restarts of the gateway. */
+  #told: Promise<void> = Promise.resolve();
 
   constructor(
     readonly gateway: Gateway,
@@ -24,6 +26,7 @@ export class LoadBalancerPorts {
     const onChange = (before: corev1.Service | undefined, after: corev1.Service | undefined): void => {
       for (const port of changedPorts(before === undefined ? [] : portsOf(before), after === undefined ? [] : portsOf(after)))
         this.#tell(port);
+      if (this.#wanted.size === 0) this.#leave();
     };
     this.#informers.informer<corev1.Service>(resources.services, { fieldSelector: "spec.type=LoadBalancer" }).addHandler({
       onAdd: (service) => onChange(undefined, service),
@@ -47,10 +50,23 @@ export class LoadBalancerPorts {
     if (port.to === undefined) this.#wanted.delete(port.name);
     else this.#wanted.set(port.name, port);
     this.#entered ??= this.gateway.acquire();
-    // One that is not ready in time is tried again with the next Service.
-    this.#entered.then(
-      () => this.#send?.(port),
-      () => (this.#entered = undefined),
-    );
+    const entered = this.#entered;
+    // A failure is handled below, but possibly later.
+    entered.catch(() => {});
+    this.#told = this.#told
+      .then(() => entered)
+      .then(
+        () => this.#send?.(port),
+        () => {
+          // One that is not ready in time is tried again with the next Service.
+          if (this.#entered === entered) this.#entered = undefined;
+        },
+      );
+  }
+
+  /** A start that fails has released the gateway. */
+  #leave(): void {
+    this.#entered?.then(() => this.gateway.release()).catch(() => {});
+    this.#entered = undefined;
   }
 }
