@@ -101,7 +101,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
       if (name === "lab-api") return;
       if (name === "registry") return supervisor.addCloser(serveLocalRegistry(server, `${paths.state}/registry`));
       if (name === "ingress-http" || name === "ingress-https")
-        return supervisor.addCloser(relay(server, () => ingress.locate(name === "ingress-http" ? 80 : 443)));
+        return supervisor.addCloser(relay(server, (connection) => ingress.locate(name === "ingress-http" ? 80 : 443, connection)));
       const mapping = config.kind?.portMappings?.find((_, index) => mappingListener(index) === name);
       if (mapping !== undefined) return supervisor.addCloser(relayMapping(server, mapping));
       const target = published.find(({ port }) => publishedListener(port) === name)?.target;

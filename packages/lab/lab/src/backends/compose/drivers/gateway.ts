@@ -42,8 +42,8 @@ export async function serveGateway({ config, paths }: Lab, nodePorts: readonly n
   const ingressProxy = new Gateway(supervise("ingress", ingressArgs(paths, config)), ingressProcess);
   const ingress = new IngressOnDemand(ingressProxy, { client, clock, random: new SystemRandom(), logger });
   ingress.watch();
-  relay(createServer().listen(gatewayPorts.http, address), () => ingress.locate(80));
-  relay(createServer().listen(gatewayPorts.https, address), () => ingress.locate(443));
+  relay(createServer().listen(gatewayPorts.http, address), (connection) => ingress.locate(80, connection));
+  relay(createServer().listen(gatewayPorts.https, address), (connection) => ingress.locate(443, connection));
   for (const port of nodePorts) relay(createServer().listen(port, address), () => publishedAddress(client, { nodePort: port }));
   for (const [position, { target }] of (config.published ?? []).entries())
     relay(createServer().listen(gatewayPorts.firstPublished + position, address), () => publishedAddress(client, target));

@@ -1,4 +1,5 @@
-// The lab's ingress proxy. It runs on the fabric only while there is an Ingress, the Gateway API or a recent request: most labs have none.
+// The lab's ingress proxy. It runs on the fabric only while there is an Ingress, the Gateway API or a connection from the host: most labs have none.
+import type { Socket } from "node:net";
 import type { Clock, Logger, Random, Timer } from "@lenj/base";
 import { type ApiClient, type GroupVersionResource, InformerFactory, type KubeObject, resources } from "@lenj/client";
 import { addressPlan, dnsAddress, dnsReplicasOf, ingressAddressesOf, ordinals } from "../../../../topology/addresses.js";
@@ -30,8 +31,8 @@ export class IngressOnDemand {
   readonly #clock: Clock;
   readonly #informers: InformerFactory;
   #started: Promise<void> | undefined;
-  /** Ingresses, and the CRD of Gateways. */
-  #objects = 0;
+  /** Ingresses, the CRD of Gateways, and open connections. */
+  #uses = 0;
   #stopTimer: Timer | undefined;
 
   constructor(
@@ -47,24 +48,21 @@ export class IngressOnDemand {
   /** From now on it starts when it is needed. */
   watch(): void {
     const onAdd = (): void => {
-      this.#objects += 1;
-      this.#planStop();
+      this.#count(1);
       this.#start().catch((error: unknown) => this.#logger.warn("The ingress proxy is not ready yet", { error }));
     };
-    const onDelete = (): void => {
-      this.#objects -= 1;
-      this.#planStop();
-    };
+    const onDelete = (): void => this.#count(-1);
     this.#informers.informer(resources.ingresses, { transform: keepMetadata }).addHandler({ onAdd, onDelete });
     const gateways = { fieldSelector: `metadata.name=${gatewayDefinition}`, transform: keepMetadata };
     this.#informers.informer(definitions, gateways).addHandler({ onAdd, onDelete });
     this.#informers.start();
   }
 
-  /** Where a connection for it goes. */
-  async locate(port: 80 | 443): Promise<RelayTarget> {
-    this.#stopTimer?.cancel();
-    await this.#start().finally(() => this.#planStop());
+  /** Where a connection for it goes. Without `connection`, the proxy runs until the lab stops. */
+  async locate(port: 80 | 443, connection?: Pick<Socket, "once">): Promise<RelayTarget> {
+    this.#count(1);
+    connection?.once("close", () => this.#count(-1));
+    await this.#start();
     return { address: addressPlan.ingressAddress, port };
   }
 
@@ -85,9 +83,10 @@ export class IngressOnDemand {
     return this.#started;
   }
 
-  #planStop(): void {
+  #count(change: 1 | -1): void {
+    this.#uses += change;
     this.#stopTimer?.cancel();
-    if (this.#objects > 0) return;
+    if (this.#uses > 0) return;
     this.#stopTimer = this.#clock.after(unusedMs, () => {
       // A start that fails has released the process.
       this.#started?.then(() => this.#process.release()).catch(() => {});

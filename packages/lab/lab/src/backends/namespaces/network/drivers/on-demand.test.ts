@@ -1,3 +1,4 @@
+import { Socket } from "node:net";
 import { SeededRandom, silentLogger } from "@lenj/base";
 import { ManualClock } from "@lenj/base/testing";
 import { resources } from "@lenj/client";
@@ -44,7 +45,10 @@ it("runs the ingress proxy until a minute after the last Ingress or connection",
   expect(await usersAfter(120_000)).toBe(1);
   await client.delete(resources.ingresses, key("b"));
   expect(await usersAfter(59_000)).toBe(1);
-  await ingress.locate(80);
+  const connection = new Socket();
+  await ingress.locate(80, connection);
+  expect(await usersAfter(120_000)).toBe(1);
+  connection.emit("close");
   expect([await usersAfter(59_000), await usersAfter(1_000)]).toEqual([1, 0]);
   await client.create(resources.ingresses, { metadata: key("a") });
   expect(await usersAfter(120_000)).toBe(1);

@@ -12,14 +12,14 @@ export interface RelayTarget {
 }
 
 /** Forwards every connection of `server` to where `locate` says then. Returns a function that ends the listener and its connections. */
-export function relay(server: Server, locate: () => RelayTarget | Promise<RelayTarget>): () => void {
+export function relay(server: Server, locate: (connection: Socket) => RelayTarget | Promise<RelayTarget>): () => void {
   // Each connection takes the one that it is joined with along.
   const close = closerOf(server);
   const forward = (inside: Socket, { address, port }: RelayTarget): void => join(inside, connect({ host: address, port, noDelay: true }));
   server.on("connection", (inside: Socket) => {
     inside.setNoDelay(true).allowHalfOpen = true;
     inside.on("error", () => inside.destroy());
-    const target = locate();
+    const target = locate(inside);
     if (!(target instanceof Promise)) forward(inside, target);
     else
       target.then(
