@@ -7,6 +7,7 @@
 // E2. The question is a read that needs a quorum. HTTP/2 pings do not tell: a member without a quorum answers them, and etcd ends connections
 //     that ping more often than every five seconds.
 // E3. One that is given up may only be busy: each time without an answer in between it gets twice the time, lest all members be given up in turn.
+// E4. After a slow answer, the next question gets twice that time. Behind a slow link, E3 alone would give up a member after each answer.
 
 import type { Clock, Timer } from "@lenj/base";
 import { copyBytes } from "@lenj/base/bytes";
@@ -19,12 +20,16 @@ import { isEtcdError } from "./errors.js";
 const silenceMs = 500;
 const answerMs = 700;
 const answerMsMax = 10_000;
+/** An older answer says nothing about the link, and must not delay a failover. */
+const answerAgeMsMax = 3_000;
 const question = etcdserverpb.RangeRequest.fromPartial({ key: copyBytes([0]), countOnly: true });
 
 /** How patient a client is with its members; shared by all of them. */
 export interface Patience {
   /** Members given up since the last answer of any. */
   givenUp: number;
+  /** The last answer to the question. */
+  last?: { readonly atMs: number; readonly tookMs: number };
 }
 
 export interface EndpointParts {
@@ -101,7 +106,10 @@ export class Endpoint {
   }
 
   async #ask(): Promise<void> {
-    const timeoutMs = Math.min(answerMsMax, answerMs * 2 ** this.parts.patience.givenUp);
+    const { clock, patience } = this.parts;
+    const askedMs = clock.monotonicMs();
+    const lastMs = patience.last !== undefined && askedMs - patience.last.atMs < answerAgeMsMax ? patience.last.tookMs : 0;
+    const timeoutMs = Math.min(answerMsMax, Math.max(2 * lastMs, answerMs * 2 ** patience.givenUp));
     // Holds the place of the timer: nobody else asks meanwhile.
     this.#timer = { cancel: () => {} };
     try {
@@ -113,6 +121,7 @@ export class Endpoint {
         return;
       }
     }
+    patience.last = { atMs: clock.monotonicMs(), tookMs: clock.monotonicMs() - askedMs };
     this.onHeard();
     this.#timer = undefined;
     this.#look();

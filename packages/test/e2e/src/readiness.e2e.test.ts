@@ -41,7 +41,11 @@ describeLab("a new default lab", () => {
       await lab.mustLenj("heal");
       for (const host of ["dns-1", "node-1", "store-1", "scheduler-1", "apiserver-1"]) {
         await lab.mustLenj("delay", host, "600ms");
-        expect([host, await lab.lenj("status")]).toMatchObject([host, { code: 0, stdout: expect.not.stringContaining("not responding") }]);
+        // The store may first elect another leader, and the API server choose another member.
+        await eventually(`the lab to be ready with a slow ${host}`, async () => {
+          const { code, stdout } = await lab.lenj("status");
+          return code === 0 && !stdout.includes("not responding");
+        });
         await lab.mustLenj("clear", "--all");
       }
       await lab.mustLenj("partition", "scheduler-1", "apiserver-1");
