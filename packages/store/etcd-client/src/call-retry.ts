@@ -72,7 +72,7 @@ async function callOrMoveOn<Request, Response>(
       resolve(false);
     };
     first.then(() => {
-      endpoint.onHeard();
+      endpoint.onHeard(context.clock.monotonicMs() - startedMs);
       onEnd();
     }, onEnd);
   });

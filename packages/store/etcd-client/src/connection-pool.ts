@@ -33,7 +33,7 @@ export class ConnectionPool {
     this.#endpoints = options.endpoints.map((url) => ({ url, current: undefined }));
     this.#parts = {
       clock,
-      patience: { givenUp: 0 },
+      patience: { givenUp: 0, roundTripMs: 0 },
       isOnly: options.endpoints.length === 1,
       onLost: (endpoint) => this.#replace(endpoint),
     };

@@ -7,7 +7,9 @@
 // E2. The question is a read that needs a quorum. HTTP/2 pings do not tell: a member without a quorum answers them, and etcd ends connections
 //     that ping more often than every five seconds.
 // E3. One that is given up may only be busy: each time without an answer in between it gets twice the time, lest all members be given up in turn.
-// E4. After a slow answer, the next question gets twice that time. Behind a slow link, E3 alone would give up a member after each answer.
+//     A late answer of one that was given up does not count: its successor still needs the time to connect.
+// E4. After a slow answer, the next question gets twice that time, until some call is answered faster. Behind a slow link, E3 alone would give up
+//     a member after each answer.
 
 import type { Clock, Timer } from "@lenj/base";
 import { copyBytes } from "@lenj/base/bytes";
@@ -20,16 +22,14 @@ import { isEtcdError } from "./errors.js";
 const silenceMs = 500;
 const answerMs = 700;
 const answerMsMax = 10_000;
-/** An older answer says nothing about the link, and must not delay a failover. */
-const answerAgeMsMax = 3_000;
 const question = etcdserverpb.RangeRequest.fromPartial({ key: copyBytes([0]), countOnly: true });
 
 /** How patient a client is with its members; shared by all of them. */
 export interface Patience {
   /** Members given up since the last answer of any. */
   givenUp: number;
-  /** The last answer to the question. */
-  last?: { readonly atMs: number; readonly tookMs: number };
+  /** How long the last answer to the question took, or the fastest call since then. */
+  roundTripMs: number;
 }
 
 export interface EndpointParts {
@@ -67,10 +67,13 @@ export class Endpoint {
     this.#waiting.delete(onLost);
   }
 
-  /** Something came from it that tells of a quorum. */
-  onHeard(): void {
-    this.#quietSinceMs = this.parts.clock.monotonicMs();
-    this.parts.patience.givenUp = 0;
+  /** Something came from it that tells of a quorum. `tookMs`: if that was the answer to a call. */
+  onHeard(tookMs = Number.POSITIVE_INFINITY): void {
+    const { clock, patience } = this.parts;
+    if (this.#isClosed) return;
+    this.#quietSinceMs = clock.monotonicMs();
+    patience.givenUp = 0;
+    patience.roundTripMs = Math.min(patience.roundTripMs, tookMs);
   }
 
   /** Ends what is under way. */
@@ -108,8 +111,7 @@ export class Endpoint {
   async #ask(): Promise<void> {
     const { clock, patience } = this.parts;
     const askedMs = clock.monotonicMs();
-    const lastMs = patience.last !== undefined && askedMs - patience.last.atMs < answerAgeMsMax ? patience.last.tookMs : 0;
-    const timeoutMs = Math.min(answerMsMax, Math.max(2 * lastMs, answerMs * 2 ** patience.givenUp));
+    const timeoutMs = Math.min(answerMsMax, Math.max(2 * patience.roundTripMs, answerMs * 2 ** patience.givenUp));
     // Holds the place of the timer: nobody else asks meanwhile.
     this.#timer = { cancel: () => {} };
     try {
@@ -121,7 +123,7 @@ export class Endpoint {
         return;
       }
     }
-    patience.last = { atMs: clock.monotonicMs(), tookMs: clock.monotonicMs() - askedMs };
+    patience.roundTripMs = clock.monotonicMs() - askedMs;
     this.onHeard();
     this.#timer = undefined;
     this.#look();

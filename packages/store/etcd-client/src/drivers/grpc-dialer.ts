@@ -8,8 +8,8 @@ import type { EtcdClientOptions, EtcdTLS } from "../etcd-client.js";
 
 const defaultKeepaliveMs = 30_000;
 const keepaliveTimeoutMs = 10_000;
-/** A member that does not accept a connection by then is as good as gone. */
-const connectTimeoutMs = 5_000;
+/** TCP, TLS and HTTP/2 take three round trips. A silent member is given up earlier, by endpoint.ts. */
+const connectTimeoutMs = 10_000;
 /** Bytes a server may send ahead per stream: a list or watch burst then needs no round trips for window updates. */
 const flowControlWindowBytes = 4 * 1024 * 1024;
 
