@@ -51,6 +51,18 @@ describeLab("API faults", () => {
   }
 
   it(
+    "leave the lab ready, with a warning, when one API server is cut from the store",
+    async () => {
+      await lab.mustLenj("partition", "apiserver-1", "store-1");
+      const status = (): Promise<string> => lab.mustLenj("status").catch(() => "");
+      await eventually("the warning", async () => /apiserver-1 is not ready: .* readiness check/.test(await status()));
+      await lab.mustLenj("clear", "--all");
+      await eventually("its end", async () => /^(?!.*is not ready).*apiserver-1/s.test(await status()));
+    },
+    timeoutMs,
+  );
+
+  it(
     "reject requests before they take effect",
     async () => {
       await reader.type("lenj api-error serviceaccount/shop/operator --code 409 --verbs create,update --resources configmaps");

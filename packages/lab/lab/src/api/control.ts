@@ -33,7 +33,7 @@ export interface NodeStatus {
 export interface Condition {
   /**
    * "Scheduler", "Controllers", "ServiceAccount", "RootCA", "Node", "Proxy", "DNS", "DNSService", "Admission", "Permission",
-   * "Schedulable", "Settings", "Egress" or "Started".
+   * "Schedulable", "Settings", "APIServer", "Egress" or "Started".
    */
   readonly type: string;
   /** The process or node that has to meet it, or "NODE/pods" for a node that accepts no ordinary pod. */

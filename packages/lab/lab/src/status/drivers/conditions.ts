@@ -7,7 +7,7 @@ import { readFile } from "node:fs/promises";
 import { type ApiClient, type GroupVersionResource, resources } from "@lenj/client";
 import type { coordinationv1, corev1, discoveryv1 } from "@lenj/proto/k8s";
 import type { Condition } from "../../api/control.js";
-import { addressPlan } from "../../topology/addresses.js";
+import { addressPlan, apiserverPorts } from "../../topology/addresses.js";
 import {
   type Component,
   type ConfigFile,
@@ -103,6 +103,9 @@ export class ConditionObserver {
     const dns = this.#observeDNS(view, of("dns"));
     const findings = await Promise.all([
       ...[...of("controller-manager"), ...of("scheduler")].map((component) => this.#observeLeader(view, component)),
+      view.isComponentsOnly === true || of("apiserver").length < 2
+        ? []
+        : Promise.all(of("apiserver").map((one) => this.#observeReplica(view, one))),
       manager === undefined ? [] : this.#observePrerequisites(manager),
       view.nodes.then((nodes = []) => view.components.filter(isKubelet).flatMap((kubelet) => this.#judgeNode(kubelet, nodes, manager))),
       view.isComponentsOnly === true ? [] : this.#observeObstacles(view, of("scheduler").length > 0),
@@ -163,6 +166,15 @@ export class ConditionObserver {
     // Upstream's controller manager has no /readyz, and neither have its older schedulers.
     if (code === 401 || code === 403 || code === 404) code = await probeHealth(connect, endpoint, "/healthz", true, this.timeoutMs());
     return finding(code === 200 ? undefined : code === undefined ? "is not responding" : "fails its readiness check");
+  }
+
+  /** The load balancer hides an API server that is not ready, as long as another one is. */
+  async #observeReplica({ connect }: LabView, { name: subject, address, startedAtMs }: Component): Promise<Finding> {
+    const code = startedAtMs && (await probeHealth(connect, { address, port: apiserverPorts.rest }, "/readyz", true, this.timeoutMs()));
+    // Without anonymous access, it does not say.
+    const isReady = code === 200 || code === 401 || code === 403;
+    const problem = `${subject} is not ready: it ${code === undefined ? "does not respond to" : "fails"} its readiness check, which includes the store`;
+    return { type: "APIServer", subject, isOptional: true, problem: isReady ? undefined : problem };
   }
 
   /** A joined node has no control plane, and sees only itself. */

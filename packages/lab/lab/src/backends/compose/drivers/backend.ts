@@ -235,7 +235,7 @@ export class ComposeBackend implements LabBackend {
     const read = async (store: Container): Promise<[string, StoreStatus][]> => {
       const url = `http://${addressOf(store)}:${storePorts.metrics}/metrics`;
       // A Linux host reaches containers without the gateway, too.
-      const text = await (tunnel === undefined ? readPage(url, this.#allowanceMs) : readPageInside(tunnel, url));
+      const text = await (tunnel === undefined ? readPage(url, this.#allowanceMs) : readPageInside(tunnel, url, this.#allowanceMs));
       if (text === undefined) return [];
       const status = parseStoreStatus(text);
       onRead?.(nameOf(store), status);

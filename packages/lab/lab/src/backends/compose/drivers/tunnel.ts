@@ -26,8 +26,8 @@ export function findTunnel(containers: readonly Container[], paths: LabPaths): S
 }
 
 /** A page of a server in the lab; undefined unless it responds with 200 in time. */
-export async function readPageInside(tunnel: ServiceProxy["server"], url: string): Promise<string | undefined> {
-  const signal = AbortSignal.timeout(responseMsMax);
+export async function readPageInside(tunnel: ServiceProxy["server"], url: string, allowanceMs = 0): Promise<string | undefined> {
+  const signal = AbortSignal.timeout(responseMsMax + allowanceMs);
   try {
     const socket = await connectInside(tunnel, new URL(url).host, signal);
     const request = get(url, { createConnection: () => socket, signal }).on("error", () => socket.destroy());
