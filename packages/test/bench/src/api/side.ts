@@ -4,6 +4,7 @@ import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
 import { freeMemberAddress, memberFlags } from "@lenj/base/testing";
 import { freePort } from "@lenj/store/testing";
 import { ownProgram, storeArgs } from "../own-programs.js";
@@ -13,10 +14,12 @@ import { ask } from "./ask.js";
 import type { Credentials } from "./credentials.js";
 
 const pauseMeter = new URL("pause-meter.js", import.meta.url).href;
+const storeOnlyServer = fileURLToPath(new URL("../floor/store-only-server.js", import.meta.url));
 const startMsMax = 120_000;
 
 export interface SideOptions {
-  readonly name: "lenj" | "upstream";
+  /** "floor" has our store, and a server that does nothing but use it. */
+  readonly name: "lenj" | "upstream" | "floor";
   /** kube-apiserver; undefined: our own. */
   readonly program: string | undefined;
   readonly folder: string;
@@ -90,7 +93,8 @@ export class Side {
       // No controller makes accounts for the pods of the benchmark.
       "--disable-admission-plugins=ServiceAccount",
     ];
-    const server = program === undefined ? [process.execPath, `--import=${pauseMeter}`, ownProgram("apiserver")] : [program];
+    const own = this.name === "floor" ? storeOnlyServer : ownProgram("apiserver");
+    const server = program === undefined ? [process.execPath, `--import=${pauseMeter}`, own] : [program];
     this.#server = this.#sessions.start("apiserver", [...server, ...flags], `${folder}/log`, program === undefined);
     const deadlineMs = performance.now() + startMsMax;
     while ((await ask(this, "/readyz").catch(() => undefined))?.code !== 200) {

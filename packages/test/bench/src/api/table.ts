@@ -32,6 +32,7 @@ const flags = {
   watchers: intFlag("Watches of one resource", 1_000),
   pods: intFlag("Number of pods in the large list", 20_000),
   quick: boolFlag("Run one round, without the large list"),
+  floor: boolFlag("Measure the creates of a server that only stores the request's body, instead of Lenj's"),
   scale: intFlag("Multiplies the numbers of requests, listed pods and watchers", 1),
 } as const;
 
@@ -44,7 +45,8 @@ const programs = { go: "golang-go", h2load: "nghttp2-client", setsid: "util-linu
 
 export async function benchAPI(argv: readonly string[]): Promise<void> {
   const given = readFlags("api", flags, argv, ({ kubeApiserver }) => missing("kube-apiserver", kubeApiserver));
-  const values = given.quick ? { ...given, rounds: 1, only: given.only.filter((part) => part !== "long-list") } : given;
+  const isWanted = (part: string): boolean => (given.floor ? part === "create" || part === "pod" : !given.quick || part !== "long-list");
+  const values = { ...given, ...(given.quick && { rounds: 1 }), only: given.only.filter(isWanted) };
   const upstream = values.kubeApiserver || undefined;
   for (const [program, debianPackage] of Object.entries({ ...(upstream !== undefined && { [values.etcd]: "etcd-server" }), ...programs }))
     if (spawnSync(program, ["--version"]).error !== undefined)
@@ -54,7 +56,7 @@ export async function benchAPI(argv: readonly string[]): Promise<void> {
     const start = (name: Side["options"]["name"], program?: string, etcd?: string): Promise<Side> =>
       Side.start({ name, program, etcd, folder: mkdtempSync(`${folder}/${name}-`), credentials });
     const startSides = async (): Promise<Side[]> => [
-      await start("lenj"),
+      await start(values.floor ? "floor" : "lenj"),
       ...(upstream === undefined ? [] : [await start("upstream", upstream, values.etcd)]),
     ];
     printHead(upstream, values);
@@ -63,11 +65,11 @@ export async function benchAPI(argv: readonly string[]): Promise<void> {
   });
 }
 
-function printHead(upstream: string | undefined, { rounds, etcd: store }: Options): void {
+function printHead(upstream: string | undefined, { rounds, etcd: store, floor }: Options): void {
   const version = upstream && spawnSync(upstream, ["--version"], { encoding: "utf8" }).stdout.trim();
   const etcd = /^etcd Version: (.*)$/m.exec(spawnSync(store, ["--version"], { encoding: "utf8" }).stdout)?.[1];
   const peer = upstream ? `and kube-apiserver (${version}) with etcd ${etcd}` : "alone: no --kube-apiserver was given";
-  console.log(`Lenj's api-server with its store, ${peer}.`);
+  console.log(`${floor ? "A server that only stores requests" : "Lenj's api-server"} with Lenj's store, ${peer}.`);
   console.log(`The client is client-go, as an RBAC user over TLS, on the same ${cpus().length} CPUs (${cpus()[0]?.model}).`);
   console.log(`Each of ${rounds} rounds starts new servers and runs all rows twice: cold, then warm.\n`);
 }

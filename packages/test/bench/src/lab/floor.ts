@@ -1,8 +1,11 @@
-// What a lab's Node.js processes cost before any of Lenj's code runs: each only makes one HTTP/2 request to itself, over TLS.
+// What a lab's Node.js processes cost without any of Lenj's code.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
+import { setTimeout as sleep } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
 import { createCertificates } from "../store/certificates.js";
 import { median } from "../store/load.js";
+import { usageOf } from "../store/usage.js";
 import { memoryOf } from "./processes.js";
 import { print } from "./rows.js";
 
@@ -14,6 +17,7 @@ const script = `const [ca, cert, key] = process.argv.slice(1).map((file) => fs.r
 /** The supervisor, its helper, seven for the control plane and DNS, and three for each node. */
 const processesOf = (nodes: number): number => 9 + 3 * nodes;
 
+/** Each process only makes one HTTP/2 request to itself, over TLS. */
 export async function measureFloor(folder: string, nodes: number, rounds: number): Promise<void> {
   const { authorityFile, certFile, keyFile } = await createCertificates(folder);
   const start = (): ChildProcess =>
@@ -38,4 +42,30 @@ export async function measureFloor(folder: string, nodes: number, rounds: number
   }
   print(`floor: ${processesOf(nodes)} processes that make one request, until all have`, median(seconds), "s");
   print(`floor: ${processesOf(nodes)} processes that make one request, memory (PSS)`, median(megabytes), "MB");
+}
+
+export async function measureIdleFloor(folder: string, nodes: number, rounds: number, seconds: number): Promise<void> {
+  const { authorityFile, certFile, keyFile } = await createCertificates(folder);
+  const program = fileURLToPath(new URL("../floor/idle-process.js", import.meta.url));
+  const children: ChildProcess[] = [];
+  const start = async (role: string, ...ports: string[]): Promise<string> => {
+    const args = [program, role, authorityFile, certFile, keyFile, `${folder}/idle-${children.length}`, ...ports];
+    const child = spawn(process.execPath, args, { stdio: ["pipe", "pipe", "inherit"] });
+    children.push(child);
+    return String((await once(child.stdout, "data", { signal: AbortSignal.timeout(30_000) }))[0]).trim();
+  };
+  try {
+    const api = await start("apiserver", await start("leader", await start("follower"), await start("follower")));
+    for (const role of ["controller", "controller", ...Array<string>(nodes).fill("kubelet")]) await start(role, api);
+    const pids = children.flatMap(({ pid }) => pid ?? []);
+    const percents: number[] = [];
+    while (percents.length < rounds) {
+      const before = usageOf(pids).cpuSeconds;
+      await sleep(seconds * 1_000);
+      percents.push(((usageOf(pids).cpuSeconds - before) / seconds) * 100);
+    }
+    print("floor: only heartbeats and synced Lease renewals, share of one CPU", median(percents), "%");
+  } finally {
+    for (const child of children) child.kill("SIGKILL");
+  }
 }

@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 const clockTicksPerSecond = 100;
 
 export interface Usage {
-  /** User and system time of all members, in seconds. */
+  /** User and system time of all members and of their children that have exited, in seconds. */
   readonly cpuSeconds: number;
   /** Bytes that all members sent to disk. */
   readonly writtenBytes: number;
@@ -35,7 +35,7 @@ export function pidsUnder(child: ChildProcess): number[] {
 function cpuSecondsOf(pid: number): number {
   const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-  return (Number(fields[11]) + Number(fields[12])) / clockTicksPerSecond;
+  return fields.slice(11, 15).reduce((sum, ticks) => sum + Number(ticks), 0) / clockTicksPerSecond;
 }
 
 function numberIn(file: string, pattern: RegExp): number {
