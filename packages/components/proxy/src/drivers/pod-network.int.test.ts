@@ -44,6 +44,17 @@ describeNeeding(["root", "ip", "nft"], "PodNetwork", () => {
       show("nft", "list", "tables");`);
     expect(output.split("\n")).toEqual(["10.244.2.0/24 via 10.200.1.4 dev lenj-a", "table ip lenj-pods"]);
   });
+
+  it("restores a route each time that it is removed, even if the routing table is then as it was before", () => {
+    const output = inNamespace(`
+      const [network, routes] = [new PodNetwork("10.244.0.0/16"), new Map([["10.244.1.0/24", "10.200.1.2"]])];
+      for (const isRemoved of [false, true, true, false, false, true]) {
+        if (isRemoved) execFileSync("ip", ["route", "flush", "proto", "188"]);
+        network.forget(false);
+        console.log(await network.sync(routes));
+      }`);
+    expect(output.split("\n")).toEqual(["true", "true", "true", "false", "false", "true"]);
+  });
 });
 
 describeNeeding(["root", "ip", "nft"], "removeServiceRules()", () => {

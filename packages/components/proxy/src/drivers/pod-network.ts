@@ -1,4 +1,6 @@
 // The kernel's side of the pods' network: routes to other nodes' pods, and the node's address for pods that talk to the outside.
+import { readFileSync } from "node:fs";
+import { attempt } from "@lenj/base";
 import { rangeOf, wordsOf } from "../core/ip-family.js";
 import { formatPodMasquerade, formatRouteChanges, podTableName, type RouteSet, routeProtocol } from "../core/route-plan.js";
 import { executeNft, feed } from "./commands.js";
@@ -7,6 +9,8 @@ import { kernelFamilies } from "./kernel-families.js";
 export class PodNetwork {
   /** Undefined: what is installed is unknown. */
   #routes: RouteSet | undefined;
+  /** The kernel's routing tables from before `#routes` was last read. While they are the same, `ip` need not run. */
+  #tables: string | undefined;
   #isMasquerading = false;
 
   /** `clusterCIDR`: one range, or one a family. */
@@ -20,6 +24,7 @@ export class PodNetwork {
     const batch = formatRouteChanges(this.#routes, desired);
     if (batch === "") return false;
     this.#routes = undefined;
+    this.#tables = undefined;
     await feed("ip", ["-batch", "-"], batch);
     this.#routes = desired;
     return true;
@@ -30,9 +35,11 @@ export class PodNetwork {
     return families.map((family) => `${wordsOf[family].ip} ${podTableName} nat-postrouting`);
   }
 
-  /** The next sync reads the routes again, and with `includesTables` replaces the tables. */
+  /** The next sync reads the routes again if any has changed, and with `includesTables` replaces the tables. */
   forget(includesTables: boolean): void {
-    this.#routes = undefined;
+    const tables = readRoutingTables();
+    if (tables === undefined || tables !== this.#tables) this.#routes = undefined;
+    this.#tables = tables;
     if (includesTables) this.#isMasquerading = false;
   }
 
@@ -40,6 +47,9 @@ export class PodNetwork {
     return kernelFamilies.map((family) => formatPodMasquerade(rangeOf(this.clusterCIDR, family), family)).join("");
   }
 }
+
+const readRoutingTables = (): string | undefined =>
+  attempt(() => kernelFamilies.map((family) => readFileSync(`/proc/net/${family === "IPv4" ? "route" : "ipv6_route"}`, "utf8")).join());
 
 async function readOwnRoutes(): Promise<RouteSet> {
   const texts = await Promise.all(
