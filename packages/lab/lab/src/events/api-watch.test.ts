@@ -3,7 +3,7 @@ import type { ApiClient } from "@lenj/client";
 import { watchAPI } from "./api-watch.js";
 
 /** The changes in 20 s, with their times. The API server holds requests, or refuses them, from 5 s until `untilMs`. */
-async function watch(untilMs: number, how: "hangs" | "refuses") {
+async function watch(untilMs: number, how: "hangs" | "refuses", seenUntilMs = 0) {
   const [clock, stop, changes] = [new ManualClock(), new AbortController(), [] as string[]];
   const get = async (_: unknown, __: unknown, { signal }: { signal: AbortSignal }) => {
     const nowMs = clock.monotonicMs();
@@ -16,6 +16,7 @@ async function watch(untilMs: number, how: "hangs" | "refuses") {
     clock,
     pauseMs: 200,
     slowMs: 1_000,
+    isSeenWorking: () => clock.monotonicMs() < seenUntilMs,
     onChange: ({ text }, agoMs) => changes.push(`${clock.monotonicMs() - agoMs} ${text}`),
     signal: stop.signal,
   });
@@ -34,4 +35,8 @@ it.each([
   [5_500, "hangs", []],
 ] as const)("dates an outage until %i ms of a server that %s from its beginning", async (untilMs, how, expected) => {
   expect(await watch(untilMs, how)).toEqual(expected);
+});
+
+it("reads again only when nothing else shows that the API works", async () => {
+  expect(await watch(10_000, "refuses", 7_000)).toEqual(["7000 stopped responding", "10000 is responding again"]);
 });

@@ -12,12 +12,15 @@ export interface APIWatchOptions {
   readonly pauseMs: number;
   /** The first of a series of responses that take this long is a change too. */
   readonly slowMs?: number;
+  /** Whether something else shows that the API works, so that this read can be left out. */
+  readonly isSeenWorking?: () => boolean;
   /** An outage or a delay is known only some time after its beginning. */
   readonly onChange: (change: Change, agoMs: number) => void;
   readonly signal: AbortSignal;
 }
 
-export async function watchAPI({ client, clock, pauseMs, slowMs = Infinity, onChange, signal }: APIWatchOptions): Promise<void> {
+export async function watchAPI(options: APIWatchOptions): Promise<void> {
+  const { client, clock, pauseMs, slowMs = Infinity, isSeenWorking, onChange, signal } = options;
   let last: "fast" | "slow" | "down" = "fast";
   while (!signal.aborted) {
     const sinceMs = clock.monotonicMs();
@@ -34,6 +37,7 @@ export async function watchAPI({ client, clock, pauseMs, slowMs = Infinity, onCh
     else if (now === "slow" && last === "fast")
       onChange({ subject: "api", text: `took ${(tookMs / 1_000).toFixed(1)} s to respond` }, tookMs);
     last = now;
-    await pause(clock, pauseMs, signal);
+    do await pause(clock, pauseMs, signal);
+    while (last === "fast" && !signal.aborted && isSeenWorking?.() === true);
   }
 }

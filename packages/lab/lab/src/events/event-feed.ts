@@ -22,6 +22,11 @@ export class EventFeed {
     this.#events = past.slice(-retainedMax);
   }
 
+  /** The wall time of the latest event; 0 without one. */
+  get lastMs(): number {
+    return this.#events.at(-1)?.timeMs ?? 0;
+  }
+
   /** `subject`: the process or host that it happened to, or "lab". */
   add(subject: string, text: string): LabEvent {
     const event = { timeMs: this.clock.wallMs(), subject, text };

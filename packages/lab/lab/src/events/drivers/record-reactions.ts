@@ -16,6 +16,9 @@ import { type Change, nodeChange, storeChanges } from "../status-changes.js";
 /** A replica says that it leads before its metrics do. */
 const settleMs = 150;
 const lookMs = 1_000;
+/** In a lab where nothing has happened for this long, the leaders' renewals of their Leases, two seconds apart, show that the API works. */
+const quietMs = 60_000;
+const renewalAgeMsMax = 2_200;
 /** Lenj's, and etcd's. */
 const leaderLines = /Leader changed|(elected|changed|lost) leader/;
 /** As much of what a store wrote since the last look is searched. */
@@ -40,7 +43,9 @@ export function recordAnswers({ readStores, client, clock, events, logs, isOwnNo
   const record = ({ subject, text }: Change): void => void events.add(subject, text);
   const stopped = new AbortController();
   if (readStores !== undefined) watchStores(readStores, logs, record, stopped.signal);
-  const watching = watchAPI({ client, clock, pauseMs: lookMs, onChange: record, signal: stopped.signal });
+  let renewedMs = Number.NEGATIVE_INFINITY;
+  const isSeenWorking = (): boolean => clock.wallMs() - events.lastMs > quietMs && clock.monotonicMs() - renewedMs < renewalAgeMsMax;
+  const watching = watchAPI({ client, clock, pauseMs: lookMs, isSeenWorking, onChange: record, signal: stopped.signal });
   const informers = new InformerFactory({ client, clock, random: new SystemRandom() });
   const selector = isOwnNode === undefined ? { labelSelector: "lenj.dev/pretend!=true" } : {};
   informers.informer<corev1.Node>(resources.nodes, { ...selector, transform: keepConditions }).addHandler({
@@ -61,6 +66,7 @@ export function recordAnswers({ readStores, client, clock, events, logs, isOwnNo
   }
   informers.informer<coordinationv1.Lease>(resources.leases, { namespace: "kube-system" }).addHandler({
     onUpdate: (before, { metadata, spec }) => {
+      renewedMs = clock.monotonicMs();
       const holder = spec?.holderIdentity ?? "";
       if (holder !== "" && holder !== before.spec?.holderIdentity) events.add(metadata?.name ?? "", `is led by ${holder}`);
     },
