@@ -21,11 +21,12 @@ const usualBuiltins = ["crypto", "dns", "fs/promises", "http2", "https", "os", "
 
 /**
  * Before Node.js 24, any V8 flag invalidates the code cache of the built-in modules, which doubles the start of a small program.
- * So the size of the young generation is reset, now that it has taken effect, and the other flags are set after those modules are loaded.
+ * So the flags of the start are reset, now that they have taken effect, and the other flags are set after those modules are loaded.
  */
 export function applyV8Flags(program: string): void {
   const isGiven = (flag: string): boolean => process.execArgv.some((given) => given.split("=")[0] === flag.split("=")[0]);
   if (isGiven("--max-semi-space-size")) setFlagsFromString("--max-semi-space-size=0");
+  if (isGiven("--no-short-builtin-calls")) setFlagsFromString("--short-builtin-calls");
   const flags = v8FlagsOf([program]).filter((flag) => !isGiven(flag));
   if (flags.length === 0) return;
   for (const name of usualBuiltins) createRequire(process.execPath)(`node:${name}`);

@@ -1,6 +1,8 @@
 // Returns a burst's memory to the kernel. V8 collects garbage only while a process allocates, and glibc keeps what is freed.
 import type { EventLoopUtilization } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
+import { setFlagsFromString } from "node:v8";
+import { codeFlushFlags } from "@lenj/base/v8-flags";
 import { ReleaseSchedule } from "../release-schedule.js";
 
 /** Each wait is up to twice this, so that processes which started together do not all collect at once. */
@@ -21,18 +23,21 @@ async function watch(): Promise<void> {
   for (let before: EventLoopUtilization | undefined; ; before = performance.eventLoopUtilization()) {
     await sleep(sampleMs * (1 + Math.random()), undefined, { ref: false });
     const { utilization } = performance.eventLoopUtilization(before);
-    if (!schedule.isDue({ atMs: performance.now(), utilization, residentBytes: process.memoryUsage.rss() })) continue;
-    if (process.memoryUsage().heapUsed < heapBytesMax) await collectGarbage();
+    const release = schedule.plan({ atMs: performance.now(), utilization, residentBytes: process.memoryUsage.rss() });
+    if (release === undefined) continue;
+    if (process.memoryUsage().heapUsed < heapBytesMax) await collectGarbage(release === "code" ? codeFlushFlags : undefined);
     (await import("@lenj/syscalls/trim")).trimHeap();
-    schedule.onReleased(performance.now(), process.memoryUsage.rss());
+    schedule.onReleased(release, performance.now(), process.memoryUsage.rss());
   }
 }
 
 /** Unlike `gc()`, this needs no flag, compacts the heap and shrinks the young generation. The session opens no port. */
-async function collectGarbage(): Promise<void> {
+export async function collectGarbage(flags?: typeof codeFlushFlags): Promise<void> {
   const session = new (await import("node:inspector")).Session();
   session.connect();
+  if (flags !== undefined) setFlagsFromString(flags.before);
   await new Promise((resolve) => session.post("HeapProfiler.collectGarbage", resolve));
+  if (flags !== undefined) setFlagsFromString(flags.after);
   await sleep(sweepMs, undefined, { ref: false });
   session.disconnect();
 }
