@@ -19,8 +19,8 @@ export function nodeFlagsOf(kinds: readonly ProgramKind[], hasSourceMaps: boolea
 
 /**
  * Has glibc give back what is freed. Left alone it keeps a heap for each thread, and after one large buffer, such as a program's text, up
- * to twice that size unused in each: 10 MB in an idle store. Large answers take a quarter longer for it, so the api-server is left alone.
+ * to twice that size unused in each: 10 MB in an idle store. Large answers take a quarter longer with the threshold, so the api-server has none.
  */
 export function allocatorEnvironmentOf(kind: ProgramKind): Readonly<Record<string, string>> {
-  return kind === "apiserver" ? {} : { MALLOC_ARENA_MAX: "1", MALLOC_MMAP_THRESHOLD_: String(256 * 1024) };
+  return { MALLOC_ARENA_MAX: "1", ...(kind !== "apiserver" && { MALLOC_MMAP_THRESHOLD_: String(256 * 1024) }) };
 }

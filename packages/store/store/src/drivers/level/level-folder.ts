@@ -11,7 +11,8 @@ import type { DataFolder } from "./open-data.js";
 export function levelFolder(folder: string): DataFolder {
   const places = { state: `${folder}/state`, log: `${folder}/log`, incoming: completeFolder(folder) };
   const mark = quarantineFile(folder);
-  const cacheBytes = { state: 8 * 1024 * 1024, log: 1024 * 1024, incoming: 1024 * 1024 };
+  // The newest values have a cache of their own. This one holds blocks for the next few reads, and never shrinks.
+  const cacheBytes = { state: 2 * 1024 * 1024, log: 1024 * 1024, incoming: 1024 * 1024 };
   return {
     isQuarantined: () => isStateUnusable(mark),
     hasIncoming: () => hasIncoming(folder),

@@ -119,7 +119,9 @@ export class UnaryClient implements UnaryCaller {
     if (block !== undefined) return block;
     if (this.#blocks.size >= blocksMax) this.#blocks.clear();
     const { target, tls } = this.options;
-    block = Buffer.concat([requestBlock(path, target, tls !== undefined, headers), encodeFields([["grpc-timeout", timeout]])]);
+    const pooled = Buffer.concat([requestBlock(path, target, tls !== undefined, headers), encodeFields([["grpc-timeout", timeout]])]);
+    // A part of Node.js's buffer pool would keep all 8 KB of it alive.
+    block = Buffer.alloc(pooled.length, pooled);
     this.#blocks.set(name, block);
     return block;
   }
