@@ -33,7 +33,7 @@ export function clientRows(requests: number, watchers: number): Row[] {
     { ...usual, name: "create, 3 KB", work: "create" },
     { ...usual, name: "create a pod", work: "pod", object: pod() },
     { ...usual, name: "get, 3 KB", work: "get", requests: 2 * requests },
-    { ...lists, name: `list ${requests} pods under writes`, work: "list", requests: 4 },
+    { ...lists, name: `list ${requests} pods under writes`, work: "list", requests: 20 },
     { ...lists, name: `list ${requests} pods under writes, no gzip or decoding`, work: "raw-list", requests: 16 },
     {
       name: `last of ${watchers} watchers has a write`,
