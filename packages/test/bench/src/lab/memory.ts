@@ -9,7 +9,6 @@ import { print } from "./rows.js";
 const settleMs = 60_000;
 const loadRounds = 6;
 const idleMs = 300_000;
-const soakRoundMs = 60_000;
 /** A killed API server is back within it. */
 const restartMs = 15_000;
 
@@ -40,19 +39,19 @@ export async function measureAfterLoad(lab: BenchLab, rounds: number): Promise<v
   print("memory five idle minutes after a load, relative to before", median(samples.map(({ before, after }) => after / before)), "times");
 }
 
-/** One round of load a minute. In the second half, the API server is also killed after each round. */
-export async function measureSoak(lab: BenchLab, minutes: number): Promise<void> {
+/** One round of load each `periodMs`. In the second half, the API server is also killed after each round. */
+export async function measureSoak(lab: BenchLab, rounds: number, periodMs: number): Promise<void> {
   await lab.use(async () => {
     for (const [half, name] of ["soak", "soak with kills"].entries()) {
       const samples: number[] = [];
-      for (let round = 0; round < minutes / 2; round += 1) {
-        const next = sleep(soakRoundMs);
-        await runLoadRound(lab.kubeconfig, half * minutes + round);
+      for (let round = 0; round < rounds / 2; round += 1) {
+        const next = sleep(periodMs);
+        await runLoadRound(lab.kubeconfig, half * rounds + round);
         if (half === 1) lab.lenj("kill", "apiserver-1");
         await Promise.all([next, sleep(restartMs)]);
         samples.push(megabytesOf(lab));
       }
-      console.log(`${name}, MB by minute: ${samples.map(Math.round).join(" ")}`);
+      console.log(`${name}, MB by round: ${samples.map(Math.round).join(" ")}`);
       // In the first third, the store's history and V8's compiled code still grow.
       const third = (n: number): number => median(samples.slice((n * samples.length) / 3, ((n + 1) * samples.length) / 3));
       print(`${name}: memory in its last third, relative to the second`, third(2) / third(1), "times");
