@@ -28,12 +28,20 @@ describe("Backends", () => {
 
   it("leaves its connections to a server that is starting while another gets ready first", () => {
     const backends = new Backends([a, b]);
-    for (const address of [a, b]) backends.observe(address, "silent");
+    for (const readiness of ["ready", "down"] as const) for (const address of [a, b]) backends.observe(address, readiness);
     backends.observe(a, unfit);
     backends.onOpened(a);
     for (const readiness of [unfit, unfit]) expect(backends.observe(a, readiness)).toEqual([]);
     expect(backends.observe(b, "ready")).toEqual([]);
     expect(backends.observe(a, unfit)).toEqual([]);
+  });
+
+  it("ends those of a server that is by turns silent and unfit, as one without its store is", () => {
+    const backends = new Backends([a, b]);
+    for (const address of [a, b]) backends.observe(address, "ready");
+    backends.onOpened(a);
+    expect(backends.observe(a, "silent")).toEqual([]);
+    expect(backends.observe(a, unfit)).toEqual([a]);
   });
 
   it("ends those of an unfit or silent server only while another is ready", () => {

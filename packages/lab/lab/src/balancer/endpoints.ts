@@ -7,19 +7,22 @@
 //     the first time. On a busy machine all are late.
 // B4. One that is starting is not unfit: connections that came to it because no other was ready go on.
 
-/** What a server says of itself: "ending" while it shuts down in order, "unfit" when it is not ready for any other reason. */
-export type Readiness = "ready" | "ending" | "unfit" | "silent";
+/**
+ * What a server says of itself: "ending" while it shuts down in order, "unfit" when it is not ready for any other reason.
+ * It is "silent" if it does not respond in time, and "down" if the connection fails.
+ */
+export type Readiness = "ready" | "ending" | "unfit" | "silent" | "down";
 
 /** So often in a row a server is found unfit or silent before its connections end. */
 const missesMax = 2;
 
-const rank: Readonly<Record<Readiness, number>> = { ready: 0, unfit: 1, silent: 2, ending: 3 };
+const rank: Readonly<Record<Readiness, number>> = { ready: 0, unfit: 1, silent: 2, down: 2, ending: 3 };
 
 interface Backend {
   readonly address: string;
   readiness: Readiness;
   misses: number;
-  /** Since it was last silent. */
+  /** Since it was last down. */
   wasReady: boolean;
   connections: number;
 }
@@ -41,9 +44,9 @@ export class Backends {
   /** Returns the servers whose connections are to be ended. */
   observe(address: string, readiness: Readiness): readonly string[] {
     const backend = this.#of(address);
-    const isMiss = readiness === "silent" || (readiness === "unfit" && backend.wasReady);
+    const isMiss = readiness === "silent" || readiness === "down" || (readiness === "unfit" && backend.wasReady);
     backend.misses = isMiss ? backend.misses + 1 : 0;
-    backend.wasReady = readiness === "ready" || (backend.wasReady && readiness !== "silent");
+    backend.wasReady = readiness === "ready" || (backend.wasReady && readiness !== "down");
     backend.readiness = readiness;
     if (this.#all.every((each) => each.readiness !== "ready")) return [];
     return this.#all.filter((each) => each.connections > 0 && each.misses >= missesMax).map((each) => each.address);

@@ -16,9 +16,9 @@ void runComponent({
     ...(servers.length === 0 ? ["--servers is missing"] : []),
     ...(caFile === "" ? ["--ca-file is missing"] : []),
   ],
-  start: async ({ listenAddress, ports, servers, caFile }, { clock }) => {
+  start: async ({ listenAddress, ports, servers, caFile }, { clock, logger }) => {
     const ca = readFileSync(caFile, "utf8");
-    const balancer = await Balancer.start({ address: listenAddress, ports: ports.map(Number), servers, ca, clock });
+    const balancer = await Balancer.start({ address: listenAddress, ports: ports.map(Number), servers, ca, clock, logger });
     return { close: () => balancer.close() };
   },
 });

@@ -47,6 +47,15 @@ describe("problemsOf()", () => {
     expect(problem).toMatch(/^store-1 has lost its data .*`lenj rewind SNAPSHOT`/);
   });
 
+  it("warns about an API server that the load balancer cannot reach", () => {
+    const processes = ["apiserver-1", "apiserver-2", "balancer-1"].map((name) => process(name));
+    const found = { ...status(processes, [{}]), cuts: [["balancer-1", "apiserver-2"] as const] };
+    expect([problemsOf(found), isReady(found)]).toEqual([
+      [expect.stringMatching(/^apiserver-2 is partitioned from the load balancer/)],
+      true,
+    ]);
+  });
+
   it.each([
     [["dns-1", "apiserver-1"], ["dns-1"], 1, false],
     [["dns-1", "all others"], ["dns-1"], 1, false],

@@ -61,6 +61,12 @@ export function findProblems(status: LabStatus): Problem[] {
         text: `${one.name} is partitioned from the api-server: end that fault with \`lenj clear --all\``,
         isBlocking: "kind" in one ? isRequired.process(one) : isRequired.node(one.name) === true,
       })),
+    ...processes
+      .filter(({ name, kind }) => kind === "apiserver" && down.get(name) === undefined && isCutFromBalancer(name, status))
+      .map(({ name }) => ({
+        text: `${name} is partitioned from the load balancer: end that fault with \`lenj clear --all\``,
+        isBlocking: !apiAnswers,
+      })),
     ...(apiAnswers ? [] : [blocking("the api-server is not responding")]),
     ...nodes.flatMap(ofNode),
     // A process that is down explains its conditions.
@@ -89,6 +95,9 @@ function isCutFromAPI(name: string, { processes, cuts }: LabStatus): boolean {
   const isCut = (server: string): boolean => cuts.some((cut) => cut.includes(name) && (cut.includes(server) || cut.includes(everybody)));
   return servers.length > 0 && servers.every(isCut);
 }
+
+const isCutFromBalancer = (name: string, { processes, cuts }: LabStatus): boolean =>
+  processes.some(({ kind, name: balancer }) => kind === "balancer" && cuts.some((cut) => cut.includes(name) && cut.includes(balancer)));
 
 /** A joined node has no store of its own. */
 const hasStoreLeader = ({ processes }: LabStatus): boolean =>

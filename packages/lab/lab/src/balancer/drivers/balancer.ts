@@ -5,12 +5,14 @@
 import { once } from "node:events";
 import { Agent, get } from "node:https";
 import { connect, createServer, type Server, type Socket } from "node:net";
-import { type Clock, pause, TaskGroup } from "@lenj/base";
+import { type Clock, type Logger, pause, TaskGroup } from "@lenj/base";
 import { join } from "../../backends/namespaces/network/drivers/relay.js";
 import { Backends, type Readiness, readinessOf } from "../endpoints.js";
 
 const lookEveryMs = 700;
 const answerMs = 1_500;
+/** For a server that keeps sending to its clients. One that has lost the store takes two seconds to say so. */
+const lateAnswerMs = 5_000;
 const connectMs = 1_000;
 
 export interface BalancerOptions {
@@ -21,6 +23,7 @@ export interface BalancerOptions {
   /** PEM of who vouches for the servers. */
   readonly ca: string;
   readonly clock: Clock;
+  readonly logger: Logger;
 }
 
 export class Balancer {
@@ -81,27 +84,48 @@ export class Balancer {
   }
 
   async #watch(server: string, signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) {
-      const startedMs = this.options.clock.monotonicMs();
-      const readiness = await this.#look(server);
-      // Who goes on sending is only late with this answer.
-      const isLate = readiness === "silent" && (this.#heardMs.get(server) ?? 0) > startedMs;
-      if (!isLate) for (const lost of this.#backends.observe(server, readiness)) this.#cutOff(lost);
-      await pause(this.options.clock, lookEveryMs, signal);
+    const { clock, logger } = this.options;
+    for (let last: Readiness | undefined; !signal.aborted; await pause(clock, lookEveryMs, signal)) {
+      const readiness = await this.#look(server, signal);
+      if (readiness === undefined || signal.aborted) continue;
+      if (readiness !== last) logger.info("Readiness changed", { server, readiness });
+      last = readiness;
+      for (const lost of this.#backends.observe(server, readiness)) {
+        logger.warn("Closing the connections to a server that is not ready", { server: lost });
+        this.#cutOff(lost);
+      }
     }
   }
 
-  #look(host: string): Promise<Readiness> {
+  /** Undefined if it keeps sending to its clients, and is only late with this answer. */
+  async #look(server: string, signal: AbortSignal): Promise<Readiness | undefined> {
+    const { clock } = this.options;
+    const [startedMs, done] = [clock.monotonicMs(), new AbortController()];
+    const answer = this.#ask(server, done.signal);
+    const within = (ms: number): Promise<Readiness | undefined> =>
+      Promise.race([answer, pause(clock, ms, done.signal).then(() => undefined)]);
+    const stop = (): void => done.abort();
+    signal.addEventListener("abort", stop);
+    try {
+      const early = await within(answerMs);
+      if (early !== undefined) return early;
+      return (this.#heardMs.get(server) ?? 0) > startedMs ? await within(lateAnswerMs - answerMs) : "silent";
+    } finally {
+      signal.removeEventListener("abort", stop);
+      stop();
+    }
+  }
+
+  #ask(host: string, signal: AbortSignal): Promise<Readiness> {
     return new Promise((resolve) => {
-      const signal = AbortSignal.timeout(answerMs);
       const request = get({ host, port: this.options.ports[0], path: "/readyz", agent: this.#agent, signal }, (response) => {
         let text = "";
         response.setEncoding("utf8");
         response.on("data", (chunk: string) => (text += chunk));
         response.on("end", () => resolve(readinessOf(response.statusCode ?? 0, text)));
-        response.on("error", () => resolve("silent"));
+        response.on("error", () => resolve("down"));
       });
-      request.on("error", () => resolve("silent"));
+      request.on("error", () => resolve("down"));
     });
   }
 
