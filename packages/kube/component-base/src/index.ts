@@ -16,7 +16,7 @@ export {
   type HealthServerOptions,
   serveHealth,
 } from "./drivers/health.js";
-export { releaseMemoryWhenIdle } from "./drivers/idle-memory.js";
+export { afterLongRest, releaseMemoryWhenIdle } from "./drivers/idle-memory.js";
 export { createLogger, type LogFormat, type LoggingChoice, type LoggingOptions, type LogLevel } from "./drivers/logging.js";
 export { createMetrics, registerBuildInfo } from "./drivers/metrics.js";
 export { removeFile, removeTree } from "./drivers/remove-files.js";

@@ -12,6 +12,9 @@ const heapBytesMax = 128e6;
 /** V8 frees buffers on another thread. */
 const sweepMs = 500;
 
+/** What else lets go of memory after a long rest, before the collection. A failure is ignored. */
+export const afterLongRest = new Set<() => Promise<void>>();
+
 /** For the rest of the process's life, which it does not prolong. */
 export function releaseMemoryWhenIdle(): void {
   // Node.js may lack the inspector, or refuse it.
@@ -25,6 +28,7 @@ async function watch(): Promise<void> {
     const { utilization } = performance.eventLoopUtilization(before);
     const release = schedule.plan({ atMs: performance.now(), utilization, residentBytes: process.memoryUsage.rss() });
     if (release === undefined) continue;
+    if (release === "code") await Promise.allSettled([...afterLongRest].map((letGo) => letGo()));
     if (process.memoryUsage().heapUsed < heapBytesMax) await collectGarbage(release === "code" ? codeFlushFlags : undefined);
     (await import("@lenj/syscalls/trim")).trimHeap();
     schedule.onReleased(release, performance.now(), process.memoryUsage.rss());
