@@ -72,7 +72,9 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
       throttles.clear(stop.signal),
     ]);
     const isOwnNode = (node: string): boolean => nodesOf(supervisor.config).some(({ name }) => name === node);
-    supervisor.addCloser(recordAnswers({ readStores: observer.readStores, client, clock, events, isOwnNode }));
+    supervisor.addCloser(
+      recordAnswers({ readStores: observer.readStores, readLinks: observer.readLinks, client, clock, events, isOwnNode }),
+    );
   });
 }
 

@@ -119,7 +119,9 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
       await supervisor.gateway.acquire();
       progress.step(`published on 127.0.0.1: ${published.map(formatPublishedPort).join(", ")}`);
     }
-    supervisor.addCloser(recordAnswers({ readStores: observer.readStores, client, clock, events, logs: paths.logs }));
+    supervisor.addCloser(
+      recordAnswers({ readStores: observer.readStores, readLinks: observer.readLinks, client, clock, events, logs: paths.logs }),
+    );
     if (config.backend !== "process") supervisor.addCloser(keepPodRoutes(supervisor, client, clock, logger));
     groupNodes.start();
     ingress.watch();

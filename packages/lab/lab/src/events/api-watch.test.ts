@@ -3,7 +3,7 @@ import type { ApiClient } from "@lenj/client";
 import { watchAPI } from "./api-watch.js";
 
 /** The changes in 20 s, with their times. The API server holds requests, or refuses them, from 5 s until `untilMs`. */
-async function watch(untilMs: number, how: "hangs" | "refuses", seenUntilMs = 0) {
+async function watch(untilMs: number, how: "hangs" | "refuses", seenUntilMs = 0, delayed = "node-1") {
   const [clock, stop, changes] = [new ManualClock(), new AbortController(), [] as string[]];
   const get = async (_: unknown, __: unknown, { signal }: { signal: AbortSignal }) => {
     const nowMs = clock.monotonicMs();
@@ -16,6 +16,7 @@ async function watch(untilMs: number, how: "hangs" | "refuses", seenUntilMs = 0)
     clock,
     pauseMs: 200,
     slowMs: 1_000,
+    readLinks: async () => [{ host: delayed, delayMs: 500 }],
     isSeenWorking: () => clock.monotonicMs() < seenUntilMs,
     onChange: ({ text }, agoMs) => changes.push(`${clock.monotonicMs() - agoMs} ${text}`),
     signal: stop.signal,
@@ -39,4 +40,11 @@ it.each([
 
 it("reads again only when nothing else shows that the API works", async () => {
   expect(await watch(10_000, "refuses", 7_000)).toEqual(["7000 stopped responding", "10000 is responding again"]);
+});
+
+it.each([
+  [10_000, ["5000 took 5.0 s to respond"]],
+  [13_000, ["5000 stopped responding", "13000 is responding again"]],
+])("waits longer behind a delay of the API server, which responds at %i ms", async (untilMs, expected) => {
+  expect(await watch(untilMs, "hangs", 0, "apiserver-1")).toEqual(expected);
 });

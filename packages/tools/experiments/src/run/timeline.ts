@@ -29,7 +29,9 @@ export async function watchLab(
   onChange: (change: Pick<TimelineEntry, "subject" | "text">, agoMs: number) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  void watchAPI({ client, clock, pauseMs: apiPauseMs, slowMs: apiSlowMs, onChange, signal });
+  const readLinks = async (): Promise<{ host: string; delayMs: number }[]> =>
+    (await lab.faults()).flatMap(({ fault }) => (fault.type === "delay" ? { host: fault.target, delayMs: fault.delayMs } : []));
+  void watchAPI({ client, clock, pauseMs: apiPauseMs, slowMs: apiSlowMs, readLinks, onChange, signal });
   try {
     for await (const { timeMs, subject, text } of lab.events({ sinceMs: clock.wallMs(), follow: true, signal }))
       if (isReaction(text)) onChange({ subject, text }, Math.max(0, clock.wallMs() - timeMs));

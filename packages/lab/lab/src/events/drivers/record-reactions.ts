@@ -8,7 +8,7 @@ import { type ApiClient, InformerFactory, type KubeObject, resources } from "@le
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
 import { isNodeReady } from "../../status/node-ready.js";
 import type { StoreStatus } from "../../status/store-status.js";
-import { watchAPI } from "../api-watch.js";
+import { type ReadLinks, watchAPI } from "../api-watch.js";
 import { changeOf, toldReasons } from "../cluster-events.js";
 import type { EventFeed } from "../event-feed.js";
 import { type Change, nodeChange, storeChanges } from "../status-changes.js";
@@ -29,6 +29,7 @@ export type ReadStores = (onRead: (name: string, status: StoreStatus) => void) =
 
 export interface RecordOptions {
   readonly readStores?: ReadStores;
+  readonly readLinks?: ReadLinks;
   readonly client: ApiClient;
   readonly clock: Clock;
   readonly events: EventFeed;
@@ -39,13 +40,13 @@ export interface RecordOptions {
 }
 
 /** Returns the function that stops. */
-export function recordAnswers({ readStores, client, clock, events, logs, isOwnNode }: RecordOptions): () => Promise<void> {
+export function recordAnswers({ readStores, readLinks, client, clock, events, logs, isOwnNode }: RecordOptions): () => Promise<void> {
   const record = ({ subject, text }: Change): void => void events.add(subject, text);
   const stopped = new AbortController();
   if (readStores !== undefined) watchStores(readStores, logs, record, stopped.signal);
   let renewedMs = Number.NEGATIVE_INFINITY;
   const isSeenWorking = (): boolean => clock.wallMs() - events.lastMs > quietMs && clock.monotonicMs() - renewedMs < renewalAgeMsMax;
-  const watching = watchAPI({ client, clock, pauseMs: lookMs, isSeenWorking, onChange: record, signal: stopped.signal });
+  const watching = watchAPI({ client, clock, pauseMs: lookMs, readLinks, isSeenWorking, onChange: record, signal: stopped.signal });
   const informers = new InformerFactory({ client, clock, random: new SystemRandom() });
   const selector = isOwnNode === undefined ? { labelSelector: "lenj.dev/pretend!=true" } : {};
   informers.informer<corev1.Node>(resources.nodes, { ...selector, transform: keepConditions }).addHandler({

@@ -44,7 +44,7 @@ export async function serveCompose(lab: Lab): Promise<void> {
   server.listener.on("connection", () => {
     idleChecks = 0;
   });
-  recordAnswers({ readStores: backend.readStores, client, clock, events });
+  recordAnswers({ readStores: backend.readStores, readLinks: async () => backend.network.faults.links, client, clock, events });
   const hasWork = async (): Promise<boolean> =>
     (service.knownFaults.length > 0 || service.isClearing) && (await backend.hasContainers().catch(() => true));
   while (!isStopped && idleChecks < idleChecksMax && existsSync(`${paths.state}/lab.json`)) {

@@ -3,10 +3,12 @@ import { existsSync, readdirSync } from "node:fs";
 import { type ApiClient, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Condition, LabStatus } from "../../../api/control.js";
+import type { ReadLinks } from "../../../events/api-watch.js";
 import type { ReadStores } from "../../../events/drivers/record-reactions.js";
 import { type Component, flagValue } from "../../../status/component-flags.js";
+import { allowanceMsOf } from "../../../status/delay-allowance.js";
 import { ConditionObserver } from "../../../status/drivers/conditions.js";
-import { allowanceMsOf, connectDirectly, probeMsMax } from "../../../status/drivers/probes.js";
+import { connectDirectly, probeMsMax } from "../../../status/drivers/probes.js";
 import { readPage } from "../../../status/drivers/read-page.js";
 import { isNodeReady } from "../../../status/node-ready.js";
 import { NodeZones } from "../../../status/node-zones.js";
@@ -31,6 +33,8 @@ export class StatusObserver {
   ) {
     this.conditions = new ConditionObserver(client, () => probeMsMax + this.#allowanceMs);
   }
+
+  readonly readLinks: ReadLinks = async () => this.supervisor.hosts.map(({ name }) => ({ ...this.supervisor.linkOf(name), host: name }));
 
   /** A component behind a slow link still works. */
   get #allowanceMs(): number {
