@@ -1,4 +1,11 @@
 import { execFileSync } from "node:child_process";
+import { readResidentBytes } from "./idle-memory.js";
+
+it("counts the memory that the process has allocated, and on Linux not its mapped files", () => {
+  const held = Buffer.alloc(64e6, 1);
+  expect(readResidentBytes()).toBeGreaterThan(held.length);
+  if (process.platform === "linux") expect(readResidentBytes()).toBeLessThan(process.memoryUsage.rss() - 1e6);
+});
 
 it("discards compiled code on request, and the code still runs", () => {
   const script = `

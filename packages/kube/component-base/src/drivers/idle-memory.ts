@@ -1,7 +1,9 @@
 // Returns a burst's memory to the kernel. V8 collects garbage only while a process allocates, and glibc keeps what is freed.
+import { readFileSync } from "node:fs";
 import type { EventLoopUtilization } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
+import { attempt } from "@lenj/base";
 import { codeFlushFlags } from "@lenj/base/v8-flags";
 import { ReleaseSchedule } from "../release-schedule.js";
 
@@ -26,13 +28,19 @@ async function watch(): Promise<void> {
   for (let before: EventLoopUtilization | undefined; ; before = performance.eventLoopUtilization()) {
     await sleep(sampleMs * (1 + Math.random()), undefined, { ref: false });
     const { utilization } = performance.eventLoopUtilization(before);
-    const release = schedule.plan({ atMs: performance.now(), utilization, residentBytes: process.memoryUsage.rss() });
+    const release = schedule.plan({ atMs: performance.now(), utilization, residentBytes: readResidentBytes() });
     if (release === undefined) continue;
     if (release === "code") await Promise.allSettled([...afterLongRest].map((letGo) => letGo()));
     if (process.memoryUsage().heapUsed < heapBytesMax) await collectGarbage(release === "code" ? codeFlushFlags : undefined);
     (await import("@lenj/syscalls/trim")).trimHeap();
-    schedule.onReleased(release, performance.now(), process.memoryUsage.rss());
+    schedule.onReleased(release, performance.now(), readResidentBytes());
   }
+}
+
+/** On Linux without mapped files: the kernel evicts pages of the Node.js binary at any time, which would hide the heap's growth. */
+export function readResidentBytes(): number {
+  const [, kibibytes] = /^RssAnon:\s+(\d+)/m.exec(attempt(() => readFileSync("/proc/self/status", "utf8")) ?? "") ?? [];
+  return kibibytes === undefined ? process.memoryUsage.rss() : Number(kibibytes) * 1_024;
 }
 
 /** Unlike `gc()`, this needs no flag, compacts the heap and shrinks the young generation. The session opens no port. */
