@@ -56,7 +56,7 @@ describeLab("API faults", () => {
       await lab.mustLenj("partition", "apiserver-1", "store-1");
       const status = (): Promise<string> => lab.mustLenj("status").catch(() => "");
       await eventually("the warning", async () => /apiserver-1 is not ready: .* readiness check/.test(await status()));
-      await eventually("its clients to be moved", async () => /Closing the connections/.test(await lab.mustLenj("logs", "balancer-1")));
+      await eventually("its clients to be moved", async () => /Closing the connections/.test(await reader.type("lenj logs balancer-1")));
       await lab.mustLenj("clear", "--all");
       await eventually("its end", async () => /^(?!.*is not ready).*apiserver-1/s.test(await status()));
     },
