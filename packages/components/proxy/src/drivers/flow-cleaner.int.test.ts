@@ -53,10 +53,12 @@ describeNeeding(["root", "ip", "nft", "conntrack"], "FlowCleaner", () => {
       });
       const answers = [await ask(300), await askByUDP(300)];
       spawnSync("nft", ["-f", "-"], { input: process.env.INCREMENT });
-      answers.push(await ask(300), await askByUDP(300));
+      // Recent kernels replace an unanswered TCP flow at the next connection, so asking again would not show that it is there.
+      const stale = () => spawnSync("conntrack", ["-L", "--reply-src", "10.244.1.9"], { encoding: "utf8" }).stdout.match(/^\\w+/gm)?.sort().join() ?? "none";
+      answers.push(await askByUDP(300), stale());
       const flows = new FlowCleaner(quiet);
       await flows.clean(new Map([["service", ${JSON.stringify(alive)}]]), []);
-      answers.push(await ask(2000), await askByUDP(2000));
+      answers.push(stale(), await ask(2000), await askByUDP(2000));
       console.log(JSON.stringify(answers));
       process.exit(0);`;
     const script = `
@@ -79,7 +81,7 @@ describeNeeding(["root", "ip", "nft", "conntrack"], "FlowCleaner", () => {
     };
     const result = spawnSync("unshare", ["--net", "sh", "-ec", script], { encoding: "utf8", env });
     expect({ answers: result.stdout.trim(), stderr: result.stderr }).toEqual({
-      answers: '["TIMEOUT","TIMEOUT","TIMEOUT","TIMEOUT","here","here"]',
+      answers: '["TIMEOUT","TIMEOUT","TIMEOUT","tcp,udp","none","here","here"]',
       stderr: "",
     });
   });
