@@ -1,4 +1,5 @@
-// docs/how-to/api-faults.md with kubectl under a service account's token, on a process lab with two api-servers.
+// docs/how-to/api-faults.md with kubectl under a service account's token, on a process lab with two api-servers
+// that refuse anonymous requests.
 // clients.e2e.test.ts and grpc-clients.e2e.test.ts cover informers, gRPC and the namespaces backend.
 import { once } from "node:events";
 import { copyFileSync, readFileSync } from "node:fs";
@@ -17,7 +18,8 @@ describeLab("API faults", () => {
   const list = ["-n", "shop", "get", "configmaps", "-o", "name"];
 
   beforeAll(async () => {
-    lab = await Lab.own("--backend", "process", "--nodes", "1", "--store-replicas", "1", "--apiservers", "2");
+    const closed = ["--component-arg", "apiserver:--anonymous-auth=false"];
+    lab = await Lab.own("--backend", "process", "--nodes", "1", "--store-replicas", "1", "--apiservers", "2", ...closed);
     reader = new Reader(lab);
     await lab.namespace("shop");
     await lab.must(["-n", "shop", "create", "serviceaccount", "operator"]);

@@ -128,6 +128,8 @@ export function balancerProcess(apiservers: number, paths: LabPaths): ProcessSpe
       `--ports=${apiserverPorts.rest},${apiserverPorts.grpc}`,
       `--servers=${ordinals(apiservers).map(apiserverAddress).join(",")}`,
       `--ca-file=${paths.pki}/ca.crt`,
+      `--cert-file=${paths.pki}/balancer.crt`,
+      `--key-file=${paths.pki}/balancer.key`,
     ],
   };
 }

@@ -1,7 +1,6 @@
 // Reads the journal of a control plane process over the lab's network.
 
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
 import { get, type IncomingMessage } from "node:http";
 import { connect, type Socket } from "node:net";
 import { json } from "node:stream/consumers";
@@ -10,6 +9,7 @@ import { type JournalPage, journalPath } from "@lenj/base/journal";
 import { connectInside } from "../../api/drivers/tunnels.js";
 import { unknownName } from "../../api/errors.js";
 import type { ServiceProxy } from "../../api/lab-client.js";
+import { readAdminCredentials } from "../../state/drivers/admin-credentials.js";
 import { apiserverPorts, controllerManagerAddress, schedulerAddress, storePorts } from "../../topology/addresses.js";
 import type { LabPaths } from "../../topology/config.js";
 
@@ -42,10 +42,7 @@ export async function readJournal({ paths, hosts, tunnel }: JournalNetwork, name
     if (socket.on("error", () => {}).connecting) await once(socket, "connect", { signal });
     // Their certificates may be self-signed, so they get no credentials.
     if (kind === "scheduler" || kind === "controller-manager") socket = await secure({ socket, rejectUnauthorized: false }, signal);
-    if (kind === "apiserver") {
-      const [ca, cert, key] = ["ca.crt", "admin.crt", "admin.key"].map((file) => readFileSync(`${paths.pki}/${file}`));
-      socket = await secure({ socket, host, ca, cert, key }, signal);
-    }
+    if (kind === "apiserver") socket = await secure({ socket, host, ...readAdminCredentials(paths) }, signal);
     const path = `${journalPath}?cursor=${encodeURIComponent(cursor)}`;
     // `once` and `json` report errors.
     const request = get({ host, port, path, signal, createConnection: () => socket }).on("error", () => {});

@@ -22,6 +22,9 @@ export interface BalancerOptions {
   readonly servers: readonly string[];
   /** PEM of who vouches for the servers. */
   readonly ca: string;
+  /** PEM of a client certificate and its key. Without them, `/readyz` is read anonymously. */
+  readonly cert?: string;
+  readonly key?: string;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -37,7 +40,7 @@ export class Balancer {
 
   private constructor(readonly options: BalancerOptions) {
     this.#backends = new Backends(options.servers);
-    this.#agent = new Agent({ keepAlive: true, ca: options.ca });
+    this.#agent = new Agent({ keepAlive: true, ca: options.ca, cert: options.cert, key: options.key });
     for (const server of options.servers) this.#sockets.set(server, new Set());
   }
 

@@ -119,6 +119,8 @@ function leaves(config: LabConfig): Leaf[] {
     { ...client("scheduler", "system:kube-scheduler"), ipAddresses: [schedulerAddress], usages: both },
     client("dns", "system:serviceaccount:kube-system:coredns", "system:serviceaccounts"),
     client("ingress", `system:serviceaccount:${ingressAccount.namespace}:${ingressAccount.name}`, "system:serviceaccounts"),
+    // Every authenticated user may read /readyz.
+    ...((config.apiservers ?? 1) > 1 ? [client("balancer", "lenj:balancer")] : []),
     ...nodesOf(config).flatMap(({ name, address }) => nodeLeaves(name, address)),
   ];
 }

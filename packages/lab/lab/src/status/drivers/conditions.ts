@@ -7,6 +7,7 @@ import { readFile } from "node:fs/promises";
 import { type ApiClient, type GroupVersionResource, resources } from "@lenj/client";
 import type { coordinationv1, corev1, discoveryv1 } from "@lenj/proto/k8s";
 import type { Condition } from "../../api/control.js";
+import type { AdminCredentials } from "../../state/drivers/admin-credentials.js";
 import { addressPlan, apiserverPorts } from "../../topology/addresses.js";
 import {
   type Component,
@@ -37,6 +38,8 @@ export interface LabView {
   /** Leaves out what depends on the user's objects, which a start cannot mend. */
   readonly isComponentsOnly?: boolean;
   readonly connect: Connect;
+  /** For API servers that refuse anonymous requests. Only a lab with several needs it. */
+  readonly readCredentials?: () => AdminCredentials;
   /** The end of what the component has logged since it was last started. */
   readLog(component: string): string | Promise<string>;
   /** Queries the DNS Service as a pod on that node would, and returns why it fails. Absent where a proxy starts only after that Service exists. */
@@ -169,12 +172,11 @@ export class ConditionObserver {
   }
 
   /** The load balancer hides an API server that is not ready, as long as another one is. */
-  async #observeReplica({ connect }: LabView, { name: subject, address, startedAtMs }: Component): Promise<Finding> {
-    const code = startedAtMs && (await probeHealth(connect, { address, port: apiserverPorts.rest }, "/readyz", true, this.timeoutMs()));
-    // Without anonymous access, it does not say.
-    const isReady = code === 200 || code === 401 || code === 403;
+  async #observeReplica({ connect, readCredentials }: LabView, { name: subject, address, startedAtMs }: Component): Promise<Finding> {
+    const endpoint = { address, port: apiserverPorts.rest };
+    const code = startedAtMs && (await probeHealth(connect, endpoint, "/readyz", readCredentials ?? true, this.timeoutMs()));
     const problem = `${subject} is not ready: it ${code === undefined ? "does not respond to" : "fails"} its readiness check, which includes the store`;
-    return { type: "APIServer", subject, isOptional: true, problem: isReady ? undefined : problem };
+    return { type: "APIServer", subject, isOptional: true, problem: code === 200 ? undefined : problem };
   }
 
   /** A joined node has no control plane, and sees only itself. */

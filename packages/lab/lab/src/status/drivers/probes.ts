@@ -4,6 +4,7 @@ import { get, type IncomingMessage } from "node:http";
 import { connect, type Socket } from "node:net";
 import { secure } from "@lenj/base";
 import packet from "dns-packet";
+import type { AdminCredentials } from "../../state/drivers/admin-credentials.js";
 import type { Endpoint } from "../component-flags.js";
 
 export const probeMsMax = 2_000;
@@ -38,16 +39,16 @@ async function probe<T>(
   }
 }
 
-/** The HTTP status code of a health check. The request has no credentials, so the certificate may be self-signed. */
+/** The HTTP status code of a health check. The request holds no secret, so the server's certificate may be self-signed. */
 export function probeHealth(
   open: Connect,
   endpoint: Endpoint,
   path: string,
-  isSecure: boolean,
+  tls: boolean | (() => AdminCredentials),
   timeoutMs = probeMsMax,
 ): Promise<number | undefined> {
   return probe(open, endpoint, timeoutMs, async (socket, signal) => {
-    const connection = isSecure ? await secure({ socket, rejectUnauthorized: false }, signal) : socket;
+    const connection = tls ? await secure({ socket, ...(tls !== true && tls()), rejectUnauthorized: false }, signal) : socket;
     const createConnection = (): Socket => connection;
     const request = get({ host: endpoint.address, port: endpoint.port, path, signal, createConnection }).on("error", () => {});
     const [response] = (await once(request, "response")) as [IncomingMessage];

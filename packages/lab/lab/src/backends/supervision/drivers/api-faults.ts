@@ -4,7 +4,6 @@
 // A2. A supervisor gives them to an api-server as a flag, so it serves no request without them. Counting the hits sends them again.
 // A3. A change succeeds when every api-server that has a process has confirmed it.
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { request } from "node:https";
 import { text } from "node:stream/consumers";
@@ -22,6 +21,7 @@ import {
   settingOf,
 } from "@lenj/faults";
 import { LabError } from "../../../api/errors.js";
+import { readAdminCredentials } from "../../../state/drivers/admin-credentials.js";
 import type { LabPaths } from "../../../topology/config.js";
 import { type HitCounters, type ObjectFaultHandler, type ObjectFaultHandlers, PartialChangeError } from "../../backend.js";
 
@@ -139,15 +139,9 @@ async function countOnEach(servers: readonly ApiServer[], count: (server: ApiSer
 }
 
 /** A PUT if there is a body, and otherwise a GET. */
-async function call(
-  { pki }: LabPaths,
-  { address }: ApiServer,
-  path: string,
-  body: string | undefined,
-  signal: AbortSignal,
-): Promise<string> {
-  const [ca, cert, key] = ["ca.crt", "admin.crt", "admin.key"].map((file) => readFileSync(`${pki}/${file}`));
-  const sent = request(`https://${address}${path}`, { method: body === undefined ? "GET" : "PUT", agent: false, ca, cert, key, signal });
+async function call(paths: LabPaths, { address }: ApiServer, path: string, body: string | undefined, signal: AbortSignal): Promise<string> {
+  const method = body === undefined ? "GET" : "PUT";
+  const sent = request(`https://${address}${path}`, { method, agent: false, ...readAdminCredentials(paths), signal });
   // `once` and `text` report errors.
   sent.on("error", () => {}).end(body);
   const [response] = (await once(sent, "response")) as [IncomingMessage];

@@ -5,6 +5,7 @@ import type { corev1 } from "@lenj/proto/k8s";
 import type { Condition, LabStatus } from "../../../api/control.js";
 import type { ReadLinks } from "../../../events/api-watch.js";
 import type { ReadStores } from "../../../events/drivers/record-reactions.js";
+import { readAdminCredentials } from "../../../state/drivers/admin-credentials.js";
 import { type Component, flagValue } from "../../../status/component-flags.js";
 import { allowanceMsOf } from "../../../status/delay-allowance.js";
 import { ConditionObserver } from "../../../status/drivers/conditions.js";
@@ -95,6 +96,7 @@ export class StatusObserver {
       optionalNodes: progress.phase === "ready" ? groupNodes : [],
       // A status does not wait for what is known to time out.
       connect: (to, signal) => (supervisor.isIsolated(to.address) ? Promise.reject(new Error("partitioned")) : connectDirectly(to, signal)),
+      readCredentials: () => readAdminCredentials(supervisor.paths),
       readLog: (name) => supervisor.process(name).readLog(name),
       probeDNSService: async (node, name) =>
         this.#hasNoDNS(components)

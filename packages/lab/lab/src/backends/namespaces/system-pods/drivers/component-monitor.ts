@@ -3,8 +3,10 @@ import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "@lenj/base";
 import type { SystemPodState } from "@lenj/kubelet/system-pods";
+import { readAdminCredentials } from "../../../../state/drivers/admin-credentials.js";
 import { type Component, healthEndpointOf } from "../../../../status/component-flags.js";
 import { connectDirectly, probeHealth } from "../../../../status/drivers/probes.js";
+import type { LabPaths } from "../../../../topology/config.js";
 import type { ProcessSpec } from "../../../../topology/spec.js";
 
 /** Kubernetes' defaults for a probe. One that has failed is repeated sooner. */
@@ -25,6 +27,7 @@ export class ComponentMonitor {
   constructor(
     private readonly component: Component,
     private readonly spec: ProcessSpec,
+    private readonly paths: LabPaths,
   ) {}
 
   /** Why it is not ready. */
@@ -63,7 +66,8 @@ export class ComponentMonitor {
     const endpoint = hasReadyz ? { address, port: Number(this.spec.health.split(":")[1]) } : healthEndpointOf(this.component);
     if (endpoint === undefined) return undefined;
     const path = hasReadyz ? "/readyz" : "/healthz";
-    const code = await probeHealth(connectDirectly, endpoint, path, !["store", "dns", "proxy"].includes(kind));
+    const tls = kind === "apiserver" ? () => readAdminCredentials(this.paths) : !["store", "dns", "proxy"].includes(kind);
+    const code = await probeHealth(connectDirectly, endpoint, path, tls);
     // A server that refuses anonymous requests, or lacks that path, has at least responded.
     if (code !== undefined && code < 500) return undefined;
     return `${address}:${endpoint.port}${path} ${code === undefined ? "is not responding" : `returned status ${code}`}`;

@@ -94,7 +94,7 @@ export class SystemPodServer {
       return process.phase === "backoff" && process.record.quickDeaths > 0 ? { ...state, waiting } : state;
     }
     if (this.#monitors.get(spec.name)?.runID !== run.id)
-      this.#monitors.set(spec.name, { runID: run.id, monitor: new ComponentMonitor(component, spec) });
+      this.#monitors.set(spec.name, { runID: run.id, monitor: new ComponentMonitor(component, spec, this.supervisor.paths) });
     const [monitor, pid] = [this.#monitors.get(spec.name)?.monitor, process.pid()];
     const usage = pid === undefined ? undefined : monitor?.observeUsage(pid, process.startedAtWallMs);
     const problem = process.phase === "paused" ? `${name} is paused: \`lenj resume ${name}\`` : await monitor?.observeProblem();
