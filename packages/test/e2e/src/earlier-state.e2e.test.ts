@@ -82,6 +82,41 @@ describeLab("a lab's state", () => {
     }
   }, 400_000);
 
+  it("of format 4 comes up with its settings, unpacked layers and checksummed snapshot, which can be forked and rewound to", async () => {
+    const lab = unpack(4);
+    const fork = new Lab(`${lab.state}-fork`);
+    const mounted = { name: "reader", image: "lenj.local/web:1", volumeMounts: [{ name: "data", mountPath: "/data" }] };
+    const spec = { containers: [mounted], volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data-db-0" } }] };
+    const file = async (from: Lab): Promise<string> => {
+      await from.must(["run", "reader", `--image=${mounted.image}`, `--overrides=${JSON.stringify({ spec })}`]);
+      return eventually("the reader", () => from.must(["exec", "reader", "--", "cat", "/data/file"]), 120_000);
+    };
+    try {
+      await lab.up();
+      expect((await lab.get<{ data: object }>("configmap", "kept")).data).toEqual({ colour: "blue" });
+      expect((await lab.get<{ data: object }>("secret", "hidden")).data).toEqual({ word: Buffer.from("open").toString("base64") });
+      expect(JSON.parse(await lab.must(["get", "--raw", "/version"]))).toMatchObject({ emulationMinor: "35" });
+      expect((await lab.processes()).map(({ name }) => name)).toContain("apiserver-2");
+      expect(await file(lab)).toBe("later\n");
+      // The registry no longer has db-0's image, so only the unpacked layer can provide it.
+      await lab.mustLenj("image", "remove", "example.com/loaded:1");
+      await lab.must(["delete", "pod", "db-0"]);
+      const containerID = ["get", "pod", "db-0", "--output=jsonpath={.status.containerStatuses[0].containerID}"];
+      await eventually("a container of db-0", () => lab.must(containerID), 120_000);
+      await lab.mustLenj("fork", "earlier", "--state", fork.state);
+      expect(await file(fork)).toBe("earlier\n");
+      await fork.mustLenj("down", "--purge");
+      await lab.mustLenj("rewind", "earlier");
+      expect(await file(lab)).toBe("earlier\n");
+      expect(await lab.must(["get", "configmap", "later", "--ignore-not-found"])).toBe("");
+      await lab.mustLenj("down", "--purge");
+      expect(existsSync(lab.state)).toBe(false);
+    } finally {
+      await fork.down();
+      await lab.down();
+    }
+  }, 400_000);
+
   it("that a power cut has emptied keeps its data if the user follows the messages", async () => {
     const lab = unpack(3);
     const pki = readdirSync(`${lab.state}/pki`, { recursive: true }).flatMap((name) => (name === "etcd" ? [] : `pki/${name}`));
