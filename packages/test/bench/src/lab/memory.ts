@@ -1,5 +1,6 @@
 // Whether a lab returns the memory of a load, and whether it stays level under a long one.
 import { setTimeout as sleep } from "node:timers/promises";
+import { eventually } from "@lenj/base/testing";
 import { median } from "../store/load.js";
 import type { BenchLab } from "./bench-lab.js";
 import { runLoadRound } from "./load.js";
@@ -12,11 +13,13 @@ const idleMs = 300_000;
 /** A killed API server is back within it. */
 const restartMs = 15_000;
 
-/** Throws Error unless the lab is ready: processes that have died take no memory. */
-function megabytesOf(lab: BenchLab): number {
-  const bytes = memoryOf(lab.pids());
-  lab.lenj("status");
-  return bytes / 1e6;
+/** Only a sample of a ready lab counts: processes that have died take no memory. */
+function megabytesOf(lab: BenchLab): Promise<number> {
+  return eventually("the lab to be ready", () => {
+    const bytes = memoryOf(lab.pids());
+    lab.lenj("status");
+    return bytes / 1e6;
+  });
 }
 
 export async function measureAfterLoad(lab: BenchLab, rounds: number): Promise<void> {
@@ -24,11 +27,11 @@ export async function measureAfterLoad(lab: BenchLab, rounds: number): Promise<v
   while (samples.length < rounds)
     await lab.use(async () => {
       await sleep(settleMs);
-      const before = megabytesOf(lab);
+      const before = await megabytesOf(lab);
       for (let round = 0; round < loadRounds; round += 1) await runLoadRound(lab.kubeconfig, round);
-      const loaded = megabytesOf(lab);
+      const loaded = await megabytesOf(lab);
       await sleep(idleMs);
-      samples.push({ before, loaded, after: megabytesOf(lab) });
+      samples.push({ before, loaded, after: await megabytesOf(lab) });
     });
   for (const [when, key] of [
     ["before a load", "before"],
@@ -49,7 +52,7 @@ export async function measureSoak(lab: BenchLab, rounds: number, periodMs: numbe
         await runLoadRound(lab.kubeconfig, half * rounds + round);
         if (half === 1) lab.lenj("kill", "apiserver-1");
         await Promise.all([next, sleep(restartMs)]);
-        samples.push(megabytesOf(lab));
+        samples.push(await megabytesOf(lab));
       }
       console.log(`${name}, MB by round: ${samples.map(Math.round).join(" ")}`);
       // In the first third, the store's history and V8's compiled code still grow.

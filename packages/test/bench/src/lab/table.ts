@@ -9,7 +9,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { parseYAML } from "@lenj/apimachinery/yaml";
 import { lenjPath } from "@lenj/base/installation";
 import { createApiClient, type KubeObject, loadKubeconfig, resources } from "@lenj/client";
-import { type FlagValues, intFlag, stringFlag } from "@lenj/component-base";
+import { type FlagValues, floatFlag, intFlag, stringFlag } from "@lenj/component-base";
 import type { appsv1 } from "@lenj/proto/k8s";
 import { etcdFlag, missing, namesFlag, readFlags } from "../read-flags.js";
 import { runCheckPerf } from "../store/check-perf.js";
@@ -45,7 +45,7 @@ const flags = {
   rounds: intFlag("Number of measurements of each row", 3),
   idle: intFlag("Seconds of each measurement of the idle lab", 30),
   "soak-minutes": intFlag("Duration of the soak", 180),
-  "soak-speed": intFlag("Rounds of load in each minute of the soak", 1),
+  "soak-speed": floatFlag("Rounds of load in each minute of the soak", 1),
   lenj: stringFlag("The lenj command to measure, such as node_modules/.bin/lenj of an installed package; default: this checkout's"),
   upstream: stringFlag("Directory with kube-apiserver, kube-scheduler and kube-controller-manager; without it only Lenj is measured"),
   etcd: etcdFlag,
@@ -79,7 +79,7 @@ export async function benchLab(argv: readonly string[]): Promise<void> {
     if (only.includes("check-perf")) await measureCheckPerf(lab, rounds);
     if (only.includes("handshakes")) await measureHandshakes(lab, rounds);
     if (only.includes("after-load")) await measureAfterLoad(lab, rounds);
-    if (only.includes("soak")) await measureSoak(lab, values.soakMinutes * values.soakSpeed, 60_000 / values.soakSpeed);
+    if (only.includes("soak")) await measureSoak(lab, Math.round(values.soakMinutes * values.soakSpeed), 60_000 / values.soakSpeed);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
