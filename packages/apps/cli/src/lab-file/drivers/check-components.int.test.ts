@@ -1,7 +1,7 @@
 import { checkComponents } from "./check-components.js";
 
-it("keeps the remembered settings of a node that was removed, but refuses new ones", () => {
-  const components = { "node-2/kubelet": { args: ["--node-labels=a=b"] } };
+it.each(["node-2/kubelet", "apiserver-2"])("keeps the remembered settings of %s after its removal, but refuses new ones", (name) => {
+  const components = { [name]: { args: ["--v=4"] } };
   expect(checkComponents(components, [], components)).toEqual(components);
   expect(() => checkComponents(components, [])).toThrow("the lab has no such process");
 });

@@ -42,13 +42,13 @@ export function describeIgnoredFlags(components: Components): string[] {
 
 /**
  * Throws Error for the first problem. Returns the settings with the `omittedFlags` of today's configuration files.
- * What is `remembered` for a node that has been removed stays, in case the node returns.
+ * What is `remembered` for a node or replica that has been removed stays, in case it returns.
  */
 export function checkComponents(components: Components, processes: readonly ProcessSpec[], remembered: Components = {}): Components {
   const check = ([name, settings]: [string, ComponentSettings]): [string, ComponentSettings] => {
     try {
       const matching = processes.filter((spec) => spec.name === name || spec.kind === name);
-      if (matching.length === 0 && name.includes("/") && isDeepStrictEqual(settings, remembered[name])) return [name, settings];
+      if (matching.length === 0 && /\/|-\d+$/.test(name) && isDeepStrictEqual(settings, remembered[name])) return [name, settings];
       return [name, checkComponent(name, settings, matching, processes)];
     } catch (error) {
       const hint =
