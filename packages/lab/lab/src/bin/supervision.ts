@@ -29,7 +29,8 @@ export class Supervision {
     try {
       await steps();
       this.progress.ready();
-      this.events.add("lab", "is ready");
+      // Whether it is ready also depends on the user's objects, which only a status observes.
+      this.events.add("lab", "has started");
     } catch (error) {
       if (this.stop.signal.aborted) return;
       logger.error(`${subject} failed to start`, { error });
