@@ -350,6 +350,15 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     await eventually("the garbage collector to fail", async () => /garbage.collector.*default\/child/.test(await lab.status()));
     expect((await restart(file)).code).toBe(0);
     await lab.must(["get", "secret/owner", "configmap/child"]);
+
+    await lab.mustLenj("down");
+    for (const server of ["apiserver-1", "apiserver-2"]) {
+      const keys = [`apiserver-1:--encryption-provider-config=${file}`, `apiserver-2:--encryption-provider-config=${file}`];
+      const settings = keys.map((key) => `--component-arg=${key.startsWith(server) ? key.replace(file, "") : key}`);
+      expect(await lab.mustLenj("up", "--apiservers=2", ...settings)).toContain(`only through ${server}: the api-server cannot read`);
+      await lab.mustLenj("down");
+    }
+    await lab.up("--apiservers=1");
   });
 
   it("removes the nodes that it no longer has", async () => {

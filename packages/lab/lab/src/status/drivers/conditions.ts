@@ -7,8 +7,7 @@ import { readFile } from "node:fs/promises";
 import { type ApiClient, type GroupVersionResource, resources } from "@lenj/client";
 import type { coordinationv1, corev1, discoveryv1 } from "@lenj/proto/k8s";
 import type { Condition } from "../../api/control.js";
-import type { AdminCredentials } from "../../state/drivers/admin-credentials.js";
-import { addressPlan, apiserverPorts } from "../../topology/addresses.js";
+import { addressPlan } from "../../topology/addresses.js";
 import {
   type Component,
   type ConfigFile,
@@ -19,16 +18,15 @@ import {
   isWrittenSince,
   leaseOf,
 } from "../component-flags.js";
+import type { Finding } from "../findings.js";
 import { lastError } from "../log-errors.js";
-import { clusterDomainOf, findClosedNodes, findNodeObstacle, findSettingObstacles, usesEndpointSliceAccount } from "../pod-obstacles.js";
+import { clusterDomainOf, findClosedNodes, findNodeObstacle, findSettingObstacles } from "../pod-obstacles.js";
 import { RecentProbes } from "../recent-probes.js";
-import { AdmissionObserver, bindPods, createEndpointSlices, watchPermissionsOf } from "./pod-admission.js";
-import { type Connect, probeDNS, probeHealth, probeMsMax } from "./probes.js";
+import { ApiServerObserver, type ApiServerView } from "./api-servers.js";
+import { probeDNS, probeHealth, probeMsMax } from "./probes.js";
 
 /** What a backend knows about its lab at one moment. */
-export interface LabView {
-  /** Those of a node are named "NODE/kubelet" and "NODE/proxy". Leave out nodes that are powered off. */
-  readonly components: readonly Component[];
+export interface LabView extends ApiServerView {
   /** The Node objects; undefined if the api-server does not respond. */
   readonly nodes: Promise<readonly corev1.Node[] | undefined>;
   /** Nodes that the lab does not need in order to be ready. */
@@ -37,22 +35,10 @@ export interface LabView {
   readonly hasOtherNodes?: boolean;
   /** Leaves out what depends on the user's objects, which a start cannot mend. */
   readonly isComponentsOnly?: boolean;
-  readonly connect: Connect;
-  /** For API servers that refuse anonymous requests. Only a lab with several needs it. */
-  readonly readCredentials?: () => AdminCredentials;
-  /** The end of what the component has logged since it was last started. */
-  readLog(component: string): string | Promise<string>;
   /** Queries the DNS Service as a pod on that node would, and returns why it fails. Absent where a proxy starts only after that Service exists. */
   readonly probeDNSService?: (node: string, name: string) => Promise<string | undefined>;
   /** Describes the network faults between a node and the DNS servers; empty if there are none. */
   readonly dnsFaultsOf?: (node: string) => string;
-}
-
-interface Finding extends Pick<Condition, "type" | "subject" | "isOptional"> {
-  /** Undefined if the condition is met. */
-  readonly problem: string | undefined;
-  /** The component whose log explains the problem. Default: the subject. */
-  readonly culprit?: string;
 }
 
 const podPrerequisites = [
@@ -85,7 +71,7 @@ export class ConditionObserver {
   /** Since when each condition has been met, or was last. */
   readonly #met = new Map<string, { readonly sinceMs: number; readonly isMet: boolean }>();
   readonly #files = new Map<string, { readonly startedAtMs: number | undefined; readonly file: Promise<ConfigFile> }>();
-  readonly #admission: AdmissionObserver;
+  readonly #servers: ApiServerObserver;
   readonly #queries = new RecentProbes(() => performance.now());
 
   /** The DNS Service as last read. A query that reached an earlier version of it proves nothing. */
@@ -96,7 +82,7 @@ export class ConditionObserver {
     private readonly client: ApiClient,
     private readonly timeoutMs: () => number = () => probeMsMax,
   ) {
-    this.#admission = new AdmissionObserver(client, timeoutMs);
+    this.#servers = new ApiServerObserver(client, timeoutMs);
   }
 
   /** Empty if the api-server does not respond. */
@@ -106,13 +92,10 @@ export class ConditionObserver {
     const dns = this.#observeDNS(view, of("dns"));
     const findings = await Promise.all([
       ...[...of("controller-manager"), ...of("scheduler")].map((component) => this.#observeLeader(view, component)),
-      view.isComponentsOnly === true || of("apiserver").length < 2
-        ? []
-        : Promise.all(of("apiserver").map((one) => this.#observeReplica(view, one))),
       manager === undefined ? [] : this.#observePrerequisites(manager),
       view.nodes.then((nodes = []) => view.components.filter(isKubelet).flatMap((kubelet) => this.#judgeNode(kubelet, nodes, manager))),
       view.isComponentsOnly === true ? [] : this.#observeObstacles(view, of("scheduler").length > 0),
-      view.isComponentsOnly === true || manager === undefined ? [] : this.#observeStoredObjects(),
+      view.isComponentsOnly === true ? [] : this.#servers.observe(view),
       dns,
       ...of("proxy").map((proxy) => this.#observeProxy(view, proxy, dns)),
     ]);
@@ -171,37 +154,14 @@ export class ConditionObserver {
     return finding(code === 200 ? undefined : code === undefined ? "is not responding" : "fails its readiness check");
   }
 
-  /** The load balancer hides an API server that is not ready, as long as another one is. */
-  async #observeReplica({ connect, readCredentials }: LabView, { name: subject, address, startedAtMs }: Component): Promise<Finding> {
-    const endpoint = { address, port: apiserverPorts.rest };
-    const code = startedAtMs && (await probeHealth(connect, endpoint, "/readyz", readCredentials ?? true, this.timeoutMs()));
-    const problem = `${subject} is not ready: it ${code === undefined ? "does not respond to" : "fails"} its readiness check, which includes the store`;
-    return { type: "APIServer", subject, isOptional: true, problem: code === 200 ? undefined : problem };
-  }
-
   /** A joined node has no control plane, and sees only itself. */
   async #observeObstacles(view: LabView, hasControlPlane: boolean): Promise<Finding[]> {
     const { components, nodes, hasOtherNodes = false } = view;
     const configured = await Promise.all(components.map(async (component) => ({ ...component, file: await this.#fileOf(component) })));
     const settings = findSettingObstacles(configured).map((problem) => ({ type: "Settings", subject: "lab", problem, isOptional: true }));
     if (!hasControlPlane) return settings;
-    const manager = components.find(({ kind }) => kind === "controller-manager");
-    const watches = watchPermissionsOf(components.map(({ kind }) => kind)).map(async (permission) => ({
-      type: "Permission",
-      subject: `${permission.user} ${permission.action}`,
-      problem: await this.#admission.observePermission(permission),
-    }));
-    const [binding, admission, endpoints] = await Promise.all([
-      this.#admission.observePermission(bindPods),
-      this.#observeAdmission(view),
-      manager !== undefined && usesEndpointSliceAccount(manager) ? this.#admission.observePermission(createEndpointSlices) : undefined,
-    ]);
     return [
       ...settings,
-      { type: "Scheduler", subject: bindPods.user, problem: binding },
-      { type: "Controllers", subject: createEndpointSlices.user, problem: endpoints },
-      admission,
-      ...(await Promise.all(watches)),
       { type: "Schedulable", subject: "lab", problem: undefined, ...findNodeObstacle((await nodes) ?? [], hasOtherNodes) },
       ...findClosedNodes((await nodes) ?? []).map(([node, problem]) => ({
         type: "Schedulable",
@@ -210,29 +170,6 @@ export class ConditionObserver {
         isOptional: true,
       })),
     ];
-  }
-
-  /** A denial of Lenj's own request is a warning, until the scheduler is denied too. */
-  async #observeAdmission(view: LabView): Promise<Finding> {
-    const { text, isDenial = false } = (await this.#admission.observeWrites()) ?? {};
-    const scheduler = isDenial ? view.components.find(({ kind }) => kind === "scheduler") : undefined;
-    const failure = scheduler && lastError(await view.readLog(scheduler.name))?.text;
-    const isConfirmed = failure !== undefined && /bind.* denied /i.test(failure) && text?.includes(" bound ") === true;
-    const problem = isConfirmed ? `the scheduler cannot bind pods: ${failure}` : text;
-    return { type: "Admission", subject: "lab", problem, ...(isDenial && !isConfirmed && { isOptional: true }) };
-  }
-
-  /** These are the resources that users encrypt. */
-  async #observeStoredObjects(): Promise<Finding[]> {
-    const options = { limit: 1, signal: AbortSignal.timeout(this.timeoutMs()) };
-    const lists = await Promise.allSettled([resources.secrets, resources.configMaps].map((one) => this.client.list<object>(one, options)));
-    const [found] = lists.flatMap(
-      (list) => (list.status === "rejected" && /cannot read the stored object.*/.exec(String(list.reason))) || [],
-    );
-    // Other conditions report an api-server that does not respond.
-    if (found === undefined && lists.some(({ status }) => status === "rejected")) return [];
-    const advice = "Restart with the --encryption-provider-config that wrote it, or delete it with `etcdctl del` (see `lenj env`)";
-    return [{ type: "Storage", subject: "lab", problem: found && `the api-server ${found}. ${advice}` }];
   }
 
   #observePrerequisites(manager: Component): Promise<Finding[]> {
