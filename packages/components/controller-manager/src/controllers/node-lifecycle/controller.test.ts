@@ -1,6 +1,6 @@
-import { resources } from "@lenj/client";
+import { type ApiClient, resources } from "@lenj/client";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
-import { startTestCluster, type TestCluster } from "../../testing/test-cluster.js";
+import { startTestCluster, type TestCluster, type TestClusterOptions } from "../../testing/test-cluster.js";
 import { createNodeLifecycleController } from "./controller.js";
 
 const names = (count: number): string[] => Array.from({ length: count }, (_, at) => `n${at}`);
@@ -21,8 +21,9 @@ const lease = (name: string): coordinationv1.Lease => ({
   spec: { renewTime: "2026-01-01T00:00:00.000000Z" },
 });
 
-async function start(zones: Record<string, string>): Promise<TestCluster> {
+async function start(zones: Record<string, string>, options: Partial<TestClusterOptions> = {}): Promise<TestCluster> {
   return startTestCluster({
+    ...options,
     controllers: [createNodeLifecycleController],
     seed: async (client) => {
       for (const [name, zone] of Object.entries(zones)) {
@@ -72,8 +73,15 @@ describe("node lifecycle controller", () => {
     await cluster.close();
   });
 
-  it("marks the pods of a silent node as not ready", async () => {
-    const cluster = await start({ n0: "a", n1: "a" });
+  it("marks the pods of a silent node as not ready, and says so only once it has", async () => {
+    let isCutOff = true;
+    const between = (client: ApiClient): ApiClient =>
+      new Proxy(client, {
+        get: (target, verb: "patch") =>
+          verb === "patch" && isCutOff ? () => Promise.reject(new Error("connection refused")) : target[verb].bind(target),
+      });
+    const cluster = await start({ n0: "a", n1: "a" }, { between });
+    const told = () => cluster.client.objects<corev1.Event>(resources.events).filter(({ message }) => message === "Node is not ready");
     await cluster.client.seed(resources.pods, {
       apiVersion: "v1",
       kind: "Pod",
@@ -82,6 +90,10 @@ describe("node lifecycle controller", () => {
       status: { phase: "Running", conditions: [{ type: "Ready", status: "True" }] },
     } as corev1.Pod);
     await live(cluster, ["n1"], 70);
+    expect([unready(cluster), told()]).toEqual([[], []]);
+    isCutOff = false;
+    await live(cluster, ["n1"], 70);
+    expect(told()).toMatchObject([{ involvedObject: { name: "p" } }]);
     expect(cluster.client.objects<corev1.Pod>(resources.pods)[0]?.status?.conditions).toMatchObject([{ type: "Ready", status: "False" }]);
     await cluster.close();
   });

@@ -41,7 +41,8 @@ export function planNodeWrites({ object: node, isSilent, evictions, pods, nowMs 
   const stillReady = isReady ? [] : pods.filter((pod) => readyCondition(pod)?.status === "True");
   return {
     actions: [...actions, ...stillReady.map((pod) => markNotReady(pod, now))],
-    events: stillReady.map(
+    // While the API server is unreachable, every node seems silent.
+    outcomeEvents: stillReady.map(
       (object): PlannedEvent => ({
         about: { object, apiVersion: "v1", kind: "Pod" },
         type: "Warning",
