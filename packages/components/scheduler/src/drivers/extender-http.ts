@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { Agent as PlainAgent, request as requestPlain } from "node:http";
 import { Agent, request as requestSecure } from "node:https";
-import { defined, fetchText } from "@lenj/base";
+import { defined, fetchText, keptConnections } from "@lenj/base";
 import type { ExtenderSettings, PEM } from "@lenj/scheduler-framework/config";
 import type { ExtenderTransport } from "../scheduling/extender.js";
 
@@ -16,12 +16,12 @@ const readPEM = (pem: PEM | undefined): string | undefined =>
 export function createExtenderTransport({ urlPrefix, tls, timeoutMs }: ExtenderSettings): ExtenderTransport {
   const [ca, cert, key] = [readPEM(tls.ca), readPEM(tls.cert), readPEM(tls.key)];
   const secure = new Agent({
-    keepAlive: true,
+    ...keptConnections,
     rejectUnauthorized: !tls.insecure,
     ...(tls.serverName !== "" && { servername: tls.serverName }),
     ...defined({ ca, cert, key }),
   });
-  const plain = new PlainAgent({ keepAlive: true });
+  const plain = new PlainAgent(keptConnections);
   const prefix = urlPrefix.replace(/\/+$/, "");
   return async (verb, body) => {
     const url = new URL(`${prefix}/${verb}`);

@@ -20,6 +20,12 @@ export async function readWhole(source: AsyncIterable<Buffer>, bytesMax: number,
   return whole;
 }
 
+/**
+ * Options for an HTTP agent. Only with a timeout does Node.js heed a server's `Keep-Alive: timeout`, and drop an idle connection before the
+ * server does. Otherwise a request can cross the server's close. The timeout is that of Go's clients, and ends no request.
+ */
+export const keptConnections = { keepAlive: true, timeout: 90_000 } as const;
+
 /** Ends `request` with `body`, and reads the response. */
 export function fetchText(request: ClientRequest, bytesMax: number, body?: string): Promise<{ code: number; text: string }> {
   const tooLarge = (): Error => new Error(`the response is larger than ${bytesMax} bytes`);

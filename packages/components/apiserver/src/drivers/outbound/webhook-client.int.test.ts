@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { createServer, type Server } from "node:https";
 import type { AddressInfo } from "node:net";
 import { createSelfSigned } from "@lenj/component-base/pki";
@@ -17,10 +18,12 @@ beforeAll(async () => {
     request.on("data", (chunk: Buffer) => chunks.push(chunk));
     request.on("end", () => {
       if (request.url === "/slow") return;
+      if (request.url === "/brief") response.setHeader("connection", "keep-alive").setHeader("keep-alive", "timeout=2");
       response.statusCode = request.url === "/broken" ? 500 : 200;
       response.end(request.url === "/broken" ? "out of order" : Buffer.concat(chunks));
     });
   });
+  server.keepAliveTimeout = 0;
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
 });
@@ -33,6 +36,12 @@ afterAll(async () => {
 describe("WebhookClient", () => {
   it("posts a body and reads the answer, with long integers exact", async () => {
     expect(await client.call({ url, caBundle }, { count: 9007199254740993n }, { timeoutMs: 10_000 })).toEqual({ count: 9007199254740993n });
+  });
+
+  it("closes an idle connection itself if the server says that it will", async () => {
+    const closed = once(server, "request").then(([request]) => once(request.socket, "close"));
+    await client.call({ url: `${url}/brief`, caBundle }, {}, { timeoutMs: 10_000 });
+    expect(await closed).toEqual([false]);
   });
 
   it("believes the given authority alone", async () => {

@@ -7,7 +7,7 @@ import { Agent, request as httpsRequest } from "node:https";
 import { posix } from "node:path";
 import { newGenericServerResponse } from "@lenj/apimachinery";
 import { parseExactJSON, stringifyExactJSON } from "@lenj/apimachinery/schema";
-import { fetchText } from "@lenj/base";
+import { fetchText, keptConnections } from "@lenj/base";
 import type { ClientRequest } from "@lenj/component-base";
 import type { ObjectReader } from "../../auth/ports.js";
 import type { WebhookCaller, WebhookTarget } from "../../core/webhook.js";
@@ -28,7 +28,7 @@ interface Address {
 
 export class WebhookClient implements WebhookCaller {
   readonly #reader: ObjectReader | undefined;
-  readonly #agent = new Agent({ keepAlive: true, maxSockets: connectionsPerHostMax });
+  readonly #agent = new Agent({ ...keptConnections, maxSockets: connectionsPerHostMax });
 
   /** Without a reader it finds URLs, but no services. */
   constructor(
