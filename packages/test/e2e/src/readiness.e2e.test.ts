@@ -347,6 +347,7 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
       code: 1,
       stderr: expect.stringContaining("/registry/secrets/default/owner: it is encrypted"),
     });
+    expect((await lab.mustLenj("events")).split(/ lab +starts/).at(-1)).not.toMatch(/ lab +is ready/);
     await eventually("the garbage collector to fail", async () => /garbage.collector.*default\/child/.test(await lab.status()));
     expect((await restart(file)).code).toBe(0);
     await lab.must(["get", "secret/owner", "configmap/child"]);

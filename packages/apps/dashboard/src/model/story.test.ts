@@ -5,7 +5,7 @@ import { formatDistance, kindOf, tellStory } from "./story.js";
 const record = `2026-01-01T10:00:00.000Z  lab                   starts
 2026-01-01T10:00:01.000Z  store-1               started
 2026-01-01T10:00:02.000Z  store-2               started
-2026-01-01T10:00:30.000Z  lab                   has started
+2026-01-01T10:00:30.000Z  lab                   is ready
 2026-01-01T10:01:00.000Z  store-1               killed with SIGKILL; it is started again
 2026-01-01T10:01:00.010Z  store-1               ended (SIGKILL, as asked); starts again in 100 ms
 2026-01-01T10:01:00.120Z  store-1               started
@@ -31,7 +31,7 @@ describe("the story of a lab", () => {
 
   it("tells what followed from each fault, and how much later", () =>
     expect(chapters).toEqual([
-      ["lab starts", "other", ["2000 store-1, store-2 started", "30000 lab has started"]],
+      ["lab starts", "other", ["2000 store-1, store-2 started", "30000 lab is ready"]],
       ["store-1 killed", "fault", ["120 store-1 started", "1500 store-3 is the store leader in term 4"]],
       ["node-2 powered", "fault", ["16000 node-2 is not Ready any more"]],
       ["store-2 paused", "fault", []],

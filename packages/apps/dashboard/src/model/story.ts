@@ -48,7 +48,7 @@ export function tellStory(happenings: readonly Happening[]): Chapter[] {
   for (const happening of told.filter((one) => kindOf(one) === "other" && !isLabItself(one))) {
     const cause =
       chapters.findLast(({ begin }) => isReaction(happening, begin)) ??
-      chapters.findLast(({ begin, answers }) => isPartOfStart(happening, begin) && !isEndOfStart(answers.at(-1)?.text));
+      chapters.findLast(({ begin, answers }) => isPartOfStart(happening, begin) && answers.at(-1)?.text !== "is ready");
     (cause?.answers ?? unrelated).push(happening);
   }
   for (const begin of gather(unrelated)) chapters.push({ begin, kind: "other", answers: [] });
@@ -76,8 +76,7 @@ function gather(answers: readonly Happening[]): Happening[] {
 const formatSubjects = ([first = "", ...others]: readonly string[]): string =>
   others.length > 2 ? `${first} and ${others.length} others` : [first, ...others].join(", ");
 
-const isEndOfStart = (text: string | undefined): boolean => text === "has started" || text === "is ready";
-const isLabItself = ({ subject, text }: Happening): boolean => subject === "lab" && !isEndOfStart(text);
+const isLabItself = ({ subject, text }: Happening): boolean => subject === "lab" && text !== "is ready";
 
 function isReaction({ atMs, subject, text }: Happening, fault: Happening): boolean {
   const afterMs = atMs - fault.atMs;

@@ -17,7 +17,7 @@ export async function superviseMember(lab: Lab, onListening: () => void): Promis
   const { clock, events, progress, stop } = supervision;
   const supervisor = new Supervisor(config, paths, events);
   const client = await supervision.connectAs(name);
-  const observer = new StatusObserver(supervisor, client, progress);
+  const observer = new StatusObserver(supervisor, client, progress, supervision.onStatus);
   const closeControl = await serveSupervisor({
     supervisor,
     client,

@@ -40,7 +40,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
   await supervisor.startNetwork();
   const client = await supervision.connectAs("admin-inside");
   const throttles = new Throttles(client);
-  const observer = new StatusObserver(supervisor, client, progress);
+  const observer = new StatusObserver(supervisor, client, progress, supervision.onStatus);
   const { status, summary } = observer;
   const closeControl = await serveBackend({
     name: "process",

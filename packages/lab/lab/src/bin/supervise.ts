@@ -48,7 +48,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
   const client = await supervision.connectAs("admin-inside");
 
   const throttles = new Throttles(client);
-  const observer = new StatusObserver(supervisor, client, progress);
+  const observer = new StatusObserver(supervisor, client, progress, supervision.onStatus);
   const { status, summary } = observer;
   const pullRequests = new PullRequestQueue();
   const ports = new LoadBalancerPorts(supervisor.gateway, { client, clock, random: new SystemRandom() });

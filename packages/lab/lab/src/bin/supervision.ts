@@ -2,9 +2,11 @@
 import { messageOf, SystemClock } from "@lenj/base";
 import { type ApiClient, createApiClient, loadKubeconfig } from "@lenj/client";
 import { createLogger, releaseMemoryWhenIdle } from "@lenj/component-base";
+import type { LabStatus } from "../api/control.js";
 import { Progress } from "../backends/supervision/drivers/progress.js";
 import { EventLog } from "../events/drivers/event-log.js";
 import type { Lab } from "../state/drivers/lab-state.js";
+import { isReady } from "../status/problems.js";
 
 export const logger = createLogger({ component: "lenj-supervisor", format: "json", level: "info" });
 
@@ -13,6 +15,7 @@ export class Supervision {
   readonly progress = new Progress(this.clock);
   readonly stop = new AbortController();
   readonly events: EventLog;
+  #wasReady = false;
 
   constructor(readonly lab: Lab) {
     this.events = new EventLog(lab.paths, this.clock);
@@ -24,13 +27,18 @@ export class Supervision {
     return createApiClient(await loadKubeconfig(`${this.lab.paths.kubeconfigs}/${user}`), { clock: this.clock });
   }
 
+  /** The end of a start does not make a lab ready: that also depends on the user's objects. */
+  readonly onStatus = (status: LabStatus): void => {
+    if (this.#wasReady || !isReady(status)) return;
+    this.#wasReady = true;
+    this.events.add("lab", "is ready");
+  };
+
   /** Tells those who wait for the start how `steps` ended. */
   async start(subject: "Lab" | "Node", steps: () => Promise<void>): Promise<void> {
     try {
       await steps();
       this.progress.ready();
-      // Whether it is ready also depends on the user's objects, which only a status observes.
-      this.events.add("lab", "has started");
     } catch (error) {
       if (this.stop.signal.aborted) return;
       logger.error(`${subject} failed to start`, { error });

@@ -31,6 +31,7 @@ export class StatusObserver {
     private readonly supervisor: LabSupervisor,
     private readonly client: ApiClient,
     private readonly progress: Progress,
+    private readonly onStatus: (status: LabStatus) => void,
   ) {
     this.conditions = new ConditionObserver(client, () => probeMsMax + this.#allowanceMs);
   }
@@ -60,7 +61,9 @@ export class StatusObserver {
     const message = observeEgress(this.supervisor.config, "self");
     // Pods run and reach Services without it.
     const egress = message === undefined ? [] : [{ type: "Egress", subject: "lab", isMet: false, isOptional: true, message }];
-    return { ...summary, conditions: [...conditions, ...start, ...egress, ...this.#findStopped()] };
+    const status = { ...summary, conditions: [...conditions, ...start, ...egress, ...this.#findStopped()] };
+    this.onStatus(status);
+    return status;
   };
 
   #hasNoDNS(components: readonly Component[]): boolean {
