@@ -45,8 +45,10 @@ const calls = {
     client = new (grpc.makeGenericClientConstructor(service, "Cart"))(`${host}:8081`, grpc.credentials.createInsecure(), {
       "grpc.use_local_subchannel_pool": 1,
     });
+    const posted = await calls.post(host, "1");
+    // If it failed while the request was under way, nobody would hear of that.
     chat = client.chat().on("error", () => {});
-    return [await calls.post(host, "1"), await calls.chat()].join();
+    return [posted, await calls.chat()].join();
   },
   async post(host, bytes) {
     const request = http.request({ host, port: 8080, method: "POST", path: `/${bytes}`, agent }).end("x".repeat(bytes));
