@@ -24,11 +24,11 @@ it("releases once what an idle process needed for its start, and later its code"
 it("never stops a busy process", () => expect(releases(() => 0.5, 1e6)).toEqual({ garbage: [], code: [] }));
 
 it("releases after a burst, and again while its caches age", () =>
-  expect(releases((second) => (second === 200 ? 1 : 0))).toEqual({ garbage: [20, 220, 280, 340, 400, 460], code: [100] }));
+  expect(releases((second) => (second === 200 ? 1 : 0))).toEqual({ garbage: [20, 220, 280, 400, 460], code: [100, 340, 580] }));
 
 it("discards the code of a burst after a rest", () => {
   const isBurst = (second: number) => Number(second === 600);
-  expect(releases(isBurst, 0, (second) => 8e6 * isBurst(second)).code).toEqual([100, 700]);
+  expect(releases(isBurst, 0, (second) => 8e6 * isBurst(second)).code).toEqual([100, 700, 940]);
 });
 
 it("discards the code of light use at most every four minutes", () =>
@@ -40,8 +40,14 @@ it("discards the code of light use at most every four minutes", () =>
     ).code,
   ).toEqual([100, 340, 580, 820, 1_060]));
 
-it("releases what an idle process gathers, at most once a minute, and keeps the code that it runs", () => {
-  expect(releases(() => 0, 5_000)).toEqual({ garbage: [20, 520, 940], code: [100] });
-  expect(releases(() => 0, 1e6).garbage).toHaveLength(20);
-  expect(releases(() => 0, 1e6).code).toEqual([100]);
+it("discards the code of a short light use, even if it is little", () => {
+  const usedAt = (second: number) => (second === 200 ? 2.5e6 : 0);
+  expect(releases(() => 0.01, 0, usedAt)).toEqual({ garbage: [20, 200], code: [100, 340] });
+});
+
+it("releases what an idle process gathers, at most once a minute, and its code at most every four", () => {
+  expect(releases(() => 0, 5_000)).toEqual({ garbage: [20], code: [100, 520, 940] });
+  const { garbage, code } = releases(() => 0, 1e6);
+  expect(garbage.length + code.length).toBe(21);
+  expect(code).toEqual([100, 340, 580, 820, 1_060]);
 });
