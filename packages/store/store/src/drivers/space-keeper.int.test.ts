@@ -43,4 +43,14 @@ describe("SpaceKeeper", () => {
     await keeper.look();
     expect(keeper.rewrites).toBe(1);
   });
+
+  it("rewrites for a few megabytes, and only once if that frees nothing", async () => {
+    const rows = Array.from({ length: 150 }, (_, at) => ({ type: "put" as const, key: keyOf(at), value: randomBytes(rowBytes) }));
+    await database.write(rows);
+    await database.compactRange(new Uint8Array(0), Uint8Array.of(0xff));
+    const keeper = new SpaceKeeper({ database }, () => 0, new SystemClock(), silentLogger);
+    await keeper.look();
+    await keeper.look();
+    expect(keeper.rewrites).toBe(1);
+  });
 });

@@ -6,14 +6,17 @@ import type { Clock, Logger, Timer } from "@lenj/base";
 import type { LevelBackend } from "./level/level-backend.js";
 
 const lookEveryMs = 10_000;
-/** What must be to win: so many bytes, and as many as are in use. */
-const wonBytesMin = 32 * 1024 * 1024;
+/** The least gain, besides as many bytes as are in use. It is small because LevelDB maps its files, so unused rows also take memory. */
+const wonBytesMin = 4 * 1024 * 1024;
+/** The same after a rewrite that left as much behind: leases do not count as in use, and an open snapshot keeps deleted rows. */
+const retryBytesMin = 32 * 1024 * 1024;
 const everything = [new Uint8Array(0), Uint8Array.of(0xff)] as const;
 
 export class SpaceKeeper {
   #timer: Timer | undefined;
   #closed = false;
   #looking: Promise<void> = Promise.resolve();
+  #wonBytesMin = wonBytesMin;
   /** Times that files were rewritten. */
   rewrites = 0;
 
@@ -46,11 +49,12 @@ export class SpaceKeeper {
     const { database } = this.backend;
     const usedBytes = this.bytesInUse();
     const beforeBytes = await database.approximateSize(...everything);
-    if (beforeBytes - usedBytes < Math.max(wonBytesMin, usedBytes) || this.#closed) return;
+    if (beforeBytes - usedBytes < Math.max(this.#wonBytesMin, usedBytes) || this.#closed) return;
     const startedMs = this.clock.monotonicMs();
     await database.compactRange(...everything);
     this.rewrites += 1;
     const afterBytes = await database.approximateSize(...everything);
+    this.#wonBytesMin = afterBytes - this.bytesInUse() < wonBytesMin ? wonBytesMin : retryBytesMin;
     this.logger.info("Reclaimed disk space", { beforeBytes, afterBytes, tookMs: Math.round(this.clock.monotonicMs() - startedMs) });
   }
 }
