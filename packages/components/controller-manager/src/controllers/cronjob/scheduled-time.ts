@@ -1,5 +1,7 @@
 /** RFC 3339 with the offset that the zone has then, such as "2026-03-29T03:00:00+02:00". */
-export function formatScheduledTime(atMs: number, timeZone = "UTC"): string {
+export function formatScheduledTime(atMs: number, timeZone?: string): string {
+  // The first use of Intl costs a process 5 MB.
+  if (timeZone === undefined) return `${new Date(atMs).toISOString().slice(0, 19)}Z`;
   const format = new Intl.DateTimeFormat("en-US", { timeZone, timeZoneName: "longOffset" });
   const name = format.formatToParts(atMs).find(({ type }) => type === "timeZoneName")?.value ?? "GMT";
   const [, sign, hours = "0", minutes = "0"] = /^GMT([+-])(\d+):(\d+)/.exec(name) ?? [];
