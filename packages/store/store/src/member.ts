@@ -181,7 +181,7 @@ export class Member {
     return this.#service.quarantine(majority);
   }
 
-  #attach({ replica, backend, transport, leases, quota, space, versions }: Opened): void {
+  #attach({ replica, backend, transport, leases, quota, spaces, versions }: Opened): void {
     transport.events = {
       onUnreachable: (id) => replica.reportUnreachable(id),
       onGone: (id) => replica.node.reportGone(id),
@@ -197,7 +197,7 @@ export class Member {
     replica.start();
     leases.start();
     quota.start();
-    space.start();
+    for (const space of spaces) space.start();
     versions.start();
   }
 
@@ -358,6 +358,7 @@ export class Member {
     return {
       replica,
       backend: forwardTo(() => this.#opened.backend),
+      log: forwardTo(() => this.#opened.log),
       leases: forwardTo(() => this.#opened.leases),
       membership: forwardTo(() => this.#opened.membership),
       clock,

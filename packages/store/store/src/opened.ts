@@ -22,7 +22,7 @@ import { GrpcPeerTransport } from "./drivers/peer/peer-transport.js";
 import { hasIncoming, partialStates } from "./drivers/peer/snapshot-files.js";
 import { quarantineFile } from "./drivers/quarantine-file.js";
 import { QuotaKeeper } from "./drivers/quota-keeper.js";
-import { SpaceKeeper } from "./drivers/space-keeper.js";
+import { bytesInUseOf, SpaceKeeper } from "./drivers/space-keeper.js";
 import { VersionMonitor } from "./drivers/version-monitor.js";
 import { Recovery } from "./recovery.js";
 import type { PeerAddress } from "./replica/ports.js";
@@ -59,7 +59,8 @@ export interface Opened {
   readonly leases: LeaseKeeper;
   readonly membership: MembershipChanges;
   readonly quota: QuotaKeeper;
-  readonly space: SpaceKeeper;
+  /** Of the state and of the log. */
+  readonly spaces: readonly SpaceKeeper[];
   readonly versions: VersionMonitor;
   readonly archive: LogArchive | undefined;
 }
@@ -127,7 +128,10 @@ async function open(parts: MemberParts, identity: Identity, initialPeers: readon
       leases: new LeaseKeeper(replica, transport, clock, logger),
       membership: new MembershipChanges({ replica, forwarder: transport, clock, logger, isStrict, learnersMax }),
       quota: new QuotaKeeper(replica, quotaBytes, clock, logger),
-      space: new SpaceKeeper(backend, () => replica.state.space.bytesInUse, clock, logger),
+      spaces: [
+        new SpaceKeeper(backend, () => replica.state.space.bytesInUse, clock, logger),
+        new SpaceKeeper(log, bytesInUseOf(log), clock, logger),
+      ],
       versions: new VersionMonitor(replica, transport, clock, logger),
     };
   } catch (error) {
@@ -184,10 +188,10 @@ function catchUpArchive(archive: LogArchive, memoryLog: MemoryLog, appliedIndex:
   for (const entry of memoryLog.entries(first, appliedIndex + 1, Number.MAX_SAFE_INTEGER)) archive.append(entry, 0);
 }
 
-export async function closeOpened({ replica, backend, log, transport, leases, quota, space, versions, archive }: Opened): Promise<void> {
+export async function closeOpened({ replica, backend, log, transport, leases, quota, spaces, versions, archive }: Opened): Promise<void> {
   leases.close();
   quota.close();
-  await space.close();
+  await Promise.all(spaces.map((space) => space.close()));
   versions.close();
   await replica.close();
   await transport.close();

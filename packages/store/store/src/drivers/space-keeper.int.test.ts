@@ -4,7 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { SystemClock, silentLogger } from "@lenj/base";
 import { LevelDatabase } from "./level/level-database.js";
-import { SpaceKeeper } from "./space-keeper.js";
+import { LevelLog } from "./level/level-log.js";
+import { bytesInUseOf, everything, SpaceKeeper } from "./space-keeper.js";
 
 const rowCount = 1_500;
 const rowBytes = 48 * 1024;
@@ -53,4 +54,38 @@ describe("SpaceKeeper", () => {
     await keeper.look();
     expect(keeper.rewrites).toBe(1);
   });
+});
+
+it("gives back the Raft log's dropped entries once writes are few, and keeps the others", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "lenj-space-"));
+  const open = async () => LevelLog.open(await LevelDatabase.open(folder, { writeBufferBytes: 4 * 1024 * 1024, cacheBytes: 1024 * 1024 }));
+  const entries = Array.from({ length: 600 }, (_, at) => ({
+    index: at + 1,
+    term: 1,
+    type: "normal" as const,
+    data: randomBytes(rowBytes),
+  }));
+  try {
+    const { log } = await open();
+    const keeper = new SpaceKeeper(log, bytesInUseOf(log), new SystemClock(), silentLogger);
+    for (const entry of entries.slice(0, -1)) await log.append([{ entries: [entry] }]);
+    await keeper.look();
+    await keeper.look();
+    expect(keeper.rewrites).toBe(0);
+    log.compactLater(570, 1);
+    await log.append([{ entries: entries.slice(-1) }]);
+    log.writtenBytes += 2e6;
+    await keeper.look();
+    expect(keeper.rewrites).toBe(0);
+    await keeper.look();
+    expect(await log.database.approximateSize(...everything)).toBeLessThan(2e6);
+    await log.close();
+    const { log: reopened, stored } = await open();
+    await reopened.close();
+    expect(stored?.entries.map(({ index, data }, at) => entries[570 + at]?.data.equals(data) && index)).toEqual(
+      entries.slice(570).map(({ index }) => index),
+    );
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
 });

@@ -1,6 +1,7 @@
 // What the services need of the member they speak for.
 import type { Clock, Logger, Random } from "@lenj/base";
 import type { LevelBackend } from "../drivers/level/level-backend.js";
+import type { LevelLog } from "../drivers/level/level-log.js";
 import type { Replica } from "../replica/replica.js";
 import type { RequestTimes } from "../replica/request-times.js";
 import type { Access } from "./access.js";
@@ -21,6 +22,8 @@ export interface LeaseKeeperPort {
 export interface ServiceContext {
   readonly replica: Replica;
   readonly backend: LevelBackend;
+  /** Its files are defragmented with those of the state. */
+  readonly log?: Pick<LevelLog, "database">;
   readonly leases: LeaseKeeperPort;
   readonly membership: MembershipChanges;
   readonly clock: Clock;

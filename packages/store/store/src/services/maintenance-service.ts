@@ -7,6 +7,7 @@ import type { Alarm } from "../core/alarms.js";
 import type { AlarmAnswer } from "../core/answers.js";
 import { parseClusterVersion, shortVersion } from "../core/cluster-version.js";
 import { StoreError } from "../core/errors.js";
+import { everything } from "../drivers/space-keeper.js";
 import { type ServiceContext, storeVersion } from "./context.js";
 import { hashKeySpace } from "./data-hash.js";
 import { PacedStream } from "./paced-stream.js";
@@ -56,7 +57,10 @@ export function maintenanceService(context: ServiceContext): RpcHandlers {
     },
     defragment: async (): Promise<etcdserverpb.DefragmentResponse> => {
       await backend.flush();
-      await measured("defragment", () => backend.database.compactRange(new Uint8Array(0), Uint8Array.of(0xff)));
+      await measured("defragment", async () => {
+        await backend.database.compactRange(...everything);
+        await context.log?.database.compactRange(...everything);
+      });
       // etcd's answer has no header.
       return { header: undefined };
     },

@@ -46,7 +46,7 @@ export class LevelLog {
   #compactTo: { readonly index: number; readonly term: number } | undefined;
 
   private constructor(
-    private readonly database: LevelDatabase,
+    readonly database: LevelDatabase,
     private head: Head,
     /** First index of each row, ascending. */
     private rows: number[],
@@ -76,6 +76,11 @@ export class LevelLog {
 
   get lastIndex(): number {
     return this.head.lastIndex;
+  }
+
+  /** Of the files, roughly what holds entries that have not been dropped. */
+  heldBytes(): Promise<number> {
+    return this.database.approximateSize(rowKey(this.rows[0] ?? this.head.lastIndex + 1), rowsEnd);
   }
 
   /** Writes several steps as one batch. */
