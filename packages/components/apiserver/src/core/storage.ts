@@ -84,10 +84,11 @@ export interface ObjectStorage {
  * - COMPACTED: the revision asked for is gone.
  * - FUTURE_REVISION: it is not there yet.
  * - TOO_LARGE: the store refuses a value of this size.
+ * - NO_SPACE: the store is over its quota.
  * - UNAVAILABLE: the store was not reached, or it refused the request for now.
  * - TIMEOUT: a write was sent, and it is unknown whether it took effect or still will.
  */
-export type StorageErrorCode = "COMPACTED" | "FUTURE_REVISION" | "TOO_LARGE" | "UNAVAILABLE" | "TIMEOUT";
+export type StorageErrorCode = "COMPACTED" | "FUTURE_REVISION" | "TOO_LARGE" | "NO_SPACE" | "UNAVAILABLE" | "TIMEOUT";
 
 export class StorageError extends Error {
   override readonly name = "StorageError";

@@ -49,7 +49,9 @@ export function findProblems(status: LabStatus): Problem[] {
   return [
     ...(isDiskFull === true ? [blocking(`${diskFullText}: free some space, and the lab recovers by itself`)] : []),
     ...[...new Set(processes.flatMap(({ store }) => store?.alarms ?? []))].map((alarm) =>
-      blocking(`the store has raised the alarm ${alarm}`),
+      blocking(
+        `the store has raised the alarm ${alarm}${alarm === "NOSPACE" ? ": restart the lab with a larger --component-arg store:--quota-backend-bytes=BYTES" : ""}`,
+      ),
     ),
     ...processes.flatMap((process) => {
       const text = down.get(process.name);

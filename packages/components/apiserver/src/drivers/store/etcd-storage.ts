@@ -214,7 +214,7 @@ export class EtcdStorage implements ObjectStorage {
       return outcome;
     } catch (cause) {
       const error = translate(cause);
-      if (isStorageError(error, "UNAVAILABLE") || isStorageError(error, "TIMEOUT")) {
+      if (isStorageError(error) && ["UNAVAILABLE", "TIMEOUT", "NO_SPACE"].includes(error.code)) {
         const tookMs = Math.round(this.#clock.monotonicMs() - startMs);
         this.#logger.warn("A write to the store failed", { key: write.key, tookMs, reason: error.message });
       }
@@ -273,9 +273,10 @@ function translate(error: unknown): unknown {
       return new StorageError("FUTURE_REVISION", error.message, { cause: error });
     case "INVALID_ARGUMENT":
       return error.message.includes("too large") ? new StorageError("TOO_LARGE", error.message, { cause: error }) : error;
+    case "NO_SPACE":
+      return new StorageError("NO_SPACE", error.message, { cause: error });
     case "UNAVAILABLE":
     case "TIMEOUT":
-    case "NO_SPACE":
     case "TOO_MANY_REQUESTS":
       return new StorageError("UNAVAILABLE", error.message, { cause: error });
     default:

@@ -4,10 +4,12 @@ import { spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { SystemClock } from "@lenj/base";
+import { SystemClock, silentLogger } from "@lenj/base";
 import { describeNeeding, freeMemberAddress, memberFlags } from "@lenj/base/testing";
 import { createEtcdClient, type EtcdClient, EtcdError } from "@lenj/etcd-client";
+import { statusOf } from "../../rest/respond.js";
 import { ended, stores, until } from "../../testing/process-cluster.js";
+import { EtcdStorage } from "./etcd-storage.js";
 import { type GuardedOutcome, type GuardedWrite, GuardedWriter } from "./guarded-write.js";
 
 jest.setTimeout(120_000);
@@ -136,6 +138,9 @@ for (const kind of stores)
           ),
         "the alarm is raised",
       );
+      const storage = new EtcdStorage(client, new SystemClock(), [], silentLogger, "/registry/");
+      const refusal = await storage.create("/registry/more", value).catch(statusOf);
+      expect(refusal).toMatchObject({ code: 500, message: "etcdserver: mvcc: database space exceeded" });
       expect((await writer.write(first)).done).toBe(true);
       expect((await writerWith().write(second)).done).toBe(true);
     });
