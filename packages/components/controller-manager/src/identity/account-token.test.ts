@@ -1,3 +1,4 @@
+import { FastClock } from "@lenj/base";
 import { ManualClock } from "@lenj/base/testing";
 import { type KubeObject, resources, unavailableError } from "@lenj/client";
 import { FakeApiClient } from "@lenj/client/testing";
@@ -44,6 +45,16 @@ describe("AccountToken", () => {
     token.refuse("job-controller 2");
     await Promise.resolve();
     expect(await token.get()).toBe("job-controller 3");
+  });
+
+  it("is renewed before it expires on a fast clock", async () => {
+    const fast = new FastClock(clock, { rate: 300, sinceMs: clock.wallMs() });
+    token = new AccountToken("job-controller", new Issuer({ clock: fast }), fast);
+    await token.get();
+    clock.advance(9_000);
+    expect(await token.get()).toBe("job-controller 1");
+    clock.advance(1_000);
+    expect(await token.get()).toBe("job-controller 2");
   });
 
   it("K1 is shown to its end while there is no new one, and then nobody takes its absence for an answer", async () => {

@@ -4,7 +4,7 @@
 // Source: k8s.io/controller-manager pkg/clientbuilder/client_builder_dynamic.go.
 
 import type { Clock } from "@lenj/base";
-import { ignoring } from "@lenj/base";
+import { ignoring, untilWall } from "@lenj/base";
 import { type ApiClient, isAlreadyExists, isNotFound, type KubeObject, type RenewedToken, resources, unavailableError } from "@lenj/client";
 import type { authenticationv1 } from "@lenj/proto/k8s";
 
@@ -55,7 +55,7 @@ export class AccountToken implements RenewedToken {
         return this.#request();
       });
       const { token = "", expirationTimestamp = "" } = status ?? {};
-      const lifetimeMs = Math.max(lifetimeMsMin, Date.parse(expirationTimestamp) - this.clock.wallMs() || 0);
+      const lifetimeMs = untilWall(this.clock, Math.max(lifetimeMsMin, Date.parse(expirationTimestamp) - this.clock.wallMs() || 0));
       const nowMs = this.clock.monotonicMs();
       this.#last = { token, untilMs: nowMs + lifetimeMs };
       this.#renewAtMs = nowMs + renewAfter * lifetimeMs;
