@@ -4,6 +4,7 @@
 // R2. A write is repeated only when it surely was not proposed.
 // R3. What a server answered on purpose (any other code) is final.
 // R4. A read whose member fell silent is asked of the next one too, and the first answer counts: it may only have been busy.
+//     That answer ends the repetitions. Otherwise a large read would silence one member after another, until its deadline.
 // Source: clientv3's retry interceptor (retryPolicy repeatable / nonRepeatable).
 import { type Clock, delay } from "@lenj/base";
 import { callOnce } from "./call-once.js";
@@ -82,6 +83,12 @@ async function callOrMoveOn<Request, Response>(
   }
   if (!isLost || options.kind === "write") return await first;
   const timeoutMs = options.timeoutMs - (context.clock.monotonicMs() - startedMs);
-  const second = callUnary(context, method, request, { ...options, timeoutMs });
-  return await Promise.any([first, second]).catch(() => second);
+  const answered = new AbortController();
+  const signal = options.signal === undefined ? answered.signal : AbortSignal.any([options.signal, answered.signal]);
+  const second = callUnary(context, method, request, { ...options, timeoutMs, signal });
+  try {
+    return await Promise.any([first, second]).catch(() => second);
+  } finally {
+    answered.abort();
+  }
 }
