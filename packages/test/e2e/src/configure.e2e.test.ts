@@ -97,6 +97,26 @@ describeLab("a lab with component settings", () => {
     expect(existsSync(`${reader.folder}/home/.local/state/lenj/named/wrong`)).toBe(false);
   });
 
+  it("says that the store is over its quota, and recovers in both ways of the troubleshooting page", async () => {
+    await reader.type("lenj down --purge");
+    await reader.bringUp(["lenj up --component-arg store:--quota-backend-bytes=4000000"], "--compact --nodes 1");
+    writeFileSync(`${reader.folder}/large`, "x".repeat(900_000));
+    const fill = async (): Promise<void> => {
+      const refused = reader.type("for n in 1 2 3 4 5; do kubectl create configmap large-$n --from-file=large; done");
+      await expect(refused).rejects.toThrow("etcdserver: mvcc: database space exceeded");
+    };
+    await fill();
+    await eventually("the alarm", async () => (await lab.lenj("status")).stdout.includes("NOSPACE: restart the lab with a larger"));
+    await reader.type("kubectl delete configmap large-1 large-2 large-3 large-4 large-5 --ignore-not-found");
+    const { header } = JSON.parse(await reader.type('eval "$(lenj env)" && etcdctl get none -w json'));
+    await reader.type('eval "$(lenj env)" && etcdctl compact REVISION', { REVISION: String(header.revision) });
+    await eventually("a write", () => reader.type("kubectl create configmap compacted"));
+    await fill();
+    await reader.type("lenj down");
+    await reader.bringUp(["lenj up --component-arg store:--quota-backend-bytes=4000000000"]);
+    await reader.type("kubectl create configmap raised --from-file=large");
+  });
+
   it("starts from a kind configuration, on etcd", async () => {
     await reader.type("lenj down --purge");
     const nodes = [
