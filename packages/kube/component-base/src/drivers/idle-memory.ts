@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import type { EventLoopUtilization } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
+import { measureMemory } from "node:vm";
 import { attempt } from "@lenj/base";
 import { codeFlushFlags } from "@lenj/base/v8-flags";
 import { ReleaseSchedule } from "../release-schedule.js";
@@ -31,7 +32,7 @@ async function watch(): Promise<void> {
     const release = schedule.plan({ atMs: performance.now(), utilization, residentBytes: readResidentBytes() });
     if (release === undefined) continue;
     if (release === "code") await Promise.allSettled([...afterLongRest].map((letGo) => letGo()));
-    if (process.memoryUsage().heapUsed < heapBytesMax) await collectGarbage(release === "code" ? codeFlushFlags : undefined);
+    await shrinkHeap(release === "code" ? codeFlushFlags : undefined);
     (await import("@lenj/syscalls/trim")).trimHeap();
     schedule.onReleased(release, performance.now(), readResidentBytes());
   }
@@ -43,8 +44,25 @@ export function readResidentBytes(): number {
   return kibibytes === undefined ? process.memoryUsage.rss() : Number(kibibytes) * 1_024;
 }
 
+/** A large heap may be mostly garbage, which only a collection can tell. */
+export async function shrinkHeap(flags?: typeof codeFlushFlags): Promise<void> {
+  const isLarge = (): boolean => process.memoryUsage().heapUsed >= heapBytesMax;
+  if (isLarge()) await collectIncrementally();
+  if (!isLarge()) await collectGarbage(flags);
+}
+
+/** Marks in steps between other tasks. Node.js has no other way to ask for that, and would warn in the log that this one is experimental. */
+async function collectIncrementally(): Promise<void> {
+  const { emitWarning } = process;
+  process.emitWarning = () => {};
+  const collected = attempt(() => measureMemory({ execution: "eager" }));
+  process.emitWarning = emitWarning;
+  await collected;
+  await sleep(sweepMs, undefined, { ref: false });
+}
+
 /** Unlike `gc()`, this needs no flag, compacts the heap and shrinks the young generation. The session opens no port. */
-export async function collectGarbage(flags?: typeof codeFlushFlags): Promise<void> {
+async function collectGarbage(flags?: typeof codeFlushFlags): Promise<void> {
   const session = new (await import("node:inspector")).Session();
   session.connect();
   if (flags !== undefined) setFlagsFromString(flags.before);
