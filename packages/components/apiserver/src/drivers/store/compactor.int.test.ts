@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { SystemClock, silentLogger } from "@lenj/base";
-import { describeNeeding } from "@lenj/base/testing";
+import { describeNeeding, eventually } from "@lenj/base/testing";
 import { createEtcdClient } from "@lenj/etcd-client";
 import { ProcessCluster, stores } from "../../testing/process-cluster.js";
 import { compactionRecord } from "./compaction-record.js";
@@ -36,5 +36,26 @@ for (const kind of stores)
         }
         expect(Date.now() - startedMs).toBeGreaterThanOrEqual(intervalMs);
       }
+    });
+  });
+
+for (const kind of stores)
+  describeNeeding(kind.needs, `a compactor of ${kind.name} that a user has overtaken`, () => {
+    it("continues without a warning", async () => {
+      await using cluster = await ProcessCluster.start(kind);
+      await using client = createEtcdClient({ endpoints: cluster.storeEndpoints });
+      const [life, logged] = [new AbortController(), [] as string[]];
+      const logger = { ...silentLogger, debug: (text: string) => void logged.push(text), warn: (text: string) => void logged.push(text) };
+      const overtaken = {
+        txn: (request) => client.txn(request),
+        compact: async (request) => {
+          await client.compact({ revision: (await client.put({ key: Buffer.from("probe") })).header?.revision ?? 0 });
+          return client.compact(request);
+        },
+      } as typeof client;
+      const running = runCompactor({ client: overtaken, clock: new SystemClock(), logger, intervalMs: 50 }, life.signal);
+      await eventually("two turns", () => logged.length >= 2).finally(() => life.abort());
+      await running;
+      expect(new Set(logged)).toEqual(new Set(["Compacted the store"]));
     });
   });

@@ -5,7 +5,7 @@
 // Source: k8s.io/apiserver pkg/storage/etcd3/compact.go.
 import { type Clock, delay, type Logger } from "@lenj/base";
 import { type Bytes, encodeUTF8 } from "@lenj/base/bytes";
-import type { EtcdClient } from "@lenj/etcd-client";
+import { type EtcdClient, isEtcdError } from "@lenj/etcd-client";
 
 export const lockKey: Bytes = encodeUTF8("compact_rev_key");
 
@@ -39,7 +39,8 @@ export async function runCompactor(options: CompactorOptions, signal: AbortSigna
       if (isPaused?.() === true) continue;
       const step = await takeTurn(client, { version, revision }, record);
       if (step.isMine && revision > 0) {
-        await client.compact({ revision });
+        // A user or a restore may have compacted further.
+        await client.compact({ revision }).catch((error: unknown) => (isEtcdError(error, "COMPACTED") ? undefined : Promise.reject(error)));
         logger.debug("Compacted the store", { revision });
       }
       ({ version, revision } = step);
