@@ -2,6 +2,7 @@
 import {
   describeLink,
   dryRunPendingText,
+  findAlarms,
   findProblems,
   formatFailingReconciles,
   hasLostQuorum,
@@ -71,7 +72,8 @@ function formatStatus(found: LabStatus): string {
   const links = found.links.map(({ host, ...quality }) => [host, describeLink(quality)]);
   const hardships = (found.hardships ?? []).map((hardship) => [...hardship]);
   const problems = findProblems(found);
-  const verdict = found.phase === "starting" && !hasLostQuorum(found) ? "The lab is still starting.\n" : "The lab is not ready.\n";
+  const isStuck = hasLostQuorum(found) || findAlarms(found).length > 0;
+  const verdict = found.phase === "starting" && !isStuck ? "The lab is still starting.\n" : "The lab is not ready.\n";
   return [
     formatTable(["PROCESS", "STATE", "PID", "RESTARTS", "ROLE", "LAST EXIT"], processes),
     ...(stores.length === 0 ? [] : [formatTable(storeHeader, stores)]),

@@ -43,7 +43,7 @@ export {
 export { lastingProblems } from "../status/lasting-problems.js";
 export { errorsIn } from "../status/log-errors.js";
 export { dryRunPendingText } from "../status/pod-obstacles.js";
-export { findProblems, hasLostQuorum, isReady, needsCommand, problemsOf } from "../status/problems.js";
+export { findAlarms, findProblems, hasLostQuorum, isReady, needsCommand, problemsOf } from "../status/problems.js";
 export { describeWait, StartWatch } from "../status/start-problems.js";
 export type { StoreStatus } from "../status/store-status.js";
 export { quoteForShell, quoteIfNeeded } from "../text/shell.js";

@@ -48,11 +48,7 @@ export function findProblems(status: LabStatus): Problem[] {
   };
   return [
     ...(isDiskFull === true ? [blocking(`${diskFullText}: free some space, and the lab recovers by itself`)] : []),
-    ...[...new Set(processes.flatMap(({ store }) => store?.alarms ?? []))].map((alarm) =>
-      blocking(
-        `the store has raised the alarm ${alarm}${alarm === "NOSPACE" ? ": restart the lab with a larger --component-arg store:--quota-backend-bytes=BYTES" : ""}`,
-      ),
-    ),
+    ...findAlarms(status),
     ...processes.flatMap((process) => {
       const text = down.get(process.name);
       return text === undefined ? [] : [{ text, isBlocking: isRequired.process(process) }];
@@ -79,6 +75,15 @@ export function findProblems(status: LabStatus): Problem[] {
     ...[...failedUndos, ...reconcileProblems(status.failingReconciles)].map((text) => ({ text, isBlocking: false })),
   ];
 }
+
+const noSpaceAdvice =
+  ": restart the lab with a larger --component-arg store:--quota-backend-bytes=BYTES, or delete objects and compact the store";
+
+export const findAlarms = ({ processes }: LabStatus): Problem[] =>
+  [...new Set(processes.flatMap(({ store }) => store?.alarms ?? []))].map((alarm) => ({
+    text: `the store has raised the alarm ${alarm}${alarm === "NOSPACE" ? noSpaceAdvice : ""}`,
+    isBlocking: true,
+  }));
 
 const hostOf = (name: string): string => name.split("/")[0] ?? "";
 

@@ -101,6 +101,13 @@ it("gives up on an error that repeats, unless it is of a kind that passes", () =
   expect(verdictOf(failing("request timed out", "123456"))).toBeUndefined();
 });
 
+it("names a store alarm before the errors that it causes", () => {
+  const full = { "store-1": { store: { hasLeader: true, alarms: ["NOSPACE"] } as never } };
+  const lastError = (time: string) => ({ process: "node-1/kubelet", text: "database space exceeded", time });
+  const statuses = [..."123456"].map((time) => lab(full, [{ subject: "node-1", lastError: lastError(time) }]));
+  expect(verdictOf(statuses)).toMatch(/^the store has raised the alarm NOSPACE: restart .*\n {2}node-1 fails/);
+});
+
 it("gives up without progress, and a condition that flaps is no progress", () => {
   const stuck = (...subjects: string[]) =>
     lab(

@@ -5,6 +5,7 @@ import type { LabStatus, ProcessStatus } from "../api/control.js";
 import { uncordonAdvice } from "./pod-obstacles.js";
 import {
   diskFullText,
+  findAlarms,
   findProblems,
   hasLostQuorum,
   lostQuorumAdvice,
@@ -57,7 +58,7 @@ export class StartWatch {
     const blocking = findProblems(status).filter(({ isBlocking }) => isBlocking);
     const stalledMs = nowMs - (this.#progressMs ?? nowMs);
     const failing = blocking.filter((problem) => this.#countRepeats(problem) >= repeatsMax && stalledMs >= repeatsMsMin);
-    if (failing.length > 0) return listProblems(failing);
+    if (failing.length > 0) return listProblems([...findAlarms(status), ...failing]);
     const isFaultEnding = status.faults?.some(({ durationMs }) => durationMs !== undefined) === true;
     // While a lab starts, its processes are "stopped" until their turn comes, and no node works yet.
     if (status.phase === "ready" && !isFaultEnding && isWaitingForUser(status, blocking)) return listProblems(blocking);
