@@ -159,6 +159,14 @@ export function parseHostPorts(text: string, previous: readonly HostPort[] = [])
   return [...previous.filter((other) => other.port !== port || other.protocol !== protocol), { port, protocol }];
 }
 
+/** "ghcr.io" or "localhost:5000", collected from a repeated flag; "none" clears the list. */
+export function parseRegistries(text: string, previous: readonly string[] = []): string[] {
+  if (text === "none") return [];
+  if (!/^([a-z0-9]([a-z0-9.-]*[a-z0-9])?|\[[0-9a-f:]+\])(:\d{1,5})?$/i.test(text))
+    throw new InvalidArgumentError("Must be a registry's host and optional port, such as ghcr.io, docker.io or localhost:5000.");
+  return [...new Set([...previous, text.toLowerCase()])];
+}
+
 /** "small,max=5,cpu=2", collected from a repeated flag; "none" clears the list. */
 export function parseGroups(text: string, previous: readonly string[] = []): string[] {
   if (text === "none") return [];

@@ -56,6 +56,7 @@ export interface UpFlags extends ClockOptions {
   /** In seconds. */
   readonly evictionAfter?: number;
   readonly pullThrough?: boolean;
+  readonly registryLogin?: readonly string[];
   readonly isolateNodes?: boolean;
   readonly volatileVolumes?: boolean;
   readonly mount?: readonly NodeMount[];
@@ -136,6 +137,7 @@ function differencesOf(flags: UpFlags, config: LabConfig): Record<string, string
     ["allow-host-port", flags.allowHostPort?.map(formatHostPort).join(), (config.allowedHostPorts ?? []).map(formatHostPort).join()],
     ["grpc-driver", flags.grpcDriver, config.grpcDriver],
     ["pull-through", flags.pullThrough, config.pullThrough ?? true],
+    ["registry-login", flags.registryLogin?.join(), (config.registryLogins ?? []).join()],
     ["eviction-after", flags.evictionAfter, config.evictionAfterSeconds],
     ["publish", flags.publish?.map(formatPublishedPort).join(), published.map(formatPublishedPort).join()],
   ];
@@ -186,6 +188,7 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
   const realGroups = realGroupsOf(nodeGroups);
   const backend = last === undefined ? flags.backend : backendOf(last);
   const hostPorts = flags.allowHostPort ?? last?.allowedHostPorts ?? [];
+  const logins = flags.registryLogin ?? last?.registryLogins ?? [];
   const egress = planEgress(flags.egress, last, backend ?? "namespaces", host);
   const config = withoutUndefined<PlannedConfig>({
     backend: backend === "process" ? backend : undefined,
@@ -210,6 +213,7 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
     clock: last?.clock ?? planClock(flags, host.nowMs),
     pretendNodes: unless(0, flags.fakeNodes ?? last?.pretendNodes),
     pullThrough: unless(true, flags.pullThrough ?? last?.pullThrough),
+    registryLogins: logins.length === 0 ? undefined : logins,
     egress: egress.egress,
     hasOutside: egress.hasOutside,
     usesSlirp: egress.usesSlirp,

@@ -14,6 +14,7 @@ import {
   parsePort,
   parsePublished,
   parseRate,
+  parseRegistries,
   parseReplicas,
   parseSeconds,
   parseTimeMs,
@@ -107,6 +108,11 @@ export function addUp(program: Command, context: ProgramContext): void {
     .option("--mount <mapping>", "mount a host path on every node, as HOST[:NODE][:ro]. Repeatable; `none` removes all mounts", parseMounts)
     .option("--pull-through", "pull the images that nodes request from their registries, through the host (default)")
     .option("--no-pull-through", "use only images added with `lenj image pull` or `lenj image load` (default if $LENJ_PULL_THROUGH is off)")
+    .option(
+      "--registry-login <host>",
+      "let pods pull from this registry with the host's `docker login`, such as ghcr.io. Repeatable; `none` removes all",
+      parseRegistries,
+    )
     .optionsGroup("Network:")
     .option("--port <port>", "port of the api-server on 127.0.0.1 (default: 6443, or a free port if that is in use)", parsePort)
     .option(

@@ -24,6 +24,7 @@ function checkOptions({ config, flags }: StartRequest): void {
     "--dns-replicas": config.dnsReplicas,
     "--publish": config.published?.length,
     "--registry-port": flags.registryPort,
+    "--registry-login": config.registryLogins?.length,
     "--ip-families ipv4,ipv6": config.hasIPv6,
     "--egress": config.hasOutside,
     "--allow-host-port": config.allowedHostPorts?.length,

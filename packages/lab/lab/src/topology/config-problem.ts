@@ -38,6 +38,7 @@ const rules: Readonly<Record<keyof LabConfig | "writtenBy", Rule>> = {
   evictionAfterSeconds: quantity,
   published: objects,
   pullThrough: oneOf(true, false),
+  registryLogins: listOf("strings", isText),
   apiservers: integer(1),
   dnsReplicas: integer(1),
   pretendNodes: integer(0),

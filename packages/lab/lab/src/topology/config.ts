@@ -41,6 +41,8 @@ export interface LabConfig {
   readonly published?: readonly PublishedPort[];
   /** False: images are only what was brought. Undefined: what nodes ask for is pulled from its registry. */
   readonly pullThrough?: boolean;
+  /** The registries, as HOST[:PORT], from which pods pull with the host's `docker login`. */
+  readonly registryLogins?: readonly string[];
   /** Undefined: one. Several are behind a balancer. */
   readonly apiservers?: number;
   /** Undefined: one. */
