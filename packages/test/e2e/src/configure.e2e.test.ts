@@ -119,13 +119,9 @@ describeLab("a lab with component settings", () => {
 
   it("starts from a kind configuration, on etcd", async () => {
     await reader.type("lenj down --purge");
-    const nodes = [
-      { role: "control-plane", image: "kindest/node" },
-      { role: "worker", labels: { tier: "front" } },
-    ];
+    const nodes = [{ role: "control-plane" }, { role: "worker", labels: { tier: "front" } }];
     writeFileSync(`${reader.folder}/kind.yaml`, JSON.stringify({ apiVersion: "kind.x-k8s.io/v1alpha4", kind: "Cluster", nodes }));
-    await reader.bringUp(["lenj up --config kind.yaml", "lenj up --component-binary store:etcd"], "--compact 2> warnings");
-    expect(readFileSync(`${reader.folder}/warnings`, "utf8")).toMatch(/ignores these kind settings in kind.yaml:\n {2}nodes\[0\].image\n$/);
+    await reader.bringUp(["lenj up --config kind.yaml", "lenj up --component-binary store:etcd"], "--compact");
     expect(await lab.must(["get", "nodes", "-o", "jsonpath={..labels.tier}"])).toBe("front");
     expect(existsSync(`${lab.state}/hosts/store-1/member/snap/db`)).toBe(true);
   });

@@ -1,19 +1,21 @@
 // `lenj kind create cluster` and `lenj kind delete`.
-import { existsSync, mkdirSync, readFileSync } from "node:fs";
+import { existsSync, mkdirSync } from "node:fs";
 import type { AddressInfo } from "node:net";
 import { text as readAll } from "node:stream/consumers";
 import { isDeepStrictEqual } from "node:util";
-import { attempt, messageOf } from "@lenj/base";
+import { attempt, kubernetesRelease, messageOf } from "@lenj/base";
 import { type KindCluster, quoteIfNeeded } from "@lenj/lab";
 import { openMapping, removeNamespaces } from "@lenj/lab/backends";
 import { findLabToStop, type Lab, readUserText, stateOfKindCluster } from "@lenj/lab/drivers";
 import type { Command } from "commander";
 import { type ConvertedCluster, convertClusterFile } from "../kind/cluster-file.js";
 import { findCluster, type Log, listClusters, nodeNamesOf, withClusterLock } from "../kind/drivers/clusters.js";
+import { findUnusablePorts } from "../kind/drivers/host-ports.js";
 import { authorityOf, contextOf, exportKubeconfig, removeKubeconfig } from "../kind/drivers/kubeconfig.js";
 import { withOwnComponents } from "../kind/own-components.js";
 import { resolveValues } from "../lab-file/components.js";
-import { hasFlag, takesText } from "../lab-file/drivers/check-components.js";
+import { describeRefused } from "../lab-file/conversion.js";
+import { honoursFlag, takesText } from "../lab-file/drivers/check-components.js";
 import type { UpFlags } from "../up-options.js";
 import { down } from "./down.js";
 import { startLab } from "./up.js";
@@ -32,19 +34,23 @@ const defaults: UpFlags = { compact: true, isolateNodes: true, registryPort: 0, 
 
 /** `up` is the command `lenj up`, whose options $LENJ_KIND_OPTIONS names. */
 export async function createCluster(options: CreateOptions, up: Command, log: Log): Promise<void> {
-  const cluster = await readCluster(options);
+  const file = process.env["LENJ_KIND_OPTIONS"];
+  const own = file ? readUpConfig(file, up) : {};
+  const cluster = await readCluster(options, own.kubernetesVersion ?? kubernetesRelease);
   if (process.platform !== "linux") throw new Error("`lenj kind` needs Linux or WSL2. On this host, use `lenj up --config FILE`.");
-  await withClusterLock(cluster.flags.kind.name, () => startCluster(cluster, options, up, log));
+  await withClusterLock(cluster.flags.kind.name, () => startCluster(cluster, options, own, log));
 }
 
-async function startCluster({ flags, ignored }: ConvertedCluster, options: CreateOptions, up: Command, log: Log): Promise<void> {
+async function startCluster(cluster: ConvertedCluster, options: CreateOptions, allOwn: UpFlags, log: Log): Promise<void> {
+  const { flags } = cluster;
   const { name } = flags.kind;
   const state = stateOfKindCluster(name);
   checkNameIsFree(name, state);
+  const refused = [...cluster.refused, ...(await findUnusablePorts(cluster.listeners))];
+  if (refused.length > 0) throw new Error(`${prefixOf(options.config)}${describeRefused(refused, "use kind itself for this cluster")}`);
   try {
     log(`Creating cluster "${name}" ...`);
-    if (ignored.length > 0) log(`WARNING: Lenj ignores these settings:\n  ${ignored.join("\n  ")}`);
-    const own = readOwnOptions(up, flags, Boolean(options.config), log);
+    const own = withoutDecided(allOwn, flags, Boolean(options.config), log);
     const given = withAbsolutePaths({ ...flags, components: resolveValues(flags.components ?? {}, takesText) }, ".");
     // As Docker does.
     for (const { hostPath } of given.mount ?? []) if (!existsSync(hostPath)) attempt(() => mkdirSync(hostPath, { recursive: true }));
@@ -74,7 +80,7 @@ async function startCluster({ flags, ignored }: ConvertedCluster, options: Creat
 }
 
 /** Those of $LENJ_KIND_OPTIONS, except what the command line or the kind configuration decides. */
-function readOwnOptions(up: Command, cluster: UpFlags, hasFile: boolean, log: Log): UpFlags {
+function withoutDecided(own: UpFlags, cluster: UpFlags, hasFile: boolean, log: Log): UpFlags {
   const file = process.env["LENJ_KIND_OPTIONS"];
   const { kubernetesVersion, nodes, port, ipFamilies } = cluster;
   const decided: Readonly<Record<string, unknown>> = {
@@ -84,7 +90,7 @@ function readOwnOptions(up: Command, cluster: UpFlags, hasFile: boolean, log: Lo
     ipFamilies,
     ...(hasFile && { nodes, port: port || undefined }),
   };
-  const entries = Object.entries(file ? readUpConfig(file, up) : {}).filter(([key, value]) => {
+  const entries = Object.entries(own).filter(([key, value]) => {
     if (isDeepStrictEqual(decided[key] ?? value, value)) return true;
     log(`WARNING: ${key.replace(/[A-Z]/g, "-$&").toLowerCase()} in ${file} is ignored, because this cluster has ${decided[key]}`);
     return false;
@@ -99,19 +105,20 @@ const withoutLeftovers = (message: string): string =>
     .replace(/\nLogs: .*/, "\nAdd --retain to keep the cluster and its logs.")
     .replace(/ If an earlier start set this.*/, "");
 
-async function readCluster({ name, config, image }: CreateOptions): Promise<ConvertedCluster> {
+const prefixOf = (config: string | undefined): string => (config ? `${config === "-" ? "standard input" : config}: ` : "");
+
+async function readCluster({ name, config, image }: CreateOptions, defaultVersion: string): Promise<ConvertedCluster> {
   const text = config === "-" ? await readAll(process.stdin) : config ? readUserText(config) : undefined;
-  const unprivileged = attempt(() => Number(readFileSync("/proc/sys/net/ipv4/ip_unprivileged_port_start", "utf8"))) ?? 1_024;
   try {
     return convertClusterFile(text, {
       name,
       image,
-      portMin: process.getuid?.() === 0 ? 1 : unprivileged,
-      hasFlag,
+      defaultVersion,
+      honoursFlag,
       logDirectoryOf: (cluster, node) => `${stateOfKindCluster(cluster)}/hosts/${node}/log`,
     });
   } catch (cause) {
-    throw config ? new Error(`${config === "-" ? "standard input" : config}: ${messageOf(cause)}`, { cause }) : cause;
+    throw new Error(`${prefixOf(config)}${messageOf(cause)}`, { cause });
   }
 }
 

@@ -22,7 +22,8 @@ async function openStore({ name, nodes = [] }: LoadOptions, log: Log): Promise<I
   const all = nodeNamesOf(lab);
   const unknown = nodes.find((node) => !all.includes(node));
   if (unknown !== undefined) throw new Error(`unknown node: "${unknown}"`);
-  if (nodes.length > 0 && all.some((node) => !nodes.includes(node))) log("WARNING: Lenj loads images for all nodes, not only for --nodes");
+  if (nodes.length > 0 && all.some((node) => !nodes.includes(node)))
+    throw new Error("Lenj does not support --nodes for only some nodes, because all nodes share the loaded images. Remove --nodes.");
   return new ImageStore(`${lab.paths.state}/registry`);
 }
 

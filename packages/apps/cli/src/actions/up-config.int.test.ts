@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import type { Command } from "commander";
 import { createProgram } from "../commands/program.js";
+import { kubeletFlagOf } from "../kind/kubelet-fields.js";
 import { checkAddressRanges, describeIgnoredFlags, describeKubeletLimits } from "../lab-file/drivers/check-components.js";
-import { kubeletFlagOf } from "../lab-file/kubeadm-patches.js";
 import type { UpFlags } from "../up-options.js";
 import { readUpConfig } from "./up-config.js";
 
@@ -39,7 +39,14 @@ it("expands ~, and reads the options of mounts", () => {
     { hostPath: `${homedir()}/data`, nodePath: "/data", readOnly: true },
     { hostPath: `${directory}/1.10`, nodePath: `${directory}/1.10`, readOnly: false },
   ]);
-  expect(() => read("mount: /a:/b:ro,z")).toThrow(/lab.yaml:1: mount .*unsupported option z/);
+  expect(() => read("mount: /a:/b:ro,rslave")).toThrow(/lab.yaml:1: mount .*unsupported option rslave/);
+});
+
+it("refuses a kind file with all settings that it cannot honour", () => {
+  const patch =
+    "{ kind: ClusterConfiguration, apiServer: { extraArgs: { watch-cache: 'false', event-ttl: 5m, tls-min-version: VersionTLS13 } } }";
+  const text = `{ kind: Cluster, apiVersion: kind.x-k8s.io/v1alpha4, networking: { kubeProxyMode: none }, kubeadmConfigPatches: ["${patch}"] }`;
+  expect(() => read(text)).toThrow(/settings:\n {2}networking.kubeProxyMode\n.*watch-cache\n.*tls-min-version\nChange or remove them/);
 });
 
 it("says where the settings of kubelets have no effect", () => {

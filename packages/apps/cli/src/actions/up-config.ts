@@ -1,12 +1,15 @@
 // The options of `lenj up` from its file, and the paths in options.
+import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, resolve } from "node:path";
+import { attempt, kubernetesRelease } from "@lenj/base";
 import { findProgram } from "@lenj/base/programs";
 import { readUserText } from "@lenj/lab/drivers";
 import type { Command } from "commander";
 import { formerNames } from "../deprecated.js";
 import { mapPaths, readComponents, resolveValues } from "../lab-file/components.js";
-import { hasFlag, takesText } from "../lab-file/drivers/check-components.js";
+import { describeRefused } from "../lab-file/conversion.js";
+import { honoursFlag, takesText } from "../lab-file/drivers/check-components.js";
 import { convertForeignFile } from "../lab-file/foreign-file.js";
 import { readSettings, type Setting } from "../lab-file/settings-file.js";
 import type { UpFlags } from "../up-options.js";
@@ -37,20 +40,25 @@ export function settingsOf(command: Command): Setting[] {
   return [...settings, { name: "components", isSwitch: false, parse: read, read }];
 }
 
-/** A component may refuse their values, and a file that has them must keep starting a lab. `lenj kind` passes them on. */
-const isConverted = (component: string, flag: string): boolean =>
-  !["feature-gates", "runtime-config", "emulated-version"].includes(flag) && hasFlag(component, flag);
+function lowestPort(): number {
+  if (process.platform !== "linux" || process.getuid?.() === 0) return 1;
+  return attempt(() => Number(readFileSync("/proc/sys/net/ipv4/ip_unprivileged_port_start", "utf8"))) ?? 1_024;
+}
 
 export function readUpConfig(file: string, command: Command): UpFlags {
   const text = readUserText(file, fileBytesMax);
-  const foreign = convertForeignFile(file, text, { isRoot: process.getuid?.() === 0, hasFlag: isConverted }, process.env);
-  if (foreign !== undefined && foreign.ignored.length > 0)
-    process.stderr.write(`Warning: Lenj ignores these ${foreign.tool} settings in ${file}:\n  ${foreign.ignored.join("\n  ")}\n`);
+  const defaultVersion: string = command.opts()["kubernetesVersion"] ?? kubernetesRelease;
+  const foreign = convertForeignFile(file, text, { portMin: lowestPort(), defaultVersion, honoursFlag }, process.env);
+  if (foreign !== undefined && foreign.refused.length > 0) {
+    const alternative =
+      foreign.tool === "kind" ? "try `lenj kind create cluster`, which supports more of them" : "use k3d for this cluster";
+    throw new Error(`${file}: ${describeRefused(foreign.refused, alternative)}`);
+  }
   const values = readSettings(file, foreign === undefined ? text : JSON.stringify(foreign.options), settingsOf(command));
   const attributeOf = (name: string): string => command.options.find((option) => option.long === `--${name}`)?.attributeName() ?? name;
   const flags: UpFlags = Object.fromEntries([...values].map(([name, value]) => [attributeOf(name), value]));
   // kind resolves paths against the working directory.
-  return withAbsolutePaths(flags, foreign === undefined ? dirname(file) : ".");
+  return foreign === undefined ? withAbsolutePaths(flags, dirname(file)) : withAbsolutePaths({ ...flags, mount: foreign.mounts }, ".");
 }
 
 /** `~` is the home directory. A binary without a slash is looked up on the PATH. */

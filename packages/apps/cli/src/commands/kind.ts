@@ -70,7 +70,7 @@ export function addKind(program: Command): void {
   const internal = ["--internal", "name the address at which pods of all kind clusters reach the API server"] as const;
   const nodes = [
     "--nodes <names>",
-    "nodes that need the image; all nodes get it",
+    "nodes that get the image; it must name all of them",
     (text: string, before: string[] = []) => [...before, ...text.split(",")],
   ] as const;
   const [lifecycle, reading, loading] = [

@@ -1,32 +1,38 @@
 import { type ClusterRequest, convertClusterFile } from "./cluster-file.js";
 
-const request: ClusterRequest = { portMin: 1_024, hasFlag: (_, flag) => flag !== "unknown", logDirectoryOf: (_, node) => `/logs/${node}` };
+const request: ClusterRequest = {
+  defaultVersion: "1.36",
+  honoursFlag: (_, flag) => flag !== "unknown",
+  logDirectoryOf: (_, node) => `/logs/${node}`,
+};
 const convert = (text: string, more: Partial<ClusterRequest> = {}) =>
   convertClusterFile(`kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\n${text}`, { ...request, ...more });
 const argsOf = (text: string) => {
-  const { flags, ignored } = convert(text);
-  return { ...Object.fromEntries(Object.entries(flags.components ?? {}).map(([name, { args }]) => [name, args])), ignored };
+  const { flags, refused } = convert(text);
+  return { ...Object.fromEntries(Object.entries(flags.components ?? {}).map(([name, { args }]) => [name, args])), refused };
 };
 
 it("has one control plane node without a file", () =>
   expect(convertClusterFile(undefined, request)).toMatchObject({
     flags: { nodes: 1, kind: { name: "kind", controlPlanes: 1 } },
-    ignored: [],
+    refused: [],
   }));
 
 it("numbers nodes by role, in the order of the file", () => {
-  const { flags, ignored } = convert(`
+  const { flags, refused } = convert(`
 name: a
 networking: { ipFamily: dual, kubeProxyMode: iptables, apiServerPort: 7443 }
 nodes:
   - { role: worker, image: "kindest/node:v1.34.3@sha256:ab" }
-  - extraPortMappings: [{ containerPort: 53, hostPort: 5353, protocol: UDP, listenAddress: "::1" }]
+  - image: kindest/node:v1.34.0
+    extraPortMappings: [{ containerPort: 53, hostPort: 5353, protocol: UDP, listenAddress: "::1" }]
   - role: worker
+    image: kindest/node:v1.34.0
     labels: { a: 1.10 }
     extraMounts: [{ hostPath: data, containerPath: /data, readOnly: true }]
     extraPortMappings: [{ containerPort: 80 }]
 `);
-  expect(ignored).toEqual([expect.stringContaining("all nodes have the version of kindest/node:v1.34.3")]);
+  expect(refused).toEqual([]);
   expect(flags).toMatchObject({ nodes: 3, port: 7443, kubernetesVersion: "1.34", ipFamilies: ["ipv4", "ipv6"] });
   expect(flags.components).toEqual({ "a-worker2/kubelet": { args: ["--node-labels=a=1.10"] } });
   expect(flags.mount).toEqual([{ hostPath: "./data", nodePath: "/data", readOnly: true, node: "a-worker2" }]);
@@ -71,20 +77,20 @@ nodes:
     proxy: ["--metrics-bind-address=0.0.0.0:10249"],
     "kind-control-plane/kubelet": ["--register-with-taints="],
     "kind-worker/kubelet": ["--v=3"],
-    ignored: ["nodes[0].kubeadmConfigPatches[1].apiServer.extraArgs.unknown"],
+    refused: ["nodes[0].kubeadmConfigPatches[1].apiServer.extraArgs.unknown"],
   }));
 
-it("applies JSON patches that set values, and names the others", () => {
-  const entry = (patch: string) => `{ group: kubeadm.k8s.io, version: v1beta3, kind: ClusterConfiguration, patch: "[${patch}]" }`;
+it("applies JSON patches that set values, and refuses the others", () => {
+  const entry = (patch: string) => `{ group: kubeadm.k8s.io, version: v1beta4, kind: ClusterConfiguration, patch: "[${patch}]" }`;
   const text = `kubeadmConfigPatchesJSON6902: [${entry("{ op: add, path: /apiServer/certSANs/-, value: docker }")}, ${entry("{ op: remove, path: /etcd }")}]`;
-  const { flags, ignored } = convert(text);
+  const { flags, refused } = convert(text);
   expect(flags.kind.certSANs).toEqual(["docker"]);
-  expect(ignored).toContain("kubeadmConfigPatchesJSON6902[1].patch");
+  expect(refused).toContain("kubeadmConfigPatchesJSON6902[1].patch");
 });
 
 it("serves the store's metrics at the port of a patch", () => {
   const patch = "{ kind: ClusterConfiguration, etcd: { local: { extraArgs: { listen-metrics-urls: 'http://0.0.0.0:2382' } } } }";
-  expect(convert(`kubeadmConfigPatches: ["${patch}"]`)).toMatchObject({ flags: { kind: { storeMetricsPort: 2382 } }, ignored: [] });
+  expect(convert(`kubeadmConfigPatches: ["${patch}"]`)).toMatchObject({ flags: { kind: { storeMetricsPort: 2382 } }, refused: [] });
 });
 
 it("gives a mounted pair of service account keys to all that sign or verify tokens", () => {
@@ -95,42 +101,99 @@ it("gives a mounted pair of service account keys to all that sign or verify toke
   expect(argsWith(mounts)).toEqual({
     apiserver: ["--service-account-key-file=/own.pub", "--service-account-signing-key-file=/own.key"],
     "controller-manager": ["--service-account-private-key-file=/own.key"],
-    ignored: [],
+    refused: [],
   });
-  expect(argsWith(mounts.slice(0, 1))).toEqual({ ignored: [expect.stringContaining("sa.key is mounted, but")] });
+  expect(argsWith(mounts.slice(0, 1))).toMatchObject({ refused: [expect.stringContaining("sa.key would have no effect")] });
 });
 
 it("leaves gates and APIs to the components", () =>
   expect(argsOf("featureGates: { A: yes, B: false }\nruntimeConfig: { api/alpha: 'false' }")).toMatchObject({
     apiserver: ["--feature-gates=A=true,B=false", "--runtime-config=api/alpha=false"],
     kubelet: ["--feature-gates=A=true,B=false"],
-    ignored: [],
+    refused: [],
   }));
 
-it("names what it ignores", () =>
+const patched = (patch: string): string => `kubeadmConfigPatches: [${JSON.stringify(`{ ${patch} }`)}]`;
+const containerd = (toml: string): string => `containerdConfigPatches: [${JSON.stringify(toml)}]`;
+const cri = 'plugins."io.containerd.grpc.v1.cri"';
+
+it("refuses all settings that it cannot honour at once", () =>
   expect(
     convert(`
-networking: { disableDefaultCNI: true, podSubnet: 192.168.0.0/16 }
-containerdConfigPatches:
-  - |
-    [plugins."io.containerd.grpc.v1.cri".registry]
-      config_path = "/etc/containerd/certs.d"
-    [plugins."io.containerd.grpc.v1.cri".registry.mirrors."localhost:5001"]
-      endpoint = ["http://kind-registry:5000"]
-    [plugins.cri.registry.mirrors."docker.io"]
-      endpoint = ["http://cache:5000"]
-nodes: [{ extraPortMappings: [{ containerPort: 80, hostPort: 80 }, { containerPort: 9, protocol: SCTP }] }]
-`).ignored,
+networking: { disableDefaultCNI: true, kubeProxyMode: none, podSubnet: 192.168.0.0/16, serviceSubnet: 10.11.0.0/16 }
+nodes: [{ extraPortMappings: [{ containerPort: 9, protocol: SCTP }], extraMounts: [{ hostPath: /a, containerPath: /a, propagation: Bidirectional }] }]
+`).refused,
   ).toEqual([
-    "networking.disableDefaultCNI",
-    "networking.podSubnet",
-    "containerdConfigPatches[0].plugins.cri.registry.mirrors.docker.io.endpoint[0]",
-    expect.stringMatching(/extraPortMappings\[0\] .*ip_unprivileged_port_start=80/),
-    expect.stringMatching(/extraPortMappings\[1\] .*TCP and UDP/),
+    ...["disableDefaultCNI", "kubeProxyMode", "podSubnet", "serviceSubnet"].map((key) => `networking.${key}`),
+    "nodes[0].extraPortMappings[0].protocol",
+    "nodes[0].extraMounts[0].propagation",
   ]));
 
 it.each([
-  ["/var/local-path-provisioner", 1],
+  ["nodes: [{ image: kindest/node:v1.29.0 }]", "nodes[0].image: Lenj emulates Kubernetes 1.33 to 1.37"],
+  ["nodes: [{ image: my-node }]", "my-node names none"],
+  ["nodes: [{ image: n:v1.33.0 }, { role: worker, image: n:v1.34.0 }]", "1.33 and 1.34"],
+  ["nodes: [{ image: n:v1.33.0 }, { role: worker }]", "1.33 and 1.36"],
+  ["nodes: [{}, {}]", "1, 3 or 5 nodes, but has 2"],
+  ["networking: { ipFamily: ipv6 }", "IPv6-only"],
+  ["networking: { kubeProxyMode: ipvs }", "networking.kubeProxyMode"],
+  ["networking: { dnsSearch: [] }", "networking.dnsSearch"],
+  [patched("kind: InitConfiguration, skipPhases: [preflight, addon/kube-proxy]"), "skipPhases[1]"],
+  [patched("kind: ClusterConfiguration, networking: { dnsDomain: corp.test }"), "networking.dnsDomain"],
+  [patched("kind: ClusterConfiguration, apiServer: { extraArgs: [{ name: unknown, value: a }] }"), "extraArgs[0] (unknown)"],
+  [patched("kind: ClusterConfiguration, apiServer: { extraVolumes: [{ hostPath: /a, mountPath: /etc/hosts }] }"), "mountPath"],
+  [patched("kind: ClusterConfiguration, apiVersion: kubeadm.k8s.io/v1beta4, scheduler: { extraArgs: { v: '4' } }"), "extraArgs.v"],
+  [patched("kind: KubeletConfiguration, topologyManagerPolicy: restricted"), "topologyManagerPolicy"],
+  [patched("kind: KubeletConfiguration, failSwapOn: true"), "failSwapOn"],
+  [patched("kind: KubeProxyConfiguration, nodePortAddresses: [10.0.0.0/8]"), "nodePortAddresses[0]"],
+  [containerd(`[${cri}.registry.mirrors."docker.io"]\nendpoint = ["http://cache:5000"]`), "mirrors.docker.io.endpoint[0]"],
+  [containerd(`[${cri}.registry.configs."localhost:5001".auth]\npassword = "a"`), "auth.password"],
+  [containerd(`[${cri}.registry]\nconfig_path = "/mounted"`), "config_path"],
+  [containerd(`[${cri}.containerd.runtimes.runsc]\nruntime_type = "io.containerd.runsc.v1"`), "runsc.runtime_type"],
+  ["containerdConfigPatchesJSON6902: ['[]']", "containerdConfigPatchesJSON6902[0]"],
+])("refuses %s by name", (text, name) => expect(convert(text).refused).toEqual([expect.stringContaining(name)]));
+
+it.each([
+  "networking: { disableDefaultCNI: false, kubeProxyMode: '', podSubnet: 10.244.0.0/16, serviceSubnet: 10.96.0.0/16, ipFamily: ipv4 }",
+  "nodes: [{ extraMounts: [{ hostPath: /a, containerPath: /a, selinuxRelabel: true, propagation: None }] }]\n---\na: b",
+  patched(
+    "kind: InitConfiguration, nodeRegistration: { criSocket: 'unix:///run/containerd/containerd.sock', ignorePreflightErrors: [all] }",
+  ),
+  patched("kind: ClusterConfiguration, etcd: { local: { dataDir: /tmp/etcd } }, scheduler: { extraArgs: { profiling: 'false' } }"),
+  patched("kind: KubeletConfiguration, failSwapOn: false, hairpinMode: promiscuous-bridge, kubeAPIQPS: 99, logging: { format: json }"),
+  patched("kind: KubeProxyConfiguration, mode: iptables, conntrack: { maxPerCore: 0 }, ipvs: { strictARP: true }"),
+  patched("kind: Misspelled, a: b"),
+  patched("kind: JoinConfiguration, skipPhases: [all]"),
+  "kubeadmConfigPatchesJSON6902: [{ group: kubeadm.k8s.io, version: v1beta2, kind: ClusterConfiguration, patch: '[{ op: remove, path: /a }]' }]",
+  containerd(`[${cri}.registry]\nconfig_path = "/etc/containerd/certs.d"`),
+  containerd(`[${cri}.registry.mirrors."localhost:5001"]\nendpoint = ["http://kind-registry:5000"]`),
+  containerd(`version = 3\n[${cri}]\nenable_cdi = true`),
+])("accepts %s, which changes nothing", (text) => expect(argsOf(text)).toEqual({ refused: [] }));
+
+it.each([
+  ["v1beta3", "1.35", { v: "4" }, true],
+  ["v1beta3", "1.36", { v: "4" }, false],
+  ["v1beta4", "1.35", [{ name: "v", value: "4" }], false],
+  ["v1beta4", "1.37", [{ name: "v", value: "4" }], true],
+])("applies a patch of %s to Kubernetes %s only if kind does", (version, release, extraArgs, isApplied) => {
+  const text = patched(`kind: ClusterConfiguration, apiVersion: kubeadm.k8s.io/${version}, scheduler: ${JSON.stringify({ extraArgs })}`);
+  for (const { flags, refused } of [convert(text, { image: `n:v${release}.0` }), convert(text, { defaultVersion: release })])
+    expect([flags.components, refused]).toEqual([isApplied ? { scheduler: { args: ["--v=4"] } } : {}, []]);
+});
+
+it("lets a patch replace the labels of a node, and converts nested fields of the kubelet", () =>
+  expect(
+    argsOf(`
+${patched("kind: KubeletConfiguration, authentication: { anonymous: { enabled: true } }, featureGates: { A: true }")}
+nodes: [{ labels: { a: b }, ${patched("kind: InitConfiguration, nodeRegistration: { kubeletExtraArgs: { node-labels: ingress-ready=true } }")} }]`),
+  ).toEqual({
+    "kind-control-plane/kubelet": ["--node-labels=ingress-ready=true"],
+    kubelet: ["--feature-gates=A=true", "--anonymous-auth=true"],
+    refused: [],
+  }));
+
+it.each([
+  ["/var/local-path-provisioner", 0],
   ["/var/lib/etcd/", 1],
   ["/var/lib/kubelet/config.json", 1],
   ["/etc/kubernetes/pki/ca.key", 1],
@@ -140,8 +203,8 @@ it.each([
   ["/etc/resolv.conf", 1],
   ["/kindly", 0],
 ])("says whether a mount at %s misses its purpose", (path, count) =>
-  expect(convert(`nodes: [{ extraMounts: [{ hostPath: /a, containerPath: ${path} }] }]`).ignored).toEqual(
-    Array(count).fill(expect.stringContaining(`nodes[0].extraMounts[0] (${path} is mounted, but`)),
+  expect(convert(`nodes: [{ extraMounts: [{ hostPath: /a, containerPath: ${path} }] }]`).refused).toEqual(
+    Array(count).fill(expect.stringContaining(`nodes[0].extraMounts[0]: a mount at ${path} would`)),
   ),
 );
 
@@ -155,18 +218,14 @@ it.each([
   ["extraPortMappings: []", "unknown field extraPortMappings."],
   ["nodes: [{ extraMounts: { hostPath: /a } }]", "nodes[0].extraMounts must be a list"],
   ["featureGates: { A: [true] }", "featureGates.A must be a string"],
-  ["nodes: [{ image: kindest/node:v1.29.0 }]", "Lenj emulates Kubernetes 1.33 to 1.37"],
-  ["nodes: [{ image: my-node }]", "override it with --image"],
-  ["nodes: [{ image: n:v1.33.0 }, { role: worker, image: n:v1.34.0 }]", "1.33 and 1.34"],
   ["nodes: [{ extraPortMappings: [{ containerPort: 70000 }] }]", "nodes[0].extraPortMappings[0].containerPort: invalid port number: 70000"],
   ["nodes: [{ extraMounts: [{ hostPath: /a }] }]", "nodes[0].extraMounts[0] needs"],
-  ["networking: { ipFamily: ipv6 }", "IPv6-only"],
   ["containerdConfigPatches: ['[a']", "containerdConfigPatches[0]: "],
 ])("refuses %s", (text, problem) => expect(() => convert(text)).toThrow(problem));
 
 it("reads nulls and merge keys as kind does", () =>
   expect(
     convert("featureGates: null\nnetworking: ~\nnodes: [{ labels: }, &a { role: worker }, { <<: *a, extraMounts: null }]"),
-  ).toMatchObject({ flags: { nodes: 3 }, ignored: [] }));
+  ).toMatchObject({ flags: { nodes: 3 }, refused: [] }));
 
 it("refuses another kind of file", () => expect(() => convertClusterFile("nodes: 2", request)).toThrow("unknown apiVersion"));

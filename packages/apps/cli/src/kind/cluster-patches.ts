@@ -1,137 +1,208 @@
 // Converts the feature gates and kubeadm patches of a kind cluster to flags of its components. Pure.
-import type { KindCluster } from "@lenj/lab";
-import { type Bind, type Conversion, consume } from "../lab-file/conversion.js";
-import { bindOf, convertPatches, parsePatch } from "../lab-file/kubeadm-patches.js";
+//
+// Source: kind's pkg/internal/patch, and pkg/cluster/internal/kubeadm/config.go.
+import { parseUserFile } from "@lenj/apimachinery/yaml";
+import { messageOf } from "@lenj/base";
+import { type Bind, type Conversion, consume, consumeMatching, settingsPattern, sourceOf } from "../lab-file/conversion.js";
 import { isScalar, type Mapping, mappingOf, mappingsOf, meaningOf, textOf } from "../lab-file/yaml-values.js";
-
-export interface ClusterNode {
-  /** Its entry in the file, and where that is. */
-  readonly fields: Mapping;
-  readonly path: string;
-  readonly name: string;
-  readonly ordinal: number;
-  readonly isControlPlane: boolean;
-}
-
-const [signingKey, publicKey] = ["/etc/kubernetes/pki/sa.key", "/etc/kubernetes/pki/sa.pub"];
-const serviceAccountKeys = [
-  ["apiserver", "service-account-key-file", publicKey],
-  ["apiserver", "service-account-signing-key-file", signingKey],
-  ["controller-manager", "service-account-private-key-file", signingKey],
-] as const;
-
-/** Flags whose value a lab has anyway: its own keys, listeners that pods can reach at the node's address, and calls to endpoints. */
-const sameAsLab: Readonly<Record<string, string>> = {
-  "bind-address": "0.0.0.0",
-  "enable-aggregator-routing": "true",
-  ...Object.fromEntries(serviceAccountKeys.map(([, flag, path]) => [flag, path])),
-  "root-ca-file": "/etc/kubernetes/pki/ca.crt",
-  "client-ca-file": "/etc/kubernetes/pki/ca.crt",
-  "cluster-signing-cert-file": "/etc/kubernetes/pki/ca.crt",
-  "cluster-signing-key-file": "/etc/kubernetes/pki/ca.key",
-};
+import { addKubeletFlag, bindOf, type ClusterNode } from "./cluster-nodes.js";
+import { convertKubeletFields, formatTaints } from "./kubelet-fields.js";
+import { labProxyModes, labSubnets } from "./networking.js";
 
 /** What patches set that is no flag. */
-type Settings = { certSANs: string[] } & Pick<KindCluster, "storeMetricsPort">;
-
-/** kubeadm uses a key pair that it finds on the first node. Returns the paths of the mounts that have this effect. */
-export function convertServiceAccountKeys(node: Mapping, lab: Conversion): string[] {
-  const binds = mappingsOf(node["extraMounts"]).map((mount) => bindOf(mount, "containerPath"));
-  const onHost = (path: string): string | undefined => binds.find(([, target]) => target === path)?.[0];
-  if (onHost(signingKey) === undefined || onHost(publicKey) === undefined) return [];
-  for (const [component, flag, path] of serviceAccountKeys) lab.addFlag(component, flag, path, onHost);
-  return [signingKey, publicKey];
+export interface PatchSettings {
+  readonly certSANs: string[];
+  storeMetricsPort?: number;
 }
 
-/** `nodes` begin with the first control plane node. */
-export function convertClusterPatches(
-  cluster: Mapping,
-  nodes: readonly ClusterNode[],
-  lab: Conversion,
-  logDirectoryOf: (node: string) => string,
-): Settings {
+interface Scope {
+  readonly lab: Conversion;
+  /** Those that read the patch. */
+  readonly nodes: readonly ClusterNode[];
+  readonly onHost: (path: string) => string | undefined;
+  /** `extraArgs` are a list from v1beta4 on. kind converts a mapping only in a patch without `apiVersion`. */
+  readonly argForms: { readonly list: boolean; readonly mapping: boolean };
+  /** Undefined for an ordinary lab, which has none of these. */
+  readonly settings: PatchSettings | undefined;
+}
+
+/** What concerns only kubeadm's own run, diagnostics or speed, and values that a lab has anyway. */
+const ofNodes = settingsPattern(
+  "(timeouts.\\w+|nodeRegistration.(ignorePreflightErrors|imagePullPolicy|imagePullSerial))=.*",
+  "skipPhases=preflight",
+  "nodeRegistration.criSocket=(unix://)?(/var)?/run/containerd/containerd.sock",
+);
+const ofCluster = settingsPattern(
+  ...[...labSubnets, "dnsDomain=cluster.local"].map((setting) => `networking.${setting}`),
+  "apiServer.(timeoutForControlPlane=.*|certSANs=(localhost|127.0.0.1))",
+  "imageRepository=registry.k8s.io",
+  "certificatesDir=/etc/kubernetes/pki",
+);
+const ofProxy = settingsPattern(
+  `mode=${labProxyModes}`,
+  "clusterCIDR=10.244.0.0/16",
+  "conntrack.maxPerCore=0",
+  // The ipvs settings apply only in that mode.
+  "(logging..+|ipvs..+|clientConnection.(qps|burst)|(iptables|nftables).(minSyncPeriod|syncPeriod)|enableProfiling)=.*",
+);
+/** A volume there changes a component without any flag. */
+const implicitPaths = /^\/(etc\/(hosts|resolv\.conf|ssl|pki|ca-certificates)|usr\/(local\/)?share\/ca-certificates)(\/|$)/;
+
+/** By kind of patch. kubeadm reads everything but a JoinConfiguration on the first node only. */
+const converters: Readonly<Record<string, (patch: Mapping, scope: Scope) => void>> = {
+  InitConfiguration: convertRegistration,
+  JoinConfiguration: convertRegistration,
+  ClusterConfiguration: convertControlPlane,
+  KubeletConfiguration: (patch, { lab, onHost }) => {
+    convertMap(patch, "featureGates", "feature-gates", ["kubelet"], lab);
+    convertKubeletFields(patch, onHost, lab);
+  },
+  KubeProxyConfiguration: (patch, { lab }) => {
+    const address = textOf(patch["metricsBindAddress"]).replace(/^[\d.]+$/, "$&:10249");
+    consume(address === "" || lab.addFlag("proxy", "metrics-bind-address", address), patch, "metricsBindAddress");
+    convertMap(patch, "featureGates", "feature-gates", ["proxy"], lab);
+    consumeMatching(patch, ofProxy);
+  },
+};
+
+/** Of the configuration that kind generates for this Kubernetes version. */
+function apiVersionOf(kind: string, hasArgLists: boolean): string {
+  if (kind === "KubeletConfiguration") return "kubelet.config.k8s.io/v1beta1";
+  return kind === "KubeProxyConfiguration" ? "kubeproxy.config.k8s.io/v1alpha1" : `kubeadm.k8s.io/${hasArgLists ? "v1beta4" : "v1beta3"}`;
+}
+
+export interface PatchTarget {
+  readonly version: string;
+  /** These two are for a kind cluster. The first is the host's path of a node's /var/log. */
+  readonly logDirectoryOf?: (node: string) => string;
+  readonly settings?: PatchSettings;
+}
+
+export function convertClusterPatches(cluster: Mapping, all: readonly ClusterNode[], target: PatchTarget, lab: Conversion): void {
   convertMap(cluster, "featureGates", "feature-gates", ["apiserver", "controller-manager", "scheduler", "kubelet"], lab);
   convertMap(cluster, "runtimeConfig", "runtime-config", ["apiserver"], lab);
-  let settings: Settings = { certSANs: [] };
-  for (const [owner, some] of [[cluster, nodes] as const, ...nodes.map((node) => [node.fields, [node]] as const)]) {
-    const [first] = some;
-    const isClusterWide = first?.ordinal === 1;
-    const names = some.map(({ name }) => `${name}/kubelet`);
-    const kubelets = { InitConfiguration: isClusterWide ? names.slice(0, 1) : [], JoinConfiguration: names.slice(isClusterWide ? 1 : 0) };
-    const mounts: Bind[] = [
-      ...mappingsOf(first?.fields["extraMounts"]).map((mount) => bindOf(mount, "containerPath")),
-      [logDirectoryOf(first?.name ?? ""), "/var/log"],
-    ];
-    const convertOwn = (patch: Mapping): void => {
-      const targets = Object.entries(kubelets).find(([kind]) => kind === patch["kind"])?.[1];
-      // kind ignores these too.
-      const isInert = /\/v1(alpha\d|beta[12])$/.test(textOf(patch["apiVersion"]).replace(/^(?!kubeadm).*/, ""));
-      if (isInert || (targets === undefined ? !isClusterWide : targets.length === 0)) return consume(true, patch, ...Object.keys(patch));
-      if (targets !== undefined) convertTaints(mappingOf(patch["nodeRegistration"]), targets, lab);
-      if (patch["kind"] === "KubeProxyConfiguration") convertProxyFields(patch, lab);
-      if (patch["kind"] === "ClusterConfiguration") settings = convertClusterFields(patch, settings);
-    };
-    adoptJSONPatches(owner);
-    convertPatches(owner, { kubelets, mounts, isClusterWide, convertOwn }, lab);
+  const hasArgLists = Number(target.version.split(".")[1]) >= 36;
+  for (const [owner, some] of [[cluster, all] as const, ...all.map((node) => [node.fields, [node]] as const)]) {
+    /** Empty for a patch that kind ignores too. */
+    const readersOf = (kind: string, apiVersion: string): ClusterNode[] =>
+      Object.hasOwn(converters, kind) && ["", apiVersionOf(kind, hasArgLists)].includes(apiVersion)
+        ? some.filter(({ ordinal }) => (ordinal === 1) !== (kind === "JoinConfiguration"))
+        : [];
+    for (const patch of readPatches(owner, (kind, apiVersion) => readersOf(kind, apiVersion).length > 0)) {
+      const kind = textOf(patch["kind"]);
+      const apiVersion = textOf(patch["apiVersion"]);
+      const nodes = readersOf(kind, apiVersion);
+      const [first] = nodes;
+      consume(true, patch, ...(first === undefined ? Object.keys(patch) : ["kind", "apiVersion", "metadata"]));
+      if (first === undefined) continue;
+      const logs = target.logDirectoryOf?.(first.name ?? "");
+      const binds: Bind[] = [...first.binds, ...(logs === undefined ? [] : [[logs, "/var/log"] as const])];
+      const argForms = { list: hasArgLists, mapping: !hasArgLists || apiVersion === "" };
+      converters[kind]?.(patch, { lab, nodes, argForms, settings: target.settings, onHost: (path) => sourceOf(path, binds) });
+    }
   }
-  return settings;
 }
 
-/** The first component must have the flag. It refuses what Lenj lacks. */
-function convertMap(cluster: Mapping, key: string, flag: string, components: readonly string[], lab: Conversion): void {
-  const pairs = Object.entries(mappingOf(cluster[key])).map(([name, value]) => `${name}=${meaningOf(value)}`);
-  if (pairs.length > 0) consume(components.map((component) => lab.addFlag(component, flag, pairs.join()))[0] === true, cluster, key);
-}
-
-function convertTaints(registration: Mapping, kubelets: readonly string[], lab: Conversion): void {
-  if (!Array.isArray(registration["taints"])) return;
-  const taints = mappingsOf(registration["taints"]).map(({ key, value, effect }) => `${textOf(key)}=${textOf(value)}:${textOf(effect)}`);
-  for (const kubelet of kubelets) lab.removeFlag(kubelet, "register-with-taints");
-  consume(
-    kubelets.every((kubelet) => lab.addFlag(kubelet, "register-with-taints", taints.join())),
-    registration,
-    "taints",
-  );
-}
-
-function convertProxyFields(patch: Mapping, lab: Conversion): void {
-  const address = textOf(patch["metricsBindAddress"]).replace(/^[\d.]+$/, "$&:10249");
-  consume(address !== "" && lab.addFlag("proxy", "metrics-bind-address", address), patch, "metricsBindAddress");
-  consume(["iptables", "nftables"].includes(textOf(patch["mode"])), patch, "mode");
-}
-
-function convertClusterFields(patch: Mapping, earlier: Settings): Settings {
-  const settings = { ...earlier };
-  const isConverted = (flag: string, value: unknown): boolean => {
-    const port = flag === "listen-metrics-urls" ? Number(/^http:\/\/0\.0\.0\.0:(\d+)$/.exec(textOf(value))?.[1]) : 0;
-    if (!(port > 0 && port <= 65_535)) return value === sameAsLab[flag];
-    settings.storeMetricsPort = port;
-    return true;
-  };
-  const { apiServer, controllerManager, scheduler, etcd } = patch;
-  for (const { extraArgs } of [apiServer, controllerManager, scheduler, mappingOf(etcd)["local"]].map(mappingOf)) {
-    for (const [flag, value] of Object.entries(mappingOf(extraArgs))) consume(isConverted(flag, value), mappingOf(extraArgs), flag);
-    for (const arg of mappingsOf(extraArgs)) consume(isConverted(textOf(arg["name"]), arg["value"]), arg, "name", "value");
-  }
-  const names = [mappingOf(apiServer)["certSANs"] ?? []].flat();
-  consume(names.every(isScalar), mappingOf(apiServer), "certSANs");
-  return { ...settings, certSANs: [...settings.certSANs, ...names.filter(isScalar)] };
-}
-
-/** Appends each operation of a JSON patch that sets a value to the merge patches. */
-function adoptJSONPatches(owner: Mapping): void {
-  for (const [index, entry] of mappingsOf(owner["kubeadmConfigPatchesJSON6902"]).entries()) {
-    const operations = mappingsOf(parsePatch(entry["patch"], index));
-    if (!operations.every(({ op }) => op === "add" || op === "replace")) continue;
+/** Replaces the texts in `owner` by their documents. Each operation of a JSON patch that only sets values becomes a merge patch. */
+function readPatches(owner: Mapping, isRead: (kind: string, apiVersion: string) => boolean): Mapping[] {
+  const merging = [owner["kubeadmConfigPatches"] ?? []].flat().map((text, index) => parsePatch(text, `kubeadmConfigPatches[${index}]`));
+  owner["kubeadmConfigPatches"] = merging;
+  const setting = mappingsOf(owner["kubeadmConfigPatchesJSON6902"]).flatMap((entry, index) => {
+    const [kind, apiVersion] = [textOf(entry["kind"]), [entry["group"], entry["version"]].map(textOf).filter(Boolean).join("/")];
+    const operations = mappingsOf(parsePatch(entry["patch"], `kubeadmConfigPatchesJSON6902[${index}]`));
+    consume(true, entry, "group", "version", "kind");
+    if (isRead(kind, apiVersion) && !operations.every(({ op }) => op === "add" || op === "replace")) return [];
     const patches = operations.map(({ path, value }) => {
       const keys = textOf(path).split("/").slice(1);
       const nested = keys.reduceRight<unknown>(
         (inner, key) => (/^(-|\d+)$/.test(key) ? [inner] : { [key.replaceAll("~1", "/").replaceAll("~0", "~")]: inner }),
         value,
       );
-      return { kind: entry["kind"], apiVersion: `${textOf(entry["group"])}/${textOf(entry["version"])}`, ...mappingOf(nested) };
+      return { kind, apiVersion, ...mappingOf(nested) };
     });
-    owner["kubeadmConfigPatches"] = [...[owner["kubeadmConfigPatches"] ?? []].flat(), ...patches];
-    consume(true, entry, "group", "version", "kind", "patch");
+    entry["patch"] = patches;
+    return patches;
+  });
+  return [...mappingsOf(merging.flat()), ...setting];
+}
+
+/** One text may hold several patches. */
+function parsePatch(text: unknown, path: string): unknown {
+  try {
+    const values = parseUserFile(textOf(text), { asTyped: true }).map(({ value }) => value);
+    return values.length === 1 ? values[0] : values;
+  } catch (cause) {
+    throw new Error(`${path}: ${messageOf(cause)}`, { cause });
   }
+}
+
+/** The components refuse the gates and APIs that Lenj lacks. */
+function convertMap(from: Mapping, key: string, flag: string, components: readonly string[], lab: Conversion): void {
+  const pairs = Object.entries(mappingOf(from[key])).map(([name, value]) => `${name}=${meaningOf(value)}`);
+  if (pairs.length > 0)
+    consume(
+      components.every((component) => lab.addFlag(component, flag, pairs.join())),
+      from,
+      key,
+    );
+}
+
+/** A value replaces that of an earlier patch, and null removes it. */
+function convertArgs(
+  args: unknown,
+  { argForms }: Scope,
+  remove: (flag: string) => void,
+  add: (flag: string, value: string) => boolean,
+): void {
+  const set = (flag: string, value: unknown): boolean => {
+    remove(flag);
+    return value === null || value === undefined || (isScalar(value) && add(flag, value));
+  };
+  for (const [flag, value] of Object.entries(mappingOf(args))) consume(argForms.mapping && set(flag, value), mappingOf(args), flag);
+  for (const arg of mappingsOf(args))
+    consume(argForms.list && isScalar(arg["name"]) && set(arg["name"], arg["value"]), arg, "name", "value");
+}
+
+function convertRegistration(patch: Mapping, scope: Scope): void {
+  const { nodes, lab, onHost } = scope;
+  const registration = mappingOf(patch["nodeRegistration"]);
+  const remove = (flag: string): void => {
+    for (const { name } of nodes) lab.removeFlag(`${name}/kubelet`, flag);
+  };
+  if (Array.isArray(registration["taints"])) {
+    remove("register-with-taints");
+    if (!addKubeletFlag(nodes, "register-with-taints", formatTaints(registration["taints"]), lab))
+      lab.refuse(`nodeRegistration.taints of ${nodes[0]?.path}`, "in a lab with workers, the control plane is not a node");
+    consume(true, registration, "taints");
+  }
+  convertArgs(registration["kubeletExtraArgs"], scope, remove, (flag, value) => addKubeletFlag(nodes, flag, value, lab, onHost));
+  consumeMatching(patch, ofNodes);
+}
+
+function convertControlPlane(patch: Mapping, scope: Scope): void {
+  const { lab, onHost, settings } = scope;
+  const [apiserver, store] = [mappingOf(patch["apiServer"]), mappingOf(mappingOf(patch["etcd"])["local"])];
+  const sections = { apiserver, scheduler: patch["scheduler"], "controller-manager": patch["controllerManager"], store };
+  for (const [component, section] of Object.entries(sections)) {
+    const { extraArgs, extraVolumes } = mappingOf(section);
+    const volumes = mappingsOf(extraVolumes).map((volume) => bindOf(volume, "mountPath"));
+    const add = (flag: string, value: string): boolean => {
+      const port = flag === "listen-metrics-urls" ? Number(/^http:\/\/0\.0\.0\.0:(\d+)$/.exec(value)?.[1]) : 0;
+      if (settings === undefined || !(port > 0 && port <= 65_535))
+        return lab.addFlag(component, flag, value, (path) => onHost(sourceOf(path, volumes) ?? path));
+      settings.storeMetricsPort = port;
+      return true;
+    };
+    convertArgs(extraArgs, scope, (flag) => lab.removeFlag(component, flag), add);
+    for (const volume of mappingsOf(extraVolumes)) {
+      consume(true, volume, "name", "hostPath", "readOnly", "pathType");
+      consume(!implicitPaths.test(textOf(volume["mountPath"])), volume, "mountPath");
+    }
+  }
+  // Outside a mount, the data goes with the node wherever it is.
+  consume(onHost(textOf(store["dataDir"])) === undefined, store, "dataDir");
+  const names = [apiserver["certSANs"] ?? []].flat();
+  settings?.certSANs.push(...names.filter(isScalar));
+  consume(settings !== undefined && names.every(isScalar), apiserver, "certSANs");
+  consumeMatching(patch, ofCluster);
 }

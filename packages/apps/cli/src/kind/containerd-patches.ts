@@ -3,24 +3,30 @@
 // They lead a node's "localhost:PORT" to a registry that the host has at that port. A lab pulls through the host, so it needs none of them.
 import { messageOf } from "@lenj/base";
 import { parse } from "smol-toml";
-import { consume } from "../lab-file/conversion.js";
-import { type Mapping, mappingOf, textOf } from "../lab-file/yaml-values.js";
+import { consumeMatching, settingsPattern } from "../lab-file/conversion.js";
+import { type Mapping, textOf } from "../lab-file/yaml-values.js";
 
-const isLocal = (registry: string): boolean => /^(localhost|127\.0\.0\.1):\d+$/.test(registry);
+const cri = "plugins.(cri|io.containerd.(grpc.v1.cri|cri.v1.(images|runtime)))";
+const local = "(localhost|127.0.0.1):\\d+";
+
+/** Beside the recipes: logging, how layers are stored, and kind's defaults. */
+const harmless = settingsPattern(
+  `${cri}.registry.config_path=(/etc/containerd/certs.d/?)?`,
+  `${cri}.registry.mirrors.${local}.endpoint=http://[^/]+/?`,
+  `${cri}.registry.configs.${local}.tls.insecure_skip_verify=.*`,
+  `${cri}.containerd.(discard_unpacked_layers=.*|snapshotter=(overlayfs|fuse-overlayfs|native)|default_runtime_name=runc)`,
+  `${cri}.containerd.runtimes.runc.(runtime_type=io.containerd.runc.v2|options.SystemdCgroup=.*)`,
+  "debug.(level|format)=.*",
+);
+
+/** Of the file on kind's nodes. kind skips a patch for another version. */
+const configVersion = 2;
 
 export function convertContainerdPatches(cluster: Mapping): void {
-  const texts = cluster["containerdConfigPatches"];
-  if (!Array.isArray(texts)) return;
-  cluster["containerdConfigPatches"] = texts.map((text, index) => {
-    const patch = parsePatch(textOf(text), index);
-    consume(true, patch, "version");
-    for (const plugin of Object.values(mappingOf(patch["plugins"]))) {
-      const registry = mappingOf(mappingOf(plugin)["registry"]);
-      consume(true, registry, "config_path");
-      for (const hosts of [registry["mirrors"], registry["configs"]].map(mappingOf))
-        consume(true, hosts, ...Object.keys(hosts).filter(isLocal));
-    }
-    return patch;
+  cluster["containerdConfigPatches"] = [cluster["containerdConfigPatches"] ?? []].flat().map((text, index) => {
+    const { version = configVersion, ...patch } = parsePatch(textOf(text), index);
+    consumeMatching(patch, harmless);
+    return version === configVersion ? patch : {};
   });
 }
 

@@ -1,14 +1,15 @@
 // Builds Lenj's options from another tool's configuration. Pure.
 //
-// V1. A converter deletes from the document what it has converted. Whatever remains is reported, so nothing is ignored silently.
+// V1. A converter deletes from the document what it honours, and what is harmless. Whatever remains is refused, so nothing is ignored.
 import { isRecord } from "@lenj/base";
+import type { NodeMount } from "@lenj/lab";
 import { isPathFlag } from "./components.js";
-import type { Mapping } from "./yaml-values.js";
+import { type Mapping, meaningOf, textOf } from "./yaml-values.js";
 
 export interface ConversionHost {
-  /** Whether the user can listen on ports below 1024. */
-  readonly isRoot: boolean;
-  hasFlag(component: string, flag: string): boolean;
+  /** The version of a cluster whose file names no image. */
+  readonly defaultVersion: string;
+  honoursFlag(component: string, flag: string, value: string): boolean;
 }
 
 /** A path, and where it is mounted. */
@@ -26,64 +27,108 @@ export function consume(isConverted: boolean, from: Mapping, ...keys: string[]):
   if (isConverted) for (const key of keys) delete from[key];
 }
 
-/** The paths of all values that are left in a document. */
-export function remainingPaths(value: unknown, path = ""): string[] {
+/** A pattern for each text PATH=VALUE, in which a dot stands for itself. A path has no list indexes. */
+export const settingsPattern = (...patterns: string[]): RegExp =>
+  new RegExp(`^(${patterns.join("|").replace(/\.(?![*+])/g, "\\.")})$`, "s");
+
+/** V1: deletes the values that match a {@link settingsPattern}. */
+export function consumeMatching(from: unknown, pattern: RegExp, path = ""): void {
+  if (typeof from !== "object" || from === null) return;
+  for (const [key, value] of Object.entries(from)) {
+    const own = Array.isArray(from) ? path : path === "" ? key : `${path}.${key}`;
+    if (typeof value === "object") consumeMatching(value, pattern, own);
+    else consume(pattern.test(`${own}=${meaningOf(value) ?? ""}`), from as Mapping, key);
+  }
+}
+
+/** The paths of all values that are left in a document. Values may be secret, so only the names of flags are added. */
+function remainingPaths(value: unknown, path = ""): string[] {
   if (Array.isArray(value)) return value.flatMap((item, index) => remainingPaths(item, `${path}[${index}]`));
   if (!isRecord(value)) return value === null || value === undefined ? [] : [path];
+  const flag = /Args\[\d+\]$/.test(path) ? textOf(value["name"] ?? value["arg"]).replace(/(?<!-arg)=.*/s, "") : "";
+  if (flag !== "") return [`${path} (${flag})`];
   return Object.entries(value).flatMap(([key, item]) => remainingPaths(item, path === "" ? key : `${path}.${key}`));
 }
+
+export const describeRefused = (refused: readonly string[], alternative: string): string =>
+  `Lenj does not support these settings:\n  ${refused.join("\n  ")}\nChange or remove them, or ${alternative}.`;
+
+export const describeLowPort = (port: number): string =>
+  `without root, port ${port} needs \`sudo sysctl -w net.ipv4.ip_unprivileged_port_start=${port}\``;
 
 /** They would cut a component off from the rest of the lab. */
 const wiringFlags =
   /^(bind-address|advertise-address|secure-port|listen-.*|etcd-servers|data-dir|service-cluster-ip-range|cluster-cidr|node-ip)$/;
 
-/** Each method returns whether Lenj has an equivalent. */
+/** Flags for diagnostics and client rate limits, and values that a lab has anyway. */
+const harmlessFlags = settingsPattern(
+  "(profiling|contention-profiling|logging-format|vmodule|kube-api-(qps|burst)|event-(qps|burst))=.*",
+  "(enable-hostpath-provisioner|enable-aggregator-routing)=true",
+  "bind-address=(0.0.0.0|127.0.0.1)",
+  "cluster-cidr=10.244.0.0/16",
+  "service-cluster-ip-range=10.96.0.0/16",
+  "pod-manifest-path=/etc/kubernetes/manifests/?",
+  "(root-ca|client-ca|cluster-signing-cert)-file=/etc/kubernetes/pki/ca.crt",
+  "cluster-signing-key-file=/etc/kubernetes/pki/ca.key",
+  "service-account-key-file=/etc/kubernetes/pki/sa.pub",
+  "service-account-(signing|private)-key-file=/etc/kubernetes/pki/sa.key",
+);
+
+/** Each method that returns a boolean says whether Lenj honours the setting. */
 export class Conversion {
   readonly #publish: string[] = [];
-  readonly #mounts: string[] = [];
   readonly #components: Record<string, { args: Record<string, string[]> }> = {};
+  readonly #refused: string[] = [];
   /** The keys of a lab's file. */
-  readonly options: Mapping = { publish: this.#publish, mount: this.#mounts, components: this.#components };
-  /** V1: what is ignored of a value that is otherwise converted. */
-  readonly partlyIgnored: string[] = [];
+  readonly options: Mapping = { publish: this.#publish, components: this.#components };
+  readonly mounts: NodeMount[] = [];
 
-  constructor(private readonly host: ConversionHost) {}
+  constructor(readonly host: ConversionHost) {}
+
+  /** V1: for a setting that needs more than its path to be understood. The caller deletes it. */
+  refuse(path: string, reason: string): void {
+    this.#refused.push(`${path}: ${reason}`);
+  }
+
+  /** V1: call last. */
+  refusedIn(document: Mapping): string[] {
+    return [...remainingPaths(document), ...this.#refused];
+  }
 
   set(option: string, value: unknown): boolean {
     this.options[option] ??= value;
     return this.options[option] === value;
   }
 
-  setControlPlane(count: number): void {
-    this.set("apiservers", Math.max(count, 1));
-    const members = count >= 5 ? 5 : count >= 3 ? 3 : 1;
-    this.set("store-replicas", members);
-    if (count > members) this.partlyIgnored.push(`${count - members} of ${count} store members (a lab has 1, 3 or 5)`);
+  setControlPlane(count: number, path: string): void {
+    this.set("apiservers", count);
+    this.set("store-replicas", count);
+    if (![1, 3, 5].includes(count)) this.refuse(path, `the control plane must have 1, 3 or 5 nodes, but has ${count}`);
   }
 
-  addPort(hostPort: number, nodePort: number): boolean {
-    if (!(hostPort >= (this.host.isRoot ? 1 : 1024))) return false;
-    if (nodePort === 80 || nodePort === 443) return this.set(nodePort === 80 ? "ingress-port" : "ingress-tls-port", hostPort);
+  /** For an ordinary lab. `portMin` is the lowest port on which the user may listen. */
+  addPort(path: string, hostPort: number, nodePort: number, portMin: number): void {
     const range = this.#components["apiserver"]?.args["service-node-port-range"]?.at(-1) ?? "";
     const [, first = 30_000, last = 32_767] = /^(\d+)-(\d+)$/.exec(range)?.map(Number) ?? [];
-    if (!(nodePort >= first && nodePort <= last)) return false;
-    if (!this.#publish.includes(`${hostPort}:${nodePort}`)) this.#publish.push(`${hostPort}:${nodePort}`);
-    return true;
+    if (!(hostPort > 0)) this.refuse(path, "a lab needs a fixed host port");
+    else if (hostPort < portMin) this.refuse(path, describeLowPort(hostPort));
+    else if (nodePort === 80 || nodePort === 443) {
+      if (!this.set(nodePort === 80 ? "ingress-port" : "ingress-tls-port", hostPort))
+        this.refuse(path, `only one host port can lead to port ${nodePort}`);
+    } else if (!(nodePort >= first && nodePort <= last)) this.refuse(path, "a lab publishes only the ports 80 and 443, and NodePorts");
+    else if (!this.#publish.includes(`${hostPort}:${nodePort}`)) this.#publish.push(`${hostPort}:${nodePort}`);
   }
 
-  /** All nodes of a lab have the same mounts. */
-  addMount([source, target]: Bind, isReadOnly: boolean): boolean {
-    if (!/^[./][^:]*$/.test(source) || !/^\/[^:]+$/.test(target)) return false;
-    const mount = `${source}:${target}${isReadOnly ? ":ro" : ""}`;
-    const trim = (text: string): string => text.replace(/(?<=[^:])\/+(?=:|$)/g, "");
-    const earlier = this.#mounts.find((other) => trim(other).split(":")[1] === trim(target));
-    if (earlier === undefined) this.#mounts.push(mount);
-    else if (trim(earlier).replace(/:ro$/, "") === trim(`${source}:${target}`) && earlier.endsWith(":ro") !== isReadOnly) {
-      this.#mounts[this.#mounts.indexOf(earlier)] = `${source}:${target}:ro`;
-      this.partlyIgnored.push(`write access to ${target} (it is read-only on one node, and all nodes have the same mounts)`);
-      return true;
+  /** The mounts of an ordinary lab. One that each of its nodes has also goes to nodes that are added later. */
+  sharedMounts(): NodeMount[] {
+    const groups = new Map<string, NodeMount[]>();
+    for (const mount of this.mounts) {
+      const key = JSON.stringify([mount.hostPath, mount.nodePath, mount.readOnly]);
+      groups.set(key, [...(groups.get(key) ?? []), mount]);
     }
-    return trim(earlier ?? mount) === trim(mount);
+    return [...groups.values()].flatMap((group) =>
+      new Set(group.map(({ node }) => node)).size === this.options["nodes"] ? group.slice(0, 1).map(({ node: _, ...rest }) => rest) : group,
+    );
   }
 
   removeFlag(component: string, flag: string): void {
@@ -92,13 +137,18 @@ export class Conversion {
 
   /** `onHost` finds a path of the other tool's container on the host. Any other path means nothing here. */
   addFlag(component: string, flag: string, value: string, onHost: (path: string) => string | undefined = () => undefined): boolean {
-    if (wiringFlags.test(flag) || !this.host.hasFlag(component, flag)) return false;
-    const converted = isPathFlag(flag) && value !== "-" ? onHost(value) : value;
-    // The audit events then go to the API server's own log.
-    const used = converted ?? (flag === "audit-log-path" ? "-" : undefined);
-    if (used === undefined) return false;
+    const isOwnKey = flag.startsWith("service-account-") && onHost(value) !== undefined;
+    if (!isOwnKey && harmlessFlags.test(`${flag}=${value}`)) return true;
+    if (wiringFlags.test(flag) || !this.host.honoursFlag(component, flag, value)) return false;
+    // An audit log that the host would not see goes to the API server's own log.
+    const used = isPathFlag(flag) && value !== "-" ? (onHost(value) ?? (flag === "audit-log-path" ? "-" : undefined)) : value;
+    if (used !== undefined) this.addHostFlag(component, flag, used);
+    return used !== undefined;
+  }
+
+  /** A path in `value` is the host's. */
+  addHostFlag(component: string, flag: string, value: string): void {
     const args = this.#components[component]?.args;
-    this.#components[component] = { args: { ...args, [flag]: [...(args?.[flag] ?? []).filter((other) => other !== used), used] } };
-    return converted !== undefined;
+    this.#components[component] = { args: { ...args, [flag]: [...(args?.[flag] ?? []).filter((other) => other !== value), value] } };
   }
 }

@@ -1,9 +1,9 @@
 import { convertForeignFile } from "./foreign-file.js";
 
-const host = { isRoot: false, hasFlag: (_: string, flag: string) => flag !== "feature-gates" };
+const host = { portMin: 1_024, defaultVersion: "1.36", honoursFlag: (_: string, flag: string) => flag !== "unknown" };
 const convert = (text: string) => convertForeignFile("cluster.yaml", text, host, { DATA: "/srv/data" });
 
-it("converts a kind configuration, and names the rest", () => {
+it("converts a kind configuration, and refuses the rest", () => {
   const converted = convert(`
 apiVersion: kind.x-k8s.io/v1alpha4
 kind: Cluster
@@ -21,7 +21,7 @@ nodes:
       - |
         kind: ClusterConfiguration
         apiServer:
-          extraArgs: { audit-policy-file: /in-pod/a.yaml, audit-log-path: /var/log/a.log, feature-gates: A=true }
+          extraArgs: { audit-policy-file: /in-pod/a.yaml, audit-log-path: /var/log/a.log, unknown: a }
           extraVolumes: [{ name: a, hostPath: /on-node, mountPath: /in-pod }]
         scheduler:
           extraArgs: [{ name: v, value: "4" }]
@@ -36,7 +36,6 @@ nodes:
     "ip-families": "ipv4,ipv6",
     "ingress-port": 8080,
     publish: ["3000:30080"],
-    mount: ["./rules:/on-node/:ro"],
     components: {
       kubelet: { args: { "max-pods": ["9"], "eviction-hard": ["memory.available<1Gi"] } },
       apiserver: { args: { "audit-policy-file": ["./rules/a.yaml"], "audit-log-path": ["-"] } },
@@ -45,13 +44,11 @@ nodes:
       "node-2/kubelet": { args: { "node-labels": ["a=b"] } },
     },
   });
-  expect(converted?.ignored).toEqual([
+  expect(converted?.refused).toEqual([
     "networking.disableDefaultCNI",
     "kubeadmConfigPatches[0].hairpinMode",
-    "nodes[0].extraPortMappings[1].containerPort",
-    "nodes[0].extraPortMappings[1].hostPort",
-    "nodes[0].kubeadmConfigPatches[0].apiServer.extraArgs.audit-log-path",
-    "nodes[0].kubeadmConfigPatches[0].apiServer.extraArgs.feature-gates",
+    "nodes[0].kubeadmConfigPatches[0].apiServer.extraArgs.unknown",
+    expect.stringMatching(/^nodes.0..extraPortMappings.1.: .*ip_unprivileged_port_start=443/),
   ]);
 });
 
@@ -74,14 +71,17 @@ options:
     "store-replicas": 3,
     "ingress-tls-port": 8443,
     publish: [],
-    mount: ["/srv/data:/data"],
     components: {
       "node-1/kubelet": { args: { "node-labels": ["a=b"] } },
       "node-5/kubelet": { args: { "node-labels": ["a=b"] } },
       scheduler: { args: { config: ["/srv/data/s.yaml"] } },
     },
   });
-  expect(converted?.ignored).toEqual(["volumes[1].volume", "ports[1].port", "options.k3s.extraArgs[1].arg"]);
+  expect(converted?.refused).toEqual([
+    "options.k3s.extraArgs[1] (--disable)",
+    expect.stringContaining("volumes[1].volume: "),
+    expect.stringContaining("ports[1].port: "),
+  ]);
 });
 
 it("leaves Lenj's own file alone, and names the file in errors", () => {
@@ -94,11 +94,14 @@ const k3d = (text: string) => convert(`apiVersion: k3d.io/v1alpha5\nkind: Simple
 
 describe("mount options", () => {
   it.each([
-    ["ro,z", "/a:/b:ro", ["volumes[0].volume: option z (Lenj does not change SELinux labels)"]],
-    ["rslave,readonly", "/a:/b:ro", [expect.stringContaining("option rslave")]],
-    ["rw,cached,rprivate", "/a:/b", []],
-  ])("of k3d are a list: %s", (options, mount, ignored) =>
-    expect(k3d(`volumes: [{ volume: "/a:/b:${options}" }]`)).toMatchObject({ options: { mount: [mount] }, ignored }),
+    ["ro,z", true, []],
+    ["rslave,readonly", true, [expect.stringContaining("option rslave")]],
+    ["rw,cached,rprivate", false, []],
+  ])("of k3d are a list: %s", (options, readOnly, refused) =>
+    expect(k3d(`volumes: [{ volume: "/a:/b:${options}" }]`)).toMatchObject({
+      mounts: [{ hostPath: "/a", nodePath: "/b", readOnly }],
+      refused,
+    }),
   );
 
   it.each(["RO", "ro,rw", "z:ro"])("of k3d are refused: %s", (options) =>
@@ -110,10 +113,15 @@ describe("mount options", () => {
   it.each([
     [mount("readOnly: yes, selinuxRelabel: off, propagation: None"), []],
     [mount("readOnly: True, propagation: Bidirectional"), ["nodes[0].extraMounts[0].propagation"]],
-    [`${mount("")}, ${mount("readOnly: true")}, {}`, [expect.stringContaining("write access to /b")]],
-  ])("of kind make it read-only: %s", (nodes, ignored) =>
-    expect(kind(`nodes: [${nodes}]`)).toMatchObject({ options: { mount: ["/a:/b:ro"] }, ignored }),
+  ])("of kind make it read-only: %s", (nodes, refused) =>
+    expect(kind(`nodes: [${nodes}]`)).toMatchObject({ mounts: [{ readOnly: true }], refused }),
   );
+
+  it("stay with their nodes", () =>
+    expect(kind(`nodes: [${mount("")}, ${mount("readOnly: true")}, {}]`)?.mounts).toEqual([
+      { hostPath: "/a", nodePath: "/b", readOnly: false, node: "node-1" },
+      { hostPath: "/a", nodePath: "/b", readOnly: true, node: "node-2" },
+    ]));
 
   it.each(["readonly: true", "readOnly: 1"])("of kind are refused: %s", (field) =>
     expect(() => kind(`nodes: [${mount(field)}]`)).toThrow("nodes[0].extraMounts[0].read"),
@@ -131,18 +139,19 @@ describe("the forms that kind accepts", () => {
       kind(
         "networking: { apiServerPort: -1, ipFamily: '' }\nnodes:\n- &a { role: control-plane, image: }\n- { role: worker, <<: *a }\n- { <<: *a, role: worker }\n---\na: b",
       ),
-    ).toMatchObject({ options: { nodes: 2, apiservers: 1 }, ignored: ["the document at line 9"] }));
+    ).toMatchObject({ options: { nodes: 2, apiservers: 1 }, refused: [] }));
 
   it("include several patches in one text, of which the later wins", () => {
     const patch = (args: string): string => `  kind: ClusterConfiguration\n  scheduler: { extraArgs: { ${args} } }\n`;
     const converted = kind(`kubeadmConfigPatches:\n- |\n${patch("a: 1, b: 2")}  ---\n${patch("a: 1.10, b: null")}`);
-    expect([converted?.options["components"], converted?.ignored]).toEqual([{ scheduler: { args: { a: ["1.10"] } } }, []]);
+    expect([converted?.options["components"], converted?.refused]).toEqual([{ scheduler: { args: { a: ["1.10"] } } }, []]);
   });
 
   it("include patches that have no effect on a worker", () =>
-    expect(kind('nodes: [{}, { role: worker, kubeadmConfigPatches: ["{ kind: KubeletConfiguration, maxPods: 9 }"] }]')?.ignored).toEqual([
-      "nodes[1].kubeadmConfigPatches[0].maxPods",
-    ]));
+    expect(kind('nodes: [{}, { role: worker, kubeadmConfigPatches: ["{ kind: KubeletConfiguration, maxPods: 9 }"] }]')).toMatchObject({
+      options: { components: {} },
+      refused: [],
+    }));
 
   it.each([
     ["nodes: [{ role: Worker }]", "nodes[0].role must be control-plane or worker"],
@@ -150,12 +159,39 @@ describe("the forms that kind accepts", () => {
   ])("do not include %j", (text, problem) => expect(() => kind(text)).toThrow(problem));
 });
 
-it("names what it changes of a k3d configuration", () =>
+it("accepts kind's ingress recipe, and takes the version and gates", () => {
+  const patch = "{ kind: InitConfiguration, nodeRegistration: { kubeletExtraArgs: { node-labels: ingress-ready=true } } }";
+  const first = `{ image: n:v1.34.0, kubeadmConfigPatches: ["${patch}"], extraPortMappings: [{ containerPort: 80, hostPort: 8080 }] }`;
+  expect(kind(`name: a\nfeatureGates: { A: true }\nnodes: [${first}, { role: worker, image: n:v1.34.0 }]`)).toMatchObject({
+    options: { "kubernetes-version": "1.34", "ingress-port": 8080, components: { apiserver: { args: { "feature-gates": ["A=true"] } } } },
+    refused: [],
+  });
+});
+
+it.each([
+  ["nodes: [{ labels: { a: b } }, { role: worker }]", "nodes[0].labels.a"],
+  ['nodes: [{ kubeadmConfigPatches: ["{ kind: InitConfiguration, nodeRegistration: { taints: [] } }"] }, { role: worker }]', "taints"],
+  ["nodes: [{ extraMounts: [{ hostPath: /a, containerPath: /var/local-path-provisioner }] }]", "nodes[0].extraMounts"],
+  ["nodes: [{ extraPortMappings: [{ containerPort: 5432, hostPort: 5432 }] }]", "extraPortMappings[0]"],
+  ["nodes: [{ extraPortMappings: [{ containerPort: 30053, hostPort: 5353, protocol: UDP }] }]", "extraPortMappings[0]"],
+  ["networking: { apiServerAddress: 0.0.0.0 }", "networking.apiServerAddress"],
+  ['kubeadmConfigPatches: ["{ kind: ClusterConfiguration, apiServer: { certSANs: [localhost, a.test] } }"]', "certSANs[1]"],
+])("refuses %s, which an ordinary lab cannot have", (text, name) => expect(kind(text)?.refused).toEqual([expect.stringContaining(name)]));
+
+it("accepts what concerns only k3d's own run", () =>
   expect(
-    k3d("servers: 2\nports: [{ port: 0.0.0.0:8080:80 }]\nvolumes: [{ volume: $DATA:/b, nodeFilters: [loadbalancer] }]")?.ignored,
-  ).toEqual([
-    "volumes[0].volume",
-    "volumes[0].nodeFilters[0]",
-    "1 of 2 store members (a lab has 1, 3 or 5)",
-    "ports[0].port: address 0.0.0.0 (a lab listens on 127.0.0.1)",
-  ]));
+    k3d(
+      "metadata: { name: a }\nimage: rancher/k3s:v1.33.4-k3s1\nkubeAPI: { hostIP: 127.0.0.1 }\noptions: { k3d: { wait: true, timeout: 60s } }",
+    ),
+  ).toMatchObject({ options: { "kubernetes-version": "1.33" }, refused: [] }));
+
+it.each([
+  ["servers: 2", "servers: "],
+  ["image: rancher/k3s:v1.20.4-k3s1", "image: "],
+  ["subnet: 172.28.0.0/16", "subnet"],
+  ["env: [{ envVar: A=secret }]", "env[0].envVar"],
+  ["ports: [{ port: 0.0.0.0:8080:80 }]", "ports[0].port: "],
+  ["volumes: [{ volume: $DATA:/b, nodeFilters: [loadbalancer] }]", "volumes[0].volume: "],
+  ["volumes: [{ volume: $DATA:/var/lib/rancher/k3s/storage }]", "volumes[0].volume: "],
+  ["options: { k3s: { extraArgs: [{ arg: --flannel-backend=none }] } }", "(--flannel-backend)"],
+])("refuses %s of k3d by name", (text, name) => expect(k3d(text)?.refused).toEqual([expect.stringContaining(name)]));

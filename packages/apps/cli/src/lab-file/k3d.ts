@@ -1,7 +1,8 @@
 // Converts a k3d configuration (k3d.io/v1alpha3 to v1alpha5). Pure.
 import { nodesMax, ordinals } from "@lenj/lab";
-import { type Bind, type Conversion, consume, sourceOf } from "./conversion.js";
+import { type Bind, type Conversion, consume, consumeMatching, settingsPattern, sourceOf } from "./conversion.js";
 import { type MountOptions, parseMountOptions } from "./mount-options.js";
+import { describeImage, releaseOfImage } from "./node-images.js";
 import { type Mapping, mappingOf, mappingsOf, numberOf, textOf } from "./yaml-values.js";
 
 /** Servers run pods too, so they are the lab's first nodes. */
@@ -11,37 +12,55 @@ interface Node {
   readonly index: number;
 }
 
-export function convertK3d(cluster: Mapping, lab: Conversion): void {
+/** What concerns only k3d's own run or the names of its containers, and values that a lab has anyway. */
+const harmless = settingsPattern(
+  "((metadata.)?name|token|options.(k3d.(wait|timeout|disableRollback|disableImageVolume)|kubeconfig.\\w+))=.*",
+  "options.k3d.disableLoadbalancer=false",
+  "options.runtime.hostPidMode=false",
+  "(kubeAPI|registries.create).host(IP)?=(127.0.0.1|localhost)",
+  "(kubeAPI|registries.create).hostPort=random",
+);
+
+/** `portMin` is the lowest port on which the user may listen. */
+export function convertK3d(cluster: Mapping, lab: Conversion, portMin: number): void {
   const [servers, agents] = [countOf(cluster, "servers", 1), countOf(cluster, "agents", 0)];
   const nodes = ordinals(servers + agents).map(
     (n): Node => ({ name: `node-${n}`, role: n > servers ? "agent" : "server", index: n - 1 - (n > servers ? servers : 0) }),
   );
-  consume(lab.set("nodes", nodes.length), cluster, "servers", "agents");
-  lab.setControlPlane(servers);
+  const image = textOf(cluster["image"]);
+  const version = releaseOfImage(image);
+  if (version !== undefined) lab.set("kubernetes-version", version);
+  else if (image !== "") lab.refuse("image", describeImage(image));
+  consume(lab.set("nodes", nodes.length), cluster, "servers", "agents", "image");
+  lab.setControlPlane(servers, "servers");
   const listeners = { port: mappingOf(cluster["kubeAPI"]), "registry-port": mappingOf(mappingOf(cluster["registries"])["create"]) };
-  for (const [option, listener] of Object.entries(listeners)) {
+  for (const [option, listener] of Object.entries(listeners))
     consume(numberOf(listener["hostPort"]) > 0 && lab.set(option, numberOf(listener["hostPort"])), listener, "hostPort");
-    for (const key of ["host", "hostIP"]) consume(listener[key] === "127.0.0.1", listener, key);
-  }
-  for (const [index, entry] of mappingsOf(cluster["ports"]).entries()) {
-    const [, anyAddress, hostPort, nodePort] = /^(?:127\.0\.0\.1:|(0\.0\.0\.0:))?(\d+):(\d+)(?:\/tcp)?$/.exec(textOf(entry["port"])) ?? [];
-    consume(lab.addPort(Number(hostPort), Number(nodePort)), entry, "port", "nodeFilters");
-    if (anyAddress !== undefined && !("port" in entry))
-      lab.partlyIgnored.push(`ports[${index}].port: address 0.0.0.0 (a lab listens on 127.0.0.1)`);
-  }
-  const mounts = mappingsOf(cluster["volumes"]).map((entry, index): Bind => {
-    const [source = "", target = source, ...rest] = textOf(entry["volume"]).split(":");
-    const path = `volumes[${index}].volume`;
-    const { isReadOnly, unsupported } = optionsOf(rest.join(":"), path);
-    // Only k3s gives these directories a meaning.
-    const isMounted = !target.includes("/rancher/") && selectedBy(entry, nodes).length > 0 && lab.addMount([source, target], isReadOnly);
-    consume(isMounted, entry, "volume", "nodeFilters");
-    if (isMounted) lab.partlyIgnored.push(...unsupported.map((option) => `${path}: ${option}`));
-    return [source, target];
-  });
+  const mounts = mappingsOf(cluster["volumes"]).map((entry, index) => convertVolume(entry, `volumes[${index}].volume`, nodes, lab));
   convertK3sOptions(mappingOf(mappingOf(cluster["options"])["k3s"]), nodes, (component, flag, value) =>
     lab.addFlag(component, flag, value, (path) => sourceOf(path, mounts)),
   );
+  for (const [index, entry] of mappingsOf(cluster["ports"]).entries()) {
+    const [, hostPort, nodePort] = /^(?:127\.0\.0\.1:)?(\d+):(\d+)(?:\/tcp)?$/.exec(textOf(entry["port"])) ?? [];
+    if (hostPort === undefined) lab.refuse(`ports[${index}].port`, "a lab publishes single TCP ports, on 127.0.0.1");
+    else lab.addPort(`ports[${index}].port`, Number(hostPort), Number(nodePort), portMin);
+    consume(true, entry, "port", "nodeFilters");
+  }
+  consumeMatching(cluster, harmless);
+}
+
+function convertVolume(entry: Mapping, path: string, nodes: readonly Node[], lab: Conversion): Bind {
+  const [hostPath = "", nodePath = hostPath, ...rest] = textOf(entry["volume"]).split(":");
+  const { isReadOnly, unsupported } = optionsOf(rest.join(":"), path);
+  const selected = selectedBy(entry, nodes);
+  if (!/^[./]/.test(hostPath) || !nodePath.startsWith("/"))
+    lab.refuse(path, "it must have a path of the host and an absolute path of the node");
+  else if (/\/rancher(\/|$)/.test(nodePath)) lab.refuse(path, `only k3s reads ${nodePath}`);
+  else if (selected.length === 0) lab.refuse(path, "its nodeFilters select no server or agent");
+  for (const option of unsupported) lab.refuse(path, option);
+  lab.mounts.push(...selected.map(({ name }) => ({ hostPath, nodePath, readOnly: isReadOnly, node: name })));
+  consume(true, entry, "volume", "nodeFilters");
+  return [hostPath, nodePath];
 }
 
 function optionsOf(text: string, path: string): MountOptions {

@@ -151,7 +151,7 @@ function thresholdsText(entries: readonly (readonly [signal: string, amount: str
 }
 
 /** Zero values, and what upstream does by default anyway. */
-function asksForNothing(value: unknown, byDefault: unknown): boolean {
+export function asksForNothing(value: unknown, byDefault: unknown): boolean {
   if (value === byDefault) return true;
   if (typeof value === "boolean") return false;
   if (typeof value === "string" && typeof byDefault === "string" && /^\d/.test(byDefault)) {

@@ -10,13 +10,29 @@ import { getOrInsert } from "@lenj/base";
 import { readConfiguration } from "@lenj/kubelet/config-file";
 import { type ComponentSettings, type Components, flagOf, flagValue, isReplaceable, kindOfComponent, type ProcessSpec } from "@lenj/lab";
 import { ownProgram, readUserText } from "@lenj/lab/drivers";
+import { isHarmlessKubeletField, kubeletFlagOf } from "../../kind/kubelet-fields.js";
 import { flagValueOf, isPathFlag } from "../components.js";
-import { kubeletFlagOf } from "../kubeadm-patches.js";
-import { mappingOf } from "../yaml-values.js";
+import { settingsPattern } from "../conversion.js";
+import { mappingOf, meaningOf } from "../yaml-values.js";
 
 const helpOfKind = new Map<string, string>();
 
-export const hasFlag = (component: string, flag: string): boolean => typeOfFlag(component, flag) !== undefined;
+const hasFlag = (component: string, flag: string): boolean => typeOfFlag(component, flag) !== undefined;
+
+/** Whether Lenj's component accepts the flag only so that upstream's command lines work. */
+const isIgnored = (component: string, flag: string): boolean => /^Accepted.* and ignored/.test(helpOfFlag(component, flag)?.[3] ?? "");
+
+/** Of the ignored flags: diagnostics, the tuning of etcd's files, and values that ask for what Lenj does anyway. */
+const harmlessIgnored = settingsPattern(
+  "(experimental-)?(enable-pprof|metrics|log-.+|.*distributed-tracing.*)=.*",
+  "(experimental-)?(max-(snapshots|wals)|(backend|compaction|bootstrap-defrag|snapshot-catchup)-.+|memory-mlock|unsafe-no-fsync)=.*",
+  "(watch-cache|pre-vote|initial-election-tick-advance|socket-reuse-address|experimental-enable-lease-checkpoint.*)=(true)?",
+  "fail-swap-on=false",
+  "(enable-aggregator-routing|pod-infra-container-image)=.*",
+);
+
+export const honoursFlag = (component: string, flag: string, value: string): boolean =>
+  hasFlag(component, flag) && (!isIgnored(component, flag) || harmlessIgnored.test(`${flag}=${meaningOf(value) ?? ""}`));
 
 export const takesText = (component: string, flag: string): boolean =>
   !/^(|u?int\d*|float\d*)$/.test(typeOfFlag(component, flag) ?? "string");
@@ -31,11 +47,11 @@ function helpOfFlag(component: string, flag: string): RegExpMatchArray | undefin
   return [...help.matchAll(/^ {1,6}--([\w-]+) ?(\w*).*\s+(.*)/gm)].find(([, name]) => name === flag);
 }
 
-/** One line for each flag that Lenj's own components accept only so that upstream's command lines work. */
+/** One line for each ignored flag that {@link checkComponents} lets through: it is harmless, or the lab already had it. */
 export function describeIgnoredFlags(components: Components): string[] {
   return Object.entries(components).flatMap(([name, { args = [], binary = components[kindOfComponent(name) ?? ""]?.binary }]) =>
     [...new Set(args.map(flagOf))]
-      .filter((flag) => binary === undefined && /^Accepted.* and ignored/.test(helpOfFlag(name, flag)?.[3] ?? ""))
+      .filter((flag) => binary === undefined && isIgnored(name, flag))
       .map((flag) => `${name} ignores --${flag} (see docs/reference/components.md)`),
   );
 }
@@ -49,7 +65,7 @@ export function checkComponents(components: Components, processes: readonly Proc
     try {
       const matching = processes.filter((spec) => spec.name === name || spec.kind === name);
       if (matching.length === 0 && /\/|-\d+$/.test(name) && isDeepStrictEqual(settings, remembered[name])) return [name, settings];
-      return [name, checkComponent(name, settings, matching, processes)];
+      return [name, checkComponent(name, settings, remembered[name]?.args ?? [], matching, processes)];
     } catch (error) {
       const hint =
         "If an earlier start set this, give the flag another value with `lenj up --component-arg`, or remove all component settings with `lenj up --reset-components`.";
@@ -62,6 +78,7 @@ export function checkComponents(components: Components, processes: readonly Proc
 function checkComponent(
   name: string,
   settings: ComponentSettings,
+  remembered: readonly string[],
   matching: readonly ProcessSpec[],
   all: readonly ProcessSpec[],
 ): ComponentSettings {
@@ -80,12 +97,16 @@ function checkComponent(
     if (isPathFlag(flag) && /(file|config)$/.test(flag) && value !== "" && !existsSync(value))
       throw new Error(`the file of --${flag} does not exist: ${value}`);
   }
+  // A lab that already has such a setting must still start.
+  const added = spec.program === undefined ? args.filter((arg) => !remembered.includes(arg)) : [];
+  const refused = added.filter((arg) => !honoursFlag(name, flagOf(arg), flagValueOf(arg)));
+  if (refused.length > 0) throw new Error(`Lenj does not support ${refused.join(", ")} (see docs/reference/components.md)`);
   if (spec.program === undefined && spec.kind !== "store") checkEmulation(args, matching, all);
   if (spec.kind === "kubelet") checkNodeLabels(args, all);
   if (spec.kind === "scheduler") checkSchedulerFile(spec);
   const file = flagValueOf(args.findLast((arg) => flagOf(arg) === "config") ?? "");
   if (spec.kind !== "kubelet" || file === "") return settings;
-  if (spec.program === undefined) checkKubeletFile(file);
+  if (spec.program === undefined) checkKubeletFile(file, added.includes(`--config=${file}`));
   const fields = Object.keys(mappingOf(parseYAML(readUserText(file)).value));
   return { ...settings, omittedFlags: fields.flatMap((field) => kubeletFlagOf(field) ?? []) };
 }
@@ -100,10 +121,12 @@ function checkEmulation(args: readonly string[], matching: readonly ProcessSpec[
 }
 
 /** As upstream's, the kubelet starts despite fields that it does not know, and names them only in its log. */
-function checkKubeletFile(file: string): void {
+function checkKubeletFile(file: string, isNew: boolean): void {
   const text = readUserText(file);
   try {
     const { unknown, idle } = readConfiguration(text);
+    const refused = isNew ? idle.filter((field) => !isHarmlessKubeletField(field)) : [];
+    if (refused.length > 0) throw new Error(`Lenj does not support ${refused.join(", ")}`);
     const ignored = [...unknown, ...idle.map((field) => `${field}, which Lenj does not support`)];
     if (ignored.length > 0) process.stderr.write(`Warning: the kubelet ignores these settings in ${file}:\n  ${ignored.join("\n  ")}\n`);
   } catch (error) {

@@ -1,0 +1,59 @@
+// The settings of a kind configuration that concern the cluster's network, and its ports on the host. Pure.
+import { isIP } from "node:net";
+import { apiserverPorts, type PortMapping } from "@lenj/lab";
+import { type Conversion, consume, consumeMatching, settingsPattern } from "../lab-file/conversion.js";
+import { type Mapping, mappingOf, mappingsOf, numberOf, textOf } from "../lab-file/yaml-values.js";
+import type { ClusterNode } from "./cluster-nodes.js";
+
+export interface HostListener {
+  /** Where the file asks for it. */
+  readonly path: string;
+  readonly mapping: PortMapping;
+}
+
+export const labSubnets = ["podSubnet=(10.244.0.0/16(,fd00:10:244::/56)?)?", "serviceSubnet=(10.96.0.0/16(,fd00:10:96::/112)?)?"];
+/** The first is kind's default. Services behave alike in both. */
+export const labProxyModes = "(iptables|nftables)?";
+
+const sameAsLab = settingsPattern(...labSubnets, `kubeProxyMode=${labProxyModes}`, "disableDefaultCNI=false");
+
+export function convertNetworking(cluster: Mapping, lab: Conversion): { readonly isDualStack: boolean; readonly api: HostListener } {
+  const networking = mappingOf(cluster["networking"]);
+  const family = textOf(networking["ipFamily"]) || "ipv4";
+  if (family === "ipv6") lab.refuse("networking.ipFamily", "a cluster cannot be IPv6-only; use dual");
+  else if (family !== "ipv4" && family !== "dual") throw new Error(`invalid ipFamily: ${family}`);
+  const listenAddress = readAddress(networking, "apiServerAddress", "networking", "127.0.0.1");
+  const hostPort = readPort(networking, "apiServerPort", "networking");
+  // An empty list is a setting too.
+  if (Array.isArray(networking["dnsSearch"])) lab.refuse("networking.dnsSearch", "nodes have the host's search domains");
+  consume(true, networking, "ipFamily", "apiServerAddress", "apiServerPort", "dnsSearch");
+  consumeMatching(networking, sameAsLab);
+  const mapping: PortMapping = { listenAddress, hostPort, protocol: "tcp", node: 1, nodePort: apiserverPorts.rest };
+  return { isDualStack: family === "dual", api: { path: "networking.apiServerAddress and apiServerPort", mapping } };
+}
+
+export function convertPortMappings({ fields, ordinal, path: nodePath }: ClusterNode, byDefault: string): HostListener[] {
+  return mappingsOf(fields["extraPortMappings"]).flatMap((entry, index): HostListener[] => {
+    const path = `${nodePath}.extraPortMappings[${index}]`;
+    const [hostPort, nodePort] = [readPort(entry, "hostPort", path), readPort(entry, "containerPort", path, 1)];
+    const listenAddress = readAddress(entry, "listenAddress", path, byDefault);
+    const protocol = textOf(entry["protocol"]).toLowerCase() || "tcp";
+    consume(true, entry, "hostPort", "containerPort", "listenAddress");
+    if (protocol !== "tcp" && protocol !== "udp") return [];
+    consume(true, entry, "protocol");
+    return [{ path, mapping: { listenAddress, hostPort, protocol, node: ordinal, nodePort } }];
+  });
+}
+
+/** 0 and -1 ask for any free port. */
+function readPort(from: Mapping, key: string, path: string, min = -1): number {
+  const port = numberOf(from[key] ?? "0");
+  if (!Number.isInteger(port) || port < min || port > 65_535) throw new Error(`${path}.${key}: invalid port number: ${from[key] ?? 0}`);
+  return Math.max(port, 0);
+}
+
+function readAddress(from: Mapping, key: string, path: string, byDefault: string): string {
+  const address = textOf(from[key]) || byDefault;
+  if (isIP(address) === 0) throw new Error(`${path}.${key}: invalid listen address: ${address}`);
+  return address;
+}
