@@ -42,7 +42,7 @@ copy_on_write() {
   options="lowerdir=/run/defaults$1:$2,upperdir=/run/system/upper$1,workdir=/run/system/work$1,index=off$3"
   mount -t overlay -o "$options,volatile" lenj-node "$node$1" 2>/dev/null ||
     mount -t overlay -o "$options" lenj-node "$node$1" 2>/dev/null ||
-    share_read_only "$1" "$1"
+    share_read_only "$2" "$1"
 }
 
 link() {

@@ -1,28 +1,31 @@
 // What a node sees of the host's file system, as calls of the functions in node-init.sh.
 //
 // M1. A node has its own root directory. The host's system directories are copy-on-write there, or else read-only.
-// M2. The host's other top-level directories are shared, unless the node is isolated.
+// M2. An isolated node sees nothing else of the host but what its processes need. Otherwise the other top-level directories are shared.
 // M3. Paths that the user chose are mounted after the change of root, so that symbolic links in them resolve on the node.
 
 import { existsSync, lstatSync, readdirSync, readlinkSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
-import { lenjPath } from "@lenj/base/installation";
 import { isRootless, readSystemFile } from "../../../../host/drivers/user-namespace.js";
 import { quoteForShell } from "../../../../text/shell.js";
 import { type LabConfig, type NodeMount, resolvConfOf } from "../../../../topology/config.js";
 import { volumeDirectory } from "../../../../topology/control-plane.js";
 import { containerdSocket, runtimeSocket } from "../../../../topology/nodes.js";
 import { resolvConfInRun } from "../../network/drivers/lab-resolver.js";
+import { surveyEtc } from "./host-etc.js";
 import { hostLib } from "./node-lib.js";
+import { findProgramNeeds, type NodeNeed, prepareStateNeeds } from "./node-needs.js";
 
-export type NodeFiles = Pick<LabConfig, "isolateNodes" | "mounts" | "containerRuntime">;
+export type NodeFiles = Pick<LabConfig, "isolateNodes" | "mounts" | "containerRuntime" | "components">;
 
 const systemDirectories = ["/bin", "/boot", "/etc", "/lib", "/lib32", "/lib64", "/libx32", "/nix", "/opt", "/sbin", "/usr"];
 /** A package that is installed on a node must not be recorded as installed on the host. */
 const packageDatabases = ["/var/cache/debconf", ...["apt", "dnf", "dpkg", "pacman", "rpm"].map((name) => `/var/lib/${name}`)];
 const kernelDirectories = ["/dev", "/proc", "/sys"];
-/** The checkout, or the node_modules directory that has Lenj and its dependencies. */
-const installation = resolve(lenjPath()).replace(/(\/node_modules)\/.*/, "$1");
+/** System directories that hold the user's own software. On an isolated node they are empty, apart from the CNI plugins. */
+const addOnDirectories = ["/boot", "/opt"];
+/** No file of the host's appears in these by being named in a component's flag. */
+const nodeDirectories = ["/run", "/var/run", "/var/lib", "/var/log", "/etc", ...kernelDirectories];
 
 const isIn = (directories: readonly string[], path: string): boolean => directories.some((one) => `${path}/`.startsWith(`${one}/`));
 const call = (name: string, ...args: string[]): string => [name, ...args.map(quoteForShell)].join(" ");
@@ -81,22 +84,40 @@ export function planRoot(files: NodeFiles, directory: string): string {
     const isSystem = systemDirectories.includes(path);
     if (kernelDirectories.includes(path)) return call("share", path, path);
     if (!isSystem && !isShared(path)) return [];
+    if (isolateNodes && addOnDirectories.includes(path)) return planEmpty(path);
     if (entry.isSymbolicLink()) return call("link", readlinkSync(path), path);
+    if (path === "/etc" && (isolateNodes || isRootless())) return planEtc(isolateNodes === true);
     return isSystem ? planCopyOnWrite(path) : `${call(entry.isDirectory() ? "share" : "share_read_only", path, path)} || true`;
   });
   const databases = isolateNodes ? [] : packageDatabases.filter((path) => existsSync(path) && lstatSync(path).isDirectory());
   return [...mountsOf(files, directory).flatMap(planMountPoint), ...steps, ...databases.flatMap(planCopyOnWrite)].join("\n");
 }
 
-function planCopyOnWrite(path: string): string[] {
-  // A rootless overlay cannot copy up the files of the host's root user. A copy of what is readable in /etc belongs to the node's.
-  const isCopied = isRootless() && path === "/etc";
-  // An overlay does not show the mounts below its lower layer.
-  const below = isCopied ? [] : mountsBelow(path);
+const overlay = (path: string, lower: string): string => call("copy_on_write", path, lower, isRootless() ? ",userxattr" : "");
+const tryToShare = (path: string): string => `${call("share_read_only", path, path)} || true`;
+
+/** An overlay does not show the mounts below its lower layer. */
+const planCopyOnWrite = (path: string): string[] => [overlay(path, path), ...mountsBelow(path).map(tryToShare)];
+
+function planEmpty(path: string): string[] {
+  const lower = `/run/empty${path}`;
+  const plugins = path === "/opt" && existsSync("/opt/cni/bin") ? readdirSync("/opt/cni/bin") : [];
+  // A link, unlike a mount, can be replaced by the DaemonSet that installs a plugin of that name.
+  const links = plugins.map((name) => call("ln", "-s", `/opt/cni/host-bin/${name}`, `${lower}/cni/bin/${name}`));
+  if (links.length === 0) return [call("mkdir", "-p", lower), overlay(path, lower)];
+  const directories = call("mkdir", "-p", `${lower}/cni/bin`, `${lower}/cni/host-bin`);
+  return [directories, ...links, overlay(path, lower), call("share_read_only", "/opt/cni/bin", "/opt/cni/host-bin")];
+}
+
+/** A rootless overlay cannot copy up the files of the host's root user, whereas a copy belongs to the node's. It can also omit secrets. */
+function planEtc(isIsolated: boolean): string[] {
+  const { small, large, secret } = surveyEtc();
   return [
-    ...(isCopied ? ["cp -RPp /etc /run/etc 2>/dev/null || true"] : []),
-    call("copy_on_write", path, isCopied ? "/run/etc" : path, isRootless() ? ",userxattr" : ""),
-    ...below.map((point) => `${call("share_read_only", point, point)} || true`),
+    "mkdir /run/etc",
+    `${call("cp", "-RPp", ...small, "/run/etc")} 2>/dev/null || true`,
+    ...(isIsolated ? [call("rm", "-rf", ...secret.map((path) => `/run${path}`))] : []),
+    overlay("/etc", "/run/etc"),
+    ...(isIsolated ? [] : large.map(tryToShare)),
   ];
 }
 
@@ -121,14 +142,14 @@ function planMount(mount: NodeMount): string[] {
 export function planMounts(files: NodeFiles, directory: string): string {
   const [{ isolateNodes, containerRuntime }, mounts] = [files, mountsOf(files, directory)];
   const state = resolve(directory, "../..");
-  const programs = [process.execPath, resolve(process.execPath, "../../lib"), installation].filter(
-    (path) => isolateNodes && existsSync(path) && !isIn(systemDirectories, path),
-  );
+  const covered = mounts.map(({ nodePath }) => resolve(nodePath));
+  const present = [...systemDirectories.filter((path) => !addOnDirectories.includes(path)), ...nodeDirectories, ...covered];
+  const programs = isolateNodes ? findProgramNeeds(files, basename(directory)).filter(({ path }) => !isIn(present, path)) : [];
   const resolvConf = resolvConfInRun();
-  const isStateCovered = isolateNodes || isIn([...systemDirectories, ...mounts.map(({ nodePath }) => resolve(nodePath))], state);
+  const isStateCovered = isolateNodes || isIn([...systemDirectories, ...covered], state);
   return [
     isolateNodes
-      ? "mkdir -p /root /tmp /var/tmp; chmod 1777 /tmp /var/tmp; link /run /var/run"
+      ? "mkdir -p /root /tmp /var/tmp; chmod 1777 /tmp /var/tmp; link /run /var/run; [ ! -d /dev/shm ] || mount -t tmpfs tmpfs /dev/shm"
       : `mkdir ${hostLib}; mount --rbind /var/lib ${hostLib}`,
     // Volumes have the same path in every lab, so that a fork finds its own.
     call("share", resolve(directory, "../volumes"), volumeDirectory),
@@ -138,8 +159,10 @@ export function planMounts(files: NodeFiles, directory: string): string {
     `${call("share", `${directory}/manifests`, "/etc/kubernetes/manifests")} || true`,
     ...(containerRuntime === "embedded" ? [call("link", new URL(runtimeSocket).pathname, new URL(containerdSocket).pathname)] : []),
     ...(resolvConf !== undefined && existsSync(resolvConf) ? [call("share_read_only", resolvConfOf({ state }), resolvConf)] : []),
-    ...programs.map((path) => call("share_read_only", realpathSync(path), path)),
+    ...programs.map(planNeed),
     ...[...mounts].sort((a, b) => a.nodePath.length - b.nodePath.length).flatMap(planMount),
-    ...(isStateCovered ? [call("share", state, state)] : []),
+    ...(isStateCovered ? prepareStateNeeds(directory).map(planNeed) : []),
   ].join("\n");
 }
+
+const planNeed = ({ path, readOnly }: NodeNeed): string => call(readOnly ? "share_read_only" : "share", realpathSync(path), path);
