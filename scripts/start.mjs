@@ -5,5 +5,8 @@ import { setUpToRun } from "./setup.mjs";
 
 await setUpToRun();
 const lenj = fileURLToPath(new URL("../dist/programs/cli.js", import.meta.url));
-const result = spawnSync(process.execPath, [lenj, "up", ...process.argv.slice(2)], { stdio: "inherit" });
+const result = spawnSync(process.execPath, [lenj, "up", ...process.argv.slice(2)], {
+  stdio: "inherit",
+  env: { ...process.env, LENJ_SET_UP: "1" },
+});
 process.exit(result.status ?? 1);

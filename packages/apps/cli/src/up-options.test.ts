@@ -50,8 +50,16 @@ const everything: UpFlags = {
 };
 
 describe("the configuration of a lab", () => {
+  it("isolates the nodes of a new lab, and keeps what an existing lab has", () => {
+    const shared = { ...planConfig({ isolateNodes: false }, undefined, host), id: "", ports: { apiserver: 0, grpc: 0, stores: [] } };
+    expect(planConfig({}, undefined, host).isolateNodes).toBe(true);
+    expect(planConfig({}, shared, host).isolateNodes).toBeUndefined();
+    expect(planConfig({ isolateNodes: true }, shared, host).isolateNodes).toBe(true);
+  });
+
   it("has no keys for the defaults of earlier releases", () => {
     expect(planConfig({}, undefined, host)).toStrictEqual({
+      isolateNodes: true,
       nodes: 3,
       storeReplicas: 3,
       containerRuntime: "embedded",
@@ -64,6 +72,7 @@ describe("the configuration of a lab", () => {
 
   it("stores every flag under the key that earlier releases used", () =>
     expect(planConfig(everything, undefined, host)).toStrictEqual({
+      isolateNodes: true,
       nodes: 2,
       pretendNodes: 50,
       nodeGroups: ["small,max=5"],

@@ -35,6 +35,8 @@ export const backendOf = ({ containers, backend }: PlannedConfig): Backend => (c
 export interface UpFlags extends ClockOptions {
   readonly config?: string;
   readonly backend?: Backend;
+  /** From `npm start`, for a new lab. */
+  readonly runsOnlyExamples?: true;
   readonly kubernetesVersion?: string;
   readonly systemPods?: boolean;
   /** From `lenj kind`, for a new lab. */
@@ -109,6 +111,7 @@ function differencesOf(flags: UpFlags, config: LabConfig): Record<string, string
   const version = config.kubernetesVersion ?? kubernetesRelease;
   const compared: [flag: string, requested: unknown, actual: unknown, description?: string][] = [
     ["backend", flags.backend, backendOf(config), `the ${backendOf(config)} backend`],
+    ["fake-pods", flags.backend && true, !config.runsOnlyExamples, "fake nodes that run only the examples"],
     ["nodes", flags.nodes, config.nodes, plural(config.nodes, "node")],
     ["kubernetes-version", flags.kubernetesVersion, version, `Kubernetes ${version}`],
     ["system-pods", flags.systemPods, config.hasSystemPods ?? false],
@@ -192,11 +195,13 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
   const egress = planEgress(flags.egress, last, backend ?? "namespaces", host);
   const config = withoutUndefined<PlannedConfig>({
     backend: backend === "process" ? backend : undefined,
+    runsOnlyExamples: flags.runsOnlyExamples ?? (flags.backend === undefined ? last?.runsOnlyExamples : undefined),
     containers: backend === "compose" || undefined,
     kubernetesVersion: unless(kubernetesRelease, flags.kubernetesVersion ?? last?.kubernetesVersion),
     hasSystemPods: (flags.systemPods ?? last?.hasSystemPods) || undefined,
     kind: last?.kind ?? flags.kind,
-    isolateNodes: (flags.isolateNodes ?? last?.isolateNodes) || undefined,
+    isolateNodes:
+      (flags.isolateNodes ?? (last === undefined ? (backend ?? "namespaces") === "namespaces" : last.isolateNodes)) || undefined,
     hasVolatileVolumes: (flags.volatileVolumes ?? last?.hasVolatileVolumes) || undefined,
     components: componentsOf(flags, last),
     mounts: flags.mount ?? last?.mounts,

@@ -31,6 +31,8 @@ import { type FakeUsage, fakeUsage } from "./usage.js";
 export interface FakeNodeOptions extends NodeSettings {
   /** Asked once a pod; what it leaves open the pod's annotation may say. */
   readonly behaviourOf?: (pod: corev1.Pod) => PodBehaviour;
+  /** A pod for which this returns a reason stays Pending, with an event that gives it. */
+  readonly refuse?: (pod: corev1.Pod) => string | undefined;
 }
 
 export interface FakeNodePorts {
@@ -183,6 +185,8 @@ export class FakeNode {
     }
     const told = this.options.behaviourOf?.(pod) ?? {};
     try {
+      const refusal = this.options.refuse?.(pod);
+      if (refusal !== undefined) throw new Error(refusal);
       const behaviour = withDefaultExits(pod, { ...annotatedBehaviour(pod), ...told });
       this.#behaviours.set(podUID(pod), { behaviour });
       return behaviour;

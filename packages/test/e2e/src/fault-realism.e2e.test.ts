@@ -41,7 +41,7 @@ describeLab("faults on real programs", () => {
     programs = directoryForLab("programs");
     cpSync(`${repository}packages/test/e2e/testdata/faults`, programs, { recursive: true });
     chmodSync(programs, 0o755);
-    lab = await Lab.own("--compact", "--nodes", "1");
+    lab = await Lab.own("--compact", "--nodes", "1", "--no-isolate-nodes");
     client = await connectLab(readLab(lab.state));
     await Promise.all([start("server", talker()), start("client", talker())]);
     await lab.must(["create", "service", "clusterip", "server", "--tcp=8080,8081,8082"]);

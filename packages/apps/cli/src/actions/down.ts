@@ -5,6 +5,7 @@ import {
   describeRemains,
   findLabToStop,
   forgetLab,
+  ignoreInGit,
   labPaths,
   namesIn,
   purgeStateDirectory,
@@ -12,6 +13,7 @@ import {
   recordStoreFiles,
   removeOwnTree,
   unfinishedFork,
+  withLabLock,
 } from "@lenj/lab/drivers";
 import { launcherOf } from "../launchers/choose.js";
 import { backendOf } from "../up-options.js";
@@ -21,19 +23,21 @@ const keptNamesMax = 10;
 
 const printToStdout = (text: string): void => void process.stdout.write(text);
 
-export async function down({
-  print = printToStdout,
-  ...options
-}: {
-  state: string;
-  purge: boolean;
-  print?: typeof printToStdout;
-}): Promise<void> {
+interface DownOptions {
+  readonly state: string;
+  readonly purge: boolean;
+  readonly print?: typeof printToStdout;
+}
+
+export const down = (options: DownOptions): Promise<void> => withLabLock(options.state, () => stop(options));
+
+async function stop({ print = printToStdout, ...options }: DownOptions): Promise<void> {
   const lab = findLabToStop(options.state);
   if (lab === undefined) {
     const { state } = labPaths(options.state);
     if (options.purge && namesIn(state).includes(unfinishedFork)) {
       removeOwnTree(`${state}/${unfinishedFork}`);
+      ignoreInGit(state, []);
       return print("Removed an interrupted fork\n");
     }
     print(`No lab here${options.purge && namesIn(state).length > 0 ? `: nothing in ${state} was removed${describeRemains(state)}` : ""}\n`);

@@ -28,9 +28,10 @@ import {
   LabChannel,
   labIdentity,
   labPaths,
-  placeSockets,
+  prepareToStart,
   rememberLab,
   supervisorMethods,
+  withLabLock,
   writeLab,
 } from "@lenj/lab/drivers";
 import { checkHost } from "../drivers/check-host.js";
@@ -48,6 +49,16 @@ export interface JoinOptions {
 export async function join(options: JoinOptions): Promise<void> {
   const say = startProgress();
   if (!isRoot()) throw new Error("Cannot join: connecting this host to the lab's network needs root.");
+  const lab = await withLabLock(options.state, () => joinAlone(options, say));
+  await followStart(lab, say);
+  process.stdout.write(`
+Node ${lab.config.member?.name} is ready for pods. On this host:
+  npx ${commandFor(lab.paths.state)} status        show the node's processes
+  npx ${commandFor(lab.paths.state)} down          stop the node; \`lenj join\` starts it again
+`);
+}
+
+async function joinAlone(options: JoinOptions, say: Progress): Promise<Lab> {
   const existing = findLab(options.state);
   if (existing === undefined) checkNewStateDirectory(labPaths(options.state).state);
   if (existing !== undefined && existing.config.member === undefined)
@@ -58,6 +69,7 @@ export async function join(options: JoinOptions): Promise<void> {
     throw new Error("Specify the lab to join. `lenj token create` on its host prints the full command.");
   const lab = existing === undefined || options.server !== undefined ? await enrol(options, say) : await enrolAgain(existing);
   await start(lab, say);
+  return lab;
 }
 
 /** Writes nothing to this host until the lab has accepted the node. */
@@ -102,10 +114,11 @@ async function saveNode(
   try {
     const link = await requestLink(client, name, await addressTowards(lab), clock);
     const paths = labPaths(state);
-    const joined = { config: memberConfig(labIdentity(state), { name, link, lab }), paths };
+    const { isolateNodes } = findLab(state)?.config ?? { isolateNodes: true };
+    const joined = { config: { ...memberConfig(labIdentity(state), { name, link, lab }), ...defined({ isolateNodes }) }, paths };
     writeLab(joined);
     await writeIdentity({ client, clock }, { name, link, identity, ca }, paths);
-    return placeSockets(joined);
+    return prepareToStart(joined);
   } finally {
     await client.close();
   }
@@ -122,7 +135,7 @@ const memberConfig = (id: string, member: Member): LabConfig => ({
 });
 
 async function start(lab: Lab, say: Progress): Promise<void> {
-  const { link, lab: other, name } = lab.config.member as Member;
+  const { link, lab: other } = lab.config.member as Member;
   await removeNamespaces(lab);
   rememberLab(lab.config.id, lab.paths.state);
   await startNamespaces(lab, []);
@@ -133,10 +146,4 @@ async function start(lab: Lab, say: Progress): Promise<void> {
     link: linkDevice(link.id),
   });
   say(`connected to ${other.address}`);
-  await followStart(lab, say);
-  process.stdout.write(`
-Node ${name} is ready for pods. On this host:
-  npx ${commandFor(lab.paths.state)} status        show the node's processes
-  npx ${commandFor(lab.paths.state)} down          stop the node; \`lenj join\` starts it again
-`);
 }

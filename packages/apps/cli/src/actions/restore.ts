@@ -10,9 +10,11 @@ export async function restore(file: string, state: string): Promise<void> {
   const lab = readOwnLab(state);
   if (lab.config.containers === true) throw new Error("The compose backend does not support `lenj restore`. Use `lenj snapshot save`.");
   readSwitches(); // An unknown value leaves the lab running.
-  await restoreBackup(lab, resolve(file), () => down({ state, purge: false })).catch((error: Error) => {
-    throw new Error(`Cannot restore ${file}: ${error.message.split("Error: ").at(-1)}`, { cause: error });
-  });
-  process.stdout.write(`Restored ${file}\n`);
-  await up({ state, isEgressSuspended: !hasEgress(lab.config) });
+  const prepare = async (): Promise<void> => {
+    await restoreBackup(readOwnLab(state), resolve(file), () => down({ state, purge: false })).catch((error: Error) => {
+      throw new Error(`Cannot restore ${file}: ${error.message.split("Error: ").at(-1)}`, { cause: error });
+    });
+    process.stdout.write(`Restored ${file}\n`);
+  };
+  await up({ state, prepare, isEgressSuspended: !hasEgress(lab.config) });
 }

@@ -17,7 +17,18 @@ import {
   saveSnapshot,
   snapshotDirectory,
 } from "@lenj/lab/backends";
-import { descendantsOf, type Lab, labIdentity, labPaths, readLabPid, readOwnLab, readStatus, run, withLab } from "@lenj/lab/drivers";
+import {
+  descendantsOf,
+  type Lab,
+  labIdentity,
+  labPaths,
+  readLabPid,
+  readOwnLab,
+  readStatus,
+  run,
+  withLab,
+  withLabLock,
+} from "@lenj/lab/drivers";
 import { formatTable } from "@lenj/lab-commands/table";
 import { withPatience } from "../commands/context.js";
 import { startProgress } from "../drivers/follow-start.js";
@@ -88,22 +99,28 @@ export function remove(name: string, { state }: StateOption): void {
 /** The lab is down in between: what ran in its pods starts anew. */
 export async function rewind(name: string, { state }: StateOption): Promise<void> {
   const lab = readOwnLab(state);
-  await checkSettings(lab, name); // A failure leaves the lab running.
-  const { isEgressOff, isPullThroughOff } = readSwitches();
-  if (backendOf(lab.config) === "compose") {
-    // Its containers are kept, with their environment.
-    if (isEgressOff) checkUnchanged({ egress: false }, lab.config);
-    const progress = startProgress();
+  if (backendOf(lab.config) !== "compose")
+    return await up({ state, prepare: () => rewindStopping(name, state), isEgressSuspended: !hasEgress(lab.config) });
+  // Its containers are kept, with their environment.
+  if (readSwitches().isEgressOff) checkUnchanged({ egress: false }, lab.config);
+  const progress = startProgress();
+  await withLabLock(state, async () => {
+    await checkSettings(lab, name);
     say(`Going back to ${name}`);
     await rewindContainers(lab, name);
-    return await (await launcherOf("compose")).waitUntilReady(lab, progress, {});
-  }
+  });
+  await (await launcherOf("compose")).waitUntilReady(lab, progress, {});
+}
+
+async function rewindStopping(name: string, state: string): Promise<void> {
+  const lab = readOwnLab(state);
+  await checkSettings(lab, name); // A failure leaves the lab running.
+  const { isPullThroughOff } = readSwitches();
   say(`Going back to ${name}`);
   await rewindState(lab, name, () => down({ state, purge: false }));
   noteMissingImages(lab, name);
   const restored = changedSettings(lab.config, readOwnLab(state).config).filter((key) => !isPullThroughOff || key !== "pull through");
   if (restored.length > 0) say(`These settings are the snapshot's again: ${restored.join(", ")}`);
-  await up({ state, isEgressSuspended: !hasEgress(lab.config) });
 }
 
 async function checkSettings({ paths }: Lab, name: string): Promise<void> {
@@ -133,6 +150,14 @@ function changedSettings(before: object, after: object): string[] {
 }
 
 export async function fork(name: string, { state, target }: StateOption & { readonly target: string }): Promise<void> {
+  // Two forks in opposite directions must take the locks in the same order.
+  const [first = "", second = ""] = [state, target].map((path) => labPaths(path).state).sort();
+  const origin = await withLabLock(first, () => withLabLock(second, () => copyLab(name, state, target)));
+  await up({ state: target, isEgressSuspended: !hasEgress(origin.config) });
+}
+
+/** Returns the original. */
+async function copyLab(name: string, state: string, target: string): Promise<Lab> {
   const origin = readOwnLab(state);
   if (backendOf(origin.config) === "compose")
     throw new Error("Cannot fork a Compose lab: Docker can run only one at a time. Use `lenj rewind`.");
@@ -150,5 +175,5 @@ export async function fork(name: string, { state, target }: StateOption & { read
     ports,
   }).filter((key) => !isPullThroughOff || key !== "pull through");
   if (differing.length > 0) say(`These settings are the snapshot's, not the lab's: ${differing.join(", ")}`);
-  await up({ state: target, isEgressSuspended: !hasEgress(origin.config) });
+  return origin;
 }

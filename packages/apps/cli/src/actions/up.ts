@@ -5,23 +5,23 @@ import { isDeepStrictEqual } from "node:util";
 import { SystemClock } from "@lenj/base";
 import { findProgram } from "@lenj/base/programs";
 import { grpcDriverVariable } from "@lenj/grpc/driver-choice";
-import { type Components, type ProcessSpec, planTopology, quoteIfNeeded, realGroupsOf } from "@lenj/lab";
+import { type Components, type LabConfig, type ProcessSpec, planTopology, quoteIfNeeded, realGroupsOf } from "@lenj/lab";
 import { isRoot, probeControllers } from "@lenj/lab/backends";
 import {
   checkNewStateDirectory,
   commandFor,
-  findLab,
   findRepairedLab,
   kubeconfigVariableOf,
   type Lab,
   labPaths,
   readLabPid,
+  withLabLock,
   writeLab,
 } from "@lenj/lab/drivers";
 import { type Progress, startProgress } from "../drivers/follow-start.js";
 import { findChangedPullVariables } from "../drivers/pull-variables.js";
 import { parseEgressVariable, parseOffVariable } from "../egress-options.js";
-import { launcherOf, startOnBestBackend } from "../launchers/choose.js";
+import { findContainerBackend, launcherOf } from "../launchers/choose.js";
 import {
   type Backend,
   backendOf,
@@ -35,7 +35,6 @@ import {
   rememberFlags,
   type UpFlags,
 } from "../up-options.js";
-import { down } from "./down.js";
 import { hasExamples } from "./examples.js";
 
 interface UpOptions extends UpFlags {
@@ -44,22 +43,49 @@ interface UpOptions extends UpFlags {
   readonly isEgressSuspended?: boolean;
 }
 
+/** `npm start` is a complete set-up, and gives a lab on any host. */
+const isSetUp = (): boolean => process.env["LENJ_SET_UP"] === "1";
+
 /** Throws Error for an unknown value. */
 export const readSwitches = (egress?: boolean): { isEgressOff: boolean; isPullThroughOff: boolean } => ({
   isEgressOff: parseEgressVariable(process.env["LENJ_EGRESS"], egress),
   isPullThroughOff: parseOffVariable("LENJ_PULL_THROUGH", process.env["LENJ_PULL_THROUGH"]),
 });
 
+type StartOptions = UpOptions & {
+  readonly timeout?: number;
+  /** Runs first. No other command changes the lab between this and the start. */
+  readonly prepare?: () => Promise<void>;
+};
+
 /** Starts the lab and prints each step. Throws Error with what the user has to change if it cannot. */
-export async function up(options: UpOptions & { readonly timeout?: number }): Promise<void> {
+export async function up(options: StartOptions): Promise<void> {
   printNextSteps(await startLab(options, startProgress()));
 }
 
 /** Resolves when the lab is ready. */
-export async function startLab({ timeout, ...given }: UpOptions & { readonly timeout?: number }, say: Progress): Promise<Lab> {
+export async function startLab({ timeout, prepare, ...given }: StartOptions, say: Progress): Promise<Lab> {
+  const deadlineMs = timeout === undefined ? undefined : performance.now() + timeout * 1_000;
+  const { lab, wasUp } = await withLabLock(given.state, async () => {
+    await prepare?.();
+    const started = await ensureStarted(given, say);
+    await (await launcherOf(backendOf(started.lab.config))).complete?.(started.lab, say);
+    return started;
+  });
+  // Without the lock, so that `lenj down` need not wait for a lab that never becomes ready.
+  await (await launcherOf(backendOf(lab.config))).waitUntilReady(lab, say, { wasUp, deadlineMs });
+  if (lab.config.backend === "process") say(describeFakePods(lab.config));
+  return lab;
+}
+
+const describeFakePods = ({ runsOnlyExamples }: LabConfig): string =>
+  runsOnlyExamples
+    ? "its nodes are fake: the shipped examples are simulated, and other pods stay Pending. After the fix that `lenj doctor` shows, run `lenj down --purge` and start again"
+    : "its nodes are fake: pods become Ready and Jobs complete, but no container runs";
+
+async function ensureStarted(given: UpOptions, say: Progress): Promise<{ lab: Lab; wasUp: boolean }> {
   const { isEgressOff, isPullThroughOff } = readSwitches(given.egress);
   const options: UpOptions = { ...(isPullThroughOff && { pullThrough: false }), ...given };
-  const deadlineMs = timeout === undefined ? undefined : performance.now() + timeout * 1_000;
   const existing = findRepairedLab(options.state, say);
   if (existing === undefined) checkNewStateDirectory(labPaths(options.state).state);
   if (existing?.config.member !== undefined)
@@ -75,26 +101,28 @@ export async function startLab({ timeout, ...given }: UpOptions & { readonly tim
     const changed = backendOf(config) === "namespaces" ? findChangedPullVariables(readLabPid(existing)) : [];
     if (changed.length > 0) say(`it was started with another ${changed.join(" and ")}: \`lenj down\` and \`lenj up\` apply the new value`);
   }
-  const lab = wasUp ? existing : await start(options, existing, say);
-  await (await launcherOf(backendOf(lab.config))).waitUntilReady(lab, say, { wasUp, deadlineMs });
-  return lab;
+  return { lab: wasUp ? existing : await start(options, existing, say), wasUp };
 }
 
 async function start(options: UpOptions, existing: Lab | undefined, say: Progress): Promise<Lab> {
-  const { state } = options;
   const required = existing === undefined ? options.backend : backendOf(existing.config);
   if (required !== undefined) {
     await (await launcherOf(required)).checkHost(say);
     return startOn(required, options, existing, say);
   }
-  const undo = async (): Promise<void> => (findLab(state) === undefined ? undefined : down({ state, purge: true }));
-  return startOnBestBackend((backend) => startOn(backend, options, undefined, say), undo, say);
+  const found = await findContainerBackend(say);
+  if ("backend" in found) return startOn(found.backend, options, undefined, say);
+  if (!isSetUp())
+    throw new Error(
+      `Cannot start a lab that runs containers.\n${found.problem}\n` +
+        "For a control plane with fake nodes, whose pods run nothing, add --backend process.",
+    );
+  for (const line of found.problem.split("\n")) say(line);
+  return startOn("process", { ...options, runsOnlyExamples: true }, undefined, say);
 }
 
 async function startOn(backend: Backend, options: UpOptions, existing: Lab | undefined, say: Progress): Promise<Lab> {
   const { state, isEgressSuspended = false, ...flags } = options;
-  if (backend === "process" && flags.backend === undefined)
-    say("using the process backend, whose pods run no containers; the lab keeps it until `lenj down --purge`");
   const controllers = backend === "namespaces" ? probeControllers() : [];
   const host = {
     isRoot: isRoot(),
@@ -112,7 +140,7 @@ async function startOn(backend: Backend, options: UpOptions, existing: Lab | und
     memoryBytes: totalmem(),
     nowMs: new SystemClock().wallMs(),
   };
-  const config = planConfig({ backend, ...flags }, existing?.config, host);
+  const config = planConfig(existing === undefined ? { backend, ...flags } : flags, existing?.config, host);
   for (const line of [...describeUnenforcedLimits(config, host), ...describeGroupChanges(config, existing?.config)]) say(line);
   for (const line of [...describeEvictionChange(config, existing?.config), ...describeUnusableNodePorts(config)]) say(line);
   if (config.pullThrough === false && existing !== undefined && existing.config.pullThrough !== false)

@@ -1,7 +1,7 @@
 // What all commands of `lenj` share: which lab is meant, and how to ask it for a change.
 
 import type { Change, LabClient } from "@lenj/lab";
-import { readLab, stateOfName } from "@lenj/lab/drivers";
+import { readLab, stateOfName, withLabLock } from "@lenj/lab/drivers";
 import { changeLab, type LabContext } from "@lenj/lab-commands/context";
 import type { Command } from "commander";
 import { defaultState, findParentState } from "../drivers/nearest-lab.js";
@@ -42,6 +42,12 @@ export class ProgramContext implements LabContext {
 
   async namespace(): Promise<string> {
     return (await import("../drivers/current-namespace.js")).readCurrentNamespace(this.parentState() ?? this.stateHere());
+  }
+
+  /** Runs `work` on the lab's state directory while no other command changes that lab. */
+  async exclusively<T>(work: (state: string) => Promise<T> | T): Promise<T> {
+    const state = this.state();
+    return withLabLock(state, () => work(state));
   }
 
   /** Changes the lab and prints what was done. */

@@ -7,7 +7,7 @@ export function addDown(program: Command, context: ProgramContext): void {
     .command("down")
     .summary("stop the lab")
     .description("Stop all processes of the lab. Its state is kept for the next `lenj up`, unless you use --purge.")
-    .option("--purge", "also delete the lab's state; files that Lenj did not create are kept", false)
+    .option("--purge", "also delete the lab's state, with everything on its nodes and volumes; your own files beside it are kept", false)
     .action(async (options: { purge: boolean }) => {
       const parent = context.parentState();
       if (options.purge && parent !== undefined) {

@@ -9,11 +9,13 @@ export function addImage(program: Command, context: ProgramContext): void {
     .description("load an image for all nodes from an archive")
     .argument("<archive>", "`docker save` or OCI archive, compressed or not, or an OCI layout directory")
     .option("--name <name>", "name to give the image (default: its name in the archive)")
-    .action(async (archive: string, options: { name?: string }) => (await actions()).load(context.state(), archive, options.name));
+    .action((archive: string, { name }: { name?: string }) =>
+      context.exclusively(async (state) => (await actions()).load(state, archive, name)),
+    );
   image
     .command("pull <name>")
     .description("pull an image for all nodes, with the host's proxy settings, CA certificates and registry credentials")
-    .action(async (name: string) => (await actions()).pull(context.state(), name));
+    .action((name: string) => context.exclusively(async (state) => (await actions()).pull(state, name)));
   image
     .command("list")
     .description("list the images in the lab's registry")
@@ -21,10 +23,10 @@ export function addImage(program: Command, context: ProgramContext): void {
   image
     .command("remove <name>")
     .description("remove an image from the lab's registry; nodes keep the copies that they already have")
-    .action(async (name: string) => (await actions()).remove(context.state(), name));
+    .action((name: string) => context.exclusively(async (state) => (await actions()).remove(state, name)));
   image
     .command("prune")
     .description("remove pushed images without a tag, images that were pulled for pods, and unused layers")
     .option("--cache", "instead, delete the cache of pulled images that all of your labs share")
-    .action(async ({ cache }: { cache?: true }) => (cache ? (await actions()).pruneCache() : (await actions()).prune(context.state())));
+    .action(async ({ cache }: { cache?: true }) => (cache ? (await actions()).pruneCache() : context.exclusively((await actions()).prune)));
 }

@@ -1,4 +1,4 @@
-import type { LabClient } from "@lenj/lab";
+import type { Change, LabClient } from "@lenj/lab";
 import type { Command } from "commander";
 import { parseNodeCount } from "../arguments.js";
 import type { ProgramContext } from "./context.js";
@@ -13,7 +13,7 @@ export function addScale(program: Command, context: ProgramContext): void {
     .action(async (resource: string, number: number) => {
       if (resource !== "nodes") throw new Error(`Cannot scale ${JSON.stringify(resource)}: must be nodes`);
       process.stdout.write("Starting new nodes and draining removed ones (a few seconds)\n");
-      await context.change(async (lab) => {
+      const scale = async (lab: LabClient): Promise<Change | readonly Change[]> => {
         const done = new AbortController();
         const reports = printDrains(lab, done.signal).catch(() => {}); // The call below reports a lab that has gone.
         try {
@@ -22,7 +22,8 @@ export function addScale(program: Command, context: ProgramContext): void {
           done.abort();
           await reports;
         }
-      });
+      };
+      await context.exclusively(() => context.change(scale));
     });
 }
 

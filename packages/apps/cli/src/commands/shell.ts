@@ -7,7 +7,7 @@ export function addShell(program: Command, context: ProgramContext): void {
     .summary("open a root shell on a node, or run a command there")
     .description(
       "Open a root shell on a node, or run a command there. Changes to /etc, /usr and /opt stay on the node. " +
-        "Other directories, such as /home, are the host's unless the lab was started with --isolate-nodes.",
+        "Other directories, such as /home, are the node's own unless the lab was started with --no-isolate-nodes.",
     )
     .passThroughOptions()
     .action(async (node: string, command: string[]) => {

@@ -8,7 +8,7 @@ export function addSnapshot(program: Command, context: ProgramContext): void {
     .summary("save a snapshot of the running lab")
     .description("Save the store and the volumes as of one instant, for `lenj rewind` or `lenj fork`. Pods are paused meanwhile.")
     .argument("<name>", "name of the snapshot: lowercase letters, digits, dots and dashes")
-    .action(async (name: string) => (await import("../actions/snapshot.js")).save(name, { state: context.state() }));
+    .action((name: string) => context.exclusively(async (state) => (await import("../actions/snapshot.js")).save(name, { state })));
   snapshot
     .command("list")
     .description("list the lab's snapshots")
@@ -16,5 +16,5 @@ export function addSnapshot(program: Command, context: ProgramContext): void {
   snapshot
     .command("remove <snapshot>")
     .description("delete a snapshot")
-    .action(async (name: string) => (await import("../actions/snapshot.js")).remove(name, { state: context.state() }));
+    .action((name: string) => context.exclusively(async (state) => (await import("../actions/snapshot.js")).remove(name, { state })));
 }

@@ -20,6 +20,6 @@ export function addToken(program: Command, context: ProgramContext): void {
     .addOption(new Option("--ttl <duration>", "how long the token is valid").argParser(parseLifetime).default(86_400_000, "24h"))
     .action(async ({ ttl, ...options }: { address?: string; ttl: number }) => {
       const { createToken } = await import("../actions/token.js");
-      await createToken({ state: context.state(), ttlMs: ttl, ...options });
+      await context.exclusively((state) => createToken({ state, ttlMs: ttl, ...options }));
     });
 }

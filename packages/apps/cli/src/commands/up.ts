@@ -42,7 +42,7 @@ export function addUp(program: Command, context: ProgramContext): void {
     .option(
       "--backend <name>",
       "namespaces (Linux; real containers), process (any host; fake nodes) or compose (Docker; real containers); fixed at creation " +
-        "(default: the first that works of namespaces, compose and process)",
+        "(default: namespaces, or compose if only that works)",
       oneOf("namespaces", "process", "compose"),
     )
     .option(
@@ -101,8 +101,11 @@ export function addUp(program: Command, context: ProgramContext): void {
       "how long new pods stay bound to a NotReady or unreachable node, such as 10s (default: 5m)",
       parseSeconds,
     )
-    .option("--isolate-nodes", "hide the host's directories from nodes and hostPath volumes, except those given with --mount")
-    .option("--no-isolate-nodes", "share the host's directories, such as /home and /tmp, with nodes (default)")
+    .option(
+      "--isolate-nodes",
+      "hide the host's directories from nodes and hostPath volumes, except those given with --mount (default for a new lab)",
+    )
+    .option("--no-isolate-nodes", "share the host's directories, such as /home and /tmp, with nodes and hostPath volumes")
     .option("--volatile-volumes", "make PVCs and emptyDir volumes lose unsynced writes in a power-off; needs /dev/fuse")
     .option("--no-volatile-volumes", "do that only for experiments, and for StorageClasses that ask for it (default)")
     .option("--mount <mapping>", "mount a host path on every node, as HOST[:NODE][:ro]. Repeatable; `none` removes all mounts", parseMounts)

@@ -11,28 +11,18 @@ const launchers: Readonly<Record<Backend, () => Promise<{ launcher: Launcher }>>
 
 export const launcherOf = async (backend: Backend): Promise<Launcher> => (await launchers[backend]()).launcher;
 
-/**
- * Starts a new lab on the best backend that works: namespaces, then Compose, then processes. Says what the host lacks.
- * `undo` removes whatever a failed start has left.
- */
-export async function startOnBestBackend<T>(start: (backend: Backend) => Promise<T>, undo: () => Promise<void>, say: Progress): Promise<T> {
+/** The best backend that runs containers on this host. Says what the host lacks. */
+export async function findContainerBackend(say: Progress): Promise<{ backend: Backend } | { problem: string }> {
   const problemOf = async (backend: Backend): Promise<string | undefined> =>
     (await launcherOf(backend)).checkHost(say).then(
       () => undefined,
       (error: Error) => error.message,
     );
   const problem = await problemOf("namespaces");
-  if (problem === undefined) return start("namespaces");
-  const hasDocker = (await problemOf("compose")) === undefined;
+  if (problem === undefined) return { backend: "namespaces" };
+  if ((await problemOf("compose")) !== undefined) return { problem };
   // The fix that the host check suggests may be the one that follows here.
-  for (const line of problem.split("\n")) if (!(hasDocker && line.includes("install Docker"))) say(line);
-  if (!hasDocker) return start("process");
-  try {
-    say("using the compose backend");
-    return await start("compose");
-  } catch (error) {
-    say((error as Error).message);
-    await undo();
-    return start("process");
-  }
+  for (const line of problem.split("\n")) if (!line.includes("install Docker")) say(line);
+  say("using the compose backend");
+  return { backend: "compose" };
 }

@@ -9,7 +9,7 @@ import {
   type Lab,
   labIdentity,
   labPaths,
-  placeSockets,
+  prepareToStart,
   rememberLab,
   writeLab,
 } from "@lenj/lab/drivers";
@@ -23,6 +23,8 @@ export interface Launcher {
   isUp(lab: Lab): Promise<boolean>;
   /** Starts a lab that is new, stopped or crashed. Throws Error, before writing anything, for an option that the backend does not support. */
   start(request: StartRequest): Promise<Lab>;
+  /** Writes what the lab needs but its processes can start without. An interrupted start may have left that undone. */
+  complete?(lab: Lab, say: Progress): Promise<void>;
   /** Resolves when the lab is ready. */
   waitUntilReady(lab: Lab, say: Progress, options: FollowOptions): Promise<void>;
   /** Removes everything that runs, also after a crash. With `purge`, also deletes the lab's data outside its state directory. */
@@ -48,7 +50,7 @@ export async function saveLab(request: StartRequest, ports: LabConfig["ports"], 
   const undo = existing === undefined ? createStateDirectory(lab.paths.state) : undefined;
   try {
     writeLab(lab);
-    lab = placeSockets(lab);
+    lab = prepareToStart(lab);
     for (const repaired of await prepare(lab)) say(repaired);
   } catch (error) {
     undo?.();

@@ -16,14 +16,14 @@ import {
 } from "@lenj/lab/backends";
 import { isUp, type Lab, readLabPid, refuseContainers, requestStop } from "@lenj/lab/drivers";
 import { checkHost } from "../drivers/check-host.js";
-import { type FollowOptions, followStart, type Progress } from "../drivers/follow-start.js";
+import { followStart, type Progress } from "../drivers/follow-start.js";
 import { reportEgress } from "./egress.js";
 import { type Launcher, openListeners, type StartRequest, saveLab } from "./launcher.js";
 
 /** After this time, whatever still runs is killed. */
 const orderlyStopMs = 20_000;
 
-export const launcher: Launcher = { checkHost, isUp, start, waitUntilReady, stop };
+export const launcher: Launcher = { checkHost, isUp, start, complete, waitUntilReady: followStart, stop };
 
 async function start(request: StartRequest): Promise<Lab> {
   const { existing, say } = request;
@@ -53,11 +53,9 @@ async function start(request: StartRequest): Promise<Lab> {
   }
 }
 
-async function waitUntilReady(lab: Lab, say: Progress, options: FollowOptions): Promise<void> {
-  // The processes start without the images, so both happen at once.
+async function complete(lab: Lab, say: Progress): Promise<void> {
   const built = await ensureBuiltInImages(new ImageStore(`${lab.paths.state}/registry`));
   if (built.length > 0) say(`built images from this host's binaries: ${built.join(", ")}`);
-  await followStart(lab, say, options);
 }
 
 async function stop(lab: Lab): Promise<void> {

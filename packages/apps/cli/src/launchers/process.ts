@@ -1,7 +1,7 @@
 // Starts and stops a lab of the process backend, which needs only Node.js.
 
 import { spawn } from "node:child_process";
-import { closeSync, mkdirSync, openSync, rmSync } from "node:fs";
+import { closeSync, openSync, rmSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { programFile } from "@lenj/base/programs";
 import { absentKinds, groupByProcess, kindOfComponent, planProcessTopology, realGroupsOf } from "@lenj/lab";
@@ -56,8 +56,7 @@ async function start(request: StartRequest): Promise<Lab> {
     const lab = await saveLab(request, ports);
     const { config, paths } = lab;
     say(`starting ${groupByProcess(planProcessTopology(config, paths).processes).length} processes (a few seconds, longer on a busy host)`);
-    for (const directory of [paths.logs, paths.hosts]) mkdirSync(directory, { recursive: true });
-    const log = openSync(`${paths.logs}/supervisor.log`, "a");
+    const log = openSync(`${paths.logs}/supervisor.log`, "a", 0o600);
     const args = [...nodeArgs(["supervisor"], programFile("lab/dist/bin/supervise-processes.js")), labMark(config.id)];
     // Windows cannot delete the working directory of a process.
     const child = spawn(process.execPath, args, { cwd: "/", detached: true, windowsHide: true, stdio: ["ignore", log, log, "ipc"] });

@@ -6,6 +6,7 @@ import type { corev1 } from "@lenj/proto/k8s";
 import type { FakeNode } from "../fake-node.js";
 import { fakeNodeLabels, fakeNodeSelector } from "../labels.js";
 import type { FakeNodesOptions } from "../options.js";
+import { refuseAllButExamples } from "../shipped-examples.js";
 import { FakeNodeFleet } from "./fleet.js";
 
 /** Marks the nodes that the node autoscaler manages. */
@@ -24,8 +25,9 @@ export async function startFakeNodes(options: FakeNodesOptions, context: Compone
   const { clock, logger } = context;
   const fleet = await FakeNodeFleet.open(options, context);
   const capacity = { ...defaultCapacity, ...options.nodeCapacity };
+  const settings = { labels: fakeNodeLabels, capacity, ...(options.onlyExamples && { refuse: refuseAllButExamples }) };
   const nodes = Array.from({ length: options.nodes }, (_, position) =>
-    fleet.add({ name: options.hostnameOverride || nodeName(position + 1), labels: fakeNodeLabels, capacity }, options.nodeIp || undefined),
+    fleet.add({ name: options.hostnameOverride || nodeName(position + 1), ...settings }, options.nodeIp || undefined),
   );
   const health = await serveHealth({
     address: options.healthzBindAddress,

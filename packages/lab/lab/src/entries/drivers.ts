@@ -15,6 +15,7 @@ export { descendantsOf } from "../host/drivers/process-tree.js";
 export { run, systemPath, tryRun } from "../host/drivers/run.js";
 export { discoverResources } from "../host/drivers/served-resources.js";
 export { readUserText } from "../host/drivers/user-file.js";
+export { ignoreInGit } from "../state/drivers/git-ignore.js";
 export {
   contextNameOf,
   forgetLab,
@@ -25,6 +26,7 @@ export {
   stateOfKindCluster,
   stateOfName,
 } from "../state/drivers/known-labs.js";
+export { withLabLock } from "../state/drivers/lab-lock.js";
 export {
   commandFor,
   findLab,
@@ -34,7 +36,7 @@ export {
   labIdentity,
   labMark,
   labPaths,
-  placeSockets,
+  prepareToStart,
   readLab,
   readLabPid,
   readOwnLab,

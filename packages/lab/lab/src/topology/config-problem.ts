@@ -25,6 +25,7 @@ const rules: Readonly<Record<keyof LabConfig | "writtenBy", Rule>> = {
   writtenBy: text,
   isGuessed: present,
   backend: oneOf("process"),
+  runsOnlyExamples: present,
   nodes: integer(1, nodesMax),
   storeReplicas: integer(1),
   ports: [

@@ -11,6 +11,8 @@ export interface LabConfig {
   readonly isGuessed?: true;
   /** Absent: the namespaces backend, or Compose if `containers` is set. */
   readonly backend?: "process";
+  /** `npm start` fell back to the process backend. Nobody asked for fake pods, so only the shipped examples are simulated. */
+  readonly runsOnlyExamples?: true;
   readonly nodes: number;
   readonly storeReplicas: number;
   /** Ports on 127.0.0.1 through which the host's own programs reach the lab. */

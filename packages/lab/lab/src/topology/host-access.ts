@@ -36,7 +36,8 @@ export const reachesHost = (config: HostAccess): boolean => hostRelaysOf(config)
 
 /** `saved` with what `current` lets pods reach: going back to a snapshot does not undo that choice. */
 export function withAccessOf(current: LabConfig, saved: LabConfig): LabConfig {
-  const isAccess = (key: string): boolean => ["egress", "hasOutside", "usesSlirp", "allowedHostPorts"].includes(key);
+  const isAccess = (key: string): boolean =>
+    ["egress", "hasOutside", "usesSlirp", "allowedHostPorts", "registryLogins", "isolateNodes"].includes(key);
   const entries = [...Object.entries(saved).filter(([key]) => !isAccess(key)), ...Object.entries(current).filter(([key]) => isAccess(key))];
   return Object.fromEntries(entries) as LabConfig;
 }

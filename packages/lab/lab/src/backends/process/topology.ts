@@ -21,7 +21,7 @@ export function planProcessTopology(config: LabConfig, paths: LabPaths): Topolog
 }
 
 /** Each node has its own process, so that it can fail alone. */
-function fakeKubelet({ name, address }: LabNode, { nodeCPUs, nodeMemoryBytes }: LabConfig, paths: LabPaths): ProcessSpec {
+function fakeKubelet({ name, address }: LabNode, { nodeCPUs, nodeMemoryBytes, runsOnlyExamples }: LabConfig, paths: LabPaths): ProcessSpec {
   return {
     name: `${name}/kubelet`,
     kind: "pretend-nodes",
@@ -37,6 +37,7 @@ function fakeKubelet({ name, address }: LabNode, { nodeCPUs, nodeMemoryBytes }: 
       `--tls-private-key-file=${paths.pki}/${name}.key`,
       `--healthz-bind-address=${address}`,
       "--remove-others=false",
+      ...(runsOnlyExamples ? ["--only-examples"] : []),
     ],
   };
 }

@@ -35,7 +35,7 @@ export class EventLog extends EventFeed {
     const event = super.add(subject, text);
     this.#unwritten.push(formatEvent(event));
     try {
-      appendFileSync(this.#file, this.#unwritten.join(""));
+      appendFileSync(this.#file, this.#unwritten.join(""), { mode: 0o600 });
       this.#unwritten = [];
     } catch {
       this.#unwritten = this.#unwritten.slice(-unwrittenMax);

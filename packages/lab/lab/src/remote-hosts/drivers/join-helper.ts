@@ -7,7 +7,7 @@ import type { Lab } from "../../state/drivers/lab-state.js";
 
 /** Resolves when it listens. Rejects with its words when it cannot. */
 export async function startJoinHelper({ paths }: Lab): Promise<void> {
-  const log = openSync(`${paths.logs}/machines.log`, "a");
+  const log = openSync(`${paths.logs}/machines.log`, "a", 0o600);
   const program = programFile("lab/dist/bin/remote-hosts.js");
   const args = [...nodeArgs(["helper"], program), paths.state];
   const child = spawn(process.execPath, args, { detached: true, stdio: ["ignore", log, log, "ipc"] });

@@ -9,7 +9,13 @@ import { copyImages } from "@lenj/images/copy";
 import { repairImages } from "@lenj/images/repair";
 import { listenLocally } from "../../backends/namespaces/drivers/lab-namespaces.js";
 import { type Lab, writeLab } from "../../state/drivers/lab-state.js";
-import { createStateDirectory, namesIn, removeOwnTree, unfinishedFork } from "../../state/drivers/state-directory.js";
+import {
+  createStateDirectory,
+  namesIn,
+  protectStateDirectory,
+  removeOwnTree,
+  unfinishedFork,
+} from "../../state/drivers/state-directory.js";
 import { revisionsSkipped } from "../../state/drivers/store-revision.js";
 import type { LabPaths } from "../../topology/config.js";
 import { withAccessOf } from "../../topology/host-access.js";
@@ -46,6 +52,8 @@ export async function forkState(
   removeOwnTree(draft);
   const undo = createStateDirectory(state);
   try {
+    protectStateDirectory(state);
+    makeDirectory(draft);
     for (const part of ["pki", "registry"]) await copyFolder(`${paths.state}/${part}`, `${draft}/${part}`);
     repairImages(`${draft}/registry`);
     copyImages(`${snapshot}/registry`, `${draft}/registry`);

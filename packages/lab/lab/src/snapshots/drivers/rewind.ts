@@ -3,7 +3,7 @@
 // R1. The new state is built in hosts.rewound and synced while the lab still runs, so a damaged snapshot or a full disk changes nothing.
 // R2. Renaming hosts to hosts.before commits the rewind. `finishRewind` does the rest, also after a crash.
 // R3. The revision continues past every one that a client may have seen, also after earlier rewinds, so watchers relist.
-import { existsSync } from "node:fs";
+import { chmodSync, existsSync } from "node:fs";
 import { makeDirectory, readStateFile, removeDurably, renameDurably, syncTree } from "@lenj/base/durable";
 import { copyImages } from "@lenj/images/copy";
 import { repairImages } from "@lenj/images/repair";
@@ -26,7 +26,7 @@ export async function rewindState({ config, paths }: Lab, name: string, stop: ()
   // A damaged registry could not take the snapshot's images.
   repairImages(`${paths.state}/registry`);
   finishRewind(paths);
-  makeDirectory(paths.hosts, 0o755);
+  makeDirectory(paths.hosts);
   try {
     await layOut(snapshot, then, { target: rewound, bump: await reserveRevisions(`${snapshot}/store.db`, paths) });
     // Static pod manifests are the user's files, and in no snapshot.
@@ -68,4 +68,6 @@ export async function layOut(
 ): Promise<void> {
   await restoreMembers(`${snapshot}/store.db`, config, { target, bump });
   await copyFolder(`${snapshot}/hosts`, target);
+  // The copy has the mode of its source.
+  chmodSync(target, 0o700);
 }

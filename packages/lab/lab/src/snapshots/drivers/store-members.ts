@@ -31,7 +31,7 @@ export async function reserveRevisions(file: string, paths: LabPaths): Promise<n
 
 /** Writes TARGET/store-N for every member. */
 export async function restoreMembers(file: string, config: LabConfig, { target, bump }: { target: string; bump: number }): Promise<void> {
-  makeDirectory(target, 0o755);
+  makeDirectory(target);
   const peerOf = (n: number): string => `https://${storeAddress(n)}:${storePorts.peer}`;
   const cluster = ordinals(config.storeReplicas).map((n) => `store-${n}=${peerOf(n)}`);
   for (const n of ordinals(config.storeReplicas)) {

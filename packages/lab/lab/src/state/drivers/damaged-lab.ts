@@ -38,6 +38,8 @@ export function guessConfig(pathID: string, { state, hosts, pki, kubeconfigs }: 
     isGuessed: true,
     ...(existsSync(`${kubeconfigs}/admin`) && { backend: "process" }),
     ...(isCompose && { containers: true }),
+    // Only an isolated node has a /var of its own.
+    ...(namesIn(hosts).some((host) => existsSync(`${hosts}/${host}/system/root/var/tmp`)) && { isolateNodes: true }),
     nodes: count(/^node-\d+$/, kubeconfigs) || 1,
     storeReplicas: count(/^store-\d+\.crt$/, `${pki}/etcd`) || count(/^store-\d+$/, hosts) || 1,
     containerRuntime: existsSync(`${hosts}/node-1/containerd.toml`) ? "containerd" : "embedded",

@@ -12,7 +12,7 @@ import type { LabConfig, LabPaths } from "../../topology/config.js";
 import { findConfigProblem } from "../../topology/config-problem.js";
 import { DamagedLabError, guessConfig, hasLabFiles } from "./damaged-lab.js";
 import { findOriginal } from "./known-labs.js";
-import { hasStoreData, labFileCopy } from "./state-directory.js";
+import { hasStoreData, labFileCopy, protectStateDirectory } from "./state-directory.js";
 
 export interface Lab {
   readonly config: LabConfig;
@@ -60,9 +60,11 @@ function usableTemporaryDirectory(): string {
   return isUsable || process.platform === "win32" ? given : "/tmp";
 }
 
-/** For a lab that is about to start: its sockets will be in this process's temporary directory. */
-export function placeSockets({ config, paths }: Lab): Lab {
-  writeDurably(`${paths.state}/.lenj-tmpdir`, usableTemporaryDirectory(), { mode: 0o644 });
+/** For a lab that is about to start: protects its files, and places its sockets in this process's temporary directory. */
+export function prepareToStart({ config, paths }: Lab): Lab {
+  writeDurably(`${paths.state}/.lenj-tmpdir`, usableTemporaryDirectory());
+  for (const directory of [paths.hosts, paths.logs, `${paths.state}/registry`]) makeDirectory(directory);
+  protectStateDirectory(paths.state);
   return { config, paths: labPaths(paths.state) };
 }
 
@@ -157,7 +159,7 @@ export function writeLab(lab: Lab): void {
   makeDirectory(lab.paths.state);
   // `docker compose up` writes its lab's file again at each start.
   for (const name of lab.config.id === "deploy" ? ["lab.json"] : ["lab.json", labFileCopy])
-    writeDurably(`${lab.paths.state}/${name}`, `${JSON.stringify(lab.config, null, 2)}\n`, { mode: 0o644 });
+    writeDurably(`${lab.paths.state}/${name}`, `${JSON.stringify(lab.config, null, 2)}\n`);
 }
 
 /** Changes a part of what is kept, whatever others have written of the rest meanwhile. */
@@ -185,7 +187,7 @@ const commandLineOf = (pid: number): string =>
 
 export function writeLabPid(lab: Lab, pid: number): void {
   // After a power cut, the file shows that the lab did not stop in order.
-  writeDurably(`${lab.paths.state}/world.pid`, String(pid), { mode: 0o644 });
+  writeDurably(`${lab.paths.state}/world.pid`, String(pid));
 }
 
 /** Stands in the command line of the process that holds the lab's namespaces. */

@@ -2,17 +2,26 @@
 //
 // D1. A new lab starts only where none of Lenj's names is taken, and writes lab.json first. So beside a lab.json these names are Lenj's.
 // D2. Nothing else is removed or overwritten. lab.json goes last, so an interrupted purge can be repeated.
+// D3. Neither git nor other users see Lenj's files, whatever the directory's own mode is.
 
 import { spawnSync } from "node:child_process";
 import { chmodSync, existsSync, lstatSync, readdirSync, rmdirSync, rmSync } from "node:fs";
-import { dirname, resolve } from "node:path";
+import { basename, dirname, resolve } from "node:path";
 import { attempt } from "@lenj/base";
 import { makeDirectory, removeDurably } from "@lenj/base/durable";
 import { asLabRoot } from "../../host/drivers/user-namespace.js";
 import { quoteIfNeeded } from "../../text/shell.js";
+import { ignoreInGit } from "./git-ignore.js";
 
-const ownEntry =
-  /^(pki|kubeconfigs|registry|component-output|hosts(\.rewound|\.before)?|forwarding-was-off|world\.pid(\.tmp)?|resolv\.conf|(kubeconfig|\.lenj-tmpdir|store-founded|store-revision|(lab|\.lenj-lab|faults|machines|merged-kubeconfig|lenj-learn|lenj-owned)\.json)(\.tmp)?)$/;
+/** Each is written under its name with ".tmp" first. */
+const ownFiles = [
+  ...["kubeconfig", "world.pid", ".lenj-tmpdir", "store-founded", "store-revision"],
+  ...["lab", ".lenj-lab", "faults", "machines", "merged-kubeconfig", "lenj-learn", "lenj-owned"].map((name) => `${name}.json`),
+];
+const ownEntries = [
+  ...["pki", "kubeconfigs", "registry", "component-output", "hosts", "hosts.rewound", "hosts.before", "forwarding-was-off", "resolv.conf"],
+  ...ownFiles.flatMap((name) => [name, `${name}.tmp`]),
+];
 const ownLog =
   /^(supervisor|events|images|egress|machines|ingress|pretend-nodes|node-autoscaler|chaos-mesh|(store|apiserver|balancer|scheduler|controller-manager|dns)-\d+|.+_(kubelet|runtime|proxy|routes|pressure))\.log(\.1)?$/;
 
@@ -27,7 +36,23 @@ const sharedDirectories: Readonly<Record<string, (name: string, path: string) =>
   bin: (name) => /^(kubectl(\.tmp)?|carrier|\.lenj-download-\w{6})$/.test(name),
   runs: (name) => isSavedRun(name.replace(/\.tmp$/, "")),
   snapshots: (name, path) => isSnapshot(path) || isUnfinishedSnapshot(name, path),
+  cni: () => false,
 };
+
+/** Lenj's entries of the shared directories, as patterns of git. */
+const sharedPatterns = [
+  ...[
+    "logs/*.log",
+    "logs/*.log.1",
+    "bin/kubectl",
+    "bin/kubectl.tmp",
+    "bin/carrier",
+    "bin/.lenj-*",
+    "runs/*.lenj-run*",
+    "snapshots/.lenj-*",
+  ],
+  ...["snapshot.json", "files.json", "store.db*", "claims.tar", "hosts", "registry"].map((name) => `snapshots/*/${name}`),
+];
 
 /** A run that `lenj experiment run` saved by itself. A file that the user renames is the user's. */
 export const isSavedRun = (name: string): boolean => /^\d{8}T\d{9}-\d+\.lenj-run$/.test(name);
@@ -60,8 +85,26 @@ function ownPaths(state: string): string[] {
         .filter((name) => isOwn(name, `${state}/${directory}/${name}`))
         .map((name) => `${directory}/${name}`),
     ),
-    ...namesIn(state).filter((name) => ownEntry.test(name) || name === unfinishedFork),
+    ...namesIn(state).filter((name) => ownEntries.includes(name) || name === unfinishedFork),
   ];
+}
+
+/** D3. Called at each start, so it also protects a lab of an earlier release. What is created later gets its mode from its writer. */
+export function protectStateDirectory(state: string): void {
+  const own = ownPaths(state);
+  const isKnown = (name: string): boolean =>
+    name === ".gitignore" ||
+    own.includes(name) ||
+    (name in sharedDirectories && namesIn(`${state}/${name}`).every((one) => own.includes(`${name}/${one}`)));
+  // In a project's directory, "*" would also hide the files that the user adds later.
+  const isDedicated = basename(state) === ".lenj" || (namesIn(state).every(isKnown) && !`${process.cwd()}/`.startsWith(`${state}/`));
+  ignoreInGit(state, isDedicated ? ["*"] : [...ownEntries, unfinishedFork, ...sharedPatterns].map((pattern) => `/${pattern}`));
+  // resolv.conf is mounted on nodes, and pods copy it.
+  for (const path of own.filter((name) => name !== "resolv.conf").map((name) => `${state}/${name}`)) {
+    const stats = lstatSync(path, { throwIfNoEntry: false });
+    // Some file systems have no modes.
+    if (stats !== undefined && !stats.isSymbolicLink() && (stats.mode & 0o077) !== 0) attempt(() => chmodSync(path, stats.mode & 0o700));
+  }
 }
 
 /** Throws Error unless a new lab can be kept in `state`, an absolute path without symbolic links. Writes nothing. */
@@ -114,6 +157,7 @@ export function purgeStateDirectory(state: string): string[] {
 function removeOwnPaths(state: string, kept: readonly string[]): void {
   for (const path of ownPaths(state)) if (path !== "lab.json") removeOwnTree(`${state}/${path}`);
   for (const directory of Object.keys(sharedDirectories)) if (!kept.includes(directory)) removeIfEmpty(`${state}/${directory}`);
+  ignoreInGit(state, []);
   removeDurably(`${state}/lab.json`);
 }
 

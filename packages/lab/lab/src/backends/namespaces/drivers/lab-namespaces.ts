@@ -5,7 +5,7 @@
 //     attached; `removeNamespaces` removes all but the first, after a crash too.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, mkdirSync, openSync, rmSync } from "node:fs";
+import { closeSync, openSync, rmSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { dirname } from "node:path";
 import { programFile } from "@lenj/base/programs";
@@ -17,7 +17,7 @@ import { asLabRoot, isRoot, readSystemFile } from "../../../host/drivers/user-na
 import { describeStopped, type Lab, labMark, readLabPid, writeLabPid } from "../../../state/drivers/lab-state.js";
 import { podRangesOf } from "../../../topology/addresses.js";
 import { allocatorEnvironmentOf } from "../../../topology/node-flags.js";
-import { handOver, type NamedListener } from "../../supervision/drivers/hand-over.js";
+import { handOver, type NamedListener, rejectUntilServed } from "../../supervision/drivers/hand-over.js";
 import { addGuardRoutes, removeGuardRoutes } from "../network/drivers/guard-routes.js";
 import { recordedHierarchies, removeCgroups } from "../nodes/drivers/cgroups.js";
 import { detachLoopDevices } from "../nodes/drivers/loop-devices.js";
@@ -46,7 +46,7 @@ export const inNewNamespaces = (command: readonly string[]): [program: string, a
 
 /** Listens on 127.0.0.1. Port 0 picks a free one. Rejects with EADDRINUSE in words. */
 export async function listenLocally(port: number): Promise<Server> {
-  const server = createServer();
+  const server = rejectUntilServed(createServer());
   server.listen(port, "127.0.0.1");
   try {
     await once(server, "listening");
@@ -60,9 +60,8 @@ export async function listenLocally(port: number): Promise<Server> {
 
 /** Starts the supervisor in namespaces of its own and hands it the listeners. Resolves when it has taken over. */
 export async function startNamespaces(lab: Lab, listeners: readonly NamedListener[]): Promise<void> {
-  mkdirSync(lab.paths.logs, { recursive: true });
   if (isRoot()) await addGuardRoutes(podRangesOf(lab.config));
-  const log = openSync(`${lab.paths.logs}/supervisor.log`, "a");
+  const log = openSync(`${lab.paths.logs}/supervisor.log`, "a", 0o600);
   // It calls nobody outside, and would parse the user's authorities at its start.
   const env = { ...process.env, PATH: systemPath(), ...allocatorEnvironmentOf("supervisor"), NODE_EXTRA_CA_CERTS: undefined };
   // The shell is the first process of the PID namespace: it collects orphans while it waits for the supervisor, and ends with it.

@@ -308,7 +308,11 @@ export class SupervisedProcess {
     const { logFile } = this.options;
     try {
       mkdirSync(dirname(logFile), { recursive: true });
-      for (const file of this.#logFiles.values()) this.#logOffsets.set(file, sizeOf(file));
+      for (const file of this.#logFiles.values()) {
+        // The directory may be the user's own, and open to others.
+        closeSync(openSync(file, "a", 0o600));
+        this.#logOffsets.set(file, sizeOf(file));
+      }
       return openSync(logFile, "a");
     } catch (error) {
       this.options.onEvent(`has no log: ${(error as Error).message}`);

@@ -1,7 +1,7 @@
 // How `lenj up` passes a lab and its listeners to the supervisor that it has started, over Node.js's IPC channel.
 import type { ChildProcess } from "node:child_process";
 import type { Socket as UDPSocket } from "node:dgram";
-import type { Server } from "node:net";
+import { Server } from "node:net";
 import type { SupervisorStart } from "../../../api/control.js";
 import type { LabPaths } from "../../../topology/config.js";
 
@@ -11,6 +11,12 @@ export interface NamedListener {
   readonly name: string;
   readonly server: Server | UDPSocket;
 }
+
+/** A listener accepts connections from the start. One that nobody serves would keep its client waiting, and this process alive. */
+export const rejectUntilServed = (server: Server): Server =>
+  server.on("connection", (socket) => {
+    if (server.listenerCount("connection") === 1) socket.resetAndDestroy();
+  });
 
 /** Resolves when the supervisor serves the lab API. */
 export async function handOver(child: ChildProcess, paths: LabPaths, listeners: readonly NamedListener[]): Promise<void> {
@@ -44,7 +50,7 @@ export function receiveStart(): Promise<[SupervisorStart, Server[]]> {
     const listeners: Server[] = [];
     process.on("message", (message: SupervisorStart | { type: "listener" }, handle) => {
       if (message.type === "start") start = message;
-      else listeners.push(handle as Server);
+      else listeners.push(handle instanceof Server ? rejectUntilServed(handle) : (handle as unknown as Server));
       if (start === undefined || listeners.length < start.listeners.length) return;
       resolve([start, listeners]);
     });

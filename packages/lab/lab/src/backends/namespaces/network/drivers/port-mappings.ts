@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { createServer, isIP, Server } from "node:net";
 import { nodeAddress } from "../../../../topology/addresses.js";
 import type { PortMapping } from "../../../../topology/config.js";
+import { rejectUntilServed } from "../../../supervision/drivers/hand-over.js";
 import { relay } from "./relay.js";
 import { relayUDP } from "./udp-relay.js";
 
@@ -11,7 +12,7 @@ import { relayUDP } from "./udp-relay.js";
 export async function openMapping({ listenAddress, hostPort, protocol }: PortMapping): Promise<Server | UDPSocket> {
   const socket =
     protocol === "tcp"
-      ? createServer().listen(hostPort, listenAddress)
+      ? rejectUntilServed(createServer()).listen(hostPort, listenAddress)
       : createSocket(isIP(listenAddress) === 6 ? "udp6" : "udp4").bind(hostPort, listenAddress);
   await once(socket, "listening").catch((cause: NodeJS.ErrnoException) => {
     socket.close();
