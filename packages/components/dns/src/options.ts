@@ -12,7 +12,7 @@ export const dnsFlags = {
   ),
   hosts: mapFlag("Further names to resolve, each with an IPv4 address, as NAME=ADDRESS; *SUFFIX matches all names with that suffix"),
   "config-map": stringFlag(
-    "NAMESPACE/NAME of a ConfigMap with a Corefile, whose hosts, rewrite and forward are followed; empty for none",
+    "NAMESPACE/NAME of a ConfigMap with a Corefile, whose kubernetes, hosts, rewrite and forward are followed; empty for none",
     "",
   ),
   "healthz-bind-address": stringFlag("Address and port of the health and metrics server; empty for none", "0.0.0.0:8181"),

@@ -62,7 +62,7 @@ describeLab("system pods", () => {
     expect((await lab.lenj("pause", "pod/kube-system/etcd-node-1")).stderr).toContain("it stands for store-1");
   }, 90_000);
 
-  it("follows the Corefile, and warns of what it ignores", async () => {
+  it("follows the Corefile, and closes a server block that it cannot follow", async () => {
     await lab.must(["expose", "pod", "client", "--protocol=UDP", "--port=53", "--target-port=5353"]);
     const stub = await lab.must(["get", "service", "client", "-o", "jsonpath={.spec.clusterIP}"]);
     const original = await system("get", "configmap", "coredns", "-o", "jsonpath={.data.Corefile}");
@@ -70,14 +70,15 @@ describeLab("system pods", () => {
     const events = () => reader.type("kubectl events -n kube-system --for configmap/coredns");
     expect(await events()).not.toContain("Warning");
     const lines = `log\nrewrite name api.test ${api}\nhosts {\n192.0.2.1 db.test\nfallthrough\n}`;
-    await edit(`${original.replace("errors", lines)}corp.test:53 {\nforward . ${stub}\n}\n`);
+    await edit(`${original.replace("errors", lines)}corp.test:53 {\nforward . ${stub}\n}\nclosed.test:53 {\nany\nforward . ${stub}\n}\n`);
     await untilResolved("db.test", "192.0.2.1");
     await untilResolved("api.test", "10.96.0.1\n");
     await untilResolved("www.corp.test", "192.0.2.77");
+    await untilResolved("www.closed.test", "SERVFAIL");
     await edit(".:53 {\nforward\n}");
     await eventually(
       "both warnings",
-      async () => /line 2: "log" is not supported/.test(await events()) && /line 2: expected/.test(await events()),
+      async () => /line \d+: "any" is not supported/.test(await events()) && /line 2: expected/.test(await events()),
     );
     expect(await lookUp("db.test")).toContain("192.0.2.1");
     await edit(original);

@@ -3,9 +3,11 @@ import type { Answer } from "./answers.js";
 import type { ServerBlock } from "./corefile/corefile.js";
 import type { Forward } from "./corefile/forward.js";
 import { answerFromHosts } from "./corefile/hosts.js";
+import { type Kubernetes, reverseZones } from "./corefile/kubernetes.js";
 import { applyRewrites } from "./corefile/rewrite.js";
 import { isInZone, normalizeName } from "./corefile/syntax.js";
 import type { WireRecord } from "./encode-message.js";
+import { type DNSRecord, ttlSeconds } from "./records.js";
 import type { Reply } from "./respond.js";
 
 export interface Question {
@@ -30,12 +32,16 @@ export type Resolution =
 
 /** Rewrites and aliases may form a loop. */
 const depthMax = 8;
+const missing: Answer = { rcode: "NXDOMAIN", answers: [], authorities: [], additionals: [] };
+/** A closed server block still resolves it, so that a lab with such a Corefile starts. */
+const apiServerName = "kubernetes.default.svc.";
 
 export function resolve(question: Question, sources: Sources, depth = 0): Resolution {
   const asked = normalizeName(question.name);
   const block = sources.blocks.find(({ zone }) => isInZone(asked, zone));
   if (block === undefined) return { reply: { rcode: "REFUSED" } };
-  if (depth > depthMax) return { reply: { rcode: "SERVFAIL" } };
+  if (block.isClosed === true && asked.startsWith(apiServerName)) return { reply: sources.cluster(question) };
+  if (block.isClosed === true || depth > depthMax) return { reply: { rcode: "SERVFAIL" } };
   const rewrite = applyRewrites(block.rewrites, asked);
   if (rewrite === undefined) return lookUp(question, block, sources, depth);
   const revert = (records: readonly WireRecord[] = []): WireRecord[] => records.map(rewrite.revert);
@@ -51,7 +57,7 @@ function lookUp(question: Question, block: ServerBlock, sources: Sources, depth:
   const name = normalizeName(question.name);
   const fixed = block.hosts && answerFromHosts(block.hosts, name, question.type);
   if (fixed !== undefined) return { reply: fixed };
-  const found = block.servesCluster ? sources.cluster(question) : undefined;
+  const found = block.kubernetes && askCluster(question, block.kubernetes, sources);
   if (found !== undefined && found.outside === undefined) return { reply: found };
   if (found?.outside !== undefined && found.answers.length > 0)
     return then(resolve({ name: found.outside, type: question.type }, sources, depth + 1), ({ rcode, answers = [] }) =>
@@ -61,6 +67,20 @@ function lookUp(question: Question, block: ServerBlock, sources: Sources, depth:
     );
   const forward = block.forwards.find(({ zone, except }) => isInZone(name, zone) && !except.some((one) => isInZone(name, one)));
   return forward === undefined ? { reply: { rcode: "SERVFAIL" } } : { forward, question };
+}
+
+/** Undefined: the next plugin gets the query. */
+function askCluster(question: Question, { zones, fallthrough, disabledZone, ttl }: Kubernetes, sources: Sources): Answer | undefined {
+  const name = normalizeName(question.name);
+  const isIn = (some: readonly string[]): boolean => some.some((zone) => isInZone(name, zone));
+  if (zones.length > 0 && isIn(reverseZones) && !isIn(zones)) return undefined;
+  const isDisabled = disabledZone !== undefined && isInZone(name, disabledZone);
+  const found = isDisabled ? missing : sources.cluster(question);
+  const withTTL = (records: readonly DNSRecord[]): DNSRecord[] => records.map((record) => ({ ...record, ttl }));
+  const isMissing = found.rcode === "NXDOMAIN" && found.answers.length === 0;
+  if (isMissing && isIn(fallthrough)) return undefined;
+  if (isMissing && isIn(zones) && found.outside !== undefined) return missing;
+  return ttl === ttlSeconds ? found : { ...found, answers: withTTL(found.answers), additionals: withTTL(found.additionals) };
 }
 
 function then(resolution: Resolution, change: (reply: Reply) => Reply): Resolution {

@@ -1,10 +1,10 @@
-// Follows the Corefile in a ConfigMap, and reports what has no effect as Warning events of that ConfigMap.
+// Follows the Corefile in a ConfigMap, and reports what is not supported as Warning events of that ConfigMap.
 //
-// C1. A Corefile that is invalid or missing changes nothing.
+// C1. A Corefile that is invalid or missing changes nothing, unless the server starts with an invalid one: then its queries fail.
 import { defined, type Logger } from "@lenj/base";
 import { type EventRecorder, type InformerFactory, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
-import { parseCorefile, type ServerBlock } from "../core/corefile/corefile.js";
+import { closedBlocks, parseCorefile, type ServerBlock } from "../core/corefile/corefile.js";
 import { CorefileError } from "../core/corefile/syntax.js";
 import type { DNSOptions } from "../options.js";
 
@@ -14,7 +14,8 @@ export function followConfigMap(
   onLoad: (blocks: readonly ServerBlock[]) => void,
 ): void {
   const [namespace = "", name = ""] = configMap.split("/");
-  const load = ({ metadata, data: { Corefile: text = "", ...others } = {} }: corev1.ConfigMap): void => {
+  let hasLoaded = false;
+  const load = ({ metadata, data: { Corefile: text = "" } = {} }: corev1.ConfigMap): void => {
     const warn = (reason: string, message: string): void => {
       logger.warn(message);
       recorder.event(
@@ -25,21 +26,22 @@ export function followConfigMap(
       );
     };
     try {
-      const { blocks, warnings } = parseCorefile(text, clusterDomain);
-      const ignored = [
-        ...warnings.map((warning) => `Corefile ${warning}`),
-        ...Object.keys(others).map((key) => `the key ${key} is not read`),
-      ];
+      const { blocks, refused } = parseCorefile(text, clusterDomain);
       // In one event, because similar events are combined and limited.
-      if (ignored.length > 0)
-        warn("UnsupportedCorefile", `Ignored: ${ignored.join("; ")}. Lenj's DNS supports hosts, rewrite name and forward.`);
+      if (refused.length > 0)
+        warn(
+          "UnsupportedCorefile",
+          `Corefile ${refused.join("; ")}. A server block with such a line responds with SERVFAIL. Lenj's DNS supports kubernetes, hosts, rewrite name and forward.`,
+        );
+      hasLoaded = true;
       onLoad(blocks);
       logger.info("Loaded the Corefile", { resourceVersion: metadata?.resourceVersion });
     } catch (error) {
       if (!(error instanceof CorefileError)) throw error;
+      if (!hasLoaded) onLoad(closedBlocks);
       warn(
         "InvalidCorefile",
-        `Corefile line ${error.line}: ${error.message}. Until this is corrected, each DNS server keeps the last valid Corefile that it has loaded, or else the default.`,
+        `Corefile line ${error.line}: ${error.message}. Until this is corrected, each DNS server keeps the last valid Corefile that it has loaded, or else responds with SERVFAIL.`,
       );
     }
   };

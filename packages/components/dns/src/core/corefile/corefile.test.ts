@@ -36,7 +36,7 @@ it.each([
   [hosts(""), "web.default.svc.cluster.local", "A", "SERVFAIL"],
   [hosts("fallthrough cluster.local"), "other.test", "A", "SERVFAIL"],
   [hosts(), "1.2.0.192.in-addr.arpa", "PTR", "NOERROR, 1.2.0.192.in-addr.arpa 3600 a.test, 1.2.0.192.in-addr.arpa 3600 web.a.test"],
-  [hosts("no_reverse"), "1.2.0.192.in-addr.arpa", "PTR", "forward 1.2.0.192.in-addr.arpa"],
+  [hosts("no_reverse"), "1.2.0.192.in-addr.arpa", "PTR", "NXDOMAIN"],
   [hosts(), "alias.default.svc.cluster.local", "A", "NOERROR, alias.default.svc.cluster.local 5 a.test, a.test 3600 192.0.2.1"],
 ])("%j answers %s %s", (lines, name, type, expected) => expect(summary(ask(corefileOf(lines), name, type))).toBe(expected));
 
@@ -84,12 +84,46 @@ it("reaches a Service at its ready endpoints", () => {
   expect(locateServer({ address: "10.96.0.7", port: 53 }, "tcp", view)).toEqual([]);
 });
 
-it("names each line that has no effect", () => {
-  const lines = "log\ncache 30 {\nprefetch 5\n}\nrewrite type ANY A\nforward x.test tls://192.0.2.1\nerrors";
-  const { warnings } = parseCorefile(`${corefileOf(lines)}.:5353 {\n}`, "cluster.local");
-  expect(warnings.map((warning) => /^line \d+/.exec(warning)?.[0])).toEqual([4, 6, 8, 9, 12].map((line) => `line ${line}`));
-  expect(warnings[0]).toBe('line 4: "log" is not supported');
+it("names each line that is not supported", () => {
+  const lines = "any\ncache 30 {\nserve_stale\n}\nrewrite type ANY A\nforward x.test tls://192.0.2.1\nerrors";
+  const { refused } = parseCorefile(`${corefileOf(lines)}.:5353 {\n}`, "cluster.local");
+  expect(refused.map((line) => /^line \d+/.exec(line)?.[0])).toEqual([4, 6, 8, 9, 12].map((line) => `line ${line}`));
+  expect(refused[0]).toBe('line 4: "any" is not supported');
 });
+
+const webName = "web.default.svc.cluster.local";
+
+it.each([
+  "acl {\nblock\n}",
+  "template ANY AAAA {\nrcode NOERROR\n}",
+  "hosts /etc/coredns/NodeHosts",
+  "import custom/*",
+  "of_a_later_version",
+])("%j closes its server block, and no other", (lines) => {
+  expect(summary(ask(corefileOf(lines), webName))).toBe("SERVFAIL");
+  expect(summary(ask(corefileOf(lines), "kubernetes.default.svc.cluster.local"))).not.toBe("SERVFAIL");
+  const withStub = `${corefileOf("")}corp.test {\n${lines}\nforward . 192.0.2.1\n}`;
+  expect([webName, "a.corp.test"].map((name) => summary(ask(withStub, name)))).toEqual([`NOERROR, ${webName} 5 10.96.0.7`, "SERVFAIL"]);
+});
+
+it("accepts the lines that change no response", () => {
+  const lines =
+    "log . {\nclass error\n}\nhealth :8080\nreload 10s\ncache 10 {\nprefetch 5\n}\nforward a.test 192.0.2.1 {\nmax_concurrent 5\n}";
+  expect(parseCorefile(corefileOf(lines), "cluster.local").refused).toEqual([]);
+});
+
+it.each([
+  [`${kubernetes} {\nttl 30\n}`, webName, "A", `NOERROR, ${webName} 30 10.96.0.7`],
+  [`${kubernetes} {\npods insecure\n}`, "1-2-3-4.a.pod.cluster.local", "A", "NOERROR, 1-2-3-4.a.pod.cluster.local 5 1.2.3.4"],
+  [kubernetes, "1-2-3-4.a.pod.cluster.local", "A", "NXDOMAIN"],
+  [`${kubernetes} {\npods verified\n}`, webName, "A", "SERVFAIL"],
+  [`${kubernetes} {\nfallthrough in-addr.arpa\n}`, "1.2.0.192.in-addr.arpa", "PTR", "forward 1.2.0.192.in-addr.arpa"],
+  [`${kubernetes} {\nfallthrough\n}`, "none.cluster.local", "A", "forward none.cluster.local"],
+  ["kubernetes cluster.local", "7.0.96.10.in-addr.arpa", "PTR", "forward 7.0.96.10.in-addr.arpa"],
+  ["kubernetes cluster.local other.local", webName, "A", "SERVFAIL"],
+])("%j answers %s %s", (lines, name, type, expected) =>
+  expect(summary(ask(`.:53 {\n${lines}\nforward . /etc/resolv.conf\n}`, name, type))).toBe(expected),
+);
 
 it.each([
   [".:53 {\nhosts {\n}", 1, "not closed"],
@@ -104,10 +138,3 @@ it.each([
 ])("rejects %j", (text, line, message) =>
   expect(() => parseCorefile(text, "cluster.local")).toThrow(expect.objectContaining({ line, message: expect.stringContaining(message) })),
 );
-
-it("names the ignored options of a kubernetes line that has other zones", () => {
-  expect(parseCorefile(".:53 {\nkubernetes cluster.local other.local {\npods disabled\nttl 30\n}\n}\n", "cluster.local").warnings).toEqual([
-    "line 2: the zones of kubernetes cannot be chosen: it serves cluster.local and reverse names",
-    'line 3: "pods disabled" is not supported',
-  ]);
-});

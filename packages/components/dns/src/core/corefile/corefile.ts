@@ -1,83 +1,104 @@
-// From the text of a Corefile to its server blocks, and to a warning for each line that has no effect. Pure.
+// From the text of a Corefile to its server blocks. Pure.
+//
+// B1. A line that changes responses and is not supported closes its server block.
+import { ttlSeconds } from "../records.js";
 import { type Forward, parseForward, resolvConf } from "./forward.js";
 import { type Hosts, parseHosts } from "./hosts.js";
+import { type Kubernetes, parseKubernetes } from "./kubernetes.js";
 import { parseRewrite, type RewriteRule } from "./rewrite.js";
-import { CorefileError, type Directive, normalizeName, parseDirectives, type Warn } from "./syntax.js";
+import { CorefileError, type Directive, normalizeName, parseDirectives, type Refuse } from "./syntax.js";
 
 export interface ServerBlock {
   readonly zone: string;
   readonly rewrites: readonly RewriteRule[];
   readonly hosts?: Hosts;
-  readonly servesCluster: boolean;
+  readonly kubernetes?: Kubernetes;
   readonly forwards: readonly Forward[];
+  /** B1: its queries fail. */
+  readonly isClosed?: boolean;
 }
 
 export interface Corefile {
   /** The longest zone comes first. */
   readonly blocks: readonly ServerBlock[];
-  readonly warnings: readonly string[];
+  /** One for each line that is not supported. */
+  readonly refused: readonly string[];
 }
 
+const defaultBlock: ServerBlock = {
+  zone: ".",
+  rewrites: [],
+  kubernetes: { zones: [], fallthrough: [], ttl: ttlSeconds },
+  forwards: [{ zone: ".", except: [], servers: [resolvConf], isTCPOnly: false }],
+};
+
 /** What the server does without a Corefile. */
-export const defaultBlocks: readonly ServerBlock[] = [
-  { zone: ".", rewrites: [], servesCluster: true, forwards: [{ zone: ".", except: [], servers: [resolvConf], isTCPOnly: false }] },
-];
+export const defaultBlocks: readonly ServerBlock[] = [defaultBlock];
+/** What it does with only an invalid one, with which CoreDNS does not start. */
+export const closedBlocks: readonly ServerBlock[] = [{ ...defaultBlock, isClosed: true }];
 
-const kubernetesOptions: readonly string[] = ["pods insecure", "fallthrough in-addr.arpa ip6.arpa", "ttl 30"];
-
-/** The lines of kubeadm's Corefile that need no action, each with the lines of its block. */
-const kubeadmLines = (domain: string): ReadonlyMap<string, readonly string[]> =>
-  new Map([
-    ...["errors", "ready", "prometheus :9153", "loop", "reload", "loadbalance"].map((line): [string, readonly string[]] => [line, []]),
-    ["health", ["lameduck 5s"]],
-    [`kubernetes ${domain} in-addr.arpa ip6.arpa`, kubernetesOptions],
-    ["cache 30", [`disable success ${domain}`, `disable denial ${domain}`]],
-  ]);
+/** Plugins for diagnostics, and those that do what the server does anyway. */
+const harmlessPlugins = /^((log|errors|debug|health|ready|prometheus|pprof|trace|dnstap|loop|reload)( .*)?|loadbalance( round_robin)?)$/;
+/** A cache may always be empty, so these can only make a response older. */
+const harmlessCacheOptions: readonly string[] = ["success", "denial", "prefetch", "disable"];
 
 /** Throws CorefileError. */
 export function parseCorefile(text: string, domain: string): Corefile {
-  const warnings: string[] = [];
-  const warn: Warn = ({ line, words }, message = `"${words.join(" ")}" is not supported`) => void warnings.push(`line ${line}: ${message}`);
+  const refused: string[] = [];
+  const refuse: Refuse = ({ line, words }, message = `"${words.join(" ")}" is not supported`) =>
+    void refused.push(`line ${line}: ${message}`);
   const blocks: ServerBlock[] = [];
-  for (const server of parseDirectives(text)) {
-    if (server.words[0] === "import") warn(server);
-    else if (server.block === undefined) throw new CorefileError(server.line, `expected "{" after ${server.words.join(" ")}`);
-    const plugins = parsePlugins(server.block ?? [], domain, warn);
-    for (const key of server.block === undefined ? [] : server.words.join(",").split(",").filter(Boolean)) {
-      const name = /^(?:dns:\/\/)?([\w.-]+)(?::53)?$/.exec(key)?.[1];
-      if (name === undefined) warn(server, `the server ${key} is not supported: use a domain name and port 53`);
-      else if (blocks.some(({ zone }) => zone === normalizeName(name))) throw new CorefileError(server.line, `${key} is already defined`);
-      else blocks.push({ zone: normalizeName(name), ...plugins });
+  const directives = parseDirectives(text);
+  // An imported file may define any zone.
+  const imports = directives.filter(({ words }) => words[0] === "import");
+  for (const directive of imports) refuse(directive);
+  for (const server of directives.filter((directive) => !imports.includes(directive))) {
+    if (server.block === undefined) throw new CorefileError(server.line, `expected "{" after ${server.words.join(" ")}`);
+    const zones = server.words
+      .join(",")
+      .split(",")
+      .filter(Boolean)
+      .flatMap((key) => {
+        const name = /^(?:dns:\/\/)?([\w.-]+)(?::53)?$/.exec(key)?.[1];
+        if (name === undefined) refuse(server, `the server ${key} is not supported: use a domain name and port 53`);
+        return name === undefined ? [] : normalizeName(name);
+      });
+    const before = refused.length;
+    const plugins = parsePlugins(server.block, domain, zones, refuse);
+    for (const zone of zones) {
+      if (blocks.some((other) => other.zone === zone)) throw new CorefileError(server.line, `${zone} is already defined`);
+      blocks.push({ zone, ...plugins, isClosed: imports.length > 0 || refused.length > before });
     }
   }
   if (blocks.length === 0) throw new CorefileError(1, "there is no server block for port 53");
-  return { blocks: blocks.sort((left, right) => right.zone.length - left.zone.length), warnings };
+  return { blocks: blocks.sort((left, right) => right.zone.length - left.zone.length), refused };
 }
 
-function warnOfOptions({ block = [] }: Directive, known: readonly string[], warn: Warn): void {
-  for (const option of block) if (!known.includes(option.words.join(" "))) warn(option);
-}
-
-function parsePlugins(directives: readonly Directive[], domain: string, warn: Warn): Omit<ServerBlock, "zone"> {
+function parsePlugins(
+  directives: readonly Directive[],
+  domain: string,
+  zones: readonly string[],
+  refuse: Refuse,
+): Omit<ServerBlock, "zone"> {
   const [rewrites, forwards]: [(RewriteRule | undefined)[], (Forward | undefined)[]] = [[], []];
   let hosts: Hosts | undefined;
+  let kubernetes: Kubernetes | undefined;
   for (const directive of directives) {
     const [name] = directive.words;
-    const known = kubeadmLines(domain).get(directive.words.join(" "));
-    if (name === "rewrite") rewrites.push(parseRewrite(directive, warn));
-    else if (name === "forward") forwards.push(parseForward(directive, warn));
-    else if (name === "hosts" && hosts !== undefined) throw new CorefileError(directive.line, "a server block can have only one hosts");
-    else if (name === "hosts") hosts = parseHosts(directive, warn);
-    else if (known !== undefined) warnOfOptions(directive, known, warn);
-    else if (name === "kubernetes") {
-      warn(directive, `the zones of kubernetes cannot be chosen: it serves ${domain} and reverse names`);
-      warnOfOptions(directive, kubernetesOptions, warn);
-    } else warn(directive);
+    if (name === "rewrite") rewrites.push(parseRewrite(directive, refuse));
+    else if (name === "forward") forwards.push(parseForward(directive, refuse));
+    else if ((name === "hosts" && hosts !== undefined) || (name === "kubernetes" && kubernetes !== undefined))
+      throw new CorefileError(directive.line, `a server block can have only one ${name}`);
+    else if (name === "hosts") hosts = parseHosts(directive, refuse);
+    else if (name === "kubernetes") kubernetes = parseKubernetes(directive, domain, zones, refuse);
+    else if (name === "cache") {
+      for (const option of directive.block ?? []) if (!harmlessCacheOptions.includes(option.words[0] ?? "")) refuse(option);
+    } else if (!harmlessPlugins.test(directive.words.join(" "))) refuse(directive);
   }
   return {
     rewrites: rewrites.filter((rule) => rule !== undefined),
     forwards: forwards.filter((forward) => forward !== undefined),
-    servesCluster: directives.some(({ words }) => words[0] === "kubernetes"),
+    ...(kubernetes && { kubernetes }),
     ...(hosts && { hosts }),
   };
 }

@@ -3,7 +3,7 @@
 // Source: https://coredns.io/plugins/forward/
 import type { ClusterView } from "../cluster-names.js";
 import type { Transport } from "../respond.js";
-import { CorefileError, type Directive, normalizeName, parseAddress, type Warn } from "./syntax.js";
+import { CorefileError, type Directive, normalizeName, parseAddress, type Refuse } from "./syntax.js";
 
 export interface Upstream {
   readonly address: string;
@@ -20,11 +20,11 @@ export interface Forward {
   readonly isTCPOnly: boolean;
 }
 
-/** What the forwarder does in any case. */
-const impliedOptions = ["max_concurrent 1000", "policy sequential"];
+/** They tune how the servers are reached. Trying them in order is one outcome of the policy random. */
+const harmlessOptions = /^((max_concurrent|max_fails|expire|health_check) .+|prefer_udp|policy (sequential|random))$/;
 
 /** Throws CorefileError. Undefined if none of its servers is supported. */
-export function parseForward(directive: Directive, warn: Warn): Forward | undefined {
+export function parseForward(directive: Directive, refuse: Refuse): Forward | undefined {
   const [, zone, ...targets] = directive.words;
   if (zone === undefined || targets.length === 0) throw new CorefileError(directive.line, "expected forward ZONE SERVER...");
   const servers = targets.flatMap((target): Forward["servers"] => {
@@ -33,7 +33,7 @@ export function parseForward(directive: Directive, warn: Warn): Forward | undefi
     const [, bracketed, plain, port = "53"] = /^(?:\[(.+)\]|([^:]+)):(\d+)$/.exec(text) ?? [];
     const address = parseAddress(bracketed ?? plain ?? text);
     if (address !== undefined && Number(port) >= 1 && Number(port) <= 65_535) return [{ address, port: Number(port) }];
-    warn(directive, `the server ${target} is not supported: use an IP address with an optional port, or ${resolvConf}`);
+    refuse(directive, `the server ${target} is not supported: use an IP address with an optional port, or ${resolvConf}`);
     return [];
   });
   const forward = { zone: normalizeName(zone), servers, except: [] as string[], isTCPOnly: false };
@@ -41,7 +41,7 @@ export function parseForward(directive: Directive, warn: Warn): Forward | undefi
     const [first, ...rest] = option.words;
     if (first === "except") forward.except.push(...rest.map(normalizeName));
     else if (first === "force_tcp") forward.isTCPOnly = true;
-    else if (!impliedOptions.includes(option.words.join(" "))) warn(option);
+    else if (!harmlessOptions.test(option.words.join(" "))) refuse(option);
   }
   return servers.length === 0 ? undefined : forward;
 }

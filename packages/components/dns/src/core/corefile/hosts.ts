@@ -3,7 +3,7 @@
 // Source: https://coredns.io/plugins/hosts/
 import { addressOfReverse } from "../cluster-names.js";
 import type { Reply } from "../respond.js";
-import { CorefileError, type Directive, isInZone, normalizeName, parseAddress, type Warn } from "./syntax.js";
+import { CorefileError, type Directive, isInZone, normalizeName, parseAddress, type Refuse } from "./syntax.js";
 
 export interface Hosts {
   /** Empty: all names. */
@@ -15,9 +15,9 @@ export interface Hosts {
 }
 
 /** Throws CorefileError. */
-export function parseHosts(directive: Directive, warn: Warn): Hosts {
+export function parseHosts(directive: Directive, refuse: Refuse): Hosts {
   const [, file, ...zones] = directive.words;
-  if (file !== undefined && file !== "/etc/hosts") warn(directive, `the file ${file} is not read: only inline entries are supported`);
+  if (file !== undefined && file !== "/etc/hosts") refuse(directive, `the file ${file} is not read: only inline entries are supported`);
   const hosts = { zones: zones.map(normalizeName), ttl: 3_600, hasReverse: true, fallthrough: [] as string[] };
   const entries: Hosts["entries"][number][] = [];
   for (const option of directive.block ?? []) {
@@ -30,7 +30,7 @@ export function parseHosts(directive: Directive, warn: Warn): Hosts {
       if (!Number.isInteger(hosts.ttl) || hosts.ttl < 1 || hosts.ttl > 65_535)
         throw new CorefileError(option.line, "ttl must be from 1 to 65535 seconds");
     } else if (first === "reload") continue;
-    else if (address === undefined) warn(option, `"${first}" is neither an IP address nor a supported option of hosts`);
+    else if (address === undefined) refuse(option, `"${first}" is neither an IP address nor a supported option of hosts`);
     else if (hosts.fallthrough.length > 0) throw new CorefileError(option.line, "the entries of hosts must come before fallthrough");
     else entries.push(...rest.map((name) => ({ address, name: normalizeName(name) })));
   }

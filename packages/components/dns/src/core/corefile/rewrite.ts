@@ -3,7 +3,7 @@
 // Source: https://coredns.io/plugins/rewrite/
 import { compilePattern, patternError } from "@lenj/cel/pattern";
 import type { WireRecord } from "../encode-message.js";
-import { CorefileError, type Directive, normalizeName, type Warn } from "./syntax.js";
+import { CorefileError, type Directive, normalizeName, type Refuse } from "./syntax.js";
 
 /** Undefined if the name does not match. Names have their final dot. */
 type Replace = (name: string) => string | undefined;
@@ -41,13 +41,13 @@ function replaceMatch(line: number, pattern: string, template: string): Replace 
 }
 
 /** Throws CorefileError. Undefined for a rule that rewrites something other than the name. */
-export function parseRewrite(directive: Directive, warn: Warn): RewriteRule | undefined {
+export function parseRewrite(directive: Directive, refuse: Refuse): RewriteRule | undefined {
   const { line } = directive;
   const words = [directive, ...(directive.block ?? [])].flatMap((one) => one.words).slice(1);
   const mode = /^(stop|continue)$/i.test(words[0] ?? "") ? words.shift()?.toLowerCase() : "stop";
   const field = words.shift()?.toLowerCase() ?? "";
   if (["type", "class", "edns0", "ttl", "cname", "rcode"].includes(field))
-    return void warn(directive, `"rewrite ${field}" is not supported`);
+    return void refuse(directive, `"rewrite ${field}" is not supported`);
   const [type = "", from, to, ...rest] = words.length === 2 ? ["exact", ...words] : words;
   const kind = type.toLowerCase();
   if (field !== "name" || from === undefined || to === undefined || !(kind === "regex" || Object.hasOwn(matchers, kind)))

@@ -66,5 +66,5 @@ export function parseAddress(text: string): string | undefined {
   return /^[\da-f:.]+$/i.test(text) && URL.canParse(`http://[${text}]/`) ? new URL(`http://[${text}]/`).hostname.slice(1, -1) : undefined;
 }
 
-/** Gets what is valid for CoreDNS, but has no effect here. */
-export type Warn = (directive: Directive, message?: string) => void;
+/** Gets what is valid for CoreDNS, and changes responses, but is not supported here. */
+export type Refuse = (directive: Directive, message?: string) => void;
