@@ -28,7 +28,7 @@ apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
   name: tutorial
-  annotations: { nginx.ingress.kubernetes.io/rewrite-target: /$2, nginx.ingress.kubernetes.io/limit-rps: "5" }
+  annotations: { nginx.ingress.kubernetes.io/rewrite-target: /$2, nginx.ingress.kubernetes.io/proxy-read-timeout: 5s }
 spec:
   ingressClassName: nginx
   tls: [{ hosts: [secure.localhost] }]
@@ -76,7 +76,7 @@ describeLab("the ingress proxy of a lab", () => {
     await eventually("the pod's /json", async () => (await send("alias.localhost"))?.headers["content-type"]?.includes("json"), 120_000);
     expect((await send("secure.localhost"))?.headers.location).toBe(`https://secure.localhost:${securePort}/api/json`);
     await eventually("the warning", async () =>
-      /Warning +UnsupportedAnnotation .*limit-rps/.test(await kubectl("describe", "ingress", "tutorial")),
+      /Warning +InvalidAnnotation .*proxy-read-timeout/.test(await kubectl("describe", "ingress", "tutorial")),
     );
   }, 240_000);
 

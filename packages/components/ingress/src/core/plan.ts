@@ -39,7 +39,7 @@ export function planProxy(view: ProxyView, nowMs: number): ProxyPlan {
     sites,
     assigned: gateways.assigned,
     statuses: [...ingresses.statuses, ...gateways.statuses],
-    warnings: [...ingresses.warnings, ...gateways.warnings],
+    warnings: ingresses.warnings,
   };
 }
 

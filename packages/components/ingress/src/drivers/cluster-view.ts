@@ -14,6 +14,7 @@ import {
 import type { ProxyView } from "../core/plan.js";
 import type { SecretRef } from "../core/site.js";
 import type { StoredCertificate } from "./certificate-store.js";
+import { Policies } from "./policies.js";
 
 const definitions: GroupVersionResource = { group: "apiextensions.k8s.io", version: "v1", resource: "customresourcedefinitions" };
 const BY_SERVICE = "service";
@@ -30,6 +31,7 @@ export class ClusterView {
   readonly #services: Informer<corev1.Service>;
   readonly #secrets: Informer<corev1.Secret>;
   readonly #slices: Informer<discoveryv1.EndpointSlice>;
+  readonly #policies: Policies;
   /** Watched only once an Ingress uses basic authentication. */
   #opaqueSecrets: Informer<corev1.Secret> | undefined;
   readonly #custom = new Map<GroupVersionResource, Informer<KubeObject>>();
@@ -40,6 +42,7 @@ export class ClusterView {
   constructor(informers: InformerFactory, onChange: () => void) {
     this.#informers = informers;
     this.#onChange = onChange;
+    this.#policies = new Policies(informers, onChange);
     this.#ingresses = this.#watched(resources.ingresses);
     this.#ingressClasses = this.#watched(resources.ingressClasses);
     this.#namespaces = this.#watched(resources.namespaces);
@@ -55,6 +58,7 @@ export class ClusterView {
       onAdd: onDefinition,
       onUpdate: (_, definition) => onDefinition(definition),
       onDelete: (definition) => {
+        this.#policies.onDefinition(definition, false);
         const resource = definedBy(definition);
         if (resource !== undefined && this.#served.delete(resource)) this.#onChange();
       },
@@ -78,6 +82,7 @@ export class ClusterView {
 
   /** What is watched since its definition came may be there already: nobody tells when there is nothing. */
   get isLoading(): boolean {
+    if (this.#served.size > 0 && this.#policies.isLoading) return true;
     return this.#opaqueSecrets?.hasSynced === false || [...this.#served].some((resource) => this.#custom.get(resource)?.hasSynced !== true);
   }
 
@@ -99,6 +104,7 @@ export class ClusterView {
       httpRoutes: custom<GatewayRoute>(gatewayResources.httpRoutes),
       grpcRoutes: custom<GatewayRoute>(gatewayResources.grpcRoutes),
       grants: custom<ReferenceGrant>(gatewayResources.referenceGrants),
+      policies: this.#served.size > 0 ? this.#policies.list() : [],
       service: this.#serviceView.service,
       namespaceLabels: (name) => this.#namespaces.lister.get(undefined, name)?.metadata?.labels ?? {},
       secretData: (namespace, name) => this.#secretData(namespace, name),
@@ -125,6 +131,7 @@ export class ClusterView {
   #onDefinition(definition: apiextensionsv1.CustomResourceDefinition): void {
     const { status, spec } = definition;
     const isServed = status?.conditions?.some((condition) => condition.type === "Established" && condition.status === "True");
+    this.#policies.onDefinition(definition, isServed === true);
     const resource = definedBy(definition);
     if (resource === undefined || isServed !== true || this.#served.has(resource)) return;
     if (spec?.versions?.some(({ name, served }) => name === resource.version && served === true) !== true) return;

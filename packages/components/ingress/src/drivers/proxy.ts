@@ -1,7 +1,7 @@
 // The proxy as a whole: plans anew whenever something changed, and brings ports, certificates, routes and statuses to the plan.
 //
 // P1. Requests that are under way go on by the routes they began with.
-// P2. Nothing is reported from an incomplete view of the cluster.
+// P2. Nothing is reported from an incomplete view of the cluster, and the first routes are not served from one.
 import { type Clock, delay, type IPRange, type Logger, Notifier, parseIPRange, type Random, TaskGroup } from "@lenj/base";
 import { type ApiClient, InformerFactory, isAlreadyExists, isNotFound } from "@lenj/client";
 import type { Address } from "../core/endpoints.js";
@@ -139,9 +139,11 @@ export class Proxy {
     const plan = planProxy(view, clock.wallMs());
     this.#assigned = plan.assigned;
     this.#loadingSinceMs = this.#view.isLoading ? (this.#loadingSinceMs ?? clock.monotonicMs()) : undefined;
-    const havePortsChanged = await this.#front.apply(plan.sites);
     // P2.
-    if (this.#loadingSinceMs !== undefined && clock.monotonicMs() - this.#loadingSinceMs < loadingMsMax) return;
+    const isLoading = this.#loadingSinceMs !== undefined && clock.monotonicMs() - this.#loadingSinceMs < loadingMsMax;
+    if (isLoading && !this.#hasPlanned) return;
+    const havePortsChanged = await this.#front.apply(plan.sites);
+    if (isLoading) return;
     this.#hasPlanned = true;
     // The statuses of this plan do not know yet which ports could not be bound.
     if (havePortsChanged) return this.#changes.notify();

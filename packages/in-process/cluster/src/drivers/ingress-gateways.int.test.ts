@@ -186,3 +186,30 @@ it("a GRPCRoute without a backend says so in its status, and to gRPC clients", a
   ];
   expect(await lab.until("its status", () => statusOf("grpcroutes", "broken"))).toMatchObject({ parents: [{ conditions }] });
 });
+
+it("closes a route while a BackendTLSPolicy applies to its Service", async () => {
+  const resource = { group: "gateway.networking.k8s.io", version: "v1", resource: "backendtlspolicies" };
+  const schema = "{ openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } }";
+  await lab.service("verified", [createServer(echo("verified"))]);
+  await lab.apply(
+    route("HTTPRoute", "verified", "one", "verified.test", `{ ${backend("verified")} }`),
+    `
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: { name: ${resource.resource}.${resource.group}, annotations: { api-approved.kubernetes.io: unapproved } }
+spec:
+  group: ${resource.group}
+  scope: Namespaced
+  names: { kind: BackendTLSPolicy, plural: ${resource.resource} }
+  versions: [{ name: v1, served: true, storage: true, schema: ${schema} }]`,
+  );
+  const spec = { targetRefs: [{ group: "", kind: "Service", name: "verified" }] };
+  const policy = { apiVersion: `${resource.group}/v1`, kind: "BackendTLSPolicy", metadata: { namespace: "default", name: "tls" }, spec };
+  await lab.until("the policy", () => lab.cluster.client.create(resource, policy).catch(() => undefined));
+  await lab.until("the condition", async () =>
+    JSON.stringify((await statusOf("httproutes", "verified")) ?? {}).includes("BackendTLSPolicy tls"),
+  );
+  expect((await lab.expect(503, "verified.test", "/")).body).toContain("BackendTLSPolicy tls");
+  await lab.cluster.client.delete(resource, policy.metadata);
+  await lab.expect(200, "verified.test", "/");
+});

@@ -26,6 +26,8 @@ const roles = {
     { apiGroups: [""], resources: ["events"], verbs: ["create", "patch"] },
     { apiGroups: [gatewayGroup], resources: ["grpcroutes/status"], verbs: ["update"] },
   ],
+  // Any project can define a policy that attaches to a Gateway, and RBAC cannot select resources by a label of their CRD.
+  "lab.lenj.dev:ingress-policies": [{ apiGroups: ["*"], resources: ["*"], verbs: ["list", "watch"] }],
 };
 
 export function ingressObjects(): { resource: GroupVersionResource; object: KubeObject }[] {

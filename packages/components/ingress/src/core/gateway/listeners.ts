@@ -3,9 +3,12 @@ import type { Problem } from "../objects.js";
 import { httpPort, httpsPort, type SecretRef } from "../site.js";
 import { type ConditionScope, conditionsOf, type Finding, findingOf } from "./conditions.js";
 import { isGranted } from "./references.js";
-import { type Gateway, group, type Listener, type ReferenceGrant, type RouteKind, routeKinds } from "./types.js";
+import { type Gateway, type GatewayClass, group, type Listener, type ReferenceGrant, type RouteKind, routeKinds } from "./types.js";
+import { type Policy, unsupportedAttachment, unsupportedField, unsupportedPolicy } from "./unsupported.js";
 
 export interface GatewayView {
+  readonly gatewayClasses: readonly GatewayClass[];
+  readonly policies: readonly Policy[];
   readonly grants: readonly ReferenceGrant[];
   /** Why a Secret cannot be used for TLS. */
   readonly certificateProblem: (secret: SecretRef) => string | undefined;
@@ -34,17 +37,32 @@ export interface GatewayPlan {
 
 const protocols: readonly string[] = ["HTTP", "HTTPS"];
 
+const unsupportedValue = (message: string | undefined): Problem | undefined =>
+  message === undefined ? undefined : { reason: "UnsupportedValue", message };
+
+export function classRefusal(gatewayClass: GatewayClass, { policies }: GatewayView): Problem | undefined {
+  const { parametersRef } = gatewayClass.spec;
+  return parametersRef ? parametersProblem(parametersRef) : unsupportedValue(unsupportedPolicy(policies, "GatewayClass", gatewayClass));
+}
+
 /** Why the whole Gateway is not accepted. */
-export function gatewayRefusal({ spec }: Gateway): Problem | undefined {
+export function gatewayRefusal({ spec }: Gateway, view: GatewayView): Problem | undefined {
+  const gatewayClass = view.gatewayClasses.find(({ metadata }) => metadata?.name === spec.gatewayClassName);
+  const ofClass = gatewayClass && classRefusal(gatewayClass, view);
+  if (ofClass !== undefined) return { ...ofClass, message: `its GatewayClass is not accepted: ${ofClass.message}` };
   const parameters = spec.infrastructure?.parametersRef;
   if (parameters !== undefined) return parametersProblem(parameters);
+  const field =
+    unsupportedField(spec, "spec.", ["gatewayClassName", "listeners", "addresses", "infrastructure", "tls"]) ??
+    unsupportedField(spec.tls, "spec.tls.", ["frontend"]);
+  if (field !== undefined) return unsupportedValue(field);
   const type = spec.addresses?.find(({ type = "IPAddress" }) => type !== "IPAddress")?.type;
   return type === undefined
     ? undefined
     : { reason: "UnsupportedAddress", message: `addresses of type ${type} are not supported: use IPAddress` };
 }
 
-export const parametersProblem = ({ kind, name }: { readonly kind?: string; readonly name: string }): Problem => ({
+const parametersProblem = ({ kind, name }: { readonly kind?: string; readonly name: string }): Problem => ({
   reason: "InvalidParameters",
   message: `parametersRef names ${kind} ${name}, but Lenj takes no parameters`,
 });
@@ -53,7 +71,7 @@ export const parametersProblem = ({ kind, name }: { readonly kind?: string; read
 export function planGateway(gateway: Gateway, address: string | Problem, view: GatewayView, nowMs: number): GatewayPlan {
   const scope: ConditionScope = { generation: gateway.metadata?.generation ?? 0, nowMs };
   const listeners = gateway.spec.listeners.map((listener) => planListener(gateway, listener, address, view));
-  const refusal = gatewayRefusal(gateway);
+  const refusal = gatewayRefusal(gateway, view);
   const broken = listeners.filter(({ findings }) => findings.some(({ type, problem }) => type !== "Programmed" && problem !== undefined));
   const isUsable = (one: PlannedListener): boolean =>
     typeof address === "string" ? one.findings.at(-1)?.problem === undefined : !broken.includes(one);
@@ -88,7 +106,7 @@ export function planGateway(gateway: Gateway, address: string | Problem, view: G
 function planListener(gateway: Gateway, listener: Listener, address: string | Problem, view: GatewayView): PlannedListener {
   const { port, protocol, allowedRoutes, tls } = listener;
   const conflict = conflictOf(gateway, listener, address === view.address);
-  const unsupported = unsupportedPart(gateway, listener);
+  const unsupported = unsupportedPart(gateway, listener) ?? unsupportedValue(unsupportedSetting(gateway, listener, view));
   const busy = typeof address === "string" ? view.portProblem(address, port) : undefined;
   const wanted = allowedRoutes?.kinds?.length ? allowedRoutes.kinds : routeKinds.map((kind) => ({ group, kind }));
   const isKnown = protocols.includes(protocol);
@@ -119,6 +137,11 @@ function planListener(gateway: Gateway, listener: Listener, address: string | Pr
     ],
   };
 }
+
+const unsupportedSetting = (gateway: Gateway, listener: Listener, { policies }: GatewayView): string | undefined =>
+  unsupportedField(listener, "listeners[].", ["name", "hostname", "port", "protocol", "tls", "allowedRoutes"]) ??
+  unsupportedField(listener.tls, "listeners[].tls.", ["mode", "certificateRefs"]) ??
+  unsupportedAttachment(policies, "Gateway", gateway, listener.name);
 
 function unsupportedPart({ spec }: Gateway, { protocol, port, tls }: Listener): Problem | undefined {
   if (!protocols.includes(protocol))

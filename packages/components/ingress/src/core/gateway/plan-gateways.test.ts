@@ -2,6 +2,7 @@ import { parseIPRange } from "@lenj/base";
 import { decide, type Incoming } from "../decide.js";
 import { type ProxyPlan, type ProxyView, planProxy } from "../plan.js";
 import type { Condition, Gateway, GatewayRoute, Listener, RouteRule } from "./types.js";
+import type { Policy } from "./unsupported.js";
 
 const http: Listener = { name: "http", port: 80, protocol: "HTTP" };
 const https = (name: string, hostname: string, secret = "good"): Listener => ({
@@ -31,6 +32,7 @@ const plan = (view: Partial<ProxyView>): ProxyPlan =>
       httpRoutes: [],
       grpcRoutes: [],
       grants: [],
+      policies: [],
       assigned: new Map(),
       address: "10.0.0.80",
       gatewayRange: parseIPRange("10.0.8.0/30"),
@@ -92,6 +94,13 @@ describe("addresses", () => {
 
 it.each<[Partial<Gateway["spec"]>, string[]]>([
   [{}, []],
+  [{ allowedListeners: { namespaces: { from: "None" } } } as object, []],
+  [{ allowedListeners: { namespaces: { from: "All" } } } as object, ["Accepted UnsupportedValue", "Programmed Invalid"]],
+  [{ tls: { backend: { clientCertificateRef: { name: "a" } } } } as object, ["Accepted UnsupportedValue", "Programmed Invalid"]],
+  [
+    { listeners: [{ ...https("tls", "a.test"), tls: { certificateRefs: [{ name: "good" }], options: { "a.test/min-version": "1.3" } } }] },
+    ["Accepted ListenersNotValid", "Programmed Invalid"],
+  ],
   [{ infrastructure: { parametersRef: { kind: "Nothing", name: "none" } } }, ["Accepted InvalidParameters", "Programmed Invalid"]],
   [{ addresses: [{ type: "Hostname", value: "a.test" }] }, ["Accepted UnsupportedAddress", "Programmed Invalid"]],
   [{ addresses: [{ value: "192.0.2.1" }] }, ["Programmed AddressNotUsable"]],
@@ -131,10 +140,53 @@ it.each<[RouteRule, string[]]>([
   expect(faults(statusOf(plan({ gateways: [gateway("a")], httpRoutes: [route("a", [rule])] }), "route").parents?.[0])).toEqual(expected),
 );
 
-it("a field that has no effect gets a warning", () =>
-  expect(plan({ gateways: [gateway("a")], httpRoutes: [route("a", [to("web", { retry: {} })])] }).warnings).toMatchObject([
-    { kind: "HTTPRoute", reason: "UnsupportedField" },
-  ]));
+const policy = (spec: NonNullable<Policy["spec"]>, more: Partial<Policy> = {}): Policy => ({
+  kind: "SomePolicy",
+  metadata: metadata("strict"),
+  isForGateways: true,
+  spec,
+  ...more,
+});
+const admin = (more: RouteRule = {}, annotations = {}): GatewayRoute => ({
+  ...route("a", [to("admin", { matches: [{ path: { value: "/admin" } }], ...more })]),
+  metadata: { ...metadata("admin"), labels: { a: "b" }, annotations },
+});
+const withAdmin = (own: GatewayRoute, ...policies: Policy[]): ProxyPlan =>
+  plan({ gateways: [gateway("a")], httpRoutes: [own, route("a", [to("web")])], policies });
+const ofAdmin = { kind: "Service", name: "admin" };
+
+it.each<[string, ProxyPlan]>([
+  ["rules[].retry", withAdmin(admin({ retry: {} }))],
+  ["rules[].sessionPersistence", withAdmin(admin({ sessionPersistence: { type: "Cookie" } }))],
+  ["ExternalAuth", withAdmin(admin({ filters: [{ type: "ExternalAuth" }] }))],
+  ["konghq.com/plugins", withAdmin(admin({}, { "konghq.com/plugins": "limit" }))],
+  ["SomePolicy strict applies to Service", withAdmin(admin(), policy({ targetRefs: [ofAdmin] }))],
+  ["SomePolicy strict applies to HTTPRoute", withAdmin(admin(), policy({ targetRef: { kind: "HTTPRoute", name: "admin" } }))],
+  ["HTTPRoute admin", withAdmin(admin(), policy({ targetSelectors: [{ kind: "HTTPRoute", matchLabels: { a: "b" } }] }))],
+])("%s closes its route, whose requests reach no other route", (name, planned) => {
+  expect([result(planned, { target: "/admin" }), result(planned, {})]).toEqual([503, "web"]);
+  expect(statusOf(planned, "admin").parents?.[0]?.conditions?.[0]).toMatchObject({
+    status: "False",
+    message: expect.stringContaining(name),
+  });
+  expect(statusOf(planned, "a").listeners?.[0]?.attachedRoutes).toBe(1);
+});
+
+it.each<[string, Policy]>([
+  ["another namespace", policy({ targetRefs: [ofAdmin] }, { metadata: { namespace: "other", name: "a" } })],
+  ["another port", policy({ targetRefs: [{ ...ofAdmin, sectionName: "other" }] })],
+  ["another listener", policy({ targetRefs: [{ kind: "Gateway", name: "a", sectionName: "other" }] })],
+  ["a service mesh", policy({ targetRefs: [ofAdmin] }, { isForGateways: false })],
+])("a policy for %s closes nothing", (_, one) => expect(result(withAdmin(admin(), one), { target: "/admin" })).toBe("admin"));
+
+it.each<Partial<ProxyView>>([
+  { policies: [policy({ targetRefs: [{ kind: "Gateway", name: "a" }] })] },
+  { policies: [policy({ targetRefs: [{ kind: "GatewayClass", name: "lenj" }] })] },
+  { gatewayClasses: [{ metadata: { name: "lenj" }, spec: { controllerName: "lenj.dev/gateway", parametersRef: { name: "a" } } }] },
+])("a Gateway is not served with %j", (view) => {
+  const planned = plan({ gateways: [gateway("a")], httpRoutes: [route("a", [to("web")])], ...view });
+  expect([result(planned, {}) === "web", faults(statusOf(planned, "a"))?.at(-1)]).toEqual([false, "Programmed Invalid"]);
+});
 
 it("a GRPCRoute matches by service, then method, then headers, and leaves other requests to HTTPRoutes", () => {
   const rules = [

@@ -1,14 +1,13 @@
-// From the objects of the Gateway API to listeners with their routes, statuses and warnings. Pure.
-import { keyOf, oldestFirst, type StatusWrite, type Warning } from "../objects.js";
+// From the objects of the Gateway API to listeners with their routes, and statuses. Pure.
+import { keyOf, oldestFirst, type StatusWrite } from "../objects.js";
 import type { Route } from "../route-table.js";
 import { type AddressView, assignAddresses } from "./addresses.js";
 import { conditionsOf, findingOf } from "./conditions.js";
-import { type GatewayView, gatewayRefusal, type PlannedListener, parametersProblem, planGateway } from "./listeners.js";
+import { classRefusal, type GatewayView, gatewayRefusal, type PlannedListener, planGateway } from "./listeners.js";
 import { planRoute, type RouteView } from "./routes.js";
-import { type Gateway, type GatewayClass, type GatewayRoute, gatewayController, gatewayResources, group } from "./types.js";
+import { type Gateway, type GatewayClass, type GatewayRoute, gatewayController, gatewayResources } from "./types.js";
 
 export interface GatewaysView extends GatewayView, AddressView, Omit<RouteView, "listeners"> {
-  readonly gatewayClasses: readonly GatewayClass[];
   readonly gateways: readonly Gateway[];
   readonly httpRoutes: readonly GatewayRoute[];
   readonly grpcRoutes: readonly GatewayRoute[];
@@ -25,7 +24,6 @@ export interface GatewaysPlan {
   /** By UID of the Gateway. */
   readonly assigned: ReadonlyMap<string, string>;
   readonly statuses: readonly StatusWrite[];
-  readonly warnings: readonly Warning[];
 }
 
 /** By the names of the Gateway API's conformance suite, in the ascending order that the API requires. */
@@ -45,11 +43,11 @@ export function planGateways(view: GatewaysView, nowMs: number): GatewaysPlan {
   const classNames = new Set(classes.map(({ metadata }) => metadata?.name));
   const own = oldestFirst(view.gateways.filter(({ spec }) => classNames.has(spec.gatewayClassName)));
   const addresses = assignAddresses(
-    own.filter((gateway) => gatewayRefusal(gateway) === undefined),
+    own.filter((gateway) => gatewayRefusal(gateway, view) === undefined),
     view,
   );
   const gateways = own.flatMap((object) => {
-    const address = gatewayRefusal(object) ?? addresses.get(object);
+    const address = gatewayRefusal(object, view) ?? addresses.get(object);
     return address === undefined ? [] : [{ object, address, ...planGateway(object, address, view, nowMs) }];
   });
   const routeView: RouteView = { ...view, listeners: new Map(gateways.map(({ object, listeners }) => [keyOf(object), listeners])) };
@@ -66,21 +64,19 @@ export function planGateways(view: GatewaysView, nowMs: number): GatewaysPlan {
     ),
     assigned: new Map(addressed.map(({ object, address }) => [object.metadata?.uid ?? "", address])),
     statuses: [
-      ...classes.map((object) => ({ resource: gatewayResources.gatewayClasses, object, status: classStatus(object, nowMs) })),
+      ...classes.map((object) => ({ resource: gatewayResources.gatewayClasses, object, status: classStatus(object, view, nowMs) })),
       ...gateways.map(({ object, status }) => ({
         resource: gatewayResources.gateways,
         object,
-        status: status((listener) => routes.filter(({ attached }) => attached.has(listener)).length),
+        status: status((listener) => routes.filter(({ attached, isSupported }) => isSupported && attached.has(listener)).length),
       })),
       ...routes.flatMap(({ resource, object, status }) => (status === undefined ? [] : [{ resource, object, status }])),
     ],
-    warnings: routes.flatMap(({ kind, object, problems }) =>
-      problems.map((problem) => ({ apiVersion: `${group}/v1`, kind, object, ...problem })),
-    ),
   };
 }
 
-function classStatus({ metadata, spec: { parametersRef }, status }: GatewayClass, nowMs: number): object {
-  const accepted = findingOf("Accepted", parametersRef && parametersProblem(parametersRef));
+function classStatus(gatewayClass: GatewayClass, view: GatewayView, nowMs: number): object {
+  const { metadata, status } = gatewayClass;
+  const accepted = findingOf("Accepted", classRefusal(gatewayClass, view));
   return { conditions: conditionsOf([accepted], status?.conditions, { generation: metadata?.generation ?? 0, nowMs }), supportedFeatures };
 }

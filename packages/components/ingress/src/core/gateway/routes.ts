@@ -7,6 +7,7 @@ import { type ConditionScope, conditionsOf, findingOf } from "./conditions.js";
 import type { PlannedListener } from "./listeners.js";
 import { planRule, type RuleOwner, type RuleView } from "./rules.js";
 import { type GatewayRoute, gatewayController, group, type ParentRef, type ParentStatus, type RouteKind } from "./types.js";
+import { unsupportedAttachment, unsupportedField } from "./unsupported.js";
 
 export interface RouteView extends RuleView {
   readonly namespaceLabels: (namespace: string) => Readonly<Record<string, string>>;
@@ -15,11 +16,12 @@ export interface RouteView extends RuleView {
 }
 
 export interface RoutePlan {
-  /** The listeners that accepted it, each with its routes. */
+  /** The listeners that allow it, each with its routes. */
   readonly attached: ReadonlyMap<PlannedListener, readonly Route[]>;
   /** Undefined: none of its parents is ours, nor was. */
   readonly status: { readonly parents: readonly ParentStatus[] } | undefined;
-  readonly problems: readonly Problem[];
+  /** False: its routes are closed, so that their requests do not reach a route with a wider match. */
+  readonly isSupported: boolean;
 }
 
 export function planRoute(kind: RouteKind, route: GatewayRoute, view: RouteView, nowMs: number): RoutePlan {
@@ -28,12 +30,24 @@ export function planRoute(kind: RouteKind, route: GatewayRoute, view: RouteView,
   const scope: ConditionScope = { generation, nowMs };
   const before = route.status?.parents ?? [];
   const rules = (route.spec?.rules ?? []).map((rule) => planRule(rule, { kind, namespace }, view));
-  const unsupported = rules.find((rule) => rule.unsupported !== undefined)?.unsupported;
+  const unsupported =
+    rules.find((rule) => rule.unsupported !== undefined)?.unsupported ??
+    unsupportedField(route.spec, "spec.", ["parentRefs", "hostnames", "rules"]) ??
+    unsupportedAttachment(view.policies, kind, route);
+  const closed = unsupported === undefined ? {} : { access: { closedBecause: unsupported } };
   const resolved = findingOf("ResolvedRefs", rules.find((rule) => rule.unresolved !== undefined)?.unresolved);
   const routesOn = ({ listener: { port, hostname: outer } }: PlannedListener): Route[] =>
     commonHostnames(outer, hostnames).flatMap((hostname) =>
       rules.flatMap(({ matches, action }) =>
-        matches.map((match) => ({ ...match, port, hostname, listener: outer ?? "", isWildcardDeep: true, age: ageOf(route), action })),
+        matches.map((match) => ({
+          ...match,
+          port,
+          hostname,
+          listener: outer ?? "",
+          isWildcardDeep: true,
+          age: ageOf(route),
+          action: { ...action, ...closed },
+        })),
       ),
     );
   const parents: ParentStatus[] = [];
@@ -41,26 +55,16 @@ export function planRoute(kind: RouteKind, route: GatewayRoute, view: RouteView,
   for (const parentRef of parentRefs) {
     const candidates = view.listeners.get(gatewayOf(parentRef, namespace));
     if (candidates === undefined) continue;
-    const found =
-      unsupported === undefined
-        ? listenersFor(parentRef, candidates, { kind, namespace }, hostnames, view)
-        : { reason: "UnsupportedValue", message: unsupported };
+    const found = listenersFor(parentRef, candidates, { kind, namespace }, hostnames, view);
+    const refusal = unsupported === undefined ? undefined : { reason: "UnsupportedValue", message: unsupported };
     const last = before.find((entry) => entry.controllerName === gatewayController && isSameParent(entry.parentRef, parentRef));
-    const accepted = findingOf("Accepted", Array.isArray(found) ? undefined : found);
+    const accepted = findingOf("Accepted", refusal ?? (Array.isArray(found) ? undefined : found));
     parents.push({ parentRef, controllerName: gatewayController, conditions: conditionsOf([accepted, resolved], last?.conditions, scope) });
     if (Array.isArray(found)) for (const listener of found) attached.set(listener, routesOn(listener));
   }
   const others = before.filter((entry) => entry.controllerName !== gatewayController);
   const isConcerned = parents.length > 0 || others.length < before.length;
-  const ignored = attached.size === 0 ? [] : rules.flatMap((rule) => rule.ignored);
-  return {
-    attached,
-    status: isConcerned ? { parents: [...others, ...parents] } : undefined,
-    problems: ignored.map((field) => ({
-      reason: "UnsupportedField",
-      message: `The field rules[].${field} is not supported by Lenj. It is ignored.`,
-    })),
-  };
+  return { attached, isSupported: unsupported === undefined, status: isConcerned ? { parents: [...others, ...parents] } : undefined };
 }
 
 const gatewayOf = ({ group: of = group, kind = "Gateway", namespace, name }: ParentRef, own: string): string =>

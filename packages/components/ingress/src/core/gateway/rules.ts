@@ -10,8 +10,10 @@ import type { Problem } from "../objects.js";
 import type { Route, ValueMatch } from "../route-table.js";
 import { isGranted } from "./references.js";
 import type { BackendRef, MethodMatch, NamedMatch, ReferenceGrant, RouteFilter, RouteKind, RouteMatch, RouteRule } from "./types.js";
+import { type Policy, unsupportedField, unsupportedPolicy } from "./unsupported.js";
 
 export interface RuleView {
+  readonly policies: readonly Policy[];
   readonly grants: readonly ReferenceGrant[];
   readonly service: (namespace: string, name: string) => corev1.Service | undefined;
 }
@@ -29,8 +31,6 @@ export interface PlannedRule {
   /** Why the route cannot be accepted. */
   readonly unsupported: string | undefined;
   readonly unresolved: Problem | undefined;
-  /** Fields that have no effect. */
-  readonly ignored: readonly string[];
 }
 
 const headerFilters: readonly string[] = ["RequestHeaderModifier", "ResponseHeaderModifier"];
@@ -48,7 +48,7 @@ export function planRule(rule: RouteRule, owner: RuleOwner, view: RuleView): Pla
     .map((text = "0s") => Number(parseDurationNs(text)) / 1e6)
     .filter((ms) => ms > 0);
   return {
-    matches,
+    matches: matches.filter((match) => patternProblemOf(match) === undefined),
     action: {
       ...headerChanges(filters),
       backends: backends.map(({ backend }) => backend),
@@ -57,10 +57,20 @@ export function planRule(rule: RouteRule, owner: RuleOwner, view: RuleView): Pla
       cors: corsOf(filterOf("CORS")?.cors),
       timeouts: { totalMs: limitsMs.length === 0 ? undefined : Math.min(...limitsMs, timeoutMsMax) },
     },
-    unsupported: unsupportedFilter(rule) ?? matches.flatMap(patternsOf).map(patternError).find(Boolean),
+    unsupported:
+      unsupportedFilter(rule) ??
+      unsupportedRuleField(rule) ??
+      [...matches.map(patternProblemOf), ...backends.map(({ unsupported }) => unsupported)].find(Boolean),
     unresolved: backends.find(({ problem }) => problem !== undefined)?.problem,
-    ignored: (["retry", "sessionPersistence"] as const).filter((field) => rule[field] !== undefined),
   };
+}
+
+function unsupportedRuleField(rule: RouteRule): string | undefined {
+  // Even an empty one turns its feature on.
+  const key = Object.keys(rule).find((name) => !["name", "matches", "filters", "backendRefs", "timeouts"].includes(name));
+  return key === undefined
+    ? unsupportedField(rule.timeouts, "rules[].timeouts.", ["request", "backendRequest"])
+    : `rules[].${key} is not supported by Lenj`;
 }
 
 function unsupportedFilter({ filters = [], backendRefs = [] }: RouteRule): string | undefined {
@@ -74,6 +84,8 @@ const patternsOf = ({ path, headers, query }: Match): string[] => [
   ...(path.type === "Pattern" ? [path.pattern] : path.type === "RegularExpression" ? [path.value] : []),
   ...[...headers, ...query].filter(({ isPattern }) => isPattern).map(({ value }) => value),
 ];
+
+const patternProblemOf = (match: Match): string | undefined => patternsOf(match).map(patternError).find(Boolean);
 
 const valueMatchOf = ({ type, name, value }: NamedMatch): ValueMatch => ({ name, value, isPattern: type === "RegularExpression" });
 
@@ -117,7 +129,13 @@ const corsOf = (filter: RouteFilter["cors"]): Cors | undefined =>
     maxAgeSeconds: filter.maxAge ?? 5,
   };
 
-function backendOf(ref: BackendRef, owner: RuleOwner, view: RuleView): { readonly backend: Backend; readonly problem?: Problem } {
+interface PlannedBackend {
+  readonly backend: Backend;
+  readonly problem?: Problem;
+  readonly unsupported?: string | undefined;
+}
+
+function backendOf(ref: BackendRef, owner: RuleOwner, view: RuleView): PlannedBackend {
   const { group = "", kind = "Service", namespace = owner.namespace, name, port = 0, weight = 1, filters = [] } = ref;
   const broken = (reason: string, message: string) => ({ backend: { weight, target: undefined }, problem: { reason, message } });
   if (group !== "" || kind !== "Service") return broken("InvalidKind", `${kind} ${name} is not a Service`);
@@ -131,5 +149,11 @@ function backendOf(ref: BackendRef, owner: RuleOwner, view: RuleView): { readonl
   if (named === undefined && servicePort?.appProtocol?.startsWith("kubernetes.io/") === true)
     return broken("UnsupportedProtocol", `appProtocol ${servicePort.appProtocol} of Service ${namespace}/${name} is not supported`);
   const protocol = owner.kind === "HTTPRoute" ? named : named === "https" || named === "h2" ? "h2" : "h2c";
-  return { backend: { weight, target: { namespace, service: name, port }, protocol, changes: headerChanges(filters) } };
+  const unsupported = unsupportedPolicy(
+    view.policies,
+    "Service",
+    { metadata: { ...service?.metadata, namespace, name } },
+    servicePort?.name ?? "",
+  );
+  return { backend: { weight, target: { namespace, service: name, port }, protocol, changes: headerChanges(filters) }, unsupported };
 }

@@ -45,7 +45,7 @@ export interface Listener {
   readonly hostname?: string;
   readonly port: number;
   readonly protocol: string;
-  readonly tls?: { readonly mode?: string; readonly certificateRefs?: readonly ObjectRef[] };
+  readonly tls?: { readonly mode?: string; readonly certificateRefs?: readonly ObjectRef[]; readonly options?: object };
   readonly allowedRoutes?: {
     readonly namespaces?: { readonly from?: string; readonly selector?: metav1.LabelSelector };
     readonly kinds?: readonly { readonly group?: string; readonly kind: string }[];

@@ -1,20 +1,15 @@
 // Reads the annotations of one Ingress, and accounts for those that are invalid or that nothing read. Pure.
 //
-// A1. An annotation that restricts access and is not enforced closes the routes of its Ingress.
+// A1. An annotation that changes responses and is not honoured closes the routes of its Ingress.
+import { changesResponses, nginxPrefix } from "../controller-annotations.js";
 import type { Problem } from "../objects.js";
 
-export const nginxPrefix = "nginx.ingress.kubernetes.io/";
-
-/** Annotations that configure some ingress controller. Others, such as cert-manager's, are not meant for the proxy. */
-const ofControllers =
-  /^(([a-z0-9-]+\.)*ingress\.kubernetes\.io|nginx\.(org|com)|appprotect\.f5\.com|haproxy\.(org|com)|haproxy-ingress\.github\.io|konghq\.com|projectcontour\.io|k8s\.apisix\.apache\.org)\//;
-/** By the part after the prefix. A snippet or middleware may do anything, so it counts as a restriction. */
-const restricting =
-  /auth|jwt|oidc|snippet|middleware|plugin|policies|(allow|white|deny|black|block)-?list|source-range|cidrs|security-groups|modsecurity|owasp|waf|app-protect|tls\.options|client-c|verify-client|entrypoints/i;
-/** Their names match, but ignoring them lets nobody in. */
-const harmless = /^(enable-global-auth|limit-(allow|white)list)$/;
 /** In ingress-nginx these apply to every Ingress of the host. */
-const hostWide = /^(auth-tls-|server-snippet$)/;
+const hostWide = /\/(auth-tls-|(server-snippet|ssl-passthrough|ssl-ciphers)$)/;
+/** ingress-nginx uses its default in place of an invalid value of these. */
+const lenient = /\/proxy-(body-size|(connect|send|read)-timeout)$/;
+/** Older controllers read it, so charts repeat their annotations with it. */
+const formerPrefix = "ingress.kubernetes.io/";
 
 export class AnnotationReader {
   readonly #unread: Map<string, string>;
@@ -23,7 +18,7 @@ export class AnnotationReader {
   closedBecause: string | undefined;
   closesHosts = false;
 
-  constructor(annotations: Readonly<Record<string, string>> = {}) {
+  constructor(private readonly annotations: Readonly<Record<string, string>> = {}) {
     this.#unread = new Map(Object.entries(annotations).sort(([a], [b]) => (a < b ? -1 : 1)));
   }
 
@@ -63,20 +58,19 @@ export class AnnotationReader {
     this.problems.push({ reason, message: `The routes of this Ingress are closed (503), because ${cause}.` });
   }
 
-  /** Call last. */
-  reportUnread(): void {
+  /** Call last. `implied` has the values that apply where an annotation is absent, by name. */
+  reportUnread(implied: Readonly<Record<string, string>>): void {
     for (const [key, value] of this.#unread) {
-      if (!ofControllers.test(key)) continue;
-      const isOff = value.trim() === "" || (value === "false" && /\/enable-/.test(key));
-      if (!isOff) this.#reject("UnsupportedAnnotation", key, "is not supported by Lenj");
+      const name = key.slice(formerPrefix.length);
+      const isRepeated = key.startsWith(formerPrefix) && value === (this.annotations[`${nginxPrefix}${name}`] ?? implied[name]);
+      if (!isRepeated && changesResponses(key, value)) this.#reject("UnsupportedAnnotation", key, "is not supported by Lenj");
     }
   }
 
   #reject(reason: string, key: string, what: string): void {
-    const name = key.slice(key.indexOf("/") + 1);
-    if (restricting.test(name) && !harmless.test(name)) {
-      this.close(reason, `the annotation ${key} may restrict access and ${what}`);
-      this.closesHosts ||= hostWide.test(name);
-    } else this.problems.push({ reason, message: `The annotation ${key} ${what}. It is ignored.` });
+    if (reason === "InvalidAnnotation" && lenient.test(key))
+      return void this.problems.push({ reason, message: `The annotation ${key} ${what}. As in ingress-nginx, the default applies.` });
+    this.close(reason, `the annotation ${key} ${what}`);
+    this.closesHosts ||= hostWide.test(key);
   }
 }

@@ -24,6 +24,8 @@ export interface IngressSettings {
   readonly canary: CanaryRule | undefined;
   /** `path`: undefined for that of the route. */
   readonly affinity: (Affinity & { readonly path: string | undefined }) | undefined;
+  /** Whether the Service, and not the proxy, is to choose the endpoint. */
+  readonly usesClusterIP: boolean;
   /** What closes its routes also closes those of other Ingresses for the same hosts. */
   readonly closesHosts: boolean;
   readonly problems: readonly Problem[];
@@ -38,7 +40,12 @@ const token = /^[\w!#$%&'*+.^`|~-]+$/;
 const plainPath = /^\/[!-#%-~]*$/;
 const protocols: Readonly<Record<string, BackendProtocol>> = { HTTP: "http", HTTPS: "https", GRPC: "h2c", GRPCS: "h2" };
 
-export function readSettings({ metadata }: networkingv1.Ingress, flavor: Flavor, secretData: SecretReader): IngressSettings {
+export function readSettings(
+  { metadata }: networkingv1.Ingress,
+  flavor: Flavor,
+  secretData: SecretReader,
+  classProblem: string | undefined,
+): IngressSettings {
   const reader = new AnnotationReader(metadata?.annotations);
   const isNginx = flavor === "nginx";
   const access = readAccess(reader, metadata?.namespace ?? "", secretData);
@@ -72,8 +79,10 @@ export function readSettings({ metadata }: networkingv1.Ingress, flavor: Flavor,
     appRoot: reader.text("app-root", "a path without variables", plainPath),
     canary: readCanary(reader),
     affinity: readAffinity(reader),
+    usesClusterIP: reader.flag("service-upstream") === true,
   } as const;
-  reader.reportUnread();
+  reader.reportUnread({ "ssl-redirect": String(isNginx), "proxy-body-size": isNginx ? "1m" : "0" });
+  if (classProblem !== undefined) reader.close("InvalidParameters", classProblem);
   const { closedBecause, closesHosts, problems } = reader;
   const isRestricted = closedBecause !== undefined || Object.values(access).some((part) => part !== undefined);
   return { ...settings, closesHosts, problems, action: { ...action, access: isRestricted ? { ...access, closedBecause } : undefined } };

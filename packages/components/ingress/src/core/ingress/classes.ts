@@ -14,19 +14,29 @@ const defaultAnnotation = "ingressclass.kubernetes.io/is-default-class";
 /** Classes that the proxy serves until their own controller is installed. It creates no IngressClass for them: their charts do. */
 const standIns = { nginx: "k8s.io/ingress-nginx", traefik: "traefik.io/ingress-controller" } as const;
 
-/** A flavor: the proxy serves it. A problem: nobody does. Undefined: another controller does. */
-export function classify(
-  { metadata, spec }: networkingv1.Ingress,
-  classes: readonly networkingv1.IngressClass[],
-): Flavor | Problem | undefined {
-  const name = spec?.ingressClassName ?? metadata?.annotations?.[classAnnotation];
-  const found = classes.filter((one) =>
-    name === undefined ? one.metadata?.annotations?.[defaultAnnotation] === "true" : one.metadata?.name === name,
+const classNameOf = ({ metadata, spec }: networkingv1.Ingress): string | undefined =>
+  spec?.ingressClassName ?? metadata?.annotations?.[classAnnotation];
+
+function classesOf(ingress: networkingv1.Ingress, classes: readonly networkingv1.IngressClass[]): networkingv1.IngressClass[] {
+  const name = classNameOf(ingress);
+  return classes.filter(({ metadata }) =>
+    name === undefined ? metadata?.annotations?.[defaultAnnotation] === "true" : metadata?.name === name,
   );
+}
+
+/** Why an Ingress cannot be served as its class asks. */
+export function classProblemOf(ingress: networkingv1.Ingress, classes: readonly networkingv1.IngressClass[]): string | undefined {
+  const found = classesOf(ingress, classes).find(({ spec }) => spec?.controller === ingressController && spec.parameters !== undefined);
+  return found && `the IngressClass ${found.metadata?.name} has spec.parameters, and Lenj takes none`;
+}
+
+/** A flavor: the proxy serves it. A problem: nobody does. Undefined: another controller does. */
+export function classify(ingress: networkingv1.Ingress, classes: readonly networkingv1.IngressClass[]): Flavor | Problem | undefined {
+  const [name, found] = [classNameOf(ingress), classesOf(ingress, classes)];
   if (found.length > 0) return found.some((one) => one.spec?.controller === ingressController) ? "lenj" : undefined;
   if (name === "nginx" || name === "traefik") {
     // These controllers serve the annotation whatever their IngressClass is called.
-    const isTaken = spec?.ingressClassName === undefined && classes.some((one) => one.spec?.controller === standIns[name]);
+    const isTaken = ingress.spec?.ingressClassName === undefined && classes.some((one) => one.spec?.controller === standIns[name]);
     return isTaken ? undefined : name;
   }
   const what =

@@ -1,4 +1,4 @@
-import type { networkingv1 } from "@lenj/proto/k8s";
+import type { corev1, networkingv1 } from "@lenj/proto/k8s";
 import { type Decision, decide, type Incoming } from "../decide.js";
 import { RouteTable } from "../route-table.js";
 import { type IngressPlan, planIngresses } from "./plan-ingresses.js";
@@ -28,12 +28,19 @@ function ingress(name: string, shape: Shape = {}): networkingv1.Ingress {
 
 const ingressClass = (name: string, controller: string): networkingv1.IngressClass => ({ metadata: { name }, spec: { controller } });
 
+const services: Readonly<Record<string, corev1.Service>> = {
+  sticky: {
+    metadata: { annotations: { "traefik.ingress.kubernetes.io/service.sticky.cookie": "true" } },
+    spec: { sessionAffinity: "ClientIP" },
+  },
+};
+
 const plan = (ingresses: networkingv1.Ingress[], classes: networkingv1.IngressClass[] = []): IngressPlan =>
   planIngresses({
     ingresses,
     ingressClasses: [ingressClass("lenj", "lenj.dev/ingress"), ...classes],
     address: "10.200.0.80",
-    service: () => undefined,
+    service: (_, name) => services[name],
     secretData: (_, name) => (name === "users" ? { auth: "ada:{PLAIN}secret\n" } : undefined),
     certificateProblem: () => undefined,
   });
@@ -175,6 +182,18 @@ describe("restrictions", () => {
     { "auth-type": "basic" },
     { "auth-type": "basic", "auth-secret": "missing" },
     { "auth-type": "basic", "auth-secret": "other/users" },
+    { "limit-rps": "5" },
+    { "limit-connections": "1" },
+    { "upstream-hash-by": "$request_uri" },
+    { "custom-http-errors": "404" },
+    { "proxy-ssl-verify": "on" },
+    { "proxy-next-upstream": "off" },
+    { "of-a-later-version": "true" },
+    { "backend-protocol": "FCGI" },
+    { "rewrite-target": "/$host" },
+    { "service-upstream": "true", affinity: "cookie" },
+    { "konghq.com/strip-path": "true" },
+    { "ingress.kubernetes.io/proxy-body-size": "1k" },
   ])("%j closes the route with a warning", (annotations) => {
     const closed = ingress("admin", { path: "/admin", annotations, className: "lenj" });
     expect([result([closed, ingress("web")], "/admin"), result([closed, ingress("web")], "/")]).toEqual(["503", "web /"]);
@@ -195,13 +214,30 @@ describe("restrictions", () => {
   });
 });
 
-it("other unsupported or invalid annotations get a warning and leave the route open", () => {
-  const annotations = { "limit-rps": "5", "proxy-read-timeout": "60s", "enable-modsecurity": "false", "cert-manager.io/issuer": "ca" };
-  expect(result([ingress("web", { annotations })], "/")).toBe("web /");
-  expect(plan([ingress("web", { annotations })]).warnings.map(({ message }) => message)).toEqual([
-    'The annotation nginx.ingress.kubernetes.io/proxy-read-timeout must be a number of seconds without a unit, but is "60s". It is ignored.',
-    "The annotation nginx.ingress.kubernetes.io/limit-rps is not supported by Lenj. It is ignored.",
-  ]);
+it.each<Record<string, string>>([
+  { "enable-modsecurity": "false", "limit-rps": "0", "custom-http-errors": "", "cert-manager.io/issuer": "ca" },
+  { "proxy-buffer-size": "128k", "proxy-request-buffering": "off", "proxy-http-version": "1.1", "service-upstream": "true" },
+  { "proxy-body-size": "0", "ingress.kubernetes.io/proxy-body-size": "0", "ingress.kubernetes.io/ssl-redirect": "true" },
+])("%j, which changes no response, leaves the route open", (annotations) =>
+  expect([result([ingress("web", { annotations })], "/"), reasons(ingress("web", { annotations }))]).toEqual(["web /", []]),
+);
+
+it("an invalid timeout gets a warning and the default, as in ingress-nginx", () => {
+  const web = ingress("web", { annotations: { "proxy-read-timeout": "90s" } });
+  expect([decision([web], "/").outcome, reasons(web)]).toMatchObject([{ action: { timeouts: { readMs: 60_000 } } }, ["InvalidAnnotation"]]);
+});
+
+it.each<[Shape, string]>([
+  [{}, "sticky /"],
+  [{ className: "traefik" }, "503"],
+  [{ annotations: { "service-upstream": "true" } }, "503"],
+])("the settings of a Service close a route with %j only if its controller would follow them", (shape, expected) =>
+  expect(result([ingress("sticky", shape)], "/")).toBe(expected),
+);
+
+it("the parameters of a class close its routes", () => {
+  const tuned = { metadata: { name: "tuned" }, spec: { controller: "lenj.dev/ingress", parameters: { kind: "Limits", name: "a" } } };
+  expect(plan([ingress("web", { className: "tuned" })], [tuned]).routes[0]?.action.access?.closedBecause).toContain("spec.parameters");
 });
 
 describe("a canary", () => {

@@ -3,6 +3,7 @@ import { resources } from "@lenj/client";
 import type { corev1, networkingv1 } from "@lenj/proto/k8s";
 import type { Action } from "../actions.js";
 import type { Backend } from "../backend.js";
+import { unsupportedAnnotationOf } from "../controller-annotations.js";
 import { protocolOf, servicePortOf } from "../endpoints.js";
 import { isHostMatch, type PathMatch } from "../matching.js";
 import { ageOf, oldestFirst, type Problem, type StatusWrite, type Warning } from "../objects.js";
@@ -10,7 +11,7 @@ import type { Route } from "../route-table.js";
 import { type CertificateUse, httpsPort, type SecretRef } from "../site.js";
 import type { SecretReader } from "./access-annotations.js";
 import { type IngressSettings, readSettings } from "./annotations.js";
-import { classify, type Flavor } from "./classes.js";
+import { classify, classProblemOf, type Flavor } from "./classes.js";
 import { literalStartOf, readPath, startingWith } from "./paths.js";
 
 export interface IngressView {
@@ -57,7 +58,7 @@ export function planIngresses(view: IngressView): IngressPlan {
       void statuses.push({ resource: resources.ingresses, object: ingress, status: { loadBalancer: { ingress: entries } } });
     const flavor = classify(ingress, view.ingressClasses);
     if (typeof flavor === "string") {
-      const settings = readSettings(ingress, flavor, view.secretData);
+      const settings = readSettings(ingress, flavor, view.secretData, classProblemOf(ingress, view.ingressClasses));
       settings.problems.forEach(warn);
       served.push({ ingress, flavor, settings, warn });
       write([{ ip: view.address }]);
@@ -148,6 +149,16 @@ function backendOf({ owner: { ingress, settings, warn }, item }: Rule, view: Ing
   return { weight: 1, target: { namespace, service: name, port: wanted }, protocol };
 }
 
+/** What the backend's Service asks of this route, and the proxy cannot do. It always chooses the endpoint itself. */
+function serviceProblemOf({ owner: { ingress, flavor, settings }, item }: Rule, view: IngressView): string | undefined {
+  const service = view.service(ingress.metadata?.namespace ?? "", item.backend?.service?.name ?? "");
+  const { sessionAffinity, internalTrafficPolicy, trafficDistribution } = service?.spec ?? {};
+  const hasPreference = sessionAffinity === "ClientIP" || internalTrafficPolicy === "Local" || trafficDistribution !== undefined;
+  if (settings.usesClusterIP && (hasPreference || settings.affinity !== undefined))
+    return "Lenj does not support the annotation service-upstream together with session affinity or a traffic policy";
+  return service && flavor === "traefik" ? unsupportedAnnotationOf(service, "traefik.") : undefined;
+}
+
 function actionOf(rule: Rule, hosts: Hosts, view: IngressView, canary: Action["canary"]): Action {
   const { owner, hostname, item } = rule;
   const { action, httpsRedirect, affinity, protocol } = owner.settings;
@@ -157,10 +168,17 @@ function actionOf(rule: Rule, hosts: Hosts, view: IngressView, canary: Action["c
       reason: "HostClosed",
       message: `The routes for host "${hostname}" are closed (503), because on another Ingress ${cause}.`,
     });
+  const ofService = serviceProblemOf(rule, view);
+  if (ofService !== undefined)
+    owner.warn({
+      reason: "UnsupportedBackend",
+      message: `The route ${hostname}${item.path ?? "/"} is closed (503), because ${ofService}.`,
+    });
+  const closedBecause = cause ?? ofService;
   const cookiePath = affinity?.path ?? literalStartOf(item.path ?? "/").replace(/[^!-:<-~].*/s, "");
   return {
     ...action,
-    ...(cause !== undefined && { access: { closedBecause: cause } }),
+    ...(closedBecause !== undefined && { access: { closedBecause } }),
     backends: [backendOf(rule, view)],
     requiresHTTPS:
       httpsRedirect === "always" || (httpsRedirect === "with-tls" && hosts.withTLS.some((host) => isHostMatch(hostname, host, false))),
