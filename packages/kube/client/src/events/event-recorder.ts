@@ -4,7 +4,7 @@
 // E2. Writes about one object happen in order, one at a time. Those that wait and are about others go with them.
 // Upstream: client-go tools/record.
 
-import { BoundedQueue, type Clock, defined, ignoring, type Logger, pause, type Random, TaskGroup } from "@lenj/base";
+import { BoundedQueue, type Clock, defined, type Logger, pause, type Random, TaskGroup } from "@lenj/base";
 import { allowListeners } from "@lenj/base/listeners";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ApiClient, KubeObject } from "../api-client.js";
@@ -97,7 +97,9 @@ export class EventSink {
         await this.#writeOnce(event, signal);
         return;
       } catch (error) {
-        // The server's refusal is final (the namespace is going, the name exists); only silence is worth another try.
+        // Another sink has reported on the object in the same millisecond. The next attempt has another name.
+        if (isAlreadyExists(error)) continue;
+        // The server's refusal is final (the namespace is going); only silence is worth another try.
         if (signal.aborted || (isApiError(error) && error.code !== 0 && error.code < 500)) return;
         this.#options.logger.debug("Unable to write event, will retry", { reason: event.reason, attempt });
         await pause(this.#options.clock, RETRY_AFTER_MS * this.#options.random.next(), signal);
@@ -121,7 +123,7 @@ export class EventSink {
       }
     }
     const object = this.#newEvent(event, decision.message, namespace);
-    await this.#options.client.create(resources.events, object, { signal }).catch(ignoring(isAlreadyExists));
+    await this.#options.client.create(resources.events, object, { signal });
     this.#correlator.onWritten(decision.key, { name: object.metadata.name, count: 1 });
   }
 
