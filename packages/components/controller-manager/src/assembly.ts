@@ -31,6 +31,7 @@ export interface ControllerManagerPorts {
   readonly metrics?: Registry;
   /** Where provisioned volumes are; without them claims wait for volumes that somebody else makes. */
   readonly volumeFolders?: VolumeFolders | undefined;
+  readonly localPaths?: ControllerContext["localPaths"];
   /** In place of real cryptography, which works on other threads and in the machine's time. */
   readonly notary?: Notary | undefined;
   readonly external?: ControllerContext["external"];
@@ -63,6 +64,7 @@ export function createControllerManager(
     queueMetrics,
     metrics,
     volumeFolders,
+    localPaths: ports.localPaths,
     notary,
     external: ports.external,
   };

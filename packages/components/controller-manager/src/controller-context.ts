@@ -24,6 +24,8 @@ export interface ControllerContext {
   readonly metrics?: Registry | undefined;
   /** Undefined: this cluster has no place for them. */
   readonly volumeFolders?: VolumeFolders | undefined;
+  /** Undefined: the StorageClasses of rancher.io/local-path are another provisioner's. */
+  readonly localPaths?: LocalPaths | undefined;
   /** Undefined: real cryptography, with the authority that `config` names. */
   readonly notary?: Notary | undefined;
   /** Wraps work that takes real time, such as loading a module, so that a simulation can hold its clock meanwhile. */
@@ -63,8 +65,6 @@ export interface Notary {
 }
 
 export interface VolumeFolders {
-  /** Another provisioner whose StorageClasses get such volumes too. */
-  readonly alias?: string;
   /** Makes the folder, if it is not there, for anybody to write into; resolves with its path. */
   create(name: string): Promise<string>;
   /** Makes the folder with all that another one holds, if it is not there; resolves with its path. */
@@ -73,4 +73,12 @@ export interface VolumeFolders {
   hasDisk?(name: string): boolean;
   /** With all that is in it. */
   remove(name: string): Promise<void>;
+}
+
+/** The directories of volumes on each node. `name` is a path below the node's /var/local-path-provisioner. */
+export interface LocalPaths {
+  /** Creates the directory, if it is not there, for any user to write to. */
+  create(node: string, name: string): Promise<void>;
+  /** With all that is in it. */
+  remove(node: string, name: string): Promise<void>;
 }

@@ -17,6 +17,7 @@ import { createGarbageCollector } from "./controllers/garbage-collector/controll
 import { createHorizontalPodAutoscaler } from "./controllers/horizontal-pod-autoscaler/controller.js";
 import { createJobController } from "./controllers/job/controller.js";
 import { createLegacyTokenCleaner } from "./controllers/legacy-token-cleaner/controller.js";
+import { createLocalPathProvisioner } from "./controllers/local-path/controller.js";
 import { createVolumeFolderProvisioner } from "./controllers/local-provisioner/controller.js";
 import { createNamespaceController } from "./controllers/namespace/controller.js";
 import { createNodeIPAMController } from "./controllers/node-ipam/controller.js";
@@ -177,6 +178,13 @@ export const controllerRegistry: readonly RegistryEntry[] = [
     account: "volume-folder-provisioner",
     create: createVolumeFolderProvisioner,
     isConfigured: ({ volumeFolders }) => volumeFolders !== undefined,
+  },
+  {
+    name: "local-path-provisioner",
+    alias: "local-path-provisioner",
+    account: "volume-folder-provisioner",
+    create: createLocalPathProvisioner,
+    isConfigured: ({ localPaths }) => localPaths !== undefined,
   },
   {
     name: "volume-snapshot-controller",

@@ -72,7 +72,16 @@ export const flags = {
   "concurrent-daemonset-syncs": intFlag("Number of DaemonSets reconciled concurrently", defaultConfig.concurrentDaemonSetSyncs),
   "fake-volumes": boolFlag("Provision volumes without creating their directories, for a cluster that has only fake nodes"),
   "volume-folder": stringFlag("Directory, at the same path on all nodes, in which the provisioner lenj.dev/folder creates volumes", ""),
-  "volume-provisioner-alias": stringFlag("Another name for the built-in volume provisioner, such as rancher.io/local-path", ""),
+  "local-path-node-root": stringFlag(
+    "Root directory of each node, with {node} for its name; enables the provisioner rancher.io/local-path",
+  ),
+  "local-path-mount": {
+    ...listFlag(
+      "NODE=DIRECTORY that the node mounts at /var/local-path-provisioner, without DIRECTORY if it is read-only; may be repeated",
+    ),
+    // A path may contain commas.
+    parse: (text: string, previous: readonly string[] | undefined): readonly string[] => [...(previous ?? []), text],
+  },
   "concurrent-job-syncs": intFlag("Number of Jobs reconciled concurrently", defaultConfig.concurrentJobSyncs),
   "concurrent-ttl-after-finished-syncs": intFlag(
     "Number of finished Jobs whose TTL is checked concurrently",

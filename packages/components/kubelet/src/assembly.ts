@@ -31,6 +31,7 @@ import { createPodProbes } from "./probes/pod-probes.js";
 import type { ProbeSet } from "./probes/probe-set.js";
 import type { Prober } from "./probes/prober.js";
 import { type SyncSystemPods, SystemPods } from "./system-pods/system-pods.js";
+import { VolumeUses } from "./volumes/volume-uses.js";
 
 type Shared = Pick<PodPorts, "volumes" | "devices" | "files" | "tokens" | "cgroups" | "users" | "getHTTP" | "nodeDNS" | "onSynced">;
 
@@ -102,6 +103,7 @@ export class Kubelet {
   readonly #nodeReporter: NodeReporter;
   readonly #pressure: NodePressure;
   readonly #shutdown: NodeShutdown;
+  readonly #volumes: VolumeUses;
   readonly #changed = new Notifier();
   readonly health: RuntimeHealth;
   readonly probes: ProbeSet;
@@ -203,6 +205,13 @@ export class Kubelet {
       pods: () => this.workers.all(),
       onChange: () => this.#nodeReporter.wake(),
     });
+    this.#volumes = new VolumeUses(ports.volumes, {
+      clock,
+      skipsAttach: config.skipsFolderAttach === true,
+      node: () => this.#nodeReporter.node,
+      onChange: () => this.#nodeReporter.wake(),
+      retry: (uid) => this.workers.get(uid)?.retry(),
+    });
     if (ports.attachedVolumes !== undefined) ports.attachedVolumes.onChange = () => this.#nodeReporter.wake();
     this.probes = createPodProbes({
       probe: ports.probe,
@@ -234,6 +243,7 @@ export class Kubelet {
   /** Resolves before the node is ready: readiness is reported as it comes. */
   async start(): Promise<void> {
     const { observer, logger } = this.ports;
+    await this.#volumes.recall();
     await this.health.check();
     await observer.start(this.#tasks, (uid) => {
       this.workers.onRuntimeChanged(uid);
@@ -261,7 +271,7 @@ export class Kubelet {
     await this.#shutdown.begin();
     // What became of the pods is the last word of this node.
     const { clock } = this.ports;
-    await Promise.race([this.#reporter.settled(), delay(clock, finalStatusMs)]);
+    await Promise.race([Promise.all([this.#reporter.settled(), this.#volumes.whenReleased(finalStatusMs)]), delay(clock, finalStatusMs)]);
   }
 
   /** The pods this node is to run, with the newest status known here. */
@@ -365,6 +375,7 @@ export class Kubelet {
 
   #onNode(node: corev1.Node): void {
     this.#nodeReporter.onNode(node);
+    this.#volumes.onNode();
     // A mirror pod needs the node's UID.
     this.#mirrors.wake();
     const podCIDR = (node.spec?.podCIDRs ?? [node.spec?.podCIDR ?? ""]).join(",");
@@ -391,6 +402,7 @@ export class Kubelet {
     const { clock, random, cri, objects, view } = ports;
     return {
       ...ports,
+      volumes: this.#volumes,
       images: new ImagePuller({
         cri,
         clock,
@@ -443,7 +455,7 @@ export class Kubelet {
       images: this.#images.images,
       runtimeHandlers: this.health.handlers,
       features: this.health.features,
-      volumesInUse: this.ports.attachedVolumes?.inUse ?? [],
+      volumesInUse: [...(this.ports.attachedVolumes?.inUse ?? []), ...this.#volumes.inUse],
     };
   }
 }

@@ -58,6 +58,9 @@ export const kubeletFlags = {
   "serialize-image-pulls": boolFlag("Pull one image at a time", true),
   "image-credential-provider-config": stringFlag("Path to a CredentialProviderConfig file, which lists the registry credential plugins"),
   "image-credential-provider-bin-dir": stringFlag("Directory of the credential plugin binaries"),
+  "skip-folder-attach": boolFlag(
+    "Mount volumes of lenj.dev/folder without waiting for their attachment, which upstream's controller manager never makes",
+  ),
   "preloaded-images-url": stringFlag("HTTP endpoint of a lab's registry that says which images count as present on every node"),
   "image-gc-high-threshold": intFlag("Disk usage in percent at which image garbage collection starts", 85),
   "image-gc-low-threshold": intFlag("Disk usage in percent at which image garbage collection stops", 80),

@@ -17,6 +17,7 @@ import { type ControllerManagerPorts, createControllerManager } from "../assembl
 import { fakeVolumes } from "../fake-volumes.js";
 import { AccountToken } from "../identity/account-token.js";
 import { type ControllerManagerOptions, configOf, flags, validateOptions } from "../options.js";
+import { openLocalPaths } from "./local-paths.js";
 import { openVolumeFolders } from "./volume-directories.js";
 
 async function start(options: ControllerManagerOptions, component: ComponentContext): Promise<RunningComponent> {
@@ -45,9 +46,8 @@ async function start(options: ControllerManagerOptions, component: ComponentCont
       queueMetrics: createQueueMetrics(metrics),
       metrics,
       volumeFolders:
-        options.volumeFolder === ""
-          ? undefined
-          : { ...(options.fakeVolumes ? fakeVolumes : openVolumeFolders)(options.volumeFolder), alias: options.volumeProvisionerAlias },
+        options.volumeFolder === "" ? undefined : (options.fakeVolumes ? fakeVolumes : openVolumeFolders)(options.volumeFolder),
+      localPaths: options.localPathNodeRoot === "" ? undefined : openLocalPaths(options.localPathNodeRoot, options.localPathMount),
     },
     configOf(options),
     options.controllers,

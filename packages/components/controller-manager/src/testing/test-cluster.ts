@@ -32,6 +32,7 @@ export interface TestClusterOptions {
   readonly config?: Partial<ControllerManagerConfig>;
   readonly logger?: Logger;
   readonly volumeFolders?: VolumeFolders;
+  readonly localPaths?: ControllerContext["localPaths"];
   readonly notary?: Notary;
   readonly metrics?: Registry;
   /** What the api-server says it serves, each time it is asked. */
@@ -68,6 +69,7 @@ export async function startTestCluster(
     config: { ...defaultConfig, ...options.config },
     queueMetrics: () => noQueueMetrics,
     volumeFolders: options.volumeFolders,
+    localPaths: options.localPaths,
     notary: options.notary,
     metrics: options.metrics,
   };

@@ -55,6 +55,8 @@ export interface KubeletConfig {
   readonly singleProcessOOMKill: boolean;
   readonly credentialPrograms: { readonly file: string; readonly directory: string } | undefined;
   readonly preloadedImagesURL?: string | undefined;
+  /** The cluster's controller manager does not attach the volumes of Lenj's provisioner. */
+  readonly skipsFolderAttach?: boolean;
   /** When the node goes down; empty: pods are not ended. */
   readonly shutdown: readonly ShutdownPeriod[];
   readonly allowedUnsafeSysctls: readonly string[];
@@ -137,6 +139,7 @@ export function decideConfig(options: KubeletOptions): KubeletConfig {
       options.imageCredentialProviderConfig === ""
         ? undefined
         : { file: options.imageCredentialProviderConfig, directory: options.imageCredentialProviderBinDir },
+    skipsFolderAttach: options.skipFolderAttach,
     preloadedImagesURL: options.preloadedImagesUrl === "" ? undefined : options.preloadedImagesUrl,
     singleProcessOOMKill: options.singleProcessOomKill,
     hasLimitedSwap: options.memorySwapBehavior === "LimitedSwap",

@@ -58,9 +58,12 @@ export interface PreparedVolumes {
   readonly stale: readonly VolumeError[];
 }
 
+/** Resolves when the pod may use the PersistentVolume. Rejects with the reason why it may not yet. */
+export type AcquireVolume = (volume: corev1.PersistentVolume) => Promise<void>;
+
 export interface PodVolumesPort {
   /** Makes or refreshes every volume the pod's containers mount. Rejects with VolumeError. */
-  prepare(facts: DownwardFacts, signal: AbortSignal): Promise<PreparedVolumes>;
+  prepare(facts: DownwardFacts, signal: AbortSignal, acquire?: AcquireVolume): Promise<PreparedVolumes>;
   /** Unmounts and removes everything of a pod. */
   remove(uid: string): Promise<void>;
   /** UIDs of the pods that have something here, including orphaned ones. */

@@ -7,7 +7,7 @@ import { describeCRIError } from "../cri/core/errors.js";
 import type { cri as wire } from "../cri/core/messages.js";
 import { latestContainer, type PodRuntimeState } from "../cri/core/runtime-state.js";
 import { sandboxConfig } from "../cri/core/sandbox-config.js";
-import { VolumeError } from "../volumes/core/volume-error.js";
+import { NotAttachedError, VolumeError } from "../volumes/core/volume-error.js";
 import { startContainer } from "./container-starter.js";
 import type { Backoff } from "./core/backoff.js";
 import { restartingAllContainers, type WaitingReason } from "./core/container-status.js";
@@ -96,7 +96,7 @@ export class PodSyncer {
         `MountVolume.SetUp failed for volume ${JSON.stringify(error.volume)} : ${error.message}`,
       );
     const { volumes, stale } = await ports.volumes.prepare(facts, signal).catch((error: unknown) => {
-      if (error instanceof VolumeError) failedMount(error);
+      if (error instanceof VolumeError && !(error.cause instanceof NotAttachedError)) failedMount(error);
       throw error;
     });
     for (const error of stale) failedMount(error);

@@ -33,6 +33,7 @@ export function claimPlugin(ports: ClaimPorts): VolumePlugin {
     find: () => Promise.resolve(undefined),
     async setUp(request) {
       const { claim, volume } = await readBound(ports.objects, request);
+      await request.acquire?.(volume);
       const source = persistentSource(volume, isReadOnly(request));
       const { host } = ports;
       const ready = await (source === undefined

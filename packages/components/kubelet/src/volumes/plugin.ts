@@ -2,7 +2,7 @@
 // @lenj/fake-nodes for a node that has no disk.
 import type { corev1 } from "@lenj/proto/k8s";
 import type { DownwardFacts } from "../pods/core/env/field-ref.js";
-import type { PodVolumesPort, ReadyVolume } from "../pods/pod-ports.js";
+import type { AcquireVolume, PodVolumesPort, ReadyVolume } from "../pods/pod-ports.js";
 import type { VolumePluginName } from "./core/plan.js";
 
 export interface VolumeRequest {
@@ -11,6 +11,8 @@ export interface VolumeRequest {
   /** The volume's own place below the pod's directory; its parent exists. */
   readonly directory: string;
   readonly signal: AbortSignal;
+  /** Undefined: a PersistentVolume may be used at once. */
+  readonly acquire?: AcquireVolume | undefined;
 }
 
 export interface VolumePlugin {

@@ -7,7 +7,7 @@
 import type { corev1 } from "@lenj/proto/k8s";
 import type { DownwardFacts } from "../pods/core/env/field-ref.js";
 import { podUID } from "../pods/core/identity.js";
-import type { PodVolumesPort, PreparedVolumes, ReadyVolume, SubPathMount } from "../pods/pod-ports.js";
+import type { AcquireVolume, PodVolumesPort, PreparedVolumes, ReadyVolume, SubPathMount } from "../pods/pod-ports.js";
 import { planVolumes, type VolumePluginName, type VolumeStep, volumePlugin } from "./core/plan.js";
 import { VolumeError } from "./core/volume-error.js";
 import type { VolumePlace, VolumeRequest } from "./plugin.js";
@@ -30,7 +30,7 @@ export class PodVolumes implements PodVolumesPort {
   }
 
   /** Rejects with the error of the first volume that is not there, after having tried all. */
-  async prepare(facts: DownwardFacts, signal: AbortSignal): Promise<PreparedVolumes> {
+  async prepare(facts: DownwardFacts, signal: AbortSignal, acquire?: AcquireVolume): Promise<PreparedVolumes> {
     const uid = podUID(facts.pod);
     const ready = this.#ready.get(uid) ?? (await this.#find(facts, signal));
     this.#ready.set(uid, ready);
@@ -41,7 +41,7 @@ export class PodVolumes implements PodVolumesPort {
       for (let step = steps.shift(); step !== undefined; step = steps.shift()) {
         const { volume } = step;
         try {
-          ready.set(volume.name, await this.#execute(step, facts, signal));
+          ready.set(volume.name, await this.#execute(step, facts, signal, acquire));
         } catch (error) {
           if (signal.aborted) throw error;
           (step.verb === "refresh" ? stale : missing).push(
@@ -90,11 +90,16 @@ export class PodVolumes implements PodVolumesPort {
     return found;
   }
 
-  async #execute({ volume, plugin: name }: VolumeStep, facts: DownwardFacts, signal: AbortSignal): Promise<ReadyVolume> {
+  async #execute(
+    { volume, plugin: name }: VolumeStep,
+    facts: DownwardFacts,
+    signal: AbortSignal,
+    acquire: AcquireVolume | undefined,
+  ): Promise<ReadyVolume> {
     if (name === undefined)
       throw new Error(`failed to get Plugin from volumeSpec for volume ${JSON.stringify(volume.name)}: no volume plugin matched`);
     const plugin = this.place.plugins[name];
-    const request = this.#request(volume, name, facts, signal);
+    const request = { ...this.#request(volume, name, facts, signal), acquire };
     const onEnd = this.onSetUp?.(name);
     try {
       await this.place.makeParent(request.directory);

@@ -35,7 +35,7 @@ const upstreamFlags: Readonly<Partial<Record<ProcessKind, UpstreamFlags>>> = {
   // Upstream's flag would override `leaderElect: false` in a configuration file.
   scheduler: { without: ["leader-elect"], added: () => [] },
   "controller-manager": {
-    without: ["load-balancer-range", "volume-folder", "volume-provisioner-alias"],
+    without: ["load-balancer-range", "volume-folder", "local-path-node-root", "local-path-mount"],
     added: (directory) => [`--flex-volume-plugin-dir=${directory}/volume-plugins`],
   },
   kubelet: {
@@ -63,13 +63,17 @@ export const isReplaceable = (kind: ProcessKind): boolean => kind in upstreamFla
 
 /** The settings of a process's name override those of its kind. */
 export function withComponentSettings(processes: readonly ProcessSpec[], { components, kind }: LabConfig, paths: LabPaths): ProcessSpec[] {
+  const hasUpstreamControllers = Object.entries(components ?? {}).some(
+    ([name, { binary }]) => kindOfComponent(name) === "controller-manager" && binary !== undefined,
+  );
   return processes.flatMap((spec) => {
     const { args = [], binary, omittedFlags = [] } = mergeSettings(components?.[spec.kind], components?.[spec.name]);
     // A kubelet that has a serving certificate requests none. In kind, the user then approves the request.
     const requestsCertificate = kind !== undefined && args.includes("--rotate-server-certificates=true");
     const own = withoutFlags(spec.args, [...omittedFlags, ...(requestsCertificate ? ["tls-cert-file", "tls-private-key-file"] : [])]);
     const upstream = upstreamFlags[spec.kind];
-    if (binary === undefined || upstream === undefined) return [{ ...spec, args: overrideArgs(own, args) }];
+    const beside = spec.kind === "kubelet" && hasUpstreamControllers ? ["--skip-folder-attach"] : [];
+    if (binary === undefined || upstream === undefined) return [{ ...spec, args: overrideArgs([...own, ...beside], args) }];
     const base = [...withoutFlags(own, upstream.without), ...upstream.added(`${paths.hosts}/${spec.host}`)];
     return [{ ...spec, program: binary, args: overrideArgs(base, args) }, ...(spec.kind === "proxy" ? [routesProcess(spec)] : [])];
   });

@@ -23,7 +23,7 @@ import {
 import { apiSocketOf, type LabConfig, type LabPaths } from "./config.js";
 import { realGroupsOf } from "./group-nodes.js";
 import { hostDNSArgsOf } from "./host-access.js";
-import { kindProvisioner } from "./kind-cluster.js";
+import { localPathArgsOf } from "./local-paths.js";
 import type { ProcessSpec } from "./spec.js";
 
 /** Where hosts and nodes find the lab's volumes; on the host they are in hosts/volumes of the state directory. */
@@ -155,10 +155,10 @@ export function controllerManagerProcess(config: LabConfig, paths: LabPaths): Pr
       "--allocate-node-cidrs=true",
       `--cluster-cidr=${podRangesOf(config)}`,
       `--load-balancer-range=${addressPlan.loadBalancerRange}`,
-      // Nodes of a lab share the host's file system: a pod finds its data on whichever it runs.
+      // All nodes mount it, so that a volume can move between them.
       `--volume-folder=${volumeDirectory}`,
       ...(config.backend === "process" ? ["--fake-volumes"] : []),
-      ...(config.kind === undefined ? [] : [`--volume-provisioner-alias=${kindProvisioner}`]),
+      ...localPathArgsOf(config, paths),
       // A lab is for watching failures: noticed in seconds, where upstream's 50 s suit a data centre.
       "--node-monitor-period=1s",
       "--node-monitor-grace-period=16s",

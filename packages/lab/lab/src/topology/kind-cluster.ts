@@ -12,7 +12,7 @@ import {
 import type { KindCluster, LabConfig } from "./config.js";
 
 export const controlPlaneRole = "node-role.kubernetes.io/control-plane";
-export const kindProvisioner = "rancher.io/local-path";
+const kindProvisioner = "rancher.io/local-path";
 
 export function kindNodeName(ordinal: number, { name, controlPlanes }: KindCluster): string {
   const [role, count] = ordinal <= controlPlanes ? ["control-plane", ordinal] : ["worker", ordinal - controlPlanes];

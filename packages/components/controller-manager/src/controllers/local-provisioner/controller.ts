@@ -1,13 +1,13 @@
 // The provisioner behind the StorageClass of a lab: volumes are folders that all nodes see, so that pods find their data on any node.
 //
 // VF1. A folder is there before its volume is, and is gone before the volume goes: none is forgotten.
-import { storageClassOf } from "@lenj/api/volume-matching";
+import { FOLDER_PROVISIONER, storageClassOf } from "@lenj/api/volume-matching";
 import { resources } from "@lenj/client";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import { type Controller, type ControllerContext, joinControllers } from "../../controller-context.js";
 import { findSource } from "./data-source.js";
-import { FOLDER_PROVISIONER, findRefusal, isToProvision, isToRemove, planFolderClaim, planFolderRemoval, volumeNameOf } from "./plan.js";
+import { findRefusal, isToProvision, isToRemove, planFolderClaim, planFolderRemoval, volumeNameOf } from "./plan.js";
 
 export function createVolumeFolderProvisioner(context: ControllerContext): Controller {
   const { informers, volumeFolders } = context;
@@ -15,7 +15,6 @@ export function createVolumeFolderProvisioner(context: ControllerContext): Contr
   const volumes = informers.informer<corev1.PersistentVolume>(resources.persistentVolumes);
   const classes = informers.informer<storagev1.StorageClass>(resources.storageClasses);
   const component = `${FOLDER_PROVISIONER}-provisioner`;
-  const provisioners = [FOLDER_PROVISIONER, volumeFolders?.alias || FOLDER_PROVISIONER];
 
   const provisioner = defineController(context, {
     apiVersion: "v1",
@@ -27,7 +26,7 @@ export function createVolumeFolderProvisioner(context: ControllerContext): Contr
     observe: async (name, signal) => {
       const object = claims.lister.getByKey(name);
       const storageClass = object && classes.lister.get(undefined, storageClassOf(object));
-      if (object === undefined || storageClass === undefined || !provisioners.includes(storageClass.provisioner ?? "")) return undefined;
+      if (object === undefined || storageClass?.provisioner !== FOLDER_PROVISIONER) return undefined;
       const volume = volumes.lister.get(undefined, object.spec?.volumeName || volumeNameOf(object));
       const isNeeded = volume === undefined && isToProvision(object, storageClass);
       if (!object.spec?.volumeName && !isNeeded) return undefined;
@@ -51,7 +50,7 @@ export function createVolumeFolderProvisioner(context: ControllerContext): Contr
     watches: [watch(volumes, itself)],
     observe: async (name) => {
       const object = volumes.lister.getByKey(name);
-      if (object === undefined || !isToRemove(object)) return undefined;
+      if (object === undefined || !isToRemove(object, FOLDER_PROVISIONER)) return undefined;
       await volumeFolders?.remove(name);
       return { object };
     },

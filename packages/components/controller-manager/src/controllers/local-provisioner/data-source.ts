@@ -1,11 +1,11 @@
 // What a new volume begins with: the content of another claim's volume, or of a snapshot.
 // Source: sig-storage external-provisioner pkg/controller getSnapshotSource, getPVCSource.
+
+import { FOLDER_PROVISIONER, provisionedBy } from "@lenj/api/volume-matching";
 import { Quantity } from "@lenj/apimachinery";
 import { type ApiClient, type Informer, isNotFound } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
-import { provisionedBy } from "../persistent-volumes/volume-plan.js";
 import { snapshotResources, type VolumeSnapshot, type VolumeSnapshotContent } from "../volume-snapshots/kinds.js";
-import { FOLDER_PROVISIONER } from "./plan.js";
 
 interface Cluster {
   readonly client: ApiClient;

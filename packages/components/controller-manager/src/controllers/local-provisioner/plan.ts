@@ -1,14 +1,20 @@
 // Volumes that are folders which every node sees: made for claims, grown as claims grow, deleted with them. Pure.
 // It does what external provisioners do, by the same annotations and events. Source: sig-storage-lib-external-provisioner.
-import { limitCapacity, selectedNode, storageClassOf, storageProvisioner, volatileVolume } from "@lenj/api/volume-matching";
+import {
+  FOLDER_PROVISIONER,
+  limitCapacity,
+  provisionedBy,
+  selectedNode,
+  storageClassOf,
+  storageProvisioner,
+  volatileVolume,
+} from "@lenj/api/volume-matching";
 import { Quantity } from "@lenj/apimachinery";
 import { resources } from "@lenj/client";
 import type { Plan } from "@lenj/controller-runtime";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import { changed } from "../../core/changed.js";
-import { provisionedBy } from "../persistent-volumes/volume-plan.js";
 
-export const FOLDER_PROVISIONER = "lenj.dev/folder";
 /** Label of nodes that do not see the folders. */
 const OTHER_MACHINE = "lab.lenj.dev/other-machine";
 
@@ -46,17 +52,7 @@ export function planFolderClaim({ object: claim, storageClass, volume, path, has
   if (volume !== undefined) return {};
   const { namespace, name, uid } = claim.metadata ?? {};
   const refusal = findRefusal(claim, storageClass) ?? problem;
-  if (refusal !== undefined)
-    return {
-      events: [
-        {
-          type: "Warning",
-          reason: "ProvisioningFailed",
-          message: `failed to provision volume with StorageClass ${JSON.stringify(storageClassOf(claim))}: ${refusal}`,
-        },
-      ],
-      problem: refusal,
-    };
+  if (refusal !== undefined) return planRefusal(claim, refusal);
   const volumeName = volumeNameOf(claim);
   const isLimited = hasDisk === true || storageClass.parameters?.["limitCapacity"] === "true";
   const isVolatile = storageClass.parameters?.["volatile"] === "true";
@@ -82,23 +78,24 @@ export function planFolderClaim({ object: claim, storageClass, volume, path, has
       nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [{ key: OTHER_MACHINE, operator: "DoesNotExist" }] }] } },
     },
   };
-  return {
-    actions: [
-      {
-        verb: "create",
-        resource: resources.persistentVolumes,
-        object,
-        because: `the PVC ${namespace ?? ""}/${name ?? ""} requests it`,
-        report: {
-          done: { reason: "ProvisioningSucceeded", text: "Successfully provisioned volume " },
-          failed: {
-            reason: "ProvisioningFailed",
-            text: `failed to provision volume with StorageClass ${JSON.stringify(storageClassOf(claim))}: `,
-          },
-        },
-      },
-    ],
+  return planCreation(claim, object);
+}
+
+const failureText = (claim: corev1.PersistentVolumeClaim): string =>
+  `failed to provision volume with StorageClass ${JSON.stringify(storageClassOf(claim))}: `;
+
+export function planRefusal(claim: corev1.PersistentVolumeClaim, problem: string): Plan {
+  return { events: [{ type: "Warning", reason: "ProvisioningFailed", message: failureText(claim) + problem }], problem };
+}
+
+export function planCreation(claim: corev1.PersistentVolumeClaim, object: corev1.PersistentVolume): Plan {
+  const { namespace = "", name = "" } = claim.metadata ?? {};
+  const report = {
+    done: { reason: "ProvisioningSucceeded", text: "Successfully provisioned volume " },
+    failed: { reason: "ProvisioningFailed", text: failureText(claim) },
   };
+  const because = `the PVC ${namespace}/${name} requests it`;
+  return { actions: [{ verb: "create", resource: resources.persistentVolumes, object, because, report }] };
 }
 
 /** Another claim, or a snapshot. */
@@ -154,9 +151,9 @@ export function planFolderRemoval({ object }: { readonly object: corev1.Persiste
   };
 }
 
-export function isToRemove({ metadata, spec, status }: corev1.PersistentVolume): boolean {
+export function isToRemove({ metadata, spec, status }: corev1.PersistentVolume, provisioner: string): boolean {
   return (
-    metadata?.annotations?.[provisionedBy] === FOLDER_PROVISIONER &&
+    metadata?.annotations?.[provisionedBy] === provisioner &&
     spec?.persistentVolumeReclaimPolicy === "Delete" &&
     status?.phase === "Released"
   );

@@ -2,13 +2,11 @@
 //
 // PV1. Nobody's data is thrown away here: what was provisioned is deleted by its provisioner, the rest is kept.
 // Source: pkg/controller/volume/persistentvolume/pv_controller.go syncVolume.
-import { boundByController } from "@lenj/api/volume-matching";
+import { boundByController, provisionedBy } from "@lenj/api/volume-matching";
 import { resources } from "@lenj/client";
 import type { Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
 import { changed } from "../../core/changed.js";
-
-export const provisionedBy = "pv.kubernetes.io/provisioned-by";
 
 export interface ObservedVolume {
   readonly object: corev1.PersistentVolume;

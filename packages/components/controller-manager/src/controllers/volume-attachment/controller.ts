@@ -1,16 +1,27 @@
-// Attach and detach controller: a node gets the volumes of CSI drivers that its pods use, and loses those that none uses any more.
+// Attach and detach controller: a node gets the volumes that its pods use, and loses those that none uses any more.
+import { attachedFolderName, isExclusive, isFolderName } from "@lenj/api/volume-attachment";
 import { claimNamesOf } from "@lenj/api/volume-matching";
 import { objectName, resources } from "@lenj/client";
-import { defineController, itself, watch } from "@lenj/controller-runtime";
+import { defineController, watch } from "@lenj/controller-runtime";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
 import { isPodFinished } from "../../core/pod-state.js";
-import { parseTime } from "../../core/time.js";
 import { addNodeIndex } from "../../observe/index-names.js";
-import { planAttachments, type WantedVolume } from "./plan.js";
+import { AttachmentLedger } from "./ledger.js";
+import {
+  findUnwanted,
+  isReady,
+  type ObservedNodeVolumes,
+  planAttachments,
+  reportedBy,
+  uniqueName,
+  type WantedVolume,
+  waitKey,
+} from "./plan.js";
 
 const BY_NODE = "attachedTo";
 const BY_VOLUME = "persistentVolume";
+const BY_CLAIM = "attachedClaim";
 
 export function createVolumeAttachmentController(context: ControllerContext): Controller {
   const { informers, clock } = context;
@@ -21,29 +32,67 @@ export function createVolumeAttachmentController(context: ControllerContext): Co
   const drivers = informers.informer<storagev1.CSIDriver>(resources.csiDrivers);
   const attachments = informers.informer<storagev1.VolumeAttachment>(resources.volumeAttachments);
   const podsOf = addNodeIndex(pods);
+  const ledger = new AttachmentLedger(clock);
   attachments.addIndex(BY_NODE, ({ spec }) => [spec.nodeName]);
   attachments.addIndex(BY_VOLUME, ({ spec }) => [spec.source.persistentVolumeName ?? ""]);
+  nodes.addIndex(BY_VOLUME, (node) => reportedBy(node).filter(isFolderName));
+  pods.addIndex(BY_CLAIM, (pod) => claimNamesOf(pod).map(({ claim }) => `${pod.metadata?.namespace}/${claim}`));
 
   /** Drivers that say nothing of themselves want their volumes attached. */
-  const isAttachable = ({ spec }: corev1.PersistentVolume): boolean =>
-    spec?.csi !== undefined && drivers.lister.get(undefined, spec.csi.driver)?.spec?.attachRequired !== false;
+  const isAttachable = (volume: corev1.PersistentVolume): boolean =>
+    volume.spec?.csi === undefined
+      ? attachedFolderName(volume) !== undefined
+      : drivers.lister.get(undefined, volume.spec.csi.driver)?.spec?.attachRequired !== false;
 
-  function wantedBy(nodeName: string): WantedVolume[] {
+  function usersOn(nodeName: string): Map<corev1.PersistentVolume, corev1.Pod[]> {
     const users = new Map<corev1.PersistentVolume, corev1.Pod[]>();
     for (const pod of podsOf(nodeName)) {
-      if (isPodFinished(pod)) continue;
-      for (const { claim } of claimNamesOf(pod)) {
+      if (isTerminated(pod)) continue;
+      for (const claim of new Set(claimNamesOf(pod).map((one) => one.claim))) {
         const name = claims.lister.get(pod.metadata?.namespace, claim)?.spec?.volumeName;
         const volume = name ? volumes.lister.get(undefined, name) : undefined;
         if (volume !== undefined && isAttachable(volume)) users.set(volume, [...(users.get(volume) ?? []), pod]);
       }
     }
-    return [...users].map(([volume, its]) => ({
-      volume,
-      pods: its,
-      elsewhere: attachments.lister.byIndex(BY_VOLUME, volume.metadata?.name ?? "").filter(({ spec }) => spec.nodeName !== nodeName),
-    }));
+    return users;
   }
+
+  function findBlockers(volume: corev1.PersistentVolume, nodeName: string): WantedVolume["blockedBy"] {
+    if (!isExclusive(volume)) return undefined;
+    const holders = new Set([
+      ...attachments.lister.byIndex(BY_VOLUME, volume.metadata?.name ?? "").map(({ spec }) => spec.nodeName),
+      ...nodes.lister.byIndex(BY_VOLUME, uniqueName(volume)).map(objectName),
+      ...ledger.nodesPromised(uniqueName(volume)),
+    ]);
+    if (holders.size === 0 || holders.has(nodeName)) return undefined;
+    return [...holders]
+      .flatMap((holder) => usersOn(holder).get(volume) ?? [])
+      .map(({ metadata }) => metadata?.name ?? "")
+      .sort();
+  }
+
+  function observe(name: string): ObservedNodeVolumes | undefined {
+    const node = nodes.lister.getByKey(name);
+    const users = node === undefined ? [] : [...usersOn(name)];
+    const wanted = users.map(([volume, its]) => ({ volume, pods: its, blockedBy: findBlockers(volume, name) }));
+    const state = { object: node ?? { metadata: { name } }, wanted, attachments: attachments.lister.byIndex(BY_NODE, name) };
+    const history = ledger.record(name, {
+      promised: wanted.flatMap(({ volume, blockedBy }) => (blockedBy === undefined ? [uniqueName(volume)] : [])),
+      unwanted: findUnwanted(state),
+      waiting: wanted.flatMap(({ volume, pods: its, blockedBy }) =>
+        blockedBy === undefined ? [] : its.map((pod) => waitKey(pod, volume)),
+      ),
+    });
+    if (state.attachments.length + wanted.length + reportedBy(state.object).length === 0) return undefined;
+    return {
+      ...state,
+      ...history,
+      isGone: node === undefined,
+      volumeOf: ({ spec }) => volumes.lister.get(undefined, spec.source.persistentVolumeName ?? ""),
+    };
+  }
+
+  const nodesUsing = (claim: string): string[] => pods.lister.byIndex(BY_CLAIM, claim).flatMap(({ spec }) => spec?.nodeName || []);
 
   return defineController(context, {
     apiVersion: "v1",
@@ -52,34 +101,30 @@ export function createVolumeAttachmentController(context: ControllerContext): Co
     component: "attachdetach-controller",
     resource: resources.nodes,
     watches: [
-      watch(nodes, itself, { predicate: (before, after) => stateOf(before) !== stateOf(after) }),
+      watch(nodes, (node) => [objectName(node), ...ledger.waitingNodes], {
+        predicate: (before, after) => stateOf(before) !== stateOf(after),
+      }),
       watch(pods, (pod) => (pod.spec?.nodeName && claimNamesOf(pod).length > 0 ? [pod.spec.nodeName] : [])),
-      watch(attachments, ({ spec }) => [spec.nodeName]),
-      ...[watch(claims), watch(volumes), watch(drivers)],
+      watch(attachments, ({ spec }) => [spec.nodeName, ...ledger.waitingNodes]),
+      watch(claims, (claim) => nodesUsing(objectName(claim))),
+      watch(volumes, ({ spec }) => nodesUsing(`${spec?.claimRef?.namespace}/${spec?.claimRef?.name}`)),
+      watch(drivers),
     ],
-    observe: (name) => {
-      const node = nodes.lister.getByKey(name);
-      const own = attachments.lister.byIndex(BY_NODE, name);
-      const wanted = node === undefined ? [] : wantedBy(name);
-      if (own.length + wanted.length + (node?.status?.volumesAttached ?? []).length === 0) return undefined;
-      const ready = node?.status?.conditions?.find(({ type }) => type === "Ready");
-      const notReadyMs = ready?.status === "True" ? undefined : clock.wallMs() - (parseTime(ready?.lastTransitionTime) ?? clock.wallMs());
-      return {
-        object: node ?? { metadata: { name } },
-        isGone: node === undefined,
-        wanted,
-        attachments: own,
-        notReadyMs,
-        volumeOf: ({ spec }: storagev1.VolumeAttachment) => volumes.lister.get(undefined, spec.source.persistentVolumeName ?? ""),
-      };
-    },
+    observe,
     plan: planAttachments,
   });
 }
 
+/** A terminating pod on a lost node still shows running containers, and so keeps its volumes. Source: pkg/volume/util IsPodTerminated. */
+function isTerminated(pod: corev1.Pod): boolean {
+  const { initContainerStatuses = [], containerStatuses = [], ephemeralContainerStatuses = [] } = pod.status ?? {};
+  const statuses = [...initContainerStatuses, ...containerStatuses, ...ephemeralContainerStatuses];
+  const runsNothing = statuses.every(({ state }) => state?.terminated !== undefined || state?.waiting !== undefined);
+  return isPodFinished(pod) || (pod.metadata?.deletionTimestamp !== undefined && runsNothing);
+}
+
 /** What of a node decides on its volumes; its heartbeats do not. */
 function stateOf(node: corev1.Node | undefined): string {
-  const { volumesInUse, volumesAttached, conditions } = node?.status ?? {};
-  const ready = conditions?.find(({ type }) => type === "Ready")?.status;
-  return node === undefined ? "" : JSON.stringify([objectName(node), node.spec?.taints, ready, volumesInUse, volumesAttached]);
+  const { volumesInUse, volumesAttached } = node?.status ?? {};
+  return node === undefined ? "" : JSON.stringify([objectName(node), node.spec?.taints, isReady(node), volumesInUse, volumesAttached]);
 }

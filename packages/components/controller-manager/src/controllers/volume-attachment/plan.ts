@@ -1,94 +1,93 @@
-// Which volumes of CSI drivers a node has to have, as VolumeAttachments: the driver's own attacher acts on these. Pure.
+// Which volumes a node has to have. Pure. A volume of a CSI driver gets a VolumeAttachment, on which the driver's attacher acts.
+// A volume of Lenj's provisioner is attached by listing it in the node's volumesAttached, for which the kubelet waits.
 //
-// VA1. A volume that one node may have at a time is attached to the next only when its attachment to the other is gone.
-// VA2. A volume is detached when no pod of the node uses it and the node has let it go, or can use nothing any more.
+// VA1. A volume that one node may have at a time is attached to the next only when it is detached from the other.
+// VA2. A volume is detached when no pod of the node uses it and the node has released it. A node that is not ready has six minutes for
+//      that, and one that is out of service or deleted has none.
 // VA3. Attachments that somebody else made are theirs to delete.
 // Source: pkg/controller/volume/attachdetach reconciler, pkg/volume/csi/csi_attacher.go.
-import { attachedVolumeName, attachmentName as nameOfAttachment } from "@lenj/api/volume-attachment";
+import { attachedFolderName, attachedVolumeName, attachmentName, isFolderName } from "@lenj/api/volume-attachment";
 import { resources } from "@lenj/client";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
+import type { NodeHistory } from "./ledger.js";
 
 const OUT_OF_SERVICE = "node.kubernetes.io/out-of-service";
-/** How long a node that is not ready may keep what nobody uses. */
+/** How long a node that is not ready may keep what no pod uses. */
 export const DETACH_AFTER_MS = 360_000;
-/** Between two looks at a volume that another node still has. */
-const BUSY_RETRY_MS = 2_000;
+/** Between two reconciles of a node that waits for another's volume, if no event comes first. */
+const BUSY_RETRY_MS = 10_000;
 
 export interface WantedVolume {
   readonly volume: corev1.PersistentVolume;
   /** Of this node. */
   readonly pods: readonly corev1.Pod[];
-  /** Its attachments to other nodes. */
-  readonly elsewhere: readonly storagev1.VolumeAttachment[];
+  /** VA1. Defined if another node has the volume: the names of the pods that use it there. */
+  readonly blockedBy: readonly string[] | undefined;
 }
 
-export interface ObservedNodeVolumes {
+export interface NodeVolumes {
   /** A node that is gone has only its name. */
   readonly object: corev1.Node;
-  readonly isGone: boolean;
   readonly wanted: readonly WantedVolume[];
   readonly attachments: readonly storagev1.VolumeAttachment[];
-  /** Undefined: it is gone. */
-  readonly volumeOf: (attachment: storagev1.VolumeAttachment) => corev1.PersistentVolume | undefined;
-  /** Since when the node is not ready; undefined: it is. */
-  readonly notReadyMs: number | undefined;
 }
 
-export function planAttachments({ object: node, isGone, wanted, attachments, volumeOf, notReadyMs }: ObservedNodeVolumes): Plan {
-  const nodeName = node.metadata?.name ?? "";
-  const known = new Map(attachments.map((one) => [one.metadata?.name, one]));
-  const names = new Map(wanted.map((one) => [attachmentName(one.volume, nodeName), one]));
-  const missing = [...names].filter(([name]) => !known.has(name));
-  const blocked = missing.filter(([, one]) => isExclusive(one.volume) && one.elsewhere.length > 0);
-  const inUse = new Set(node.status?.volumesInUse ?? []);
-  const isOff = isGone || node.spec?.taints?.some(({ key }) => key === OUT_OF_SERVICE) === true || (notReadyMs ?? 0) >= DETACH_AFTER_MS;
-  const unwanted = attachments.filter(
-    ({ metadata: { name = "", deletionTimestamp } = {} }) => deletionTimestamp === undefined && ownName.test(name) && !names.has(name),
+export interface ObservedNodeVolumes extends NodeVolumes, NodeHistory {
+  readonly isGone: boolean;
+  /** Undefined: it is gone. */
+  readonly volumeOf: (attachment: storagev1.VolumeAttachment) => corev1.PersistentVolume | undefined;
+}
+
+/** How nodes call a volume in their status. */
+export const uniqueName = (volume: corev1.PersistentVolume): string =>
+  attachedFolderName(volume) ?? attachedVolumeName(volume.spec?.csi?.volumeHandle ?? "", volume.spec?.csi?.driver ?? "");
+
+export const reportedBy = (node: corev1.Node): string[] => node.status?.volumesAttached?.map(({ name }) => name) ?? [];
+
+export const isReady = (node: corev1.Node): boolean =>
+  node.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True") === true;
+
+export const waitKey = (pod: corev1.Pod, volume: corev1.PersistentVolume): string => `${pod.metadata?.uid} ${volume.metadata?.name}`;
+
+/** What the node has and no pod needs: VolumeAttachments by their names, and volumes of Lenj's provisioner by their unique names. */
+export function findUnwanted({ object: node, wanted, attachments }: NodeVolumes): string[] {
+  const needed = new Set(wanted.map(({ volume }) => attachedFolderName(volume) ?? attachmentNameOf(volume, node)));
+  const own = attachments.flatMap(({ metadata: { name = "", deletionTimestamp } = {} }) =>
+    deletionTimestamp === undefined && ownName.test(name) ? [name] : [],
   );
-  const idle = unwanted.filter((one) => {
-    const volume = volumeOf(one);
-    return isOff || volume === undefined || !inUse.has(uniqueName(volume));
-  });
-  const attached = [...names].filter(([name]) => isAttached(known.get(name)));
-  const reported = new Set(node.status?.volumesAttached?.map(({ name }) => name));
-  const fresh = attached.filter(([, { volume }]) => !reported.has(uniqueName(volume)));
-  const isReported = fresh.length === 0 && reported.size === attached.length;
+  return [...own, ...reportedBy(node).filter(isFolderName)].filter((name) => !needed.has(name));
+}
+
+export function planAttachments(observed: ObservedNodeVolumes): Plan {
+  const { object: node, isGone, wanted, attachments, unwantedMs, known } = observed;
+  const byName = new Map(attachments.map((one) => [one.metadata?.name ?? "", one]));
+  const kept = [...unwantedMs].filter(([name, forMs]) => !mayDetach(observed, byName.get(name) ?? name, forMs));
+  const keptNames = kept.map(([name]) => name);
+  const idle = [...unwantedMs.keys()].flatMap((name) => (keptNames.includes(name) ? [] : (byName.get(name) ?? [])));
+  const granted = wanted.filter(({ blockedBy }) => blockedBy === undefined);
+  const isFolder = ({ volume }: WantedVolume): boolean => attachedFolderName(volume) !== undefined;
+  const missing = granted.filter((one) => !isFolder(one) && !byName.has(attachmentNameOf(one.volume, node)));
+  const attached = granted.filter((one) => isFolder(one) || byName.get(attachmentNameOf(one.volume, node))?.status?.attached === true);
+  const fresh = attached.filter(({ volume }) => !reportedBy(node).includes(uniqueName(volume)));
+  const waitsMs = [
+    ...(granted.length < wanted.length ? [BUSY_RETRY_MS] : []),
+    ...(isReady(node) ? [] : kept.map(([, forMs]) => DETACH_AFTER_MS - forMs)),
+  ];
   return {
     actions: [
       ...idle.map(
-        (one): Action => ({ verb: "delete", resource: resources.volumeAttachments, object: one, because: "no pod of the node uses it" }),
+        (object): Action => ({ verb: "delete", resource: resources.volumeAttachments, object, because: "no pod of the node uses it" }),
       ),
-      ...missing
-        .filter((entry) => !blocked.includes(entry))
-        .map(
-          ([name, one]): Action => ({
-            verb: "create",
-            resource: resources.volumeAttachments,
-            object: attachmentOf(name, one.volume, nodeName),
-            because: `pods of ${nodeName} use it`,
-          }),
-        ),
-      ...(isGone || isReported
-        ? []
-        : [
-            report(
-              node,
-              attached.map(([, { volume }]) => volume),
-            ),
-          ]),
+      ...missing.map(({ volume }) => attach(volume, node)),
+      ...(isGone ? [] : report(node, [...attached.map(({ volume }) => uniqueName(volume)), ...keptNames.filter(isFolderName)])),
     ],
-    events: blocked.flatMap(([, { volume, pods }]) =>
-      pods.map((pod) =>
-        about(
-          pod,
-          "Warning",
-          "FailedAttachVolume",
-          `Multi-Attach error for volume ${JSON.stringify(volume.metadata?.name)} Volume is already exclusively attached to one node and can't be attached to another`,
-        ),
-      ),
+    events: wanted.flatMap(({ volume, pods, blockedBy }) =>
+      blockedBy === undefined
+        ? []
+        : pods.filter((pod) => !known.has(waitKey(pod, volume))).map((pod) => multiAttach(pod, volume, blockedBy)),
     ),
-    outcomeEvents: fresh.flatMap(([, { volume, pods }]) =>
+    outcomeEvents: fresh.flatMap(({ volume, pods }) =>
       pods.map((pod) =>
         about(
           pod,
@@ -98,45 +97,60 @@ export function planAttachments({ object: node, isGone, wanted, attachments, vol
         ),
       ),
     ),
-    requeueAfterMs:
-      blocked.length > 0
-        ? BUSY_RETRY_MS
-        : idle.length < unwanted.length && notReadyMs !== undefined
-          ? DETACH_AFTER_MS - notReadyMs
-          : undefined,
+    requeueAfterMs: waitsMs.length > 0 ? Math.min(...waitsMs) : undefined,
   };
 }
 
-const attachmentName = ({ spec }: corev1.PersistentVolume, nodeName: string): string =>
-  nameOfAttachment(spec?.csi?.volumeHandle ?? "", spec?.csi?.driver ?? "", nodeName);
+/** VA2 */
+function mayDetach(
+  { object: node, isGone, volumeOf }: ObservedNodeVolumes,
+  attachment: storagev1.VolumeAttachment | string,
+  unwantedMs: number,
+): boolean {
+  if (isGone || node.spec?.taints?.some(({ key }) => key === OUT_OF_SERVICE) === true) return true;
+  if (!isReady(node) && unwantedMs >= DETACH_AFTER_MS) return true;
+  const inUse = node.status?.volumesInUse ?? [];
+  if (typeof attachment === "string") return !inUse.includes(attachment);
+  const volume = volumeOf(attachment);
+  return volume === undefined || !inUse.includes(uniqueName(volume));
+}
+
+const attachmentNameOf = ({ spec }: corev1.PersistentVolume, node: corev1.Node): string =>
+  attachmentName(spec?.csi?.volumeHandle ?? "", spec?.csi?.driver ?? "", node.metadata?.name ?? "");
 
 /** What `attachmentName` makes. */
 const ownName = /^csi-[0-9a-f]{64}$/;
 
-/** How nodes call a volume in their status. */
-const uniqueName = ({ spec }: corev1.PersistentVolume): string =>
-  attachedVolumeName(spec?.csi?.volumeHandle ?? "", spec?.csi?.driver ?? "");
-
-const isAttached = (attachment: storagev1.VolumeAttachment | undefined): boolean => attachment?.status?.attached === true;
-
-/** VA1. */
-const isExclusive = ({ spec }: corev1.PersistentVolume): boolean =>
-  (spec?.accessModes ?? []).every((mode) => mode === "ReadWriteOnce" || mode === "ReadWriteOncePod");
-
-function attachmentOf(name: string, volume: corev1.PersistentVolume, nodeName: string): storagev1.VolumeAttachment {
-  return {
+function attach(volume: corev1.PersistentVolume, node: corev1.Node): Action {
+  const nodeName = node.metadata?.name ?? "";
+  const object: storagev1.VolumeAttachment = {
     apiVersion: "storage.k8s.io/v1",
     kind: "VolumeAttachment",
-    metadata: { name },
+    metadata: { name: attachmentNameOf(volume, node) },
     spec: { attacher: volume.spec?.csi?.driver ?? "", nodeName, source: { persistentVolumeName: volume.metadata?.name } },
   };
+  return { verb: "create", resource: resources.volumeAttachments, object, because: `pods of ${nodeName} use it` };
 }
 
 /** The kubelet mounts only what its node's status has. */
-function report(node: corev1.Node, volumes: readonly corev1.PersistentVolume[]): Action {
-  const body = { status: { volumesAttached: volumes.map((volume) => ({ name: uniqueName(volume), devicePath: "" })) } };
+function report(node: corev1.Node, names: readonly string[]): Action[] {
+  const lost = reportedBy(node).filter((name) => !names.includes(name));
+  if (lost.length === 0 && names.length === reportedBy(node).length) return [];
+  const body = {
+    // The kubelet may have taken the volume into use again since.
+    ...(lost.some(isFolderName) && { metadata: { resourceVersion: node.metadata?.resourceVersion } }),
+    status: { volumesAttached: names.map((name) => ({ name, devicePath: "" })) },
+  };
   const because = "its attached volumes changed";
-  return { verb: "patch", type: "merge", subresource: "status", resource: resources.nodes, object: node, body, because };
+  return [{ verb: "patch", type: "merge", subresource: "status", resource: resources.nodes, object: node, body, because }];
+}
+
+function multiAttach(pod: corev1.Pod, volume: corev1.PersistentVolume, users: readonly string[]): PlannedEvent {
+  const reason =
+    users.length > 0
+      ? `Volume is already used by pod(s) ${users.join(", ")}`
+      : "Volume is already exclusively attached to one node and can't be attached to another";
+  return about(pod, "Warning", "FailedAttachVolume", `Multi-Attach error for volume ${JSON.stringify(volume.metadata?.name)} ${reason}`);
 }
 
 const about = (object: corev1.Pod, type: PlannedEvent["type"], reason: string, message: string): PlannedEvent => ({

@@ -4,6 +4,7 @@
 // SN2. Each kind is looked after while its definition is there, whatever became of the others: definitions that go take their objects along,
 //      and those wait for somebody to let them go. So what other kinds say is asked for, and not watched.
 
+import { FOLDER_PROVISIONER } from "@lenj/api/volume-matching";
 import { Quantity } from "@lenj/apimachinery";
 import { ignoring } from "@lenj/base";
 import { type ApiClient, isAlreadyExists, isNotFound, resources } from "@lenj/client";
@@ -11,7 +12,6 @@ import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { apiextensionsv1, corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
 import { makeLoop } from "../../make-loop.js";
-import { FOLDER_PROVISIONER } from "../local-provisioner/plan.js";
 import { isToEnd, planContent } from "./content-plan.js";
 import {
   contentNameOf,

@@ -3,13 +3,13 @@
 // VS1. A snapshot stays until its content is gone, where that goes with it.
 // VS2. Snapshots of other drivers' volumes are left to those who look after them.
 // Source: external-snapshotter pkg/common-controller.
+
+import { FOLDER_PROVISIONER, provisionedBy } from "@lenj/api/volume-matching";
 import { Quantity } from "@lenj/apimachinery";
 import type { Action, Plan } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
 import { changed } from "../../core/changed.js";
 import { formatTime } from "../../core/time.js";
-import { FOLDER_PROVISIONER } from "../local-provisioner/plan.js";
-import { provisionedBy } from "../persistent-volumes/volume-plan.js";
 import {
   boundProtection,
   contentNameOf,

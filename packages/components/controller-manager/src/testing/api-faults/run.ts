@@ -66,6 +66,7 @@ export async function runScenario(alias: string, scenario: Scenario, injection?:
     ...(discover !== undefined && { discover }),
     controllers: [alias, ...beside].map((name) => entryOf(name).create),
     volumeFolders: fakeVolumes("/volumes"),
+    localPaths: { create: async () => {}, remove: async () => {} },
     notary,
     between: (client: ApiClient, clock, user) =>
       intercept(client, {

@@ -20,6 +20,15 @@ const folderClass = seed(
   { name: "standard" },
   { provisioner: "lenj.dev/folder", reclaimPolicy: "Delete", allowVolumeExpansion: true },
 );
+const localPathClass = seed(
+  resources.storageClasses,
+  { name: "standard" },
+  { provisioner: "rancher.io/local-path", reclaimPolicy: "Delete", volumeBindingMode: "WaitForFirstConsumer" },
+);
+const scheduledClaim = seed(claims, inDefault("data", { uid: "data", annotations: { "volume.kubernetes.io/selected-node": "n1" } }), {
+  spec: claimSpec,
+  status: { phase: "Pending" },
+});
 const protection = (resource: GroupVersionResource, name: string, step: Step): Scenario => ({
   steps: [step, remove(resource, name)],
   later: step,
@@ -64,6 +73,11 @@ export const storageScenarios: Readonly<Record<string, Scenario>> = {
       remove(claims, data),
     ],
     later: claim(),
+  },
+  "local-path-provisioner": {
+    beside: ["persistentvolume-binder"],
+    steps: [all(node("n1"), localPathClass, scheduledClaim), remove(claims, data)],
+    later: scheduledClaim,
   },
   "volume-snapshot-controller": {
     beside: ["persistentvolume-binder", "volume-folder-provisioner"],

@@ -9,3 +9,8 @@ export class VolumeError extends Error {
     super(message, options);
   }
 }
+
+/** The cause of a VolumeError while the volume is not attached to the node. The attach-detach controller's events say why. */
+export class NotAttachedError extends Error {
+  override readonly name = "NotAttachedError";
+}

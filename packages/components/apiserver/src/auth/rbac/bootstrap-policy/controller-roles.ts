@@ -411,7 +411,7 @@ export const controllerRoles: readonly BootstrapRole[] = [
     name: "system:controller:volume-folder-provisioner",
     rules: [
       { apiGroups: [""], resources: ["persistentvolumes"], verbs: ["create", "delete", "get", "list", "update", "watch"] },
-      { apiGroups: [""], resources: ["persistentvolumeclaims"], verbs: ["get", "list", "watch"] },
+      { apiGroups: [""], resources: ["nodes", "persistentvolumeclaims"], verbs: ["get", "list", "watch"] },
       { apiGroups: [""], resources: ["persistentvolumeclaims/status"], verbs: ["update"] },
       { apiGroups: ["storage.k8s.io"], resources: ["storageclasses"], verbs: ["get", "list", "watch"] },
       {

@@ -9,6 +9,9 @@ export const bindCompleted = "pv.kubernetes.io/bind-completed";
 /** On a claim: where its first pod is to run. The scheduler writes it, provisioners read it. */
 export const selectedNode = "volume.kubernetes.io/selected-node";
 export const storageProvisioner = "volume.kubernetes.io/storage-provisioner";
+export const provisionedBy = "pv.kubernetes.io/provisioned-by";
+/** Lenj's own provisioner. Its volumes are directories that all nodes see. */
+export const FOLDER_PROVISIONER = "lenj.dev/folder";
 /** On a volume that is a folder, "true": its data is on a file system as large as its capacity, in the file `diskFileOf` its path. */
 export const limitCapacity = "lenj.dev/limit-capacity";
 /** On a volume, "true": it loses unsynced writes when its node is powered off. */
