@@ -12,8 +12,9 @@ export function changeKubeconfig(path: string, edit: (text: string) => string, l
   makeDirectory(dirname(path));
   if (statSync(path, { throwIfNoEntry: false })?.isFile() === false) throw new Error(`Cannot change ${path}: it is not a regular file`);
   const file = followLinks(path);
-  const lock = `${file}.lock`;
-  takeLock(file, lock, lockWaitMsMax);
+  // kubectl locks the path as it was given, even if that is a symbolic link.
+  const lock = `${path}.lock`;
+  takeLock(path, lock, lockWaitMsMax);
   try {
     const text = existsSync(file) ? readUserText(file) : "";
     let changed: string;
