@@ -12,6 +12,8 @@ it.each([
   ['calls{code!~"5..|2"}', [10]],
   [String.raw`calls{path="\"q\""}`, [2]],
   ['calls{code=~"5.." path!=""}', [2]],
+  ['calls{code=~"5[[:digit:]]+", path!=""}', [2]],
+  [String.raw`calls{code=~"\\A5\\pN+", path!=""}`, [2]],
   ["calls_sum", [4]],
   ["call", []],
 ])("%s selects %j", (selector, values) => {
@@ -34,3 +36,7 @@ it.each([{ error: "parse error" }, { data: { resultType: "matrix" } }, { data: {
   "has no values for the response %j",
   (response) => expect(() => valuesOfQuery(JSON.stringify(response))).toThrow(UnreadableError),
 );
+
+it.each([String.raw`up{a=~"\d+"}`, 'up{a=~"(?!x).*"}'])("refuses %s, as Prometheus does", (selector) => {
+  expect(() => compileSeriesSelector(selector)).toThrow(/escape sequence|error parsing regexp/);
+});

@@ -1,4 +1,5 @@
 // Reads samples from Prometheus' text format and from its query API. Pure.
+import { compilePattern } from "@lenj/apimachinery";
 
 /** The page or the query is at fault, so the values are unknown. */
 export class UnreadableError extends Error {}
@@ -32,10 +33,13 @@ export function compileSeriesSelector(selector: string): (exposition: string) =>
   const matchers = matchersOf(selectorPattern.exec(selector.trim())?.groups);
   const name = matchers.find(({ label, operator }) => label === nameLabel && operator === "=")?.text;
   if (!name) throw new Error('it must be a metric name with optional labels, such as requests_total{code="500"}');
+  const unknown = selector.match(/\\./g)?.find((sequence) => !/^\\[\\"n]$/.test(sequence));
+  if (unknown !== undefined)
+    throw new Error(`the escape sequence ${unknown} is not supported: in a regular expression, write \\${unknown}`);
   const tests = matchers.map(({ label, operator, text }) => {
-    const pattern = operator.endsWith("~") ? new RegExp(`^(?:${text})$`, "s") : undefined;
+    const pattern = operator.endsWith("~") ? compilePattern(`(?s)${text}`) : undefined;
     const literal = operator === "=" && /^[^"\\\n]+$/.test(text) ? text : "";
-    return { label, literal, accepts: (value = "") => (pattern?.test(value) ?? value === text) !== operator.startsWith("!") };
+    return { label, literal, accepts: (value = "") => (pattern?.matches(value) ?? value === text) !== operator.startsWith("!") };
   });
   return (exposition) =>
     exposition.split("\n").flatMap((line) => {

@@ -1,13 +1,8 @@
 // The regular expressions of checks. Pure.
+import { parseRegExp } from "@lenj/base";
 
-/** Throws for an invalid pattern, and for the syntax of other dialects that JavaScript would read as plain characters. */
-export function compilePattern(pattern: string): RegExp {
-  const foreign = /\\[AZzhQRK]|\\[pP]\{\w+\}|\[:(alnum|alpha|blank|digit|lower|print|punct|space|upper|xdigit):\]/.exec(
-    pattern.replaceAll("\\\\", ""),
-  );
-  if (foreign) throw new Error(`a JavaScript regular expression has no ${foreign[0]}`);
-  return new RegExp(pattern, "gm");
-}
+/** Throws for an invalid pattern, and for the syntax of other dialects. */
+export const compilePattern = (pattern: string): RegExp => parseRegExp(pattern, "gm");
 
 /** "weak": a pattern that excludes something, such as `^$` or `^(?!.*ERROR)`, holds for one line and not for another. */
 export function matchText(pattern: string, text: string): "yes" | "weak" | "no" {

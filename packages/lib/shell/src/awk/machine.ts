@@ -9,7 +9,7 @@ export const toText = (value: Value): string =>
   `${typeof value === "number" && !Number.isInteger(value) ? Number(value.toPrecision(6)) : (value ?? "")}`;
 export const isNumeric = (value: Value): boolean => value === undefined || /^\s*[-+]?\.?\d[\d.]*(e[-+]?\d+)?\s*$/.test(`${value}`);
 export const isTrue = (value: Value): boolean => (isNumeric(value) ? toNumber(value) !== 0 : value !== "");
-export const toRegExp = (value: Value, flags = ""): RegExp => compileRegExp(toText(value), true, flags);
+export const toRegExp = (value: Value, flags = ""): RegExp => compileRegExp(toText(value), "awk", flags);
 
 export class Machine {
   readonly variables = new Map<string, Value>(Object.entries({ FS: " ", OFS: " ", ORS: "\n", NR: 0 }));

@@ -1,4 +1,5 @@
 // jq's built-in functions. The key of each is its name and its number of arguments.
+import { parseRegExp } from "@lenj/base";
 import { decodeBase64, decodeUTF8, encodeBase64 } from "@lenj/base/bytes";
 import { combine, descend, forEach, identity } from "./filters.js";
 import {
@@ -56,8 +57,14 @@ const row = (value: Value, separator: string, escapeText: (cell: string) => stri
     })
     .join(separator);
 
+/** jq's other flags mean something else in JavaScript. */
+function regExpFlags(flags: string): string {
+  if (/[^gi]/.test(flags)) throw new Error(`${flags} is not a valid modifier string, or this jq does not support it`);
+  return flags;
+}
+
 const replace = (flags: string) => (value: Value, pattern: Value, replacement: Value) =>
-  text(value).replace(new RegExp(text(pattern), flags), () => text(replacement));
+  text(value).replace(parseRegExp(text(pattern), flags), () => text(replacement));
 
 /** They get the input, and then the values of their arguments. */
 const ofValues: Readonly<Record<string, (...values: Value[]) => Value>> = {
@@ -81,8 +88,8 @@ const ofValues: Readonly<Record<string, (...values: Value[]) => Value>> = {
   "ascii_upcase/0": (value) => text(value).replace(/[a-z]/g, (letter) => letter.toUpperCase()),
   "startswith/1": (value, start) => text(value).startsWith(text(start)),
   "endswith/1": (value, end) => text(value).endsWith(text(end)),
-  "test/1": (value, pattern) => new RegExp(text(pattern)).test(text(value)),
-  "test/2": (value, pattern, flags) => new RegExp(text(pattern), text(flags ?? "")).test(text(value)),
+  "test/1": (value, pattern) => parseRegExp(text(pattern)).test(text(value)),
+  "test/2": (value, pattern, flags) => parseRegExp(text(pattern), regExpFlags(text(flags ?? ""))).test(text(value)),
   "sub/2": replace(""),
   "gsub/2": replace("g"),
   "join/1": (value, separator) => row(valuesOf(childrenOf({ value })), text(separator), String),

@@ -155,7 +155,7 @@ async function runTest({ words }: Statement & { type: "test" }, context: Context
     return await spawn(["test", ...args], { ...context, cwd: context.state.cwd, env: {} });
   if (operator === "<" || operator === ">") return Number(!(operator === "<" ? left < right : left > right));
   if (operator !== "=~") return Number(matchesPattern(right, left) === (operator === "!="));
-  return attempt(() => Number(!compileRegExp(right, true, "").test(left))) ?? 2;
+  return attempt(() => Number(!compileRegExp(right, "extended", "").test(left))) ?? 2;
 }
 
 async function runRedirected({ body, redirections }: Statement & { type: "redirected" }, outer: Context): Promise<number> {

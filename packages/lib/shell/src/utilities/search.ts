@@ -20,7 +20,9 @@ export const grep: Command = utility("EFchilnoqrRvwxe:m:A:B:C:", async (invocati
   const isRecursive = options.has("r") || options.has("R");
   const below = (root: string): string[] => walk(invocation, root).flatMap(({ path, isFile }) => (isFile ? [path] : []));
   const paths = given.length > 0 ? given : [isRecursive ? "." : "-"];
-  const sources = patterns.map((text) => (options.has("F") ? escapeRegExp(text) : compileRegExp(text, options.has("E"), "").source));
+  const sources = patterns.map((text) =>
+    options.has("F") ? escapeRegExp(text) : compileRegExp(text, options.has("E") ? "extended" : "basic", "").source,
+  );
   let source = `(?:${sources.join("|")})`;
   if (options.has("w")) source = `(?<!\\w)${source}(?!\\w)`;
   const pattern = new RegExp(options.has("x") ? `^${source}$` : source, options.has("i") ? "gi" : "g");
@@ -83,13 +85,14 @@ const instructionPattern = new RegExp(
 );
 
 function parseInstructions(script: string, isExtended: boolean): Instruction[] {
+  const dialect = isExtended ? "extended" : "basic";
   const rest = script.replace(instructionPattern, "");
   if (rest !== "") throw new Error(`cannot parse "${rest}": only the commands s, p, d, q, a, i and c are supported`);
   const selects = (at: string, { text, number, isLast }: Line): boolean =>
-    at.startsWith("/") ? compileRegExp(at.slice(1, -1), isExtended, "").test(text) : Number(at) === number || (at === "$" && isLast);
+    at.startsWith("/") ? compileRegExp(at.slice(1, -1), dialect, "").test(text) : Number(at) === number || (at === "$" && isLast);
   return [...script.matchAll(instructionPattern)].map((match) => {
     const [, from, to, negation, command, insertion, inserted = "", , search = "", replacement = "", flags = ""] = match;
-    const pattern = compileRegExp(search, isExtended, flags.replace("p", "").toLowerCase());
+    const pattern = compileRegExp(search, dialect, flags.replace("p", "").toLowerCase());
     const substitute = (...groups: (string | undefined)[]): string =>
       replacement.replace(/&|\\(.)/g, (token, name: string = "0") => {
         if (/\d/.test(name)) return groups[Number(name)] ?? "";

@@ -83,21 +83,47 @@ const classes: Readonly<Record<string, string>> = {
   alnum: "0-9A-Za-z",
   alpha: "A-Za-z",
   blank: " \t",
+  cntrl: "\x00-\x1f\x7f",
   digit: "0-9",
+  graph: "!-~",
   lower: "a-z",
+  print: " -~",
+  punct: "!-/:-@[-`{-~",
   space: " \t-\r",
   upper: "A-Z",
+  xdigit: "0-9A-Fa-f",
 };
 
 export const expandClasses = (text: string): string => text.replace(/\[:(\w+):\]/g, (whole, name: string) => classes[name] ?? whole);
 
+/** `awk` is extended, with escapes in brackets. */
+type Dialect = "basic" | "extended" | "awk";
+
+/** Throws for what JavaScript would read differently. */
+function translateBracket(token: string, dialect: Dialect): string {
+  const members = token.slice(1, -1).replace(/^(\^?)\]|\\(.?)/gs, (whole, negation: string | undefined, escaped: string) => {
+    if (negation !== undefined) return `${negation}\\]`;
+    if (/[ntr]/.test(escaped)) return whole;
+    if (dialect !== "awk") return `\\\\${escaped === "\\" ? "" : escaped}`;
+    if (/[a-z]/i.test(escaped)) throw new Error("unsupported escape");
+    return whole;
+  });
+  const expanded = expandClasses(members);
+  if (/\[([:=.]).+\1\]|^:\w+:$/.test(expanded)) throw new Error("unsupported class");
+  return `[${expanded}]`;
+}
+
 /** From POSIX's syntax, with GNU's additions, to JavaScript's. Source: POSIX, chapter 9. */
-function translateRegExp(pattern: string, isExtended: boolean): string {
+function translateRegExp(pattern: string, dialect: Dialect): string {
   const tokens = pattern.match(/\[\^?\]?(?:\[:\w+:\]|[^\]])*\]|\\?./gs) ?? [];
   const translate = (token: string, index: number): string => {
-    if (token.startsWith("[")) return expandClasses(token.replace(/^(\[\^?)\]/, "$1\\]"));
+    if (token.startsWith("[") && token.length > 1) return translateBracket(token, dialect);
+    // Perl's escapes and groups, and GNU's additions that JavaScript lacks.
+    const isForeignEscape = /^\\[a-zA-Z`']$/.test(token) && !/[wWsSbBntrfvx]/.test(token);
+    const isForeignQuantifier = dialect !== "basic" && token === "?" && ["(", "*", "+"].includes(tokens[index - 1] ?? "");
+    if (isForeignEscape || isForeignQuantifier) throw new Error("unsupported syntax");
     if (token === "\\<" || token === "\\>") return token === "\\<" ? "\\b(?=\\w)" : "\\b(?<=\\w)";
-    if (isExtended) return token;
+    if (dialect !== "basic") return token;
     // In a basic expression, a backslash gives these characters their special meaning. Others have it only in some places.
     if (/^\\[(){}|+?]$/.test(token)) return token.slice(1);
     const isFirst = [undefined, "\\(", "\\|"].includes(tokens[index - 1]);
@@ -105,13 +131,17 @@ function translateRegExp(pattern: string, isExtended: boolean): string {
     const isLiteral = { "^": !isFirst, $: !isLast, "*": isFirst || (index === 1 && tokens[0] === "^") }[token] ?? /^[(){}|+?]$/.test(token);
     return isLiteral ? `\\${token}` : token;
   };
-  return tokens.map(translate).join("");
+  // `{,n}` is GNU's `{0,n}`.
+  return tokens
+    .map(translate)
+    .map((token, index, all) => (token === "{" && all[index + 1] === "," ? "{0" : token))
+    .join("");
 }
 
-export function compileRegExp(pattern: string, isExtended: boolean, flags: string): RegExp {
+export function compileRegExp(pattern: string, dialect: Dialect, flags: string): RegExp {
   try {
-    return new RegExp(translateRegExp(pattern, isExtended), flags);
+    return new RegExp(translateRegExp(pattern, dialect), flags);
   } catch {
-    throw new Error(`invalid regular expression: ${pattern}`);
+    throw new Error(`invalid or unsupported regular expression: ${pattern}`);
   }
 }

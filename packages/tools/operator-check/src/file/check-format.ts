@@ -1,6 +1,8 @@
 // The format of check files. Pure: `Sources` reads the files that they name.
+
 import { isJSONObject } from "@lenj/apimachinery";
 import { typedTextOf } from "@lenj/apimachinery/yaml";
+import { parseRegExp } from "@lenj/base";
 import { compileCondition } from "@lenj/experiments/conditions";
 import { labelSelector, namespaceName } from "@lenj/experiments/file/common-fields";
 import {
@@ -70,7 +72,7 @@ const exec = shape(
   {
     title: "Scripted exec",
     fields: {
-      match: parsable(RegExp).optional("A regular expression on the command. Default: every command."),
+      match: parsable(parseRegExp).optional("A JavaScript regular expression on the command. Default: every command."),
       stdout: scalar.optional("What it prints."),
       stderr: scalar.optional("What it prints as an error."),
       exitCode: exitCode.or(0, "How it ends."),

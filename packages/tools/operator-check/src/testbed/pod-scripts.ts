@@ -1,5 +1,7 @@
 // What fake pods do, from the `pods` of a check file. For each setting, the first script that selects the pod and has it wins. Pure.
+
 import { parseLabelSelector } from "@lenj/apimachinery";
+import { parseRegExp } from "@lenj/base";
 import type { ClusterOptions, corev1 } from "@lenj/cluster";
 import { defined } from "@lenj/lab";
 import type { PodScript } from "../check.js";
@@ -19,6 +21,6 @@ export function scriptPods(scripts: readonly PodScript[]): Pick<ClusterOptions, 
     exec: (pod, command) =>
       scriptsOf(pod)
         .flatMap(({ exec }) => exec)
-        .find(({ match }) => new RegExp(match).test(command.join(" "))) ?? {},
+        .find(({ match }) => parseRegExp(match).test(command.join(" "))) ?? {},
   };
 }
