@@ -6,7 +6,7 @@ import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
-import { closerOf, defined } from "@lenj/base";
+import { closerOf, closingOnTimeout, defined, serverTimeouts } from "@lenj/base";
 import type { TLSMaterial } from "@lenj/component-base";
 import { Gate, sendText } from "@lenj/kubelet";
 import { refuseUpgrade } from "@lenj/streaming";
@@ -61,13 +61,14 @@ export async function serveFakeNodes(
   }
 
   const server = createServer({
+    ...serverTimeouts,
     ...defined({ cert, key, ca }),
     requestCert: true,
     // Callers with a bearer token have no certificate.
     rejectUnauthorized: false,
     ALPNProtocols: ["http/1.1"],
   });
-  server.on("request", (request, response) => {
+  closingOnTimeout(server).on("request", (request, response) => {
     respond(request, response).catch((error: Error) => sendText(response, 500, `${error.message}\n`));
   });
   server.on("upgrade", (request, socket) => {

@@ -3,8 +3,8 @@
 import { once } from "node:events";
 import { createServer as createHTTPServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { createServer as createHTTPSServer } from "node:https";
-import type { AddressInfo, Server } from "node:net";
-import { closerOf } from "@lenj/base";
+import type { AddressInfo } from "node:net";
+import { closerOf, closingOnTimeout, serverTimeouts } from "@lenj/base";
 import { type JournalReader, journalPath } from "@lenj/base/journal";
 import type { Registry } from "prom-client";
 import type { HealthChecks, HealthEndpoint } from "../health-checks.js";
@@ -75,11 +75,11 @@ export async function serveHealth(options: HealthServerOptions): Promise<HealthS
       () => response.destroy(),
     );
   };
-  const server: Server =
+  const server =
     options.tls === undefined
-      ? createHTTPServer(onRequest)
-      : createHTTPSServer({ cert: options.tls.cert, key: options.tls.key }, onRequest);
-  const close = closerOf(server);
+      ? createHTTPServer(serverTimeouts, onRequest)
+      : createHTTPSServer({ ...serverTimeouts, cert: options.tls.cert, key: options.tls.key }, onRequest);
+  const close = closerOf(closingOnTimeout(server));
   await once(server.listen(options.port, options.address), "listening");
   return {
     port: (server.address() as AddressInfo).port,

@@ -1,8 +1,10 @@
 // The validating admission webhook: it refuses invalid resources, and faults that this lab cannot inject.
+
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import { createServer, type Server } from "node:https";
 import { json } from "node:stream/consumers";
+import { serverTimeouts } from "@lenj/base";
 import type { FaultInjector } from "../chaos-controller.js";
 import { sampleFaults } from "../core/experiment.js";
 import { formatProblem } from "../core/fields.js";
@@ -33,7 +35,7 @@ export async function serveWebhook({ address, port, cert, key }: WebhookOptions,
     const response = { uid: request.uid, allowed: message === undefined, ...(message && { status: { code: 400, message } }) };
     return JSON.stringify({ apiVersion: "admission.k8s.io/v1", kind: "AdmissionReview", response });
   };
-  const server = createServer({ cert, key, keepAliveTimeout: 0 }, (incoming, outgoing) => {
+  const server = createServer({ ...serverTimeouts, cert, key, keepAliveTimeout: 0 }, (incoming, outgoing) => {
     review(incoming).then(
       (body) => outgoing.writeHead(200, { "content-type": "application/json" }).end(body),
       (error: Error) => outgoing.writeHead(400).end(error.message),

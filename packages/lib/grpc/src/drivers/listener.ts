@@ -10,7 +10,7 @@
 import { createServer as createHttpServer, type Server as HttpServer, type RequestListener } from "node:http";
 import { createServer as createNetServer, type Server, type Socket } from "node:net";
 import type { DetailedPeerCertificate, SecureContextOptions, SecureVersion, Server as TLSServer, TLSSocket } from "node:tls";
-import { defined } from "@lenj/base";
+import { closingOnTimeout, defined, serverTimeouts, startTimeouts } from "@lenj/base";
 import type { RpcDriver, RpcPeer } from "../port.js";
 import { BurstTLSServer } from "./tls-server.js";
 
@@ -61,7 +61,10 @@ export class Listener {
 
   private constructor(readonly options: ListenerOptions) {
     const { tls } = options;
-    this.#http1 = options.onHttp1 === undefined ? undefined : createHttpServer({ keepAliveTimeout: idlePageTimeoutMs }, options.onHttp1);
+    this.#http1 =
+      options.onHttp1 === undefined
+        ? undefined
+        : closingOnTimeout(createHttpServer({ ...serverTimeouts, keepAliveTimeout: idlePageTimeoutMs }, options.onHttp1));
     if (tls === undefined) {
       this.#server = createNetServer({ noDelay: true }, (socket) => this.#onPlain(socket));
     } else {
@@ -74,8 +77,6 @@ export class Listener {
       server.on("connection", (socket: Socket) => socket.setNoDelay(true));
       server.prependListener("connection", () => options.beforeHandshake?.());
       server.on("secureConnection", (socket) => this.#onSecure(socket));
-      // A client that gives up during the handshake is no event of ours.
-      server.on("tlsClientError", () => {});
       this.#server = server;
     }
   }
@@ -88,6 +89,7 @@ export class Listener {
       server.once("error", (error) => reject(new Error(`listen tcp ${options.host}:${options.port}: ${error.message}`, { cause: error })));
       server.listen(options.port, options.host, () => resolve());
     });
+    if (listener.#http1 !== undefined) startTimeouts(listener.#http1);
     return listener;
   }
 
@@ -110,7 +112,7 @@ export class Listener {
   close(): Promise<void> {
     return (this.#closing ??= new Promise((resolve) => {
       this.#server.close(() => resolve());
-      this.#http1?.closeAllConnections();
+      this.#http1?.close();
       for (const socket of this.#sockets) socket.destroy();
     }));
   }

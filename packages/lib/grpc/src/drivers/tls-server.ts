@@ -2,6 +2,7 @@
 import { constants } from "node:crypto";
 import type { Socket } from "node:net";
 import { type SecureContextOptions, Server, type TlsOptions } from "node:tls";
+import { serverTimeouts } from "@lenj/base";
 import { afterAccepting, onAccepted } from "./accept-first.js";
 
 /** A handshake takes 1 to 2 ms. So they get about half of a busy loop's time, and the turns of a quiet one stay short. */
@@ -11,7 +12,9 @@ export class BurstTLSServer extends Server {
   readonly #waiting: Socket[] = [];
 
   constructor(options: TlsOptions) {
-    super(options);
+    super({ handshakeTimeout: serverTimeouts.handshakeTimeout, ...options });
+    // Node.js only reports a handshake that timed out.
+    this.on("tlsClientError", (_error, socket) => socket.destroy());
     const [beginHandshake] = this.listeners("connection") as [(socket: Socket) => void];
     let sinceMs = 0;
     const turn = (): void => {

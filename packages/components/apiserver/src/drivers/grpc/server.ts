@@ -65,8 +65,6 @@ export class GrpcServer {
     });
     this.#closeSockets = closerOf(this.#server);
     this.#server.on("connection", (socket: Socket) => socket.setNoDelay(true));
-    // A client that breaks off its handshake is its own affair.
-    this.#server.on("tlsClientError", (_error, socket) => socket.destroy());
     this.#server.on("secureConnection", (socket) => this.#driver.accept(socket, peerOf(socket)));
   }
 

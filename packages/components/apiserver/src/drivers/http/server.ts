@@ -7,7 +7,7 @@ import { createServer as createHTTP1Server, type Server as HTTP1Server, type Inc
 import type { AddressInfo, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { Server as TLSServer, TLSSocket } from "node:tls";
-import { closerOf, type Logger, silentLogger } from "@lenj/base";
+import { closerOf, closingOnTimeout, type Logger, serverTimeouts, silentLogger, startTimeouts } from "@lenj/base";
 import { BurstTLSServer, createWebDriver, type WebDriver } from "@lenj/grpc";
 import { chosenGrpcDriver } from "@lenj/grpc/driver-choice";
 import type { Exchange } from "../../rest/exchange.js";
@@ -50,13 +50,16 @@ export class HTTPServer {
       chosenGrpcDriver() === "grpc-js"
         ? new NodeHTTP2Server(concurrentStreamsMax, onRequest)
         : createWebDriver({ logger, concurrentStreamsMax });
-    this.#http1 = createHTTP1Server({ keepAliveTimeout: idleMsMax, maxHeaderSize: headerBytesMax }, (request, response) => {
-      const exchange = new HTTPExchange(request, response);
-      // Clients of HTTP/2 are told by GOAWAY.
-      if (this.#isStopping) response.setHeader("connection", "close");
-      onRequest(exchange).catch(() => exchange.abort());
-    });
-    this.#http1.on("upgrade", onUpgrade);
+    this.#http1 = createHTTP1Server(
+      { ...serverTimeouts, keepAliveTimeout: idleMsMax, maxHeaderSize: headerBytesMax },
+      (request, response) => {
+        const exchange = new HTTPExchange(request, response);
+        // Clients of HTTP/2 are told by GOAWAY.
+        if (this.#isStopping) response.setHeader("connection", "close");
+        onRequest(exchange).catch(() => exchange.abort());
+      },
+    );
+    closingOnTimeout(this.#http1).on("upgrade", onUpgrade);
     this.#http1.setTimeout(0);
     this.#server = new BurstTLSServer({
       cert: tls.cert,
@@ -67,8 +70,6 @@ export class HTTPServer {
     });
     this.#closeSockets = closerOf(this.#server);
     this.#server.on("connection", (socket: Socket) => socket.setNoDelay(true).setKeepAlive(true, keepAliveMs));
-    // A client that breaks off its handshake is its own affair.
-    this.#server.on("tlsClientError", (_error, socket) => socket.destroy());
     this.#server.on("secureConnection", (socket) => this.#onConnection(socket, onRequest));
   }
 
@@ -77,6 +78,7 @@ export class HTTPServer {
     const http = new HTTPServer(options);
     const server = http.#server;
     await once(server.listen(options.port, options.address), "listening");
+    startTimeouts(http.#http1);
     return http;
   }
 
@@ -93,7 +95,7 @@ export class HTTPServer {
   stopAccepting(): void {
     this.#isStopping = true;
     this.#server.close();
-    this.#http1.closeIdleConnections();
+    this.#http1.close();
     void this.#http2.drain();
   }
 

@@ -11,7 +11,7 @@ import type { AddressInfo } from "node:net";
 import type { Duplex } from "node:stream";
 import { queryBoolean } from "@lenj/apimachinery";
 import type { Logger } from "@lenj/base";
-import { closerOf } from "@lenj/base";
+import { closerOf, closingOnTimeout, serverTimeouts } from "@lenj/base";
 import { answerHealth, type HealthChecks, requestURL } from "@lenj/component-base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { refuseUpgrade, type Upgrade } from "@lenj/streaming";
@@ -66,6 +66,7 @@ export class KubeletServer {
     this.#upgrades = new Upgrades(ports.logger);
     this.#server = createServer(
       {
+        ...serverTimeouts,
         cert,
         key,
         ...(ca !== undefined && { ca }),
@@ -82,7 +83,7 @@ export class KubeletServer {
         });
       },
     );
-    this.close = closerOf(this.#server);
+    this.close = closerOf(closingOnTimeout(this.#server));
     this.#server.on("upgrade", (request: IncomingMessage, socket: Duplex, head: Buffer) => {
       socket.on("error", () => socket.destroy());
       this.#switch({ request, socket, head }).catch((error: unknown) => {
