@@ -89,6 +89,25 @@ for (const kind of kinds) {
       expect(cbor.code).toBe(415);
     });
 
+    it("stores an object without its managed fields if only that fits, except for an apply", async () => {
+      const data = Object.fromEntries(Array.from({ length: 4_000 }, (_, n) => [String(n).padEnd(250, "k"), ""]));
+      const body = (name: string): string => JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata: { name }, data });
+      const send = async (method: string, path: string, type: string, name: string): Promise<unknown[]> => {
+        const headers = { "content-type": `application/${type}` };
+        const response = await cluster.fetch(`/api/v1/namespaces/kube-public/configmaps${path}`, { method, headers, body: body(name) });
+        return [response.code, response.body.includes("managedFields")];
+      };
+      expect(await send("POST", "", "json", "wide")).toEqual([201, false]);
+      const small = {
+        method: "POST",
+        headers: { "content-type": "application/json" },
+        body: '{"metadata":{"name":"grown"},"data":{"a":"b"}}',
+      };
+      await cluster.fetch("/api/v1/namespaces/kube-public/configmaps", small);
+      expect(await send("PUT", "/grown", "json", "grown")).toEqual([200, false]);
+      expect(await send("PATCH", "/applied?fieldManager=m", "apply-patch+yaml", "applied")).toEqual([500, false]);
+    });
+
     it("answers discovery with an entity tag", async () => {
       const accept = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json";
       const first = await cluster.fetch("/apis", { headers: { accept } });

@@ -3,19 +3,25 @@
 /** Unread items at which the producer is asked to pause, and at which it may go on. */
 const pauseAbove = 1_024;
 const resumeBelow = 256;
+/** An item counts once more for each of these bytes, so the producer pauses at 16 MiB at the latest. */
+const bytesPerItem = 16 * 1024;
 
 export class EventQueue<T> {
   #items: T[] = [];
   #head = 0;
+  #weight = 0;
   #waiting: { resolve: (result: IteratorResult<T, undefined>) => void; reject: (reason: unknown) => void } | undefined;
   #end: { readonly reason: unknown } | undefined;
 
   /** `onDrained` is called when a queue that was full has been read down. */
-  constructor(private readonly onDrained: () => void) {}
+  constructor(
+    private readonly onDrained: () => void,
+    private readonly bytesOf: (item: T) => number,
+  ) {}
   #wasFull = false;
 
   get isFull(): boolean {
-    return this.#items.length - this.#head >= pauseAbove;
+    return this.#weight >= pauseAbove;
   }
 
   push(item: T): void {
@@ -27,6 +33,7 @@ export class EventQueue<T> {
       return;
     }
     this.#items.push(item);
+    this.#weight += this.#weightOf(item);
     if (this.isFull) this.#wasFull = true;
   }
 
@@ -43,11 +50,12 @@ export class EventQueue<T> {
       const value = this.#items[this.#head] as T;
       this.#items[this.#head] = undefined as T;
       this.#head += 1;
+      this.#weight -= this.#weightOf(value);
       if (this.#head === this.#items.length || this.#head > pauseAbove) {
         this.#items = this.#items.slice(this.#head);
         this.#head = 0;
       }
-      if (this.#wasFull && this.#items.length - this.#head < resumeBelow) {
+      if (this.#wasFull && this.#weight < resumeBelow) {
         this.#wasFull = false;
         this.onDrained();
       }
@@ -57,5 +65,9 @@ export class EventQueue<T> {
     return new Promise((resolve, reject) => {
       this.#waiting = { resolve, reject };
     });
+  }
+
+  #weightOf(item: T): number {
+    return 1 + Math.floor(this.bytesOf(item) / bytesPerItem);
   }
 }

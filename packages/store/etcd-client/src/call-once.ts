@@ -1,16 +1,23 @@
 import { CallError, type RpcStatus, type UnaryCaller } from "@lenj/grpc";
 import { type Method, status } from "./channel.js";
 import { EtcdError, etcdErrorFromStatus } from "./errors.js";
+import type { CallOptions } from "./etcd-client.js";
 
 /** One attempt at one member. Rejects with EtcdError, or with the signal's reason. */
 export async function callOnce<Request, Response>(
   client: UnaryCaller,
   method: Method<Request, Response>,
   request: Request,
-  options: { readonly signal?: AbortSignal | undefined; readonly timeoutMs: number },
+  options: Pick<CallOptions, "page" | "sendBytesMax"> & { readonly signal?: AbortSignal | undefined; readonly timeoutMs: number },
 ): Promise<Response> {
+  const { page, sendBytesMax = Number.POSITIVE_INFINITY } = options;
+  const message = method.requestSerialize(request);
+  // The message is grpc-go's.
+  if (message.length > sendBytesMax)
+    throw etcdErrorFromStatus(status.RESOURCE_EXHAUSTED, `trying to send message larger than max (${message.length} vs. ${sendBytesMax})`);
+  const sent = page === undefined ? options : { ...options, headers: [["lenj-page", `${page.keysMax},${page.bytesMax}`] as const] };
   try {
-    return method.responseDeserialize(await client.call(method.path, method.requestSerialize(request), options));
+    return method.responseDeserialize(await client.call(method.path, message, sent));
   } catch (error) {
     if (options.signal?.aborted === true) throw options.signal.reason as Error;
     throw error instanceof CallError ? etcdErrorFromCall(error) : error;

@@ -4,7 +4,7 @@
 // R2. A write is repeated only when it surely was not proposed.
 // R3. What a server answered on purpose (any other code) is final.
 // R4. A read whose member fell silent is asked of the next one too, and the first answer counts: it may only have been busy.
-//     That answer ends the repetitions. Otherwise a large read would silence one member after another, until its deadline.
+//     There is one such extra copy at a time: if its member falls silent too, it is cancelled before the next one is sent.
 // Source: clientv3's retry interceptor (retryPolicy repeatable / nonRepeatable).
 import { type Clock, delay } from "@lenj/base";
 import { callOnce } from "./call-once.js";
@@ -24,7 +24,7 @@ export interface RetryContext {
 }
 
 /** `endpoint` pins the call to one member. */
-type UnaryOptions = CallOptions & { readonly kind: "read" | "write"; readonly endpoint?: string };
+type UnaryOptions = CallOptions & { readonly kind: "read" | "write"; readonly endpoint?: string; readonly isExtra?: boolean };
 
 /** Calls until it succeeds, fails for good, or the deadline passes. */
 export async function callUnary<Request, Response>(
@@ -34,7 +34,8 @@ export async function callUnary<Request, Response>(
   options: UnaryOptions,
 ): Promise<Response> {
   const { pool, clock } = context;
-  const deadlineMs = clock.monotonicMs() + (options.timeoutMs ?? context.defaultTimeoutMs);
+  const linkMs = options.failsWhenSilent === true ? pool.roundTripMs : 0;
+  const deadlineMs = clock.monotonicMs() + (options.timeoutMs ?? context.defaultTimeoutMs) + linkMs;
   for (let attempt = 0; ; attempt += 1) {
     options.signal?.throwIfAborted();
     const endpoint = options.endpoint === undefined ? pool.preferred() : pool.byURL(options.endpoint);
@@ -64,7 +65,8 @@ async function callOrMoveOn<Request, Response>(
   options: UnaryOptions & { readonly timeoutMs: number },
 ): Promise<Response> {
   const startedMs = context.clock.monotonicMs();
-  const first = callOnce(endpoint.calls, method, request, options);
+  const extra = options.isExtra === true ? cancellable(options.signal) : undefined;
+  const first = callOnce(endpoint.calls, method, request, extra === undefined ? options : { ...options, signal: extra.signal });
   const isLost = await new Promise<boolean>((resolve) => {
     const onLost = (): void => resolve(true);
     endpoint.wait(onLost);
@@ -77,18 +79,24 @@ async function callOrMoveOn<Request, Response>(
       onEnd();
     }, onEnd);
   });
-  if (isLost && options.failsWhenSilent === true) {
-    first.catch(() => {}); // Nobody asks any more.
+  if (isLost && (options.failsWhenSilent === true || extra !== undefined)) {
+    const ended = first.catch(() => {}); // Nobody asks any more.
+    extra?.cancel();
+    if (extra !== undefined) await ended;
     throw new EtcdError("UNAVAILABLE", `etcdclient: ${endpoint.url} is not responding`);
   }
   if (!isLost || options.kind === "write") return await first;
   const timeoutMs = options.timeoutMs - (context.clock.monotonicMs() - startedMs);
-  const answered = new AbortController();
-  const signal = options.signal === undefined ? answered.signal : AbortSignal.any([options.signal, answered.signal]);
-  const second = callUnary(context, method, request, { ...options, timeoutMs, signal });
+  const { signal, cancel } = cancellable(options.signal);
+  const second = callUnary(context, method, request, { ...options, timeoutMs, signal, isExtra: true });
   try {
     return await Promise.any([first, second]).catch(() => second);
   } finally {
-    answered.abort();
+    cancel();
   }
+}
+
+function cancellable(outer: AbortSignal | undefined): { signal: AbortSignal; cancel: () => void } {
+  const own = new AbortController();
+  return { signal: outer === undefined ? own.signal : AbortSignal.any([outer, own.signal]), cancel: () => own.abort() };
 }

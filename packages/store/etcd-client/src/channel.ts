@@ -2,7 +2,10 @@
 import type { RpcStatus, UnaryCaller } from "@lenj/grpc";
 
 /** The gRPC status codes that the client decides by. */
-export const status = { CANCELLED: 1, DEADLINE_EXCEEDED: 4, INTERNAL: 13, UNAVAILABLE: 14 } as const;
+export const status = { CANCELLED: 1, DEADLINE_EXCEEDED: 4, RESOURCE_EXHAUSTED: 8, INTERNAL: 13, UNAVAILABLE: 14 } as const;
+
+/** Time allowed for TCP, TLS and HTTP/2, which take three round trips. A silent member is given up earlier, by endpoint.ts. */
+export const connectTimeoutMs = 10_000;
 
 /** What is needed of a generated method definition. */
 export interface Method<Request, Response> {

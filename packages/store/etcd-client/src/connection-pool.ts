@@ -4,12 +4,15 @@
 // Not:   whether one still answers (endpoint.ts), retries (call-retry.ts), streams (watch-stream.ts).
 // P1. All calls prefer the same endpoint until someone reports that it failed.
 // P2. A report about an endpoint that is no longer preferred changes nothing (many calls fail at once when a server dies).
+// P3. While one endpoint's probe is late, all others are probed. The first to respond replaces it.
 
-import type { Clock } from "@lenj/base";
+import { type Clock, pause } from "@lenj/base";
 import type { Dialer } from "./channel.js";
 import { Endpoint, type EndpointParts } from "./endpoint.js";
 import { EtcdError } from "./errors.js";
 import type { EtcdClientOptions } from "./etcd-client.js";
+
+const probeRetryMs = 200;
 
 interface Place {
   readonly url: string;
@@ -33,14 +36,23 @@ export class ConnectionPool {
     this.#endpoints = options.endpoints.map((url) => ({ url, current: undefined }));
     this.#parts = {
       clock,
-      patience: { givenUp: 0, roundTripMs: 0 },
+      patience: { roundTripMs: 0 },
       isOnly: options.endpoints.length === 1,
+      onLate: (endpoint, signal) => {
+        for (const [position, { current }] of this.#endpoints.entries())
+          if (current !== endpoint) void this.#probeSuccessor(position, endpoint, signal);
+      },
       onLost: (endpoint) => this.#replace(endpoint),
     };
   }
 
   get size(): number {
     return this.#endpoints.length;
+  }
+
+  /** The latest estimate for a request that needs a quorum. */
+  get roundTripMs(): number {
+    return this.#parts.patience.roundTripMs;
   }
 
   /** The endpoint that calls should use now. */
@@ -69,6 +81,21 @@ export class ConnectionPool {
     }
     for (const endpoint of this.#retired) endpoint.close();
     this.#retired.clear();
+  }
+
+  /** P3. */
+  async #probeSuccessor(position: number, late: Endpoint, signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      const candidate = this.#dial(position);
+      const outcome = await candidate.probe(signal);
+      if (signal.aborted) return;
+      if (outcome === "responded") {
+        if (this.#endpoints[this.#preferred]?.current === late) this.#preferred = position;
+        return late.giveUp();
+      }
+      if (outcome === "silent") candidate.giveUp();
+      await pause(this.#parts.clock, probeRetryMs, signal);
+    }
   }
 
   /** What leads nowhere now may be slow to notice when it does again: the next call there dials anew. */

@@ -6,28 +6,26 @@
 // E1. It is asked only while somebody waits and nothing has come for `silenceMs`.
 // E2. The question is a read that needs a quorum. HTTP/2 pings do not tell: a member without a quorum answers them, and etcd ends connections
 //     that ping more often than every five seconds.
-// E3. One that is given up may only be busy: each time without an answer in between it gets twice the time, lest all members be given up in turn.
-//     A late answer of one that was given up does not count: its successor still needs the time to connect.
-// E4. After a slow answer, the next question gets twice that time, until some call is answered faster. Behind a slow link, E3 alone would give up
-//     a member after each answer.
+// E3. A late response alone proves nothing: the link may be slow, or the connection still opening. The other members are then probed too,
+//     and this one is given up only if one of them responds first, or if its probe fails.
+// E4. After a slow response, the next probe gets twice that time, until some call is answered faster.
 
 import type { Clock, Timer } from "@lenj/base";
 import { copyBytes } from "@lenj/base/bytes";
 import type { UnaryCaller } from "@lenj/grpc";
 import { etcdserverpb } from "@lenj/proto/etcd";
 import { callOnce } from "./call-once.js";
-import type { Streams } from "./channel.js";
+import { connectTimeoutMs, type Streams } from "./channel.js";
 import { isEtcdError } from "./errors.js";
 
 const silenceMs = 500;
-const answerMs = 700;
-const answerMsMax = 10_000;
+/** When a probe is late, and when it has failed. */
+const lateMs = 700;
+const probeMsMax = 10_000;
 const question = etcdserverpb.RangeRequest.fromPartial({ key: copyBytes([0]), countOnly: true });
 
 /** How patient a client is with its members; shared by all of them. */
 export interface Patience {
-  /** Members given up since the last answer of any. */
-  givenUp: number;
   /** How long the last answer to the question took, or the fastest call since then. */
   roundTripMs: number;
 }
@@ -37,6 +35,8 @@ export interface EndpointParts {
   readonly patience: Patience;
   /** There is no other to ask instead. */
   readonly isOnly: boolean;
+  /** Its probe is late. `signal` aborts when the probe has ended. */
+  readonly onLate: (endpoint: Endpoint, signal: AbortSignal) => void;
   /** It does not answer. Called before those who wait hear of it, so that they find another. */
   readonly onLost: (endpoint: Endpoint) => void;
 }
@@ -45,6 +45,8 @@ export class Endpoint {
   readonly #waiting = new Set<() => void>();
   #quietSinceMs = 0;
   #timer: Timer | undefined;
+  #probing: AbortController | undefined;
+  #hasResponded = false;
   #isClosed = false;
 
   constructor(
@@ -72,8 +74,31 @@ export class Endpoint {
     const { clock, patience } = this.parts;
     if (this.#isClosed) return;
     this.#quietSinceMs = clock.monotonicMs();
-    patience.givenUp = 0;
+    this.#hasResponded = true;
     patience.roundTripMs = Math.min(patience.roundTripMs, tookMs);
+  }
+
+  /** Whether the member responds and has a quorum. */
+  async probe(signal: AbortSignal): Promise<"responded" | "unavailable" | "silent"> {
+    const timeoutMs = probeMsMax + (this.#hasResponded ? 0 : connectTimeoutMs);
+    try {
+      await callOnce(this.calls, etcdserverpb.KVService.range, question, { timeoutMs, signal });
+    } catch (error) {
+      if (signal.aborted || isEtcdError(error, "UNAVAILABLE")) return "unavailable";
+      if (isEtcdError(error, "TIMEOUT")) return "silent";
+      // Whatever else it says, it is there and has a leader.
+    }
+    this.onHeard();
+    return "responded";
+  }
+
+  /** Replaces the connection, and tells those who wait for it. */
+  giveUp(): void {
+    if (this.#isClosed) return;
+    this.parts.onLost(this);
+    const waiting = [...this.#waiting];
+    this.#waiting.clear();
+    for (const onLost of waiting) onLost();
   }
 
   /** Ends what is under way. */
@@ -91,6 +116,7 @@ export class Endpoint {
   #stop(): void {
     this.#isClosed = true;
     this.#timer?.cancel();
+    this.#probing?.abort();
     this.streams.close();
   }
 
@@ -111,30 +137,17 @@ export class Endpoint {
   async #ask(): Promise<void> {
     const { clock, patience } = this.parts;
     const askedMs = clock.monotonicMs();
-    const timeoutMs = Math.min(answerMsMax, Math.max(2 * patience.roundTripMs, answerMs * 2 ** patience.givenUp));
-    // Holds the place of the timer: nobody else asks meanwhile.
-    this.#timer = { cancel: () => {} };
-    try {
-      await callOnce(this.calls, etcdserverpb.KVService.range, question, { timeoutMs });
-    } catch (error) {
-      // Whatever else it says, it is there and has a leader.
-      if (isEtcdError(error, "UNAVAILABLE") || isEtcdError(error, "TIMEOUT")) {
-        this.#giveUp();
-        return;
-      }
-    }
+    const probing = new AbortController();
+    this.#probing = probing;
+    // It stays in #timer until the probe has ended, so that no second probe starts.
+    const late = clock.after(Math.max(lateMs, 2 * patience.roundTripMs), () => this.parts.onLate(this, probing.signal));
+    this.#timer = late;
+    const outcome = await this.probe(probing.signal);
+    late.cancel();
+    probing.abort();
+    if (outcome !== "responded") return this.giveUp();
     patience.roundTripMs = clock.monotonicMs() - askedMs;
-    this.onHeard();
     this.#timer = undefined;
     this.#look();
-  }
-
-  #giveUp(): void {
-    if (this.#isClosed) return;
-    this.parts.patience.givenUp += 1;
-    this.parts.onLost(this);
-    const waiting = [...this.#waiting];
-    this.#waiting.clear();
-    for (const onLost of waiting) onLost();
   }
 }

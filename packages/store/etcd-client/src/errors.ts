@@ -6,6 +6,8 @@
  * - TIMEOUT: the deadline passed. A write may or may not have happened.
  * - CLOSED: this client, or the watch, was closed by its owner.
  * - CANCELED: the server cancelled a watch for another reason (`message` says which).
+ * - REQUEST_TOO_LARGE: the store does not propose a request of this size.
+ * - RESOURCE_EXHAUSTED: the transport does not carry a message of this size.
  * - LEASE_NOT_FOUND, NO_SPACE, TOO_MANY_REQUESTS, PERMISSION_DENIED, UNAUTHENTICATED, INVALID_ARGUMENT, NOT_FOUND,
  *   FAILED_PRECONDITION, UNIMPLEMENTED: as etcd answered.
  * - UNKNOWN: anything else.
@@ -20,6 +22,8 @@ export type EtcdErrorCode =
   | "LEASE_NOT_FOUND"
   | "NO_SPACE"
   | "TOO_MANY_REQUESTS"
+  | "REQUEST_TOO_LARGE"
+  | "RESOURCE_EXHAUSTED"
   | "PERMISSION_DENIED"
   | "UNAUTHENTICATED"
   | "INVALID_ARGUMENT"
@@ -67,6 +71,7 @@ const byMessage: ReadonlyMap<string, EtcdErrorCode> = new Map([
   ["etcdserver: requested lease not found", "LEASE_NOT_FOUND"],
   ["etcdserver: mvcc: database space exceeded", "NO_SPACE"],
   ["etcdserver: too many requests", "TOO_MANY_REQUESTS"],
+  ["etcdserver: request is too large", "REQUEST_TOO_LARGE"],
 ]);
 
 const byStatus: Readonly<Record<number, EtcdErrorCode>> = {
@@ -75,11 +80,35 @@ const byStatus: Readonly<Record<number, EtcdErrorCode>> = {
   4: "TIMEOUT",
   5: "NOT_FOUND",
   7: "PERMISSION_DENIED",
+  8: "RESOURCE_EXHAUSTED",
   9: "FAILED_PRECONDITION",
   12: "UNIMPLEMENTED",
   14: "UNAVAILABLE",
   16: "UNAUTHENTICATED",
 };
+
+/** The statuses with which a request is refused without being applied, by grpc-go's names. After any other, a write's outcome is unknown. */
+const rejections: Readonly<Record<number, string>> = {
+  3: "InvalidArgument",
+  5: "NotFound",
+  6: "AlreadyExists",
+  7: "PermissionDenied",
+  8: "ResourceExhausted",
+  9: "FailedPrecondition",
+  10: "Aborted",
+  11: "OutOfRange",
+  12: "Unimplemented",
+  15: "DataLoss",
+  16: "Unauthenticated",
+};
+
+/** Whether the store or the transport definitely refused the request. */
+export const isRejection = ({ grpcStatus = 0 }: EtcdError): boolean => grpcStatus in rejections;
+
+/** A rejection as etcd's Go client prints it: etcd's own errors bare, and others with their status. */
+export function formatRejection({ grpcStatus = 0, message }: EtcdError): string {
+  return message.startsWith("etcdserver: ") ? message : `rpc error: code = ${rejections[grpcStatus]} desc = ${message}`;
+}
 
 /** Translates a gRPC failure. `details` is the bare status message of the server. */
 export function etcdErrorFromStatus(grpcStatus: number, details: string, cause?: unknown): EtcdError {

@@ -39,9 +39,16 @@ export interface CallOptions {
   readonly timeoutMs?: number;
   /**
    * Of a write whose member falls silent: it fails at once with UNAVAILABLE, where others wait until their deadline for a word on what came of
-   * them. For writes that can do no harm when they are sent again.
+   * them. For writes that can do no harm when they are sent again. The link's round trip time is added to their `timeoutMs`.
    */
   readonly failsWhenSilent?: boolean;
+  /** A larger request fails with RESOURCE_EXHAUSTED without being sent. Default: no limit. */
+  readonly sendBytesMax?: number;
+  /**
+   * Of a range in key order: Lenj's store ignores its `limit`, and ends the response at `keysMax` keys or with the value that reaches `bytesMax`.
+   * etcd has no such limit, and obeys `limit`.
+   */
+  readonly page?: { readonly keysMax: number; readonly bytesMax: number };
 }
 
 export interface WatchOptions {

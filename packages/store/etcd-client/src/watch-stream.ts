@@ -39,6 +39,9 @@ interface Watch {
   closed: boolean;
 }
 
+const bytesOf = ({ events }: WatchMessage): number =>
+  events.reduce((sum, { kv, prevKv }) => sum + (kv?.value.length ?? 0) + (prevKv?.value.length ?? 0), 0);
+
 export class WatchStream {
   readonly #watches = new Set<Watch>();
   readonly #byID = new Map<number, Watch>();
@@ -59,7 +62,7 @@ export class WatchStream {
     if (this.#closed) throw new EtcdError("CLOSED", "etcd client is closed");
     const watch: Watch = {
       options,
-      queue: new EventQueue(() => this.#maybeResumeReading()),
+      queue: new EventQueue(() => this.#maybeResumeReading(), bytesOf),
       nextRevision: options.startRevision ?? 0,
       deliveredOfNext: 0,
       toDrop: 0,
@@ -227,7 +230,7 @@ export class WatchStream {
     }
     const lastRevision = response.events.at(-1)?.kv?.modRevision ?? revision;
     if (response.fragment) {
-      const ofLast = response.events.filter((event) => event.kv?.modRevision === lastRevision).length;
+      const ofLast = events.filter((event) => event.kv?.modRevision === lastRevision).length;
       watch.deliveredOfNext = (lastRevision === watch.nextRevision ? watch.deliveredOfNext : 0) + ofLast;
       watch.nextRevision = lastRevision;
     } else {

@@ -38,10 +38,12 @@ export interface RangeOptions {
   readonly revision: number;
   /** Most values to return; 0 for all. Counting goes on past it. */
   readonly limit: number;
+  /** The value that reaches this total is the last one. Default: no limit. */
+  readonly bytesMax?: number;
   readonly countOnly: boolean;
 }
 
-export interface PageOptions {
+export interface PageOptions extends Pick<RangeOptions, "bytesMax"> {
   /** Revision to read at. */
   readonly revision: number;
   /** Most values to return; at least 1. */
@@ -180,8 +182,16 @@ export class KeySpace {
     const revision = options.revision <= 0 ? Number.MAX_SAFE_INTEGER : options.revision;
     const limit = options.countOnly ? 0 : options.limit <= 0 ? Number.MAX_SAFE_INTEGER : options.limit;
     const values: EncodedKeyValue[] = [];
-    if (limit > 0) this.index.visit(range, revision, (entry, position) => values.push(this.valueAt(entry, position)) < limit);
-    return { values, count: values.length < limit ? values.length : this.index.count(range, revision) };
+    let bytesLeft = options.bytesMax ?? Number.POSITIVE_INFINITY;
+    const hasRoom = (): boolean => values.length < limit && bytesLeft > 0;
+    if (limit > 0)
+      this.index.visit(range, revision, (entry, position) => {
+        const value = this.valueAt(entry, position);
+        values.push(value);
+        bytesLeft -= value.length;
+        return hasRoom();
+      });
+    return { values, count: hasRoom() ? values.length : this.index.count(range, revision) };
   }
 
   /** The first values of a range, in key order, at the cost of these alone: nothing past them is counted. Throws COMPACTED or FUTURE_REVISION. */
@@ -189,9 +199,13 @@ export class KeySpace {
     this.checkReadable(options.revision);
     const values: EncodedKeyValue[] = [];
     let next: Key | undefined;
+    let bytesLeft = options.bytesMax ?? Number.POSITIVE_INFINITY;
     this.index.visit(range, options.revision, (entry, position) => {
-      if (values.length < options.limit) values.push(this.valueAt(entry, position));
-      else next = entry.key;
+      if (values.length < options.limit && bytesLeft > 0) {
+        const value = this.valueAt(entry, position);
+        values.push(value);
+        bytesLeft -= value.length;
+      } else next = entry.key;
       return next === undefined;
     });
     return { values, next };

@@ -23,7 +23,7 @@ export interface ListRange {
   readonly prefix: string;
   /** Leaves out smaller keys. */
   readonly startKey?: string | undefined;
-  /** 0 or absent: no limit. */
+  /** A page can end earlier, for its size in bytes. 0 or absent: the whole range. */
   readonly limit?: number | undefined;
   /** Shows the past; absent: now. */
   readonly revision?: number | undefined;
@@ -85,10 +85,11 @@ export interface ObjectStorage {
  * - FUTURE_REVISION: it is not there yet.
  * - TOO_LARGE: the store refuses a value of this size.
  * - NO_SPACE: the store is over its quota.
- * - UNAVAILABLE: the store was not reached, or it refused the request for now.
+ * - REJECTED: it refuses the request for another reason, which the message gives.
+ * - UNAVAILABLE: the store was not reached, or it has no leader.
  * - TIMEOUT: a write was sent, and it is unknown whether it took effect or still will.
  */
-export type StorageErrorCode = "COMPACTED" | "FUTURE_REVISION" | "TOO_LARGE" | "NO_SPACE" | "UNAVAILABLE" | "TIMEOUT";
+export type StorageErrorCode = "COMPACTED" | "FUTURE_REVISION" | "TOO_LARGE" | "NO_SPACE" | "REJECTED" | "UNAVAILABLE" | "TIMEOUT";
 
 export class StorageError extends Error {
   override readonly name = "StorageError";

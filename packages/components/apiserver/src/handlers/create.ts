@@ -15,6 +15,7 @@ import {
   wipeSystemMetadata,
 } from "@lenj/apimachinery";
 import { CachedObject } from "../core/cached-object.js";
+import { isStorageError } from "../core/storage.js";
 import { storeOf } from "../resources/served-resources.js";
 import { type AdmittedWrite, admitWrite } from "./admit.js";
 import { type Call, contextOf, groupResourceOf, type WriteOptions } from "./call.js";
@@ -67,7 +68,7 @@ export async function createObject(
     const candidate = attempt === 1 ? object : cloneJSON(untouched);
     initializeNewObject(candidate, requestContext);
     try {
-      const state = await createOnce(context, call, candidate, { admitted, requestContext });
+      const state = await createOnce(context, call, candidate, { admitted, requestContext, isApply: settled.hasManagedFields === true });
       if (!options.dryRun) context.journal.record(call, "create", { state, change: "written" });
       return state;
     } catch (error) {
@@ -81,7 +82,7 @@ async function createOnce(
   { slicer }: HandlerContext,
   call: Call,
   object: KubernetesObject,
-  { admitted, requestContext }: { admitted: AdmittedWrite; requestContext: RequestContext },
+  { admitted, requestContext, isApply }: { admitted: AdmittedWrite; requestContext: RequestContext; isApply: boolean },
 ): Promise<CachedObject> {
   const { declaration, resource } = call.endpoint;
   const finish = (await resource.extension?.beginCreate?.(object, call, requestContext.dryRun)) ?? nothingToFinish;
@@ -99,7 +100,12 @@ async function createOnce(
     }
     // Upstream finds it when it stores the object, so other errors come first and a dry run passes.
     if (object.metadata?.resourceVersion) throw newPlainError("resourceVersion should not be set on objects to be created");
-    const created = await store.create(key, stored, call.signal);
+    const created = await store.create(key, stored, call.signal).catch((error: unknown) => {
+      // As upstream, an object that fits only without its managed fields is stored without them.
+      if (isApply || !isStorageError(error, "TOO_LARGE")) throw error;
+      delete metadataOf(stored).managedFields;
+      return store.create(key, stored, call.signal);
+    });
     isCommitted = true;
     return created;
   } finally {

@@ -15,6 +15,7 @@ import {
   type UpdateStrategy,
 } from "@lenj/apimachinery";
 import { CachedObject } from "../core/cached-object.js";
+import { isStorageError } from "../core/storage.js";
 import type { Change } from "../resources/object-store.js";
 import { storeOf } from "../resources/served-resources.js";
 import { admitWrite } from "./admit.js";
@@ -69,20 +70,27 @@ export async function updateObject(context: HandlerContext, call: Call, request:
     finish = nothingToFinish;
     await pending(committed);
   };
-  try {
-    const { state, change } = await store.update(
+  const update = (dropsManagedFields: boolean): ReturnType<typeof store.update> =>
+    store.update(
       key,
       async (current): Promise<Change> => {
         await settle(false);
         const prepared = await prepareUpdate(context, call, request, current);
         finish = prepared.finish;
         planned = prepared.object;
+        if (dropsManagedFields) delete metadataOf(planned).managedFields;
         if (request.options.dryRun) return { keep: true };
         const isOver = extension?.isReadyForRemoval?.(prepared.object) ?? isReadyForRemoval(prepared.object);
         return isOver ? { remove: prepared.object } : { write: prepared.object };
       },
       call.signal,
     );
+  try {
+    const { state, change } = await update(false).catch((error: unknown) => {
+      // As upstream, an object that fits only without its managed fields is stored without them, except by server-side apply.
+      if (request.hasManagedFields === true || !isStorageError(error, "TOO_LARGE")) throw error;
+      return update(true);
+    });
     if (request.options.dryRun) {
       const object = call.endpoint.resource.codec.settle(planned as KubernetesObject, call.endpoint.declaration.gvk, true);
       return { state: new CachedObject(key, state.revision, object), isNew: false };

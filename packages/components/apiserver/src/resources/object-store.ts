@@ -11,7 +11,6 @@ import {
   metadataOf,
   newAlreadyExists,
   newNotFound,
-  newRequestEntityTooLarge,
   type ResourceDeclaration,
   type StatusError,
   type StoragePlacement,
@@ -20,7 +19,7 @@ import {
 import type { Selection } from "../core/cache-event.js";
 import type { CachedObject } from "../core/cached-object.js";
 import type { CacheFreshness } from "../core/feed.js";
-import { isStorageError, type ListPage, type ObjectStorage, StorageError, type StoredRecord } from "../core/storage.js";
+import { isStorageError, type ListPage, type ObjectStorage, type StoredRecord } from "../core/storage.js";
 import type { WatchCache } from "../core/watch-cache.js";
 import type { TimeSlicer } from "../request/time-slicer.js";
 import { describeUnreadable, newUnreadable } from "./unreadable.js";
@@ -124,7 +123,7 @@ export class ObjectStore {
     const { ttlSeconds } = this.#placement;
     const written = await this.#slicer.stage(object, () => this.#form.write(object, signal));
     const write = this.#written?.expect(key, written.value, written.object);
-    const outcome = await this.#refusingTooLarge(() => this.storage.create(this.keyPrefix + key, written.value, { signal, ttlSeconds }));
+    const outcome = await this.storage.create(this.keyPrefix + key, written.value, { signal, ttlSeconds });
     if (!outcome.done) throw newAlreadyExists(this.groupResource, metadataOf(object).name ?? "");
     return write?.stateAt(outcome.revision) ?? stamp(key, written.object, outcome.revision);
   }
@@ -149,9 +148,7 @@ export class ObjectStore {
       const { ttlSeconds } = this.#placement;
       const { value, object } = await this.#slicer.stage(change, () => this.#form.write(change.write, signal));
       const write = this.#written?.expect(key, value, object);
-      const outcome = await this.#refusingTooLarge(() =>
-        this.storage.replace(this.keyPrefix + key, value, current.revision, { signal, ttlSeconds }),
-      );
+      const outcome = await this.storage.replace(this.keyPrefix + key, value, current.revision, { signal, ttlSeconds });
       if (!outcome.done) return { lost: outcome.current };
       return { done: { state: write?.stateAt(outcome.revision) ?? stamp(key, object, outcome.revision), change: "written" } };
     });
@@ -229,15 +226,6 @@ export class ObjectStore {
 
   #notFound(key: string): StatusError {
     return newNotFound(this.groupResource, key.slice(key.lastIndexOf("/") + 1));
-  }
-
-  async #refusingTooLarge<T>(write: () => Promise<T>): Promise<T> {
-    try {
-      return await write();
-    } catch (error) {
-      if (error instanceof StorageError && error.code === "TOO_LARGE") throw newRequestEntityTooLarge(error.message);
-      throw error;
-    }
   }
 }
 

@@ -11,7 +11,14 @@
 import { type Clock, delay, type Logger, pause, TaskGroup } from "@lenj/base";
 import type { CacheFreshness } from "../core/feed.js";
 import { RevisionClock } from "../core/revision-clock.js";
-import { isStorageError, type ObjectStorage, type StorageChange, type StorageMessage } from "../core/storage.js";
+import {
+  isStorageError,
+  type ListPage,
+  type ListRange,
+  type ObjectStorage,
+  type StorageChange,
+  type StorageMessage,
+} from "../core/storage.js";
 import { describeUnreadable } from "./unreadable.js";
 import type { ReadRecord, VersionView } from "./version-view.js";
 import type { WrittenStates } from "./written-states.js";
@@ -208,11 +215,11 @@ export class StoreFeed implements CacheFreshness {
 
   /** Calls `take` for every object below `prefix` at one revision, and returns that revision. */
   async #scan(prefix: string, signal: AbortSignal, take: (place: Place, record: Found) => void): Promise<number> {
-    const { keyRoot, storage } = this.#options;
+    const { keyRoot } = this.#options;
     let revision: number | undefined;
     let startKey: string | undefined;
     for (;;) {
-      const page = await storage.list({ prefix: keyRoot + prefix, startKey, limit: pageSize, revision }, { signal });
+      const page = await this.#readPage({ prefix: keyRoot + prefix, startKey, limit: pageSize, revision }, signal);
       revision ??= page.revision;
       for (const stored of page.records) {
         const at = this.#locate(stored.key);
@@ -221,6 +228,21 @@ export class StoreFeed implements CacheFreshness {
       const last = page.records.at(-1);
       if (!page.more || last === undefined) return revision;
       startKey = `${last.key}\u0000`;
+    }
+  }
+
+  /** After the first page, a failure repeats only that page, as long as the store has its revision. */
+  async #readPage(range: ListRange, signal: AbortSignal): Promise<ListPage> {
+    const { clock, logger, storage } = this.#options;
+    for (;;) {
+      try {
+        return await storage.list(range, { signal });
+      } catch (error) {
+        const isGone = isStorageError(error, "COMPACTED") || isStorageError(error, "FUTURE_REVISION");
+        if (range.revision === undefined || isGone || signal.aborted) throw error;
+        logger.warn("Cannot read a page of stored objects, trying again", { error, retryMs });
+        await delay(clock, retryMs, signal);
+      }
     }
   }
 

@@ -165,7 +165,7 @@ export function statusOf(error: unknown): Status {
       return newServiceUnavailable("the server is currently unable to handle the request: the store did not respond").status;
     if (error.code === "TIMEOUT") return newTimeout("the store did not confirm the write, which may still take effect", 0).status;
     // Upstream passes etcd's words on, without a reason.
-    if (error.code === "NO_SPACE")
+    if (error.code === "NO_SPACE" || error.code === "TOO_LARGE" || error.code === "REJECTED")
       return { kind: "Status", apiVersion: "v1", metadata: {}, status: "Failure", message: error.message, code: 500 };
     return newInternalError(error).status;
   }

@@ -61,11 +61,11 @@ class StoreChannel implements UnaryCaller {
     readonly store: StoreHost,
   ) {}
 
-  async call(path: string, message: Bytes, { signal, timeoutMs = retireMs }: UnaryCallOptions): Promise<Bytes> {
+  async call(path: string, message: Bytes, { signal, timeoutMs = retireMs, headers }: UnaryCallOptions): Promise<Bytes> {
     const connection = this.#connect() ?? (await this.#refuse());
     const deadline = startDeadline(this.client.clock, timeoutMs, signal);
     const serve = (): Promise<Bytes> =>
-      this.#serve(path, undefined, async (handler, call, method) =>
+      this.#serve(path, headers && Object.fromEntries(headers), async (handler, call, method) =>
         method.responseSerialize((await handler(method.requestDeserialize(message), call)) as never),
       );
     try {

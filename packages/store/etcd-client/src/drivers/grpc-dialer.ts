@@ -2,14 +2,12 @@
 import { type ChannelCredentials, Client, type ClientOptions, credentials, Metadata, type ServiceError } from "@grpc/grpc-js";
 import { type Clock, type TLSPeer, tlsPeerOf } from "@lenj/base";
 import { createUnaryClient, type UnaryCaller } from "@lenj/grpc";
-import type { Dialer, Streams } from "../channel.js";
+import { connectTimeoutMs, type Dialer, type Streams } from "../channel.js";
 import { EtcdError } from "../errors.js";
 import type { EtcdClientOptions, EtcdTLS } from "../etcd-client.js";
 
 const defaultKeepaliveMs = 30_000;
 const keepaliveTimeoutMs = 10_000;
-/** TCP, TLS and HTTP/2 take three round trips. A silent member is given up earlier, by endpoint.ts. */
-const connectTimeoutMs = 10_000;
 /** Bytes a server may send ahead per stream: a list or watch burst then needs no round trips for window updates. */
 const flowControlWindowBytes = 4 * 1024 * 1024;
 

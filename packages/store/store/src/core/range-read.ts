@@ -45,6 +45,30 @@ export function readRange(view: Readable, request: etcdserverpb.RangeRequest, re
   return { kind: "range", revision, values: kept, more, count };
 }
 
+export interface PageLimits {
+  readonly keysMax: number;
+  readonly bytesMax: number;
+}
+
+/** The header `lenj-page: KEYS,BYTES`. etcd's Range can be limited only by keys, which does not bound a response. */
+export function parsePageLimits(header: string | undefined): PageLimits | undefined {
+  const match = header === undefined ? null : /^([1-9]\d*),([1-9]\d*)$/.exec(header);
+  return match === null ? undefined : { keysMax: Number(match[1]), bytesMax: Number(match[2]) };
+}
+
+/** Like readRange(), with `page` in place of the request's limit. Only a plain range has pages. */
+export function readPage(view: Readable, request: etcdserverpb.RangeRequest, revision: number, page: PageLimits): RangeAnswer {
+  if (hasSortOrder(request) || hasRevisionFilter(request) || request.countOnly || request.keysOnly)
+    return readRange(view, request, revision);
+  const { values, count } = view.range(keyRangeFromWire(request.key, request.rangeEnd), {
+    revision: request.revision,
+    limit: page.keysMax,
+    bytesMax: page.bytesMax,
+    countOnly: false,
+  });
+  return { kind: "range", revision, values, more: count > values.length, count };
+}
+
 /** Whether an order other than that in which keys are found is asked for. */
 export function hasSortOrder({ sortTarget, sortOrder }: etcdserverpb.RangeRequest): boolean {
   return sortTarget !== SortTarget.KEY || sortOrder === SortOrder.DESCEND;

@@ -7,7 +7,7 @@ import type { etcdserverpb } from "@lenj/proto/etcd";
 import type { DeleteRangeAnswer, DoneAnswer, PutAnswer, RangeAnswer, TxnAnswer } from "../core/answers.js";
 import { authorizeRange, authorizeTxn } from "../core/auth/authorize.js";
 import type { ReadRequest } from "../core/describe-request.js";
-import { readRange } from "../core/range-read.js";
+import { type PageLimits, readPage, readRange } from "../core/range-read.js";
 import { checkDeleteRange, checkPut, checkRange, checkTxn, isReadOnlyTxn, isSerializableTxn } from "../core/request-checks.js";
 import type { StateMachine } from "../core/state-machine.js";
 import { checkTxnPlan, executeTxn, planTxn } from "../core/txn-execute.js";
@@ -21,12 +21,13 @@ export class KVOperations {
     this.#quota = new Quota(context);
   }
 
-  async range(request: etcdserverpb.RangeRequest, call: RpcCall): Promise<RangeAnswer> {
+  async range(request: etcdserverpb.RangeRequest, call: RpcCall, page?: PageLimits): Promise<RangeAnswer> {
     const { access } = this.context;
     checkRange(request);
     return await this.#read(request, request.serializable, (state) => {
       if (state.auth.isEnabled) authorizeRange(state, access.identityOf(call), request);
-      return readRange(state.space, request, state.space.currentRevision);
+      const { space } = state;
+      return page === undefined ? readRange(space, request, space.currentRevision) : readPage(space, request, space.currentRevision, page);
     });
   }
 

@@ -3,6 +3,7 @@
 import type { Bytes } from "@lenj/base/bytes";
 import type { RpcCall, RpcHandlers, RpcServerStream } from "@lenj/grpc";
 import type { etcdserverpb } from "@lenj/proto/etcd";
+import { parsePageLimits } from "../core/range-read.js";
 import { encodeDeleteRange, encodePut, encodeRange, encodeTxn } from "./answer-codec.js";
 import type { ServiceContext } from "./context.js";
 import { KVOperations } from "./kv-operations.js";
@@ -13,7 +14,7 @@ export function kvService(context: ServiceContext): RpcHandlers {
   const kv = new KVOperations(context);
   return {
     range: async (request: etcdserverpb.RangeRequest, call: RpcCall) => {
-      const answer = await kv.range(request, call);
+      const answer = await kv.range(request, call, parsePageLimits(call.metadata.get("lenj-page")));
       return encodeRange(answer, header(answer.revision));
     },
     rangeStream: (request: etcdserverpb.RangeRequest, stream: RpcServerStream<Bytes>) => rangeStream(context, request, stream),

@@ -45,7 +45,10 @@ async function sendPieces(context: ServiceContext, request: etcdserverpb.RangeRe
   for (let start = range.start; ; ) {
     const { state } = replica;
     if (state.auth.isEnabled) authorizeRange(state, access.identityOf(stream), request);
-    const { values, next } = state.space.page({ start, end: range.end }, { revision, limit: Math.min(limit, rest) });
+    const { values, next } = state.space.page(
+      { start, end: range.end },
+      { revision, limit: Math.min(limit, rest), bytesMax: 2 * maxRequestBytes },
+    );
     const piece = request.keysOnly ? values.map(withoutValue) : values;
     sent += piece.length;
     rest -= piece.length;

@@ -6,7 +6,7 @@
 // Source: k8s.io/apiserver pkg/storage/etcd3.
 import { type Clock, type Logger, nextTurn, type Random, silentLogger } from "@lenj/base";
 import { decodeUTF8, encodeUTF8 } from "@lenj/base/bytes";
-import { type EtcdClient, EtcdError, isEtcdError, prefixEnd } from "@lenj/etcd-client";
+import { type EtcdClient, EtcdError, formatRejection, isEtcdError, isRejection, prefixEnd } from "@lenj/etcd-client";
 import type { etcdserverpb, mvccpb } from "@lenj/proto/etcd";
 import { isProgressReliable } from "../../core/progress-support.js";
 import {
@@ -22,6 +22,7 @@ import {
   type WriteOutcome,
 } from "../../core/storage.js";
 import { type GuardedWrite, GuardedWriter } from "./guarded-write.js";
+import { PagedReader } from "./paged-reader.js";
 import { RollbackGuard } from "./rollback-guard.js";
 
 /** One lease serves the keys of this window: a lease a key would drown the store. Source: etcd3 lease_manager.go. */
@@ -40,6 +41,7 @@ export class EtcdStorage implements ObjectStorage {
   /** By endpoint, for those whose version is known. */
   readonly #reliableProgress = new Map<string, boolean>();
   readonly #writer: GuardedWriter;
+  readonly #reader = new PagedReader((...args) => this.#range(...args));
   readonly #rollbacks: RollbackGuard;
   readonly #logger: Logger;
   #watchedPrefix = "";
@@ -70,21 +72,8 @@ export class EtcdStorage implements ObjectStorage {
   }
 
   async list(range: ListRange, options: StorageCallOptions = {}): Promise<ListPage> {
-    const response = await this.#range(
-      {
-        key: encodeUTF8(range.startKey ?? range.prefix),
-        rangeEnd: prefixEnd(encodeUTF8(range.prefix)),
-        limit: range.limit ?? 0,
-        revision: range.revision ?? 0,
-      },
-      { ...callOptions(options), timeoutMs: 60_000 },
-    );
-    return {
-      records: response.kvs.map(recordOf),
-      revision: range.revision ?? response.header?.revision ?? 0,
-      more: response.more,
-      count: response.count,
-    };
+    const { pairs, ...page } = await this.#reader.read(range, options.signal);
+    return { ...page, records: pairs.map(recordOf) };
   }
 
   create(key: string, value: Uint8Array, options: StorageCallOptions & { ttlSeconds?: number | undefined } = {}): Promise<WriteOutcome> {
@@ -102,7 +91,7 @@ export class EtcdStorage implements ObjectStorage {
     const write = async (): Promise<WriteOutcome> =>
       this.#write({ key, expectedRevision, value, lease: await this.#leaseFor(ttlSeconds), options });
     return write().catch((error: unknown) => {
-      if (!isEtcdError(error, "LEASE_NOT_FOUND")) throw error;
+      if (!isStorageError(error) || !isEtcdError(error.cause, "LEASE_NOT_FOUND")) throw error;
       // A restored store does not have the leases that were granted after its snapshot.
       this.#leases.clear();
       return write();
@@ -145,25 +134,27 @@ export class EtcdStorage implements ObjectStorage {
     void this.#learnVersions(signal);
     const rollback = this.#rollbacks.startWatch();
     const startedAt = this.#rollbacks.position;
+    /** The changes of a revision that may continue in the next fragment. */
+    let held: StorageChange[] = [];
     try {
       for await (const message of this.#client.watch({
         key,
         rangeEnd: prefixEnd(key),
         startRevision: afterRevision + 1,
         progressNotify: true,
+        // Otherwise etcd sends up to 1,000 revisions in one message, whatever their size.
+        fragment: true,
         signal: AbortSignal.any([signal, rollback]),
       })) {
         // Either this member lags or the store was rolled back. A linearizable read tells which.
         if (message.created && message.revision < this.#rollbacks.position.revision) await this.#askRevision();
-        if (message.progress) {
-          this.#rollbacks.observe(startedAt, message.revision);
-          yield { revision: message.revision, changes: [] };
-          continue;
-        }
-        if (message.events.length === 0) continue;
-        const changes = message.events.map(changeOf);
+        if (message.created) continue;
+        const changes = held.concat(message.events.map(changeOf));
+        const lastRevision = changes.at(-1)?.revision;
+        held = message.fragment ? changes.splice(changes.findIndex((change) => change.revision === lastRevision)) : [];
         // The header may be ahead of events still to come, so the last event counts.
-        const revision = changes.at(-1)?.revision ?? 0;
+        const revision = message.progress ? message.revision : changes.at(-1)?.revision;
+        if (revision === undefined) continue;
         this.#rollbacks.observe(startedAt, revision);
         yield { revision, changes };
       }
@@ -214,7 +205,7 @@ export class EtcdStorage implements ObjectStorage {
       return outcome;
     } catch (cause) {
       const error = translate(cause);
-      if (isStorageError(error) && ["UNAVAILABLE", "TIMEOUT", "NO_SPACE"].includes(error.code)) {
+      if (isStorageError(error) && error.code !== "TOO_LARGE") {
         const tookMs = Math.round(this.#clock.monotonicMs() - startMs);
         this.#logger.warn("A write to the store failed", { key: write.key, tookMs, reason: error.message });
       }
@@ -271,15 +262,15 @@ function translate(error: unknown): unknown {
       return new StorageError("COMPACTED", error.message, { cause: error });
     case "FUTURE_REVISION":
       return new StorageError("FUTURE_REVISION", error.message, { cause: error });
-    case "INVALID_ARGUMENT":
-      return error.message.includes("too large") ? new StorageError("TOO_LARGE", error.message, { cause: error }) : error;
+    case "REQUEST_TOO_LARGE":
+    case "RESOURCE_EXHAUSTED":
+      return new StorageError("TOO_LARGE", formatRejection(error), { cause: error });
     case "NO_SPACE":
       return new StorageError("NO_SPACE", error.message, { cause: error });
     case "UNAVAILABLE":
     case "TIMEOUT":
-    case "TOO_MANY_REQUESTS":
       return new StorageError("UNAVAILABLE", error.message, { cause: error });
     default:
-      return error;
+      return isRejection(error) ? new StorageError("REJECTED", formatRejection(error), { cause: error }) : error;
   }
 }

@@ -9,7 +9,7 @@
 // Upstream has no counterpart: it reports every lost response as a timeout.
 import { type Clock, delay, type Random, SystemRandom } from "@lenj/base";
 import { type Bytes, encodeUTF8, equalBytes } from "@lenj/base/bytes";
-import { type EtcdClient, EtcdError, type EtcdErrorCode, isEtcdError } from "@lenj/etcd-client";
+import { type EtcdClient, EtcdError, isEtcdError, isRejection } from "@lenj/etcd-client";
 import { etcdserverpb, type mvccpb } from "@lenj/proto/etcd";
 import { StorageError } from "../../core/storage.js";
 import { type Receipt, WriteReceipts } from "./write-receipts.js";
@@ -21,18 +21,11 @@ const wholeMs = 30_000;
 /** The same while no member accepts the request. */
 const unreachableMs = 10_000;
 const retryMs = 50;
+/** Source: clientv3 defaultMaxCallSendMsgSize, which kube-apiserver does not change. */
+const sendBytesMax = 2 * 1024 * 1024;
 
 const applied = encodeUTF8("applied");
 const voided = encodeUTF8("void");
-
-/** Errors with which a store rejects a transaction without applying it. */
-const rejections: ReadonlySet<EtcdErrorCode> = new Set([
-  "INVALID_ARGUMENT",
-  "LEASE_NOT_FOUND",
-  "PERMISSION_DENIED",
-  "TOO_MANY_REQUESTS",
-  "UNAUTHENTICATED",
-]);
 
 type Transaction = Parameters<EtcdClient["txn"]>[0];
 type Operation = NonNullable<Transaction["success"]>[number];
@@ -108,7 +101,7 @@ export class GuardedWriter {
         if (error.code === "PERMISSION_DENIED" && this.#receipts.moveBelow(this.parts.keyRoot ?? "", receipt)) continue;
         // etcd can apply the transaction that exceeds its quota, so that receipt is not used again.
         if (error.code === "NO_SPACE") throw error;
-        if (error.surelyNotSent || rejections.has(error.code)) {
+        if (error.surelyNotSent || isRejection(error)) {
           this.#receipts.release(receipt, receipt.revision);
           if (!error.surelyNotSent) throw error;
           await delay(clock, retryMs, write.signal);
@@ -155,7 +148,7 @@ export class GuardedWriter {
         response = await this.#request(transaction, budget, signal);
       } catch (error) {
         if (!isEtcdError(error)) throw error;
-        if (error.code === "LEASE_NOT_FOUND" || error.code === "NO_SPACE" || budget.spentMs >= wholeMs) throw unknownOutcome(error);
+        if ((isRejection(error) && error.code !== "TOO_MANY_REQUESTS") || budget.spentMs >= wholeMs) throw unknownOutcome(error);
         await delay(clock, retryMs, signal);
         continue;
       }
@@ -170,7 +163,7 @@ export class GuardedWriter {
   async #deleteFromFullStore({ key, expectedRevision, signal }: GuardedWrite, noSpace: EtcdError): Promise<GuardedOutcome> {
     const transaction = { compare: [isAt(key, expectedRevision)], success: [deletionOf(key)] };
     const response = await this.parts.client.txn(transaction, signal && { signal }).catch((error: unknown) => {
-      throw isEtcdError(error) ? unknownOutcome(error) : error;
+      throw isEtcdError(error) && !isRejection(error) ? unknownOutcome(error) : error;
     });
     // The attempt that exceeded the quota may be what changed the key.
     if (!response.succeeded) throw unknownOutcome(noSpace);
@@ -182,7 +175,7 @@ export class GuardedWriter {
     const timeoutMs = Math.max(firstAttemptMs, Math.min(budget.attemptMs, wholeMs - budget.spentMs));
     const startMs = clock.monotonicMs();
     try {
-      return await client.txn(transaction, { timeoutMs, failsWhenSilent: true, ...(signal !== undefined && { signal }) });
+      return await client.txn(transaction, { timeoutMs, sendBytesMax, failsWhenSilent: true, ...(signal !== undefined && { signal }) });
     } catch (error) {
       budget.spentMs += Math.min(timeoutMs, clock.monotonicMs() - startMs) + retryMs;
       if (isEtcdError(error, "TIMEOUT")) budget.attemptMs *= 2;
