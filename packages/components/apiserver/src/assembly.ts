@@ -141,7 +141,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     storage,
     interceptors: new Interceptors(),
     slicer,
-    convertYAML: settings.convertYAML,
+    parseLargeYAML: settings.parseLargeYAML,
     journal: new WriteJournal(clock),
     admission: new AdmissionChain(settings.admission.plugins ?? admission.plugins),
     managedFields: new ManagedFieldsTracker({ resources, clock }),

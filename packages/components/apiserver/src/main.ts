@@ -18,7 +18,7 @@ import { WebhookClient } from "./drivers/outbound/webhook-client.js";
 import { compactionRecord } from "./drivers/store/compaction-record.js";
 import { runCompactor } from "./drivers/store/compactor.js";
 import { openStorage } from "./drivers/store/open-storage.js";
-import { createYAMLConverter } from "./drivers/yaml-converter.js";
+import { createYAMLParser } from "./drivers/yaml-parser.js";
 import { checkRuntimeConfig, emulatedAPI } from "./emulation/index.js";
 import { type APIServerOptions, apiserverFlags, validateOptions } from "./options.js";
 import type { KubeletAccess } from "./proxy/subresource-proxies.js";
@@ -47,7 +47,7 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
       ...emulatedAPI(emulation, options.runtimeConfig),
       responseCompression: emulation.gates["APIResponseCompression"],
       loadDescriptions,
-      convertYAML: createYAMLConverter(context.logger),
+      parseLargeYAML: createYAMLParser(context.logger),
       storage,
       keyRoot,
       storageMediaType: options.storageMediaType as StorageMediaType,

@@ -9,7 +9,7 @@ import type { AdmissionDependencies, AdmissionPlugin, PluginRules } from "./admi
 import type { Auditor } from "./audit/auditor.js";
 import type { AuthModule, ObjectReader } from "./auth/ports.js";
 import type { ClusterAuthentication } from "./bootstrap/cluster-authentication.js";
-import type { YAMLConverter } from "./core/codec.js";
+import type { YAMLParser } from "./core/codec.js";
 import type { IPRange } from "./core/ip-range.js";
 import type { PortRange } from "./core/port-bitmap.js";
 import type { ObjectStorage } from "./core/storage.js";
@@ -36,7 +36,7 @@ export interface APIServerSettings {
   readonly schemaTable: SchemaTable;
   readonly loadDescriptions: () => Promise<DescriptionTable>;
   /** Absent where there are no threads: in browsers and simulations. */
-  readonly convertYAML?: YAMLConverter;
+  readonly parseLargeYAML?: YAMLParser;
   readonly storage: ObjectStorage;
   /** Ends with a slash. */
   readonly keyRoot: string;

@@ -1,10 +1,16 @@
-// The worker thread of drivers/yaml-converter.ts: converts one document and exits.
+// The worker thread of drivers/yaml-parser.ts: parses one text and exits.
 import { parentPort, workerData } from "node:worker_threads";
-import { findDuplicateKeys, stringifyExactJSON } from "@lenj/apimachinery/schema";
-import { parseYAML } from "@lenj/apimachinery/yaml";
+import { stringifyExactJSON } from "@lenj/apimachinery/schema";
+import { parseYAMLDocuments, YAMLError } from "@lenj/apimachinery/yaml";
+import type { ThreadResult } from "../drivers/yaml-parser.js";
 
-const { value, duplicates } = parseYAML(workerData as Uint8Array, { exactIntegers: true });
-const json = stringifyExactJSON(value);
-// Called for its limit on nesting, which is lower than YAML's.
-findDuplicateKeys(json);
-if (duplicates.length === 0 && json.startsWith("{")) parentPort?.postMessage(Buffer.from(json));
+function parse(body: Uint8Array): ThreadResult {
+  try {
+    return { json: stringifyExactJSON(parseYAMLDocuments(body, { exactIntegers: true })) };
+  } catch (error) {
+    if (!(error instanceof YAMLError)) throw error;
+    return { problem: error.problem, line: error.line };
+  }
+}
+
+parentPort?.postMessage(parse(workerData as Uint8Array));

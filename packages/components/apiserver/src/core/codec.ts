@@ -1,7 +1,7 @@
 // What the handlers ask of the schema machinery: bytes to objects and back.
 import type { GroupVersionKind, KubernetesObject, PatchSchema } from "@lenj/apimachinery";
 import type { Shape } from "@lenj/apimachinery/apply";
-import type { Bytes } from "@lenj/base/bytes";
+import { parseYAMLDocuments, type YAMLDocument, YAMLError } from "@lenj/apimachinery/yaml";
 import type { BodyEncoding } from "./media-type.js";
 
 export interface DecodedObject {
@@ -11,15 +11,23 @@ export interface DecodedObject {
   readonly strictProblems: readonly string[];
 }
 
-/** Converts a YAML body to JSON outside the event loop. Undefined: the caller parses the body itself. */
-export type YAMLConverter = (body: Uint8Array, signal: AbortSignal) => Promise<Bytes | undefined>;
+export type ParsedYAML = readonly YAMLDocument[] | YAMLError;
+
+/** Parses a YAML body outside the event loop. Undefined: the caller parses the body itself. */
+export type YAMLParser = (body: Uint8Array, signal: AbortSignal) => Promise<ParsedYAML | undefined>;
+
+/** `parsed` is what a YAMLParser made of `body`. Throws YAMLError. */
+export function yamlDocumentsOf(body: Uint8Array, parsed: ParsedYAML | undefined): readonly YAMLDocument[] {
+  if (parsed instanceof YAMLError) throw parsed;
+  return parsed ?? parseYAMLDocuments(body, { exactIntegers: true });
+}
 
 export interface ObjectCodec {
   /**
    * Reads a request body as `kind` (used where the body names none). Throws StatusError BadRequest in upstream's words when it cannot be read
    * or is of another kind or version.
    */
-  decode(bytes: Uint8Array, encoding: BodyEncoding, kind: GroupVersionKind): DecodedObject;
+  decode(bytes: Uint8Array, encoding: BodyEncoding, kind: GroupVersionKind, parsed?: ParsedYAML): DecodedObject;
   /** The same for data that was parsed already, such as the result of a patch. */
   normalize(data: KubernetesObject, kind: GroupVersionKind): DecodedObject;
   /** An object of the server's own making, shown as it will be when it was read back. Not a copy where that changes nothing. */

@@ -45,10 +45,14 @@ export function parseListOptions(query: URLSearchParams): ListOptions {
   };
 }
 
-function parseInteger(text: string | null): number | undefined {
+/** An int64 of a query. Throws StatusError BadRequest. */
+export function parseInteger(text: string | null): number | undefined {
   if (text === null || text === "") return undefined;
   if (!/^[+-]?\d+$/.test(text)) throw newBadRequest(`strconv.ParseInt: parsing ${JSON.stringify(text)}: invalid syntax`);
-  return Number(text);
+  if (BigInt.asIntN(64, BigInt(text)) !== BigInt(text))
+    throw newBadRequest(`strconv.ParseInt: parsing ${JSON.stringify(text)}: value out of range`);
+  // The nearest double to the largest int64 is beyond it.
+  return Math.min(Number(text), 2 ** 63 - 1024);
 }
 
 /** Throws StatusError Invalid in upstream's words. */

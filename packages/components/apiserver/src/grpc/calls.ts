@@ -43,9 +43,10 @@ export class CallServer {
   }
 
   /** A call that is authorized and audited as a GET of `path`. */
-  nonResource<Req, Res>(path: string, run: (request: Req) => Res): UnaryHandler<Req, Res> {
+  nonResource<Req, Res>(path: string, run: (request: Req, signal: AbortSignal) => Res | Promise<Res>): UnaryHandler<Req, Res> {
     const info = parseRequestInfo("GET", path, new URLSearchParams());
-    return (request, rpcCall) => this.#serveUnary(rpcCall, { ...arrivalOf(rpcCall, {}, "get"), info, uri: path }, async () => run(request));
+    return (request, rpcCall) =>
+      this.#serveUnary(rpcCall, { ...arrivalOf(rpcCall, {}, "get"), info, uri: path }, async (_record, signal) => run(request, signal));
   }
 
   #serveUnary<Res>(rpcCall: RpcCall, arrival: Arrival, run: (record: RequestRecord, signal: AbortSignal) => Promise<Res>): Promise<Res> {

@@ -1,9 +1,9 @@
 // lenj.api.v1.SchemaService: discovery, and the conversion of manifests, so that no client needs the JSON mapping of Kubernetes' protobuf.
 import { isJSONObject, type KubernetesObject, newBadRequest, parseAPIVersion } from "@lenj/apimachinery";
 import { stringifyExactJSON } from "@lenj/apimachinery/schema";
-import { parseYAMLDocuments } from "@lenj/apimachinery/yaml";
 import type { UnaryHandler } from "@lenj/grpc";
 import type { DecodeRequest, DecodeResponse, DiscoverRequest, DiscoverResponse } from "@lenj/proto/lenj";
+import { yamlDocumentsOf } from "../core/codec.js";
 import type { HandlerContext } from "../handlers/handler-context.js";
 import type { Pipeline } from "../request/pipeline.js";
 import { bodyLimitBytes } from "../rest/request-body.js";
@@ -27,8 +27,8 @@ export function createSchemaService(context: HandlerContext, pipeline: Pipeline)
         subresources: subresources.map(({ name }) => name),
       })),
     })),
-    decode: server.nonResource("/openapi/v3", ({ manifests, withMessages }: DecodeRequest) => ({
-      objects: readObjects(manifests).map((object) => {
+    decode: server.nonResource("/openapi/v3", async ({ manifests, withMessages }: DecodeRequest, signal) => ({
+      objects: (await readObjects(context, manifests, signal)).map((object) => {
         const json = Buffer.from(stringifyExactJSON(object));
         return { json, message: withMessages ? messageOf(context, object, json) : Buffer.alloc(0) };
       }),
@@ -36,10 +36,11 @@ export function createSchemaService(context: HandlerContext, pipeline: Pipeline)
   };
 }
 
-function readObjects(manifests: Buffer): KubernetesObject[] {
+async function readObjects(context: HandlerContext, manifests: Buffer, signal: AbortSignal): Promise<KubernetesObject[]> {
   if (manifests.length > bodyLimitBytes) throw tooLarge();
+  const parsed = await context.parseLargeYAML?.(manifests, signal);
   try {
-    return parseYAMLDocuments(manifests, { exactIntegers: true }).flatMap(({ value }, position) => {
+    return yamlDocumentsOf(manifests, parsed).flatMap(({ value }, position) => {
       if (value === null || value === undefined) return [];
       const items = isJSONObject(value) && value["kind"] === "List" ? [value["items"] ?? []].flat() : [value];
       if (!items.every(isJSONObject)) throw new Error(`document ${position + 1} is not an object`);

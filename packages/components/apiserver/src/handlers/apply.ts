@@ -9,7 +9,7 @@ import {
   newPlainError,
 } from "@lenj/apimachinery";
 import { isSchemaError } from "@lenj/apimachinery/schema";
-import { apiVersionOf, checkName } from "./body.js";
+import { apiVersionOf, checkName, newInvalidPatch } from "./body.js";
 import type { PatchRequest } from "./call.js";
 import { type Call, groupResourceOf, type WriteOptions } from "./call.js";
 import { createObject } from "./create.js";
@@ -46,7 +46,7 @@ export interface Application {
   /** Undefined: does not exist. */
   readonly live: KubernetesObject | undefined;
   readonly config: KubernetesObject;
-  readonly request: Pick<PatchRequest, "force" | "options" | "strictProblems">;
+  readonly request: Pick<PatchRequest, "force" | "options" | "strictProblems" | "text">;
 }
 
 /** The merged object in normal form, with its owners. Throws StatusError Conflict among others. */
@@ -64,6 +64,7 @@ export async function appliedObject(
     object = await context.slicer.stage(merged, () => call.endpoint.resource.codec.normalize(merged, gvk).object);
   } catch (error) {
     if (!isSchemaError(error)) throw error;
+    if (error.code === "OUT_OF_RANGE") throw newInvalidPatch(request.text, error);
     const { namespace = "", name = "" } = merged.metadata ?? {};
     throw newPlainError(`failed to convert new object (${namespace}/${name}; ${formatKind(gvk)}) to proper version: ${error.message}`);
   }

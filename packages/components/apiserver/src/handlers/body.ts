@@ -1,12 +1,13 @@
 // Request bodies as objects: decoding, strictness, agreement with the URL.
 import { field, formatAPIVersion, type GroupVersionKind, type KubernetesObject, newBadRequest, newInvalid } from "@lenj/apimachinery";
-import type { DecodedObject } from "../core/codec.js";
+import type { DecodedObject, ObjectCodec, ParsedYAML } from "../core/codec.js";
 import type { BodyEncoding } from "../core/media-type.js";
 import type { Call, WriteOptions } from "./call.js";
 
 export interface RequestBody {
   readonly bytes: Uint8Array;
   readonly encoding: BodyEncoding;
+  readonly parsed?: ParsedYAML | undefined;
 }
 
 /** Decodes a body as `kind` and treats what a strict decoder minds as `fieldValidation` says. */
@@ -16,7 +17,7 @@ export function decodeBody(
   kind: GroupVersionKind,
   options: Pick<WriteOptions, "fieldValidation">,
 ): KubernetesObject {
-  const decoded = call.endpoint.resource.codec.decode(body.bytes, body.encoding, kind);
+  const decoded = call.endpoint.resource.codec.decode(body.bytes, body.encoding, kind, body.parsed);
   call.audit.requestObject(() => ({ kind: kind.kind, apiVersion: apiVersionOf(kind), ...decoded.object }));
   checkStrictness(decoded, call, options, (problems) =>
     newBadRequest(
@@ -30,15 +31,15 @@ export function decodeBody(
 export function normalizePatched(
   call: Call,
   patched: KubernetesObject,
-  subject: { kind: GroupVersionKind; patchText: string },
+  subject: { kind: GroupVersionKind; patchText: string; codec?: ObjectCodec },
   options: Pick<WriteOptions, "fieldValidation">,
 ): KubernetesObject {
-  const { kind, patchText } = subject;
+  const { kind, patchText, codec = call.endpoint.resource.codec } = subject;
   let decoded: DecodedObject;
   try {
-    decoded = call.endpoint.resource.codec.normalize(patched, kind);
+    decoded = codec.normalize(patched, kind);
   } catch (error) {
-    throw newInvalid({ group: "", kind: "" }, "", [field.invalid("patch", patchText, (error as Error).message)]);
+    throw newInvalidPatch(patchText, error as Error);
   }
   checkStrictness(decoded, call, options, (problems) =>
     newInvalid({ group: kind.group, kind: kind.kind }, call.name, [
@@ -46,6 +47,11 @@ export function normalizePatched(
     ]),
   );
   return decoded.object;
+}
+
+/** For a patch whose result cannot be decoded. */
+export function newInvalidPatch(patchText: string, { message }: Error): Error {
+  return newInvalid({ group: "", kind: "" }, "", [field.invalid("patch", patchText, message)]);
 }
 
 function checkStrictness(

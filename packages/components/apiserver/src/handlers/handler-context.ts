@@ -2,7 +2,7 @@
 import { type KubernetesObject, newInternalError } from "@lenj/apimachinery";
 import type { AdmissionChain } from "../admission/chain.js";
 import type { ReviewHandler } from "../auth/ports.js";
-import type { ObjectCodec, YAMLConverter } from "../core/codec.js";
+import type { ObjectCodec, YAMLParser } from "../core/codec.js";
 import type { RequestInfo } from "../core/request-info.js";
 import type { ObjectStorage } from "../core/storage.js";
 import type { Interceptors } from "../request/interception.js";
@@ -26,7 +26,7 @@ export interface HandlerContext extends HandlerTools {
   readonly storage: ObjectStorage;
   readonly interceptors: Interceptors;
   readonly slicer: TimeSlicer;
-  readonly convertYAML: YAMLConverter | undefined;
+  readonly parseLargeYAML: YAMLParser | undefined;
   readonly journal: WriteJournal;
   readonly admission: AdmissionChain;
   readonly managedFields: ManagedFieldsTracker;

@@ -24,7 +24,7 @@ import {
 import type { autoscalingv1 } from "@lenj/proto/k8s";
 import type { CachedObject } from "../core/cached-object.js";
 import { appliedObject, checkedConfig } from "./apply.js";
-import { apiVersionOf, checkName } from "./body.js";
+import { apiVersionOf, checkName, normalizePatched } from "./body.js";
 import type { PatchRequest } from "./call.js";
 import { type Call, groupResourceOf, type WriteOptions } from "./call.js";
 import { getObject } from "./get.js";
@@ -58,7 +58,7 @@ export async function patchScale(context: HandlerContext, call: Call, request: P
     options: request.options,
     next: (current) => {
       const patched = applyTo(context, current as unknown as JSONObject, request);
-      return context.codec.normalize(patched, scaleKind).object as Scale;
+      return normalizePatched(call, patched, { kind: scaleKind, patchText: request.text, codec: context.codec }, request.options) as Scale;
     },
   });
 }
@@ -69,6 +69,9 @@ async function applyScale(context: HandlerContext, call: Call, request: PatchReq
   const { gvk } = call.endpoint.declaration;
   const config: KubernetesObject & { spec?: object } = { apiVersion: apiVersionOf(gvk), kind: gvk.kind, ...(metadata && { metadata }) };
   if (spec?.replicas !== undefined) {
+    // A custom resource's own field may be wider than a Scale's.
+    const subject = { kind: scaleKind, patchText: request.text, codec: context.codec };
+    normalizePatched(call, { spec: { replicas: spec.replicas } } as KubernetesObject, subject, request.options);
     checkReplicas(call, spec.replicas);
     config.spec = {};
     pathsOf(call).setReplicas(config, spec.replicas);

@@ -1,15 +1,12 @@
 import { type FieldError, field, newInvalid } from "@lenj/apimachinery";
-
-const wholeNumber = /^[+-]?\d+$/;
+import { parseInteger } from "../core/list-options.js";
 
 /** Throws StatusError Invalid naming every wrong option of a log request. Source: pkg/apis/core/validation ValidatePodLogOptions. */
 export function validateLogOptions(query: URLSearchParams, podName: string): void {
   const errors: FieldError[] = [];
   const positive = (name: string, minimum: number, text: string): void => {
-    const value = query.get(name);
-    if (value === null || value === "") return;
-    if (!wholeNumber.test(value) || Number(value) < minimum)
-      errors.push(field.invalid(name, wholeNumber.test(value) ? Number(value) : value, text));
+    const value = parseInteger(query.get(name));
+    if (value !== undefined && value < minimum) errors.push(field.invalid(name, value, text));
   };
   positive("tailLines", 0, "must be greater than or equal to 0");
   positive("limitBytes", 1, "must be greater than 0");

@@ -28,9 +28,9 @@ import {
   settle,
   stringifyExactJSON,
 } from "@lenj/apimachinery/schema";
-import { parseYAML, YAMLError } from "@lenj/apimachinery/yaml";
+import { onlyDocument, YAMLError } from "@lenj/apimachinery/yaml";
 import { asBytes, type Bytes, decodeUTF8, encodeHex, encodeUTF8 } from "@lenj/base/bytes";
-import type { DecodedObject, ObjectCodec } from "../core/codec.js";
+import { type DecodedObject, type ObjectCodec, type ParsedYAML, yamlDocumentsOf } from "../core/codec.js";
 import type { BodyEncoding } from "../core/media-type.js";
 import { StoredMessages } from "./stored-messages.js";
 
@@ -53,12 +53,12 @@ export class SchemaCodec implements ObjectCodec {
     this.#defaultsOf = options.defaultsOf;
   }
 
-  decode(bytes: Uint8Array, encoding: BodyEncoding, kind: GroupVersionKind): DecodedObject {
+  decode(bytes: Uint8Array, encoding: BodyEncoding, kind: GroupVersionKind, parsed?: ParsedYAML): DecodedObject {
     if (encoding === "protobuf" && !this.hasProtobuf(kind) && kind.kind !== "DeleteOptions")
       throw newUnsupportedMediaType(["application/json", "application/yaml"]);
     if (encoding === "protobuf") return this.#decodeProtobuf(asBytes(bytes), kind);
     if (encoding === "yaml") {
-      const { value, problems } = readYAML(bytes, kind);
+      const { value, problems } = readYAML(bytes, kind, parsed);
       return this.#decoded(kind, value, (schema, data) => {
         const decoded = decode(schema, data, strict);
         return { ...decoded, strictErrors: [...problems, ...decoded.strictErrors] };
@@ -206,9 +206,13 @@ function cannotBeHandled(found: GroupVersionKind, expected: GroupVersionKind, wh
   return newBadRequest(`${found.kind} in version ${JSON.stringify(found.version)} cannot be handled as a ${expected.kind}: ${why}`);
 }
 
-function readYAML(bytes: Uint8Array, kind: GroupVersionKind): { value: unknown; problems: readonly string[] } {
+function readYAML(
+  bytes: Uint8Array,
+  kind: GroupVersionKind,
+  parsed: ParsedYAML | undefined,
+): { value: unknown; problems: readonly string[] } {
   try {
-    const { value, duplicates } = parseYAML(bytes, { exactIntegers: true });
+    const { value, duplicates } = onlyDocument(yamlDocumentsOf(bytes, parsed));
     return { value, problems: duplicates.length === 0 ? [] : [`yaml: unmarshal errors:\n  ${duplicates.join("\n  ")}`] };
   } catch (error) {
     if (!(error instanceof YAMLError)) throw error;

@@ -1,5 +1,6 @@
 // Reads the body and the options of a REST request.
 import { type DeleteOptions, isJSONObject, newBadRequest, newUnsupportedMediaType, queryBoolean } from "@lenj/apimachinery";
+import { parseInteger } from "../core/list-options.js";
 import { bodyEncoding } from "../core/media-type.js";
 import type { RequestBody } from "../handlers/body.js";
 import type { Call, WriteOptions } from "../handlers/call.js";
@@ -18,8 +19,7 @@ export function writeOptions(exchange: Exchange, kind: WriteOptionsKind, call: C
 export async function readObjectBody(context: HandlerContext, exchange: Exchange): Promise<RequestBody> {
   const encoding = encodingOf(exchange);
   const bytes = await exchange.readBody(bodyLimitBytes);
-  const json = encoding === "yaml" ? await context.convertYAML?.(bytes, exchange.signal) : undefined;
-  return json === undefined ? { bytes, encoding } : { bytes: json, encoding: "json" };
+  return { bytes, encoding, parsed: encoding === "yaml" ? await context.parseLargeYAML?.(bytes, exchange.signal) : undefined };
 }
 
 function encodingOf(exchange: Exchange): RequestBody["encoding"] {
@@ -32,18 +32,18 @@ function encodingOf(exchange: Exchange): RequestBody["encoding"] {
 export async function readDeleteOptions(context: HandlerContext, exchange: Exchange): Promise<DeleteOptions> {
   const body = await exchange.readBody(bodyLimitBytes);
   if (body.length > 0) {
-    const { object } = context.codec.decode(body, encodingOf(exchange), { group: "", version: "v1", kind: "DeleteOptions" });
+    const encoding = encodingOf(exchange);
+    const parsed = encoding === "yaml" ? await context.parseLargeYAML?.(body, exchange.signal) : undefined;
+    const { object } = context.codec.decode(body, encoding, { group: "", version: "v1", kind: "DeleteOptions" }, parsed);
     if (!isJSONObject(object)) throw newBadRequest("DeleteOptions must be an object");
     return object as DeleteOptions;
   }
   const { query } = exchange;
-  const grace = query.get("gracePeriodSeconds");
-  if (grace !== null && !/^[+-]?\d+$/.test(grace))
-    throw newBadRequest(`strconv.ParseInt: parsing ${JSON.stringify(grace)}: invalid syntax`);
+  const grace = parseInteger(query.get("gracePeriodSeconds"));
   const policy = query.get("propagationPolicy");
   const dryRun = query.getAll("dryRun").filter((value) => value !== "");
   return {
-    ...(grace !== null && { gracePeriodSeconds: Number(grace) }),
+    ...(grace !== undefined && { gracePeriodSeconds: grace }),
     ...(policy !== null && policy !== "" && { propagationPolicy: policy }),
     ...(query.has("orphanDependents") && { orphanDependents: queryBoolean(query, "orphanDependents") }),
     ...(dryRun.length > 0 && { dryRun }),

@@ -1,8 +1,8 @@
 // PATCH requests over REST, server-side apply included.
 import { type JSONValue, newBadRequest, newUnsupportedMediaType, queryBoolean } from "@lenj/apimachinery";
-import { findDuplicateKeys, isSchemaError, parseExactJSON } from "@lenj/apimachinery/schema";
-import { parseYAML } from "@lenj/apimachinery/yaml";
+import { onlyDocument } from "@lenj/apimachinery/yaml";
 import { type Bytes, decodeUTF8 } from "@lenj/base/bytes";
+import { type ParsedYAML, yamlDocumentsOf } from "../core/codec.js";
 import { mediaTypeOf } from "../core/media-type.js";
 import type { PatchRequest, PatchType } from "../handlers/call.js";
 import type { HandlerContext, ResourceRequest } from "../handlers/handler-context.js";
@@ -38,34 +38,22 @@ export type ReadPatch = Pick<PatchRequest, "type" | "patch" | "text" | "strictPr
 export async function readPatch(context: HandlerContext, exchange: Exchange): Promise<ReadPatch> {
   const type = patchTypes[mediaTypeOf(exchange.header("content-type"))];
   if (type === undefined) throw newUnsupportedMediaType(Object.keys(patchTypes));
-  const sent = await exchange.readBody(bodyLimitBytes);
-  const body = type === "apply" ? ((await context.convertYAML?.(sent, exchange.signal)) ?? sent) : sent;
+  const body = await exchange.readBody(bodyLimitBytes);
+  const parsed = type === "apply" ? await context.parseLargeYAML?.(body, exchange.signal) : undefined;
   const text = decodeUTF8(body);
-  return context.slicer.stage(body, () => ({ type, text, ...(type === "apply" ? parseConfiguration(body) : { patch: parsePatch(text) }) }));
+  return context.slicer.stage(body, () => ({
+    type,
+    text,
+    ...(type === "apply" ? parseConfiguration(body, parsed) : { patch: parsePatch(text) }),
+  }));
 }
 
 /** A configuration to apply: YAML, of which JSON is a part. Throws StatusError BadRequest. */
-export function parseConfiguration(body: Bytes): { patch: JSONValue; strictProblems: readonly string[] } {
-  // Most clients send JSON, which is read much faster as such.
-  const patch = body[0] === openingBrace ? plainJSON(decodeUTF8(body)) : undefined;
-  if (patch !== undefined) return { patch, strictProblems: [] };
+export function parseConfiguration(body: Bytes, parsed: ParsedYAML | undefined): { patch: JSONValue; strictProblems: readonly string[] } {
   try {
-    const { value, duplicates } = parseYAML(body, { exactIntegers: true });
+    const { value, duplicates } = onlyDocument(yamlDocumentsOf(body, parsed));
     return { patch: value as JSONValue, strictProblems: duplicates };
   } catch (error) {
     throw newBadRequest(`error decoding YAML: ${(error as Error).message}`);
-  }
-}
-
-const openingBrace = 0x7b;
-
-/** Undefined for what is no JSON, or names a key twice. */
-function plainJSON(text: string): JSONValue | undefined {
-  try {
-    const value = parseExactJSON(text) as JSONValue;
-    return findDuplicateKeys(text).length === 0 ? value : undefined;
-  } catch (error) {
-    if (isSchemaError(error)) return undefined;
-    throw error;
   }
 }

@@ -10,7 +10,7 @@
 import { messageOf } from "@lenj/base";
 import { cloneJSON } from "../meta/json.js";
 import { canonicalQuantity } from "../quantity/quantity.js";
-import { SchemaError } from "./errors.js";
+import { SchemaError, type SchemaErrorCode } from "./errors.js";
 import { canonicalBase64, canonicalMicroTime, canonicalTime, formatDurationNs, parseDurationNs } from "./scalar-text.js";
 import type { FieldSchema, MapSchema, ScalarSchema, Schema, StructSchema } from "./types.js";
 import { isZero, setKey, sortedKeys, zeroOf } from "./values.js";
@@ -219,8 +219,9 @@ class DecodePass {
 
   #integer(schema: ScalarSchema, value: unknown, min: number, max: number): number {
     if (typeof value !== "number" && typeof value !== "bigint") throw this.#mismatch(schema, value);
-    if (typeof value === "bigint" || !Number.isInteger(value) || value < min || value > max)
-      throw this.#mismatchOf(schema.goType, value, `number ${value}`);
+    if (typeof value === "bigint" || value < min || value > max)
+      throw this.#mismatchOf(schema.goType, value, `number ${value}`, "OUT_OF_RANGE");
+    if (!Number.isInteger(value)) throw this.#mismatchOf(schema.goType, value, `number ${value}`);
     return value === 0 ? 0 : value; // no -0
   }
 
@@ -243,14 +244,14 @@ class DecodePass {
     return this.#mismatchOf(schema.goType, value);
   }
 
-  #mismatchOf(goType: string, value: unknown, shown: string = jsonTypeName(value)): SchemaError {
+  #mismatchOf(goType: string, value: unknown, shown: string = jsonTypeName(value), code: SchemaErrorCode = "TYPE_MISMATCH"): SchemaError {
     // List positions and map keys are not part of upstream's field path.
     const path = this.#path.filter((step): step is string => typeof step === "string" && !step.startsWith("."));
     const where =
       this.#owner === undefined
         ? `Go value of type ${goType}`
         : `Go struct field ${this.#owner.goName}.${path.join(".")} of type ${goType}`;
-    return new SchemaError("TYPE_MISMATCH", `json: cannot unmarshal ${shown} into ${where}`);
+    return new SchemaError(code, `json: cannot unmarshal ${shown} into ${where}`);
   }
 }
 

@@ -6,7 +6,7 @@
 // Source: go-yaml v2 (decode.go), sigs.k8s.io/yaml.
 
 import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
-import type { Alias, Document, Node, Pair, Scalar, YAMLMap } from "yaml";
+import type { Alias, Node, Pair, Scalar, YAMLMap } from "yaml";
 import { isSchemaError } from "../schema/errors.js";
 import { parseExactJSON } from "../schema/exact-json.js";
 import { findDuplicateKeys } from "../schema/json-text.js";
@@ -15,6 +15,7 @@ import { decodeText, lineAt } from "./decode-text.js";
 import loadYAMLLibrary from "./library.cjs";
 import { resolvePlain } from "./scalar.js";
 import { syntaxError } from "./syntax-error.js";
+import { depthMax, tokensOf } from "./tokens.js";
 import { parseUnindented } from "./unindented.js";
 import { YAMLError } from "./yaml-error.js";
 
@@ -36,9 +37,6 @@ export interface YAMLOptions {
   readonly asTyped?: boolean;
 }
 
-/** Nesting beyond this is refused. */
-const depthMax = 10_000;
-
 /** Duplicate keys that are told of each document. */
 const duplicatesMax = 100;
 
@@ -49,7 +47,11 @@ type Library = typeof import("yaml");
  * a reader of one object would lose the rest silently.
  */
 export function parseYAML(input: Uint8Array | string, options: YAMLOptions = {}): YAMLDocument {
-  const [first, second] = parseYAMLDocuments(input, options);
+  return onlyDocument(parseYAMLDocuments(input, options));
+}
+
+/** What parseYAML() makes of a text with these documents. */
+export function onlyDocument([first, second]: readonly YAMLDocument[]): YAMLDocument {
   if (second !== undefined)
     throw new YAMLError("a second document begins here, but only one is allowed: send or save each separately", second.line);
   return first ?? { value: null, duplicates: [], line: 1 };
@@ -68,12 +70,14 @@ export function parseYAMLDocuments(
   if (json !== undefined) return [json];
   const library = loadYAMLLibrary();
   try {
-    const documents = library.parseAllDocuments(text, syntaxOnly);
+    const composer = new library.Composer(syntaxOnly);
+    const documents = [...composer.compose(tokensOf(text, new library.Lexer(), new library.Parser()))];
     // Directives alone make no document, and their problems lie with the stream.
-    const stray = "empty" in documents ? [...documents.errors, ...documents.warnings][0] : undefined;
+    const stream = documents.length === 0 ? composer.streamInfo() : undefined;
+    const stray = stream?.errors[0] ?? stream?.warnings[0];
     if (stray !== undefined) throw syntaxError(stray, text);
     const mayBeUnindented = documents.some(({ errors }) => errors.some(({ code }) => code === "MISSING_CHAR" || code === "BAD_INDENT"));
-    return ((mayBeUnindented && parseUnindented(library, text, syntaxOnly)) || (documents as Document.Parsed[])).flatMap((document) => {
+    return ((mayBeUnindented && parseUnindented(library, text, syntaxOnly)) || documents).flatMap((document) => {
       const [problem] = document.errors;
       if (problem !== undefined) throw syntaxError(problem, text);
       if (document.directives.yaml.explicit === true && document.directives.yaml.version !== "1.1") {
@@ -98,7 +102,8 @@ const syntaxOnly = {
   logLevel: "silent",
 } as const;
 
-function readJSON(text: string, exactIntegers: boolean): YAMLDocument | undefined {
+/** Undefined unless the text is a JSON object or array without duplicate keys. Throws YAMLError if it is too deep. */
+export function readJSON(text: string, exactIntegers: boolean): YAMLDocument | undefined {
   if (!/^\s*[{[]/.test(text)) return undefined;
   try {
     const value: unknown = exactIntegers ? parseExactJSON(text) : JSON.parse(text);

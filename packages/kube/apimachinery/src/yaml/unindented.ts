@@ -1,5 +1,6 @@
 // go-yaml ignores the indentation within quotes and brackets, and published manifests rely on that. The `yaml` package has no option for it.
-import type { CST, Document } from "yaml";
+import type { Document } from "yaml";
+import { tokensOf } from "./tokens.js";
 
 type Library = typeof import("yaml");
 const states = ["parseQuotedScalar", "parseFlowCollection"] as const;
@@ -24,10 +25,6 @@ export function parseUnindented(
       return next;
     };
   }
-  function* tokens(): Generator<CST.Token> {
-    for (const lexeme of lexer.lex(text)) yield* parser.next(lexeme);
-    yield* parser.end();
-  }
-  const documents = [...new library.Composer(options).compose(tokens())];
+  const documents = [...new library.Composer(options).compose(tokensOf(text, lexer, parser))];
   return documents.some(({ errors }) => errors.length > 0) ? undefined : documents;
 }

@@ -2,7 +2,7 @@
 export class YAMLError extends Error {
   override readonly name = "YAMLError";
   constructor(
-    problem: string,
+    readonly problem: string,
     /** Counts from 1; absent where the text as a whole is meant. */
     readonly line?: number,
     options?: ErrorOptions,

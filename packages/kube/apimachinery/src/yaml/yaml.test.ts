@@ -75,6 +75,17 @@ describe("structure", () => {
     expect(problem("[".repeat(200_000))).toMatch(/exceeded max depth/);
   });
 
+  it.each([
+    ["flow sequences", (depth: number) => `${"[ #\n".repeat(depth)}x${"]".repeat(depth)}`],
+    ["flow mappings", (depth: number) => `${"{a: ".repeat(depth)}x${"}".repeat(depth)}`],
+    ["unindented flow sequences", (depth: number) => `a:\n b: ${"[\n".repeat(depth - 2)}x${"]".repeat(depth - 2)}`],
+    ["block sequences", (depth: number) => `${"- ".repeat(depth)}x`],
+    ["block mappings", (depth: number) => Array.from({ length: depth }, (_, level) => `${" ".repeat(level)}a:\n`).join("")],
+  ])("limits the nesting of %s", (_name, nested) => {
+    expect(parseYAML(nested(500)).value).toBeInstanceOf(Object);
+    expect(problem(nested(1_010))).toMatch(/^yaml: line \d+: exceeded max depth of 1000$/);
+  });
+
   it("tells of keys that are named twice, and takes the later", () => {
     expect(parseYAML("a: 1\nb: {c: 1, c: 2}\na: 3")).toEqual({
       value: { a: 3, b: { c: 2 } },

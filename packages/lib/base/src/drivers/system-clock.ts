@@ -1,6 +1,9 @@
 import type { Clock, Timer } from "../time/clock.js";
 
 /** The machine's clocks. Timers keep the process alive until they fire or are cancelled. */
+/** About 25 days. setTimeout() runs a longer delay at once. */
+const delayMsMax = 2 ** 31 - 1;
+
 export class SystemClock implements Clock {
   monotonicMs(): number {
     return performance.now();
@@ -11,7 +14,7 @@ export class SystemClock implements Clock {
   }
 
   after(delayMs: number, callback: () => void): Timer {
-    const handle = setTimeout(callback, delayMs);
+    const handle = setTimeout(callback, Math.min(delayMs, delayMsMax));
     return { cancel: () => clearTimeout(handle) };
   }
 }

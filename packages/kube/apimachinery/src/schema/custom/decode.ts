@@ -133,7 +133,7 @@ class CustomPass {
         for (const error of strictErrors) this.#metaUnknown.push(`${path}.${error.slice('unknown field "'.length, -1)}`);
       return object;
     } catch (error) {
-      if (path === "metadata" || !isSchemaError(error, "TYPE_MISMATCH")) throw error;
+      if (path === "metadata" || !(isSchemaError(error, "TYPE_MISMATCH") || isSchemaError(error, "OUT_OF_RANGE"))) throw error;
       throw new SchemaError("TYPE_MISMATCH", `${path}: Invalid value: ${formatBadValue(given)}: ${error.message}`, { cause: error });
     }
   }
