@@ -80,9 +80,9 @@ describe("KV.RangeStream", () => {
     }
   });
 
-  it("begins with ten keys and doubles while pieces are small", async () => {
+  it("begins with ten keys and doubles while pieces are small, up to twice the largest request", async () => {
     const sizes = (await read({ ...all, keysOnly: true })).map((piece) => piece.kvs.length);
-    expect(sizes).toEqual([10, 20, 40, 80, 160, 190]);
+    expect(sizes).toEqual([10, 20, 40, 80, 158, 158, 34]);
     const large = (await read(all)).map((piece) => piece.kvs.length);
     // 20 kB each: at 40 keys a piece is past half of the largest request, and the size stays.
     expect(large.slice(0, 5)).toEqual([10, 20, 40, 40, 40]);
