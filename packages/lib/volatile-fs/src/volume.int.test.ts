@@ -102,6 +102,13 @@ os.pwrite(f, b"A", 4096); ${code}`);
     60_000,
   );
 
+  it("limits reads to its buffer whatever the page size, and serves a larger direct read", async () => {
+    const script = python(`os.write(os.open("a", os.O_CREAT | os.O_RDWR), bytes(4 << 20))
+count = os.readv(os.open("a", os.O_RDONLY | os.O_DIRECT), [mmap.mmap(-1, 4 << 20)])
+os.write(os.open("b", os.O_CREAT | os.O_RDWR | os.O_SYNC), str([count, "max_read=1048576" in open("/proc/mounts").read()]).encode())`);
+    expect((await cutAfter(script, "cat b")).found).toBe("[4194304, True]");
+  }, 60_000);
+
   it("keeps all of an O_DSYNC write that FUSE splits into several requests", async () => {
     const script = python(`os.write(os.open("a", os.O_CREAT | os.O_RDWR | os.O_DSYNC), b"B" * 3000000)`);
     expect((await cutAfter(script, "tr -cd B < a | wc -c")).found).toBe("3000000\n");

@@ -7,6 +7,7 @@ import { constants } from "node:fs";
 import { AT_FDCWD, CLOCK_REALTIME, CLONE_NEWNS, MS_PRIVATE, MS_REC, type Program } from "@lenj/syscalls";
 import { channelDescriptor, spawnProgram } from "@lenj/syscalls/spawn";
 import { pageBytes } from "../core/unsynced-file.js";
+import { writeBytesMax } from "./protocol.js";
 import { assemble, errorOf } from "./system-calls.js";
 
 export const fileSystemType = "fuse.lenj-volatile";
@@ -16,7 +17,8 @@ const commands = { dirty: 1, wake: 2 };
 const mountPoint = "/sys";
 
 function emitMount(program: Program, target: string): void {
-  const options = `fd=${channelDescriptor},rootmode=40000,user_id=0,group_id=0,allow_other,default_permissions`;
+  // The kernel counts max_pages in its own pages, which have up to 64 KiB. max_read keeps a read within the server's buffer.
+  const options = `fd=${channelDescriptor},rootmode=40000,user_id=0,group_id=0,allow_other,default_permissions,max_read=${writeBytesMax}`;
   program.call("mount", [program.text("lenj-volatile"), program.text(target), program.text(fileSystemType), 0, program.text(options)]);
 }
 
