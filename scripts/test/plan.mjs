@@ -5,7 +5,7 @@ export const suiteOf = (path) => /\.(int|e2e|mutation)\.test\.ts$/.exec(path)?.[
 /** The quick run: the unit tests but the two longest simulations, the integration tests that take seconds, and one lab. */
 export const quickFiles = [
   String.raw`(?<!\.(int|e2e|mutation)|/cluster-simulation|/every-fault)\.test\.ts$`,
-  String.raw`/packages/[\w-]+/(base|client|component-base|controller-manager|dns|envtest|etcd-client|grpc|proxy|scheduler|streaming)/src/.*\.int\.`,
+  String.raw`/packages/[\w-]+/(base|client|component-base|controller-manager|dns|envtest|etcd-client|grpc|proxy|scheduler|streaming)/src/(?!.*large-tables).*\.int\.`,
   String.raw`/packages/components/apiserver/src/(drivers|grpc)/.*\.int\.`,
   String.raw`/packages/in-process/cluster/src/drivers/(endpoint|ingress|manifest-files|webhooks)\.int\.`,
   String.raw`/packages/store/store/src/(client-flags|http|lock-election|store-cluster)\.int\.`,

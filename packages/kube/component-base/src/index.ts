@@ -19,6 +19,7 @@ export {
 export { afterLongRest, releaseMemoryWhenIdle } from "./drivers/idle-memory.js";
 export { createLogger, type LogFormat, type LoggingChoice, type LoggingOptions, type LogLevel } from "./drivers/logging.js";
 export { createMetrics, registerBuildInfo } from "./drivers/metrics.js";
+export { NftTables } from "./drivers/nft-tables.js";
 export { removeFile, removeTree } from "./drivers/remove-files.js";
 export { requestURL } from "./drivers/request-url.js";
 export {

@@ -18,3 +18,4 @@ export {
   stringFlag,
 } from "./flags.js";
 export { type HealthCheck, HealthChecks, type HealthEndpoint, type HealthReport } from "./health-checks.js";
+export { nftElementsMax } from "./nft-stages.js";

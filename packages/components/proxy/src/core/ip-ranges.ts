@@ -1,5 +1,5 @@
 // Ranges of addresses. Pure.
-import { attempt, type IPRange, parseIP, parseIPRange } from "@lenj/base";
+import { attempt, formatIP, type IPRange, parseIP, parseIPRange } from "@lenj/base";
 import type { IPFamily } from "./ip-family.js";
 
 function tryRange(text: string): IPRange | undefined {
@@ -18,4 +18,17 @@ export function isInRange(ip: string, range: string): boolean {
 export function parseRanges(texts: readonly string[], family: IPFamily = "IPv4"): string[] {
   const ranges = texts.map((text) => text.trim()).filter((text) => tryRange(text)?.family === family);
   return ranges.some((range) => range.endsWith("/0")) ? [] : ranges;
+}
+
+/** The addresses of `range` that are in none of `holes`, as intervals "FIRST-LAST". */
+export function rangesWithout(range: string, holes: readonly string[]): string[] {
+  const { first, size, family } = parseIPRange(range);
+  const sorted = holes.map(parseIPRange).sort((a, b) => Number(a.first - b.first));
+  const intervals: string[] = [];
+  let next = first;
+  for (const hole of [...sorted, { first: first + size, size: 0n }]) {
+    if (hole.first > next) intervals.push(`${formatIP(next, family)}-${formatIP(hole.first - 1n, family)}`);
+    if (hole.first + hole.size > next) next = hole.first + hole.size;
+  }
+  return intervals;
 }

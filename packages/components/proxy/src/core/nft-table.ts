@@ -1,8 +1,8 @@
 // One nftables table as a value, and the scripts that bring the kernel to it. Pure.
 //
-// N1. Every script is one transaction: it takes effect as a whole or not at all.
+// N1. Every script takes effect as a whole or not at all. It has one command on each line, as `NftTables` needs.
 // N2. A chain exists before a map entry points at it and is deleted after the last entry that did.
-// N3. Base chains are not deleted. Removing any hook makes the kernel drop all queued packets of the node, such as those that a fault delays.
+import { nftElementsMax } from "@lenj/component-base";
 
 export interface TableLayout {
   readonly family: "ip" | "ip6" | "inet";
@@ -40,36 +40,6 @@ export function formatReplacement(layout: TableLayout, fixed: readonly string[],
 export function formatChange(layout: TableLayout, installed: TableContent, desired: TableContent): string {
   const lines = changes(layout, installed, desired);
   return lines.length === 0 ? "" : `${lines.join("\n")}\n`;
-}
-
-interface ListedObject {
-  readonly family: string;
-  readonly table: string;
-  readonly name: string;
-  readonly hook?: string;
-}
-
-/** The commands whose output `keepHooks` reads, with `nft -j -t`. */
-export const listObjects = "list chains; list sets; list maps";
-
-/** N3. Rewrites a script, so that it empties the tables that it would delete. Their base chains stay, without rules. */
-export function keepHooks(script: string, listing: string): string {
-  const entries = listing
-    .split("\n")
-    .filter((line) => line !== "")
-    .flatMap((line) => (JSON.parse(line) as { readonly nftables: readonly Readonly<Record<string, ListedObject>>[] }).nftables);
-  return script.replace(/^delete table (.*)$/gm, (removal, table: string) => {
-    const listed = (kind: string): ListedObject[] =>
-      entries.flatMap((entry) => entry[kind] ?? []).filter((one) => `${one.family} ${one.table}` === table);
-    if (listed("chain").every(({ hook }) => hook === undefined)) return removal;
-    // Older kernels count a map's references to chains until it is flushed.
-    return [
-      `flush table ${table}`,
-      ...listed("map").flatMap(({ name }) => [`flush map ${table} ${name}`, `delete map ${table} ${name}`]),
-      ...listed("set").map(({ name }) => `delete set ${table} ${name}`),
-      ...listed("chain").flatMap(({ name, hook }) => (hook === undefined ? `delete chain ${table} ${name}` : [])),
-    ].join("\n");
-  });
 }
 
 interface ListedSet {
@@ -120,3 +90,9 @@ function changes({ family, name: table, maps }: TableLayout, installed: TableCon
 function sameLines(a: readonly string[], b: readonly string[]): boolean {
   return a.length === b.length && a.every((line, position) => line === b[position]);
 }
+
+/** The items in parts that fit into one rule's set or map. */
+export const inRuleSizedParts = <T>(items: readonly T[]): T[][] =>
+  Array.from({ length: Math.ceil(items.length / nftElementsMax) }, (_, part) =>
+    items.slice(part * nftElementsMax, (part + 1) * nftElementsMax),
+  );

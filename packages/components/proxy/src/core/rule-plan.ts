@@ -6,6 +6,7 @@
 import { fnv1a } from "@lenj/base";
 import { formatEndpoint, wordsOf } from "./ip-family.js";
 import { isInRange } from "./ip-ranges.js";
+import { inRuleSizedParts } from "./nft-table.js";
 import { type Part, RuleLedger } from "./rule-ledger.js";
 import type { Endpoint, ServicePort } from "./service-map.js";
 import {
@@ -150,8 +151,14 @@ function choiceRules(
     // A map of its own takes the kernel ten times as long to make as a rule.
     if (endpoints.length <= placesMax || options.hasNumgen === false)
       return shares(endpoints, options).map(([endpoint, share]) => `${match}${share} dnat to ${formatEndpoint(endpoint)}`);
-    const choices = endpoints.map((endpoint, offset) => `${offset} : ${endpoint.ip} . ${endpoint.port}`).join(", ");
-    return [`${match} dnat ${ip} addr . port to numgen random mod ${endpoints.length} map { ${choices} }`];
+    // A number that is not in a rule's map passes the packet on, so each rule takes its share of what is left.
+    let left = endpoints.length;
+    return inRuleSizedParts(endpoints).map((part) => {
+      const choices = part.map((endpoint, offset) => `${offset} : ${endpoint.ip} . ${endpoint.port}`).join(", ");
+      const rule = `${match} dnat ${ip} addr . port to numgen random mod ${left} map { ${choices} }`;
+      left -= part.length;
+      return rule;
+    });
   }
   const known = endpoints.map(
     (endpoint) =>

@@ -2,18 +2,6 @@
 
 import { spawn } from "node:child_process";
 import { outcomeOf } from "@lenj/base";
-import { keepHooks, listObjects } from "../core/nft-table.js";
-
-/** Runs a script that may replace tables. A table whose hooks do not fit the script, as after an upgrade, is deleted after all. */
-export async function executeNft(script: string): Promise<string> {
-  const execute = (text: string): Promise<string> => feed("nft", ["-f", "-"], text);
-  if (!script.includes("delete table")) return execute(script);
-  try {
-    return await execute(keepHooks(script, await feed("nft", ["-j", "-t", listObjects], "")));
-  } catch {
-    return execute(script);
-  }
-}
 
 /** Feeds `input` to a command. Rejects with its standard error when it fails. Resolves with its standard output. */
 export function feed(program: string, args: readonly string[], input: string): Promise<string> {

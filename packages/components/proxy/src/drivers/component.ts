@@ -5,12 +5,12 @@ import {
   type ComponentContext,
   type ComponentDefinition,
   createClientMetrics,
+  NftTables,
   type RunningComponent,
   serveHealth,
 } from "@lenj/component-base";
 import { systemPeersOf } from "../core/policy/system-peers.js";
 import { listOf, type ProxyOptions, parseBindAddress, proxyFlags, validateProxyOptions } from "../options.js";
-import { executeNft } from "./commands.js";
 import { kernelFamilies } from "./kernel-families.js";
 import { removeServiceRules } from "./kernel-rules.js";
 import { PolicyKeeper } from "./policy-keeper.js";
@@ -40,6 +40,7 @@ async function start(options: ProxyOptions, context: ComponentContext): Promise<
     closeWaitMs: options.conntrackTcpTimeoutCloseWait,
     servesServices: options.proxyMode === "nftables",
   });
+  const policyTables = new NftTables();
   const policies = new PolicyKeeper({
     client,
     clock,
@@ -48,7 +49,7 @@ async function start(options: ProxyOptions, context: ComponentContext): Promise<
     nodeName: options.hostnameOverride,
     minSyncPeriodMs: options.nftablesMinSyncPeriod,
     families: kernelFamilies,
-    executeScript: executeNft,
+    executeScript: (script) => policyTables.execute(script),
     systemPeers: systemPeersOf({ dns: listOf(options.dnsAddresses), ingress: listOf(options.ingressAddresses) }),
   });
   health.register("rules-synced", () => {

@@ -3,12 +3,13 @@
 // K1. The kernel has what the ledger says; after a failure that is unknown and the next sync is a full one.
 // K2. Syncs run one at a time.
 import type { Logger } from "@lenj/base";
+import { NftTables } from "@lenj/component-base";
 import { wordsOf } from "../core/ip-family.js";
 import { formatRemembered, formatRemoval } from "../core/nft-table.js";
 import { RuleLedger } from "../core/rule-ledger.js";
 import { formatFullSync, formatIncrement, planPart, type RulePlanOptions, type RuleSet, tableName } from "../core/rule-plan.js";
 import type { ServicePort } from "../core/service-map.js";
-import { executeNft, feed, startWaiting } from "./commands.js";
+import { feed, startWaiting } from "./commands.js";
 import { kernelFamilies } from "./kernel-families.js";
 
 /** With so many Services a proxy is large enough for the start of a program to take a third of a change. */
@@ -16,6 +17,7 @@ const manyServices = 500;
 
 export class KernelRules {
   readonly #ledger = new RuleLedger();
+  readonly #tables = new NftTables();
   #isInstalled = false;
   /** An nft that waits for the next script. */
   #waiting: ((script: string) => Promise<string>) | undefined;
@@ -37,12 +39,13 @@ export class KernelRules {
         await this.#execute(script);
         return true;
       } catch (error) {
-        this.logger.warn("Partial sync refused, replacing everything", { error });
+        // In a rootless lab, that happens to every large change.
+        this.logger.info("Partial sync refused, replacing everything", { error });
         this.#isInstalled = false;
       }
     }
     const whole = this.#ledger.whole();
-    await executeNft(formatFullSync(whole, options) + (await this.#remembered(whole)));
+    await this.#tables.execute(formatFullSync(whole, options) + (await this.#remembered(whole)));
     this.#isInstalled = true;
     return true;
   }
@@ -76,7 +79,7 @@ export class KernelRules {
   async #execute(script: string): Promise<void> {
     const run = this.#waiting ?? startWaiting("nft", ["-f", "-"]);
     this.#waiting = undefined;
-    await run(script);
+    await run(this.#tables.withKernelNames(script));
     if (this.#ledger.size >= manyServices) this.#waiting = startWaiting("nft", ["-f", "-"]);
   }
 }

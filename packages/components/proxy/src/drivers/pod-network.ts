@@ -1,9 +1,10 @@
 // The kernel's side of the pods' network: routes to other nodes' pods, and the node's address for pods that talk to the outside.
 import { readFileSync } from "node:fs";
 import { attempt } from "@lenj/base";
+import { NftTables } from "@lenj/component-base";
 import { rangeOf, wordsOf } from "../core/ip-family.js";
 import { formatPodMasquerade, formatRouteChanges, podTableName, type RouteSet, routeProtocol } from "../core/route-plan.js";
-import { executeNft, feed } from "./commands.js";
+import { feed } from "./commands.js";
 import { kernelFamilies } from "./kernel-families.js";
 
 export class PodNetwork {
@@ -18,7 +19,7 @@ export class PodNetwork {
 
   /** Returns whether anything was changed. */
   async sync(desired: RouteSet): Promise<boolean> {
-    if (!this.#isMasquerading) await executeNft(this.#masquerade());
+    if (!this.#isMasquerading) await new NftTables().execute(this.#masquerade());
     this.#isMasquerading = true;
     this.#routes ??= await readOwnRoutes();
     const batch = formatRouteChanges(this.#routes, desired);

@@ -121,8 +121,16 @@ export class PolicyKeeper {
     );
     if (this.#isLost) this.#installed = new Map();
     this.#isLost = false;
-    const script = [...desired].map(([family, content]) => changeOf(this.#installed.get(family), content, family)).join("");
-    if (script !== "") await this.options.executeScript(script);
+    const scriptFrom = (installed: ReadonlyMap<IPFamily, Installed>): string =>
+      [...desired].map(([family, content]) => changeOf(installed.get(family), content, family)).join("");
+    const script = scriptFrom(this.#installed);
+    try {
+      if (script !== "") await this.options.executeScript(script);
+    } catch (error) {
+      if (this.#installed.size === 0) throw error;
+      // A change can be too large for one transaction, and a replacement cannot.
+      await this.options.executeScript(scriptFrom(new Map()));
+    }
     this.#installed = desired;
   }
 

@@ -71,34 +71,26 @@ export function formatHostPorts(ports: readonly HostPort[], hasIPv6 = false): st
 }
 
 function formatFamily(ports: readonly HostPort[], { ip, loopback }: { readonly ip: "ip" | "ip6"; readonly loopback: string }): string {
-  const flush = `add table ${ip} ${hostPortTable}\nflush table ${ip} ${hostPortTable}\n`;
-  if (ports.length === 0) return flush;
+  const table = `${ip} ${hostPortTable}`;
+  if (ports.length === 0) return `add table ${table}\nflush table ${table}\n`;
   const forward = ports.map(({ podIP, protocol, containerPort, hostPort, hostIP }) => {
     const address = hostIP === undefined ? "" : `${ip} daddr ${hostIP} `;
     return `${address}${protocol} dport ${hostPort} dnat to ${isIPv6(podIP) ? `[${podIP}]` : podIP}:${containerPort}`;
   });
-  const pods = [...new Set(ports.map(({ podIP }) => podIP))];
-  return `${flush}table ${ip} ${hostPortTable} {
-  chain host-ports {
-    ${forward.join("\n    ")}
-  }
-  chain raw-prerouting {
-    type filter hook prerouting priority -300;
-    iifname != "lo" ${ip} daddr ${loopback} drop
-  }
-  chain nat-prerouting {
-    type nat hook prerouting priority -100;
-    fib daddr type local jump host-ports
-  }
-  chain nat-output {
-    type nat hook output priority -100;
-    fib daddr type local jump host-ports
-  }
-  chain nat-postrouting {
-    type nat hook postrouting priority 100;
-    ${ip} saddr ${loopback} ${ip} daddr { ${pods.join(", ")} } masquerade
-    ${pods.map((pod) => `${ip} saddr ${pod} ${ip} daddr ${pod} masquerade`).join("\n    ")}
-  }
-}
-`;
+  const masquerade = [...new Set(ports.map(({ podIP }) => podIP))].flatMap((pod) =>
+    [loopback, pod].map((source) => `${ip} saddr ${source} ${ip} daddr ${pod} masquerade`),
+  );
+  const chains: [name: string, hook: string, rules: readonly string[]][] = [
+    ["host-ports", "", forward],
+    ["own-clients", "", masquerade],
+    ["raw-prerouting", "filter hook prerouting priority -300", [`iifname != "lo" ${ip} daddr ${loopback} drop`]],
+    ["nat-prerouting", "nat hook prerouting priority -100", ["fib daddr type local jump host-ports"]],
+    ["nat-output", "nat hook output priority -100", ["fib daddr type local jump host-ports"]],
+    ["nat-postrouting", "nat hook postrouting priority 100", ["jump own-clients"]],
+  ];
+  const lines = chains.flatMap(([name, hook, rules]) => [
+    `add chain ${table} ${name}${hook === "" ? "" : ` { type ${hook}; }`}`,
+    ...rules.map((rule) => `add rule ${table} ${name} ${rule}`),
+  ]);
+  return `add table ${table}\ndelete table ${table}\nadd table ${table}\n${lines.join("\n")}\n`;
 }

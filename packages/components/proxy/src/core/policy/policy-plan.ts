@@ -11,7 +11,8 @@ import { compileLabelSelector } from "@lenj/apimachinery";
 import { formatIP, parseIPRange } from "@lenj/base";
 import type { corev1, networkingv1 } from "@lenj/proto/k8s";
 import { familyOf, type IPFamily, nameOfAddress, wordsOf } from "../ip-family.js";
-import type { TableContent } from "../nft-table.js";
+import { rangesWithout } from "../ip-ranges.js";
+import { inRuleSizedParts, type TableContent } from "../nft-table.js";
 import { type ClusterNetworkPolicy, type Direction, policiesOf, type Tier, type TierRule, tierRules } from "./cluster-policy.js";
 import { addressOf, hasOwnAddress, portNamed } from "./policy-pods.js";
 import type { SystemPeer } from "./system-peers.js";
@@ -196,6 +197,7 @@ class PeerMatcher {
     if (ipBlock !== undefined) {
       const { cidr = "", except = [] } = ipBlock;
       if (familyOf(cidr) !== this.#family) return [];
+      if (inRuleSizedParts(except).length > 1) return this.#anyOf(rangesWithout(cidr, except), this.#everyone);
       const not = except.length === 0 ? "" : ` ${this.#match} != { ${except.join(", ")} }`;
       return [{ match: `${this.#match} ${cidr}${not}`, pods: this.#everyone }];
     }
@@ -205,9 +207,11 @@ class PeerMatcher {
       ...this.input.pods.filter(({ metadata }) => namespaces.has(metadata?.namespace ?? "")),
       ...this.#systemPeers.filter((peer) => this.#isInNamespaces(peer, namespaceSelector)).map(({ pod }) => pod),
     ].filter(({ metadata }) => selector.matches(metadata?.labels));
-    if (pods.length === 0) return [];
-    const addresses = pods.map((pod) => addressOf(pod, this.#family)).sort();
-    return [{ match: `${this.#match} { ${addresses.join(", ")} }`, pods }];
+    return this.#anyOf(pods.map((pod) => addressOf(pod, this.#family)).sort(), pods);
+  }
+
+  #anyOf(addresses: readonly string[], pods: readonly corev1.Pod[]): { match: string; pods: readonly corev1.Pod[] }[] {
+    return inRuleSizedParts(addresses).map((part) => ({ match: `${this.#match} { ${part.join(", ")} }`, pods }));
   }
 
   #isInNamespaces({ pod, namespaceLabels }: SystemPeer, selector: networkingv1.NetworkPolicyPeer["namespaceSelector"]): boolean {
@@ -240,7 +244,7 @@ function portMatch(
   const ranges = found.filter(({ address }) => address.includes("/"));
   const pairs = found.filter(({ address }) => !address.includes("/")).map(({ address, number }) => `${address} . ${number}`);
   return [
-    ...(pairs.length === 0 ? [] : [`${ip} daddr . ${name} dport { ${pairs.sort().join(", ")} }`]),
+    ...inRuleSizedParts(pairs.sort()).map((part) => `${ip} daddr . ${name} dport { ${part.join(", ")} }`),
     ...ranges.map(({ address, number }) => `${ip} daddr ${address} ${name} dport ${number}`),
   ];
 }

@@ -1,10 +1,9 @@
 // Keeps the kernel's host ports at what the sandboxes ask for.
 
-import { spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import type { Logger } from "@lenj/base";
-import { outcomeOf } from "@lenj/base";
+import { NftTables } from "@lenj/component-base";
 import { forgetFlows, listFlows } from "@lenj/syscalls/flows";
 import { formatHostPorts, type HostPort, observeHostPorts, planStaleFlows } from "../../core/host-ports.js";
 import type { SandboxRecord } from "../../core/records.js";
@@ -39,7 +38,7 @@ export class HostPortRules {
     const script = formatHostPorts(ports, this.#hasIPv6);
     if (script === this.#installed) return;
     this.#installed = undefined;
-    await runNFT(script);
+    await new NftTables().execute(script);
     this.#installed = script;
     const former = this.#ports;
     this.#ports = ports;
@@ -60,11 +59,4 @@ export class HostPortRules {
 /** Lets the node's own connections from 127.0.0.1 reach the pod behind `link`. */
 export function routeLoopback(link: string): void {
   writeFileSync(`/proc/sys/net/ipv4/conf/${link}/route_localnet`, "1");
-}
-
-async function runNFT(script: string): Promise<void> {
-  const { code, stderr } = await outcomeOf(spawn("nft", ["-f", "-"]), script).catch((cause: Error) => {
-    throw new Error(`cannot run nft: ${cause.message}`, { cause });
-  });
-  if (code !== 0) throw new Error(`nft refused the host ports (exit code ${code}): ${stderr.slice(0, 1_000).trim()}`);
 }
