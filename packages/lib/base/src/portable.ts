@@ -31,6 +31,7 @@ export type { OnceRequired } from "./once-required.js";
 export { unavailableInBrowser } from "./platform/unavailable.js";
 export { type Random, SeededRandom } from "./random/random.js";
 export { parseRegExp } from "./regexp.js";
+export * from "./rootless-ids.js";
 export { capitalize, fnv1a, pathSegments, plural } from "./text.js";
 export { type Clock, delay, pause, startDeadline, type Timer, timeoutReason } from "./time/clock.js";
 export { parseDurationNs } from "./time/duration.js";

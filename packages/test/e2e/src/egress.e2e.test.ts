@@ -68,7 +68,10 @@ describeLab("egress", () => {
     beforeAll(async () => {
       mkdirSync(`${directory}/home`);
       lab = new Lab(`${directory}/home/lab`);
-      lab.prefix = [...host.prefix, ...asOrdinaryUser(`${directory}/home`)];
+      // As in 1.0.1, the DNS forwarder cannot be turned off.
+      const old = `#!/bin/sh\ncase "$*" in *--disable-dns*) exit 1 ;; esac\nexec ${findProgram("slirp4netns")} "$@"`;
+      writeFileSync(`${directory}/home/slirp4netns`, old, { mode: 0o755 });
+      lab.prefix = [...host.prefix, ...asOrdinaryUser(`${directory}/home`), "env", `PATH=${directory}/home:${process.env["PATH"]}`];
       writeFileSync(`${directory}/lab.yaml`, "allow-host-port: [8000, 8000/udp, 8002]\nip-families: [ipv4, ipv6]\n", { mode: 0o644 });
       said = await lab.mustLenj("up", ...small, "--config", `${directory}/lab.yaml`);
       await eventually("the pods to be accepted", () => apply(pods.join("\n---\n")));
@@ -114,6 +117,13 @@ describeLab("egress", () => {
         expect(await responses(where, ...allowed)).toEqual(["host", "host", "host"]);
       for (const where of [inPod("plain"), inPod("node")]) expect(await responding(where, ...others)).toEqual([]);
     }, 120_000);
+
+    it("does not reach the DNS forwarder of slirp4netns", async () => {
+      const query = `const r = new dns.Resolver({ timeout: 1000, tries: 2 }); r.setServers([process.argv[1]]);
+        r.resolve4("web.test", (error) => console.log(error === null));`;
+      expect(await lab.mustLenj(...inPod("node"), "-e", query, "10.200.0.3")).toBe("true\n");
+      expect(await lab.mustLenj(...inPod("node"), "-e", query, "10.201.0.3")).toBe("false\n");
+    }, 60_000);
 
     it("does not reach link-local addresses, the lab's own ranges outside, or IPv6", async () => {
       const urls = [linkLocal, ...[...labRangeAddresses, `[${outside.serverIPv6}]`].map((address) => `http://${address}:8000`)];

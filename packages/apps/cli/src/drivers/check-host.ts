@@ -15,7 +15,7 @@ export async function checkHost(say: Progress): Promise<void> {
   for (const line of lines) say(line);
 }
 
-/** Optional commands are installed only together with required ones. Without a terminal, only root installs. Returns whether it tried. */
+/** Optional commands are installed only together with required ones. Returns whether it tried. */
 async function offerInstall(host: HostFacts, say: Progress): Promise<boolean> {
   const command = installCommand(host, host.missingCommands);
   if (command === undefined || !host.missingCommands.some((name) => requiredCommands.includes(name))) return false;
@@ -25,7 +25,8 @@ async function offerInstall(host: HostFacts, say: Progress): Promise<boolean> {
     await runInForeground(["sh", "-c", command]);
     return true;
   }
-  if (!host.isRoot) return false;
+  // `npm start` is a complete set-up, and sets this variable.
+  if (!host.isRoot || process.env["LENJ_INSTALL_PACKAGES"] !== "yes") return false;
   say(`installing system packages: ${command}`);
   const { code, stderr } = await tryRun("sh", ["-c", command], { env: { ...process.env, DEBIAN_FRONTEND: "noninteractive" } });
   if (code !== 0) say(`the installation failed: ${stderr.trim().split("\n").at(-1)}`);

@@ -1,5 +1,6 @@
 // What a kind of volume has to be able to do, and the place that volumes are made in. drivers/ has both for a host,
 // @lenj/fake-nodes for a node that has no disk.
+import type { IDCounts } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { DownwardFacts } from "../pods/core/env/field-ref.js";
 import type { AcquireVolume, PodVolumesPort, ReadyVolume } from "../pods/pod-ports.js";
@@ -26,6 +27,8 @@ export interface VolumePlugin {
 }
 
 export interface VolumePlace extends Omit<PodVolumesPort, "prepare"> {
+  /** The user and group IDs that can own files. */
+  readonly idCounts?: IDCounts;
   readonly plugins: Readonly<Record<VolumePluginName, VolumePlugin>>;
   /** Host path of a pod's volumes. */
   directoryOf(uid: string): string;

@@ -4,6 +4,7 @@
 // Not:   what is to be done for a volume (core/plan.ts), how each kind is made and where (plugin.ts).
 // V5. A volume that is set up stays usable when refreshing it fails: the pod runs on with what it has.
 // Source: pkg/volume, pkg/kubelet/volumemanager.
+import { describeIDLimit, type IDCounts } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { DownwardFacts } from "../pods/core/env/field-ref.js";
 import { podUID } from "../pods/core/identity.js";
@@ -45,7 +46,7 @@ export class PodVolumes implements PodVolumesPort {
         } catch (error) {
           if (signal.aborted) throw error;
           (step.verb === "refresh" ? stale : missing).push(
-            new VolumeError(volume.name, describeFailure(error as NodeJS.ErrnoException), { cause: error }),
+            new VolumeError(volume.name, describeFailure(error as NodeJS.ErrnoException, this.place.idCounts), { cause: error }),
           );
         }
       }
@@ -118,9 +119,7 @@ export class PodVolumes implements PodVolumesPort {
   }
 }
 
-function describeFailure({ code, syscall, message }: NodeJS.ErrnoException): string {
+function describeFailure({ code, syscall, message }: NodeJS.ErrnoException, ids: IDCounts | undefined): string {
   const isUnmapped = code === "EINVAL" && syscall?.endsWith("chown") === true;
-  return isUnmapped
-    ? `${message}: the pod's runAsUser or fsGroup is outside this rootless node's subordinate IDs. See \`lenj doctor\``
-    : message;
+  return isUnmapped && ids !== undefined ? `cannot use the pod's runAsUser or fsGroup: ${describeIDLimit(ids)}` : message;
 }

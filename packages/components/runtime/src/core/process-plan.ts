@@ -1,5 +1,6 @@
 // A container's command, user and privileges: the CRI container config merged over the image config.
 // Upstream: containerd's CRI plugin (container_create, spec_opts), runc's defaults.
+import { describeIDLimit } from "@lenj/base";
 import type { ContainerConfig, LinuxContainerSecurityContext } from "@lenj/proto/cri";
 import type { Architecture } from "@lenj/syscalls";
 import { type Account, type AccountFiles, resolveUser } from "./accounts.js";
@@ -125,7 +126,7 @@ function planAccount(inputs: ProcessInputs): Account {
   if (privileges.manyIDs && (account.uid >= users || Math.max(account.gid, ...supplemental) >= groups))
     throw new RuntimeError(
       "UNKNOWN",
-      `cannot run as user ${account.uid}:${[account.gid, ...supplemental]}: this rootless node has IDs up to ${users - 1}:${groups - 1}. Extend the ranges in /etc/subuid and /etc/subgid`,
+      `cannot run as user ${account.uid}:${[account.gid, ...supplemental]}: ${describeIDLimit({ users, groups })}`,
     );
   const memberships = context?.supplementalGroupsPolicy === supplementalGroupsStrict ? [] : account.groups;
   return { ...account, groups: [...new Set([account.gid, ...memberships, ...supplemental])].sort((a, b) => a - b) };

@@ -10,7 +10,7 @@ export { eventFileOf } from "../events/drivers/event-log.js";
 export { relay, streamOf } from "../host/drivers/connections.js";
 export { resolveKubectl } from "../host/drivers/kubectl-binary.js";
 export { nodeArgs, ownProgram } from "../host/drivers/own-programs.js";
-export { probeDocker, probeEgress, probeHost } from "../host/drivers/probes.js";
+export { probeDocker, probeDockerConfig, probeEgress, probeHost, probeRootlessLimits } from "../host/drivers/probes.js";
 export { descendantsOf } from "../host/drivers/process-tree.js";
 export { run, systemPath, tryRun } from "../host/drivers/run.js";
 export { discoverResources } from "../host/drivers/served-resources.js";

@@ -30,7 +30,7 @@ export { watchAPI } from "../events/api-watch.js";
 export { changeOf, isClusterObject, toldReasons } from "../events/cluster-events.js";
 export { EventFeed, formatEvent } from "../events/event-feed.js";
 export { changesBetween, isReaction } from "../events/status-changes.js";
-export { diagnose, diagnoseDocker, type HostFacts, isBlocking, summarize } from "../host/diagnosis.js";
+export { type Check, diagnose, diagnoseDocker, type HostFacts, isBlocking, summarize } from "../host/diagnosis.js";
 export { describeKubectlBuilds } from "../host/kubectl-builds.js";
 export { installCommand, requiredCommands } from "../host/requirements.js";
 export { flagValue } from "../status/component-flags.js";

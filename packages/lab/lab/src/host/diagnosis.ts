@@ -1,4 +1,5 @@
 // Turns the results of probing a host into what it lacks, what follows from that, and the fix. Pure.
+import { formatIDs, type IDCounts } from "@lenj/base";
 import { type Installer, installCommand, requiredCommands } from "./requirements.js";
 
 export type KernelFeature = "namespaces" | "links" | "nftables" | "bridgeFamily" | "overlay";
@@ -6,12 +7,16 @@ export type KernelFeature = "namespaces" | "links" | "nftables" | "bridgeFamily"
 export interface HostFacts extends Installer {
   readonly platform: string;
   readonly missingCommands: readonly string[];
+  /** Required commands that exist but fail to run, each with its error. */
+  readonly brokenCommands?: readonly (readonly [name: string, error: string])[];
   /** Why each probe failed. */
   readonly errors: Readonly<Partial<Record<KernelFeature | "subordinateIDs", string>>>;
   /** Kernel settings that forbid user namespaces, each with the value that allows them. */
   readonly neededSysctls: readonly string[];
-  /** Set if the user has no subordinate IDs. */
+  /** Set if the user has no subordinate IDs, or too few for common images. */
   readonly freeIDRange?: string;
+  /** The IDs that a rootless lab has, and an unused range that is large enough for OpenShift's user IDs. */
+  readonly ids?: IDCounts & { readonly largeRange: string };
   readonly controllers: readonly string[];
   readonly hasCgroup2: boolean;
   readonly hasSystemd: boolean;
@@ -25,6 +30,11 @@ export interface Check {
   readonly problem?: { readonly cause: string; readonly effect: string; readonly fix: string };
 }
 
+/** Images use IDs up to 65534, which is `nobody`. */
+export const usualIDCount = 65_536;
+/** OpenShift assigns IDs from 1,000,000,000, and charts copy them. */
+export const largeIDCount = 1_100_000_000;
+
 const blocks = "the namespaces backend cannot run";
 const useCompose = "install Docker and run `lenj up --backend compose`";
 
@@ -34,6 +44,7 @@ const check = (feature: string, cause: string | undefined | false, effect: strin
   cause === undefined || cause === false ? { feature } : { feature, problem: { cause, effect, fix } };
 const install = (host: Installer, commands: readonly string[]): string =>
   installCommand(host, commands) ?? `install ${commands.join(", ")}`;
+const repair = (host: Installer, command: string): string => `remove the broken ${command} from the PATH, then ${install(host, [command])}`;
 const sudo = (host: Installer, command: string): string => (host.isRoot ? command : `sudo ${command}`);
 
 /** Features that cannot be tried because an earlier one is missing are left out. */
@@ -51,6 +62,8 @@ export function diagnose(host: HostFacts): Check[] {
     install(host, missingCommands),
   );
   if (isBlocking(commands)) return [commands];
+  const [broken, error] = host.brokenCommands?.[0] ?? [];
+  if (broken !== undefined) return [check("system commands", `${broken} does not run: ${error}`, blocks, repair(host, broken))];
   const namespaces = check(host.isRoot ? "namespaces" : "user namespaces", errors.namespaces, blocks, namespacesFix(host));
   if (isBlocking(namespaces)) return [commands, namespaces];
   const lacking = ["cpu", "memory"].filter((name) => !host.controllers.includes(name));
@@ -60,11 +73,11 @@ export function diagnose(host: HostFacts): Check[] {
     check("bridge and veth interfaces", errors.links, blocks, sudo(host, "modprobe -a bridge veth")),
     check("nftables with NAT", errors.nftables, blocks, sudo(host, "modprobe -a nf_tables nft_chain_nat nft_masq")),
     check("overlay mounts", errors.overlay, blocks, `${sudo(host, "modprobe overlay")} (rootless labs need Linux 5.11)`),
-    ...(host.isRoot ? [] : [check("subordinate IDs", errors.subordinateIDs, "runAsUser and images such as nginx fail", idsFix(host))]),
+    ...(host.isRoot ? [] : [diagnoseIDs(host)]),
     check(
       "cgroup delegation",
       lacking.length > 0 && `no writable cgroup has the ${lacking.join(" or ")} controller`,
-      lacking.includes("memory") ? "no resource limits or usage metrics" : "no CPU limits",
+      lacking.includes("memory") ? "no CPU limits or usage metrics, and memory limits only by sampling" : "no CPU limits",
       cgroupsFix(host),
     ),
     check(
@@ -88,11 +101,49 @@ function namespacesFix(host: HostFacts): string {
   return `run as root (in a container: with --privileged), or ${useCompose}`;
 }
 
+const addIDs = (range: string): string => `sudo usermod --add-subuids ${range} --add-subgids ${range} "$(id -un)"`;
+
+function diagnoseIDs(host: HostFacts): Check {
+  const { ids, errors } = host;
+  const tooFew = ids !== undefined && Math.min(ids.users, ids.groups) < usualIDCount && `only ${formatIDs(ids)} work`;
+  return check("subordinate IDs", errors.subordinateIDs ?? tooFew, "runAsUser and images such as nginx fail", idsFix(host));
+}
+
+/** The usual limits of an ordinary user, which few labs meet. `firstPort` is net.ipv4.ip_unprivileged_port_start. */
+export function diagnoseRootlessLimits({ ids, isRoot, platform }: HostFacts, firstPort: number): Check[] {
+  if (isRoot || platform !== "linux") return [];
+  const ports = check(
+    "ports 80 and 443",
+    firstPort > 80 && `only root can listen below port ${firstPort}`,
+    "a lab cannot publish lower ports on the host, as with kind's extraPortMappings",
+    "sudo sysctl -w net.ipv4.ip_unprivileged_port_start=80",
+  );
+  if (ids === undefined) return [ports];
+  const cause = Math.min(ids.users, ids.groups) < largeIDCount && `only ${formatIDs(ids)} work`;
+  const effect = "a pod with a higher runAsUser, runAsGroup or fsGroup, such as OpenShift's 1000650000, cannot start";
+  return [check("high user IDs", cause, effect, `${addIDs(ids.largeRange)}, then restart the lab`), ports];
+}
+
+export type DockerConfigProblem =
+  | { readonly code: "unreadable" | "invalid"; readonly file: string; readonly error: string }
+  | { readonly code: "helper"; readonly file: string; readonly helper: string };
+
+export function diagnoseDockerConfig(problem: DockerConfigProblem | undefined): Check {
+  const [feature, effect] = ["Docker's registry credentials", "pulls cannot use the logins of `docker login`"];
+  if (problem === undefined) return { feature };
+  const { file } = problem;
+  if (problem.code === "helper")
+    return check(feature, `${file} names ${problem.helper}, which does not run`, effect, `install it, or remove it from ${file}`);
+  const fix =
+    problem.code === "unreadable" ? `sudo chown -R "$(id -un)" "$(dirname ${file})"` : "delete the file, and run `docker login` again";
+  return check(feature, `cannot read ${file}: ${problem.error}`, effect, fix);
+}
+
 function idsFix(host: HostFacts): string {
   const range = host.freeIDRange;
   const steps = [
     ...(host.missingCommands.includes("newuidmap") ? [install(host, ["newuidmap"])] : []),
-    ...(range === undefined ? [] : [`sudo usermod --add-subuids ${range} --add-subgids ${range} "$(id -un)"`]),
+    ...(range === undefined ? [] : [addIDs(range)]),
   ];
   return steps.join(" && ") || "log in with your primary group, and check that newuidmap and newgidmap are setuid root";
 }
@@ -107,10 +158,11 @@ function cgroupsFix({ isRoot, hasCgroup2, hasSystemd, isWSL, controllers }: Host
   return `printf '[Service]\\nDelegate=cpu cpuset io memory pids\\n' | sudo install -Dm644 /dev/stdin ${file} && sudo systemctl daemon-reload`;
 }
 
-/** `tunError`: why /dev/net/tun cannot be opened. */
-export function diagnoseEgress(host: Installer & Pick<HostFacts, "missingCommands">, tunError: string | undefined): Check {
+/** `tunError`: why /dev/net/tun cannot be opened. `runError`: why slirp4netns failed. */
+export function diagnoseEgress(host: Installer & Pick<HostFacts, "missingCommands">, tunError?: string, runError?: string): Check {
   const [feature, effect] = ["slirp4netns with /dev/net/tun", "pods cannot reach anything outside the lab"];
   if (host.missingCommands.includes("slirp4netns")) return check(feature, "slirp4netns not found", effect, install(host, ["slirp4netns"]));
+  if (runError !== undefined) return check(feature, `slirp4netns does not run: ${runError}`, effect, repair(host, "slirp4netns"));
   const fix =
     tunError === "EACCES" ? sudo(host, "chmod 666 /dev/net/tun") : `${sudo(host, "modprobe tun")} (in a container: --device /dev/net/tun)`;
   return check(feature, tunError !== undefined && `cannot open /dev/net/tun (${tunError})`, effect, fix);

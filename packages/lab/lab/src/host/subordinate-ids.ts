@@ -18,8 +18,11 @@ export function planIDMap(file: string, user: { readonly username: string; reado
   return ranges.length === 1 ? undefined : ranges.map((range) => `${range.inside} ${range.start} ${range.count}`).join(" ");
 }
 
-/** 65,536 IDs above all ranges in `files`, as usermod takes them. */
-export function freeIDRange(files: string): string {
-  const start = Math.max(100_000, ...[...files.matchAll(/:(\d+):(\d+)/g)].map(([, first, count]) => Number(first) + Number(count)));
-  return `${start}-${start + 65_535}`;
+/** How many IDs, counted from 0, a result of `planIDMap` has. */
+export const countIDs = (map: string): number => map.split(" ").reduce((sum, word, at) => sum + (at % 3 === 2 ? Number(word) : 0), 0);
+
+/** `count` IDs from `lowest` or higher, above all ranges in `files`, as usermod takes them. */
+export function freeIDRange(files: string, count = 65_536, lowest = 100_000): string {
+  const start = Math.max(lowest, ...[...files.matchAll(/:(\d+):(\d+)/g)].map(([, first, length]) => Number(first) + Number(length)));
+  return `${start}-${start + count - 1}`;
 }

@@ -2,9 +2,10 @@
 //
 // Owns:  <root>/pods/<uid> and every mount below it.
 // V4. A pod's directory is removed only when nothing is mounted below it any more.
-import { existsSync, mkdirSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { readdir, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { attempt, countMappedIDs } from "@lenj/base";
 import type { ApiClient } from "@lenj/client";
 import { removeTree } from "@lenj/component-base";
 import { claimPlugin } from "../claim.js";
@@ -40,6 +41,7 @@ export function openVolumeDisk(
       csi: announcing(inlinePlugin(csi)),
       claim: announcing(claimPlugin({ objects: sources.objects, preparePath: prepareHostPath, host: { csi, fileSystems, client } })),
     },
+    idCounts: { users: countIDs("uid_map"), groups: countIDs("gid_map") },
     directoryOf: (uid) => join(pods, uid, "volumes"),
     makeParent: async (path) => void mkdirSync(dirname(path), { recursive: true }),
     remove: async (uid) => {
@@ -65,3 +67,6 @@ export function openVolumeDisk(
     readFile: readVolumeFile,
   };
 }
+
+/** A kernel without user namespaces has no maps, and all IDs. */
+const countIDs = (map: string): number => countMappedIDs(attempt(() => readFileSync(`/proc/self/${map}`, "utf8")) ?? "0 0 4294967295");

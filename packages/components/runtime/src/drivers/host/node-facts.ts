@@ -1,6 +1,7 @@
 // What this host and this process's privileges allow, read once at startup.
 import { readFileSync } from "node:fs";
 import { release } from "node:os";
+import { countMappedIDs } from "@lenj/base";
 import type { Architecture } from "@lenj/syscalls";
 import { RuntimeError } from "../../core/errors.js";
 import type { NodePrivileges } from "../../core/process-plan.js";
@@ -25,10 +26,7 @@ export function observeNodePrivileges(): NodePrivileges {
   };
 }
 
-function countIDs(map: string): number {
-  const ranges = [...readFileSync(`/proc/self/${map}`, "utf8").matchAll(/(\d+) +\d+ +(\d+)/g)];
-  return Math.max(...ranges.map(([, first, count]) => Number(first) + Number(count)));
-}
+const countIDs = (map: string): number => countMappedIDs(readFileSync(`/proc/self/${map}`, "utf8"));
 
 /** Since 6.3 files in memory can have shifted owners, too, as pods' secrets need it. */
 function isKernelSince(major: number, minor: number): boolean {

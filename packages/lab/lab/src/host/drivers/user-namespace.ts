@@ -3,8 +3,8 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { userInfo } from "node:os";
-import { attempt } from "@lenj/base";
-import { planIDMap } from "../subordinate-ids.js";
+import { attempt, type IDCounts } from "@lenj/base";
+import { countIDs, planIDMap } from "../subordinate-ids.js";
 
 export const isRoot = (): boolean => process.getuid?.() === 0;
 
@@ -26,7 +26,7 @@ shift 2
 exec unshare --user sh -c 'until read -r map < /proc/self/uid_map; do sleep 0.01; done; exec "$@"' lenj-map "$@"`;
 
 export type SubordinateIDs =
-  | { readonly state: "mapped"; readonly prefix: readonly string[] }
+  | { readonly state: "mapped"; readonly prefix: readonly string[]; readonly counts: IDCounts }
   | { readonly state: "no-range" }
   | { readonly state: "failed"; readonly error: string };
 
@@ -36,7 +36,8 @@ export function probeSubordinateIDs(): SubordinateIDs {
   if (uids === undefined || gids === undefined) return { state: "no-range" };
   const args = ["-c", mapScript, "lenj-map", uids, gids];
   const { status, stderr, error } = spawnSync("sh", [...args, "true"], { encoding: "utf8" });
-  return status === 0 ? { state: "mapped", prefix: ["sh", ...args] } : { state: "failed", error: error?.message ?? stderr };
+  if (status !== 0) return { state: "failed", error: error?.message ?? stderr };
+  return { state: "mapped", prefix: ["sh", ...args], counts: { users: countIDs(uids), groups: countIDs(gids) } };
 }
 
 function readIDMaps(): (string | undefined)[] {

@@ -2,16 +2,49 @@
 //
 // Owns:  the slirp4netns process, and with it the tap device and the default route of the bridge's namespace.
 // S1. It exits when this process does, however that ends: the kernel then closes its exit pipe.
-// S2. It gives no access to the host's loopback, and its DNS forwarder is off.
-import { spawn } from "node:child_process";
+// S2. It gives no access to the host's loopback. Its DNS forwarder is behind an unreachable route (formatHostRoutes), and is also
+//     turned off where the version allows that.
+import { spawn, spawnSync } from "node:child_process";
 import { closeSync, openSync, writeSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { findProgram } from "@lenj/base/programs";
+import { systemPath } from "../../../../host/drivers/run.js";
+import { isRoot } from "../../../../host/drivers/user-namespace.js";
 import { type Lab, readLabPid } from "../../../../state/drivers/lab-state.js";
 import { outsideDevice, slirpLink } from "../outside.js";
 import { routeOutside } from "./outside.js";
 
 const restartMs = { min: 250, max: 30_000 } as const;
+const probeMsMax = 10_000;
+
+const slirpProgram = (): string => findProgram("slirp4netns") ?? "slirp4netns";
+
+/** --disable-dns is new in 1.1.0. With --version, slirp4netns only parses its options. */
+function slirpOptions(): string[] {
+  const hasDisableDNS = spawnSync(slirpProgram(), ["--disable-dns", "--version"], { timeout: probeMsMax }).status === 0;
+  return [`--cidr=${slirpLink.range}`, "--disable-host-loopback", "--enable-seccomp", ...(hasDisableDNS ? ["--disable-dns"] : [])];
+}
+
+/** Its exit pipe is closed from the start, so slirp4netns exits as soon as it is ready. */
+const probeScript = `unshare $1 --net sh -c 'echo $$; exec sleep ${probeMsMax / 1_000}' 2>&- 3>&- | {
+  read -r pid || exit 0
+  shift
+  : | "$@" --exit-fd=0 --ready-fd=3 "$pid" ${outsideDevice} > /dev/null
+  code=$?; kill "$pid"; exit $code
+}`;
+
+/** Runs slirp4netns for a temporary namespace, as a lab does. Returns why it failed; undefined also if no namespace can be created. */
+export function probeSlirp(): string | undefined {
+  const args = ["-c", probeScript, "lenj-probe", isRoot() ? "" : "--map-root-user", slirpProgram(), ...slirpOptions()];
+  const { status, stderr } = spawnSync("sh", args, {
+    encoding: "utf8",
+    env: { ...process.env, PATH: systemPath() },
+    stdio: ["ignore", "ignore", "pipe", "pipe"],
+    timeout: probeMsMax,
+  });
+  if (status === 0) return undefined;
+  return stderr?.split("\n").find((line) => /^(?!WARNING)./.test(line)) ?? (status === null ? "it does not start" : `exit code ${status}`);
+}
 
 /** Resolves when the lab has ended. */
 export async function keepSlirp(lab: Lab): Promise<void> {
@@ -29,9 +62,8 @@ export async function keepSlirp(lab: Lab): Promise<void> {
 
 /** Resolves with the reason why it ended. */
 function runSlirp(lab: Lab, pid: number, log: number): Promise<string> {
-  const options = [`--cidr=${slirpLink.range}`, "--disable-host-loopback", "--disable-dns", "--enable-seccomp"];
-  const args = [...options, "--exit-fd=3", "--ready-fd=4", String(pid), outsideDevice];
-  const child = spawn(findProgram("slirp4netns") ?? "slirp4netns", args, { cwd: "/", stdio: ["ignore", log, log, "pipe", "pipe"] });
+  const args = [...slirpOptions(), "--exit-fd=3", "--ready-fd=4", String(pid), outsideDevice];
+  const child = spawn(slirpProgram(), args, { cwd: "/", stdio: ["ignore", log, log, "pipe", "pipe"] });
   let failure: string | undefined;
   child.stdio[4]?.once("data", () => {
     // A single address, so that the gateway is a next hop but no destination.
