@@ -24,6 +24,7 @@ export const programs: readonly string[] = [
   ...inPackage("lab", ["bin/supervise", "bin/combined", "bin/balancer", "bin/host-helper", "bin/remote-hosts", "bin/stress", "deploy"]),
   ...inPackage("lab", ["bin/supervise-processes", "bin/process-agent", "bin/intercept", "bin/chaos-mesh", "bin/volume-agent"]),
   ...inPackage("apiserver", ["bin/yaml-thread"]),
+  ...inPackage("runtime", ["bin/memory-thread"]),
   ...inPackage("volatile-fs", ["bin/server", "bin/worker"]),
   ...inPackage("experiments", ["bin/store-client"]),
   ...inPackage("operator-check", ["bin/worker"]),

@@ -261,7 +261,7 @@ describeLab("a lab", () => {
           .filter((type) => type.endsWith("Available"))
           .sort(),
       ).toEqual(["DeviceFilesAvailable", "ResourceLimitsAvailable", "UserIDsAvailable", "UserNamespacesAvailable"]);
-      await lab.must(["set", "resources", "deployment/web", "--limits=memory=64Mi"]);
+      await lab.must(["set", "resources", "deployment/web", "--limits=cpu=500m"]);
       await eventually("a warning about the limit", async () => (await lab.must(["get", "events"])).includes("LimitsNotEnforced"));
       // No cgroup says which processes of a shared PID namespace are a container's.
       const containers = [

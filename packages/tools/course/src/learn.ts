@@ -18,8 +18,8 @@ import { formatHelp, type Invocation, parseInvocation, type Verb } from "./usage
 
 const randomSeedMax = 10_000;
 const testSettleMs = 15_000;
-/** Text of a unit that relies on usage metrics or enforced limits. */
-const cgroupUse = /kubectl (top|autoscale)|kind: HorizontalPodAutoscaler|OOMKilled/;
+/** Text of a unit that relies on usage metrics. */
+const cgroupUse = /kubectl (top|autoscale)|kind: HorizontalPodAutoscaler/;
 
 interface Context extends Invocation, Pick<Process, "stdout" | "signal"> {
   readonly host: LearnHost;
@@ -72,7 +72,7 @@ async function start(context: Context): Promise<void> {
   // Before the setup, which may take the API server down or wait for a metric.
   if (host.hasContainers && cgroupUse.test(file.text) && (await lacksCgroups(new Runner(host, unit, signal)).catch(() => false)))
     stdout(
-      `Warning: this lab has no cgroups, so it neither measures CPU and memory usage nor enforces limits, and parts of ${unit.name} ` +
+      `Warning: this lab has no cgroups, so it does not measure CPU and memory usage, and parts of ${unit.name} ` +
         "will not work. `lenj doctor` shows how to get cgroups. `lenj playground` needs none.\n",
     );
   await startUnit(host, file, seed, signal);

@@ -27,6 +27,7 @@ export interface ContainerRuntime {
   stopContainer(id: string, graceSeconds: number, limits?: CallLimits): Promise<void>;
   removeContainer(id: string, limits?: CallLimits): Promise<void>;
   updateContainerResources(id: string, resources: Draft<cri.LinuxContainerResources>, limits?: CallLimits): Promise<void>;
+  updatePodSandboxResources?(id: string, resources: Draft<cri.LinuxContainerResources>, limits?: CallLimits): Promise<void>;
   /** Runs a command to its end. `timeoutSeconds` bounds it, 0 does not; then it rejects with DeadlineExceeded. */
   execSync(id: string, command: readonly string[], timeoutSeconds: number, limits?: CallLimits): Promise<CommandResult>;
 }

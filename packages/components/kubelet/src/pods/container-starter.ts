@@ -119,8 +119,8 @@ async function launch(
   ports.events.record(pod, "Normal", "Started", "Container started", container.name);
   const limitsProblem = ports.limitsProblem?.();
   const limits = { ...pod.spec?.resources?.limits, ...container.resources?.limits };
-  if (limitsProblem !== undefined && (limits["cpu"] ?? limits["memory"]) !== undefined)
-    ports.events.record(pod, "Warning", "LimitsNotEnforced", `The limits have no effect, because ${limitsProblem}`, container.name);
+  if (limitsProblem !== undefined && limits["cpu"] !== undefined)
+    ports.events.record(pod, "Warning", "LimitsNotEnforced", `The CPU limit has no effect, because ${limitsProblem}`, container.name);
   await ports.files.linkLog(podIdentity(pod), { name: container.name, id: containerID, attempt });
   return runPostStart(ports, input, containerID);
 }

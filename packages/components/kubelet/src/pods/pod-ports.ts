@@ -258,7 +258,7 @@ export interface PodPorts {
   readonly services: () => readonly corev1.Service[];
   /** Why pods cannot have a network now; undefined: they can. */
   readonly networkProblem: () => string | undefined;
-  /** Why the runtime does not enforce CPU and memory limits; undefined: it does. */
+  /** Why the runtime has no cgroups for limits, so that it ignores those of CPU and samples memory. Undefined: it has them. */
   readonly limitsProblem?: () => string | undefined;
   /** Called after each sync or termination step of a pod. */
   readonly onSynced?: (operation: "sync" | "kill", seconds: number) => void;

@@ -1,6 +1,7 @@
 // One sync of a running pod: directories, cgroup, volumes, then the steps of its plan. Upstream: Kubelet.SyncPod, kuberuntime SyncPod.
 import type { Timer } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
+import { fitBoth, podSettings } from "../cgroups/core/cgroup.js";
 import { containerResources } from "../cri/core/container-config.js";
 import type { Draft } from "../cri/core/draft.js";
 import { describeCRIError } from "../cri/core/errors.js";
@@ -33,6 +34,9 @@ import { probeGraceSeconds } from "./core/termination.js";
 import type { UserRange } from "./core/user-range.js";
 import type { PodPorts, ReadyVolume } from "./pod-ports.js";
 import { stopContainer, stopContainers, stopPod } from "./pod-stopper.js";
+
+/** For each pod: the sandbox and the memory limit that the runtime was last given. */
+const sentLimits = new WeakMap<SyncInput["applied"], string>();
 
 export interface SyncInput {
   readonly pod: corev1.Pod;
@@ -114,12 +118,14 @@ export class PodSyncer {
   }
 
   /** Grows the pod's cgroup to fit both sizes, resizes the containers, then sets the cgroup to the new size. */
-  async #resize({ pod, runtime, applied, signal }: SyncInput): Promise<ResizeProblem | undefined> {
+  async #resize(input: SyncInput): Promise<ResizeProblem | undefined> {
+    const { pod, runtime, applied, signal } = input;
     const { cri, cgroups, settings } = this.ports;
     const steps = planResize(pod, runtime, applied);
     if (!applied.has(wholePod)) applied.set(wholePod, pod.spec?.resources ?? {});
     await cgroups?.ensurePod(pod, settings.podPidsMax, withApplied(pod, applied));
-    if (!isResized(pod, applied)) return undefined;
+    const notGrown = await this.#resizeSandbox(input, withApplied(pod, applied));
+    if (notGrown !== undefined || !isResized(pod, applied)) return notGrown;
     const problem = memoryProblem(pod, steps, applied, (id) => cgroups?.memoryInUse(pod, id) ?? 0);
     if (problem !== undefined) return problem;
     for (const { containerID, container } of steps) {
@@ -135,9 +141,28 @@ export class PodSyncer {
     // A container that must restart for the resize keeps its old size until then, so the cgroup cannot shrink yet.
     if (running.some(({ container }) => restartsToResize(container, applied, pod))) return undefined;
     await cgroups?.ensurePod(pod, settings.podPidsMax);
+    const notShrunk = await this.#resizeSandbox(input, pod);
+    if (notShrunk !== undefined) return notShrunk;
     applied.set(wholePod, pod.spec?.resources ?? {});
     // Those that do not run have nothing to give up.
     for (const { container } of podContainers(pod)) if (applied.has(container.name)) noteApplied(applied, pod, container);
+    return undefined;
+  }
+
+  /** A runtime without cgroups enforces the pod's memory limit itself. That limit fits both `before` and the pod's spec. */
+  async #resizeSandbox({ pod, runtime, applied, signal }: SyncInput, before: corev1.Pod): Promise<ResizeProblem | undefined> {
+    const [sandbox] = runtime.sandboxes;
+    if (sandbox?.ready !== true || this.ports.limitsProblem?.() === undefined) return undefined;
+    const { memoryLimitBytes = 0 } = fitBoth(podSettings(before, undefined), podSettings(pod, undefined));
+    const limit = `${sandbox.id} ${memoryLimitBytes}`;
+    if (memoryLimitBytes === 0 || sentLimits.get(applied) === limit) return undefined;
+    try {
+      await this.ports.cri.updatePodSandboxResources?.(sandbox.id, { memoryLimitInBytes: BigInt(memoryLimitBytes) }, { signal });
+    } catch (error) {
+      if (signal.aborted) throw error;
+      return { reason: "Error", message: `failed to resize the pod: ${describeCRIError(error)}` };
+    }
+    sentLimits.set(applied, limit);
     return undefined;
   }
 

@@ -13,7 +13,7 @@ export function describeLimits(privileges: NodePrivileges, hasCgroups: boolean):
       "ResourceLimitsAvailable",
       hasCgroups,
       "NoWritableCgroup",
-      "no cgroup with controllers is writable: containers run without CPU and memory limits",
+      "no cgroup with controllers is writable: CPU limits are not enforced, and memory limits are enforced by sampling",
     ],
     [
       "UserIDsAvailable",

@@ -7,6 +7,7 @@ import type { Cgroups } from "./host/cgroups.js";
 import type { ImageStore } from "./images/image-store.js";
 import type { ExitWatch } from "./launcher/exit-watch.js";
 import type { Launcher } from "./launcher/launcher.js";
+import type { MemoryLimits } from "./memory/memory-limits.js";
 import type { CNINetwork } from "./sandboxes/cni-network.js";
 import type { Layout } from "./state/layout.js";
 import type { RecordStore } from "./state/record-store.js";
@@ -26,6 +27,8 @@ export interface Environment {
   readonly privileges: NodePrivileges;
   readonly launcher: Launcher;
   readonly cgroups: Cgroups;
+  /** Undefined: cgroups enforce them. */
+  readonly memoryLimits: MemoryLimits | undefined;
   readonly exits: ExitWatch;
   readonly images: ImageStore;
   readonly mountPoints: MountPointLayers;

@@ -21,6 +21,7 @@ import { observeNodePrivileges } from "./host/node-facts.js";
 import { ImageStore } from "./images/image-store.js";
 import { ExitWatch } from "./launcher/exit-watch.js";
 import { type ForegroundProgram, Launcher } from "./launcher/launcher.js";
+import { MemoryLimits } from "./memory/memory-limits.js";
 import { type CNIDirectories, CNINetwork } from "./sandboxes/cni-network.js";
 import { Sandboxes } from "./sandboxes/sandboxes.js";
 import { userNamespaceOf } from "./sandboxes/user-namespaces.js";
@@ -75,8 +76,8 @@ export class Runtime {
     const privileges = observeNodePrivileges();
     const launcher = new Launcher(launcherDirectory(layout), privileges.architecture);
     this.cgroups = new Cgroups();
-    if (this.cgroups.kind === "none") logger.warn("No cgroup can be written: containers run without limits and statistics");
-    else if (!this.cgroups.hasLimits) logger.warn("No controllers are delegated to this node's cgroup: containers run without limits");
+    if (this.cgroups.kind === "none") logger.warn("No cgroup can be written: containers run without CPU limits and statistics");
+    else if (!this.cgroups.hasLimits) logger.warn("No controllers are delegated to this node's cgroup: containers run without CPU limits");
     this.#events.setMaxListeners(0);
     this.images = new ImageStore({
       indexDirectory: layout.root,
@@ -97,6 +98,7 @@ export class Runtime {
       privileges,
       launcher,
       cgroups: this.cgroups,
+      memoryLimits: this.cgroups.limitsMemory ? undefined : new MemoryLimits(layout, logger, (id) => this.sandboxes.records.get(id)),
       exits: new ExitWatch(exitsDirectory(layout)),
       images: this.images,
       mountPoints: new MountPointLayers(mountPointLayers(layout)),
@@ -211,6 +213,7 @@ export class Runtime {
   /** Leaves sandboxes and containers running. */
   close(): void {
     this.environment.exits.close();
+    this.environment.memoryLimits?.close();
     this.containers.close();
     this.environment.launcher.close();
   }

@@ -54,7 +54,7 @@ export function runCRIContract(name: string, factory: CRIContractFactory): void 
   });
 }
 
-async function startRegistry(enter: readonly string[]): Promise<{ process: ChildProcess; images: ContractImages }> {
+export async function startRegistry(enter: readonly string[]): Promise<{ process: ChildProcess; images: ContractImages }> {
   const [program = "", ...args] = enter;
   const main = fileURLToPath(new URL("./registry-process.js", import.meta.url));
   const child = spawn(program, [...args, process.execPath, main], { stdio: ["pipe", "pipe", "inherit"] });

@@ -164,6 +164,15 @@ export class CRIClient implements ContainerRuntime, ImageService, RuntimeControl
     );
   }
 
+  async updatePodSandboxResources(
+    podSandboxId: string,
+    resources: Draft<wire.LinuxContainerResources>,
+    limits?: CallLimits,
+  ): Promise<void> {
+    const request = wire.UpdatePodSandboxResourcesRequest.fromPartial({ podSandboxId, resources } as never);
+    await this.#call(runtimeMethods.updatePodSandboxResources, request, limits);
+  }
+
   /** `timeoutSeconds` limits the command; the runtime then returns DEADLINE_EXCEEDED. */
   execSync(containerId: string, cmd: readonly string[], timeoutSeconds: number, limits?: CallLimits): Promise<wire.ExecSyncResponse> {
     const request = { containerId, cmd: [...cmd], timeout: BigInt(Math.ceil(timeoutSeconds)) };

@@ -18,6 +18,7 @@ import { RuntimeError } from "../../core/errors.js";
 import { assembleContainer } from "../../core/launch/container-program.js";
 import type { DeviceFilter } from "../../core/launch/device-filter.js";
 import type { ProcessSpec } from "../../core/launch/process-steps.js";
+import { limitOf } from "../../core/memory-limits.js";
 import type { MountPoint } from "../../core/mount-points.js";
 import {
   type ContainerRecord,
@@ -111,6 +112,7 @@ export class Containers {
         ? record
         : containerStarted(record, { startedAt: BigInt(Math.round(statSync(file).mtimeMs * 1e6)), ...(shimmed ?? { pid: 0, shimPID: 0 }) });
     this.#save(started);
+    void this.environment.memoryLimits?.watch(started);
     this.#follow(started, { shimPID: shimmed?.shimPID ?? (started.state.name === "running" ? started.state.shimPID : 0) });
   }
 
@@ -178,6 +180,7 @@ export class Containers {
       });
       spec = launch.process;
       const program = assembleContainer({ ...launch, deviceFilter: this.#limitDevices(record) });
+      await environment.memoryLimits?.watch(record);
       const startedAt = nowNanoseconds(environment);
       const shim = await environment.launcher.startShim(program);
       const started = containerStarted(this.get(record.id), { startedAt, pid: shim.pid, shimPID: shim.shimPID });
@@ -246,14 +249,18 @@ export class Containers {
     const record = this.records.get(id);
     const running = this.#running.get(id);
     if (record === undefined || running === undefined || record.state.name !== "running") return;
-    const oomKilled = this.environment.cgroups.oomKills(record.cgroupPath) > 0n;
+    const { cgroups, memoryLimits } = this.environment;
+    memoryLimits?.forget(id);
+    const isSampled = memoryLimits?.wasKilled(id) === true;
+    // It may have exited between the sample and the signal, but a cgroup would have killed it before that.
+    const killed = { oomKilled: isSampled || cgroups.oomKills(record.cgroupPath) > 0n, ...(isSampled && { exitCode: 128 + sigkill }) };
     // What shares the sandbox's pid namespace outlives the first process, and would hold the output open.
     if (exit === undefined || !hasOwnProcesses(record)) await this.#killAll(record);
     // A shim whose container's output is still held by something waits for the end of that.
     if (!(await isDrained(running.output))) endShim(record.state.shimPID);
     running.output.close();
     this.#save(
-      exit === undefined ? containerLost(record, nowNanoseconds(this.environment)) : containerExited(record, { ...exit, oomKilled }),
+      exit === undefined ? containerLost(record, nowNanoseconds(this.environment)) : containerExited(record, { ...exit, ...killed }),
     );
     this.#running.delete(id);
     await this.#cleanUp(record);
@@ -268,6 +275,7 @@ export class Containers {
 
   async #cleanUp(record: ContainerRecord): Promise<void> {
     if (this.#cleaned.has(record.id)) return;
+    this.environment.memoryLimits?.forget(record.id);
     const isGone = await this.environment.cgroups.remove(record.cgroupPath);
     removeTree(runDirectory(this.environment.layout, record.id));
     removeFile(this.environment.exits.fileOf(record.id));
@@ -311,9 +319,12 @@ export class Containers {
       throw new RuntimeError("UNKNOWN", `failed to update container "${record.id}": container is in CONTAINER_EXITED state`);
     const linux = record.config.linux ?? { resources: undefined, securityContext: undefined };
     const merged = mergeResources(linux.resources, resources);
+    const memoryLimits = record.state.name === "running" ? this.environment.memoryLimits : undefined;
+    if (limitOf(merged) < limitOf(linux.resources)) memoryLimits?.checkFits(limitOf(merged), record.sandboxID, record.id);
     // A new limit of memory must not take the container's swap away.
     if (record.state.name === "running") this.environment.cgroups.applyLimits(record.cgroupPath, { ...resources, unified: merged.unified });
     this.#save({ ...record, config: { ...record.config, linux: { ...linux, resources: merged } } });
+    void memoryLimits?.watch(this.get(record.id));
   }
 
   reopenLog(id: string): void {

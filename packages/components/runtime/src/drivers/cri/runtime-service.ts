@@ -103,7 +103,8 @@ export function createRuntimeService(runtime: Runtime, streaming: StreamingServe
       ),
     ),
     updatePodSandboxResources: wrap("UpdatePodSandboxResources", (request) => {
-      runtime.getSandbox(request.podSandboxId);
+      const record = runtime.getSandbox(request.podSandboxId);
+      if (request.resources !== undefined) runtime.sandboxes.updateResources(record, request.resources);
       return {};
     }),
 

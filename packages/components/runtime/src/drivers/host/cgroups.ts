@@ -3,6 +3,7 @@
 // Owns:  directories below the parents that the kubelet makes.
 // G1. Where no hierarchy can be written (no root), groups are not made and limits and statistics are absent; `kind` says so.
 //     Where version 2 hands a controller not down (in a container, often all), its limits alone are absent; `hasLimits` says so.
+//     Without the memory controller, ../memory/ enforces those limits.
 // G2. Removing kills what is still inside.
 import { closeSync, mkdirSync, openSync, readFileSync, rmdirSync, writeFileSync, writeSync } from "node:fs";
 import { readdir } from "node:fs/promises";
@@ -69,7 +70,11 @@ export class Cgroups {
 
   /** Whether CPU and memory can be limited. */
   get hasLimits(): boolean {
-    return this.#controllers.includes("cpu") && this.#controllers.includes("memory");
+    return this.#controllers.includes("cpu") && this.limitsMemory;
+  }
+
+  get limitsMemory(): boolean {
+    return this.#controllers.includes("memory");
   }
 
   /** What a container sees below /sys/fs/cgroup. */

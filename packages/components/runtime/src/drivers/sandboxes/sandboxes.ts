@@ -10,13 +10,14 @@ import { existsSync, mkdirSync } from "node:fs";
 import { hostname as nodeHostname } from "node:os";
 import { type IPRange, KeyedLock } from "@lenj/base";
 import { removeFile, removeTree } from "@lenj/component-base";
-import { NamespaceMode, type PodSandboxConfig } from "@lenj/proto/cri";
+import { type LinuxContainerResources, NamespaceMode, type PodSandboxConfig } from "@lenj/proto/cri";
 import { CLONE_NEWIPC, CLONE_NEWNET, CLONE_NEWUTS } from "@lenj/syscalls";
 import { AddressPool, type AddressRange } from "../../core/address-pool.js";
 import type { Attachment } from "../../core/cni/network-list.js";
 import { RuntimeError } from "../../core/errors.js";
 import { addressAt } from "../../core/ipv6-range.js";
 import { assembleSandbox, assembleTeardown, type PodNetwork, type Teardown } from "../../core/launch/sandbox-program.js";
+import { limitOf } from "../../core/memory-limits.js";
 import { type CNIRecord, cgroupParentOf, type SandboxRecord, sandboxName } from "../../core/records.js";
 import { planSysctls } from "../../core/sysctls.js";
 import { type Environment, nowNanoseconds } from "../environment.js";
@@ -282,6 +283,16 @@ export class Sandboxes {
     // Rules for host ports may have failed to go, and get another try.
     else this.#released.add(id);
     if (wasReady) this.environment.onEvent({ kind: "stopped", id, sandboxID: id, at: nowNanoseconds(this.environment) });
+  }
+
+  /** Only sampling needs them: the pod's cgroup belongs to the kubelet. */
+  updateResources(record: SandboxRecord, resources: LinuxContainerResources): void {
+    const { memoryLimits } = this.environment;
+    const { linux } = record.config;
+    if (memoryLimits === undefined || linux === undefined) return;
+    if (limitOf(resources) < limitOf(linux.resources)) memoryLimits.checkFits(limitOf(resources), record.id);
+    this.#save({ ...record, config: { ...record.config, linux: { ...linux, resources } } });
+    void memoryLimits.refresh();
   }
 
   async remove(id: string): Promise<void> {

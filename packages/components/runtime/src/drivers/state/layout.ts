@@ -20,6 +20,8 @@ export const usersPin = (layout: Layout, sandboxID: string): string => `${networ
 export const runDirectory = (layout: Layout, id: string): string => `${layout.state}/run/${id}`;
 export const pidFile = (layout: Layout, id: string): string => `${runDirectory(layout, id)}/pid`;
 export const exitDraft = (layout: Layout, id: string): string => `${runDirectory(layout, id)}/exit.draft`;
+/** Exists if the container was killed for its sampled memory. */
+export const oomMark = (layout: Layout, id: string): string => `${runDirectory(layout, id)}/oom-killed`;
 export const sharedMemory = (layout: Layout, sandboxID: string): string => `${runDirectory(layout, sandboxID)}/shm`;
 export const pipe = (
   layout: Layout,
