@@ -1,5 +1,6 @@
 // Brings a checkout from whatever state to built: dependencies, generated files, compiled packages. Quick when nothing changed.
 // Plain JavaScript, because it runs before a compiler is installed.
+import "./check-node.mjs";
 import { spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";

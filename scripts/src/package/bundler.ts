@@ -1,6 +1,7 @@
 // Bundles compiled code with everything that it imports. One file starts with a fifth of the work of hundreds.
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { basename } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type BuildOptions, build, type Metafile, type Plugin } from "esbuild";
@@ -14,6 +15,11 @@ type Entries = Readonly<Record<string, string>>;
 
 /** They load machine code from their own directory. */
 export const nativeModules: string[] = ["bcrypt", "classic-level"];
+
+const require = createRequire(root);
+const { requireNode } = require("./scripts/node-version.cjs") as { requireNode: (range: string) => void };
+const { engines } = require("./package.json") as { engines: { node: string } };
+const versionCheck = `(${requireNode.toString()})(${JSON.stringify(engines.node)});`;
 
 const stableSpreads: Plugin = {
   name: "stable-spreads",
@@ -65,6 +71,7 @@ export async function bundlePrograms(entries: Entries, outdir: string): Promise<
   writeFileSync(`${outdir}/files.json`, JSON.stringify(Object.fromEntries(Object.keys(entries).map((name) => [name, filesOf(name)]))));
   for (const name of Object.keys({ ...entries, ...libraries })) {
     const text = `#!/usr/bin/env node
+${versionCheck}
 const cache=require("./code-cache.cjs");
 if(require.main===module)cache.applyV8Flags("${name}");
 module.exports=cache.runCached(require.resolve("./${name}.code.cjs"),"${idOf(outdir, name)}");

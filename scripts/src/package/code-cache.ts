@@ -1,7 +1,7 @@
 // Runs a bundle as `require` would, with what V8 compiled of it in earlier runs. That is kept beside the bundle, where only those can
 // write who can change the bundle itself; whoever cannot write there compiles anew.
 import { isAscii } from "node:buffer";
-import { accessSync, constants, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { accessSync, constants, existsSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname } from "node:path";
 import { cachedDataVersionTag, setFlagsFromString } from "node:v8";
@@ -38,8 +38,7 @@ export function runCached(file: string, id: string): unknown {
   const bytes = readFileSync(file);
   // Node.js keeps a large Latin-1 string outside the heap.
   const text = bytes.toString(isAscii(bytes) ? "latin1" : "utf8");
-  // Another version of Node.js, another processor or other flags have a file of their own.
-  const stem = `${file}.${id}-${cachedDataVersionTag().toString(16)}`;
+  const stem = `${file}.${id}-${engineID()}`;
   const [cache, briefCache] = [`${stem}.cache`, `${stem}-brief.cache`];
   const warm = readIfThere(cache);
   const cachedData = warm ?? readIfThere(briefCache);
@@ -51,6 +50,15 @@ export function runCached(file: string, id: string): unknown {
   const run = script.runInThisContext() as (...context: unknown[]) => void;
   run.call(module.exports, module.exports, createRequire(file), module, file, dirname(file));
   return module.exports;
+}
+
+/** V8's tag covers its version, the CPU and the flags. Two builds with the same tag can still crash on each other's cache. */
+function engineID(): string {
+  const executable = statSync(process.execPath, { throwIfNoEntry: false });
+  const build = JSON.stringify([process.execPath, executable?.size, executable?.mtimeMs, process.versions]);
+  // Loading node:crypto would slow the start of small programs.
+  const hash = Buffer.from(build).reduce((sum, byte) => Math.imul(sum ^ byte, 0x01000193) >>> 0, 0x811c9dc5);
+  return `${cachedDataVersionTag().toString(16)}-${hash.toString(16)}`;
 }
 
 /** False in the separate world of a test framework: objects of this one have other constructors than those that its tests compare with. */
