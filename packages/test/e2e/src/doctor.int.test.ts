@@ -92,7 +92,7 @@ describeNeeding(["root", "userNamespaces", "script", ...labNeeds], "the host che
     const { code, stderr } = await inPrivateMounts(`${withoutNft}; ${lenj} up --backend namespaces`);
     expect([code, existsSync(`${directory}/calls`)]).toEqual([1, false]);
     expect(stderr).toMatch(/apt-get install .* nftables/);
-    const { stdout } = await inPrivateMounts(`${withoutNft}; LENJ_INSTALL_PACKAGES=yes ${lenj} up --backend namespaces`);
+    const { stdout } = await inPrivateMounts(`${withoutNft}; LENJ_SET_UP=1 ${lenj} up --backend namespaces`);
     expect(stdout).toContain("installing system packages");
     expect(readFileSync(`${directory}/calls`, "utf8")).toMatch(/^update\ninstall .* nftables/);
   }, 120_000);

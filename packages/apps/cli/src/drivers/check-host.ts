@@ -26,7 +26,7 @@ async function offerInstall(host: HostFacts, say: Progress): Promise<boolean> {
     return true;
   }
   // `npm start` is a complete set-up, and sets this variable.
-  if (!host.isRoot || process.env["LENJ_INSTALL_PACKAGES"] !== "yes") return false;
+  if (!host.isRoot || process.env["LENJ_SET_UP"] !== "1") return false;
   say(`installing system packages: ${command}`);
   const { code, stderr } = await tryRun("sh", ["-c", command], { env: { ...process.env, DEBIAN_FRONTEND: "noninteractive" } });
   if (code !== 0) say(`the installation failed: ${stderr.trim().split("\n").at(-1)}`);
