@@ -181,6 +181,18 @@ it.each([
     expect([flags.components, refused]).toEqual([isApplied ? { scheduler: { args: ["--v=4"] } } : {}, []]);
 });
 
+it("keeps the taint of the control plane beside those of a kubelet's flag", () =>
+  expect(
+    argsOf(`
+${patched("kind: InitConfiguration, nodeRegistration: { kubeletExtraArgs: { register-with-taints: 'a=b:NoExecute' } }")}
+nodes: [{}, { role: worker }]`),
+  ).toEqual({
+    "kind-control-plane/kubelet": ["node-role.kubernetes.io/control-plane:NoSchedule", "a=b:NoExecute"].map(
+      (one) => `--register-with-taints=${one}`,
+    ),
+    refused: [],
+  }));
+
 it("lets a patch replace the labels of a node, and converts nested fields of the kubelet", () =>
   expect(
     argsOf(`

@@ -6,7 +6,7 @@ import { messageOf } from "@lenj/base";
 import { type Bind, type Conversion, consume, consumeMatching, settingsPattern, sourceOf } from "../lab-file/conversion.js";
 import { isScalar, type Mapping, mappingOf, mappingsOf, meaningOf, textOf } from "../lab-file/yaml-values.js";
 import { addKubeletFlag, bindOf, type ClusterNode } from "./cluster-nodes.js";
-import { convertKubeletFields, formatTaints } from "./kubelet-fields.js";
+import { convertKubeletFields } from "./kubelet-fields.js";
 import { labProxyModes, labSubnets } from "./networking.js";
 
 /** What patches set that is no flag. */
@@ -19,6 +19,7 @@ interface Scope {
   readonly lab: Conversion;
   /** Those that read the patch. */
   readonly nodes: readonly ClusterNode[];
+  readonly isControlPlaneTainted: boolean;
   readonly onHost: (path: string) => string | undefined;
   /** `extraArgs` are a list from v1beta4 on. kind converts a mapping only in a patch without `apiVersion`. */
   readonly argForms: { readonly list: boolean; readonly mapping: boolean };
@@ -45,6 +46,7 @@ const ofProxy = settingsPattern(
   // The ipvs settings apply only in that mode.
   "(logging..+|ipvs..+|clientConnection.(qps|burst)|(iptables|nftables).(minSyncPeriod|syncPeriod)|enableProfiling)=.*",
 );
+const controlPlaneTaint = "node-role.kubernetes.io/control-plane:NoSchedule";
 /** A volume there changes a component without any flag. */
 const implicitPaths = /^\/(etc\/(hosts|resolv\.conf|ssl|pki|ca-certificates)|usr\/(local\/)?share\/ca-certificates)(\/|$)/;
 
@@ -82,6 +84,7 @@ export function convertClusterPatches(cluster: Mapping, all: readonly ClusterNod
   convertMap(cluster, "featureGates", "feature-gates", ["apiserver", "controller-manager", "scheduler", "kubelet"], lab);
   convertMap(cluster, "runtimeConfig", "runtime-config", ["apiserver"], lab);
   const hasArgLists = Number(target.version.split(".")[1]) >= 36;
+  const isControlPlaneTainted = target.settings !== undefined && all.length > 1;
   for (const [owner, some] of [[cluster, all] as const, ...all.map((node) => [node.fields, [node]] as const)]) {
     /** Empty for a patch that kind ignores too. */
     const readersOf = (kind: string, apiVersion: string): ClusterNode[] =>
@@ -98,7 +101,14 @@ export function convertClusterPatches(cluster: Mapping, all: readonly ClusterNod
       const logs = target.logDirectoryOf?.(first.name ?? "");
       const binds: Bind[] = [...first.binds, ...(logs === undefined ? [] : [[logs, "/var/log"] as const])];
       const argForms = { list: hasArgLists, mapping: !hasArgLists || apiVersion === "" };
-      converters[kind]?.(patch, { lab, nodes, argForms, settings: target.settings, onHost: (path) => sourceOf(path, binds) });
+      converters[kind]?.(patch, {
+        lab,
+        nodes,
+        argForms,
+        isControlPlaneTainted,
+        settings: target.settings,
+        onHost: (path) => sourceOf(path, binds),
+      });
     }
   }
 }
@@ -163,19 +173,30 @@ function convertArgs(
     consume(argForms.list && isScalar(arg["name"]) && set(arg["name"], arg["value"]), arg, "name", "value");
 }
 
+const formatTaints = (taints: unknown): string =>
+  mappingsOf(taints)
+    .map(({ key, value, effect }) => `${textOf(key)}=${textOf(value)}:${textOf(effect)}`)
+    .join();
+
 function convertRegistration(patch: Mapping, scope: Scope): void {
-  const { nodes, lab, onHost } = scope;
+  const { nodes, lab, onHost, isControlPlaneTainted } = scope;
   const registration = mappingOf(patch["nodeRegistration"]);
   const remove = (flag: string): void => {
     for (const { name } of nodes) lab.removeFlag(`${name}/kubelet`, flag);
   };
-  if (Array.isArray(registration["taints"])) {
+  const hasTaints = Array.isArray(registration["taints"]);
+  if (hasTaints) {
     remove("register-with-taints");
     if (!addKubeletFlag(nodes, "register-with-taints", formatTaints(registration["taints"]), lab))
       lab.refuse(`nodeRegistration.taints of ${nodes[0]?.path}`, "in a lab with workers, the control plane is not a node");
     consume(true, registration, "taints");
   }
-  convertArgs(registration["kubeletExtraArgs"], scope, remove, (flag, value) => addKubeletFlag(nodes, flag, value, lab, onHost));
+  convertArgs(registration["kubeletExtraArgs"], scope, remove, (flag, value) => {
+    // kubeadm adds this taint through the API, so the flag does not replace it.
+    if (flag === "register-with-taints" && isControlPlaneTainted && !hasTaints)
+      for (const node of nodes) if (node.isControlPlane) addKubeletFlag([node], flag, controlPlaneTaint, lab);
+    return addKubeletFlag(nodes, flag, value, lab, onHost);
+  });
   consumeMatching(patch, ofNodes);
 }
 

@@ -3,7 +3,7 @@ import { isRecord } from "@lenj/base";
 import { actingFields, groupFields, idleFields } from "@lenj/kubelet/config-fields";
 import { asksForNothing } from "@lenj/kubelet/config-file";
 import { type Conversion, consume } from "../lab-file/conversion.js";
-import { isScalar, type Mapping, mappingOf, mappingsOf, meaningOf, textOf } from "../lab-file/yaml-values.js";
+import { isScalar, type Mapping, mappingOf, meaningOf, textOf } from "../lab-file/yaml-values.js";
 
 /** Fields that Lenj's kubelet lacks, and that affect only diagnostics, speed, or where the node's cgroups are. */
 export const isHarmlessKubeletField = (field: string): boolean =>
@@ -14,12 +14,6 @@ export const isHarmlessKubeletField = (field: string): boolean =>
 /** The kubelet's flag for a field of KubeletConfiguration. */
 export const kubeletFlagOf = (field: string): string | undefined =>
   Object.hasOwn(actingFields, field) ? actingFields[field]?.option.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`) : undefined;
-
-/** As --register-with-taints takes them. */
-export const formatTaints = (taints: unknown): string =>
-  mappingsOf(taints)
-    .map(({ key, value, effect }) => `${textOf(key)}=${textOf(value)}:${textOf(effect)}`)
-    .join();
 
 export function convertKubeletFields(group: Mapping, onHost: (path: string) => string | undefined, lab: Conversion, prefix = ""): void {
   for (const [key, value] of Object.entries(group)) {
@@ -34,7 +28,8 @@ export function convertKubeletFields(group: Mapping, onHost: (path: string) => s
 
 function formatValue(field: string, value: unknown): string | undefined {
   const type = Object.hasOwn(actingFields, field) ? actingFields[field]?.type : undefined;
-  if (type === "[]v1.Taint") return formatTaints(value);
+  // The flag would replace the taint of the control plane.
+  if (type === "[]v1.Taint") return undefined;
   const sign = type === "thresholds" ? "<" : "=";
   const items: unknown[] = isRecord(value) ? Object.entries(value).map(([key, one]) => `${key}${sign}${textOf(one)}`) : [value].flat();
   return items.every(isScalar) ? items.join() : undefined;
