@@ -6,11 +6,13 @@ import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 const blockBytes = 512;
 const nameBytesMax = 100;
 const copyBytes = 256 * 1024;
-const types = { file: "0", symlink: "2", directory: "5", longName: "L" } as const;
+const types = { file: "0", link: "1", symlink: "2", directory: "5", longName: "L" } as const;
 
 /** All entries belong to root and have the time 0, so equal files give equal digests. */
 export class LayerArchive {
   readonly #buffer = Buffer.allocUnsafe(copyBytes);
+  /** The entry of each host file that was copied, by its device, inode and mode. */
+  readonly #copied = new Map<string, string>();
 
   /** `write` must not keep the bytes. */
   constructor(private readonly write: (bytes: Buffer) => void) {}
@@ -28,10 +30,15 @@ export class LayerArchive {
     this.#entry(name, types.file, mode, content);
   }
 
+  /** Further names of one file become hard links: a multi-call binary, such as BusyBox or Rust's coreutils, has dozens. */
   addHostFile(name: string, file: string, mode: number): void {
     const descriptor = openSync(file, "r");
     try {
-      const { size } = fstatSync(descriptor);
+      const status = fstatSync(descriptor, { bigint: true });
+      const [identity, size] = [`${status.dev}:${status.ino}:${mode}`, Number(status.size)];
+      const first = this.#copied.get(identity);
+      if (first !== undefined) return this.#header(name, types.link, mode, 0, first);
+      if (Buffer.byteLength(name) <= nameBytesMax) this.#copied.set(identity, name);
       this.#header(name, types.file, mode, size);
       for (let position = 0; position < size; ) {
         const count = readSync(descriptor, this.#buffer, 0, Math.min(copyBytes, size - position), position);
