@@ -112,6 +112,22 @@ it("checks the layers of docker's archives, whose names say nothing, against the
   await expect(load(write("other.tar", await archive(await tarOf({ other: layer }))))).rejects.toThrow("layer a/layer.tar is damaged");
 });
 
+it("prefers index.json to manifest.json, which supplies only the names that the index lacks", async () => {
+  const [entry] = (JSON.parse(String(layout["index.json"])) as { manifests: [{ digest: string }] }).manifests;
+  const foreign = Buffer.from(JSON.stringify({ architecture: "s390x", os: "linux", rootfs: { diff_ids: [`sha256:${sha(layer)}`] } }));
+  const loadBoth = async (entries: object[], Config: string): Promise<string[]> => {
+    const index = Buffer.from(JSON.stringify({ schemaVersion: 2, manifests: entries }));
+    const manifest = Buffer.from(JSON.stringify([{ Config, RepoTags: ["example.com/t:2"], Layers: [layerFile] }]));
+    return load(write("both.tar", await tarOf({ ...layout, "foreign.json": foreign, "index.json": index, "manifest.json": manifest })));
+  };
+  const attestation = { digest: `sha256:${sha(foreign)}`, annotations: { "io.containerd.manifest.subject": entry.digest } };
+  const named = { ...entry, annotations: { "io.containerd.image.name": "example.com/t:1" } };
+  expect(await loadBoth([named, attestation], "foreign.json")).toEqual(["example.com/t:1"]);
+  const tagged = { ...entry, annotations: { "org.opencontainers.image.ref.name": "2" } };
+  expect(await loadBoth([tagged], Object.keys(layout).at(-2) as string)).toEqual(["example.com/t:2"]);
+  expect(Object.values(store.names()).map(({ digest }) => digest)).toEqual([entry.digest, entry.digest]);
+});
+
 it("says what it cannot read", async () => {
   await expect(load(write("a.zip", Buffer.from("PK\u0003\u0004...")))).rejects.toThrow(
     "a.zip: it is compressed with zip, which cannot be read here",

@@ -67,16 +67,23 @@ function checkName(store: ImageStore, name: string, { digest }: Descriptor): voi
     throw new Error(`${name} was pushed to the lab's registry; push this image too, or first run \`lenj image remove ${name}\``);
 }
 
+/** As containerd does, prefers index.json: manifest.json has no digests, and lists only the platform of the host that saved the image. */
 async function readImages(store: ImageStore, source: ImageSource): Promise<Named[]> {
   const docker = source.json<DockerImage[]>("manifest.json");
-  if (docker !== undefined) return Promise.all(docker.map((image) => readDocker(store, source, image)));
-  const index = source.json<{ manifests?: IndexEntry[] }>("index.json");
-  if (index === undefined) throw new Error("it holds neither manifest.json (docker save) nor index.json (OCI layout)");
-  return (index.manifests ?? []).map((entry) => {
-    checkImage(store, source, entry);
+  const entries = source.json<{ manifests?: IndexEntry[] | null }>("index.json")?.manifests ?? [];
+  if (docker !== undefined && entries.length === 0) return Promise.all(docker.map((image) => readDocker(store, source, image)));
+  if (source.file("index.json") === undefined) throw new Error("it holds neither manifest.json (docker save) nor index.json (OCI layout)");
+  const tagsOf = (config: Descriptor): string[] =>
+    (docker ?? []).flatMap(({ Config, RepoTags }) => (source.file(Config)?.digest === config.digest ? (RepoTags ?? []) : []));
+  // Docker lists the attestations and signatures of an image beside it.
+  const images = entries.filter(({ annotations }) => annotations?.["io.containerd.manifest.subject"] === undefined);
+  return images.map((entry) => {
+    const tags = tagsOf(checkImage(store, source, entry));
     const { annotations = {}, mediaType, digest, size } = entry;
-    const name = annotations["io.containerd.image.name"] ?? annotations["org.opencontainers.image.ref.name"];
-    return { manifest: { mediaType, digest, size }, names: name === undefined ? [] : [name] };
+    const [full, short] = [annotations["io.containerd.image.name"], annotations["org.opencontainers.image.ref.name"]];
+    // The OCI annotation often has only the tag.
+    const names = full !== undefined ? [full] : tags.length > 0 || short === undefined ? tags : [short];
+    return { manifest: { mediaType, digest, size }, names };
   });
 }
 
@@ -104,8 +111,11 @@ async function readDocker(store: ImageStore, source: ImageSource, image: DockerI
   return { manifest: store.putJSON(manifest, mediaTypes.manifest), names: image.RepoTags ?? [] };
 }
 
-/** Throws Error naming the first blob that a node of this machine would miss. Of other platforms an archive may hold less than its index. */
-function checkImage(store: ImageStore, source: ImageSource, entry: Descriptor): void {
+/**
+ * Returns the image's configuration. Throws Error naming the first blob that a node of this host would miss. Of other platforms an
+ * archive may hold less than its index.
+ */
+function checkImage(store: ImageStore, source: ImageSource, entry: Descriptor): Descriptor {
   const need = (what: string, { digest }: Descriptor): string => {
     if (!source.has(digest)) throw new Error(source.describeMissing(what, digest));
     return digest;
@@ -114,6 +124,7 @@ function checkImage(store: ImageStore, source: ImageSource, entry: Descriptor): 
   const { config, layers } = resolveImage(read(entry), process.arch, read);
   need("configuration", config);
   for (const layer of layers) need("layer", layer);
+  return config;
 }
 
 async function digestDecompressed(store: ImageStore, digest: string): Promise<string> {
