@@ -2,7 +2,8 @@
 import { readFileSync } from "node:fs";
 
 const isPullVariable = (name: string): boolean =>
-  /^(https?|no)_proxy$/i.test(name) || /^(LENJ_INSECURE_REGISTRIES|LENJ_REGISTRY_MIRRORS|SSL_CERT_FILE|DOCKER_CONFIG)$/.test(name);
+  /^(https?|no)_proxy$/i.test(name) ||
+  /^(LENJ_INSECURE_REGISTRIES|LENJ_REGISTRY_MIRRORS|SSL_CERT_FILE|NODE_EXTRA_CA_CERTS|DOCKER_CONFIG)$/.test(name);
 
 /** The variables about pulls that are set here, and differ in the process `pid`. Empty where the host does not show that. */
 export function findChangedPullVariables(pid: number | undefined): string[] {

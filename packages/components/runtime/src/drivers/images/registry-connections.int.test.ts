@@ -44,9 +44,13 @@ describeNeeding(["openssl"], "registries behind a proxy", () => {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  it.each(["http", "https"])(
-    "are reached over %s",
-    async (scheme) => {
+  it.each([
+    ["http", "SSL_CERT_FILE"],
+    ["https", "SSL_CERT_FILE"],
+    ["https", "NODE_EXTRA_CA_CERTS"],
+  ])(
+    "are reached over %s, with a CA in %s",
+    async (scheme, variable) => {
       const registry = new TestRegistry();
       const { ca, tls } = makeCertificates(directory);
       writeFileSync(`${directory}/authorities.pem`, ca);
@@ -55,7 +59,7 @@ describeNeeding(["openssl"], "registries behind a proxy", () => {
       const connections = new RegistryConnections(undefined, {
         HTTP_PROXY: uri,
         https_proxy: uri,
-        SSL_CERT_FILE: `${directory}/authorities.pem`,
+        [variable]: `${directory}/authorities.pem`,
       });
       try {
         const url = registry.url.replace("127.0.0.1", "registry.test");

@@ -4,8 +4,8 @@
 import { lookup } from "node:dns";
 import { existsSync, readFileSync } from "node:fs";
 import { BlockList, isIP, type LookupFunction } from "node:net";
-import { createSecureContext, rootCertificates } from "node:tls";
-import { slowHandshakes } from "@lenj/base";
+import nodeTLS, { createSecureContext, rootCertificates } from "node:tls";
+import { attempt, slowHandshakes } from "@lenj/base";
 import type { Dispatcher } from "undici";
 import loadUndici from "./http-library.cjs";
 
@@ -20,11 +20,22 @@ const certificateFiles = [
   "/etc/ssl/cert.pem",
 ];
 
-/** The host's CA certificates as PEM, or those of Node.js if the host has none. */
+/** The host's CA certificates as PEM, or those of Node.js if the host has none; and those of NODE_EXTRA_CA_CERTS. */
 export function systemAuthorities(environment: Environment = process.env): readonly string[] {
-  const named = environment["SSL_CERT_FILE"];
-  const file = named === undefined || named === "" ? certificateFiles.find((path) => existsSync(path)) : named;
-  return file === undefined ? rootCertificates : [readFileSync(file, "utf8")];
+  const [named, extra] = [environment["SSL_CERT_FILE"], environment["NODE_EXTRA_CA_CERTS"]];
+  const file = named || certificateFiles.find((path) => existsSync(path));
+  return [
+    ...(file === undefined ? rootCertificates : [readFileSync(file, "utf8")]),
+    ...(named ? [] : storedAuthorities()),
+    // Node.js has warned at its start if it cannot read the file.
+    ...((extra ? attempt(() => [readFileSync(extra, "utf8")]) : undefined) ?? []),
+  ];
+}
+
+/** The certificate store of Windows or the keychain of macOS, which Node.js reads since 22.15. On Linux it would read the same files again. */
+function storedAuthorities(): readonly string[] {
+  const { getCACertificates } = nodeTLS as { getCACertificates?: (type: "system") => string[] };
+  return process.platform === "linux" ? [] : (getCACertificates?.("system") ?? []);
 }
 
 /** The proxy for a URL, as HTTPS_PROXY, HTTP_PROXY and NO_PROXY, in capitals or not, say; undefined: none. */
