@@ -11,6 +11,7 @@ import type { cri as wire } from "../cri/core/messages.js";
 import { latestContainer, type PodRuntimeState } from "../cri/core/runtime-state.js";
 import { containerDeviceIDs, type PreparedDevice } from "../devices/core/claims.js";
 import { ensureImageVolumes } from "../images/image-volumes.js";
+import { reportMissingPullSecrets } from "../images/missing-secrets.js";
 import { containerDevices, containerMounts } from "./container-mounts.js";
 import type { ContainerRole } from "./core/containers.js";
 import { containerEnvironment, environmentReferences } from "./core/env/environment.js";
@@ -58,6 +59,8 @@ export async function startContainer(ports: PodPorts, input: StartInput): Promis
   const { container, signal } = input;
   const record = (type: "Normal" | "Warning", reason: string, message: string): void =>
     ports.events.record(pod, type, reason, message, container.name);
+  // Not awaited: a container whose image is present restarts without the API server.
+  void reportMissingPullSecrets(ports, pod, signal);
   const image = await ports.images.ensure({ pod, container, sandboxConfig: input.sandboxConfig, event: record, signal });
   if ("reason" in image) {
     record("Warning", "Failed", `Error: ${image.reason}`);
