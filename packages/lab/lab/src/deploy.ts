@@ -174,7 +174,7 @@ async function runRegistry({ folder, address, port, pushPort, hostPort, ownerOf 
   const made = await ensureBuiltInImages(new ImageStore(folder));
   for (const name of made) process.stdout.write(`made ${name}\n`);
   const close = await serveRegistry({ address, port, folder });
-  if (pushPort !== undefined) serveLocalRegistry(createServer().listen(pushPort, address), folder, hostPort);
+  if (pushPort !== undefined) serveLocalRegistry(createServer().listen(pushPort, address), folder, { hostPort });
   process.stdout.write(`serving images on ${address}:${port}\n`);
   process.once("SIGTERM", () => void close().then(() => process.exit(0)));
 }

@@ -19,6 +19,8 @@ describeLab("images from a registry", () => {
   let open: RealRegistry;
   let guarded: RealRegistry;
   let proxy: FaultyProxy;
+  /** Another name of `guarded`, for which the lab uses the host's login. */
+  let named: string;
   let count = 0;
 
   const push = (name: string, says: string, registry = open): Promise<PushedImage> =>
@@ -49,10 +51,9 @@ describeLab("images from a registry", () => {
     lab = new Lab(`${directory}/lab`);
     mkdirSync(`${directory}/docker`);
     const env = { ...process.env, LENJ_PULL_THROUGH: "", LENJ_CACHE: `${directory}/cache`, DOCKER_CONFIG: `${directory}/docker` };
-    const up = await run(process.execPath, [lenjProgram, "--state", lab.state, "up", "--compact", "--nodes", "1"], {
-      env,
-      timeoutMs: 200_000,
-    });
+    named = guarded.host.replace("127.0.0.1", "localhost");
+    const flags = ["--compact", "--nodes", "1", "--registry-login", named];
+    const up = await run(process.execPath, [lenjProgram, "--state", lab.state, "up", ...flags], { env, timeoutMs: 200_000 });
     expect(up).toMatchObject({ code: 0 });
     await lab.must(["wait", "--for=create", "serviceaccount/default", "--timeout=60s"]);
   });
@@ -121,6 +122,34 @@ describeLab("images from a registry", () => {
     expect(await outputOf(await start(image, "IfNotPresent", { imagePullSecrets: [{ name: "right" }] }))).toBe("secret");
     for (const spec of [{}, { imagePullSecrets: [{ name: "wrong" }] }])
       expect(await warningOf(await start(image, "IfNotPresent", spec))).toMatch(/pull access denied.*authentication required/);
+  });
+
+  it("get the host's login only from a registry that the user named", async () => {
+    await push("team:1", "private", guarded);
+    const auths = { [guarded.host]: registryLogin, [named]: registryLogin };
+    writeFileSync(`${directory}/docker/config.json`, JSON.stringify({ auths }));
+    expect(await warningOf(await start(`${guarded.host}/team:1`, "Always"))).toContain(`lenj up --registry-login ${guarded.host}`);
+    expect(await outputOf(await start(`${named}/team:1`, "Always"))).toBe("private");
+    const reader = new Reader(lab);
+    const change = reader.type("lenj up --registry-login HOST", { HOST: guarded.host }).finally(() => reader.close());
+    await expect(change).rejects.toThrow("The lab is up with a different --registry-login");
+  });
+
+  it("warn of missing pull Secrets, also if the image needs none", async () => {
+    await push("public:1", "public");
+    const pod = await start(`${open.host}/public:1`, "Always", { imagePullSecrets: [{ name: "one" }, { name: "two" }] });
+    expect(await outputOf(pod)).toBe("public");
+    expect(await warningOf(pod)).toBe(
+      "Unable to retrieve some image pull secrets (one, two); attempting to pull the image may not succeed.",
+    );
+    expect((await eventsOf(pod)).map(({ reason }) => reason)).toContain("FailedToRetrieveImagePullSecret");
+  });
+
+  itNeeding(["root"], "that were pushed are refused to other users", async () => {
+    const hosting = await lab.must(["-n", "kube-public", "get", "configmap", "local-registry-hosting", "-o", "jsonpath={.data.*}"]);
+    const url = `http://127.0.0.1:${/localhost:(\d+)/.exec(hosting)?.[1]}/v2/_catalog`;
+    const script = `process.setuid(4242); http.get("${url}", (response) => response.pipe(process.stdout))`;
+    expect((await run(process.execPath, ["-e", script])).stdout).toContain("serves only its lab's owner and root: you are user 4242");
   });
 
   it("by digest report a rate limit in the pod's event, and arrive when the registry recovers", async () => {

@@ -55,18 +55,18 @@ describe("an image in a registry", () => {
     expect([...store.usedDigests()].every((digest) => store.hasBlob(digest))).toBe(true);
     expect(said[0]).toMatch(/^downloading \d blobs, /);
     await expect(pull(`${registry.host}/shop/nothing:1`)).rejects.toThrow("not found");
-    expect(loginFor("elsewhere.example")).toBeUndefined();
+    expect(await loginFor("elsewhere.example")).toBeUndefined();
   }, 90_000);
 
   it("comes when a node asks for it, and the node hears why when it does not", async () => {
     const wishes = new PullRequestQueue();
-    const lab = { config: configOf(folder), paths: labPaths(folder) };
+    const lab = { config: { ...configOf(folder), registryLogins: [registry.host] }, paths: labPaths(folder) };
     writeLab(lab);
     mkdirSync(lab.paths.logs);
     const server = await serveLab(lab.paths, {} as LabService, { ...pullHandlers(wishes), watchPorts: () => new Promise(() => {}) });
     startMachineHelper(lab);
     const port = await freePort();
-    const options = { address: "127.0.0.1", port, folder: store.folder, advice: "type this" };
+    const options = { address: "127.0.0.1", port, folder: store.folder, registryLogins: [registry.host], advice: "type this" };
     const close = await serveRegistry({ ...options, fetch: (request) => wishes.want(request) });
     try {
       const isHelperThere = async (): Promise<boolean> => {

@@ -19,6 +19,7 @@ const lists: Readonly<Record<string, Setting["list"]>> = {
   mount: "repeated",
   "allow-host-port": "repeated",
   "node-group": "repeated",
+  "registry-login": "repeated",
   "ip-families": "joined",
 };
 const flagsOnly = ["--config", "--component-arg", "--component-binary", "--reset-components"];

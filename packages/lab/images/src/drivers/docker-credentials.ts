@@ -1,8 +1,11 @@
 // Logins that `docker login` keeps: in its file, or with the helper that the file names.
-import { spawnSync } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
+import { execFile } from "node:child_process";
+import { readFile } from "node:fs/promises";
+import { promisify } from "node:util";
+import { attempt, messageOf } from "@lenj/base";
 import type { RegistryCredentials } from "@lenj/runtime/registry";
 import { dockerDirectory } from "./docker-settings.js";
+import { normalizeRegistry } from "./logins.js";
 
 interface DockerConfig {
   readonly auths?: Readonly<
@@ -16,20 +19,17 @@ const helperMsMax = 30_000;
 /** What docker calls the login of its own registry. */
 const dockerHub = "https://index.docker.io/v1/";
 
-/** The login for a registry ("docker.io", "quay.io", "127.0.0.1:5000"); undefined where there is none. Throws Error when the file cannot be read. */
-export function loginFor(registry: string, environment: NodeJS.ProcessEnv = process.env): RegistryCredentials | undefined {
-  const file = `${dockerDirectory(environment)}/config.json`;
-  if (!existsSync(file)) return undefined;
-  let config: DockerConfig;
-  try {
-    config = JSON.parse(readFileSync(file, "utf8")) as DockerConfig;
-  } catch (error) {
-    throw new Error(`Cannot read ${file}: ${(error as Error).message}`, { cause: error });
-  }
+/**
+ * The login for a registry ("docker.io", "quay.io", "127.0.0.1:5000"); undefined where there is none.
+ * Rejects with Error if the file cannot be read, or if its helper cannot run.
+ */
+export async function loginFor(name: string, environment: NodeJS.ProcessEnv = process.env): Promise<RegistryCredentials | undefined> {
+  const config = await readConfig(`${dockerDirectory(environment)}/config.json`);
+  const registry = normalizeRegistry(name);
   const key = registry === "docker.io" ? dockerHub : registry;
   const helper = config.credHelpers?.[key] ?? config.credHelpers?.[registry] ?? config.credsStore;
   if (helper !== undefined && helper !== "") return askHelper(helper, key, environment);
-  const found = Object.entries(config.auths ?? {}).find(([name]) => name === key || hostOf(name) === registry)?.[1];
+  const found = config.auths?.[key] ?? Object.entries(config.auths ?? {}).find(([other]) => registryOf(other) === registry)?.[1];
   if (found === undefined) return undefined;
   const [username = "", ...password] = Buffer.from(found.auth ?? "", "base64")
     .toString("utf8")
@@ -42,16 +42,35 @@ export function loginFor(registry: string, environment: NodeJS.ProcessEnv = proc
   };
 }
 
-/** "https://quay.io/v1/" → "quay.io" */
-const hostOf = (name: string): string => name.replace(/^https?:\/\//, "").replace(/\/.*$/, "");
+async function readConfig(file: string): Promise<DockerConfig> {
+  const text = await readFile(file, "utf8").catch((error: NodeJS.ErrnoException) => {
+    if (error.code === "ENOENT") return "";
+    throw new Error(`cannot read ${file}: ${messageOf(error)}`, { cause: error });
+  });
+  // The parser's message would quote the file, which holds passwords.
+  const config = attempt(() => (JSON.parse(text.trim() || "{}") as DockerConfig | null) ?? {});
+  if (config === undefined) throw new Error(`cannot read ${file}: it is not valid JSON`);
+  return config;
+}
 
-/** Source: docker-credential-helpers. A helper that knows nothing ends with an error, which is no login. */
-function askHelper(helper: string, key: string, env: NodeJS.ProcessEnv): RegistryCredentials | undefined {
-  if (!/^[\w.-]+$/.test(helper))
-    throw new Error(`Cannot run the credential helper ${JSON.stringify(helper)}: it is not a valid command name`);
-  const { status, stdout } = spawnSync(`docker-credential-${helper}`, ["get"], { input: key, env, encoding: "utf8", timeout: helperMsMax });
-  if (status !== 0) return undefined;
-  const { Username: username, Secret: secret } = JSON.parse(stdout) as { Username: string; Secret: string };
+/** "https://quay.io/v1/" → "quay.io" */
+const registryOf = (name: string): string => normalizeRegistry(name.replace(/^https?:\/\//, "").replace(/\/.*$/, ""));
+
+/** Source: docker-credential-helpers. A helper that has no login for the registry exits with an error. */
+async function askHelper(helper: string, key: string, env: NodeJS.ProcessEnv): Promise<RegistryCredentials | undefined> {
+  const program = `docker-credential-${helper}`;
+  if (!/^[\w.-]+$/.test(helper)) throw new Error(`cannot run ${JSON.stringify(program)}: it is not a valid command name`);
+  const running = promisify(execFile)(program, ["get"], { env, timeout: helperMsMax, killSignal: "SIGKILL" });
+  // A helper may exit without reading its input.
+  running.child.stdin?.on("error", () => {}).end(key);
+  const output = await running.catch(({ code, signal }: { code?: number | string | null; signal?: string }) => {
+    if (typeof code === "number") return undefined;
+    throw new Error(`cannot run ${program}: ${running.child.killed ? `no response within ${helperMsMax / 1_000} s` : (code ?? signal)}`);
+  });
+  if (output === undefined) return undefined;
+  const { Username: username = "", Secret: secret } =
+    attempt(() => JSON.parse(output.stdout) as { Username?: string; Secret?: string }) ?? {};
+  if (secret === undefined) throw new Error(`${program} printed no credentials`);
   const isToken = username === "<token>";
   return { username: isToken ? "" : username, password: isToken ? "" : secret, identityToken: isToken ? secret : "", registryToken: "" };
 }

@@ -43,7 +43,7 @@ export interface NamedImage extends Descriptor {
    * Undefined for Lenj's own images and for names stored before origins were recorded, which count as loaded.
    */
   readonly origin?: "load" | "pull" | "cache";
-  /** Hashes of the pod credentials that the registry accepted for it. Undefined: any pod may have it. */
+  /** The credentials that the registry accepted for it (logins.ts). Undefined: in a lab, any pod may have it; in the user's cache, none. */
   readonly logins?: readonly string[];
 }
 

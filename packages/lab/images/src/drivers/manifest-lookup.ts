@@ -2,7 +2,7 @@
 //
 // L1. Loaded and built-in images are never looked up.
 // L2. Any other tag is looked up for every request. The cached image is used only if its registry is unreachable.
-// L3. An image pulled with a pod's credentials goes only to requests with the same credentials, or with some that the registry accepts.
+// L3. An image pulled for a pod with credentials goes only to requests with the same credentials, or with some that the registry accepts.
 // L4. A manifest is served only if all of its image is present.
 import {
   type Descriptor,
@@ -13,15 +13,23 @@ import {
   normalizeImageName,
   ownRegistry,
 } from "./image-store.js";
-import { hashLogin, type PullRequest, type PullResult } from "./pull-requests.js";
+import { loginsOf } from "./logins.js";
+import type { PullRequest, PullResult } from "./pull-requests.js";
 
 export type Pull = (request: PullRequest) => Promise<PullResult>;
 
-export async function lookUpManifest(store: ImageStore, request: PullRequest, pull: Pull | undefined): Promise<PullResult> {
+export async function lookUpManifest(
+  store: ImageStore,
+  request: PullRequest,
+  pull: Pull | undefined,
+  registryLogins?: readonly string[],
+): Promise<PullResult> {
   const { name, login } = request;
   const digest = name.split("@")[1];
   const copies = digest === undefined ? copiesByTag(store, name) : copiesByDigest(store, digest);
-  const usable = copies.find(({ logins }) => logins === undefined || (login !== undefined && logins.includes(hashLogin(login))));
+  const own = loginsOf(request, registryLogins);
+  const isUsable = ({ logins }: NamedImage): boolean => logins === undefined || logins.some((one) => own.includes(one));
+  const usable = copies.find(isUsable);
   const isLoaded = usable?.origin === undefined || usable.origin === "load";
   // A digest cannot change.
   if (usable !== undefined && (isLoaded || digest !== undefined)) return { manifest: usable };
@@ -37,9 +45,15 @@ export async function lookUpManifest(store: ImageStore, request: PullRequest, pu
     const message = [result.message, "the lab's copy of the image was pulled with other credentials"].filter(Boolean).join("; ");
     return { failure: "denied", message };
   }
-  // An earlier version of a tag keeps its blobs.
-  return digest !== undefined && store.manifestsOf(digest) !== undefined ? { manifest: describe(store, digest) } : result;
+  if (digest === undefined || store.manifestsOf(digest) === undefined) return result;
+  // An earlier version of a tag keeps its blobs, and needs the same credentials as the current one.
+  const isRestricted = Object.entries(store.names()).some(
+    ([other, image]) => repositoryOf(other) === repositoryOf(name) && !isUsable(image),
+  );
+  return isRestricted ? result : { manifest: describeManifest(store, digest) };
 }
+
+const repositoryOf = (name: string): string => name.replace(/@.*|:[^/:]*$/, "");
 
 /**
  * Whether every node counts as having `image` already; undefined if not. With a `digest`, nodes must replace another version.
@@ -65,11 +79,11 @@ function copiesByTag(store: ImageStore, name: string): NamedImage[] {
 function copiesByDigest(store: ImageStore, digest: string): NamedImage[] {
   const copies: NamedImage[] = [];
   for (const image of Object.values(store.names()))
-    if (store.manifestsOf(image.digest)?.includes(digest) === true) copies.push({ ...image, ...describe(store, digest) });
+    if (store.manifestsOf(image.digest)?.includes(digest) === true) copies.push({ ...image, ...describeManifest(store, digest) });
   return copies;
 }
 
-function describe(store: ImageStore, digest: string): Descriptor {
+export function describeManifest(store: ImageStore, digest: string): Descriptor {
   const body = store.readBlob(digest);
   const { mediaType, manifests } = JSON.parse(body.toString("utf8")) as { mediaType?: string; manifests?: unknown };
   return { mediaType: mediaType ?? (manifests === undefined ? mediaTypes.manifest : mediaTypes.index), digest, size: body.length };

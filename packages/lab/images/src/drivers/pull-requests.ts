@@ -3,7 +3,6 @@
 // Owns:  the pending requests. The helper's connection is its life: it exits when the supervisor does.
 // W1. Each request is looked up by itself, with its own credentials, so it sees every push that preceded it. Downloads are shared.
 // W2. A request has no time limit: the pod stays in Pulling while the download makes progress.
-import { createHash } from "node:crypto";
 import type { Descriptor } from "./image-store.js";
 
 /** Credentials from a pod's imagePullSecrets. */
@@ -25,11 +24,6 @@ export type PullResult = { readonly manifest: Descriptor } | { readonly failure:
 
 /** Further requests fail, and their kubelets retry. */
 const pendingMax = 1_000;
-
-export const hashLogin = ({ username, password }: PodCredentials): string =>
-  createHash("sha256")
-    .update(JSON.stringify([username, password]))
-    .digest("hex");
 
 export class PullRequestQueue {
   readonly #pending = new Map<string, (result: PullResult) => void>();

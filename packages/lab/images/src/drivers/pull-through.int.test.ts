@@ -11,9 +11,10 @@ import { type Descriptor, parseImageReference } from "@lenj/runtime/core";
 import { RegistryClient, type RegistrySettings, resolveRemoteImage } from "@lenj/runtime/registry";
 import { FaultyProxy, makeCertificates, type PushedImage, RealRegistry, registryLogin } from "@lenj/runtime/testing";
 import { ImageStore } from "./image-store.js";
+import { hostLoginOf, loginsOf } from "./logins.js";
 import { findPreloaded } from "./manifest-lookup.js";
-import { pullForNode, pullImage } from "./pull.js";
-import type { PodCredentials } from "./pull-requests.js";
+import { loginFor, type NodePullOptions, pullForNode, pullImage } from "./pull.js";
+import type { PodCredentials, PullRequest } from "./pull-requests.js";
 import { serveRegistry } from "./registry.js";
 
 jest.setTimeout(120_000);
@@ -29,6 +30,7 @@ let directory: string;
 let store: ImageStore;
 let proxy: FaultyProxy;
 let mirror: string;
+let registryLogins: string[];
 let cleanUps: (() => unknown)[];
 
 const front = async (registry: RealRegistry, tls?: Parameters<typeof FaultyProxy.start>[1]): Promise<FaultyProxy> => {
@@ -75,9 +77,16 @@ beforeEach(async () => {
   await once(probe, "listening");
   const { port } = probe.address() as AddressInfo;
   await once(probe.close(), "close");
-  const options = { store, signal, onProgress: () => {} };
+  registryLogins = [];
+  const options = { store, signal, onProgress: () => {}, registryLogins };
   cleanUps.push(
-    await serveRegistry({ address: "127.0.0.1", port, folder: store.folder, fetch: (request) => pullForNode(request, options) }),
+    await serveRegistry({
+      address: "127.0.0.1",
+      port,
+      folder: store.folder,
+      registryLogins,
+      fetch: (request) => pullForNode(request, options),
+    }),
   );
   mirror = `http://127.0.0.1:${port}`;
 });
@@ -167,7 +176,9 @@ describe("a tag", () => {
 
 describe("credentials", () => {
   const wrong = { ...registryLogin, password: "wrong" };
-  const denied = /^pull access denied.*authentication required$/;
+  const denied = /^pull access denied.*authentication required\. .*imagePullSecrets/;
+  const logIn = (host: string, login = registryLogin): void =>
+    writeFileSync(`${directory}/config.json`, JSON.stringify({ auths: { [host]: login } }));
 
   it("of a pod reach the registry, and the cached image is not given to pods without them", async () => {
     const { digest } = await push("private:1", 100, guarded);
@@ -186,15 +197,85 @@ describe("credentials", () => {
     expect(readFileSync(`${store.folder}/names.json`, "utf8")).not.toContain(registryLogin.password);
   });
 
-  it("of the host serve pods without a secret, but do not make up for a wrong one", async () => {
+  it("of the host serve pods only for a named registry, and do not make up for a wrong Secret", async () => {
     const { digest } = await push("private:2", 100, guarded);
-    writeFileSync(`${directory}/config.json`, JSON.stringify({ auths: { [guarded.host]: registryLogin } }));
-    expect(await pullOnNode(`${guarded.host}/private:2`)).toBe(digest);
-    await expect(pullOnNode(`${guarded.host}/private:2`, wrong)).rejects.toThrow(denied);
-    // An image that the user pulled stays available without them.
-    await pullByCommand(`${guarded.host}/private:2`);
-    rmSync(`${directory}/config.json`);
-    expect(await pullOnNode(`${guarded.host}/private:2`)).toBe(digest);
+    proxy = await front(guarded);
+    const names = [`${proxy.host}/private:2`, `${proxy.host}/private@${digest}`] as const;
+    logIn(proxy.host);
+    registryLogins.push("other.test");
+    await expect(pullOnNode(names[0])).rejects.toThrow(`\`lenj up --registry-login ${proxy.host}\``);
+    expect(proxy.requests.filter(({ headers }) => headers.authorization !== undefined)).toEqual([]);
+    registryLogins.push(proxy.host);
+    expect(await pullOnNode(names[0])).toBe(digest);
+    for (const name of names) await expect(pullOnNode(name, wrong)).rejects.toThrow(denied);
+    proxy.fault = () => outage;
+    expect(await pullOnNode(names[0])).toBe(digest);
+
+    registryLogins.pop();
+    for (const name of names) await expect(pullOnNode(name)).rejects.toThrow("pulled with other credentials");
+    proxy.fault = () => undefined;
+    for (const name of names) await expect(pullOnNode(name)).rejects.toThrow(denied);
+    // An image that the user pulled needs none.
+    await pullByCommand(names[0]);
+    expect(await pullOnNode(names[0])).toBe(digest);
+  });
+
+  it("are needed for an earlier version of a private tag, also during an outage", async () => {
+    proxy = await front(guarded);
+    const digests: string[] = [];
+    for (const _ of [1, 2]) {
+      await push("earlier:1", 100, guarded);
+      digests.push(await pullOnNode(`${proxy.host}/earlier:1`, registryLogin));
+    }
+    proxy.fault = () => outage;
+    await expect(pullOnNode(`${proxy.host}/earlier@${digests[0]}`)).rejects.toThrow("503");
+    expect(await pullOnNode(`${proxy.host}/earlier@${digests[0]}`, registryLogin)).toBe(digests[0]);
+  });
+
+  it.each(["docker.io", "index.docker.io", "registry-1.docker.io"])("of Docker Hub can be named as %s", async (alias) => {
+    expect(loginsOf({ name: "docker.io/team/app:1" }, [alias])).toEqual([hostLoginOf("docker.io")]);
+    logIn("https://index.docker.io/v1/");
+    expect(await loginFor(alias)).toMatchObject(registryLogin);
+  });
+
+  it("of the host are left out when the registry refuses them", async () => {
+    const { digest } = await push("public:1");
+    const challenge = { status: 401, headers: { "www-authenticate": `Bearer realm="http://${proxy.host}/token"` } };
+    proxy.fault = ({ url, headers: { authorization } }) => {
+      if (url.startsWith("/token")) return authorization === undefined ? { status: 200, body: '{"token":"t"}' } : { status: 403 };
+      return authorization === "Bearer t" ? undefined : challenge;
+    };
+    logIn(proxy.host, wrong);
+    registryLogins.push(proxy.host, guarded.host);
+    expect(await pullOnNode(`${proxy.host}/public:1`)).toBe(digest);
+    expect(await pullByCommand(`${proxy.host}/public:1`)).toBe(`${proxy.host}/public:1`);
+    logIn(guarded.host, wrong);
+    await expect(pullOnNode(`${guarded.host}/private:9`)).rejects.toThrow(/the host's login for .* was refused.*`docker login /);
+  });
+
+  it.each<[string, (file: string) => void, string]>([
+    ["is empty", (file) => writeFileSync(file, ""), "authentication required"],
+    ["is not JSON", (file) => writeFileSync(file, "{"), "config.json: it is not valid JSON"],
+    ["cannot be read", (file) => mkdirSync(file), "config.json: EISDIR"],
+    ["names a missing helper", (file) => writeFileSync(file, '{"credsStore":"absent"}'), "cannot run docker-credential-absent: ENOENT"],
+  ])("are not needed for a public image if config.json %s", async (_, write, problem) => {
+    await push("public:2");
+    write(`${directory}/config.json`);
+    expect(await pullByCommand(`${proxy.host}/public:2`)).toBe(`${proxy.host}/public:2`);
+    await expect(pullByCommand(`${guarded.host}/private:9`)).rejects.toThrow(problem);
+  });
+
+  it("come from a helper that this process does not block on", async () => {
+    const { digest } = await push("helped:1", 100, guarded);
+    // The helper finishes only after this process has served it.
+    const login = JSON.stringify({ Username: registryLogin.username, Secret: registryLogin.password });
+    proxy.fault = () => ({ status: 200, body: login });
+    const script = `#!${process.execPath}\nrequire("http").get("http://${proxy.host}", (response) => response.pipe(process.stdout))`;
+    writeFileSync(`${directory}/docker-credential-test`, script, { mode: 0o755 });
+    writeFileSync(`${directory}/config.json`, '{"credsStore":"test"}');
+    process.env["PATH"] += `:${directory}`;
+    registryLogins.push(guarded.host);
+    expect(await pullOnNode(`${guarded.host}/helped:1`)).toBe(digest);
   });
 
   it("do not follow a redirect, whose target is authorized with a token of its own", async () => {
@@ -387,18 +468,58 @@ describe("TLS", () => {
   });
 });
 
-it("takes an image from the user's cache after its lab is gone, also without the registry", async () => {
-  const image = await push("cached:1");
-  const name = `${proxy.host}/cached:1`;
-  const cache = new ImageStore(`${directory}/cache`);
-  const pullInNewLab = async () => {
-    rmSync(`${directory}/lab`, { recursive: true, force: true });
-    const lab = new ImageStore(`${directory}/lab`);
-    await pullForNode({ name }, { store: lab, cache, signal, onProgress: () => {} });
-    return lab.manifestsOf(lab.names()[name]?.digest ?? "");
+describe("the user's cache", () => {
+  const newLab = (logins: string[] = []): NodePullOptions => ({
+    store: new ImageStore(mkdtempSync(`${directory}/lab-`)),
+    cache: new ImageStore(`${directory}/cache`),
+    registryLogins: logins,
+    signal,
+    onProgress: () => {},
+  });
+  /** The digest, or the kind of failure. */
+  const pullIn = async (lab: NodePullOptions, request: PullRequest): Promise<string | undefined> => {
+    const result = await pullForNode(request, lab);
+    return "failure" in result ? result.failure : lab.store.manifestsOf(result.manifest.digest)?.[0];
   };
-  expect([await pullInNewLab(), await pullInNewLab()]).toEqual([[image.digest], [image.digest]]);
-  expect(requestsFor(image)).toHaveLength(1);
-  await proxy.close();
-  expect(await pullInNewLab()).toEqual([image.digest]);
+
+  it("gives a new lab an image for one HEAD request, and also without the registry", async () => {
+    const platform = { os: "linux", architecture: process.arch === "x64" ? "amd64" : process.arch };
+    const { digest } = await open.pushIndex("cached:1", [{ ...(await push("cached:own")), platform }]);
+    const name = `${proxy.host}/cached:1`;
+    expect(await pullIn(newLab(), { name })).toBe(digest);
+    for (const one of [name, `${proxy.host}/cached@${digest}`]) {
+      proxy.requests.length = 0;
+      expect([await pullIn(newLab(), { name: one }), proxy.requests.map(({ method }) => method)]).toEqual([digest, ["HEAD"]]);
+    }
+    await proxy.close();
+    expect(await pullIn(newLab(), { name })).toBe(digest);
+  });
+
+  it.each<[string, (name: string) => Promise<unknown>, boolean]>([
+    ["lenj image pull", (name) => pullImage(name, newLab()), true],
+    ["--registry-login", (name) => pullIn(newLab([proxy.host]), { name }), true],
+    ["a Secret", (name) => pullIn(newLab(), { name, login: registryLogin }), false],
+    [
+      "a release that recorded no credentials",
+      async (name) => {
+        await pullImage(name, newLab());
+        newLab().cache?.updateName(name, (image) => image && { mediaType: image.mediaType, digest: image.digest, size: image.size });
+      },
+      false,
+    ],
+  ])("keeps a private image that came with %s from pods without credentials", async (_, fill, servesHostLogin) => {
+    const { digest } = await push("kept:1", 100, guarded);
+    proxy = await front(guarded);
+    const name = `${proxy.host}/kept:1`;
+    writeFileSync(`${directory}/config.json`, JSON.stringify({ auths: { [proxy.host]: registryLogin } }));
+    await fill(name);
+    expect(newLab().cache?.manifestsOf(digest)).toEqual([digest]);
+    for (const [failure, fault] of Object.entries({ denied: undefined, unreachable: outage })) {
+      proxy.fault = () => fault;
+      const lab = newLab();
+      for (const one of [name, `${proxy.host}/kept@${digest}`]) expect(await pullIn(lab, { name: one })).toBe(failure);
+      expect(lab.store.hasBlob(digest)).toBe(false);
+    }
+    expect(await pullIn(newLab([proxy.host]), { name })).toBe(servesHostLogin ? digest : "unreachable");
+  });
 });

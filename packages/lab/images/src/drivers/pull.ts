@@ -1,18 +1,23 @@
-// Pulls an image from its registry into the lab. Runs on the host, with the host's proxy settings, CAs and docker credentials.
+// Pulls an image from its registry into the lab. Runs on the host, with the host's proxy settings and CAs.
+//
+// U1. Content of the user's cache reaches a lab only after the registry has accepted a request for the image.
+// U2. During an outage the cache stands in for the registry, but only for requests with credentials that the image was pulled with.
 import { messageOf } from "@lenj/base";
-import { parseImageReference } from "@lenj/runtime/core";
-import { RegistryClient, RegistryError, resolveRemoteImage, serverOf } from "@lenj/runtime/registry";
-import { loginFor } from "./docker-credentials.js";
-import { dockerHubMirrors, settingsFor } from "./docker-settings.js";
+import { isSha256, parseImageReference } from "@lenj/runtime/core";
+import { type RegistryClient, RegistryError, resolveRemoteImage } from "@lenj/runtime/registry";
 import { type Descriptor, type ImageStore, mediaTypes, type NamedImage, normalizeImageName } from "./image-store.js";
-import { hashLogin, type PodCredentials, type PullRequest, type PullResult } from "./pull-requests.js";
+import { anonymousLogin, hashLogin, hostLoginOf, loginsOf, normalizeRegistry } from "./logins.js";
+import { describeManifest } from "./manifest-lookup.js";
+import type { PullRequest, PullResult } from "./pull-requests.js";
+import { withClient } from "./registry-access.js";
 
 const blobsAtOnce = 3;
 /** Remembered for one name. Pods with other credentials need the registry. */
 const loginsMax = 100;
 
+export { loginFor } from "./docker-credentials.js";
+export { dockerHubMirrors } from "./docker-settings.js";
 export { clearUserCache, openUserCache, userCacheDirectory } from "./user-cache.js";
-export { dockerHubMirrors, loginFor };
 
 export interface PullOptions {
   readonly store: ImageStore;
@@ -22,116 +27,112 @@ export interface PullOptions {
   readonly onProgress: (text: string) => void;
 }
 
-/** `lenj image pull`. Resolves with the image's full name. Throws Error with the registry's message. */
-export async function pullImage(name: string, options: PullOptions): Promise<string> {
-  const full = normalizeImageName(name);
-  const manifest = await withClient(full, undefined, options, async (client) =>
-    download(client, await lookUp(client, full, options), options),
-  );
-  options.store.setName(full, { ...manifest, origin: "pull" });
-  await saveToCache(manifest, full, options);
-  return full;
+export interface NodePullOptions extends PullOptions {
+  /** The registries from which pods without a Secret pull with the host's login. */
+  readonly registryLogins?: readonly string[] | undefined;
+}
+
+/** `lenj image pull`, with the host's login. Resolves with the image's full name. Throws Error with the registry's message. */
+export async function pullImage(given: string, options: PullOptions): Promise<string> {
+  const name = normalizeImageName(given);
+  await withClient({ name }, { ...options, mayUseHostLogin: () => true }, async (client, login) => {
+    const manifest = await download(client, await lookUp(client, name, options), options);
+    options.store.setName(name, { ...manifest, origin: "pull" });
+    await saveToCache(name, manifest, [login], options);
+  });
+  return name;
 }
 
 /** Pulls on behalf of a node. Never rejects. */
-export async function pullForNode({ name, login }: PullRequest, options: PullOptions): Promise<PullResult> {
+export async function pullForNode(request: PullRequest, options: NodePullOptions): Promise<PullResult> {
+  const { name } = request;
+  const logins = loginsOf(request, options.registryLogins);
+  const mayUseHostLogin = (registry: string): boolean => logins.includes(hostLoginOf(registry));
   let isLookedUp = false;
   try {
-    const manifest = await withClient(name, login, options, async (client) => {
+    return await withClient(request, { ...options, mayUseHostLogin }, async (client, login) => {
       const found = await lookUp(client, name, options);
       isLookedUp = true;
-      return download(client, found, options);
+      const manifest = await download(client, found, options);
+      options.store.updateName(name, (current) => recordPull(current, manifest, login));
+      // Not even the hash of a pod's Secret outlives its lab.
+      await saveToCache(name, manifest, request.login !== undefined && login === hashLogin(request.login) ? [] : [login], options);
+      return { manifest };
     });
-    options.store.updateName(name, (current) => recordPull(current, manifest, login));
-    // Without a name, an image that needed a pod's Secret is used again only after its registry has accepted the request.
-    await saveToCache(manifest, login === undefined ? name : undefined, options);
-    return { manifest };
   } catch (error) {
     const message = messageOf(error);
-    if (error instanceof RegistryError && error.isDenied) return { failure: "denied", message };
+    if (error instanceof RegistryError && error.isDenied)
+      return { failure: "denied", message: `${message}. ${adviseOnAccess(request, mayUseHostLogin)}` };
     // After the lookup, a cached image is known to be out of date.
     if (isLookedUp || !(error instanceof RegistryError)) return { failure: "failed", message };
-    const cached = error.isOutage ? await takeFromCache(name, options).catch(() => undefined) : undefined;
+    const cached = error.isOutage ? await takeFromCache(name, logins, options).catch(() => undefined) : undefined;
     if (cached !== undefined) return { manifest: cached };
     return { failure: error.isOutage ? "unreachable" : error.status === 404 ? "not-found" : "failed", message };
   }
 }
 
-async function saveToCache(manifest: Descriptor, name: string | undefined, { store, cache, onProgress }: PullOptions): Promise<void> {
+function adviseOnAccess({ name, login }: PullRequest, mayUseHostLogin: (registry: string) => boolean): string {
+  const registry = normalizeRegistry(parseImageReference(name).registry);
+  if (login !== undefined) return `Check the credentials for ${registry} in the pod's imagePullSecrets`;
+  const fix = mayUseHostLogin(registry)
+    ? `run \`docker login ${registry}\` on the host`
+    : `use the host's login: run \`lenj image pull ${name}\`, or restart the lab with \`lenj up --registry-login ${registry}\``;
+  return `If the image is private, add imagePullSecrets to the pod, or ${fix}`;
+}
+
+async function saveToCache(
+  name: string,
+  manifest: Descriptor,
+  logins: readonly string[],
+  { store, cache, onProgress }: PullOptions,
+): Promise<void> {
   try {
     await cache?.adoptImage(store, manifest);
-    if (name !== undefined) cache?.setName(name, { ...manifest, origin: "cache" });
+    cache?.updateName(name, (current) => {
+      const earlier = current?.digest === manifest.digest ? (current.logins ?? []) : [];
+      return { ...manifest, origin: "cache", logins: [...new Set([...logins, ...earlier])] };
+    });
   } catch (error) {
     onProgress(`not saved to the user's cache: ${(error as Error).message}`);
   }
 }
 
-/** Only for a name that the lab does not have: its own copy may be newer, or need credentials. */
-async function takeFromCache(name: string, { store, cache }: PullOptions): Promise<Descriptor | undefined> {
+/** U2. Only for a name that the lab does not have: its own copy may be newer, or need credentials. */
+async function takeFromCache(name: string, logins: readonly string[], { store, cache }: PullOptions): Promise<Descriptor | undefined> {
   const image = cache?.names()[name];
-  if (image === undefined || cache?.manifestsOf(image.digest) === undefined || store.names()[name] !== undefined) return undefined;
-  await store.adoptImage(cache, image);
-  store.updateName(name, (current) => current ?? image);
-  return image;
+  const login = [anonymousLogin, ...logins].find((one) => image?.logins?.includes(one));
+  if (image === undefined || login === undefined) return undefined;
+  if (cache?.manifestsOf(image.digest) === undefined || store.names()[name] !== undefined) return undefined;
+  const manifest = { mediaType: image.mediaType, digest: image.digest, size: image.size };
+  await store.adoptImage(cache, manifest);
+  store.updateName(name, (current) => current ?? recordPull(undefined, manifest, login));
+  return manifest;
 }
 
-function recordPull(current: NamedImage | undefined, manifest: Descriptor, login: PodCredentials | undefined): NamedImage {
+function recordPull(current: NamedImage | undefined, manifest: Descriptor, login: string): NamedImage {
   // Loaded while the pull was running.
   if (current !== undefined && current.origin !== "pull" && current.origin !== "cache") return current;
   const origin = current?.origin ?? "cache";
   const wasOpen = current?.digest === manifest.digest && current.logins === undefined;
-  if (login === undefined || origin === "pull" || wasOpen) return { ...manifest, origin };
-  return { ...manifest, origin, logins: [...new Set([hashLogin(login), ...(current?.logins ?? [])])].slice(0, loginsMax) };
+  if (login === anonymousLogin || origin === "pull" || wasOpen) return { ...manifest, origin };
+  return { ...manifest, origin, logins: [...new Set([login, ...(current?.logins ?? [])])].slice(0, loginsMax) };
 }
 
-/**
- * As docker does, tries an image of Docker Hub at each mirror first, and goes on after any failure. A pod's credentials replace those of
- * the host, so that wrong ones fail. Credentials for Docker Hub never go to a mirror.
- */
-async function withClient<T>(
-  name: string,
-  login: PodCredentials | undefined,
-  { signal, onProgress }: PullOptions,
-  work: (client: RegistryClient) => Promise<T>,
-): Promise<T> {
-  const reference = parseImageReference(name);
-  const use = async (client: RegistryClient): Promise<T> => {
-    try {
-      return await work(client);
-    } finally {
-      await client.close();
-    }
-  };
-  const failures: string[] = [];
-  for (const mirror of reference.registry === "docker.io" ? dockerHubMirrors() : []) {
-    const { host } = new URL(mirror);
-    try {
-      return await use(RegistryClient.openAt(mirror, reference, login === undefined ? loginFor(host) : undefined, settingsFor(host)));
-    } catch (error) {
-      signal.throwIfAborted();
-      const failure = `mirror ${mirror}: ${(error as Error).message}`;
-      failures.push(failure);
-      onProgress(failure);
-    }
-  }
-  const credentials = login === undefined ? loginFor(reference.registry) : { ...login, identityToken: "", registryToken: "" };
-  return use(RegistryClient.open(reference, credentials, settingsFor(serverOf(reference.registry)))).catch((error: unknown) => {
-    if (error instanceof RegistryError) error.message = [error.message, ...failures].join("; ");
-    throw error;
-  });
-}
-
-/** Asks the registry what `name` is now, and stores that manifest. */
-async function lookUp(client: RegistryClient, name: string, { store, signal }: PullOptions): Promise<Descriptor> {
+/** Asks the registry what `name` is now, and stores that manifest. Docker Hub counts a GET against its pull limit, but not a HEAD. */
+async function lookUp(client: RegistryClient, name: string, { store, cache, signal }: PullOptions): Promise<Descriptor> {
   const { digest, tag = "latest" } = parseImageReference(name);
-  const known = store.names()[name];
-  if (known !== undefined && store.hasBlob(known.digest)) {
+  const mayHaveIt = (images: ImageStore | undefined): boolean =>
+    images?.names()[name] !== undefined || (digest !== undefined && isSha256(digest) && images?.hasBlob(digest) === true);
+  if (mayHaveIt(store) || mayHaveIt(cache)) {
     const current = await client.manifestDigest(digest ?? tag, signal).catch((error: unknown) => {
       // The response to HEAD has no message, so a refusal is repeated with GET.
       if (error instanceof RegistryError && !error.isOutage) return undefined;
       throw error;
     });
-    if (current === known.digest) return { mediaType: known.mediaType, digest: known.digest, size: known.size };
+    if (current !== undefined && isSha256(current) && current === (digest ?? current)) {
+      if (cache !== undefined) await store.adoptBlob(cache, current);
+      if (store.hasBlob(current)) return describeManifest(store, current);
+    }
   }
   const { body, mediaType } = await client.manifest(digest ?? tag, signal);
   return store.putBytes(body, mediaType);
@@ -144,6 +145,7 @@ async function download(
   { store, cache, signal, onProgress }: PullOptions,
 ): Promise<Descriptor> {
   const read = async ({ digest }: Descriptor): Promise<string> => {
+    if (cache !== undefined) await store.adoptBlob(cache, digest);
     if (!store.hasBlob(digest)) store.putBytes((await client.manifest(digest, signal)).body, mediaTypes.manifest);
     return store.readBlob(digest).toString("utf8");
   };

@@ -24,6 +24,8 @@ export interface RegistryOptions {
   readonly advice?: string;
   /** Pulls an image from its own registry. */
   readonly fetch?: Pull;
+  /** The registries from which pods without a Secret pull with the host's login. */
+  readonly registryLogins?: readonly string[] | undefined;
 }
 
 /** Serves the images of a directory. Returns the function that stops the server. */
@@ -67,12 +69,12 @@ async function sendManifest(
   request: IncomingMessage,
   response: ServerResponse,
   { path, namespace }: { readonly path: string; readonly namespace: string | null },
-  { fetch, advice }: RegistryOptions,
+  { fetch, advice, registryLogins }: RegistryOptions,
 ): Promise<void> {
   // Without a registry's name, any stored name with that ending matches, and there is nobody to ask.
   const name =
     namespace === null ? (Object.keys(store.names()).find((known) => `/${known}`.endsWith(`/${path}`)) ?? path) : `${namespace}/${path}`;
-  const result = await lookUpManifest(store, { name, login: loginOf(request) }, namespace === null ? undefined : fetch);
+  const result = await lookUpManifest(store, { name, login: loginOf(request) }, namespace === null ? undefined : fetch, registryLogins);
   if ("manifest" in result) sendBlob(response, store.blobPath(result.manifest.digest), result.manifest.digest, result.manifest.mediaType);
   else if (result.failure === "disabled")
     sendError(response, 404, "MANIFEST_UNKNOWN", [`${name}: not found`, advice].filter(Boolean).join(": "));

@@ -23,10 +23,6 @@ export function checkDigest(text: string): string {
   return text;
 }
 
-/** The port of a registry name such as "localhost:9500", if the name means this host. */
-export const loopbackPortOf = (host: string): string | undefined =>
-  /^(?:(?:[\w.-]+\.)?localhost|127\.0\.0\.1|host\.docker\.internal):(\d{1,5})$/i.exec(host)?.[1];
-
 /** An image manifest or an index. */
 export interface PushedManifest {
   readonly mediaType?: string;

@@ -1,7 +1,8 @@
-// The lab's helper on the host: pulls images that nodes ask for, listens for Services, and carries the lab's egress. `lenj up` starts it;
-// it ends with the supervisor.
+// The lab's helper on the host: pulls images that nodes ask for, identifies the registry's clients, listens for Services, and carries the
+// lab's egress. `lenj up` starts it; it ends with the supervisor.
 import { LabChannel } from "../api/drivers/lab-channel.js";
 import { LabDownError } from "../api/errors.js";
+import { serveClientChecks } from "../backends/namespaces/drivers/local-clients.js";
 import { pullWanted } from "../backends/namespaces/drivers/serve-pull-requests.js";
 import { bindHostRelays, serveHostRelays } from "../backends/namespaces/network/drivers/host-relays.js";
 import { listenForServices } from "../backends/namespaces/network/drivers/service-listeners.js";
@@ -15,11 +16,12 @@ const say = (text: string): void => void process.stdout.write(`${new Date().toIS
 async function serve(): Promise<void> {
   const channel = new LabChannel(lab.paths);
   const report = (error: unknown): void => say(String(error));
+  serveClientChecks(lab.paths).catch(report);
   // If one of these fails, `lenj status` shows it, and pulls still work.
   serveHostRelays(lab, [node, program, state, "bind"]).catch(report);
   if (lab.config.usesSlirp === true) keepSlirp(lab).catch(report);
   // However the supervisor ends, its connections do, too.
-  await Promise.race([listenForServices(channel), ...(lab.config.pullThrough === false ? [] : [pullWanted(channel, say)])]);
+  await Promise.race([listenForServices(channel), ...(lab.config.pullThrough === false ? [] : [pullWanted(channel, lab.config, say)])]);
 }
 
 void (mode === "bind" ? bindHostRelays(lab) : serve())

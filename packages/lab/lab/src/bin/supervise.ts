@@ -1,15 +1,16 @@
 // Entry of the supervisor process, inside the lab's namespaces. `lenj up` starts it and hands it its listeners.
 
-import { createServer, type Server } from "node:net";
+import type { Server } from "node:net";
 import { messageOf, plural, SystemRandom } from "@lenj/base";
 import { allowConcurrentWaits } from "@lenj/base/listeners";
-import { PullRequestQueue, serveLocalRegistry, serveRegistry } from "@lenj/images";
+import { PullRequestQueue } from "@lenj/images";
 import type { SupervisorStart } from "../api/control.js";
 import { LabError } from "../api/errors.js";
 import { Throttles } from "../backends/faults/nodes-and-components/drivers/throttle.js";
 import { serveSupervisor } from "../backends/namespaces/drivers/backend.js";
 import { bringUp } from "../backends/namespaces/drivers/bring-up.js";
 import { groupNodeHandlers, portHandlers, pullHandlers } from "../backends/namespaces/drivers/helper-service.js";
+import { serveRegistries } from "../backends/namespaces/drivers/registries.js";
 import { endInOrder } from "../backends/namespaces/drivers/shutdown.js";
 import { snapshotOperations } from "../backends/namespaces/drivers/snapshot-operations.js";
 import { Supervisor } from "../backends/namespaces/drivers/supervisor.js";
@@ -25,16 +26,11 @@ import { StatusObserver } from "../backends/supervision/drivers/observe-status.j
 import { keepPodRoutes } from "../backends/supervision/drivers/pod-routes.js";
 import { recordAnswers } from "../events/drivers/record-reactions.js";
 import { readLab } from "../state/drivers/lab-state.js";
-import { addressPlan } from "../topology/addresses.js";
 import { mappingListener } from "../topology/kind-cluster.js";
 import { nodesMax, nodesOf } from "../topology/nodes.js";
 import { formatPublishedPort, publishedListener } from "../topology/published-port.js";
 import { superviseMember } from "./supervise-member.js";
 import { logger, Supervision } from "./supervision.js";
-
-/** For a lab that does not pull through. */
-const imageAdvice =
-  "the lab's nodes reach no other registry; bring the image in with `lenj image pull NAME` or `lenj image load ARCHIVE` (from `docker save`), or restart with `lenj up --pull-through`";
 
 async function main(start: SupervisorStart, listeners: readonly Server[]): Promise<void> {
   // The command may ask from here on.
@@ -77,29 +73,13 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
 
   await supervision.start("Lab", async () => {
     await supervisor.buildWorld();
-    supervisor.addCloser(
-      await serveRegistry({
-        address: addressPlan.address,
-        port: addressPlan.registryPort,
-        folder: `${paths.state}/registry`,
-        advice: imageAdvice,
-        fetch: (request) => pullRequests.want(request),
-      }),
-    );
-    supervisor.addCloser(
-      serveLocalRegistry(
-        createServer().listen(addressPlan.registryPushPort, addressPlan.address),
-        `${paths.state}/registry`,
-        config.ports.registry,
-      ),
-    );
+    supervisor.addCloser(await serveRegistries(lab, pullRequests, listeners[start.listeners.indexOf("registry")]));
     const published = config.published ?? [];
     const ingress = new IngressOnDemand(supervisor.ingress, { client, clock, random: new SystemRandom(), logger });
     supervisor.addCloser(() => ingress.close());
     start.listeners.forEach((name, position) => {
       const server = listeners[position] as Server;
-      if (name === "lab-api") return;
-      if (name === "registry") return supervisor.addCloser(serveLocalRegistry(server, `${paths.state}/registry`));
+      if (name === "lab-api" || name === "registry") return;
       if (name === "ingress-http" || name === "ingress-https")
         return supervisor.addCloser(relay(server, (connection) => ingress.locate(name === "ingress-http" ? 80 : 443, connection)));
       const mapping = config.kind?.portMappings?.find((_, index) => mappingListener(index) === name);

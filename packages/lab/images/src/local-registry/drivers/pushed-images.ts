@@ -21,11 +21,11 @@ import {
   isDigest,
   isRepository,
   isTag,
-  loopbackPortOf,
   type PushedManifest,
   parseManifest,
   partsOf,
 } from "../protocol.js";
+import { loopbackPortOf } from "./host-names.js";
 
 const fileNameOf = (digest: string): string => checkDigest(digest).replace(":", "-");
 const readIfPresent = (file: string): string | undefined => (existsSync(file) ? readFileSync(file, "utf8") : undefined);

@@ -1,17 +1,19 @@
-// The registry that users push to: the OCI distribution specification 1.1 over plain HTTP, without authentication.
+// The registry that users push to: the OCI distribution specification 1.1 over plain HTTP, without credentials.
 //
 // R1. It serves only what was pushed to it. Images that the lab pulled with the user's credentials are out of its reach.
 // R2. Web pages cannot use it: it refuses a request with an Origin, or with a Host that is not this host.
+// R3. A connection that `checkClient` refuses can neither read nor write.
 
 import { createWriteStream, existsSync, rmSync, statSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import type { Server } from "node:net";
+import type { Server, Socket } from "node:net";
 import { pipeline } from "node:stream/promises";
 import { closerOf } from "@lenj/base";
 import { requestURL } from "@lenj/component-base";
 import { type Descriptor, mediaTypes } from "../../drivers/image-store.js";
 import { sendBlob, sendFailure } from "../../drivers/responses.js";
-import { checkDigest, DistributionError, isDigest, isRepository, loopbackPortOf, parseManifest } from "../protocol.js";
+import { checkDigest, DistributionError, isDigest, isRepository, parseManifest } from "../protocol.js";
+import { loopbackPortOf } from "./host-names.js";
 import { PushedImages } from "./pushed-images.js";
 
 const manifestBytesMax = 8 * 1024 * 1024;
@@ -26,19 +28,35 @@ interface Call {
   readonly reference: string;
 }
 
-/**
- * Serves the connections of `listener`. `directory` is that of the lab's ImageStore. Returns the function that closes them all.
- * With `hostPort`, pods may also use the listener's own address. What they push is named localhost:`hostPort`/….
- */
-export function serveLocalRegistry(listener: Server, directory: string, hostPort?: number): () => void {
+export interface LocalRegistryOptions {
+  /** For a listener on the lab's network. Pods may also use its own address, and what they push is named localhost:`hostPort`/…. */
+  readonly hostPort?: number | undefined;
+  /** Resolves with the reason why the client is not the lab's owner, or with undefined. Called once for each connection. */
+  readonly checkClient?: (socket: Socket) => Promise<string | undefined>;
+}
+
+/** Serves the connections of `listener`. `directory` is that of the lab's ImageStore. Returns the function that closes them all. */
+export function serveLocalRegistry(listener: Server, directory: string, { hostPort, checkClient }: LocalRegistryOptions = {}): () => void {
   const images = new PushedImages(directory);
+  const refusals = new WeakMap<Socket, Promise<string | undefined> | undefined>();
+  const serve = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
+    const { socket, headers } = request;
+    if (!refusals.has(socket)) refusals.set(socket, checkClient?.(socket));
+    const refusal = await refusals.get(socket);
+    if (refusal !== undefined) throw new DistributionError(403, "DENIED", `this registry serves only its lab's owner and root: ${refusal}`);
+    const isOwnAddress = hostPort !== undefined && headers.host === `${socket.localAddress}:${socket.localPort}`;
+    if (headers.origin !== undefined || (!isOwnAddress && loopbackPortOf(headers.host ?? "") === undefined))
+      throw new DistributionError(
+        403,
+        "DENIED",
+        "use this registry as localhost or a name of 127.0.0.1 in /etc/hosts, and not from a web page",
+      );
+    if (hostPort !== undefined && headers.host?.endsWith(`:${socket.localPort}`)) headers.host = `localhost:${hostPort}`;
+    await route(images, request, response);
+  };
   // A large layer may take any time.
   const server = createServer({ requestTimeout: 0 }, (request, response) => {
-    if (hostPort !== undefined && request.headers.host === `${request.socket.localAddress}:${request.socket.localPort}`)
-      request.headers.host = `localhost:${hostPort}`;
-    if (request.headers.origin !== undefined || loopbackPortOf(request.headers.host ?? "") === undefined)
-      sendFailure(response, new DistributionError(403, "DENIED", "use this registry as localhost or 127.0.0.1, and not from a web page"));
-    else route(images, request, response).catch((error: unknown) => sendFailure(response, error));
+    serve(request, response).catch((error: unknown) => sendFailure(response, error));
   });
   listener.on("connection", (socket) => server.emit("connection", socket.setNoDelay()));
   const close = closerOf(listener);
