@@ -14,11 +14,15 @@ export const annotate = (level, text) => void process.stdout.write(`::${level}::
 /** Returns whether it succeeded. @type {(command: string[], stdin?: string) => boolean} */
 export const run = ([program = "", ...args], stdin = "") => spawnSync(program, args, { input: stdin, stdio: ["pipe", 1, 2] }).status === 0;
 
+/** Fails the step. @type {(text: string) => never} */
+export function fail(text) {
+  annotate("error", text);
+  process.exit(1);
+}
+
 /** Fails the step unless it succeeds. @type {(command: string[], stdin?: string) => void} */
 export function mustRun(command, stdin) {
-  if (run(command, stdin)) return;
-  annotate("error", `This command failed: ${command.join(" ")}`);
-  process.exit(1);
+  if (!run(command, stdin)) fail(`This command failed: ${command.join(" ")}`);
 }
 
 /** Empty if it cannot run. @type {(command: string[]) => string} */

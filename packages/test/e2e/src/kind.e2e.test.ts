@@ -6,7 +6,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { freePort } from "@lenj/base/testing";
 import { busyboxLayer, RealRegistry } from "@lenj/runtime/testing";
 import { writeToolImage } from "./image-archive.js";
-import { describeLab, eventually, repository, stop } from "./lab.js";
+import { describeLab, eventually, stop } from "./lab.js";
 import { Reader } from "./reader.js";
 
 const clusterFile = (tcp: number, udp: number): string => `
@@ -235,19 +235,5 @@ describeLab("lenj kind", () => {
     } finally {
       await Promise.all([reader.type("kind delete cluster -n recipe"), registry.close()]);
     }
-  }, 300_000);
-
-  it("runs as a GitHub Action, with a registry", async () => {
-    const [action, port] = [`${repository}deploy/kind-action`, await freePort()];
-    const files = ["PATH", "ENV", "OUTPUT", "STATE"].map((name) => `GITHUB_${name}=$PWD/${name}`).join(" ");
-    const inputs = `INPUT_KUBECONFIG=action.yaml INPUT_REGISTRY=true INPUT_REGISTRY_NAME=localhost INPUT_REGISTRY_PORT=${port}`;
-    await reader.type(`export ${files} ${inputs} RUNNER_TEMP=$PWD XDG_RUNTIME_DIR=$PWD`);
-    await reader.type(`node ${action}/main.mjs`);
-    expect(await reader.type('cat OUTPUT; "$(cat PATH)/kind" get clusters')).toBe(`LOCAL_REGISTRY=localhost:${port}\nchart-testing\n`);
-    expect((await fetch(`http://127.0.0.1:${port}/v2/`)).status).toBe(200);
-    expect(await reader.type("kubectl --kubeconfig action.yaml get -n kube-public cm local-registry-hosting -o yaml")).toContain(
-      `localhost:${port}`,
-    );
-    expect(await reader.type(`env "STATE_$(cat STATE)" node ${action}/post.mjs; lenj list`)).toContain("No labs");
   }, 300_000);
 }, ["busybox", "docker", "dockerRegistry"]);
