@@ -131,6 +131,7 @@ describeLab("images from a registry", () => {
     expect(await warningOf(await start(`${guarded.host}/team:1`, "Always"))).toContain(`lenj up --registry-login ${guarded.host}`);
     expect(await outputOf(await start(`${named}/team:1`, "Always"))).toBe("private");
     const reader = new Reader(lab);
+    await reader.type("export LENJ_PULL_THROUGH=");
     const change = reader.type("lenj up --registry-login HOST", { HOST: guarded.host }).finally(() => reader.close());
     await expect(change).rejects.toThrow("The lab is up with a different --registry-login");
   });
