@@ -17,3 +17,12 @@ it("names the TCP ports of a LoadBalancer Service, and what changed of them", ()
     { name: "shop/web:81", port: 81, to: "10.96.0.7:81" },
   ]);
 });
+
+it.each([
+  [{ loadBalancerSourceRanges: ["203.0.113.0/24", "::/0"] }, 0],
+  [{ loadBalancerSourceRanges: ["203.0.113.0/24", " 10.0.0.0/8"] }, 1],
+  [{ loadBalancerSourceRanges: ["127.0.0.1/32"] }, 1],
+  [{ loadBalancerClass: "example.com/other" }, 0],
+])("opens a port only where Lenj's load balancer would serve the host: %j", (fields, count) => {
+  expect(portsOf({ spec: { type: "LoadBalancer", clusterIP: "10.96.0.7", ports: [{ port: 80 }], ...fields } })).toHaveLength(count);
+});
