@@ -25,6 +25,34 @@ describeLab("every process", () => {
     all = await lab.processes();
   }, 120_000);
 
+  it.each(["scheduler", "controller-manager"])(
+    "%s serves its metrics and journal only to those whom RBAC allows",
+    async (kind) => {
+      const account = `scraper-of-${kind}`;
+      await lab.must(["create", "serviceaccount", account]);
+      await lab.must(["create", "clusterrolebinding", account, "--clusterrole=system:monitoring", `--serviceaccount=default:${account}`]);
+      const token = ["-H", `Authorization: Bearer ${(await lab.must(["create", "token", account])).trim()}`];
+      const codeOf = async (path: string, ...credentials: string[]): Promise<string> => {
+        const curl = [
+          "curl",
+          "-sk",
+          "-m",
+          "20",
+          "-o",
+          "/dev/null",
+          "-w",
+          "%{http_code}",
+          ...credentials,
+          `${endpoints[kind]?.("")}${path}`,
+        ];
+        return (await run("nsenter", [`--target=${all.find((one) => one.kind === kind)?.pid}`, "--net", "--", ...curl])).stdout;
+      };
+      const codes = [codeOf("/healthz"), codeOf("/metrics"), codeOf("/metrics", ...token), codeOf("/debug/journal", ...token)];
+      expect(await Promise.all(codes)).toEqual(["200", "403", "200", "403"]);
+    },
+    120_000,
+  );
+
   it("answers /healthz, /livez, /readyz and /metrics", async () => {
     const pki = `${lab.state}/pki`;
     const askAll = () =>

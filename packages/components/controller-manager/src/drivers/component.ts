@@ -13,6 +13,7 @@ import {
   serveHealth,
 } from "@lenj/component-base";
 import { createQueueMetrics, type LeaderElectorOptions, LeadersClient, runAsLeader } from "@lenj/controller-runtime";
+import { DelegatedAccess } from "@lenj/controller-runtime/access";
 import { type ControllerManagerPorts, createControllerManager } from "../assembly.js";
 import { fakeVolumes } from "../fake-volumes.js";
 import { AccountToken } from "../identity/account-token.js";
@@ -66,7 +67,8 @@ async function start(options: ControllerManagerOptions, component: ComponentCont
           health,
           metrics,
           journal: manager.journal,
-          tls: await servingCertificate(options, clock.wallMs()),
+          tls: { ...(await servingCertificate(options, clock.wallMs())), ca: clientConfig.caData },
+          access: new DelegatedAccess({ allowAnonymous: true, reviewTokens: true }, { client, clock }),
         });
   const tasks = new TaskGroup();
   if (options.leaderElect)

@@ -15,6 +15,7 @@ import {
   serverIdentity,
 } from "@lenj/component-base";
 import { type LeaderElectorOptions, LeadersClient, runAsLeader } from "@lenj/controller-runtime";
+import { DelegatedAccess } from "@lenj/controller-runtime/access";
 import { createScheduler } from "../assembly.js";
 import { configure, type SchedulerOptions, schedulerFlags, validateSchedulerOptions } from "../options.js";
 import { Extender } from "../scheduling/extender.js";
@@ -25,10 +26,8 @@ async function start(flags: SchedulerOptions, context: ComponentContext): Promis
   const { options, settings, extenders } = configure(flags, (path) => decodeText(readFileSync(path)));
   if (options.kubeconfig === "") throw new Error(`--kubeconfig is required where ${options.config} has no clientConnection.kubeconfig`);
   registerBuildInfo(metrics, emulatedVersion());
-  const client = await createApiClient(
-    { ...(await loadKubeconfig(options.kubeconfig)), userAgent: componentAgent("kube-scheduler") },
-    { clock, logger, onRequest: createClientMetrics(metrics) },
-  );
+  const clientConfig = { ...(await loadKubeconfig(options.kubeconfig)), userAgent: componentAgent("kube-scheduler") };
+  const client = await createApiClient(clientConfig, { clock, logger, onRequest: createClientMetrics(metrics) });
   const leader = new LeadersClient(client, clock);
   const scheduler = createScheduler(
     {
@@ -69,7 +68,8 @@ async function start(flags: SchedulerOptions, context: ComponentContext): Promis
           metrics,
           journal: scheduler.journal,
           moreMetrics: { "/metrics/resources": scheduler.resourceMetrics() },
-          tls: await serverIdentity(options, clock.wallMs()),
+          tls: { ...(await serverIdentity(options, clock.wallMs())), ca: clientConfig.caData },
+          access: new DelegatedAccess({ allowAnonymous: true, reviewTokens: true }, { client, clock }),
         });
 
   const election = new TaskGroup();

@@ -10,6 +10,8 @@ import type { Registry } from "prom-client";
 import type { HealthChecks, HealthEndpoint } from "../health-checks.js";
 import { requestURL } from "./request-url.js";
 
+const healthPath = /^\/(healthz|livez|readyz)(?:\/(.+))?$/;
+
 /**
  * Answers /healthz, /livez, /readyz (with `?verbose`, `?exclude=name` and `/<check>`), /metrics, /metrics/slis, and what `more` has by path.
  * Returns false, having written nothing, for any other path.
@@ -29,7 +31,7 @@ export async function answerHealth(
     response.writeHead(200, { "content-type": registry.contentType }).end(body);
     return true;
   }
-  const match = /^\/(healthz|livez|readyz)(?:\/(.+))?$/.exec(url.pathname);
+  const match = healthPath.exec(url.pathname);
   if (match === null) return false;
   const endpoint = match[1] as HealthEndpoint;
   const only = match[2];
@@ -52,8 +54,10 @@ export interface HealthServerOptions {
   readonly moreMetrics?: Readonly<Record<string, Registry>>;
   /** Served at /debug/journal. */
   readonly journal?: JournalReader;
-  /** PEM texts; plain HTTP when absent. */
-  readonly tls?: { readonly cert: string; readonly key: string };
+  /** PEM texts; plain HTTP when absent. `ca` verifies the certificates of clients. */
+  readonly tls?: { readonly cert: string; readonly key: string; readonly ca?: string | undefined };
+  /** Decides on all requests but health checks. Default: everyone may read everything. */
+  readonly access?: { refusal(request: IncomingMessage, path: string): Promise<{ code: number; text: string } | undefined> };
 }
 
 export interface HealthServer {
@@ -63,22 +67,24 @@ export interface HealthServer {
 
 /** Serves health and metrics. Rejects with the listen error (EADDRINUSE, ...). */
 export async function serveHealth(options: HealthServerOptions): Promise<HealthServer> {
-  const onRequest = (request: IncomingMessage, response: ServerResponse): void => {
-    answerHealth(request, response, options.health, options.metrics, options.moreMetrics).then(
-      (answered) => {
-        if (answered) return;
-        const { pathname, searchParams } = requestURL(request);
-        const page = pathname === journalPath ? options.journal?.read(searchParams.get("cursor")) : undefined;
-        if (page !== undefined) response.writeHead(200, { "content-type": "application/json" }).end(JSON.stringify(page));
-        else response.writeHead(404, { "content-type": "text/plain; charset=utf-8" }).end("404 page not found\n");
-      },
-      () => response.destroy(),
-    );
+  const respond = async (request: IncomingMessage, response: ServerResponse): Promise<unknown> => {
+    const { pathname, searchParams } = requestURL(request);
+    const sendText = (code: number, text: string): unknown =>
+      response.writeHead(code, { "content-type": "text/plain; charset=utf-8" }).end(`${text}\n`);
+    const refusal = healthPath.test(pathname) ? undefined : await options.access?.refusal(request, pathname);
+    if (refusal !== undefined) return sendText(refusal.code, refusal.text);
+    if (await answerHealth(request, response, options.health, options.metrics, options.moreMetrics)) return undefined;
+    const page = pathname === journalPath ? options.journal?.read(searchParams.get("cursor")) : undefined;
+    if (page === undefined) return sendText(404, "404 page not found");
+    return response.writeHead(200, { "content-type": "application/json" }).end(JSON.stringify(page));
   };
+  const onRequest = (request: IncomingMessage, response: ServerResponse): void =>
+    void respond(request, response).catch(() => response.destroy());
+  const { tls } = options;
   const server =
-    options.tls === undefined
+    tls === undefined
       ? createHTTPServer(serverTimeouts, onRequest)
-      : createHTTPSServer({ ...serverTimeouts, cert: options.tls.cert, key: options.tls.key }, onRequest);
+      : createHTTPSServer({ ...serverTimeouts, ...tls, requestCert: tls.ca !== undefined, rejectUnauthorized: false }, onRequest);
   const close = closerOf(closingOnTimeout(server));
   await once(server.listen(options.port, options.address), "listening");
   return {

@@ -40,9 +40,9 @@ export async function readJournal({ paths, hosts, tunnel }: JournalNetwork, name
     if (!host) throw new Error("it is not running");
     socket = tunnel === undefined ? connect({ host, port }) : await connectInside(tunnel, `${host}:${port}`, signal);
     if (socket.on("error", () => {}).connecting) await once(socket, "connect", { signal });
-    // Their certificates may be self-signed, so they get no credentials.
-    if (kind === "scheduler" || kind === "controller-manager") socket = await secure({ socket, rejectUnauthorized: false }, signal);
-    if (kind === "apiserver") socket = await secure({ socket, host, ...readAdminCredentials(paths) }, signal);
+    // The certificates of the other two may be self-signed. A client certificate, unlike a token, gives a server nothing to reuse.
+    if (kind !== "store")
+      socket = await secure({ socket, host, ...readAdminCredentials(paths), rejectUnauthorized: kind === "apiserver" }, signal);
     const path = `${journalPath}?cursor=${encodeURIComponent(cursor)}`;
     // `once` and `json` report errors.
     const request = get({ host, port, path, signal, createConnection: () => socket }).on("error", () => {});
