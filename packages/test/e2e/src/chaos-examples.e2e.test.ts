@@ -24,7 +24,7 @@ describeLab("the chaos examples", () => {
 
   beforeAll(async () => {
     reader = new Reader();
-    reader.timeoutMs = 360_000; // A shrink restarts the lab four times.
+    reader.timeoutMs = 360_000; // A shrink starts its fork four times.
     lab = await reader.bringUp(["lenj up --compact"], "--nodes 1");
     for (const name of ["redis", "postgres", "etcd", "web"])
       await reader.type("sh examples/chaos/image.sh redis > redis.tar && lenj image load redis.tar", { redis: name });

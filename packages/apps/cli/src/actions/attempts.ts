@@ -1,36 +1,76 @@
-// Runs an experiment again and again from the same state of the lab.
-//
-// Owns:  one snapshot of the lab, which every attempt starts from. It is restored and removed at the end.
-import { randomUUID } from "node:crypto";
-import { tryRun } from "@lenj/lab/drivers";
+// Runs an experiment again and again from the same state, on a fork of the lab. See fork-keeper.ts.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { SystemClock } from "@lenj/base";
+import { createApiClient, loadKubeconfig, resources } from "@lenj/client";
+import type { LoadedExperiment } from "@lenj/experiments/drivers/experiment-file";
+import { loopbackPortsOf } from "@lenj/experiments/run/loopback-ports";
+import { findForkObstacle } from "@lenj/lab/backends";
+import { type Lab, readOwnLab, readStatus } from "@lenj/lab/drivers";
+import type { corev1 } from "@lenj/proto/k8s";
 import { interruptibly } from "./experiment.js";
 import { say } from "./experiment-files.js";
+import type { KeeperResponse } from "./fork-keeper.js";
 
 export interface Attempts {
-  /** Call it before each attempt. */
-  readonly rewind: () => Promise<void>;
+  /** Call it before each attempt. Resolves with the state directory to use. */
+  readonly prepare: () => Promise<string>;
   readonly signal: AbortSignal;
 }
 
-/** Without `state`, each attempt has an in-process cluster of its own. `purpose` becomes a part of the snapshot's name. */
-export async function fromSnapshot<T>(purpose: string, state: string | undefined, work: (attempts: Attempts) => Promise<T>): Promise<T> {
-  const lenj = async (...args: string[]): Promise<void> => {
-    if (state === undefined) return;
-    // Ctrl-C must not stop a rewind halfway.
-    const detached = process.platform !== "win32";
-    const { code, stderr } = await tryRun(process.execPath, [process.argv[1] ?? "", "--state", state, ...args], { detached });
-    if (code !== 0) throw new Error(`\`lenj ${args.join(" ")}\` failed: ${stderr.trim()}`);
-  };
-  const snapshot = `lenj-${purpose}-${randomUUID().slice(0, 8)}`;
-  return await interruptibly(async (signal) => {
-    await lenj("snapshot", "save", snapshot);
-    if (state !== undefined) say(`Each attempt rewinds the lab to the snapshot ${snapshot}. Changes that you make meanwhile are lost.`);
-    try {
-      return await work({ rewind: () => lenj("rewind", snapshot), signal });
-    } finally {
-      if (signal.aborted && state !== undefined) say(`Rewinding the lab. If you interrupt again, the snapshot ${snapshot} remains.`);
-      await lenj("rewind", snapshot);
-      await lenj("snapshot", "remove", snapshot);
-    }
+/** In-process, each attempt has a cluster of its own. Throws Error if the attempts could affect the lab in `state`. */
+export async function withAttempts<T>(
+  { experiment, isInProcess }: Pick<LoadedExperiment, "experiment"> & { readonly isInProcess: boolean },
+  state: string,
+  work: (attempts: Attempts) => Promise<T>,
+): Promise<T> {
+  if (isInProcess) return await interruptibly((signal) => work({ prepare: async () => state, signal }));
+  const lab = readOwnLab(state);
+  const obstacle = findForkObstacle(lab) ?? (await findPortObstacle(lab, loopbackPortsOf(experiment)));
+  if (obstacle !== undefined) throw new Error(`Cannot run the attempts on a fork of the lab in ${lab.paths.state}: ${obstacle}.`);
+  return await interruptibly((signal) => onFork(lab.paths.state, signal, work));
+}
+
+async function onFork<T>(origin: string, signal: AbortSignal, work: (attempts: Attempts) => Promise<T>): Promise<T> {
+  const keeper = spawn(process.execPath, [process.argv[1] ?? "", "--state", origin, "experiment", "keep-fork"], {
+    detached: true,
+    windowsHide: true,
+    stdio: ["ignore", "ignore", "inherit", "ipc"],
   });
+  const exited = once(keeper, "exit");
+  say("The attempts run on a temporary fork of the lab");
+  const prepare = async (): Promise<string> => {
+    keeper.send({}, () => {});
+    const lost = exited.then((): [KeeperResponse] => [{ error: "the process that manages it has exited" }]);
+    const [response] = await Promise.race([once(keeper, "message", { signal }) as Promise<[KeeperResponse]>, lost]).finally(() =>
+      signal.throwIfAborted(),
+    );
+    if ("error" in response) throw new Error(`Cannot start the fork: ${response.error}`);
+    return response.state;
+  };
+  try {
+    return await work({ prepare, signal });
+  } finally {
+    if (signal.aborted) say("Removing the fork");
+    if (keeper.connected) keeper.disconnect();
+    await exited;
+  }
+}
+
+/** The fork cannot have these ports. That of the registry is not counted, because it is also a part of image names, which every lab resolves. */
+async function findPortObstacle(lab: Lab, used: readonly number[]): Promise<string | undefined> {
+  await readStatus(lab); // It must be running.
+  if (used.length === 0) return undefined;
+  const { ports, published = [], kind } = lab.config;
+  const client = await createApiClient(await loadKubeconfig(`${lab.paths.state}/kubeconfig`), { clock: new SystemClock() });
+  const services = await client.list<corev1.Service>(resources.services).finally(() => client.close());
+  const balanced = services.items.flatMap(({ spec }) => (spec?.type === "LoadBalancer" && spec.ports) || []);
+  const own = [
+    ...[ports.apiserver, ports.grpc, ports.labApi, ...ports.stores, ...(ports.ingress ?? [])],
+    ...[...published, ...balanced].map(({ port }) => port),
+    ...(kind?.portMappings ?? []).map(({ hostPort }) => hostPort),
+  ];
+  const port = used.find((one) => own.includes(one));
+  if (port === undefined) return undefined;
+  return `the experiment uses localhost:${port}, which leads to the lab and not to the fork. Name the Service in a probe, or in a client's \`forward\``;
 }

@@ -4,7 +4,7 @@ import { type LoadedExperiment, loadExperiment } from "@lenj/experiments/drivers
 import { judgeRun, type SavedRun } from "@lenj/experiments/drivers/saved-run";
 import { countGaps } from "@lenj/experiments/report/gaps";
 import type { BackendName } from "@lenj/lab";
-import { type Attempts, fromSnapshot } from "./attempts.js";
+import { type Attempts, withAttempts } from "./attempts.js";
 import { recordRun, saveAndReport } from "./experiment.js";
 import { exitCodes, say } from "./experiment-files.js";
 import { type ShrinkOptions, search } from "./experiment-shrink.js";
@@ -31,7 +31,7 @@ const redrawEveryMs = 500;
 /** Resolves with the exit code: FAILED after a failure, PASSED if every run passed, and otherwise INCONCLUSIVE. */
 export async function explore(name: string, options: ExploreOptions): Promise<number> {
   const loaded = loadExperiment(name);
-  return await fromSnapshot("explore", options.backend === "in-process" ? undefined : options.state, async (attempts) => {
+  return await withAttempts({ ...loaded, isInProcess: options.backend === "in-process" }, options.state, async (attempts) => {
     const { failed, passed, undecided, notChecked } = await findFailure(loaded, options, attempts);
     if (failed === undefined) {
       for (const { text, runs } of countGaps(notChecked)) say(`not checked in ${plural(runs, "run")}: ${text}`);
@@ -45,7 +45,7 @@ export async function explore(name: string, options: ExploreOptions): Promise<nu
   });
 }
 
-async function findFailure(loaded: LoadedExperiment, options: ExploreOptions, { rewind, signal }: Attempts): Promise<Exploration> {
+async function findFailure(loaded: LoadedExperiment, options: ExploreOptions, { prepare, signal }: Attempts): Promise<Exploration> {
   const startMs = performance.now();
   const firstSeed = options.seed ?? loaded.experiment.seed ?? 1 + new SystemRandom().below(2 ** 30);
   const counts = { passed: 0, undecided: 0, notChecked: [] as (readonly string[])[] };
@@ -58,9 +58,7 @@ async function findFailure(loaded: LoadedExperiment, options: ExploreOptions, { 
   }, redrawEveryMs);
   try {
     do {
-      // Also before the first run: a rewind restarts every container, and shrinking must start from the same state.
-      await rewind();
-      const run = await recordRun(loaded, { ...options, seed }, signal, () => {});
+      const run = await recordRun(loaded, { ...options, state: await prepare(), seed }, signal, () => {});
       const { result, inconclusive, notChecked } = judgeRun(run).verdict;
       draw("");
       say(

@@ -7,7 +7,7 @@ import { judgeRun, readRun, type SavedRun } from "@lenj/experiments/drivers/save
 import { hasLoadOrSteps } from "@lenj/experiments/file/parse-experiment";
 import { formatMoment } from "@lenj/experiments/report/report";
 import { minimize, removableFaults, withFaults } from "@lenj/experiments/shrink";
-import { type Attempts, fromSnapshot } from "./attempts.js";
+import { type Attempts, withAttempts } from "./attempts.js";
 import { recordRun } from "./experiment.js";
 import { exitCodes, say } from "./experiment-files.js";
 
@@ -27,25 +27,23 @@ export async function shrink(path: string, options: ShrinkOptions): Promise<numb
   if (violation === undefined) throw new Error(`Cannot shrink ${path}: its verdict is ${result}, not FAILED`);
   if (run.record.faultsInjected === 0) throw new Error(`Cannot shrink ${path}: it has no faults`);
   if (!existsSync(run.directory)) throw new Error(`Cannot shrink ${path}: its directory ${run.directory} does not exist`);
-  return await fromSnapshot("shrink", run.isInProcess ? undefined : options.state, (attempts) =>
-    search(run, violation.check, options, attempts),
-  );
+  return await withAttempts(run, options.state, (attempts) => search(run, violation.check, options, attempts));
 }
 
 /** Resolves as `shrink` does. */
-export async function search(run: SavedRun, check: string, { state, tries }: ShrinkOptions, { rewind, signal }: Attempts): Promise<number> {
+export async function search(run: SavedRun, check: string, { tries }: ShrinkOptions, { prepare, signal }: Attempts): Promise<number> {
   say(`Looking for the fewest faults that violate "${check}"`);
   const all = removableFaults(run.record.faults ?? []);
   const output = freeName(run);
-  const options = { state, seed: run.record.seed, ...(run.isInProcess && { backend: "in-process" as const }) };
+  const options = { seed: run.record.seed, ...(run.isInProcess && { backend: "in-process" as const }) };
   let attempts = 0;
   let undecided = 0;
   let isWritten = false;
   const fails = async (faults: typeof all): Promise<boolean> => {
     const text = withFaults(run.file, faults, run.experiment.durationMs);
     for (let count = 0; count < tries; count++) {
-      await rewind();
-      const { verdict } = judgeRun(await recordRun(loadExperiment(output, text), options, signal, () => {}));
+      const state = await prepare();
+      const { verdict } = judgeRun(await recordRun(loadExperiment(output, text), { ...options, state }, signal, () => {}));
       const isSame = verdict.violations.some((violation) => violation.check === check);
       say(
         `Attempt ${++attempts}, ${plural(faults.length, "fault")}: ${verdict.result}${verdict.result === "FAILED" && !isSame ? " in another way" : ""}`,

@@ -48,7 +48,7 @@ function addExplore(experiment: Command, context: ProgramContext): void {
     .command("explore")
     .summary("run an experiment under many seeds, and shrink the first failure")
     .description(
-      "Run an experiment under one seed after another, and shrink the first failure. Each run rewinds the lab to a snapshot. Exits with 1 after a failure, 0 if all runs passed, and 2 otherwise.",
+      "Run an experiment under one seed after another, and shrink the first failure. The runs use a temporary fork of the lab. Exits with 1 after a failure, 0 if all runs passed, and 2 otherwise.",
     )
     .argument("<file>", "experiment file (YAML)")
     .addOption(
@@ -61,6 +61,9 @@ function addExplore(experiment: Command, context: ProgramContext): void {
       const { explore } = await import("../actions/experiment-explore.js");
       process.exitCode = await explore(file, { state: context.state(), ...options });
     });
+  experiment
+    .command("keep-fork", { hidden: true })
+    .action(async () => (await import("../actions/fork-keeper.js")).keepFork(context.state()));
 }
 
 function addFileCommands(experiment: Command, program: Command): void {
@@ -110,7 +113,7 @@ function addSavedRunCommands(experiment: Command, context: ProgramContext): void
     .command("shrink")
     .summary("find the fewest faults that repeat a failed run")
     .description(
-      "Find the fewest faults that repeat a failed run, and write them as an experiment file. Each attempt rewinds the lab to a snapshot. Exits with 2 if the failure does not repeat.",
+      "Find the fewest faults that repeat a failed run, and write them as an experiment file. The attempts use a temporary fork of the lab. Exits with 2 if the failure does not repeat.",
     )
     .argument("[run]", runHelp)
     .option("--tries <number>", triesHelp, parseCount, 1)

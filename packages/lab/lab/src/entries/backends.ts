@@ -34,6 +34,7 @@ export { forkState } from "../snapshots/drivers/fork.js";
 export { discardUnsyncedLayers, hasLostLayers } from "../snapshots/drivers/node-images.js";
 export { restoreBackup } from "../snapshots/drivers/restore-backup.js";
 export { rewindState } from "../snapshots/drivers/rewind.js";
+export { createScratchFork, findForkObstacle } from "../snapshots/drivers/scratch-fork.js";
 export {
   checkSnapshotFiles,
   listSnapshots,
