@@ -5,10 +5,11 @@
 // U2. All users of one directory get the same kind, and share one volatile volume, because separate caches would not be coherent.
 // U3. A volume is cut only after all its users are dead. Every other volume is reported as spared.
 // U4. Once a cut has begun, the node's volumes stay as they are: none is set up, and none is saved by an unmount.
+// U5. Only the lab's own files lose writes: see lab-files.ts.
 import { createHash, randomInt } from "node:crypto";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { stat } from "node:fs/promises";
+import { type FileHandle, open, stat } from "node:fs/promises";
 import { createServer, type IncomingMessage, type Server } from "node:http";
 import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -17,6 +18,7 @@ import { type VolumeMessage, type VolumeResponse, type VolumeUse, volumeSocket }
 import { allVolumesOf, type Fault, failedCut, listedMax, type PowerCut, type VolumeCut } from "@lenj/faults";
 import { type Loss, type VolatileVolume, VolumeServer } from "@lenj/volatile-fs";
 import type { VolumePower } from "../supervision/drivers/fault-handlers.js";
+import { findLinkedElsewhere, LabFiles } from "./lab-files.js";
 
 /** A process in an uninterruptible sleep may never exit. */
 const exitMsMax = 5_000;
@@ -48,6 +50,8 @@ interface Directory {
   readonly users: Set<Use>;
   /** Or why it is not volatile. */
   readonly volume: VolatileVolume | string;
+  /** Of a volatile volume's directory, which a path no longer reaches once the node is off. */
+  readonly handle: FileHandle | undefined;
   /** Of the volatile volume's mounts. */
   device?: number;
   readonly free: (() => void) | undefined;
@@ -55,6 +59,8 @@ interface Directory {
 
 export interface VolumeOptions {
   readonly areAllVolatile: boolean;
+  /** Where the lab keeps the files of nodes and volumes. Absent in a Compose node, which sees no files of the host. */
+  readonly hostsDirectory?: string;
   /** Whether the pods of a node that is powered off can write no more. */
   readonly isGone: (initPid: number) => boolean;
   /** Namespaces as for `request`, from another process. */
@@ -64,6 +70,7 @@ export interface VolumeOptions {
 }
 
 const notAskedFor = "it is not volatile; create its pod in the experiment, or use `lenj up --volatile-volumes`";
+const notOwn = "it has files of the host, outside the lab's state directory";
 const poweredOff = ({ name }: Node): Error => new Error(`${name} is powered off`);
 const ignore = (): undefined => undefined;
 const nothingLost = { mode: "", lostBytes: 0, files: [], fileCount: 0, changes: [], changeCount: 0 };
@@ -180,8 +187,9 @@ export class NodeVolumes implements VolumePower {
 
   async #failWriteback(path: string, errno: number): Promise<number | undefined> {
     const stats = await stat(path, { bigint: true });
-    const { volume } = [...this.#directories.values()].find(({ device }) => device === Number(stats.dev)) ?? {};
+    const { volume, handle } = [...this.#directories.values()].find(({ device }) => device === Number(stats.dev)) ?? {};
     if (typeof volume !== "object" || !stats.isFile()) return undefined;
+    if (stats.nlink > 1n && (await linkedIn(handle)).has(stats.ino)) return undefined; // U5
     return await this.#lock.run(`device ${stats.dev}`, () => volume.failWriteback(path, stats.ino, errno));
   }
 
@@ -191,7 +199,7 @@ export class NodeVolumes implements VolumePower {
     const path = `/proc/${node.initPid}/root${given.path}`;
     const key = given.obstacle === undefined ? await stat(path).then(({ dev, ino }) => `${dev}:${ino}`) : `${node.name}:${given.target}`;
     const use = await this.#lock.run(key, async (): Promise<Use> => {
-      const directory = this.#directories.get(key) ?? (await this.#add(key, path, given)); // U2
+      const directory = this.#directories.get(key) ?? (await this.#add(key, node, given)); // U2
       const added = { ...given, node, directory };
       directory.users.add(added);
       this.#directories.set(key, directory);
@@ -216,22 +224,26 @@ export class NodeVolumes implements VolumePower {
     directory.device ??= (await stat(`/proc/${node.initPid}/root${target}`)).dev;
   }
 
-  async #add(key: string, path: string, given: VolumeUse): Promise<Directory> {
-    const volume = await this.#open(path, given);
-    const free = await this.options.reserve?.(given, key, typeof volume !== "string").catch(async (error: unknown) => {
-      if (typeof volume !== "string") await volume.close();
-      throw error;
-    });
-    return { key, users: new Set(), volume, free };
+  async #add(key: string, node: Node, given: VolumeUse): Promise<Directory> {
+    const volume = await this.#open(`/proc/${node.initPid}`, given);
+    let handle: FileHandle | undefined;
+    try {
+      if (typeof volume !== "string") handle = await open(`/proc/${node.initPid}/root${given.path}`);
+      return { key, users: new Set(), volume, handle, free: await this.options.reserve?.(given, key, typeof volume !== "string") };
+    } catch (error) {
+      await Promise.all([handle?.close(), typeof volume !== "string" && volume.close()]);
+      throw this.#hasPower(node) ? error : poweredOff(node);
+    }
   }
 
   /** A volume that the user has asked for must not silently be a plain one. */
-  async #open(path: string, { obstacle, isVolatile, namespace }: VolumeUse): Promise<Directory["volume"]> {
+  async #open(init: string, { path, obstacle, isVolatile, namespace }: VolumeUse): Promise<Directory["volume"]> {
     if (obstacle !== undefined) return obstacle;
     const isRequired = isVolatile || this.options.areAllVolatile;
     const requested = [...[...this.#requests].map((request) => request.namespace), ...(this.options.readRequests?.() ?? [])];
     if (!isRequired && !requested.some((one) => ["", namespace].includes(one))) return notAskedFor;
-    return await this.#server.open(path).catch((cause: unknown) => {
+    if (!new LabFiles(init, this.options.hostsDirectory).hasTree(path)) return notOwn; // U5
+    return await this.#server.open(`${init}/root${path}`).catch((cause: unknown) => {
       const isDevice = messageOf(cause).includes("/dev/fuse");
       const problem = isDevice ? "a volatile volume needs read and write access to /dev/fuse" : "cannot set up a volatile volume";
       const reason = `${problem}: ${messageOf(cause)}`;
@@ -243,7 +255,7 @@ export class NodeVolumes implements VolumePower {
   /** Removes users of one directory. `end` gets its volume after the last one; by default, nothing is lost. */
   #release<T>(uses: readonly Use[], end?: (volume: VolatileVolume) => Promise<T>): Promise<T | undefined> {
     const { directory } = uses[0] as Use;
-    const { key, users, volume, free } = directory;
+    const { key, users, volume, handle, free } = directory;
     return this.#lock.run(key, async () => {
       for (const use of uses) {
         users.delete(use);
@@ -252,6 +264,7 @@ export class NodeVolumes implements VolumePower {
       if (users.size > 0) return undefined;
       this.#directories.delete(key);
       if (typeof volume === "string") return void free?.();
+      await handle?.close();
       for (const { node, name, path } of directory.device === undefined ? [] : uses)
         if (name.startsWith("pvc/")) node.unmounted.set(name, { atMs: performance.now(), path });
       // A volume that has failed has nothing left to close.
@@ -273,6 +286,11 @@ export class NodeVolumes implements VolumePower {
         await this.#release(uses);
         return spare(typeof volume === "string" ? volume : `${survivor} uses it too`);
       }
+      const [linked] = (await linkedIn(directory.handle)).values();
+      if (linked !== undefined) {
+        await this.#release(uses);
+        return spare(`its file ${linked} has a hard link outside it`); // U5
+      }
       const loss = await this.#release(uses, (last) => last.cut(seed, node.cut?.lose));
       return loss === undefined ? [] : [summarize(name, loss)];
     } catch (error) {
@@ -280,6 +298,9 @@ export class NodeVolumes implements VolumePower {
     }
   }
 }
+
+const linkedIn = async (handle: FileHandle | undefined): Promise<Map<bigint, string>> =>
+  handle === undefined || handle.fd < 0 ? new Map() : await findLinkedElsewhere(`/proc/self/fd/${handle.fd}`);
 
 const listUnmounted = ({ unmounted }: Node): VolumeCut[] =>
   [...unmounted].flatMap(([volume, { atMs }]) => {

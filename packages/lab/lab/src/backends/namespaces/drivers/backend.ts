@@ -30,6 +30,7 @@ export async function serveSupervisor(parts: SupervisorParts): Promise<() => voi
     client: parts.client,
     initPidOf: (node) => supervisor.initPidOf(node),
     runtimeSocket: new URL(supervisor.config.containerRuntime === "containerd" ? containerdSocket : runtimeSocket).pathname,
+    hostsDirectory: paths.hosts,
   };
   const close = await serveBackend({
     ...parts,

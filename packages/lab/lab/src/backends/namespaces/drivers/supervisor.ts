@@ -41,6 +41,7 @@ export class Supervisor extends LabSupervisor {
   readonly hardships: Hardships;
   readonly volumes = new NodeVolumes({
     areAllVolatile: this.config.hasVolatileVolumes === true,
+    hostsDirectory: this.paths.hosts,
     // The init of a PID namespace is the last of its processes to end.
     isGone: (initPid) => observeProcess(initPid) === "gone",
   });

@@ -21,14 +21,16 @@ interface Extent {
   until: number;
 }
 
-/** Returns what it did, or undefined if the file has no data. The change is synced, so a power-off does not undo it. */
+/** Returns what it did, or undefined if the file has no data or is not allowed. The change is synced, so a power-off does not undo it. */
 export async function damageFile(
   { path, hostPath }: PodFile,
   { flipBits = 1, truncateBytes }: Pick<Fault<"kill">, "flipBits" | "truncateBytes">,
   random: Random,
+  isAllowed: (descriptor: number) => boolean = () => true,
 ): Promise<string | undefined> {
   const file = await open(hostPath, constants.O_RDWR | constants.O_NOFOLLOW);
   try {
+    if (!isAllowed(file.fd)) return undefined;
     const [extents, { size }] = [await findData(file), await file.stat()];
     const last = extents.at(-1);
     if (last === undefined) return undefined;

@@ -11,7 +11,9 @@ import type { Undo } from "./undo.js";
 
 export function requireVolatileVolume(containers: readonly RunningContainer[]): void {
   if (!containers.some(({ main }) => readFileSync(`${main.directory}/mountinfo`, "utf8").includes(` - ${fileSystemType} `)))
-    throw new Error("dropDirty needs a volatile PVC or emptyDir. Create the pod in the experiment, or use `lenj up --volatile-volumes`.");
+    throw new Error(
+      "dropDirty needs a volatile PVC or emptyDir, whose files are in the lab's state directory. Create the pod in the experiment, or use `lenj up --volatile-volumes`.",
+    );
 }
 
 export class FailedWritebacks {

@@ -18,6 +18,8 @@ export interface PodHost {
   readonly initPidOf: (node: string) => number | undefined;
   /** The path of the CRI socket on a node. */
   readonly runtimeSocket: string;
+  /** Where the lab keeps the files of nodes and volumes. Absent in a Compose node, which sees no files of the host. */
+  readonly hostsDirectory?: string;
 }
 
 export interface RunningContainer {
