@@ -77,7 +77,9 @@ export class SessionObjects {
         finalized = undefined;
         throw error;
       }));
-    for (const object of released) {
+    // Of several patches of one object, the oldest must have the last word.
+    const patched = released.filter(({ undoPatch }) => undoPatch !== undefined).reverse();
+    for (const object of [...released.filter(({ undoPatch }) => undoPatch === undefined), ...patched]) {
       let attempts = 0;
       const clear = async (): Promise<void> => {
         if (object.undoPatch === undefined && this.backend.finalizeObjects) await finalize();

@@ -1,14 +1,16 @@
 // Performs the user's steps with kubectl, so that each does what it would do when typed.
-import { resources } from "@lenj/client";
+import { type KubeObject, resources } from "@lenj/client";
 import type { LabSession } from "@lenj/lab";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import type { Action } from "../experiment.js";
 import { type Applied, type ApplyOptions, applyManifests } from "./manifests.js";
 import type { RunPorts } from "./ports.js";
 import { describeRollout } from "./recovery.js";
+import { SessionChanges } from "./session-changes.js";
 import { TimeoutError, withDeadline, withTimeout } from "./waiting.js";
 
 const uncordonMsMax = 30_000;
+const changeMsMax = 60_000;
 
 const repositoryOf = (image = ""): string => image.replace(/(:[^:/@]+)?(@.*)?$/, "");
 
@@ -37,13 +39,16 @@ export class Actions {
   readonly superseded = new Set<Action>();
   readonly #cordoned = new Set<string>();
   readonly #applies: Promise<unknown>[] = [];
+  readonly #changes: SessionChanges;
 
   /** `objects` owns what the steps apply. */
   constructor(
     readonly ports: RunPorts,
     readonly objects: LabSession,
     readonly namespace?: string,
-  ) {}
+  ) {
+    this.#changes = new SessionChanges(ports, objects);
+  }
 
   /** Resolves with a reason if the action changed nothing. The setup gives `onWait`. */
   async perform(action: Action, signal: AbortSignal, onWait?: ApplyOptions["onWait"]): Promise<string | undefined> {
@@ -63,7 +68,7 @@ export class Actions {
   }
 
   async apply(files: readonly string[], options: ApplyOptions): Promise<Applied> {
-    const applying = applyManifests(files, options);
+    const applying = applyManifests(files, options, this.#changes);
     this.#applies.push(applying);
     const applied = await applying;
     for (const uid of applied.uids) this.applied.add(uid);
@@ -72,7 +77,7 @@ export class Actions {
     return applied;
   }
 
-  /** An apply continues after its timeout or an interruption, and needs the session for what it creates. */
+  /** An apply continues after its timeout or an interruption, and needs the session for what it changes. */
   async awaitApplies(): Promise<void> {
     await Promise.allSettled(this.#applies);
   }
@@ -94,6 +99,20 @@ export class Actions {
     await this.objects.own({ group, version, resource, namespace: "", name, uid: metadata?.uid ?? "", undoPatch });
   }
 
+  /** Runs a kubectl command that changes one workload. An interruption must not come before the session knows of that. */
+  #change(workload: string, namespace: string, args: readonly string[]): Promise<string> {
+    const changing = withDeadline(this.ports.clock, changeMsMax, async (signal) => {
+      const kubectl = (...words: string[]): Promise<string> => this.ports.kubectl([...words, `--namespace=${namespace}`], signal);
+      const read = async (): Promise<KubeObject[]> => [JSON.parse(await kubectl("get", workload, "--output=json")) as KubeObject];
+      const before = await read();
+      const output = await kubectl(...args);
+      if (!before.every((object) => this.#changes.isCreated(object))) await this.#changes.record(before, await read());
+      return output;
+    });
+    this.#applies.push(changing);
+    return changing;
+  }
+
   async #perform(action: Action, signal: AbortSignal, onWait: ApplyOptions["onWait"]): Promise<string | undefined> {
     const { ports, objects } = this;
     const { namespace } = action;
@@ -106,10 +125,11 @@ export class Actions {
       case "rollout": {
         const { workload, image } = action;
         const configured = [...this.configured];
-        if (image === undefined) await kubectl("rollout", "restart", workload);
-        else if (
-          (await kubectl("set", "image", workload, ...(await assignmentsOf(image, () => kubectl("get", workload, "--output=json"))))) === ""
-        )
+        const args =
+          image === undefined
+            ? ["rollout", "restart", workload]
+            : ["set", "image", workload, ...(await assignmentsOf(image, () => kubectl("get", workload, "--output=json")))];
+        if ((await this.#change(workload, namespace, args)) === "" && image !== undefined)
           throw new Error(`${workload} already has the image ${image}`);
         const readTemplate = (): Promise<string> => kubectl("get", workload, "--output=jsonpath={.spec.template}");
         const template = await readTemplate();
@@ -124,7 +144,7 @@ export class Actions {
       case "scale": {
         const { workload, replicas } = action;
         const before = await kubectl("get", workload, "--output=jsonpath={.spec.replicas}");
-        await kubectl("scale", workload, `--replicas=${replicas}`);
+        await this.#change(workload, namespace, ["scale", workload, `--replicas=${replicas}`]);
         return before.trim() === String(replicas) ? `${workload} already had that many replicas` : undefined;
       }
       case "drain": {

@@ -26,13 +26,13 @@ import { denseMsMax, isBeyondBounds } from "../judge/series.js";
 import type { ExperimentRecord, Progress, RequestRecord, Series } from "../record.js";
 import { describeGaps } from "../stores/store.js";
 import type { Checks } from "./checks.js";
-import { deleteWithSession } from "./manifests.js";
 import { isStartFailure, UnobservedError } from "./pod-checks.js";
 import type { RunningClient } from "./ports.js";
 import { isSilent, stalledKinds, startMsMax } from "./recovery.js";
 import { nameOfLoad, openRequestsMax, prepareRequests } from "./request-load.js";
 import { isSafe } from "./requests.js";
 import { Sampler, type SamplerOptions } from "./sampler.js";
+import { undoWithSession } from "./session-changes.js";
 import { StallWatch } from "./stall-watch.js";
 import { PermanentError, retry, withTimeout } from "./waiting.js";
 import { Writers } from "./write-load.js";
@@ -387,7 +387,7 @@ export class Load {
     const { client, clock } = checks.ports;
     const metadata = { generateName: `lenj-experiment-${seed}-`, labels: { "lenj.dev/experiment": "" } };
     const namespace = await client.create<corev1.Namespace>(resources.namespaces, { apiVersion: "v1", kind: "Namespace", metadata });
-    await deleteWithSession(session, resources.namespaces, namespace);
+    await undoWithSession(session, resources.namespaces, namespace);
     this.#writers = new Writers({ load, client, clock, namespace: namespace.metadata?.name ?? "", nowMs: this.nowMs });
     await this.#writers.prepare();
   }

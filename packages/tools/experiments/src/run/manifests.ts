@@ -1,11 +1,12 @@
-// Applies an experiment's manifests, and has the lab delete exactly those objects that did not exist before.
+// Applies an experiment's manifests, and has the lab undo that: see session-changes.ts.
 
-import { parseAPIVersion } from "@lenj/apimachinery";
 import { type GroupVersionResource, isAlreadyExists, type KubeObject, objectName, resources } from "@lenj/client";
 import type { LabSession } from "@lenj/lab";
 import { findAdoption, isOrphan } from "./adoption.js";
 import type { RunPorts } from "./ports.js";
 import { startMsMax } from "./recovery.js";
+import { type SessionChanges, undoWithSession } from "./session-changes.js";
+import { canChangeOneWay, findLastingChange } from "./undo-changes.js";
 import { PermanentError, retry, withDeadline } from "./waiting.js";
 
 const applyMsMax = 600_000;
@@ -16,16 +17,6 @@ const giveUp = (cause: Error): Promise<never> => Promise.reject(new PermanentErr
 const lacksKind = ({ message }: Error): boolean => /no matches for kind|ensure CRDs are installed first/.test(message);
 const keepPartialOutput = (error: Error & { output?: string }): Promise<string> =>
   lacksKind(error) ? Promise.resolve(error.output ?? "") : Promise.reject(error);
-
-/** Has the lab delete the object when the session ends. */
-export function deleteWithSession(
-  session: LabSession,
-  { group, version, resource }: GroupVersionResource,
-  object: KubeObject,
-): Promise<void> {
-  const { namespace = "", name = "", uid = "" } = object.metadata ?? {};
-  return session.own({ group, version, resource, namespace, name, uid });
-}
 
 export interface ApplyOptions {
   /** Other than "default", it must be the namespace of every object that names one. */
@@ -62,7 +53,7 @@ export async function ensureNamespace({ ports: { client, clock }, namespace: nam
   };
   const created = await retry(clock, startMsMax, signal, create, onWait);
   if (created === undefined) return;
-  await deleteWithSession(session, resources.namespaces, created);
+  await undoWithSession(session, resources.namespaces, created);
   await retry(clock, startMsMax, signal, () => client.get(resources.serviceAccounts, { namespace: name, name: "default" }));
 }
 
@@ -71,9 +62,8 @@ function parseObjects(json: string): KubeObject[] {
   return output.kind === "List" ? ((output as { items?: KubeObject[] }).items ?? []) : [output];
 }
 
-/** `render` prints the manifests in JSON, one after another, also beside one of an unknown kind. */
 async function refuseAdoptions(
-  render: () => Promise<string>,
+  render: () => Promise<KubeObject[]>,
   existing: readonly KubeObject[],
   { ports: { client }, signal }: ApplyOptions,
 ): Promise<void> {
@@ -89,8 +79,7 @@ async function refuseAdoptions(
     orphansOf(resources.persistentVolumeClaims),
   ]);
   if (pods.length + replicaSets.length + claims.length === 0) return;
-  const text = await render().catch(keepPartialOutput);
-  const manifests = text.split(/(?<=^\})\n/m).flatMap(parseObjects);
+  const manifests = await render();
   const problem = findAdoption(
     manifests.filter((one) => !existing.some((other) => other.kind === one.kind && objectName(other) === objectName(one))),
     { pods, replicaSets, claims },
@@ -108,8 +97,8 @@ export interface Applied {
   readonly chaos?: readonly string[];
 }
 
-/** The objects that it creates are deleted with `session`, even if others are refused. */
-export async function applyManifests(files: readonly string[], options: ApplyOptions): Promise<Applied> {
+/** What it creates and changes is undone with the session, even if other objects are refused. */
+export async function applyManifests(files: readonly string[], options: ApplyOptions, undo: SessionChanges): Promise<Applied> {
   const { namespace, ports, session, signal, onWait } = options;
   if (files.length === 0) return { uids: new Set() };
   if (namespace === "default" && ports.applyDirectly !== undefined) return { uids: await ports.applyDirectly(files) };
@@ -131,18 +120,21 @@ export async function applyManifests(files: readonly string[], options: ApplyOpt
     return found;
   };
   const before = await retry(ports.clock, startMsMax, signal, useExisting, onWait);
-  await refuseAdoptions(() => kubectl("create", "--dry-run=client", "--output=json"), [...before.values()], options);
+  const render = async (): Promise<KubeObject[]> => {
+    // It prints the manifests one after another, also beside one of an unknown kind.
+    const text = await kubectl("create", "--dry-run=client", "--output=json").catch(keepPartialOutput);
+    return text.split(/(?<=^\})\n/m).flatMap(parseObjects);
+  };
+  await refuseAdoptions(render, [...before.values()], options);
+  const atRisk = [...before.values()].filter((object) => canChangeOneWay(object) && !undo.isCreated(object));
+  const lasting = atRisk.length === 0 ? undefined : findLastingChange(await render(), atRisk);
+  if (lasting !== undefined) throw new Error(lasting);
   const [applied] = await Promise.allSettled([kubectl("apply")]);
   const after = await existing();
-  const served = await ports.discover();
-  for (const [uid, object] of after) {
-    const { group } = parseAPIVersion(object.apiVersion ?? "");
-    const resource = served.find((one) => one.group === group && one.kind === object.kind);
-    if (!before.has(uid) && resource !== undefined) await deleteWithSession(session, resource, object);
-  }
+  await undo.record([...before.values()], [...after.values()]);
   if (applied.status === "rejected") {
     // Another run has created one of them at the same time.
-    if (applied.reason.message.includes("(AlreadyExists)") && after.size > before.size) return await applyManifests(files, options);
+    if (applied.reason.message.includes("(AlreadyExists)") && after.size > before.size) return await applyManifests(files, options, undo);
     // kubectl does not know the kinds of the CRDs that it has just created.
     const defined = [...after].flatMap(([uid, { kind, metadata }]) =>
       kind === "CustomResourceDefinition" && !before.has(uid) ? `crd/${metadata?.name}` : [],
@@ -151,7 +143,7 @@ export async function applyManifests(files: readonly string[], options: ApplyOpt
     const isTooEarly = lacksKind(applied.reason) || /could not find the requested resource/.test(applied.reason.message);
     if (defined.length === 0 || !isTooEarly) throw applied.reason;
     await ports.kubectl(["wait", "--for=condition=Established", ...defined], signal);
-    return { ...(await applyManifests(files, options)), isUnchanged: false };
+    return { ...(await applyManifests(files, options, undo)), isUnchanged: false };
   }
   const chaos = [...after.values()].flatMap(({ apiVersion, kind, metadata }) =>
     apiVersion?.startsWith("chaos-mesh.org/") ? `${kind} ${metadata?.name}` : [],

@@ -13,7 +13,7 @@ import {
   type ServedResource,
   type TypedApiClient,
 } from "@lenj/client";
-import { deleteWithSession } from "@lenj/experiments/run/manifests";
+import { undoWithSession } from "@lenj/experiments/run/session-changes";
 import { retry } from "@lenj/experiments/run/waiting";
 import { apiserverPorts, clusterAddress, type LabClient } from "@lenj/lab";
 import { connectLab, discoverResources, readOwnLab } from "@lenj/lab/drivers";
@@ -57,7 +57,7 @@ export async function install(check: Check, state: string): Promise<Installation
       if (found?.kind === "Namespace") continue;
       if (found !== undefined) throw notOursError(found);
       const created = await administrator.apply(object, check.namespace);
-      await deleteWithSession(session, resource, created);
+      await undoWithSession(session, resource, created);
       installed.push(created);
     } catch (error) {
       throw setupError(check, object, error);

@@ -4,7 +4,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { SystemClock, SystemRandom } from "@lenj/base";
 import { apiVersionOf, InformerFactory, isConflict, type KubeObject, qualifiedResource, type ServedResource } from "@lenj/client";
-import { deleteWithSession } from "@lenj/experiments/run/manifests";
+import { undoWithSession } from "@lenj/experiments/run/session-changes";
 import type { LabSession } from "@lenj/lab";
 import { discoverResources } from "@lenj/lab/drivers";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
@@ -75,7 +75,7 @@ export class LabRun {
     this.ownership.claim(object);
     const withheld = this.#withheld.get(uidOf(object));
     if (withheld !== undefined) this.#report("ADDED", withheld);
-    this.#handovers.push(Promise.allSettled([deleteWithSession(this.session, resource, object)]));
+    this.#handovers.push(Promise.allSettled([undoWithSession(this.session, resource, object)]));
   };
 
   /** Waits until controllers and kubelets have nothing more to do for the run's objects. */
