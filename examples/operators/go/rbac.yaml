@@ -3,7 +3,7 @@ kind: ServiceAccount
 metadata:
   name: database-operator
 ---
-# The report shows two mistakes: leader election also creates Events, and the operator never deletes a Secret.
+# The report shows a mistake: the operator never deletes a Secret.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -12,6 +12,7 @@ rules:
   - { apiGroups: [example.com], resources: [databases], verbs: [get, list, watch] }
   - { apiGroups: [""], resources: [secrets], verbs: [list, watch, create, delete] }
   - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update] }
+  - { apiGroups: [""], resources: [events], verbs: [create, patch] } # for leader election
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -62,6 +62,18 @@ function writeCheck(name: string, fields: object): string {
   return `${name}.yaml`;
 }
 
+test("an operator finds no kubeconfig in the home directory", async () => {
+  const HOME = `${reader.folder}/home`;
+  mkdirSync(`${HOME}/.kube`);
+  for (const name of [".kube/config", ".netrc"]) writeFileSync(`${HOME}/${name}`, `content of ${name}\n`);
+  const file = writeCheck("homely", { command: ["sh", "-c", "cat ~/.kube/config ~/.netrc"] });
+  const { code, stderr } = await run(process.execPath, [lenjProgram, "check-operator", file], {
+    cwd: operators,
+    env: { ...process.env, HOME },
+  });
+  expect([code, stderr.match(/content of .*/g)]).toEqual([2, ["content of .netrc"]]);
+});
+
 describe("an operator in TypeScript", () => {
   const operator = { command: [process.execPath, "typescript/dist/operator.js"], quiet: "200ms" };
 
@@ -150,20 +162,26 @@ describeNeeding(["downloads", "go"], "a controller-runtime operator", () => {
   // It has the module versions and flags of clients/go, to share the build cache.
   beforeAll(() => build("go", "go build"), timeoutMs);
 
-  test("has a bug that two leaders show, and mistakes in its role", async () => {
+  test("has a bug that two leaders show, and a mistake in its role", async () => {
     const report = await campaign("go/check.yaml", "check-then-create", "--faults=two-leaders");
     // The former leader continues in one plan, and exits in the other.
     expect(failuresOf(report)).toEqual(["two-leaders invariant", "two-leaders invariant"]);
     expect(report.permissions).toEqual({
-      missing: ["create events"],
+      missing: [],
       unused: expect.arrayContaining([expect.stringMatching(/delete.* secrets/)]),
     });
   });
 
-  test("fails for a missing permission on request", async () => {
-    expect(await check("go/check.yaml", ["--replay=none", "--fail-on-missing-permissions"])).toMatchObject({
+  test("fails for a missing permission, unless told not to", async () => {
+    writeFileSync(`${operators}/narrow-role.yaml`, readFileSync(`${operators}/go/rbac.yaml`, "utf8").replace(/.*\[events\].*\n/, ""));
+    const file = writeCheck("narrow", { command: ["go/database-operator"], setup: ["crd.yaml", "narrow-role.yaml"], quiet: "500ms" });
+    expect(await check(file, ["--replay=none"])).toMatchObject({
       code: 1,
       stdout: expect.stringContaining("FAILED: 0 findings, 1 missing permission"),
+    });
+    expect(await check(file, ["--replay=none", "--no-fail-on-missing-permissions"])).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining("Missing RBAC permissions:\n  create events"),
     });
   });
 

@@ -22,7 +22,7 @@ export function addCheckOperator(program: Command, context: ProgramContext): voi
     .command("check-operator")
     .summary("find bugs in an operator by injecting faults")
     .description(
-      "Run an unmodified operator through the steps of a check file, once for each fault, and compare the outcomes with runs without faults. Exits with 0 if nothing was found, 1 with findings, and 2 if it could not check or a plan is undecided.",
+      "Run an unmodified operator through the steps of a check file, once for each fault, and compare the outcomes with runs without faults. Exits with 0 if nothing was found, 1 with findings or missing permissions, and 2 if it could not check or a plan is undecided.",
     )
     .argument("<file>", "check file (YAML)")
     .option("--budget <duration>", "start plans for this long, the most promising first (default: run all plans)", parseMilliseconds)
@@ -40,7 +40,8 @@ export function addCheckOperator(program: Command, context: ProgramContext): voi
     .option("--report <file>", "write a report in the format of the extension: .html, .json, .xml (JUnit) or .txt. Repeatable", collect)
     .option("--baseline <file>", "do not fail for the findings that this file lists")
     .option("--update-baseline", "write the findings to the baseline file")
-    .option("--fail-on-missing-permissions", "fail if the operator's role does not allow one of its requests")
+    .option("--fail-on-missing-permissions", "fail if the operator's role does not allow one of its requests (default)")
+    .option("--no-fail-on-missing-permissions", "only list those requests")
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : cannotCheck))
     .action((file: string, { lab, ...options }: Omit<CheckOptions, "lab"> & { lab?: true }) =>
       exitWith(async () => (await import("../actions/check-operator.js")).checkOperator(file, { ...options, lab: lab && context.state() })),

@@ -39,6 +39,20 @@ describe("a campaign", () => {
     timeoutMs,
   );
 
+  itNeeding(
+    ["kubectl"],
+    "cannot check an operator whose exec is not scripted, even if it ignores the failure",
+    async () => {
+      const pod = { apiVersion: "v1", kind: "Pod", metadata: { name: "db" }, spec: { containers: [{ name: "db", image: "db" }] } };
+      const script = `call("POST", "", { metadata: { name: "b" } });
+        require("child_process").exec("until kubectl --cache-dir=$RUN_DIR exec db -- dbctl promote; do sleep 0.1; done");`;
+      const steps = [{ apply: pod }, { wait: "pod/db", for: "delete" }];
+      const file = writeCheck(script, { steps, clock: "real", pods: [{ exec: [{ match: "^dbctl role" }] }] });
+      await expect(runCampaign(await loadCheck(file), { jobs: 1 })).rejects.toThrow(/`dbctl promote` .* default\/db.* pods\[\]\.exec/);
+    },
+    timeoutMs,
+  );
+
   it(
     "reports no difference that also occurs without a fault, although the reference runs agreed",
     async () => {

@@ -37,7 +37,7 @@ function noteOnEntry(finding: Finding, entry: BaselineEntry | undefined): string
   return unlisted.length === 0 ? [] : [`${start} has new symptoms: ${unlisted.join(", ")}.`];
 }
 
-export function buildReport(result: CampaignResult, baseline: readonly BaselineEntry[], needsPermissions: boolean = false): Report {
+export function buildReport(result: CampaignResult, baseline: readonly BaselineEntry[], needsPermissions: boolean = true): Report {
   const findings = result.findings
     .map((finding) => ({
       title: finding.symptoms[0]?.message ?? "",

@@ -28,7 +28,7 @@ const failed: CampaignResult = {
   maskedFields: [{ field: "Secret/a data.password", reason: "varies" }],
   unreachedRequests: ["create events"],
   delays: { resyncMs: 0, retryMs: 60_000 },
-  permissions: { missing: ["create secrets"], unused: [markup] },
+  permissions: { missing: [], unused: [markup] },
   notes: [markup],
   durationMs: 1_000,
 };
@@ -46,8 +46,18 @@ it("tells a finding's story, and what was left out", () => {
   expect(text).toContain(`not set (expected: ${markup})`);
   expect(text).toContain("1 more plan: 1 conflict");
   expect(text).toContain("lenj check-operator 'my check.yaml' --replay crash-after:1");
-  expect(text).toContain("Missing RBAC permissions:\n  create secrets");
   expect(text).toContain("Left out (over budget): 1 throttle.");
+});
+
+it.each([
+  [{}, 1],
+  [{ failOnMissingPermissions: false }, 0],
+])("lists a missing permission, and with %j exits with %i", (options, exitCode) => {
+  const result = { ...failed, findings: [], plans: [], permissions: { missing: ["create secrets"], unused: [] } };
+  expect(publishReports(result, options)).toEqual({
+    exitCode,
+    text: expect.stringContaining("Missing RBAC permissions:\n  create secrets"),
+  });
 });
 
 it("shortens a long log to its errors and the lines before writes", () => {

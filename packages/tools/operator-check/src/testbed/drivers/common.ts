@@ -8,6 +8,7 @@ import { type Check, CheckError, type Step } from "../../check.js";
 import type { Testbed, Upstream } from "../../testbed.js";
 import type { Administrator, AdministratorPorts } from "../administrator.js";
 import { targetOf } from "../objects.js";
+import { prepareHome } from "./hidden-kubeconfig.js";
 import { preparePodFiles } from "./pod-files.js";
 import type { WebhookRelay } from "./webhook-relay.js";
 
@@ -51,6 +52,7 @@ export function commonParts(
 ): Pick<Testbed, "client" | "namespace" | "prepareReplica" | "executeStep" | "deleteLock"> {
   const { namespace } = check.serviceAccount ?? check;
   const commandPrefix = preparePodFiles(directory, { namespace, nameserver, webhookDirectory: check.webhooks && relay.directory });
+  const home = commandPrefix.length === 0 && prepareHome(directory);
   const RUN_DIR = sharedDirectoryOf(directory);
   mkdirSync(RUN_DIR);
   return {
@@ -58,7 +60,7 @@ export function commonParts(
     namespace,
     prepareReplica: async () => {
       const { env, isReady } = await relay.addReplica();
-      return { env: { ...env, RUN_DIR }, isReady, commandPrefix };
+      return { env: { ...home, ...env, RUN_DIR }, isReady, commandPrefix };
     },
     executeStep: (index, signal) => administrator.execute(check.steps[index] as Step, signal),
     deleteLock: async (lock) => void (await administrator.delete(targetOf(lock, namespace))),

@@ -3,7 +3,7 @@ import { createInProcessDiscovery } from "@lenj/apiserver/in-process-client";
 import { type ClientConfig, type KubeObject, parseKubeconfig } from "@lenj/client";
 import { type Assembly, type AssemblyOptions, assembleCluster } from "@lenj/cluster/assembly";
 import { parseSigningRequest, signCertificateRequest } from "@lenj/component-base/pki";
-import type { Check } from "../../check.js";
+import { type Check, CheckError } from "../../check.js";
 import type { Testbed, TestbedOptions } from "../../testbed.js";
 import { Administrator } from "../administrator.js";
 import { formatName, ofKind } from "../objects.js";
@@ -30,6 +30,7 @@ export async function startInProcessTestbed(
   setups.set(check, setup);
   const records = await setup;
   const relay = await startWebhookRelay(check.webhooks, directory);
+  let unscripted: string | undefined;
   const { cluster, plane, storage } = await assembleCluster({
     seed,
     records: [...paddingOf(seed), ...records],
@@ -41,7 +42,7 @@ export async function startInProcessTestbed(
       capacity,
       labels: { "topology.kubernetes.io/zone": `zone-${index + 1}` },
     })),
-    ...scriptPods(check.pods),
+    ...scriptPods(check.pods, (message) => (unscripted ??= message)),
     redirectWebhook: (target) => {
       // An operator may issue its own certificate, and inject its own CA.
       const trusted = relay.ca + Buffer.from(target.caBundle ?? "", "base64").toString();
@@ -63,7 +64,11 @@ export async function startInProcessTestbed(
     ...commonParts(check, { directory, administrator, relay }),
     upstream: upstreamOf(check.serviceAccount ? await configOf({ as: `serviceaccount/${formatName(check.serviceAccount)}` }) : config),
     isVirtual: true,
-    advance: (durationMs) => cluster.advance(durationMs),
+    advance: async (durationMs) => {
+      await cluster.advance(durationMs);
+      // The operator may ignore the failure, and nothing that it does afterwards is known to be real.
+      if (unscripted !== undefined) throw new CheckError(unscripted);
+    },
     close: () => {
       storage.onWrite = undefined;
       relay.close();

@@ -1,8 +1,9 @@
 // Gives the operator the files of a pod, in a mount namespace of its own. controller-runtime refuses to elect a leader without the
-// service account's namespace file. There is no token file, so clients still use KUBECONFIG.
+// service account's namespace file. There is no token file, so clients still use KUBECONFIG. ~/.kube is empty there.
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { kubeDirectories } from "./hidden-kubeconfig.js";
 
 export interface PodFiles {
   readonly namespace: string;
@@ -14,6 +15,8 @@ export interface PodFiles {
 /** Without -n, mount would write to the host's /run. */
 const script = `set -e
 if [ -e "$0/resolv.conf" ]; then mount -n --bind "$0/resolv.conf" /etc/resolv.conf; fi
+while [ "$1" != -- ]; do mount -n -t tmpfs lenj "$1"; shift; done
+shift
 for path in /var/run /tmp; do
   if [ -e "$0$path" ]; then mount -n --rbind $path "$0$path/.host"; mount -n --rbind "$0$path" $path; fi
 done
@@ -32,6 +35,7 @@ export function preparePodFiles(parent: string, { namespace, nameserver, webhook
   const search = `${namespace}.svc.cluster.local svc.cluster.local cluster.local`;
   if (nameserver !== undefined) writeFileSync(join(root, "resolv.conf"), `nameserver ${nameserver}\nsearch ${search}\noptions ndots:5\n`);
   const args = [...(process.getuid?.() === 0 ? [] : ["--map-root-user"]), "--mount", "--propagation=private", "sh", "-c", script, root];
+  args.push(...kubeDirectories(), "--");
   isSupported ??= spawnSync("unshare", [...args, "true"]).status === 0;
   return isSupported ? ["unshare", ...args] : [];
 }
