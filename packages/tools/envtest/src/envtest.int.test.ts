@@ -1,7 +1,7 @@
 // The commands that controller-runtime's envtest finds in KUBEBUILDER_ASSETS, started with the flags that it gives them.
 // Source: sigs.k8s.io/controller-runtime 0.24, pkg/internal/testing/controlplane.
 
-import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+import { type ChildProcess, execFileSync, spawn, spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { lenjPath } from "@lenj/base/installation";
@@ -49,6 +49,20 @@ describe("lenj envtest", () => {
     expect(execFileSync(`${assets}/kube-apiserver`, ["--help"], { encoding: "utf8" })).not.toMatch(/^\s*--insecure-port\b/m);
   });
 
+  it.each([
+    ["--feature-gates=SomethingNew=true", "SomethingNew"],
+    ["--runtime-config=api/all=true", "api/all=true"],
+    ["--min-request-timeout=1", "--min-request-timeout"],
+  ])(
+    "refuses %s by name",
+    (flag, name) => {
+      const args = ["--etcd-servers=http://127.0.0.1:1", `--cert-dir=${folder}`, flag];
+      const { status, stderr } = spawnSync(`${assets}/kube-apiserver`, args, { encoding: "utf8", timeout: 60_000 });
+      expect([Boolean(status), stderr]).toEqual([true, expect.stringContaining(name)]);
+    },
+    90_000,
+  );
+
   it("brings up an api-server for envtest's users, and ends on SIGTERM", async () => {
     const [etcdPort, peerPort, port] = [await freePort(), await freePort(), await freePort()];
     const authority = await createAuthority({ commonName: "envtest", ...days });
@@ -87,17 +101,15 @@ describe("lenj envtest", () => {
       `--client-ca-file=${folder}/client-cert-auth-ca.crt`,
       "--disable-admission-plugins=ServiceAccount",
       `--etcd-servers=${etcdURL}`,
-      "--feature-gates=SomethingNew=true",
+      "--profiling=false",
+      "--runtime-config=batch/v1=false",
       `--secure-port=${port}`,
       `--service-account-issuer=https://127.0.0.1:${port}/`,
       `--service-account-key-file=${folder}/sa-signer.crt`,
       `--service-account-signing-key-file=${folder}/sa-signer.key`,
       "--service-cluster-ip-range=10.0.0.0/24",
     ]);
-    let said = "";
-    apiserver.stderr?.on("data", (chunk: Buffer) => {
-      said += chunk.toString();
-    });
+    apiserver.stderr?.resume();
     const server = `https://127.0.0.1:${port}`;
     const kubeconfig = formatKubeconfig({ cluster: "envtest", user: "admin", server, ca: authority.cert, ...admin });
     const client: ApiClient = await createApiClient(await parseKubeconfig(kubeconfig, { folder, origin: "the test" }));
@@ -106,7 +118,7 @@ describe("lenj envtest", () => {
       if (found !== undefined) break;
       await new Promise((resolve) => setTimeout(resolve, 100));
     }
-    expect(said).toContain("Warning: --feature-gates=SomethingNew=true changes nothing here");
+    await expect(client.list(resources.jobs)).rejects.toMatchObject({ code: 404 });
     // No service account is there, and none is asked for.
     await client.create(resources.pods, {
       metadata: { name: "a", namespace: "default" },

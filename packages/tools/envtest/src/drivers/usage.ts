@@ -19,5 +19,5 @@ export const apiserverUsage = `Lenj's api-server as the kube-apiserver of an env
 Usage:
   kube-apiserver [flags]
 
-It takes the flags that lenj-apiserver --help lists. Others are ignored with a warning.
+It takes the flags that lenj-apiserver --help lists. Upstream's flags for logs, profiling and cache sizes are ignored, and others are refused.
 `;
