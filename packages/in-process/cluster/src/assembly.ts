@@ -32,7 +32,7 @@ export interface Assembly {
 }
 
 export async function assembleCluster(options: AssemblyOptions): Promise<Assembly> {
-  const { authorization = "AlwaysAllow", exec, records = [], redirectWebhook } = options;
+  const { authorization = "RBAC", exec, records = [], redirectWebhook } = options;
   if (!["AlwaysAllow", "RBAC"].includes(authorization))
     throw new Error(`Invalid authorization ${JSON.stringify(authorization)}: must be "AlwaysAllow" or "RBAC"`);
   if (typeof options.nodes === "number" && !(Number.isInteger(options.nodes) && options.nodes >= 0))

@@ -160,7 +160,7 @@ export class Cluster implements AsyncDisposable {
     return endpoint.kubeconfigOf(user, this.#parts.plane.groupsOf(user));
   }
 
-  /** A client that the API faults of "serviceaccount/[NAMESPACE/]NAME" affect. It is an administrator unless `authorization` is "RBAC". */
+  /** A client of "serviceaccount/[NAMESPACE/]NAME", with the permissions of its roles. The API faults of that target affect it. */
   clientAs(serviceAccount: string): TypedApiClient {
     return this.#parts.plane.clientOf(serviceAccountUser(serviceAccount));
   }

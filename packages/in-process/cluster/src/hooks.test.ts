@@ -6,7 +6,7 @@ let cluster: Cluster;
 let operator: TypedApiClient;
 
 beforeEach(async () => {
-  cluster = await startCluster({ nodes: 0 });
+  cluster = await startCluster({ nodes: 0, authorization: "AlwaysAllow" });
   operator = cluster.clientAs(user);
 });
 afterEach(() => cluster.close());

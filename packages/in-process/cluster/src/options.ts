@@ -31,7 +31,10 @@ export interface ClusterOptions {
     command: readonly string[],
     container: string,
   ) => { stdout?: string; stderr?: string; exitCode?: number };
-  /** With "RBAC", the service accounts of `clientAs` and `kubeconfig` have only the permissions of their roles. Default "AlwaysAllow". */
+  /**
+   * With "RBAC", the service accounts of `clientAs` and `kubeconfig` have only the permissions of their roles. With "AlwaysAllow", they are
+   * administrators, as `client` always is. Default "RBAC".
+   */
   readonly authorization?: "AlwaysAllow" | "RBAC";
   /** Receives the log lines of all components. Default: they are discarded. */
   readonly logger?: Logger;

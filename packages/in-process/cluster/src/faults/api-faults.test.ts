@@ -11,7 +11,7 @@ let cluster: Cluster;
 let account: TypedApiClient;
 
 beforeEach(async () => {
-  cluster = await startCluster({ nodes: 1 });
+  cluster = await startCluster({ nodes: 1, authorization: "AlwaysAllow" });
   await cluster.until("the service account", () => cluster.client.get(resources.serviceAccounts, { namespace, name: "default" }));
   account = cluster.clientAs(target);
 });
