@@ -64,7 +64,7 @@ describe("an extension server", () => {
       else respond();
     });
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-    cluster = await startCluster({ clock: "real", nodes: 0 });
+    cluster = await startCluster({ authorization: "AlwaysAllow", clock: "real", nodes: 0 });
     folder = mkdtempSync(`${tmpdir()}/lenj-extension-`);
     writeFileSync(`${folder}/kubeconfig`, await cluster.kubeconfig());
     await cluster.apply([
