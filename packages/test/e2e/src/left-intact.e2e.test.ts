@@ -52,7 +52,7 @@ describeLab("a lab and its host", () => {
   beforeAll(async () => {
     reader = new Reader().rootlessIfRequested();
     await reader.type("mkdir -p shared/part");
-    const flags = `--nodes 1 --isolate-nodes --volatile-volumes --mount ${reader.folder}/shared:/srv/shared`;
+    const flags = `--nodes 1 --volatile-volumes --mount ${reader.folder}/shared:/srv/shared`;
     lab = await reader.bringUp(["lenj up --compact"], flags);
   }, 300_000);
   afterAll(() => reader.close(), 120_000);

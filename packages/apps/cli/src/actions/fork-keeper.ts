@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { messageOf } from "@lenj/base";
 import { makeDirectory } from "@lenj/base/durable";
 import { createScratchFork } from "@lenj/lab/backends";
-import { type Lab, readOwnLab, removeOwnTree, tryRun } from "@lenj/lab/drivers";
+import { type Lab, readOwnLab, removeOwnTree, tryRun, withLabLock } from "@lenj/lab/drivers";
 
 /** The response to each message, which requests the fork as it was at first. */
 export type KeeperResponse = { readonly state: string } | { readonly error: string };
@@ -44,7 +44,7 @@ export async function keepFork(origin: string): Promise<void> {
 async function create(lab: Lab, snapshot: string, state: string): Promise<void> {
   const origin = lab.paths.state;
   await lenj(origin, "snapshot", "save", snapshot);
-  await createScratchFork(lab, snapshot, state).finally(() => lenj(origin, "snapshot", "remove", snapshot));
+  await withLabLock(origin, () => createScratchFork(lab, snapshot, state)).finally(() => lenj(origin, "snapshot", "remove", snapshot));
   // It would be downloaded again.
   if (!existsSync(`${origin}/bin/kubectl`)) return;
   makeDirectory(`${state}/bin`);
