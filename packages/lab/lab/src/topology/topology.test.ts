@@ -36,6 +36,23 @@ describe("the plan of a lab", () => {
     ]);
   });
 
+  it("lets kubelets wait for the attachment of a volume only if the controller manager is Lenj's", () => {
+    const components = { "controller-manager": { binary: "/bin/kube-controller-manager" } };
+    expect(find("node-1/kubelet").args).not.toContain("--skip-folder-attach");
+    expect(find("node-1/kubelet", { components }).args).toContain("--skip-folder-attach");
+    const both = { ...components, kubelet: { binary: "/bin/kubelet" } };
+    expect(find("node-1/kubelet", { components: both }).args).not.toContain("--skip-folder-attach");
+  });
+
+  it("tells the controller manager of a kind cluster where each node has its volumes", () => {
+    const mounts = [{ hostPath: "/kept", nodePath: "/var/local-path-provisioner/", readOnly: false, node: "a-worker" }];
+    const { args } = find("controller-manager-1", { kind: { name: "a", controlPlanes: 1 }, isolateNodes: true, mounts });
+    expect(args.filter((arg) => arg.startsWith("--local-path"))).toEqual([
+      "--local-path-node-root=/lab/hosts/{node}/system/root",
+      "--local-path-mount=a-worker=/kept",
+    ]);
+  });
+
   it("gives all but the stores the cluster's time of day", () => {
     const { processes } = planTopology({ ...config, clock: { rate: 60, sinceMs: 5 } }, paths);
     const others = processes.filter(({ args }) => !args.includes("--clock-speed=x60@5"));

@@ -86,6 +86,7 @@ describe("containers", () => {
     await lab.exec("db-0", "echo kept > /data/x; touch /tmp/lost; kill 1");
     await untilStatus("db-0", /"restartCount":1.*"running"/);
     expect(await lab.exec("db-0", "ls /tmp; cat /data/x")).toBe("kept");
+    await lab.run("kubectl delete statefulset db");
     const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "data-db-0" } }];
     for (const nodeName of ["node-1", "node-2"]) {
       await lab.createPod(
