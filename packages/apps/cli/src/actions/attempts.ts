@@ -63,7 +63,12 @@ async function findPortObstacle(lab: Lab, used: readonly number[]): Promise<stri
   if (used.length === 0) return undefined;
   const { ports, published = [], kind } = lab.config;
   const client = await createApiClient(await loadKubeconfig(`${lab.paths.state}/kubeconfig`), { clock: new SystemClock() });
-  const services = await client.list<corev1.Service>(resources.services).finally(() => client.close());
+  let services: { readonly items: readonly corev1.Service[] };
+  try {
+    services = await client.list<corev1.Service>(resources.services);
+  } finally {
+    await client.close();
+  }
   const balanced = services.items.flatMap(({ spec }) => (spec?.type === "LoadBalancer" && spec.ports) || []);
   const own = [
     ...[ports.apiserver, ports.grpc, ports.labApi, ...ports.stores, ...(ports.ingress ?? [])],

@@ -44,7 +44,11 @@ export async function keepFork(origin: string): Promise<void> {
 async function create(lab: Lab, snapshot: string, state: string): Promise<void> {
   const origin = lab.paths.state;
   await lenj(origin, "snapshot", "save", snapshot);
-  await withLabLock(origin, () => createScratchFork(lab, snapshot, state)).finally(() => lenj(origin, "snapshot", "remove", snapshot));
+  try {
+    await withLabLock(origin, () => createScratchFork(lab, snapshot, state));
+  } finally {
+    await lenj(origin, "snapshot", "remove", snapshot);
+  }
   // It would be downloaded again.
   if (!existsSync(`${origin}/bin/kubectl`)) return;
   makeDirectory(`${state}/bin`);
