@@ -131,9 +131,13 @@ describeLab("images from a registry", () => {
     expect(await warningOf(await start(`${guarded.host}/team:1`, "Always"))).toContain(`lenj up --registry-login ${guarded.host}`);
     expect(await outputOf(await start(`${named}/team:1`, "Always"))).toBe("private");
     const reader = new Reader(lab);
-    await reader.type("export LENJ_PULL_THROUGH=");
-    const change = reader.type("lenj up --registry-login HOST", { HOST: guarded.host }).finally(() => reader.close());
-    await expect(change).rejects.toThrow("The lab is up with a different --registry-login");
+    try {
+      await reader.type("export LENJ_PULL_THROUGH=");
+      const change = reader.type("lenj up --registry-login HOST", { HOST: guarded.host });
+      await expect(change).rejects.toThrow("The lab is up with a different --registry-login");
+    } finally {
+      await reader.close();
+    }
   });
 
   it("warn of missing pull Secrets, also if the image needs none", async () => {

@@ -24,7 +24,13 @@ type Attempt<T> = (credentials: RegistryCredentials | undefined, login: string) 
 /** As docker does, tries an image of Docker Hub at each mirror first, and continues after any failure. */
 export async function withClient<T>({ name, login }: PullRequest, options: AccessOptions, work: Work<T>): Promise<T> {
   const reference = parseImageReference(name);
-  const use = (client: RegistryClient, used: string): Promise<T> => work(client, used).finally(() => client.close());
+  const use = async (client: RegistryClient, used: string): Promise<T> => {
+    try {
+      return await work(client, used);
+    } finally {
+      await client.close();
+    }
+  };
   const failures: string[] = [];
   for (const mirror of reference.registry === "docker.io" ? dockerHubMirrors() : []) {
     const { host } = new URL(mirror);
