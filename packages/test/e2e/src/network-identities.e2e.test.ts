@@ -72,4 +72,15 @@ describeLab("behind a default-deny NetworkPolicy", () => {
       expect(await inPod("wget", "-qO-", `http://${target}/metrics`)).toContain("coredns_dns_requests_total");
     await eventually("the lab to be ready beside the policy", async () => (await lab.lenj("status")).code === 0);
   }, 300_000);
+
+  it("DNS is blocked by a policy in kube-system, as its pods would be", async () => {
+    const others = `{ namespaceSelector: { matchExpressions: [{ key: kubernetes.io/metadata.name, operator: NotIn, values: [${namespace}] }] } }`;
+    await lab.apply(policy(`ingress: [{ from: [${others}] }], egress: [{}]`), "-n", "kube-system");
+    try {
+      await eventually("DNS to be blocked", async () => (await inPod("node", "-e", resolve)) === "ETIMEOUT\n");
+    } finally {
+      await lab.must(["-n", "kube-system", "delete", "networkpolicy", "only"]);
+    }
+    await eventually("DNS to work", async () => (await inPod("node", "-e", resolve)) === "10.96.0.1\n");
+  }, 300_000);
 });

@@ -8,7 +8,7 @@
 // Source: kubernetes NetworkPolicy API (networking/v1); KEP-2079 (port ranges).
 
 import { compileLabelSelector } from "@lenj/apimachinery";
-import { formatIP, parseIPRange } from "@lenj/base";
+import { formatIP, parseIP, parseIPRange } from "@lenj/base";
 import type { corev1, networkingv1 } from "@lenj/proto/k8s";
 import { familyOf, type IPFamily, nameOfAddress, wordsOf } from "../ip-family.js";
 import { rangesWithout } from "../ip-ranges.js";
@@ -40,10 +40,13 @@ export function planPolicies(input: PolicyInput): TableContent {
   const { ip } = wordsOf[family];
   const chains = new Map<string, readonly string[]>();
   const elements = new Map<string, Set<string>>(directions.map((direction) => [podsOf(direction), new Set<string>()]));
-  // A coredns system pod has the address of a system peer, whose traffic does not pass through the pod's node.
+  // A coredns system pod has the address of a system peer, and must not count twice.
   const outside = new Set(input.systemPeers?.map(({ pod }) => addressOf(pod, family)));
   const pods = input.pods.filter((pod) => hasOwnAddress(pod, family) && !outside.has(addressOf(pod, family)));
-  const local = pods.filter((pod) => pod.spec?.nodeName === input.nodeName);
+  const own = pods.filter((pod) => pod.spec?.nodeName === input.nodeName);
+  // System peers are behind no node, so each node holds their traffic with its own pods to their policies. A range of addresses is a peer only.
+  const system = (input.systemPeers ?? []).map(({ pod }) => pod).filter((pod) => parseIP(addressOf(pod, family)) !== undefined);
+  const local = [...own, ...system];
   const asked = new Map<string, string[]>();
   for (const policy of [...input.policies].sort(byName)) {
     const selector = compileLabelSelector(policy.spec?.podSelector ?? {});
@@ -77,12 +80,17 @@ export function planPolicies(input: PolicyInput): TableContent {
       const chain = `${direction}-of-${nameOfAddress(address)}`;
       // A pod reaches itself through its own Service, whatever policies say.
       const self = direction === "ingress" ? "saddr" : "daddr";
-      chains.set(chain, [`${ip} ${self} ${address} accept`, ...rules]);
+      const exempt = [address, ...(system.includes(pod) ? unusedAddressesOf(input) : [])];
+      chains.set(chain, [...exempt.map((one) => `${ip} ${self} ${one} accept`), ...rules]);
       elements.get(podsOf(direction))?.add(`${address} : jump ${chain}`);
     }
   }
-  return { chains, affinitySets: new Map(), elements: new Map([...elements, ...planNewcomers(input, local)]) };
+  return { chains, affinitySets: new Map(), elements: new Map([...elements, ...planNewcomers(input, own)]) };
 }
+
+/** No pod gets a range's network address. A lab's health check sends its query from there. */
+const unusedAddressesOf = ({ family = "IPv4", podRanges = [] }: PolicyInput): string[] =>
+  podRanges.filter((range) => familyOf(range) === family).map((range) => formatIP(parseIPRange(range).first, family));
 
 function planNewcomers(input: PolicyInput, local: readonly corev1.Pod[]): [string, ReadonlySet<string>][] {
   const { family = "IPv4", podRanges = [], policies, clusterPolicies = [] } = input;
@@ -92,10 +100,8 @@ function planNewcomers(input: PolicyInput, local: readonly corev1.Pod[]): [strin
       policies.some((policy) => concerns(policy, direction)) || clusterPolicies.some(({ spec }) => (spec[direction] ?? []).length > 0),
   );
   if (ranges.length === 0 || held.length === 0) return [];
-  // No pod gets a range's network address. A lab's health check sends its query from there.
-  const unused = ranges.map((range) => formatIP(parseIPRange(range).first, family));
   return [
-    [knownPods, new Set([...unused, ...local.map((pod) => addressOf(pod, family))])],
+    [knownPods, new Set([...unusedAddressesOf(input), ...local.map((pod) => addressOf(pod, family))])],
     ...held.map((direction): [string, ReadonlySet<string>] => [heldRangesOf(direction), new Set(ranges)]),
   ];
 }

@@ -52,10 +52,14 @@ it("does not lend its namespace labels to real pods of that namespace", () => {
   expect(rulesOf({ to }, { pods, namespaces: [{ metadata: { name: "ingress-nginx" } }] })).toEqual(ingress);
 });
 
-it("does not isolate a pod that stands for cluster DNS", () => {
+it("isolates cluster DNS on every node, once, and except from the health check", () => {
   const coredns = { ...web, metadata: { name: "coredns", namespace: "kube-system" }, status: { podIP: "10.200.0.53" } };
-  const policies = [{ metadata: { namespace: "kube-system", uid: "p" }, spec: { podSelector: {} } }];
-  expect([...planPolicies({ ...base, pods: [coredns], policies }).chains.keys()]).toEqual([]);
+  const policies = [{ metadata: { namespace: "kube-system", uid: "p" }, spec: { podSelector: {}, policyTypes: ["Ingress" as const] } }];
+  for (const pods of [[], [coredns]])
+    expect([...planPolicies({ ...base, pods, policies, podRanges: ["10.244.0.0/24"] }).chains.values()]).toEqual([
+      [],
+      ["ip saddr 10.200.0.53 accept", "ip saddr 10.244.0.0 accept", "jump ingress-p", "drop"],
+    ]);
   expect(rulesOf({ to: [{ namespaceSelector: named("kube-system") }] }, { pods: [web, coredns] })).toEqual(dns);
 });
 

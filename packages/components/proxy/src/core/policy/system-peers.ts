@@ -7,7 +7,6 @@ export interface SystemAddresses {
   readonly ingress: readonly string[];
 }
 
-/** Only ever the peer of a rule: no policy restricts its own traffic. */
 export interface SystemPeer {
   readonly pod: corev1.Pod;
   /** Labels that its namespace has for this peer, in addition to those of the Namespace object, which need not exist. */
