@@ -11,7 +11,7 @@ import type { Command } from "commander";
 import { type ConvertedCluster, convertClusterFile } from "../kind/cluster-file.js";
 import { findCluster, type Log, listClusters, nodeNamesOf, withClusterLock } from "../kind/drivers/clusters.js";
 import { findUnusablePorts } from "../kind/drivers/host-ports.js";
-import { authorityOf, contextOf, exportKubeconfig, removeKubeconfig } from "../kind/drivers/kubeconfig.js";
+import { authorityOf, checkContextIsFree, contextOf, exportKubeconfig, removeKubeconfig } from "../kind/drivers/kubeconfig.js";
 import { withOwnComponents } from "../kind/own-components.js";
 import { resolveValues } from "../lab-file/components.js";
 import { describeRefused } from "../lab-file/conversion.js";
@@ -46,6 +46,7 @@ async function startCluster(cluster: ConvertedCluster, options: CreateOptions, a
   const { name } = flags.kind;
   const state = stateOfKindCluster(name);
   checkNameIsFree(name, state);
+  await checkContextIsFree(name, options.kubeconfig);
   const refused = [...cluster.refused, ...(await findUnusablePorts(cluster.listeners))];
   if (refused.length > 0) throw new Error(`${prefixOf(options.config)}${describeRefused(refused, "use kind itself for this cluster")}`);
   try {

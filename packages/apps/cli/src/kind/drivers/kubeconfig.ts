@@ -1,5 +1,7 @@
 // A kind cluster's entries in the user's kubeconfig files, which are chosen as kind chooses them.
+import { once } from "node:events";
 import { existsSync, readFileSync, statSync } from "node:fs";
+import { connect } from "node:net";
 import { homedir } from "node:os";
 import { delimiter, resolve } from "node:path";
 import { attempt } from "@lenj/base";
@@ -34,10 +36,32 @@ export function formatClusterKubeconfig(name: string, lab: Lab, isInternal: bool
   return mergeKubeconfig("", readOwn(lab), contextOf(name), true, { [authorityKey]: authorityOf(lab), server });
 }
 
-/** Writes to the first of the files that exists, or else to the last. */
-export function exportKubeconfig(name: string, lab: Lab, explicit: string | undefined, isInternal: boolean, log: Log): void {
+/** The first of the files that exists, or else the last. */
+function fileToWrite(explicit: string | undefined): string {
   const files = filesOf(explicit);
-  const file = files.find((path) => statSync(path, { throwIfNoEntry: false })?.isFile()) ?? files.at(-1) ?? "";
+  return files.find((path) => statSync(path, { throwIfNoEntry: false })?.isFile()) ?? files.at(-1) ?? "";
+}
+
+/** Throws Error if a new cluster's entries would replace those of a running one, such as a cluster of kind itself. */
+export async function checkContextIsFree(name: string, explicit: string | undefined): Promise<void> {
+  const file = fileToWrite(explicit);
+  const server = attempt(() => new URL(clusterOf(readFileSync(file, "utf8"), contextOf(name))?.["server"] ?? ""));
+  // kind's clusters listen on this host. The entries of one that is gone are replaced, as kind replaces them.
+  if (server === undefined || !["127.0.0.1", "0.0.0.0", "localhost"].includes(server.hostname)) return;
+  const socket = connect(Number(server.port), "127.0.0.1");
+  const isRunning = await once(socket, "connect").then(
+    () => true,
+    () => false,
+  );
+  socket.destroy();
+  if (isRunning)
+    throw new Error(
+      `the context ${contextOf(name)} in ${file} belongs to another cluster, which is running. Choose another --name or --kubeconfig.`,
+    );
+}
+
+export function exportKubeconfig(name: string, lab: Lab, explicit: string | undefined, isInternal: boolean, log: Log): void {
+  const file = fileToWrite(explicit);
   const context = contextOf(name);
   const edit = (text: string): string => {
     const earlier = clusterOf(text, context);
