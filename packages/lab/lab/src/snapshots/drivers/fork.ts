@@ -19,6 +19,7 @@ import {
 import { revisionsSkipped } from "../../state/drivers/store-revision.js";
 import type { LabPaths } from "../../topology/config.js";
 import { withAccessOf } from "../../topology/host-access.js";
+import { localPathMountsOf } from "../../topology/local-paths.js";
 import type { PublishedPort } from "../../topology/published-port.js";
 import { redirectOutputs } from "../output-paths.js";
 import { copyFolder } from "./copy-folder.js";
@@ -35,6 +36,9 @@ export async function forkState(
   const { config, boundVolumes } = await checkSnapshot(paths, name);
   if (boundVolumes.length > 0)
     throw new Error(`Cannot fork ${name}: its volumes ${boundVolumes.join(", ")} are of an earlier version and bound to ${paths.hosts}`);
+  const shared = localPathMountsOf(config).find(({ readOnly }) => !readOnly);
+  if (shared !== undefined)
+    throw new Error(`Cannot fork ${name}: its volumes are in the mounted ${shared.hostPath}, where the fork would change and delete them`);
   const { state } = fork.paths;
   if (existsSync(`${state}/lab.json`)) throw new Error(`There is a lab in ${state} already`);
   const snapshot = snapshotDirectory(paths, name);
