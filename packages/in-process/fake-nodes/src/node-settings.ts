@@ -15,6 +15,8 @@ export interface NodeSettings {
   readonly port?: number;
   /** Its Lease is renewed four times in so long. */
   readonly leaseSeconds?: number;
+  /** Upstream's controller manager does not attach the volumes of Lenj's provisioner. */
+  readonly skipsFolderAttach?: boolean;
 }
 
 const minute = 60_000;
@@ -31,6 +33,7 @@ export function configOf(options: NodeSettings): KubeletConfig {
     clusterDNS: [clusterDNSAddress],
     nodeLabels: labels,
     taints,
+    skipsFolderAttach: options.skipsFolderAttach === true,
     maxPods: wholeUnits(capacity["pods"] ?? "110"),
     // A runtime in memory reports every change, so nothing needs polling.
     syncMs: 60 * minute,

@@ -20,6 +20,7 @@ export const fakeNodesFlags = {
   "healthz-bind-address": stringFlag("Address of the health endpoint", "127.0.0.1"),
   "healthz-port": intFlag("Port of the health endpoint", 10248),
   "remove-others": boolFlag("Delete the fake nodes of earlier runs that this run does not recreate", true),
+  "skip-folder-attach": boolFlag("Do not wait for Lenj's controller manager to attach its volumes, as the kubelet's flag"),
   "only-examples": boolFlag("Simulate only the pods of Lenj's examples, and leave all others Pending"),
 } as const;
 

@@ -1,5 +1,5 @@
 // Flags of the process that scales groups of nodes.
-import { durationFlag, type FlagValues, intFlag, stringFlag } from "@lenj/component-base";
+import { boolFlag, durationFlag, type FlagValues, intFlag, stringFlag } from "@lenj/component-base";
 import { type NodeGroup, parseNodeGroup } from "./core/node-group.js";
 
 export const autoscalerFlags = {
@@ -17,6 +17,7 @@ export const autoscalerFlags = {
   "client-ca-file": stringFlag("CA that signs client certificates accepted on --port"),
   "tls-cert-file": stringFlag("Serving certificate, valid for every node address"),
   "tls-private-key-file": stringFlag("Key of the serving certificate"),
+  "skip-folder-attach": boolFlag("Do not wait for Lenj's controller manager to attach its volumes, as the kubelet's flag"),
   "healthz-bind-address": stringFlag("Address of the health endpoint", "127.0.0.1"),
   "healthz-port": intFlag("Port of the health endpoint", 10248),
 } as const;

@@ -23,6 +23,7 @@ export interface FleetOptions {
   readonly tlsCertFile: string;
   readonly tlsPrivateKeyFile: string;
   readonly clientCaFile: string;
+  readonly skipFolderAttach?: boolean;
 }
 
 export interface FleetPorts {
@@ -66,8 +67,9 @@ export class FakeNodeFleet {
     const client = this.clientOf({ name: `system:node:${options.name}`, group: "system:nodes" });
     const { watch } = this;
     const cluster = { view: watch.viewOf(options.name), generatedSecrets: watch.generatedSecrets, hasRealNodes: () => watch.hasRealNodes };
+    const { port, skipFolderAttach: skipsFolderAttach = false } = this.options;
     const ports = { ...this.ports, client, ...cluster };
-    const node = new FakeNode({ leaseSeconds, ...options, addresses: [address], port: this.options.port }, ports);
+    const node = new FakeNode({ leaseSeconds, ...options, addresses: [address], port, skipsFolderAttach }, ports);
     this.nodes.set(options.name, node);
     return node;
   }

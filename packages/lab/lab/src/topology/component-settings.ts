@@ -72,7 +72,8 @@ export function withComponentSettings(processes: readonly ProcessSpec[], { compo
     const requestsCertificate = kind !== undefined && args.includes("--rotate-server-certificates=true");
     const own = withoutFlags(spec.args, [...omittedFlags, ...(requestsCertificate ? ["tls-cert-file", "tls-private-key-file"] : [])]);
     const upstream = upstreamFlags[spec.kind];
-    const beside = spec.kind === "kubelet" && hasUpstreamControllers ? ["--skip-folder-attach"] : [];
+    const beside =
+      ["kubelet", "pretend-nodes", "node-autoscaler"].includes(spec.kind) && hasUpstreamControllers ? ["--skip-folder-attach"] : [];
     if (binary === undefined || upstream === undefined) return [{ ...spec, args: overrideArgs([...own, ...beside], args) }];
     const base = [...withoutFlags(own, upstream.without), ...upstream.added(`${paths.hosts}/${spec.host}`)];
     return [{ ...spec, program: binary, args: overrideArgs(base, args) }, ...(spec.kind === "proxy" ? [routesProcess(spec)] : [])];
