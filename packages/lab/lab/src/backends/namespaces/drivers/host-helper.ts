@@ -6,7 +6,7 @@ import { nodeArgs } from "../../../host/drivers/own-programs.js";
 import type { Lab } from "../../../state/drivers/lab-state.js";
 
 export function startMachineHelper({ paths }: Lab): void {
-  const log = openSync(`${paths.logs}/images.log`, "a");
+  const log = openSync(`${paths.logs}/images.log`, "a", 0o600);
   const args = [...nodeArgs(["helper"], programFile("lab/dist/bin/host-helper.js")), paths.state];
   spawn(process.execPath, args, { detached: true, stdio: ["ignore", log, log] }).unref();
   closeSync(log);

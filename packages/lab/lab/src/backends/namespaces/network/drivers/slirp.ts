@@ -48,7 +48,7 @@ export function probeSlirp(): string | undefined {
 
 /** Resolves when the lab has ended. */
 export async function keepSlirp(lab: Lab): Promise<void> {
-  const log = openSync(`${lab.paths.logs}/egress.log`, "a");
+  const log = openSync(`${lab.paths.logs}/egress.log`, "a", 0o600);
   let waitMs: number = restartMs.min;
   for (let pid = readLabPid(lab); pid !== undefined; pid = readLabPid(lab)) {
     const startedMs = performance.now();
