@@ -18,7 +18,7 @@ import {
 } from "@lenj/faults";
 import { type ActiveFault, type Change, type LabClient, readParameter } from "@lenj/lab";
 import { changeLab, type LabContext } from "./context.js";
-import { injectFault, injectInto } from "./inject.js";
+import { injectFault, injectInto, refuseNode } from "./inject.js";
 import { parseCommand, parseMilliseconds, parseWholeNumber } from "./parsers.js";
 import { type ArgumentSyntax, namespaceOption, type OptionSyntax, type Parser, type Runnable } from "./syntax.js";
 import { formatTable } from "./table.js";
@@ -103,7 +103,12 @@ function repairCommand(name: "resume" | "start" | "replace", description: string
     options: name === "replace" ? [] : [namespaceOption("a pod")],
     async run(context, [target]: [string], { namespace }: { namespace?: string }) {
       const qualified = qualifyTarget(target, namespace ?? (await context.namespace()));
-      await changeLab(context, (lab) => lab[name](qualified));
+      await changeLab(context, (lab) =>
+        lab[name](qualified).catch(async (error: unknown) => {
+          if (name === "start") await refuseNode(lab, name, target, `lenj power on ${target}`);
+          throw error;
+        }),
+      );
     },
   };
 }

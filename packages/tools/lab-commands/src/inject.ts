@@ -67,8 +67,25 @@ export async function injectInto(
 }
 
 export async function injectFault(context: LabContext, fault: Fault, forMs: number | undefined): Promise<void> {
-  await changeLab(context, (lab) => injectAll(context, lab, [forMs === undefined ? fault : withDuration(fault)], forMs));
+  await changeLab(context, (lab) =>
+    injectAll(context, lab, [forMs === undefined ? fault : withDuration(fault)], forMs).catch(async (error: unknown) => {
+      const { type, target } = fault;
+      if (type === "kill" || type === "restart")
+        await refuseNode(lab, type, target, `lenj power-off ${target}${type === "restart" ? " --for 5s" : ""}`);
+      throw error;
+    }),
+  );
   if (fault.type === "power-off" && forMs === undefined) context.stdout(`${await context.describeEviction()}\n`);
+}
+
+/** For a command that takes a process and has failed: throws a better error if its target is a node. */
+export async function refuseNode(lab: LabClient, verb: string, target: string, command: string): Promise<void> {
+  const status = await lab.status().catch(() => undefined);
+  if (!status?.nodes.some(({ name }) => name === target)) return;
+  const process = status.processes.find(({ name }) => name === `${target}/kubelet`);
+  throw new Error(
+    `Cannot ${verb} ${target}: it is a node, not a process. Use \`${command}\`${process ? `, or name a process such as ${process.name}` : ""}.`,
+  );
 }
 
 /** In a Compose lab this waits for the duration, and the faults end at once if the command dies. A duration of 0 is none. */
