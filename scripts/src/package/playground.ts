@@ -10,8 +10,8 @@ import { bundleForBrowser } from "./pages.js";
 /** In a checkout and in the installed package. */
 export const playgroundPage = "dist/playground/index.html";
 
-/** Resolves with the page. */
-export async function buildPlayground(file: string): Promise<string> {
+/** Resolves with the page. It links to the manual's site, if there is one. */
+export async function buildPlayground(file: string, manualURL?: string): Promise<string> {
   const bundle = (path: string) => bundleForBrowser(`playground/${path}`);
   const [worker, boot, page, style] = await Promise.all([
     bundle("dist/drivers/worker.js"),
@@ -33,7 +33,7 @@ export async function buildPlayground(file: string): Promise<string> {
 <meta name="color-scheme" content="light dark">
 <title>Lenj playground</title>
 <link rel="icon" href="data:image/svg+xml,${encodeURIComponent(read("dist/dashboard/icon.svg"))}">
-<style>${style.text}</style>
+${manualURL === undefined ? "" : `<link rel="help" href="${manualURL}">`}<style>${style.text}</style>
 </head>
 <body>
 <div id="root"><p class="empty">Loading the Lenj playground…<noscript>It needs JavaScript.</noscript></p></div>

@@ -68,6 +68,14 @@ export class Browser {
     }
   }
 
+  /** The same page a second time, with the same cookies and storage. A tab in the background would not render. */
+  async openWindow(): Promise<Browser> {
+    const page = await this.page.browser().newPage({ type: "window" });
+    const other = new Browser(page, () => page.close());
+    await page.goto(this.page.url());
+    return other;
+  }
+
   prefer(colorScheme: "light" | "dark"): Promise<void> {
     return this.page.emulateMediaFeatures([{ name: "prefers-color-scheme", value: colorScheme }]);
   }

@@ -5,11 +5,11 @@ import { tmpdir } from "node:os";
 import { listUnitFiles } from "@lenj/course/catalog";
 import { readCourse } from "@lenj/course/drivers/course-files";
 import { createLabHost } from "@lenj/course/drivers/lab-host";
-import { unitNameOf } from "@lenj/course/file/parse-unit";
 import { resetUnit } from "@lenj/course/lifecycle";
 import { patienceMs, type Terminal } from "@lenj/course/runner";
 import { testUnit } from "@lenj/course/test-unit";
 import type { UnitFile } from "@lenj/course/unit";
+import { unitNameOf } from "@lenj/course/unit";
 import { readOwnLab } from "@lenj/lab/drivers";
 import { describeLab, Lab, repository, run } from "./lab.js";
 

@@ -278,6 +278,7 @@ describeNeeding(["chromium"], "Chromium", () => {
     await browser.see(screen, "last-0");
     // As silent as an endless loop, without its CPU time.
     await browser.page.workers().at(-1)?.evaluate("void (self.postMessage = () => {})");
+    await browser.see(".banner", /working on one step for \d+ seconds/);
     await press("Undo the last action");
     await browser.see(screen, /fine-0\s*~\s\$\s\^C\s*~\s\$\s*$/);
   });
@@ -304,6 +305,13 @@ describeNeeding(["chromium"], "Chromium", () => {
     await browser.see(".banner", "You are in the past");
     await browser.choose(".dock [role=tab]", "Terminal");
     await browser.see(second, /^(?!.*watched).*kube-system/s);
+    const time = await browser.text("#clock");
+    await open(await share());
+    await browser.see(".banner", "You are in the past");
+    await browser.see(second, /^(?!.*watched).*kube-system/s);
+    expect(await browser.text("#clock")).toBe(time);
+    await press("Go to the end");
+    await browser.see(second, "watched");
   });
 
   for (const [width, height] of [

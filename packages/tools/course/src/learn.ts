@@ -2,9 +2,9 @@
 import { readDurationMs, suggest } from "@lenj/lab";
 import { resolvePath } from "@lenj/shell/files";
 import type { Command, Process } from "@lenj/shell/process";
-import { listUnitFiles, listUnits } from "./catalog.js";
+import { findUnitFile, listUnitFiles, listUnits } from "./catalog.js";
 import { allPassed, formatResults } from "./checks.js";
-import { parseUnit, unitNameOf } from "./file/parse-unit.js";
+import { parseUnit } from "./file/parse-unit.js";
 import { grade } from "./grade.js";
 import type { LearnHost } from "./host.js";
 import { resetUnit, startUnit } from "./lifecycle.js";
@@ -13,7 +13,7 @@ import { currentUnit, type Progress, readProgress, writeProgress } from "./progr
 import { renderBlocks } from "./render.js";
 import { Runner } from "./runner.js";
 import { testUnit } from "./test-unit.js";
-import type { Task, Unit, UnitFile } from "./unit.js";
+import { type Task, type Unit, type UnitFile, unitNameOf } from "./unit.js";
 import { formatHelp, type Invocation, parseInvocation, type Verb } from "./usage.js";
 
 const randomSeedMax = 10_000;
@@ -153,9 +153,8 @@ function findFile({ host, readFile, argument = "" }: Context): UnitFile {
     if (text === undefined) throw new Error(`Cannot read ${argument}: no such file.`);
     return { path: argument, text };
   }
-  const files = listUnitFiles(host.course);
-  const names = files.map(({ path }) => unitNameOf(path));
-  const file = files[names.indexOf(unitNameOf(argument))] ?? files.find(({ path }) => path.startsWith(`${argument.padStart(2, "0")}-`));
+  const names = listUnitFiles(host.course).map(({ path }) => unitNameOf(path));
+  const file = findUnitFile(host.course, argument);
   if (file === undefined)
     throw new Error(`Unknown lesson or incident "${argument}".${suggest(argument, names) || " See `lenj learn list`."}`);
   return file;

@@ -8,6 +8,8 @@ export interface UnitFile {
   readonly text: string;
 }
 
+export const unitNameOf = (path: string): string => path.replace(/^.*[\\/]/, "").replace(/^\d+-|\.md$/g, "");
+
 interface Located {
   readonly line: number;
   /** Its section needs real containers. */

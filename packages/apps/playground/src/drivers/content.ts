@@ -26,9 +26,15 @@ export function readContent(): Content {
 export function readPageContent(): PageContent {
   const { examples, course } = readContent();
   const shown = (key: string, value: unknown): unknown => (key === "line" ? undefined : unshown.test(key) ? [] : value);
-  const units = JSON.parse(JSON.stringify(listUnits(course), shown)) as Unit[];
+  const units = JSON.parse(JSON.stringify(listUnits(course).map(previewOf), shown)) as Unit[];
   const files = units.map((unit) => ({ path: unit.path, text: course[unit.path] ?? "", unit }));
-  return { examples, files, diagrams: courseFiles(".svg") };
+  return { examples, files, diagrams: courseFiles(".svg"), manual: readFileSync(lenjPath("docs/how-to/playground.md"), "utf8") };
+}
+
+/** Before its start, the page shows only the introduction of an incident. It shows a task from `blocks`, and only counts `tasks`. */
+function previewOf(unit: Unit): Unit {
+  const tasks = unit.tasks.map((task) => ({ ...task, title: "", hints: [], solution: [], explanation: [] }));
+  return { ...unit, tasks, blocks: unit.kind === "incident" ? unit.blocks.slice(0, 1) : unit.blocks };
 }
 
 function courseFiles(extension: string): Texts {

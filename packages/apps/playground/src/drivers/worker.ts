@@ -14,7 +14,8 @@ const early: PageMessage[] = [];
 let host: Host | undefined;
 
 async function run(start: Start): Promise<void> {
-  const session = await startSession({ seed: start.recording.seed, content: lenjContent, allowsCode: start.allowsCode });
+  const { seed, files } = start.recording;
+  const session = await startSession({ seed, files, content: lenjContent, allowsCode: start.allowsCode });
   host = new Host(session, start, new SystemClock(), (message) => postMessage(message));
   for (const message of early.splice(0)) host.receive(message);
   await host.run();

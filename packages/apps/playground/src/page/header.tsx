@@ -7,10 +7,13 @@ import { Icon } from "@lenj/dashboard/page/ui/icon";
 import { useEffect, useState } from "preact/hooks";
 import { encodeLink } from "../replay/link.js";
 import { seedMax } from "../replay/recording.js";
+import { course } from "./course/course-state.js";
+import { Markdown } from "./course/markdown.js";
 import { formatTime } from "./dock/time-bar.js";
+import { SavedDialog } from "./saved-dialog.js";
 import { dialog, isCourseOpen } from "./state/layout.js";
 import { startNewCluster } from "./state/sessions.js";
-import { currentRecording, reported, started } from "./state/simulation.js";
+import { currentRecording, currentTarget, isInPast, reported, started } from "./state/simulation.js";
 
 const close = (): void => {
   dialog.value = undefined;
@@ -30,6 +33,14 @@ export function Header() {
       <button type="button" class="button" onClick={() => (dialog.value = "new")}>
         New cluster
       </button>
+      <button type="button" class="button" onClick={() => (dialog.value = "saved")}>
+        Saved
+      </button>
+      <button type="button" class="button" onClick={() => (dialog.value = "manual")}>
+        Manual
+      </button>
+      {dialog.value === "saved" && <SavedDialog onClose={close} />}
+      {dialog.value === "manual" && <ManualDialog />}
       {dialog.value === "share" && <ShareDialog />}
       {dialog.value === "new" && <NewClusterDialog />}
       {dialog.value === "licences" && (
@@ -47,13 +58,35 @@ export function Header() {
   );
 }
 
+function ManualDialog() {
+  // The manual's site adds this link.
+  const site = document.querySelector<HTMLLinkElement>("link[rel=help]")?.href;
+  return (
+    <Dialog title="Use the playground" onClose={close}>
+      <div class="course-text manual">
+        <p>
+          {site ? (
+            <a href={site} target="_blank" rel="noreferrer">
+              Open the whole manual
+            </a>
+          ) : (
+            "The whole manual is in the docs directory of Lenj."
+          )}
+        </p>
+        <Markdown text={course.manual} />
+      </div>
+    </Dialog>
+  );
+}
+
 function ShareDialog() {
   const [recording] = useState(currentRecording);
+  const [target] = useState(() => (isInPast.value ? currentTarget() : undefined));
   const [link, setLink] = useState("");
   const [error, setError] = useState("");
   const [isCopied, setCopied] = useState(false);
   useEffect(() => {
-    encodeLink(recording).then(
+    encodeLink({ ...recording, target }).then(
       (replay) => setLink(new URL(hrefTo({ params: { replay } }), location.href).href),
       (reason: unknown) => setError(`Cannot create the link: ${messageOf(reason)}.`),
     );
@@ -71,8 +104,9 @@ function ShareDialog() {
     <Dialog title="Share this session" onClose={close}>
       <div class="stack">
         <p>
-          The link replays the session, event for event. It contains everything that you typed or saved here, including Secrets. Nothing is
-          uploaded.
+          The link replays the session, event for event, and pauses{" "}
+          {target ? `at ${formatTime(target.timeMs)}, where you are now` : "at its end"}. It contains your files and everything that you
+          typed in this cluster{target && ", also later"}, including Secrets. Nothing is uploaded.
         </p>
         <div class="row">
           <input class="grow" aria-label="Link" readOnly value={link} onClick={({ currentTarget }) => currentTarget.select()} />
@@ -113,7 +147,7 @@ function NewClusterDialog() {
   return (
     <Dialog title="Start a new cluster" onClose={close}>
       <form class="stack" onSubmit={submit}>
-        <p>This deletes the cluster and its timeline. Your progress in the course stays.</p>
+        <p>The current cluster stays under Saved, and you keep your progress in the course.</p>
         <label class="field">
           Seed
           <input name="seed" type="number" required min={0} max={seedMax} defaultValue={started.value.recording.seed} />

@@ -13,6 +13,11 @@ it("writes and reads zlib's format, in characters that a URL does not escape", a
   expect(await decodeLink(linkOf(recording))).toEqual(recording);
 });
 
+it("carries the files of the start, and the position at which it opens", async () => {
+  const link = { ...recording, files: { "/a": "b" }, target: { timeMs: 1, steps: 2, applied: 0 } };
+  expect(await decodeLink(await encodeLink(link))).toEqual(link);
+});
+
 it("rejects every truncation", async () => {
   const link = linkOf(recording);
   for (let length = 0; length < link.length; length++)
@@ -26,5 +31,7 @@ it.each([
   ["action 2 is invalid", linkOf({ ...recording, actions: [action, { ...action, timeMs: 0 }] })],
   ["action 1 is invalid", linkOf({ ...recording, actions: [{ ...action, input: { type: "save", text: "" } }] })],
   ["action 1 is invalid", linkOf({ ...recording, actions: [{ ...action, input: { ...action.input, terminal: 3 } }] })],
+  ["one of its files is invalid", linkOf({ ...recording, files: { "/a": 1 } })],
+  ["its position is invalid", linkOf({ ...recording, target: { timeMs: "1" } })],
   ["more than 16 MiB", linkOf(" ".repeat(17 * 2 ** 20))],
 ])("reports: %s", (message, link) => expect(decodeLink(link)).rejects.toThrow(message));

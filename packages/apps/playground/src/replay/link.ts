@@ -1,24 +1,32 @@
 // A recording as a URL parameter: the format's version, a dot, and JSON in zlib format (RFC 1950, which has a checksum) in base64url.
 import { concatBytes, decodeUTF8, encodeBase64 } from "@lenj/base/bytes";
-import { type Recording, readRecording } from "./recording.js";
+import { type Recording, readRecording, readTarget, type Target } from "./recording.js";
 
 const version = "1";
 /** Of the JSON. A larger recording is rejected, so that a short link cannot exhaust the memory. */
 const sizeBytesMax = 16 * 2 ** 20;
 
-export async function encodeLink(recording: Recording): Promise<string> {
-  const bytes = await readBounded(new Blob([JSON.stringify(recording)]).stream().pipeThrough(new CompressionStream("deflate")));
+export interface Link extends Recording {
+  /** Where it opens. Default: at its end. */
+  readonly target?: Target | undefined;
+}
+
+export async function encodeLink(link: Link): Promise<string> {
+  const bytes = await readBounded(new Blob([JSON.stringify(link)]).stream().pipeThrough(new CompressionStream("deflate")));
   return `${version}.${encodeBase64(bytes).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "")}`;
 }
 
-export async function decodeLink(text: string): Promise<Recording> {
+export async function decodeLink(text: string): Promise<Link> {
   const [, found = version, data = ""] = /^(\d{1,4})\.(.*)$/s.exec(text) ?? [];
   if (found !== version)
     throw new Error(
       `This link has format ${found}, but this playground reads format ${version}. Open it with the version of Lenj that created it.`,
     );
   try {
-    return readRecording(await inflate(data));
+    const value = await inflate(data);
+    const recording = readRecording(value);
+    const { target } = value as Link;
+    return target === undefined ? recording : { ...recording, target: readTarget(target) };
   } catch (error) {
     throw new Error(`This link is damaged: ${(error as Error).message}. Check that you copied all of it.`);
   }

@@ -1,5 +1,6 @@
 // A session as data: its seed, and each input with the step at which it arrived.
 import { isRequest, type Request } from "@lenj/dashboard/protocol/calls";
+import type { Texts } from "../session/home.js";
 
 export const terminalIds = [1, 2] as const;
 export type TerminalId = (typeof terminalIds)[number];
@@ -38,6 +39,8 @@ export interface Checkpoint extends Position {
 
 export interface Recording {
   readonly seed: number;
+  /** The user's files at the start, by their absolute path. */
+  readonly files?: Texts | undefined;
   readonly actions: readonly Action[];
   /** The latest position that the session reached. Absent before it has started. */
   readonly end?: Checkpoint | undefined;
@@ -50,16 +53,25 @@ const isCount = (value: unknown): value is number => Number.isSafeInteger(value)
 
 /** Validates data from a link or from the browser's storage. */
 export function readRecording(value: unknown): Recording {
-  const { seed, actions, end } = fieldsOf(value);
+  const { seed, files, actions, end } = fieldsOf(value);
   if (!isCount(seed) || seed > seedMax) throw new Error("its seed is invalid");
   if (!Array.isArray(actions)) throw new Error("it has no list of actions");
+  if (Object.values(fieldsOf(files)).some((text) => typeof text !== "string")) throw new Error("one of its files is invalid");
+  const start = { seed, actions, ...(files !== undefined && { files: fieldsOf(files) as Texts }) };
+  if (end === undefined && actions.length === 0) return start;
   let lastMs = 0;
   for (const [index, action] of actions.entries()) {
     if (!isInput(fieldsOf(action)["input"]) || !isPositionFrom(lastMs, action)) throw new Error(`action ${index + 1} is invalid`);
     lastMs = action.timeMs;
   }
   if (typeof fieldsOf(end)["hash"] !== "string" || !isPositionFrom(lastMs, end)) throw new Error("its end is invalid");
-  return { seed, actions, end: end as Checkpoint };
+  return { ...start, end: end as Checkpoint };
+}
+
+export function readTarget(value: unknown): Target {
+  const { timeMs, steps = 0, applied = 0 } = fieldsOf(value);
+  if (!isPositionFrom(0, { timeMs, steps }) || !isCount(applied)) throw new Error("its position is invalid");
+  return value as Target;
 }
 
 function isPositionFrom(earliestMs: number, value: unknown): value is Position {

@@ -18,11 +18,19 @@ export interface PageContent {
   /** Each unit stands beside its text, so that gzip stores their words only once. */
   readonly files: readonly { readonly path: string; readonly text: string; readonly unit: Unit }[];
   readonly diagrams: Texts;
+  /** The manual's page on the playground. */
+  readonly manual: string;
 }
 
 export const home = "/home/student";
 
 export const shortenPath = (path: string): string => (`${path}/`.startsWith(`${home}/`) ? `~${path.slice(home.length)}` : path);
+
+/** As one word for the shell. */
+export const quote = (word: string): string => (/^[\w./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
+
+/** The command that changes to the directory of a lesson or incident. */
+export const enterDirectory = (name: string): string => `mkdir -p ~/${quote(name)} && cd ~/${quote(name)}`;
 
 export class HomeFiles extends MemoryFiles {
   constructor(private readonly examples: Texts) {

@@ -2,7 +2,7 @@
 //
 // S1. `receive` is the only way in which a page changes the session. The same inputs at the same steps give the same trace.
 // S2. No code of the user's is compiled unless `allowsCode` is set. The check is at the compiler, because a script can hide code.
-import { messageOf, SeededRandom } from "@lenj/base";
+import { attempt, messageOf, SeededRandom } from "@lenj/base";
 import type { LearnHost } from "@lenj/course/host";
 import { createLearn } from "@lenj/course/learn";
 import type { Reply } from "@lenj/dashboard/protocol/calls";
@@ -30,11 +30,13 @@ import { createOpenSSL } from "../terminal/openssl.js";
 import { forwardPortIn } from "../terminal/port-forward.js";
 import { type Program, runProgram } from "../terminal/program.js";
 import { clearScreen, secondTerminalEnv, Terminal, terminalOf } from "../terminal/terminal.js";
-import { type Content, HomeFiles, home } from "./home.js";
+import { type Content, HomeFiles, home, type Texts } from "./home.js";
 
 export interface SessionOptions {
   readonly seed: number;
   readonly content: Content;
+  /** The user's files at the start, by their absolute path. */
+  readonly files?: Texts | undefined;
   /** Whether containers may run the user's JavaScript. Default: true. */
   readonly allowsCode?: boolean;
 }
@@ -87,6 +89,7 @@ export class Session {
     if (options.allowsCode === false) lab.images.beforeCompile = (source) => this.#refuseCode(source);
     this.seed = options.seed;
     this.files = new HomeFiles(examples);
+    for (const [path, text] of Object.entries(options.files ?? {})) attempt(() => this.files.save(path, text));
     this.#imageNotices = new ImageNotices(lab, (text) => this.terminal.notify(text));
     this.kubectl = this.#kubectlIn("default");
     const kubectl = explainingSystemObjects((process) => this.kubectl(process));

@@ -3,7 +3,7 @@ import { terminalCommands } from "@lenj/shell/terminal-commands";
 export const greeting = "Try `kubectl get nodes`, or `help`.\n";
 
 export const help = `Commands:
-  kubectl      work with the cluster    kubectl apply -f examples/deployment.yaml
+  kubectl      work with the cluster    kubectl apply -f ~/examples/deployment.yaml
   lenj         inspect and break it     lenj status; lenj kill store-1 --for 20s
   lenj learn   lessons and incidents    lenj learn list
   lenj image   write your own image     lenj image define --help
@@ -13,7 +13,7 @@ export const help = `Commands:
   systemctl    control the kubelet      systemctl restart kubelet; journalctl -u kubelet
   crictl       list containers          crictl ps -a
   openssl      create practice keys     openssl help
-  edit FILE    open the editor          edit examples/pod.yaml
+  edit FILE    open the editor          edit ~/examples/pod.yaml
 
 The shell has pipes, redirections, variables, loops and these commands:
 ${Object.keys(terminalCommands)

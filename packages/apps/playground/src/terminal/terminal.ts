@@ -50,6 +50,11 @@ export class Terminal {
     };
   }
 
+  /** The shell would run the next line at once, as a command of its own. */
+  get isAtPrompt(): boolean {
+    return this.#foreground === undefined && this.#partial === "";
+  }
+
   readonly write = (text: string): void => {
     if (text === "") return;
     this.#output += text;

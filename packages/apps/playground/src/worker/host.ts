@@ -4,13 +4,15 @@
 // H1. Messages are handled in order, between two slices of the simulation. Real time only decides where the slices end.
 // H2. There is a report before every action, after every slice, and at least one per second, so the page notices a worker that is stuck.
 // H3. Input waits for the end of the first replay. Otherwise a key would discard the rest of the recording.
+// H4. A lesson of the course begins in an unused cluster, so that a reload or a rewind replays only that lesson.
 import type { Clock } from "@lenj/base";
 import { queueMacrotask } from "@lenj/base/macrotask";
 import type { Request } from "@lenj/dashboard/protocol/calls";
 import { Dispatcher, handle } from "@lenj/dashboard/protocol/dispatcher";
 import { startReadService } from "@lenj/dashboard/service/reads";
+import { planLessonStart } from "../course/lesson-start.js";
 import { Player } from "../replay/player.js";
-import type { Target } from "../replay/recording.js";
+import type { Input, Target } from "../replay/recording.js";
 import type { Session } from "../session/session.js";
 import { completeLine } from "../terminal/completion.js";
 import { completionQuery, type PageMessage, type Start, type WorkerMessage } from "./messages.js";
@@ -20,6 +22,8 @@ const sliceMs = 50;
 const heartbeatMs = 1_000;
 /** A simulation that cannot keep up does not catch up later. */
 const lagMsMax = 250;
+/** A cluster without actions counts as unused until this virtual time. */
+const unusedMsMax = 60_000;
 
 export class Host {
   readonly #player: Player;
@@ -30,6 +34,7 @@ export class Host {
   #wake = (): void => {};
   #reads: Dispatcher | undefined;
   #speed = 0;
+  #handledCount = 0;
   #seek: { readonly fromMs: number; readonly target: Target } | undefined;
 
   constructor(
@@ -56,26 +61,42 @@ export class Host {
     this.#wake();
   }
 
-  /** Rejects if the simulation fails. */
-  async run(): Promise<never> {
+  /** Resolves when the page must replace this worker. Rejects if the simulation fails. */
+  async run(): Promise<void> {
     this.#report();
     while (this.#seek !== undefined) await this.#runSlice(0);
     for (let lastMs = this.realClock.monotonicMs(); ; ) {
       const nowMs = this.realClock.monotonicMs();
       const elapsedMs = this.#speed === 0 ? 0 : Math.min(nowMs - lastMs, lagMsMax);
       lastMs = nowMs;
-      for (const message of this.#inbox.splice(0)) await this.#handle(message);
+      for (const message of this.#inbox.splice(0)) {
+        if (message.type !== "input") await this.#handle(message);
+        else if (!(await this.#onInput(message.input))) return;
+      }
       await this.#runSlice(elapsedMs);
     }
   }
 
   async #handle(message: PageMessage): Promise<void> {
     if (message.type === "speed") this.#speed = message.speed;
-    else if (message.type === "input") await this.#player.act(message.input);
     else if (message.type === "step") {
       await this.#player.step();
       this.send({ type: "step", event: this.session.lab.lastEvent, ...this.#player.position });
     } else if (message.type === "request") await this.#onRequest(message.request);
+  }
+
+  /** Resolves with false if the input belongs in a new cluster. */
+  async #onInput(input: Input): Promise<boolean> {
+    const script = planLessonStart(this.session, input);
+    const { actions, end } = this.#player.recording;
+    if (script !== undefined && (actions.length > 0 || end.timeMs > unusedMsMax)) {
+      this.#report();
+      this.send({ type: "lesson", script, handledCount: this.#handledCount });
+      return false;
+    }
+    this.#handledCount++;
+    await this.#player.act(script === undefined ? input : { type: "script", text: script });
+    return true;
   }
 
   async #onRequest(request: Request): Promise<void> {

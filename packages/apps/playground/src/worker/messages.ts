@@ -52,6 +52,8 @@ export type WorkerMessage =
   | { readonly type: "report"; readonly changes: Partial<Report>; readonly outputs: Readonly<Record<TerminalId, string>> }
   | { readonly type: "reply"; readonly reply: Reply }
   | ({ readonly type: "step"; readonly event: string } & Position)
+  /** The input after the first `handledCount` starts a lesson. The page must run `script` and all later inputs in a new cluster. */
+  | { readonly type: "lesson"; readonly script: string; readonly handledCount: number }
   | { readonly type: "failure"; readonly message: string };
 
 export const completionQuery = defineQuery<{ readonly line: string; readonly terminal: TerminalId }, readonly string[]>(

@@ -1,6 +1,6 @@
 // From the text of a file to a lesson or an incident.
 import { suggest } from "@lenj/lab";
-import type { Block, Details, Task, Unit, UnitFile } from "../unit.js";
+import { type Block, type Details, type Task, type Unit, type UnitFile, unitNameOf } from "../unit.js";
 import { splitBlocks, UnitError } from "./blocks.js";
 import { readChecks } from "./read-checks.js";
 import { chooseValues, fillValues } from "./values.js";
@@ -10,7 +10,14 @@ const unitSections = ["Values", "Setup", "Cleanup"];
 const taskSections = ["Hint", "Solution", "Check", "Explanation", "Alternative solution", "Wrong repair"];
 const taskHeading = /^(Exercise|Symptom)\b/;
 
-export const unitNameOf = (path: string): string => path.replace(/^.*[\\/]/, "").replace(/^\d+-|\.md$/g, "");
+const namespaceOf = (path: string): string => `learn-${unitNameOf(path)}`;
+
+/** Replaces each placeholder by the value that the seed chooses. */
+export function fillUnit({ path, text }: UnitFile, seed: number): UnitFile {
+  const template = { path, text: text.replace(/^\ufeff/, "").replace(/\r\n?/g, "\n") };
+  const values = sectionsOf(splitBlocks(template), "Values").flatMap((section) => chooseValues(template, section, seed));
+  return fillValues(template, new Map([...values, ["namespace", namespaceOf(path)]]));
+}
 
 /** Throws Error with a message that begins with FILE:LINE. */
 export function parseUnit({ path, text }: UnitFile, seed: number): Unit {
@@ -18,10 +25,7 @@ export function parseUnit({ path, text }: UnitFile, seed: number): Unit {
   if (!/^[a-z\d]([a-z\d-]{0,48}[a-z\d])?$/.test(name))
     throw new UnitError({ path }, 1, "the file's name must be up to 50 lowercase letters, digits and dashes, followed by .md");
   if (text.length > textLengthMax) throw new UnitError({ path }, 1, "the file is larger than 1 MiB");
-  const namespace = `learn-${name}`;
-  const template = { path, text: text.replace(/^\ufeff/, "").replace(/\r\n?/g, "\n") };
-  const values = sectionsOf(splitBlocks(template), "Values").flatMap((section) => chooseValues(template, section, seed));
-  const file = fillValues(template, new Map([...values, ["namespace", namespace]]));
+  const file = fillUnit({ path, text }, seed);
   const all = splitBlocks(file);
   const [first] = all;
   if (first?.type !== "prose" || !first.markdown.startsWith("# ")) throw new UnitError(file, 1, 'the file must begin with "# TITLE"');
@@ -31,7 +35,7 @@ export function parseUnit({ path, text }: UnitFile, seed: number): Unit {
   const unit: Unit = {
     path,
     name,
-    namespace,
+    namespace: namespaceOf(path),
     kind: tasks.some(({ title }) => title.startsWith("Symptom")) ? "incident" : "lesson",
     title: headingOf(first) ?? name,
     isLabOnly: first.isLabOnly,

@@ -1,10 +1,13 @@
 // The blocks of a lesson or incident. Every button only saves a file or runs a command, as the student could.
-import type { Block, FileBlock, Script, Task } from "@lenj/course/unit";
+import type { Block, FileBlock, Script, Task, Unit } from "@lenj/course/unit";
 import { Badge } from "@lenj/dashboard/page/ui/basics";
 import { Icon } from "@lenj/dashboard/page/ui/icon";
-import { editFile, pathOf, runScript } from "../state/layout.js";
+import { resolvePath } from "@lenj/shell/files";
+import { createContext } from "preact";
+import { useContext } from "preact/hooks";
+import { enterDirectory, home } from "../../session/home.js";
+import { editFile, runScript } from "../state/layout.js";
 import { act, reported } from "../state/simulation.js";
-import { isCourseFile } from "./course-state.js";
 import { Markdown, Scrolling } from "./markdown.js";
 
 interface Props<T> {
@@ -13,8 +16,11 @@ interface Props<T> {
   readonly isStarted: boolean;
 }
 
-const save = ({ name, text }: FileBlock): void => act({ type: "save", path: name, text });
-const textOf = ({ name }: FileBlock): string | undefined => reported("files")?.[pathOf(name)];
+export const ShownUnit = createContext<Unit | undefined>(undefined);
+
+const pathOf = (unit: Unit, { name }: FileBlock): string => resolvePath(`${home}/${unit.name}`, name);
+const save = (unit: Unit, file: FileBlock): void => act({ type: "save", path: pathOf(unit, file), text: file.text });
+const textOf = (unit: Unit, file: FileBlock): string | undefined => reported("files")?.[pathOf(unit, file)];
 const LabOnly = () => <Badge tone="muted">Needs a lab</Badge>;
 const whenStarted = (isStarted: boolean) => ({ disabled: !isStarted, title: isStarted ? undefined : "Start the lesson first" });
 
@@ -40,9 +46,12 @@ const Collapsed = ({ summary, block, isStarted, isOpen = false }: Props<readonly
 
 /** It first saves the earlier `files` that it names, unless the student has written them. */
 function Commands({ block, isStarted, files }: Props<Script> & { files: readonly FileBlock[] }) {
+  const unit = useContext(ShownUnit) as Unit;
+  const named = [...new Map(files.map((one) => [one.name, one])).values()].filter(({ name }) => block.text.includes(name));
+  const edited = named.filter((file) => isOwnWork(unit, file));
   const run = (): void => {
-    for (const file of new Map(files.map((one) => [one.name, one])).values())
-      if (block.text.includes(file.name) && textOf(file) !== file.text && !isOwnWork(textOf(file))) save(file);
+    for (const file of named) if (textOf(unit, file) !== file.text && !edited.includes(file)) save(unit, file);
+    if (named.length > 0 && reported("cwd") !== `${home}/${unit.name}`) runScript(enterDirectory(unit.name));
     runScript(block.text);
   };
   return (
@@ -65,6 +74,7 @@ function Commands({ block, isStarted, files }: Props<Script> & { files: readonly
           </button>
         )}
       </div>
+      {edited.length > 0 && <small class="edited">Run uses your version of {edited.map(({ name }) => name).join(" and ")}.</small>}
       {block.output !== undefined && (
         <Scrolling kind="expected">
           <small>{block.flags.includes("retry") ? "Expected after a while; run it again if needed" : "Expected"}</small>
@@ -75,16 +85,22 @@ function Commands({ block, isStarted, files }: Props<Script> & { files: readonly
   );
 }
 
-/** Several lessons use the same file names. */
-function isOwnWork(text: string | undefined): boolean {
-  return text !== undefined && !isCourseFile(text);
+/** A lesson may list several versions of one file. */
+function isOwnWork(unit: Unit, file: FileBlock): boolean {
+  const text = textOf(unit, file);
+  const isListed = (block: Block): boolean =>
+    block.type === "file"
+      ? block.text === text
+      : (block.type === "task" ? block.solution : block.type === "details" ? block.blocks : []).some(isListed);
+  return text !== undefined && text !== file.text && !unit.blocks.some(isListed);
 }
 
 function FileListing({ block }: { block: FileBlock }) {
-  const current = textOf(block);
+  const unit = useContext(ShownUnit) as Unit;
+  const current = textOf(unit, block);
   const edit = (): void => {
-    if (current !== block.text && !isOwnWork(current)) save(block);
-    editFile(pathOf(block.name));
+    if (current !== block.text && !isOwnWork(unit, block)) save(unit, block);
+    editFile(pathOf(unit, block));
   };
   return (
     <div class="listing">
@@ -94,7 +110,7 @@ function FileListing({ block }: { block: FileBlock }) {
           <LabOnly />
         ) : (
           <>
-            <button type="button" class="button" disabled={current === block.text} onClick={() => save(block)}>
+            <button type="button" class="button" disabled={current === block.text} onClick={() => save(unit, block)}>
               {current === undefined ? "Save" : current === block.text ? "Saved" : "Overwrite"}
             </button>
             <button type="button" class="button" onClick={edit}>

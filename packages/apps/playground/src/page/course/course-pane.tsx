@@ -2,12 +2,14 @@
 import type { Unit } from "@lenj/course/unit";
 import { ErrorBoundary, IconButton } from "@lenj/dashboard/page/ui/basics";
 import { Icon } from "@lenj/dashboard/page/ui/icon";
+import { resolvePath } from "@lenj/shell/files";
 import { useEffect, useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import { type Step, stepsOf } from "../../course/steps.js";
-import { isCourseOpen, isNarrow, quote, runScript } from "../state/layout.js";
+import { enterDirectory, home, quote } from "../../session/home.js";
+import { isCourseOpen, isNarrow, runScript } from "../state/layout.js";
 import { isLoading, isPaused, reported } from "../state/simulation.js";
-import { Blocks } from "./blocks.js";
-import { course, shownPath, shownSteps } from "./course-state.js";
+import { Blocks, ShownUnit } from "./blocks.js";
+import { course, shownPath, shownSteps, showStep } from "./course-state.js";
 import { Markdown } from "./markdown.js";
 import { StepBar } from "./step-bar.js";
 import { Progress, Welcome } from "./welcome.js";
@@ -62,16 +64,19 @@ export function CoursePane() {
           {unit ? <UnitText unit={unit} steps={steps} index={index} isStarted={unit === current} /> : <Welcome />}
         </ErrorBoundary>
       </section>
-      {unit && steps.length > 1 && (
-        <StepBar steps={steps} index={index} onSelect={(next) => (shownSteps.value = { ...shownSteps.value, [unit.path]: next })} />
-      )}
+      {unit && steps.length > 1 && <StepBar steps={steps} index={index} onSelect={(next) => showStep(unit.path, next)} />}
     </aside>
   );
 }
 
 function start({ name, path }: Unit): void {
   isPaused.value = false;
-  runScript(`lenj learn start ${quote(course.units.some((unit) => unit.path === path) ? name : path)}`);
+  if (course.units.some((unit) => unit.path === path)) runScript(`lenj learn start ${name}`);
+  else {
+    // A teacher's file that was started from the terminal may be anywhere.
+    const isInDirectory = reported("files")?.[resolvePath(`${home}/${name}`, path)] !== undefined;
+    runScript(`${isInDirectory ? `${enterDirectory(name)}\n` : ""}lenj learn start ${quote(path)}`);
+  }
 }
 
 function UnitText({ unit, steps, index, isStarted }: { unit: Unit; steps: readonly Step[]; index: number; isStarted: boolean }) {
@@ -83,7 +88,13 @@ function UnitText({ unit, steps, index, isStarted }: { unit: Unit; steps: readon
       <h2 class={index > 0 ? "continued" : undefined}>{unit.title}</h2>
       {index > 0 && <h3>{steps[index]?.title}</h3>}
       {isStarted || unit.kind === "lesson" || unit.isLabOnly ? (
-        <Blocks blocks={steps[index]?.blocks ?? []} earlier={steps.slice(0, index).flatMap(({ blocks }) => blocks)} isStarted={isStarted} />
+        <ShownUnit.Provider value={unit}>
+          <Blocks
+            blocks={steps[index]?.blocks ?? []}
+            earlier={steps.slice(0, index).flatMap(({ blocks }) => blocks)}
+            isStarted={isStarted}
+          />
+        </ShownUnit.Provider>
       ) : (
         <>
           {first?.type === "prose" && <Markdown text={first.markdown.replace(/^## .*/ms, "")} />}

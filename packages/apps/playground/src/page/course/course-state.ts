@@ -7,28 +7,44 @@ import type { PageContent } from "../../session/home.js";
 import { isCourseOpen } from "../state/layout.js";
 import { isShared } from "../state/sessions.js";
 import { isLoading, reported, started } from "../state/simulation.js";
-import { load, store, storedSignal } from "../state/storage.js";
+import { type Area, load, onStored, store, storedSetting, storeWork } from "../state/storage.js";
 
-const embedded = document.getElementById("course")?.textContent ?? "";
-const { files, diagrams } = JSON.parse(embedded) as PageContent;
+const { files, diagrams, manual } = JSON.parse(document.getElementById("course")?.textContent ?? "") as PageContent;
 
-export const course = { units: files.map(({ unit }) => unit), diagrams };
-/** Whether a lesson lists a file with exactly this text. */
-export const isCourseFile = (text: string): boolean => embedded.includes(JSON.stringify(text).replaceAll("<", "\\u003c"));
-/** The path of the unit that the pane shows. Empty for the list. */
-export const shownPath = signal(String(load("localStorage", "shown-path") ?? ""));
+export const course = { units: files.map(({ unit }) => unit), diagrams, manual };
+/** The path of the unit that the pane shows. Empty for the list. A shared session does not replace the lesson that the user has open. */
+export const shownPath = storedSetting("shown-path", "", () => !isShared.peek());
 /** The index of the open step, by the unit's path. */
-export const shownSteps = storedSignal<Readonly<Record<string, number>>>("shown-steps", {});
+export const shownSteps = signal({ ...read<number>("localStorage", "shown-steps"), ...read<number>("sessionStorage", "shown-steps") });
 /** Task numbers by the unit's path. */
-const solved = storedSignal<Readonly<Record<string, readonly number[]>>>("solved", {});
+const solved = signal(read<readonly number[]>("localStorage", "solved"));
+
+function read<T>(area: Area, key: string): Readonly<Record<string, T>> {
+  return { ...(load(area, key) as Record<string, T>) };
+}
+
+export function showStep(path: string, index: number): void {
+  shownSteps.value = { ...shownSteps.value, [path]: index };
+  for (const area of ["localStorage", "sessionStorage"] as const)
+    store(area, "shown-steps", { ...read(area, "shown-steps"), [path]: index });
+}
+
+/** Progress only grows. If two tabs write at once, each then adds its own to the other's. */
+function addSolved(added: typeof solved.value): void {
+  const stored = read<readonly number[]>("localStorage", "solved");
+  const all = { ...stored };
+  for (const [path, numbers] of [...Object.entries(solved.peek()), ...Object.entries(added)])
+    all[path] = [...new Set([...(all[path] ?? []), ...numbers])];
+  solved.value = all;
+  if (JSON.stringify(all) !== JSON.stringify(stored)) storeWork("solved", all);
+}
+
+onStored((key) => key === "solved" && addSolved({}));
 
 export function progressOf({ path, tasks }: Unit): { readonly done: number; readonly total: number } {
   const possible = tasks.filter(({ isLabOnly }) => !isLabOnly);
   return { done: possible.filter(({ number }) => solved.value[path]?.includes(number)).length, total: possible.length };
 }
-
-// A shared session does not replace the lesson that the user has open.
-effect(() => void (isShared.value || store("localStorage", "shown-path", shownPath.value)));
 
 effect(() => void (defaultNamespace.value = reported("unit")?.namespace ?? "default"));
 
@@ -54,6 +70,5 @@ effect(() => {
   lastPassed = passed;
   // What the author of a link has solved is not the user's work.
   const isReplayed = isShared.value && reported("actions")?.at(-1)?.steps === started.value.recording.actions.at(-1)?.steps;
-  if (path !== undefined && added.length > 0 && !isReplayed)
-    solved.value = { ...solved.peek(), [path]: [...new Set([...(solved.peek()[path] ?? []), ...added])] };
+  if (path !== undefined && added.length > 0 && !isReplayed) addSolved({ [path]: added });
 });

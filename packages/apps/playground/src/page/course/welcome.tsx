@@ -1,11 +1,12 @@
 // The first screen: what this is, three things to try, and the course.
-import type { Unit } from "@lenj/course/unit";
+import { type Unit, unitNameOf } from "@lenj/course/unit";
 import { useCluster } from "@lenj/dashboard/page/app/hooks";
 import { hrefToView } from "@lenj/dashboard/page/app/router";
 import { Badge } from "@lenj/dashboard/page/ui/basics";
 import { Icon, type IconName } from "@lenj/dashboard/page/ui/icon";
 import { toast } from "@lenj/dashboard/page/ui/toasts";
-import { dialog, isCourseOpen, isNarrow, quote, runScript } from "../state/layout.js";
+import { enterDirectory, home, quote } from "../../session/home.js";
+import { dialog, isCourseOpen, isNarrow, runScript } from "../state/layout.js";
 import { act, reported, seek } from "../state/simulation.js";
 import { course, progressOf, shownPath } from "./course-state.js";
 
@@ -108,8 +109,9 @@ async function loadFile(input: HTMLInputElement): Promise<void> {
   if (file === undefined) return;
   if (file.size > fileBytesMax) toast(`Cannot load ${file.name}: it is larger than ${fileBytesMax / 1024} KiB.`, "bad");
   else {
-    act({ type: "save", path: file.name, text: await file.text() });
-    runScript(`lenj learn start ${quote(`./${file.name}`)}`);
+    const name = unitNameOf(file.name);
+    act({ type: "save", path: `${home}/${name}/${file.name}`, text: await file.text() });
+    runScript(`${enterDirectory(name)}\nlenj learn start ${quote(`./${file.name}`)}`);
   }
   input.value = "";
 }

@@ -7,11 +7,22 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { dialog } from "../state/layout.js";
 import { allowCode, isShared, leaveSharedSession, problem } from "../state/sessions.js";
-import { act, failure, isLoading, isPaused, reported, seek, seekBeforeAction, started, stepLog, stopSeeking } from "../state/simulation.js";
+import {
+  act,
+  busySeconds,
+  failure,
+  isInPast,
+  isLoading,
+  isPaused,
+  reported,
+  seek,
+  seekBeforeAction,
+  started,
+  stepLog,
+  stopSeeking,
+} from "../state/simulation.js";
+import { hasUnsavedWork } from "../state/storage.js";
 
-const isInPast = computed(
-  () => (reported("position")?.timeMs ?? 0) < (reported("end")?.timeMs ?? 0) || reported("applied") !== reported("actions")?.length,
-);
 const currentStep = computed(() => (stepLog.value[0]?.steps === reported("position")?.steps ? stepLog.value[0] : undefined));
 
 function Banner({ tone, actions = {}, children }: { tone: Tone; actions?: Record<string, () => unknown>; children: ComponentChildren }) {
@@ -29,6 +40,11 @@ function Banner({ tone, actions = {}, children }: { tone: Tone; actions?: Record
 
 export const Banners = () => (
   <>
+    {hasUnsavedWork.value && (
+      <Banner tone="bad" actions={{ Share: () => (dialog.value = "share"), "Saved clusters": () => (dialog.value = "saved") }}>
+        Cannot save your work: the browser's storage is full or turned off. Keep your work in a link, or delete saved clusters.
+      </Banner>
+    )}
     {problem.value && (
       <Banner tone="bad" actions={{ Dismiss: () => (problem.value = "") }}>
         {problem.value}
@@ -42,10 +58,17 @@ export const Banners = () => (
 function TimeBanner() {
   const resume = { Resume: () => (isPaused.value = false) };
   const progress = reported("progress");
+  const escapes = { "Undo the last action": undo, "New cluster": () => (dialog.value = "new") };
   if (failure.value !== undefined)
     return (
-      <Banner tone="bad" actions={{ "Undo the last action": undo, "New cluster": () => (dialog.value = "new") }}>
+      <Banner tone="bad" actions={escapes}>
         {failure.value}
+      </Banner>
+    );
+  if (busySeconds.value)
+    return (
+      <Banner tone="warn" actions={escapes}>
+        The simulation has been working on one step for {busySeconds.value} seconds. You can keep waiting.
       </Banner>
     );
   if (isLoading.value && started.value.target === undefined) return <Banner tone="busy">Starting the cluster…</Banner>;
@@ -76,9 +99,10 @@ function TimeBanner() {
 
 /** The worker reports an action before it runs it, so this is also right if the action itself is stuck. */
 function undo(): void {
-  seekBeforeAction((reported("applied") ?? 0) - 1);
-  // As a new action, this discards the stuck one.
-  act({ type: "interrupt" });
+  const [applied = 0, actions = []] = [reported("applied"), reported("actions")];
+  seekBeforeAction(applied - 1);
+  // As a new action, this discards the stuck one. During a replay it would also discard the later ones.
+  if (applied === actions.length) act({ type: "interrupt" });
 }
 
 function ReplayBanner() {

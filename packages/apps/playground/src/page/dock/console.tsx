@@ -8,12 +8,12 @@ import { clearScreen } from "../../terminal/terminal.js";
 import { completionQuery } from "../../worker/messages.js";
 import { focusedTerminal } from "../state/layout.js";
 import { act, reported, screens, source } from "../state/simulation.js";
-import { storedSignal } from "../state/storage.js";
+import { load, store } from "../state/storage.js";
 
 type XTerm = Parameters<ComponentProps<typeof Terminal>["onOpen"]>[0];
 
 const historyLengthMax = 200;
-const history = storedSignal<readonly string[]>("history", []);
+const readHistory = (): string[] => [load("localStorage", "history") ?? []].flat() as string[];
 
 export const Console = ({ id, isHidden = false }: { id: TerminalId; isHidden?: boolean }): JSX.Element => (
   <div class="console" data-terminal={id} inert={isHidden} onFocusIn={() => (focusedTerminal.value = id)}>
@@ -41,13 +41,14 @@ function connect(xterm: XTerm, terminal: TerminalId): void {
   const editor: LineEditor = new LineEditor({
     write: (text) => isMuted || xterm.write(text),
     columns: () => xterm.cols,
-    history: history.value,
+    history: readHistory(),
     complete: (line) => source.query(completionQuery, { line, terminal }).catch(() => []),
     onInterrupt: () => send({ type: "interrupt" }),
     onEnd: () => send({ type: "eof" }),
     onLine: (text) => {
-      // The other terminal adds to the stored history too.
-      if (text.trim() !== "" && text !== history.value.at(-1)) history.value = [...history.value, text].slice(-historyLengthMax);
+      // The other terminal and other tabs add to the stored history too.
+      const history = readHistory();
+      if (text.trim() !== "" && text !== history.at(-1)) store("localStorage", "history", [...history, text].slice(-historyLengthMax));
       send({ type: "line", text });
     },
   });

@@ -8,7 +8,7 @@ import { describeInput, isInSecondTerminal } from "../../replay/recording.js";
 import { dockTab, focusTerminal, isDockOpen, isNarrow, isSplit, showDock, toggleSplit } from "../state/layout.js";
 import { isShared } from "../state/sessions.js";
 import { reported, seek, seekBeforeAction, stepLog } from "../state/simulation.js";
-import { storedSignal } from "../state/storage.js";
+import { storedSetting } from "../state/storage.js";
 import { Banners } from "./banners.js";
 import { Console } from "./console.js";
 import { FileEditor } from "./file-editor.js";
@@ -17,8 +17,8 @@ import { formatTime, TimeBar } from "./time-bar.js";
 const tabs = ["Terminal", "Editor", "History"].map((title) => ({ id: title.toLowerCase(), title }));
 /** Of the window's height. */
 const percents = {
-  terminal: storedSignal("terminal-height", isNarrow() || innerHeight < 800 ? 27 : 33),
-  editor: storedSignal("editor-height", isNarrow() ? 40 : 55),
+  terminal: storedSetting("terminal-height", isNarrow() || innerHeight < 800 ? 27 : 33),
+  editor: storedSetting("editor-height", isNarrow() ? 40 : 55),
 };
 const currentHeight = () => (dockTab.value === "editor" ? percents.editor : percents.terminal);
 const [percentMin, percentMax] = [12, 70];

@@ -1,8 +1,8 @@
 // Edits the terminal's files. Text stays a draft in the page until it is saved, which is an action.
 import { YamlEditor } from "@lenj/dashboard/page/ui/yaml-editor";
 import { effect, untracked } from "@preact/signals";
-import { shortenPath } from "../../session/home.js";
-import { drafts, editedPath, editFile, focusTerminal, pathOf, quote, runScript } from "../state/layout.js";
+import { quote, shortenPath } from "../../session/home.js";
+import { drafts, editedPath, editFile, focusTerminal, pathOf, runScript } from "../state/layout.js";
 import { act, isLoading, reported } from "../state/simulation.js";
 
 let seenRequestId: number | undefined;
@@ -21,8 +21,9 @@ effect(() => {
   wasLoading = isLoading.value;
 });
 
-// A draft ends once the file has its text.
+// A draft ends once the file has its text, but not for a text that it had only earlier in the timeline.
 effect(() => {
+  if (isLoading.value || reported("applied") !== reported("actions")?.length) return;
   const files = reported("files") ?? {};
   for (const [path, text] of Object.entries(drafts.value)) if (files[path] === text) discard(path);
 });

@@ -4,20 +4,20 @@ import { signal } from "@preact/signals";
 import type { TerminalId } from "../../replay/recording.js";
 import { home, type Texts } from "../../session/home.js";
 import { act, reported } from "./simulation.js";
-import { storedSignal } from "./storage.js";
+import { storedSetting } from "./storage.js";
 
 export const isNarrow = (): boolean => matchMedia("(width < 900px)").matches;
-export const isCourseOpen = storedSignal("course-open", true);
+export const isCourseOpen = storedSetting("course-open", true);
 export const isDockOpen = signal(!isNarrow());
 export const dockTab = signal("terminal");
 /** Whether the second terminal is shown. */
-export const isSplit = storedSignal("split", false);
+export const isSplit = storedSetting("split", false);
 /** The terminal that last had the focus. */
 export const focusedTerminal = signal<TerminalId>(1);
-export const dialog = signal<"share" | "new" | "licences" | undefined>(undefined);
-export const editedPath = storedSignal("edited-path", `${home}/examples/deployment.yaml`);
-/** Unsaved texts. */
-export const drafts = storedSignal<Texts>("drafts", {});
+export const dialog = signal<"share" | "new" | "saved" | "manual" | "licences" | undefined>(undefined);
+export const editedPath = storedSetting("edited-path", `${home}/examples/deployment.yaml`);
+/** Unsaved texts. They belong to the session. */
+export const drafts = signal<Texts>({});
 
 /** Relative to the terminal's directory. */
 export const pathOf = (name: string): string => resolvePath(reported("cwd") ?? home, name.replace(/^~\//, `${home}/`));
@@ -48,6 +48,3 @@ export function toggleSplit(): void {
   focusedTerminal.value = isSplit.value ? 2 : 1;
   focusTerminal();
 }
-
-/** As one word for the shell. */
-export const quote = (word: string): string => (/^[\w./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);

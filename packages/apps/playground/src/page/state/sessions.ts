@@ -1,52 +1,107 @@
 // Chooses the session that the page shows, and saves it.
 //
-// S1. A tab keeps its session across reloads. A new tab continues the user's own session.
-// S2. A session from a link stays in its tab: it never replaces the user's own. It runs no JavaScript until the user allows that.
+// S1. A tab keeps its session across reloads. A new tab continues the user's latest session.
+// S2. Only the user deletes a saved session. Two tabs that change the same session end up with one each.
+// S3. A session from a link never replaces the user's own. It runs no JavaScript until the user allows that.
 import { messageOf } from "@lenj/base";
 import { navigate, route } from "@lenj/dashboard/page/app/router";
-import { effect, signal, untracked } from "@preact/signals";
+import { toast } from "@lenj/dashboard/page/ui/toasts";
+import { batch, effect, signal, untracked } from "@preact/signals";
 import { decodeLink } from "../../replay/link.js";
-import { readRecording } from "../../replay/recording.js";
-import type { Start } from "../../worker/messages.js";
-import { act, currentRecording, isLoading, isPaused, reported, start, started } from "./simulation.js";
-import { load, store } from "./storage.js";
-
-interface Saved extends Start {
-  readonly isShared: boolean;
-  readonly isPaused: boolean;
-}
-
-const key = "session-1";
+import { seedMax } from "../../replay/recording.js";
+import { containsWork, isSameWork, planSave } from "../../replay/work.js";
+import type { Texts } from "../../session/home.js";
+import { drafts } from "./layout.js";
+import {
+  createId,
+  earlierDrafts,
+  keyOf,
+  listSessions,
+  readSession,
+  readStoredSession,
+  readTabSession,
+  type Saved,
+  writeSession,
+  writeTabSession,
+} from "./saved-sessions.js";
+import {
+  act,
+  currentRecording,
+  currentTarget,
+  isInPast,
+  isLoading,
+  isPaused,
+  onLessonStart,
+  reported,
+  start,
+  started,
+} from "./simulation.js";
+import { onStored } from "./storage.js";
 
 export const isShared = signal(false);
 export const problem = signal("");
-let hasWarnedOfStorage = false;
+/** As of the last save. */
+let current: Saved | undefined;
+
+export const currentId = (): string | undefined => current?.id;
 
 export async function openSession(): Promise<void> {
-  if (!(await openLink())) resume(load("sessionStorage", key) ?? load("localStorage", key));
+  if (!(await openLink())) resume(() => readTabSession() ?? readLatest());
   addEventListener("hashchange", () => void openLink());
-  addEventListener("pagehide", () => save());
-  document.addEventListener("visibilitychange", () => save());
+  addEventListener("pagehide", save);
+  document.addEventListener("visibilitychange", save);
+  onStored((key) => {
+    const stored = current && key === keyOf(current.id) && readStoredSession(current.id);
+    if (current && stored && !containsWork(stored, current)) save();
+  });
   effect(() => {
-    if (reported("actions") !== started.value.recording.actions && !isLoading.value) untracked(() => save(true));
+    void [reported("actions"), reported("files"), reported("unit"), isLoading.value, drafts.value];
+    untracked(save);
+  });
+  onLessonStart((inputs) => {
+    // Another seed gives an incident other values.
+    startNewCluster((started.value.recording.seed + 1) % (seedMax + 1), true);
+    for (const input of inputs) act(input);
+    toast("This is a new cluster, with your files. The previous one is under Saved.");
   });
 }
 
-export function leaveSharedSession(): void {
-  resume(load("localStorage", key));
+export const leaveSharedSession = (): void => resume(readLatest);
+
+export function openSaved(id: string): void {
+  resume(() => {
+    const saved = readSession(id);
+    return saved && { ...saved, changedAtMs: Date.now() };
+  });
 }
 
 export function allowCode(): void {
   const recording = currentRecording();
-  start({ recording, allowsCode: true, target: recording.end });
+  start({ recording, allowsCode: true, target: isInPast.value ? currentTarget() : recording.end });
 }
 
 export function startNewCluster(seed: number, keepsFiles: boolean): void {
-  const files = reported("files") ?? {};
-  const kept = keepsFiles ? (reported("changedFiles") ?? []) : [];
-  isPaused.value = false;
-  start({ recording: { seed, actions: [] }, allowsCode: started.value.allowsCode });
-  for (const path of kept) act({ type: "save", path, text: files[path] ?? "" });
+  save();
+  const files = keepsFiles ? (current?.files ?? changedFiles()) : {};
+  resume(() => ({
+    id: createId(),
+    recording: { seed, files, actions: [] },
+    files,
+    drafts: keepsFiles ? drafts.value : {},
+    changedAtMs: Date.now(),
+    allowsCode: started.value.allowsCode,
+    isShared: isShared.value,
+    isPaused: false,
+  }));
+}
+
+function changedFiles(): Texts {
+  return Object.fromEntries((reported("changedFiles") ?? []).map((path) => [path, reported("files")?.[path] ?? ""]));
+}
+
+function readLatest(): Saved | undefined {
+  const latest = listSessions().find(({ isShared }) => !isShared);
+  return latest && readSession(latest.id);
 }
 
 async function openLink(): Promise<boolean> {
@@ -54,10 +109,10 @@ async function openLink(): Promise<boolean> {
   if (link === undefined) return false;
   navigate({ params: { replay: undefined } }, { replace: true });
   try {
-    const recording = await decodeLink(link);
-    save();
+    const { target, ...recording } = await decodeLink(link);
     problem.value = "";
-    resume({ recording, target: recording.end, allowsCode: false, isShared: true, isPaused: true } satisfies Saved);
+    const flags = { allowsCode: false, isShared: true, isPaused: true, isUntouched: true };
+    resume(() => ({ id: createId(), recording, target: target ?? recording.end, drafts: {}, ...flags }));
     return true;
   } catch (error) {
     problem.value = messageOf(error);
@@ -65,38 +120,45 @@ async function openLink(): Promise<boolean> {
   }
 }
 
-function resume(found: unknown): void {
-  let saved: Saved = { recording: { seed: 1, actions: [] }, allowsCode: true, isShared: false, isPaused: false };
+function resume(find: () => Saved | undefined): void {
+  save();
+  const flags = { allowsCode: true, isShared: false, isPaused: false, isUntouched: true };
+  let saved: Saved = { id: createId(), recording: { seed: 1, actions: [] }, drafts: earlierDrafts(), ...flags };
   try {
-    if (found !== undefined) saved = { ...(found as Saved), recording: readRecording((found as Saved).recording) };
+    saved = find() ?? saved;
   } catch (error) {
-    problem.value = `Cannot restore your last session: ${messageOf(error)}. This is a new cluster.`;
+    problem.value = `Cannot restore your session: ${messageOf(error)}. This is a new cluster.`;
   }
-  isShared.value = saved.isShared;
-  isPaused.value = saved.isPaused;
-  // Time without any action is not worth a replay.
-  start(
-    saved.isShared || saved.recording.actions.length > 0 ? saved : { recording: { ...saved.recording, end: undefined }, allowsCode: true },
-  );
+  const { recording, allowsCode, target } = saved;
+  batch(() => {
+    current = saved;
+    isShared.value = saved.isShared;
+    isPaused.value = saved.isPaused;
+    drafts.value = saved.drafts;
+    // Time without any action is not worth a replay.
+    const isReplayed = saved.isShared || recording.actions.length > 0;
+    start(isReplayed ? { recording, allowsCode, target } : { recording: { ...recording, end: undefined }, allowsCode });
+  });
 }
 
-/** Unless its actions changed, a tab does not overwrite what another tab has saved. */
-function save(hasChanged = false): void {
-  const recording = currentRecording();
-  if (recording.end === undefined) return;
-  const { allowsCode, target } = started.value;
-  const saved: Saved = {
-    recording,
-    allowsCode,
-    target: isLoading.value ? target : { timeMs: 0, ...reported("position"), applied: reported("applied") ?? 0 },
-    isShared: isShared.value,
+function save(): void {
+  if (current === undefined) return;
+  const base = current;
+  const work = { recording: currentRecording(), drafts: drafts.value };
+  const isAtEnd = !isLoading.value && reported("applied") === work.recording.actions.length;
+  current = {
+    ...base,
+    ...work,
+    ...(isAtEnd && { files: changedFiles(), title: reported("unit")?.title }),
+    ...(!isSameWork(work, base) && { changedAtMs: Date.now(), isUntouched: false }),
+    allowsCode: started.value.allowsCode,
+    target: currentTarget(),
     isPaused: isPaused.value,
   };
-  const isLatest =
-    hasChanged ||
-    JSON.stringify((load("localStorage", key) as Partial<Saved> | undefined)?.recording?.actions) === JSON.stringify(recording.actions);
-  if ((store("sessionStorage", key, saved) && (isShared.value || !isLatest || store("localStorage", key, saved))) || hasWarnedOfStorage)
-    return;
-  hasWarnedOfStorage = true;
-  problem.value = "Cannot save this session: the browser's storage is full or turned off. Use Share to keep your work in a link.";
+  if (!current.isUntouched) {
+    const plan = planSave(work, base, readStoredSession(base.id));
+    if (plan === "copy") current = { ...current, id: createId() };
+    if (plan !== "skip") writeSession(current);
+  }
+  writeTabSession(current);
 }

@@ -9,10 +9,8 @@ import type { PageMessage, Report, Start, WorkerMessage } from "../../worker/mes
 /** From boot.ts. */
 declare function takeWorker(): Worker;
 
-/** A worker that is silent for longer counts as stuck. */
+/** The page tells the user of a longer silence of the worker. It cannot know whether the worker is slow or stuck. */
 const silentSecondsMax = 8;
-/** Added for the first report. */
-const startSecondsMax = 30;
 /** The clock stops for an absent user, because a reload or a rewind must simulate all of that time again. */
 const idleSecondsMax = 600;
 const shownStepsMax = 100;
@@ -46,7 +44,19 @@ const isHidden = signal(document.hidden);
 const effectiveSpeed = computed(() => (isPaused.value || isHidden.value || idleSeconds.value > idleSecondsMax ? 0 : speed.value));
 const fields = new Map<keyof Report, ReadonlySignal>();
 let worker: Worker | undefined;
-let silentSeconds = 0;
+/** All that were sent to this worker. */
+let inputs: Input[] = [];
+let startLesson = (_: readonly Input[]): void => {};
+/** Since the last report. Undefined before the first. */
+const silentSeconds = signal<number | undefined>(undefined);
+
+/** For how long the worker has been busy with one event or action, or 0 if that is not worth a mention. */
+export const busySeconds = computed(() => ((silentSeconds.value ?? 0) > silentSecondsMax ? silentSeconds.value : 0));
+
+/** `listener` must start a new cluster, and give it the inputs. */
+export function onLessonStart(listener: typeof startLesson): void {
+  startLesson = listener;
+}
 
 /** A field of the last report. A component that reads it renders again only if that field changes. */
 export function reported<Key extends keyof Report>(key: Key): Report[Key] | undefined {
@@ -58,16 +68,26 @@ export function reported<Key extends keyof Report>(key: Key): Report[Key] | unde
   return fields.get(key)?.value as Report[Key] | undefined;
 }
 
+export const isInPast = computed(
+  () => (reported("position")?.timeMs ?? 0) < (reported("end")?.timeMs ?? 0) || reported("applied") !== reported("actions")?.length,
+);
+
 export function currentRecording(): Recording {
   const { actions = [], end } = report.peek();
-  return { seed: started.peek().recording.seed, actions, end };
+  return { ...started.peek().recording, actions, end };
+}
+
+/** Where the session is, or where its replay leads. */
+export function currentTarget(): Target | undefined {
+  const { position: { timeMs = 0, steps = 0 } = {}, applied = 0 } = report.peek();
+  return isLoading.peek() ? started.peek().target : { timeMs, steps, applied };
 }
 
 export function start(next: Start): void {
   worker?.terminate();
   const own = takeWorker();
   worker = own;
-  silentSeconds = -startSecondsMax;
+  inputs = [];
   own.addEventListener("message", ({ data }: MessageEvent<WorkerMessage>) => own === worker && onMessage(data));
   own.addEventListener(
     "error",
@@ -82,13 +102,17 @@ export function start(next: Start): void {
     report.value = { ...kept, actions, ...(end && { end }), isTraceEqual: undefined, refusedCode: undefined, progress: 0 };
     started.value = next;
     isLoading.value = true;
+    silentSeconds.value = undefined;
     failure.value = undefined;
     stepLog.value = [];
   });
   source.connect((request) => send({ type: "request", request }));
 }
 
-export const act = (input: Input): void => send({ type: "input", input });
+export function act(input: Input): void {
+  inputs.push(input);
+  send({ type: "input", input });
+}
 
 export function step(): void {
   isPaused.value = true;
@@ -100,7 +124,7 @@ export function seek(target: Target): void {
   const { timeMs = 0, steps = 0 } = report.value.position ?? {};
   const { applied = 0 } = report.value;
   const isAhead = target.timeMs >= timeMs && (target.steps ?? steps) >= steps && (target.applied ?? applied) >= applied;
-  if (isAhead && !isLoading.value && failure.value === undefined) send({ type: "seek", target });
+  if (isAhead && !isLoading.value && failure.value === undefined && !busySeconds.value) send({ type: "seek", target });
   else {
     isPaused.value = true;
     start({ ...started.value, recording: currentRecording(), target });
@@ -126,8 +150,9 @@ function onMessage(message: WorkerMessage): void {
   if (message.type === "reply") source.receive(message.reply);
   else if (message.type === "failure") failure.value = `The simulation failed: ${message.message}`;
   else if (message.type === "step") stepLog.value = [message, ...stepLog.value].slice(0, shownStepsMax);
+  else if (message.type === "lesson") startLesson([{ type: "script", text: message.script }, ...inputs.slice(message.handledCount + 1)]);
   else {
-    silentSeconds = 0;
+    silentSeconds.value = 0;
     if (message.changes.originMs !== undefined) performance.mark("nodes-ready");
     batch(() => {
       report.value = { ...report.value, ...message.changes };
@@ -145,6 +170,5 @@ for (const type of ["keydown", "pointermove", "pointerdown", "wheel", "focusin"]
 // Ticks are counted instead of time, which also passes while the computer sleeps.
 setInterval(() => {
   idleSeconds.value++;
-  if (!document.hidden && ++silentSeconds > silentSecondsMax)
-    failure.value ??= "The simulation does not respond. A script or an image may be in an endless loop.";
+  if (!document.hidden && silentSeconds.value !== undefined) silentSeconds.value++;
 }, 1_000);

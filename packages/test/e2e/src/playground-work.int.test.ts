@@ -1,0 +1,180 @@
+// The playground keeps a student's work: across tabs, lessons, reloads and releases, and when the browser's storage fails.
+import { readFileSync } from "node:fs";
+import { pathToFileURL } from "node:url";
+import { describeNeeding } from "@lenj/base/testing";
+import { Browser } from "./browser.js";
+import { repository, run } from "./lab.js";
+
+const timeoutMs = 300_000;
+const url = `${pathToFileURL(`${repository}dist/playground/index.html`).href}#/nodes`;
+const screen = ".dock .xterm-rows";
+
+/** Enters lines in the terminal, and waits for their output. */
+async function enter(tab: Browser, lines: string, expected: string | RegExp): Promise<void> {
+  await tab.page.bringToFront();
+  await tab.page.waitForSelector(".dock .xterm textarea");
+  await tab.choose(".dock [role=tab]", "Terminal");
+  await tab.evaluate(`{ const clipboardData = new DataTransfer(); clipboardData.setData("text/plain", ${JSON.stringify(`${lines}\n`)});
+    document.querySelector(".dock .xterm textarea").dispatchEvent(new ClipboardEvent("paste", { clipboardData })); }`);
+  await tab.see(screen, expected);
+}
+
+async function showStep(tab: Browser, index: number): Promise<void> {
+  await tab.fill(".step-bar select", String(index));
+  await tab.see(".step-bar option:checked", `${index + 1} of`);
+}
+
+async function openSaved(tab: Browser, text: string): Promise<void> {
+  await tab.choose("button", "Saved");
+  await tab.see(".saved", text);
+  await tab.evaluate(
+    `[...document.querySelectorAll(".saved li")].find((row) => row.textContent.includes(${JSON.stringify(text)})).querySelector("button").click()`,
+  );
+}
+
+describeNeeding(["chromium"], "the playground", () => {
+  let browser: Browser;
+  const tabs: Browser[] = [];
+  const scenario = (name: string, body: () => Promise<void>): void => it(name, body, timeoutMs);
+
+  /** `prepare` runs before the page's own scripts. */
+  async function openTab(prepare = ""): Promise<Browser> {
+    const tab = await browser.openWindow();
+    tabs.push(tab);
+    await tab.page.evaluateOnNewDocument(prepare);
+    await tab.page.goto(url);
+    return tab;
+  }
+
+  async function closeTabs(): Promise<void> {
+    const errors = tabs.flatMap((tab) => tab.errors);
+    for (const tab of tabs.splice(0)) await tab.close();
+    expect(errors).toEqual([]);
+  }
+
+  beforeAll(async () => {
+    expect(await run(process.execPath, [`${repository}scripts/dist/playground.js`], { timeoutMs })).toMatchObject({ code: 0 });
+  }, timeoutMs);
+  beforeEach(async () => {
+    browser = await Browser.open("about:blank", { size: [1280, 800] });
+  }, timeoutMs);
+  afterEach(() => closeTabs().finally(() => browser.close()), timeoutMs);
+
+  scenario("keeps the progress, files, drafts and clusters of two tabs", async () => {
+    const first = await openTab();
+    await enter(first, "lenj learn start containers", "Started containers");
+    const second = await openTab();
+    await second.see(screen, "Started containers");
+    const work = [
+      [first, "one", "kubectl run custom --image=lenj.local/web:2 --env=PORT=9000; lenj learn check 1"],
+      [second, "two", "kubectl create deployment web --image=lenj.local/web:1 --replicas=3; lenj learn check 2"],
+    ] as const;
+    for (const [tab, word, solution] of work) {
+      await enter(tab, solution, /: solved/);
+      await enter(tab, `echo ${word} > note; edit draft.txt; echo wrote-$(cat note)`, `wrote-${word}`);
+      await tab.fillEditor(".file-editor", `draft ${word}`);
+      await tab.see(".file-editor select", "(unsaved)");
+    }
+    for (const [tab, word] of work) {
+      await tab.page.bringToFront();
+      await tab.page.reload();
+      await tab.see(".course-bar", "Done");
+      await enter(tab, `echo read-$(cat note) # ${word}`, `read-${word}`);
+      await tab.choose(".dock [role=tab]", "Editor");
+      await tab.see(".file-editor .cm-content", `draft ${word}`);
+    }
+    await closeTabs();
+    const third = await openTab();
+    await third.see(".course-bar", "Done");
+    await third.see(screen, "read-two");
+    await openSaved(third, "# one");
+    await enter(third, "echo again-$(cat note)", "again-one");
+    await third.choose(".dock [role=tab]", "Editor");
+    await third.see(".file-editor .cm-content", "draft one");
+  });
+
+  scenario("gives each lesson its own files and cluster, and replays only the last", async () => {
+    const tab = await openTab();
+    await tab.choose(".units button", "Desired state");
+    await tab.choose("button", "Start lesson");
+    await tab.see(screen, "Started desired-state");
+    await showStep(tab, 1);
+    await tab.choose(".listing button", "Edit");
+    await tab.see(".file-editor .cm-content", "replicas");
+    await tab.fillEditor(".file-editor", "# my own edit");
+    await tab.choose(".file-editor button", "Save");
+    await tab.see(".course-text", "Run uses your version of web.yaml");
+    // The line after the start runs in the new cluster.
+    await enter(tab, "alias k=kubectl; k create namespace earlier", "earlier created");
+    await enter(tab, "lenj learn start configuration\nk get ns earlier", '"earlier" not found');
+    await tab.see(".course-text h2", "Config");
+    for (let index = 0, isApplied = false; !isApplied; index++) {
+      await showStep(tab, index);
+      await tab.evaluate(`document.querySelectorAll(".commands button").forEach((button) => button.click())`);
+      isApplied = (await tab.text(".commands")).includes("web.yaml");
+    }
+    await enter(tab, "echo has-$(k get deployment web -o yaml | grep -m 1 -o configMap)", "has-configMap");
+    await tab.page.reload();
+    await enter(tab, "cat ~/desired-state/web.yaml", "# my own edit");
+    await tab.choose(".dock [role=tab]", "History");
+    expect(await tab.see(".action-history", /.+/s)).not.toContain("create namespace");
+    await openSaved(tab, "Desired state");
+    await enter(tab, "k get ns earlier", /earlier\s+Active/);
+  });
+
+  scenario("opens what release 0.2.0 has stored", async () => {
+    const stored = readFileSync(`${repository}packages/test/e2e/testdata/playground-storage-0.2.0.json`, "utf8");
+    const tab = await openTab(`if (localStorage.length === 0) Object.assign(localStorage, ${stored})`);
+    const expectWork = async (): Promise<void> => {
+      await tab.choose(".dock [role=tab]", "Editor");
+      await tab.see(".file-editor .cm-content", "an unsaved draft");
+      await enter(tab, "cat ~/note; head -n 1 ~/quiz.md", /my\snote\s*#\sQuiz/);
+    };
+    await tab.see(".course-bar", "1 of 2");
+    await tab.see(".step-bar option:checked", /^2 of/);
+    await enter(tab, "kubectl get pod custom", /custom\s+1\/1/);
+    await expectWork();
+    await enter(tab, "lenj learn start pods", "Started pods");
+    await tab.page.reload();
+    await tab.see(screen, "Started pods");
+    await expectWork();
+  });
+
+  scenario("says for as long as the storage is full that it cannot save, and then saves", async () => {
+    const tab = await openTab();
+    await enter(tab, "echo before-$?", "before-0");
+    await tab.evaluate(`for (let size = 2 ** 22; size >= 1; size /= 2) try { localStorage["filler" + size] = "x".repeat(size) } catch {}`);
+    await enter(tab, "echo kept > note; echo wrote-$?", "wrote-0");
+    await tab.see(".banner", "Cannot save your work");
+    const warnings: string[] = [];
+    tab.page.on("dialog", (dialog) => {
+      warnings.push(dialog.type());
+      void dialog.accept();
+    });
+    await tab.page.reload();
+    expect(warnings).toEqual(["beforeunload"]);
+    await enter(tab, "echo read-$(cat note)", "read-kept");
+    await tab.see(".banner", "Cannot save your work");
+    await tab.evaluate(`for (const key of Object.keys(localStorage)) if (key.startsWith("filler")) localStorage.removeItem(key)`);
+    await enter(tab, "echo after-$?", "after-0");
+    expect(await tab.text(".banner")).toBe("");
+    await closeTabs();
+    await enter(await openTab(), "echo again-$(cat note)", "again-kept");
+  });
+
+  scenario("works without storage, and says that it cannot save", async () => {
+    const tab = await openTab(`for (const area of ["localStorage", "sessionStorage"])
+      Object.defineProperty(window, area, { get() { throw new DOMException("denied", "SecurityError"); } })`);
+    await enter(tab, "echo kept > note; echo wrote-$?", "wrote-0");
+    await tab.see(".banner", "Cannot save your work");
+    await enter(tab, "lenj learn start pods\necho read-$(cat ~/note)", "read-kept");
+    await openSaved(tab, "echo kept");
+    await tab.see(screen, "wrote-0");
+    await tab.choose("button", "Saved");
+    expect(await tab.accessibilityViolations()).toEqual([]);
+    await tab.press("Escape");
+    await tab.choose("button", "Manual");
+    await tab.see("dialog", "Keep your work");
+    expect(await tab.accessibilityViolations()).toEqual([]);
+  });
+});
