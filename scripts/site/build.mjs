@@ -17,15 +17,25 @@ const { buildPlayground } = await import("../dist/package/playground.js");
 
 rmSync(stage, { recursive: true, force: true });
 cpSync(`${here}/config.mjs`, `${stage}/.vitepress/config.mjs`);
+cpSync(`${here}/theme.mjs`, `${stage}/.vitepress/theme/index.mjs`);
 cpSync(`${root}dist/dashboard/icon.svg`, `${stage}/.vitepress/icon.svg`);
 writeFileSync(`${stage}/.vitepress/site.json`, JSON.stringify(await stagePages(stage)));
-await buildPlayground(`${stage}/public/playground/index.html`);
+await buildPlayground(`${stage}/public/playground/index.html`, "../index.html");
 await build(stage, { outDir, base });
 process.stdout.write("The site is in dist/site.\n");
 if (serve) {
   const { preview } = await import("vite");
-  const server = await preview({ root: stage, base, appType: "mpa", build: { outDir }, preview: { host: "127.0.0.1" } });
+  const plugins = [{ name: "directories", configurePreviewServer: ({ middlewares }) => void middlewares.use(redirectDirectory) }];
+  const server = await preview({ root: stage, base, plugins, appType: "mpa", build: { outDir }, preview: { host: "127.0.0.1" } });
   process.stdout.write(`Open ${server.resolvedUrls.local[0]}\nCtrl-C stops the server.\n`);
+}
+
+/** As static web servers do, so that the relative links of a directory's page work. */
+function redirectDirectory({ url }, response, next) {
+  const { pathname, search } = new URL(`http://localhost${url}`);
+  const directory = `${pathname}/`;
+  if (pathname.endsWith("/") || !directory.startsWith(base) || !existsSync(`${outDir}/${directory.slice(base.length)}index.html`)) next();
+  else response.writeHead(302, { location: directory + search }).end();
 }
 
 function readArguments() {

@@ -1,6 +1,9 @@
 // Finds the site's pages, by following links from the README, and copies them where the generator reads them.
-import { cpSync, existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { posix } from "node:path";
+import { listUnitFiles } from "@lenj/course/catalog";
+import { fillUnit } from "@lenj/course/file/parse-unit";
+import { unitNameOf } from "@lenj/course/unit";
 import { createMarkdownRenderer, disposeMdItInstance } from "vitepress";
 import { root } from "../workspaces.mjs";
 
@@ -19,6 +22,17 @@ const shownLast = ["Incidents", "Examples", "For contributors"];
 
 const pageOf = (path) => path.replace(/README\.md$/, "index.md");
 
+/** A lesson or incident is a template. Its page shows the values of one seed. */
+function readPage(path) {
+  const text = readFileSync(`${root}${path}`, "utf8");
+  const [unit] = path.startsWith("docs/course/") ? listUnitFiles({ [path.slice("docs/course/".length)]: text }) : [];
+  if (unit === undefined) return text;
+  const values = /^<details><summary>Values<.*?^<\/details>\n/gms;
+  const filled = fillUnit(unit, 1).text.replace(values, "");
+  if (!values.test(text)) return filled;
+  return filled.replace(/^(?=## )/m, `Names and values vary. Those below are from \`lenj learn start ${unitNameOf(path)} --seed 1\`.\n\n`);
+}
+
 /** A link to a directory leads to the first. */
 function pagesIn(directory) {
   const names = readdirSync(`${root}${directory}`).filter((name) => name.endsWith(".md"));
@@ -32,7 +46,8 @@ export async function stagePages(stage) {
   const paths = new Set(["README.md"]);
   const [links, items] = [{}, new Map()];
   for (const path of paths) {
-    const tokens = markdown.parse(readFileSync(`${root}${path}`, "utf8"), {});
+    const source = readPage(path);
+    const tokens = markdown.parse(source, {});
     links[pageOf(path)] = {};
     for (const token of tokens.flatMap(({ children }) => children ?? [])) {
       const address = token.attrGet(token.type === "image" ? "src" : "href");
@@ -53,7 +68,8 @@ export async function stagePages(stage) {
         links[pageOf(path)][address] = `/${target}.txt`;
       }
     }
-    cpSync(`${root}${path}`, `${stage}/${pageOf(path)}`);
+    mkdirSync(posix.dirname(`${stage}/${path}`), { recursive: true });
+    writeFileSync(`${stage}/${pageOf(path)}`, source);
     const [section] = sections.find(([, pattern]) => pattern.test(path));
     const text = tokens[tokens.findIndex(({ type }) => type === "heading_open") + 1].content;
     items.set(section, [...(items.get(section) ?? []), { text, link: `/${pageOf(path)}` }]);

@@ -1,5 +1,6 @@
 // The manual as a site: what `npm run site` builds works in a browser, below a path, and asks no other host.
 import { type ChildProcess, spawn } from "node:child_process";
+import { readdirSync } from "node:fs";
 import { describeNeeding, eventually } from "@lenj/base/testing";
 import { Browser } from "./browser.js";
 import { repository, stop } from "./lab.js";
@@ -42,6 +43,33 @@ describeNeeding(["downloads", "chromium"], "the site", () => {
     expect(await text("h1")).toContain("Install Lenj");
   }, 120_000);
 
+  it.each([
+    ["kind", "how-to/kind.html"],
+    ["test database", "how-to/"],
+  ])(
+    "puts a guide first in a search for %s",
+    async (words, page) => {
+      await open("");
+      await browser.page.click("#local-search button");
+      await browser.page.locator("#localsearch-input").fill(words);
+      await browser.page.waitForSelector("a.result");
+      expect(await browser.page.$eval("a.result", (link) => link.href)).toContain(`${site}docs/${page}`);
+    },
+    120_000,
+  );
+
+  it("fills the placeholders of every incident", async () => {
+    for (const name of readdirSync(`${repository}docs/course/incidents`)) {
+      const html = await (await fetch(`${site}docs/course/incidents/${name.replace(/md$/, "html")}`)).text();
+      expect([name, html.includes("--seed 1"), html.match(/\{\{.{0,20}/g)]).toEqual([name, true, null]);
+    }
+  });
+
+  it.each(["playground", "docs/course", ""])("serves the directory /%s without its final slash", async (path) => {
+    const response = await fetch(`${site}${path}`.replace(/\/$/, ""));
+    expect([response.status, response.url]).toEqual([200, `${site}${path && `${path}/`}`]);
+  });
+
   it("shows a lesson's placeholders and diagram", async () => {
     await open("docs/course/teaching.html");
     expect(await text("main")).toContain("{{app}} is replaced by the choice");
@@ -49,10 +77,13 @@ describeNeeding(["downloads", "chromium"], "the site", () => {
     expect(await browser.page.$eval("main img", (image) => image.naturalWidth)).toBeGreaterThan(0);
   }, 120_000);
 
-  it("links to the playground", async () => {
+  it("links to the playground, which links back", async () => {
     await open("docs/quick-start.html");
     await Promise.all([browser.page.waitForNavigation(), browser.page.click('nav a[href$="playground/index.html"]')]);
     await browser.page.locator("::-p-text(node-3)").wait();
     expect(browser.page.url()).toContain(`${site}playground/`);
+    await browser.choose("button", "Manual");
+    await browser.see("dialog a", "whole manual");
+    expect(await browser.page.$eval("dialog a", (link) => link.href)).toBe(`${site}index.html`);
   }, 120_000);
 });
