@@ -58,7 +58,13 @@ describeNeeding(["chromium"], "the playground", () => {
   beforeEach(async () => {
     browser = await Browser.open("about:blank", { size: [1280, 800] });
   }, timeoutMs);
-  afterEach(() => closeTabs().finally(() => browser.close()), timeoutMs);
+  afterEach(async () => {
+    try {
+      await closeTabs();
+    } finally {
+      await browser.close();
+    }
+  }, timeoutMs);
 
   scenario("keeps the progress, files, drafts and clusters of two tabs", async () => {
     const first = await openTab();
