@@ -104,7 +104,7 @@ describeNeeding(["chromium"], "the playground", () => {
     await tab.choose(".units button", "Desired state");
     await tab.choose("button", "Start lesson");
     await tab.see(screen, "Started desired-state");
-    await showStep(tab, 1);
+    await showStep(tab, 5);
     await tab.choose(".listing button", "Edit");
     await tab.see(".file-editor .cm-content", "replicas");
     await tab.fillEditor(".file-editor", "# my own edit");
@@ -114,11 +114,8 @@ describeNeeding(["chromium"], "the playground", () => {
     await enter(tab, "alias k=kubectl; k create namespace earlier", "earlier created");
     await enter(tab, "lenj learn start configuration\nk get ns earlier", '"earlier" not found');
     await tab.see(".course-text h2", "Config");
-    for (let index = 0, isApplied = false; !isApplied; index++) {
-      await showStep(tab, index);
-      await tab.evaluate(`document.querySelectorAll(".commands button").forEach((button) => button.click())`);
-      isApplied = (await tab.text(".commands")).includes("web.yaml");
-    }
+    await showStep(tab, 4);
+    await tab.evaluate(`document.querySelectorAll(".commands button").forEach((button) => button.click())`);
     await enter(tab, "echo has-$(k get deployment web -o yaml | grep -m 1 -o configMap)", "has-configMap");
     await tab.page.reload();
     await enter(tab, "cat ~/desired-state/web.yaml", "# my own edit");
