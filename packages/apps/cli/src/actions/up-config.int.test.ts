@@ -57,6 +57,7 @@ it("says where the settings of kubelets have no effect", () => {
     areRegistered: isLimited,
   });
   expect(describeKubeletLimits({ kubelet: { omittedFlags } }, surroundings(true))).toHaveLength(4);
+  expect(() => describeKubeletLimits({ kubelet: { omittedFlags } }, { ...surroundings(true), areNew: true })).toThrow("podPidsLimit");
   expect(describeKubeletLimits({ kubelet: { omittedFlags } }, surroundings(false))).toEqual([]);
   expect(describeKubeletLimits({ "node-1/kubelet": { args: ["--max-pods=3"] } }, surroundings(true))).toEqual([]);
 });

@@ -151,10 +151,12 @@ async function startOn(backend: Backend, options: UpOptions, existing: Lab | und
   if (checked.components !== undefined && backend === "namespaces") {
     const { checkAddressRanges, describeKubeletLimits } = await import("../lab-file/drivers/check-components.js");
     for (const line of checkAddressRanges(checked.components, existing && (existing.config.components ?? {}))) say(line);
+    const areNew = !isDeepStrictEqual(existing?.config.components, checked.components);
     const lab = {
+      areNew,
       hasFakeNodes: config.pretendNodes !== undefined || realGroupsOf(config.nodeGroups).length < (config.nodeGroups ?? []).length,
       controllers,
-      areRegistered: existing !== undefined && !isDeepStrictEqual(existing.config.components, checked.components),
+      areRegistered: existing !== undefined && areNew,
     };
     for (const line of describeKubeletLimits(checked.components, lab)) say(line);
   }

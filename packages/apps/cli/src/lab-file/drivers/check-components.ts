@@ -163,6 +163,8 @@ interface KubeletSurroundings {
   readonly hasFakeNodes: boolean;
   /** Those of the cgroups that the lab can write. */
   readonly controllers: readonly string[];
+  /** Settings that the lab already has are no error, so that it still starts. */
+  readonly areNew?: boolean;
   /** Whether nodes registered before these settings were given. */
   readonly areRegistered: boolean;
 }
@@ -172,19 +174,23 @@ const cgroupSettings = [
   { field: "cpuManagerPolicy", flag: "cpu-manager-policy", controller: "cpuset" },
 ];
 
-/** One line for each setting of kubelets that this lab cannot honour everywhere. Call it after {@link checkComponents}. */
+/** One line for each setting of kubelets that this lab cannot honour everywhere. Throws Error for a new one that no node enforces. Call it after {@link checkComponents}. */
 export function describeKubeletLimits(components: Components, lab: KubeletSurroundings): string[] {
   const kubelets = Object.entries(components).filter(([name]) => kindOfComponent(name) === "kubelet");
   const sets = (flag: string): boolean =>
     kubelets.some(([, { args = [], omittedFlags = [] }]) => [...args.map(flagOf), ...omittedFlags].includes(flag));
-  return [
-    ...(lab.hasFakeNodes && components["kubelet"] !== undefined ? ["the kubelet's settings do not apply to fake nodes"] : []),
+  const unenforced = [
     ...cgroupSettings
       .filter(({ flag, controller }) => sets(flag) && !lab.controllers.includes(controller))
       .map(({ field, controller }) => `${field} is not enforced: no writable cgroup has the ${controller} controller`),
     ...(kubelets.some(([, { args = [] }]) => args.some((arg) => /^--(kube|system)-reserved=(.*,)?pid=/.test(arg)))
       ? ["a reservation of pid is not enforced"]
       : []),
+  ];
+  if (unenforced.length > 0 && lab.areNew) throw new Error(`Cannot honour the kubelet's settings: ${unenforced.join("; ")}. Remove them.`);
+  return [
+    ...(lab.hasFakeNodes && components["kubelet"] !== undefined ? ["the kubelet's settings do not apply to fake nodes"] : []),
+    ...unenforced,
     ...(sets("register-schedulable") && lab.areRegistered
       ? ["--register-schedulable applies only to new nodes: use `kubectl cordon` for the others"]
       : []),
