@@ -11,6 +11,7 @@ import { unmeasuredCauses, whyNode } from "./node.js";
 import { isLive, isReady, podCauses, whyPod } from "./pod.js";
 import { gatewayResources, whyGateway, whyRoute } from "./route.js";
 import { whyService } from "./service.js";
+import { stuckPodCauses } from "./stateful-set.js";
 import type { ClusterView } from "./view.js";
 
 interface Kind {
@@ -126,7 +127,8 @@ function whyOwner(kind: string): (owner: Owner, view: ClusterView) => Cause {
     const desired = fit?.desired ?? (owner as appsv1.ReplicaSet).spec?.replicas ?? 1;
     const ready = pods.filter(isReady).length;
     const text = `${kind.toLowerCase()} ${owner.metadata?.name ?? ""} has ${pods.length} of ${desired} pods, ${ready} ready`;
-    const causes = [...(fit?.causes ?? []), ...podCauses(pods, view)];
+    const stuck = kind === "StatefulSet" ? stuckPodCauses(owner as appsv1.StatefulSet, pods) : [];
+    const causes = [...(fit?.causes ?? []), ...stuck, ...podCauses(pods, view)];
     // Old warnings and log lines would only mislead about a workload that is healthy now.
     if (ready === desired && pods.length === desired) return { text, causes };
     return { text, decidedBy: byController(kind, owner), causes: [...warningCauses(owner, view), ...causes] };

@@ -43,6 +43,23 @@ const poweredOff: LabStatus = {
 };
 
 describe("lenj why", () => {
+  it.each([
+    ["a rollback", "", "bad", "", true],
+    ["the strategy OnDelete", "podManagementPolicy: Parallel, updateStrategy: { type: OnDelete }", "bad", "", true],
+    ["a pod of the current template", "", "good", "", false],
+    ["a ready pod", "", "bad", isReady, false],
+    ["parallel pod management", "podManagementPolicy: Parallel", "bad", "", false],
+    ["a pod below the partition", "updateStrategy: { rollingUpdate: { partition: 1 } }", "old", "", false],
+  ])("decides whether a StatefulSet's pod must be deleted: %s", (_, spec, revision, status, expected) => {
+    const set = workload("apps/v1", "StatefulSet", spec).replace("name: web", "name: web, uid: s");
+    const owner = "ownerReferences: [{ apiVersion: apps/v1, kind: StatefulSet, name: web, uid: s, controller: true }]";
+    const member = pod({ status, metadata: owner })
+      .replace("name: web, uid: p", "name: web-0, uid: p")
+      .replace("app: web", `app: web, controller-revision-hash: ${revision}`);
+    const text = why("sts/web", `${set}status: { replicas: 1, currentRevision: old, updateRevision: good }\n${member}`);
+    expect(text.includes("kubectl delete pod web-0 -n default")).toBe(expected);
+  });
+
   it("names missing cgroups for an autoscaler", () => {
     const spec = "scaleTargetRef: { kind: Deployment, name: web }, maxReplicas: 2, metrics: [{ type: Resource, resource: { name: cpu } }]";
     const autoscaler = object("autoscaling/v2", "HorizontalPodAutoscaler", "name: web", `spec: { ${spec} }`);
