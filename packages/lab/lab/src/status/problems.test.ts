@@ -1,5 +1,5 @@
 import type { LabStatus, ProcessStatus } from "../api/control.js";
-import { isReady, needsCommand, problemsOf } from "./problems.js";
+import { findProblems, isReady, needsCommand, problemsOf } from "./problems.js";
 
 const process = (name: string, rest: Partial<ProcessStatus> = {}): ProcessStatus => ({
   name,
@@ -67,6 +67,15 @@ describe("problemsOf()", () => {
     const processes = [process("apiserver-1"), ...names.map((name) => process(name))];
     const found = { ...status(processes, [{}, { name: "node-2" }].slice(0, count)), cuts: [cut] };
     expect([problemsOf(found), isReady(found)]).toEqual([[expect.stringContaining("is partitioned from the api-server")], expected]);
+  });
+
+  it("names the faults that a problem describes, and no others", () => {
+    const faults: NonNullable<LabStatus["faults"]> = [
+      { id: "cut", injectedAtMs: 0, fault: { type: "partition", target: "apiserver-1", from: "dns-1" } },
+      { id: "other", injectedAtMs: 0, fault: { type: "partition", target: "dns-1", from: "node-1" } },
+    ];
+    const found = { ...status([process("apiserver-1"), process("dns-1")], [{}]), cuts: [["apiserver-1", "dns-1"] as const], faults };
+    expect(findProblems(found).map(({ faultIds }) => faultIds)).toEqual([["cut"]]);
   });
 
   it("does not count a cordoned node as one that works", () => {

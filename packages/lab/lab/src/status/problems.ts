@@ -1,6 +1,7 @@
 // What is wrong with a lab now, in words, with the command that helps, and whether the lab is ready all the same. Pure.
 //
 // A lab is ready if a pod could run in it and reach a Service. `lenj up`, `lenj status` and the lab API all decide that here.
+import type { Fault } from "@lenj/faults";
 import type { Condition, LabStatus, NodeStatus, ProcessStatus } from "../api/control.js";
 import { everybody } from "../backends/compose/network-rules.js";
 import { reconcileProblems } from "./failing-reconciles.js";
@@ -12,6 +13,8 @@ export interface Problem {
   readonly isBlocking: boolean;
   /** The unmet condition that it describes. */
   readonly condition?: Condition;
+  /** The active faults that it describes. */
+  readonly faultIds?: readonly string[];
 }
 
 export const diskFullText = "the disk that holds the state directory is full";
@@ -38,10 +41,21 @@ export function findProblems(status: LabStatus): Problem[] {
     const text = lastError === undefined ? message : `${message} (last error of ${lastError.process}: ${lastError.text})`;
     return { text, condition, isBlocking: isRequired.node(hostOf(subject)) ?? isOptional !== true };
   };
+  const idsOf = (matches: (fault: Fault) => boolean): string[] =>
+    (status.faults ?? []).flatMap(({ id, fault }) => (matches(fault) ? id : []));
+  const stopsOf = (name: string): string[] => idsOf(({ type, target }) => target === name && ["kill", "pause", "power-off"].includes(type));
+  const cutsOf = (name: string, kinds: readonly string[]): string[] => {
+    const peers = [everybody, ...processes.flatMap((one) => (kinds.includes(one.kind) ? one.name : []))];
+    return idsOf((fault) => {
+      if (fault.type !== "partition") return false;
+      const { target, from = everybody } = fault;
+      return (target === name && peers.includes(from)) || (peers.includes(target) && (from === name || from === everybody));
+    });
+  };
   const ofNode = ({ name, power, ready }: NodeStatus): Problem[] => {
     const isBlocking = isRequired.node(name) === true;
-    if (power === "off") return [{ text: `${name} is powered off: \`lenj power on ${name}\``, isBlocking }];
-    if (isFrozen(name, status)) return [{ text: `${name} is frozen: \`lenj resume ${name}\``, isBlocking }];
+    if (power === "off") return [{ text: `${name} is powered off: \`lenj power on ${name}\``, isBlocking, faultIds: stopsOf(name) }];
+    if (isFrozen(name, status)) return [{ text: `${name} is frozen: \`lenj resume ${name}\``, isBlocking, faultIds: stopsOf(name) }];
     const condition = unmet.find(({ subject }) => subject === name);
     if (condition !== undefined && down.get(`${name}/kubelet`) === undefined) return [ofCondition(condition)];
     return ready || !apiAnswers ? [] : [{ text: `${name} is not Ready`, isBlocking }];
@@ -51,19 +65,21 @@ export function findProblems(status: LabStatus): Problem[] {
     ...findAlarms(status),
     ...processes.flatMap((process) => {
       const text = down.get(process.name);
-      return text === undefined ? [] : [{ text, isBlocking: isRequired.process(process) }];
+      return text === undefined ? [] : [{ text, isBlocking: isRequired.process(process), faultIds: stopsOf(process.name) }];
     }),
     ...[...processes.filter(({ kind }) => apiClientKinds.includes(kind)), ...nodes]
       .filter(({ name }) => isCutFromAPI(name, status))
       .map((one) => ({
         text: `${one.name} is partitioned from the api-server: end that fault with \`lenj clear --all\``,
         isBlocking: "kind" in one ? isRequired.process(one) : isRequired.node(one.name) === true,
+        faultIds: cutsOf(one.name, ["apiserver", "balancer"]),
       })),
     ...processes
       .filter(({ name, kind }) => kind === "apiserver" && down.get(name) === undefined && isCutFromBalancer(name, status))
       .map(({ name }) => ({
         text: `${name} is partitioned from the load balancer: end that fault with \`lenj clear --all\``,
         isBlocking: !apiAnswers,
+        faultIds: cutsOf(name, ["balancer"]),
       })),
     ...(apiAnswers ? [] : [blocking("the api-server is not responding")]),
     ...nodes.flatMap(ofNode),

@@ -4,7 +4,7 @@
 // C1. Nothing that an earlier run of a component wrote counts for the current one.
 // C2. A component is looked for where its own flags put it. What the flags turn off is not required.
 import { readFile } from "node:fs/promises";
-import { type ApiClient, type GroupVersionResource, resources } from "@lenj/client";
+import { type ApiClient, type GroupVersionResource, isNotFound, resources } from "@lenj/client";
 import type { coordinationv1, corev1, discoveryv1 } from "@lenj/proto/k8s";
 import type { Condition } from "../../api/control.js";
 import { addressPlan } from "../../topology/addresses.js";
@@ -205,7 +205,7 @@ export class ConditionObserver {
     if (servers.length === 0) return [];
     const query = (server: Component): boolean | Promise<boolean> =>
       server.startedAtMs !== undefined && probeDNS(connect, server.address, apiNameOf(server), this.timeoutMs());
-    const [endpoints, ...answers] = await Promise.all([this.#readDNSEndpoints(), ...servers.map(query)]);
+    const [{ endpoints, isDeleted }, ...answers] = await Promise.all([this.#readDNSEndpoints(), ...servers.map(query)]);
     const findings = servers.map(({ name, address, args }, position): Finding => {
       const configMap = flagValue({ args }, "config-map");
       const advice = configMap ? ` (if you edited the ConfigMap ${configMap}, check its Corefile)` : "";
@@ -213,23 +213,34 @@ export class ConditionObserver {
       // Pods use only the replicas that are endpoints.
       return { type: "DNS", subject: name, problem, ...(answers.includes(true) && !endpoints.includes(address) && { isOptional: true }) };
     });
-    const missing =
-      "the Service kube-system/kube-dns is missing or has no ready endpoints (if you deleted it, stop the lab and start it again)";
+    const state = isDeleted ? "was deleted: stop the lab and start it again" : "is missing or has no ready endpoints";
+    const missing = `the Service kube-system/kube-dns ${state}`;
     const problem = endpoints.length > 0 ? undefined : missing;
     return [...findings, { type: "DNSService", subject: "kube-dns", problem }];
   }
 
-  async #readDNSEndpoints(): Promise<string[]> {
+  async #readDNSEndpoints(): Promise<{ endpoints: string[]; isDeleted: boolean }> {
     const request = { namespace: "kube-system", labelSelector: "kubernetes.io/service-name=kube-dns" };
+    let isDeleted = false;
     const [service, slices] = await Promise.all([
-      this.#get<corev1.Service>(resources.services, { namespace: "kube-system", name: "kube-dns" }),
+      this.client
+        .get<corev1.Service>(
+          resources.services,
+          { namespace: "kube-system", name: "kube-dns" },
+          { signal: AbortSignal.timeout(this.timeoutMs()) },
+        )
+        // A lab that is starting has not created it yet.
+        .catch((error: unknown) => void (isDeleted = isNotFound(error) && this.#dnsService !== "")),
       this.client
         .list<discoveryv1.EndpointSlice>(resources.endpointSlices, { ...request, signal: AbortSignal.timeout(this.timeoutMs()) })
         .catch(() => undefined),
     ]);
     if (service !== undefined) this.#dnsService = JSON.stringify(service.spec);
     const endpoints = service === undefined ? [] : (slices?.items ?? []).flatMap(({ endpoints }) => endpoints ?? []);
-    return endpoints.flatMap(({ addresses, conditions }) => (conditions?.ready === false ? [] : (addresses ?? [])));
+    return {
+      endpoints: endpoints.flatMap(({ addresses, conditions }) => (conditions?.ready === false ? [] : (addresses ?? []))),
+      isDeleted,
+    };
   }
 
   async #observeProxy(
