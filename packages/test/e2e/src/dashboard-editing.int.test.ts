@@ -178,6 +178,35 @@ describeNeeding(["chromium"], "the dashboard in the playground", () => {
     await browser.see(".view .tree-name", /^Deployment web +ReplicaSet.*Pod broken $/);
   });
 
+  scenario("creates the rest of a manifest after a failure, and marks an object that is being deleted", async () => {
+    const claim = (name: string, storage: string): string =>
+      `{ apiVersion: v1, kind: PersistentVolumeClaim, metadata: { name: ${name}, finalizers: [example.com/keep] }, spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: ${storage} } } } }`;
+    await visit("volumes?ns=default");
+    await browser.choose(".top-bar button", "Create");
+    await browser.choose("dialog button", "Discard");
+    await browser.choose(".top-bar button", "Create");
+    await browser.see("dialog .cm-content", "name: example");
+    await browser.fillEditor("dialog", `${claim("a", "1Gi")}\n---\n${claim("B", "2Gi")}`);
+    await browser.choose("dialog button[type=submit]", "Create");
+    await browser.see("dialog [role=alert]", /line 1: .*"B".*PersistentVolumeClaim a created/s);
+    await browser.see("dialog .cm-content", /^[^-]*name: B[^-]*$/);
+    await browser.fillEditor("dialog", claim("b", "2Gi"));
+    await browser.choose("dialog button[type=submit]", "Create");
+    await browser.choose(".object-detail button", "Delete");
+    await browser.choose("dialog button[type=submit]", "Delete");
+    await browser.see(".toasts", /PersistentVolumeClaim b is being deleted.*example.com\/keep/);
+    await browser.see(".view .tree-name", /^a bTerminating$/);
+  });
+
+  scenario("refuses more replicas than the field can hold", async () => {
+    await visit("workloads?object=Deployment.apps/default/web");
+    await browser.see(".object-detail .facts", "Imageslenj.local/web:1");
+    await browser.choose(".object-detail button", "Scale");
+    await browser.fill("dialog input", "99999999999");
+    await browser.page.waitForSelector("dialog input:out-of-range");
+    await browser.press("Escape");
+  });
+
   scenario("opens an object by its name in Health", async () => {
     await visit("health");
     await browser.choose(".findings a", "broken");

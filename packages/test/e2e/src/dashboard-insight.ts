@@ -1,7 +1,8 @@
 // The Writes, Scheduler, Raft and Experiments views. They share the lab and the browser of dashboard.e2e.test.ts.
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
+import { temporaryDirectory } from "@lenj/base/testing";
 import type { Browser } from "./browser.js";
-import type { Lab } from "./lab.js";
+import { eventually, type Lab } from "./lab.js";
 
 export interface DashboardTest {
   readonly lab: Lab;
@@ -117,6 +118,12 @@ export function insightTests(namespace: string, current: () => DashboardTest): v
 
       await run("duration: 1s\nexpect: { failedRequests: 0 }");
       await inspect(".experiment-run", /PASSED<img.*availability100%/);
+      expect(await lab.mustLenj("experiment", "judge", await browser.text(".saved-run code"))).toContain("PASSED");
+      const downloadPath = temporaryDirectory();
+      await (await browser.page.createCDPSession()).send("Browser.setDownloadBehavior", { behavior: "allow", downloadPath });
+      await browser.choose(".experiment-run button", "Download the report");
+      await eventually("the report", () => existsSync(`${downloadPath}/report.html`));
+      expect(readFileSync(`${downloadPath}/report.html`, "utf8")).toContain(": passed</title>");
       expect(existsSync(`${lab.state}/touched`)).toBe(false);
     },
     timeoutMs,

@@ -1,49 +1,51 @@
-// Connects the dashboard's service and server to a real lab.
-import { readFileSync } from "node:fs";
-import { FastClock, SystemClock } from "@lenj/base";
-import { createApiClient, loadKubeconfig } from "@lenj/client";
-import { createEtcdClient } from "@lenj/etcd-client";
-import { createLabRuns } from "@lenj/experiments/drivers/submitted-runs";
-import { NodeTransport } from "@lenj/kubectl/drivers/node-transport";
-import type { LabClient } from "@lenj/lab";
-import type { Lab } from "@lenj/lab/drivers";
-import type { StoreMember } from "../service/access.js";
-import { createCommandHandlers } from "../service/commands.js";
-import { startReadService } from "../service/reads.js";
+// Serves the dashboard of whichever lab runs in a state directory.
+//
+// Owns: the server, and a session for each run of the lab.
+import { pause, SystemClock } from "@lenj/base";
+import { observeRun, openSession } from "./lab-session.js";
 import { serveDashboard } from "./server.js";
 
-/** Serves the dashboard until `use` resolves. Its argument is the URL with the token. */
-export async function withDashboard(stored: Lab, lab: LabClient, port: number, use: (url: string) => Promise<void>): Promise<void> {
-  const realClock = new SystemClock();
-  const clock = stored.config.clock === undefined ? realClock : new FastClock(realClock, stored.config.clock);
-  const config = await loadKubeconfig(`${stored.paths.state}/kubeconfig`);
-  const client = await createApiClient(config, { clock: realClock });
-  const transport = new NodeTransport(config);
-  const experiments = createLabRuns({ client, transport, lab, clock: realClock });
-  const access = { experiments, client, transport, lab, clock, realClock, openStores: () => openStores(stored) };
-  const reads = startReadService(access);
+const observeMs = 1_000;
+
+/** Serves the dashboard until `use` resolves. Its argument is the URL with the token. Rejects if the lab is not running at first. */
+export async function withDashboard(state: string, port: number, use: (url: string) => Promise<void>): Promise<void> {
+  const first = await observeRun(state);
+  let identity: string | undefined = first.identity;
+  let session = await openSession(first);
+  // The cleanup of an experiment may take long, and must not delay the next session.
+  const closing = new Set<Promise<void>>();
+  const close = (reason: Error): void => {
+    identity = undefined;
+    closing.add(session.close(reason));
+  };
+  const stop = new AbortController();
+  const followRuns = async (onReplaced: () => void): Promise<void> => {
+    for (const clock = new SystemClock(); !stop.signal.aborted; await pause(clock, observeMs, stop.signal)) {
+      try {
+        const run = await observeRun(state);
+        if (run.identity === identity) continue;
+        close(new Error("The lab was restarted"));
+        session = await openSession(run);
+        identity = run.identity;
+        onReplaced();
+      } catch (error) {
+        close(error as Error);
+      }
+    }
+  };
   try {
-    const server = await serveDashboard({ access, handlers: [...reads.handlers, ...createCommandHandlers(access)] }, port);
+    await session.access.lab.status();
+    const server = await serveDashboard(() => session, port);
+    const following = followRuns(server.resetPages);
     try {
       await use(server.url);
     } finally {
+      stop.abort();
+      await following;
       await server.close();
     }
   } finally {
-    await experiments.stop();
-    await reads.close();
-    await client.close();
-    await transport.close();
+    close(new Error("The dashboard has stopped"));
+    await Promise.all(closing);
   }
-}
-
-function openStores({ config, paths }: Lab): StoreMember[] {
-  const pem = (file: string): Buffer => readFileSync(`${paths.pki}/etcd/${file}`);
-  return config.ports.stores.map((port, index) => ({
-    name: `store-${index + 1}`,
-    client: createEtcdClient({
-      endpoints: [`https://127.0.0.1:${port}`],
-      tls: { ca: pem("ca.crt"), cert: pem("client.crt"), key: pem("client.key") },
-    }),
-  }));
 }

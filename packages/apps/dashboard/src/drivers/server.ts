@@ -10,6 +10,7 @@ import { lenjPath } from "@lenj/base/installation";
 import { requestURL } from "@lenj/component-base";
 import { WebSocketServer } from "ws";
 import { type AccessFacts, cookieName, cookieValue, decideAccess } from "../model/access.js";
+import { serviceRestart } from "../protocol/calls.js";
 import { Dispatcher, type Handler } from "../protocol/dispatcher.js";
 import { watchLab } from "../protocol/reads.js";
 import type { ClusterAccess } from "../service/access.js";
@@ -44,8 +45,15 @@ export interface DashboardParts {
   readonly handlers: readonly Handler[];
 }
 
-/** Resolves with the address to open, which has the token. */
-export async function serveDashboard(parts: DashboardParts, port: number): Promise<{ url: string; close: () => Promise<void> }> {
+export interface DashboardServer {
+  /** The address to open, which has the token. */
+  readonly url: string;
+  /** Makes each page forget what it knows and connect again, to the current parts. */
+  readonly resetPages: () => void;
+  readonly close: () => Promise<void>;
+}
+
+export async function serveDashboard(parts: () => DashboardParts, port: number): Promise<DashboardServer> {
   const secret = randomBytes(24).toString("base64url");
   let ownPort = port;
   const server = createServer((request, response) => {
@@ -57,7 +65,7 @@ export async function serveDashboard(parts: DashboardParts, port: number): Promi
       response.writeHead(303, { "set-cookie": cookie, location: `/?socketToken=${secret}` }).end();
     } else if (access !== "allowed") response.writeHead(access.code, { "content-type": "text/plain" }).end(`${access.reason}\n`);
     else
-      answer(parts, request, response, url).catch((error: unknown) => {
+      answer(parts(), request, response, url).catch((error: unknown) => {
         if (response.headersSent) response.destroy();
         else sendJSON(response, 409, { error: messageOf(error) });
       });
@@ -66,7 +74,7 @@ export async function serveDashboard(parts: DashboardParts, port: number): Promi
   server.on("upgrade", (request, connection, head) => {
     connection.on("error", () => connection.destroy());
     const access = decideAccess({ ...factsOf(request, requestURL(request), ownPort), isUpgrade: true }, secret);
-    if (access === "allowed") return sockets.handleUpgrade(request, connection, head, (socket) => serveSocket(socket, parts.handlers));
+    if (access === "allowed") return sockets.handleUpgrade(request, connection, head, (socket) => serveSocket(socket, parts().handlers));
     const code = access === "enters" ? 401 : access.code;
     connection.end(`HTTP/1.1 ${code} ${STATUS_CODES[code]}\r\nconnection: close\r\ncontent-length: 0\r\n\r\n`, () => connection.destroy());
   });
@@ -81,6 +89,9 @@ export async function serveDashboard(parts: DashboardParts, port: number): Promi
   ownPort = (server.address() as AddressInfo).port;
   return {
     url: `http://127.0.0.1:${ownPort}/?token=${secret}`,
+    resetPages: () => {
+      for (const socket of sockets.clients) socket.close(serviceRestart);
+    },
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve());

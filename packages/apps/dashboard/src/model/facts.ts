@@ -63,6 +63,11 @@ function podFacts({ metadata, spec, status }: corev1.Pod): Fact[] {
   ];
 }
 
+export const containerStatusOf = ({ status }: corev1.Pod, container: string): corev1.ContainerStatus | undefined =>
+  [status?.containerStatuses, status?.initContainerStatuses, status?.ephemeralContainerStatuses]
+    .flatMap((list) => list ?? [])
+    .find(({ name }) => name === container);
+
 export function conditionsOf(object: KubeObject): { type: string; status: string; message: string; tone: Tone }[] {
   const { conditions } = fieldsOf(fieldsOf(object)["status"]);
   return (Array.isArray(conditions) ? conditions : [])

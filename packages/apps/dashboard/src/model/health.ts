@@ -16,7 +16,11 @@ const stuckAfterMs = 60_000;
 /** The worst first. */
 const reported: readonly Tone[] = ["bad", "warn", "busy"];
 
-export function findingsOf({ atMs, status, problems }: Look, nodes: readonly NodeView[], workloads: readonly TreeNode[]): Finding[] {
+export function findingsOf(
+  { atMs, status, problems, describedFaults }: Omit<Look, "objects">,
+  nodes: readonly NodeView[],
+  workloads: readonly TreeNode[],
+): Finding[] {
   const inProblems = new Set(status?.nodes.filter(({ ready, power }) => !ready || power === "off").map(({ name }) => name));
   const findings: Finding[] = [
     ...problems.map((text) => {
@@ -26,7 +30,7 @@ export function findingsOf({ atMs, status, problems }: Look, nodes: readonly Nod
     ...nodes.filter(({ name }) => !inProblems.has(name)).flatMap(ofNode),
     ...workloads.flatMap((workload) => ofWorkload(workload, atMs)),
     ...(status?.faults ?? [])
-      .filter(({ fault }) => !problems.some((text) => text.includes(` ${fault.target}\``)))
+      .filter(({ id }) => !describedFaults?.includes(id))
       .map((active) => ({ tone: "warn" as const, text: `${active.fault.target} ${describeInjected(active)}` })),
   ];
   return reported.flatMap((wanted) => findings.filter(({ tone }) => tone === wanted));

@@ -1,6 +1,7 @@
 // The items of the `watchLab` stream.
 import type { LabStatus } from "@lenj/lab";
 import type { metav1 } from "@lenj/proto/k8s";
+import type { Freshness } from "./freshness.js";
 import type { Happening } from "./story.js";
 
 export type DashboardMessage =
@@ -14,10 +15,12 @@ export interface Look {
   readonly atMs: number;
   /** Absent while the lab is down. */
   readonly status?: LabStatus;
-  /** Whether all nodes and pods have been sent. */
-  readonly isSynced?: boolean;
+  /** Of the nodes and pods that have been sent. */
+  readonly objects: Freshness;
   /** In words, with the command that helps. */
   readonly problems: readonly string[];
+  /** The IDs of the active faults that `problems` describes. */
+  readonly describedFaults?: readonly string[];
   readonly rates: readonly HostRate[];
 }
 

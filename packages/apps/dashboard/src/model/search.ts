@@ -8,7 +8,7 @@ export interface Searchable {
 
 export type Filter = (object: Searchable | undefined, ...texts: readonly (string | undefined)[]) => boolean;
 
-/** Each word must occur in the name or the other texts, or be a label as KEY=VALUE. Cluster-scoped objects pass any namespace. */
+/** Each word must occur in NAMESPACE/NAME or the other texts, or be a label as KEY=VALUE. Cluster-scoped objects pass any namespace. */
 export function compileFilter(namespace: string, search: string): Filter {
   const words = search.split(/\s+/).filter((word) => word !== "");
   return (object = {}, ...texts) => {
@@ -16,7 +16,9 @@ export function compileFilter(namespace: string, search: string): Filter {
     return words.every((word) => {
       const [key = "", value] = word.split("=");
       if (value !== undefined && object.labels?.[key] === value) return true;
-      return [object.name, ...texts].some((text) => text?.toLowerCase().includes(word.toLowerCase()));
+      return [object.namespace ? `${object.namespace}/${object.name}` : object.name, ...texts].some((text) =>
+        text?.toLowerCase().includes(word.toLowerCase()),
+      );
     });
   };
 }

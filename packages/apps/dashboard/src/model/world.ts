@@ -28,12 +28,6 @@ export class World {
         for (const id of message.gone) this.pods.delete(id);
     }
   }
-
-  /** For a page that starts over. */
-  clear(): void {
-    this.pods.clear();
-    [this.look, this.nodes, this.happenings] = [undefined, [], []];
-  }
 }
 
 export function nodeStatusOf(node: Partial<NodeView>, status: LabStatus | undefined): { tone: "good" | "warn" | "bad"; text: string } {

@@ -1,5 +1,5 @@
 // The page of `lenj dashboard`: the app on a WebSocket that reconnects.
-import type { Reply } from "../protocol/calls.js";
+import { type Reply, serviceRestart } from "../protocol/calls.js";
 import { DataSource } from "../protocol/source.js";
 import { withStorage } from "./app/storage.js";
 import { mountDashboard } from "./mount.js";
@@ -18,9 +18,10 @@ if (given !== null)
 function connect(): void {
   const token = withStorage((storage) => storage.getItem("token")) ?? given;
   const socket = new WebSocket(`ws://${location.host}/socket?token=${token}`);
-  socket.onopen = () => source.connect((request) => socket.send(JSON.stringify(request)));
+  socket.onopen = () => source.connect((request) => socket.readyState === WebSocket.OPEN && socket.send(JSON.stringify(request)));
   socket.onmessage = ({ data }) => source.receive(JSON.parse(data as string) as Reply);
-  socket.onclose = () => {
+  socket.onclose = ({ code }) => {
+    if (code === serviceRestart) return connect();
     source.disconnect();
     setTimeout(connect, reconnectMs);
   };

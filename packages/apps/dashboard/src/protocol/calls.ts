@@ -37,6 +37,9 @@ export type Reply = { readonly id: number } & (
   | { readonly type: "error"; readonly message: string }
 );
 
+/** The code with which the server closes a WebSocket when the lab has started again. IANA lists it as "Service Restart". */
+export const serviceRestart = 1012;
+
 export function isRequest(value: unknown): value is Request {
   const { channel, id, type, name } = (value ?? {}) as Record<string, unknown>;
   const isKnownType = type === "call" ? typeof name === "string" : type === "input" || type === "cancel";

@@ -20,6 +20,14 @@ export interface Edit {
   readonly overwrite?: readonly string[];
 }
 
+export interface Creation {
+  readonly created: readonly ObjectRef[];
+  /** The YAML without the objects that were created. */
+  readonly remaining: string;
+  /** With their lines in `remaining`. */
+  readonly errors: readonly string[];
+}
+
 export type TerminalInput = string | { readonly columns: number; readonly rows: number };
 
 /** Injects or clears a fault, or runs a demonstration. */
@@ -28,10 +36,7 @@ export const followWrite = defineCommand<NoParams, WriteTrace>("followWrite");
 /** Nothing is written if there are conflicts: fields that another client has changed in a different way. */
 export const applyEdit = defineCommand<Edit, { readonly conflicts: readonly string[] }>("applyEdit");
 /** Like `kubectl create -f`, it continues after an object that fails. */
-export const createObjects = defineCommand<
-  { readonly yaml: string; readonly namespace: string },
-  { readonly created: readonly ObjectRef[]; readonly errors: readonly string[] }
->("createObjects");
+export const createObjects = defineCommand<{ readonly yaml: string; readonly namespace: string }, Creation>("createObjects");
 export const scaleObject = defineCommand<{ readonly target: ObjectRef; readonly replicas: number }, void>("scaleObject");
 /** The result is a report. */
 export const rollOut = defineCommand<Rollout, string>("rollOut");

@@ -36,5 +36,7 @@ export const recomputePlacement = defineQuery<{ readonly namespace: string; read
 export const listExperiments = defineQuery<NoParams, readonly Example[]>("listExperiments");
 /** The current or last run. */
 export const watchExperiment = defineStream<NoParams, RunState | null>("watchExperiment");
+/** Of the last run, as the HTML page that `lenj experiment run --report` writes. */
+export const readExperimentReport = defineQuery<NoParams, string>("readExperimentReport");
 export const startExperiment = defineCommand<Submission, void>("startExperiment");
 export const stopExperiment = defineCommand<NoParams, void>("stopExperiment");

@@ -58,7 +58,13 @@ export const watchKinds = defineStream<NoParams, readonly ServedResource[]>("wat
 /** The first item has all objects. */
 export const watchObjects = defineStream<ObjectSelection, ObjectChanges>("watchObjects");
 export const watchTable = defineStream<Omit<ObjectSelection, "fields">, ResourceTable>("watchTable");
+/** It ends when the log is complete. */
 export const followLog = defineStream<LogRequest, string>("followLog");
+/** What remains of a deleted object; null if it is gone. */
+export const readDeletion = defineQuery<
+  { readonly target: ObjectRef; readonly uid: string },
+  { readonly finalizers: readonly string[] } | null
+>("readDeletion");
 export const readYAML = defineQuery<ObjectRef, string>("readYAML");
 /** Syntax errors, and violations of the cluster's schemas, in the order of their lines. */
 export const checkYAML = defineQuery<{ readonly text: string }, readonly Problem[]>("checkYAML");

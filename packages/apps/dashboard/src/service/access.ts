@@ -28,4 +28,6 @@ export interface ReadAccess extends Omit<ClusterAccess, "clock"> {
   readonly clock: Pick<Clock, "wallMs" | "monotonicMs">;
   /** The viewer's time, for polling, batching and retries. */
   readonly realClock: Clock;
+  /** Its watches are silent while the lab's API server does not respond. A simulation's observer does not depend on that server. */
+  readonly isBehindAPIServer?: boolean;
 }

@@ -1,16 +1,18 @@
 // The `watchLab` stream: polls the lab while a page is subscribed, and passes on changes of nodes and pods in batches.
 //
-// Owns: the informers, the stream of the lab's events, and the last state, which a new subscriber gets first.
+// Owns: the watches, the stream of the lab's events, and the last state, which a new subscriber gets first.
 import { Quantity } from "@lenj/apimachinery";
 import { messageOf, pause, startDeadline, whenAborted } from "@lenj/base";
-import { type InformerFactory, resources } from "@lenj/client";
-import { type HostFlow, LabError, problemsOf } from "@lenj/lab";
+import { type GroupVersionResource, type KubeObject, resources } from "@lenj/client";
+import { findProblems, type HostFlow, LabError, type LabStatus } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
+import { type Freshness, failed, live, loading, worstOf } from "../model/freshness.js";
 import type { DashboardMessage, HostRate, NodeView, PodView } from "../model/messages.js";
 import { viewPod } from "../model/pod-view.js";
 import type { Happening } from "../model/story.js";
 import type { ReadAccess } from "./access.js";
-import { batchMs, createInformers } from "./object-streams.js";
+import { batchMs } from "./object-streams.js";
+import { listAndWatch, type WatchListener } from "./watch.js";
 
 const lookMs = 500;
 /** A lab whose status takes longer is reported as not responding. */
@@ -25,7 +27,9 @@ export class DashboardFeed {
   readonly #pods = new Map<string, PodView>();
   readonly #nodes = new Map<string, NodeView>();
   readonly #changed = new Map<string, PodView | undefined>();
-  readonly #informers: InformerFactory;
+  readonly #sources: Record<"nodes" | "pods", Freshness> = { nodes: loading, pods: loading };
+  /** When the API server last responded. */
+  #respondedMs: number | undefined;
   #nodesChanged = false;
   #flows: { readonly atMs: number; readonly bytes: ReadonlyMap<string, number> } | undefined;
   #story: Happening[] = [];
@@ -34,35 +38,31 @@ export class DashboardFeed {
   #loops: Promise<void>[] = [];
   #rates: HostRate[] = [];
 
-  constructor(readonly access: ReadAccess) {
-    this.#informers = createInformers(access);
-  }
+  constructor(readonly access: ReadAccess) {}
 
   start(): void {
-    this.#informers.informer<corev1.Pod>(resources.pods).addHandler({
-      onAdd: (pod) => this.#onPod(pod),
-      onUpdate: (_, pod) => this.#onPod(pod),
-      onDelete: ({ metadata }) => {
-        this.#pods.delete(metadata?.uid ?? "");
-        this.#changed.set(metadata?.uid ?? "", undefined);
-      },
-    });
-    const onNode = (node: corev1.Node): void => {
-      const view = viewNode(node);
-      if (JSON.stringify(this.#nodes.get(view.name)) === JSON.stringify(view)) return;
-      this.#nodes.set(view.name, view);
-      this.#nodesChanged = true;
-    };
-    this.#informers.informer<corev1.Node>(resources.nodes).addHandler({
-      onAdd: onNode,
-      onUpdate: (_, node) => onNode(node),
-      onDelete: ({ metadata }) => {
-        this.#nodes.delete(metadata?.name ?? "");
-        this.#nodesChanged = true;
-      },
-    });
-    this.#informers.start();
     this.#loops = [
+      this.#watch<corev1.Pod>("pods", resources.pods, {
+        onList: (pods) => {
+          const listed = new Set(pods.map(({ metadata }) => metadata?.uid));
+          for (const id of this.#pods.keys()) if (!listed.has(id)) this.#onPodGone(id);
+          for (const pod of pods) this.#onPod(pod);
+        },
+        onPut: (pod) => this.#onPod(pod),
+        onDelete: ({ metadata }) => this.#onPodGone(metadata?.uid ?? ""),
+      }),
+      this.#watch<corev1.Node>("nodes", resources.nodes, {
+        onList: (nodes) => {
+          this.#nodes.clear();
+          this.#nodesChanged = true;
+          for (const node of nodes) this.#onNode(node);
+        },
+        onPut: (node) => this.#onNode(node),
+        onDelete: ({ metadata }) => {
+          this.#nodes.delete(metadata?.name ?? "");
+          this.#nodesChanged = true;
+        },
+      }),
       this.#followEvents(),
       this.#repeat(batchMs, () => this.#flush()),
       this.#repeat(lookMs, () => (this.#listeners.size > 0 ? this.#look() : undefined)),
@@ -84,7 +84,32 @@ export class DashboardFeed {
     this.#listeners.clear();
     this.#closed.abort();
     await Promise.all(this.#loops);
-    await this.#informers.close();
+  }
+
+  #watch<T extends KubeObject>(source: "nodes" | "pods", resource: GroupVersionResource, listener: WatchListener<T>): Promise<void> {
+    const { realClock } = this.access;
+    const onList = (objects: readonly T[]): void => {
+      listener.onList(objects);
+      this.#sources[source] = live;
+      this.#respondedMs = realClock.wallMs();
+    };
+    return this.#repeat(lookMs, () =>
+      listAndWatch(this.access, resource, { signal: this.#closed.signal }, { ...listener, onList }).catch((error: unknown) => {
+        this.#sources[source] = failed(this.#sources[source], `Cannot watch ${source}: ${messageOf(error)}`, realClock.wallMs());
+      }),
+    );
+  }
+
+  #onNode(node: corev1.Node): void {
+    const view = viewNode(node);
+    if (JSON.stringify(this.#nodes.get(view.name)) === JSON.stringify(view)) return;
+    this.#nodes.set(view.name, view);
+    this.#nodesChanged = true;
+  }
+
+  #onPodGone(id: string): void {
+    this.#pods.delete(id);
+    this.#changed.set(id, undefined);
   }
 
   #onPod(pod: corev1.Pod): void {
@@ -138,17 +163,31 @@ export class DashboardFeed {
     try {
       const [status, flows] = await Promise.race([
         Promise.all([lab.status(), lab.flows().catch(noneIfUnsupported)]),
-        whenAborted(deadline.signal).then(() => Promise.reject(new Error("the lab is not responding"))),
+        whenAborted(deadline.signal).then(() => Promise.reject(new Error("The lab is not responding"))),
       ]);
       this.#rates = this.#ratesOf(flows);
       this.#flush();
-      const isSynced = this.#informers.hasSynced;
-      this.#tell({ type: "look", atMs: clock.wallMs(), status, isSynced, problems: problemsOf(status), rates: this.#rates });
+      const found = findProblems(status);
+      const [problems, describedFaults] = [found.map(({ text }) => text), found.flatMap(({ faultIds = [] }) => faultIds)];
+      const objects = this.#observeObjects(status);
+      this.#tell({ type: "look", atMs: clock.wallMs(), status, objects, problems, describedFaults, rates: this.#rates });
     } catch (error) {
-      this.#tell({ type: "look", atMs: clock.wallMs(), problems: [messageOf(error)], rates: [] });
+      const reason = messageOf(error);
+      const objects: Freshness = { state: "stale", reason, sinceMs: this.#respondedMs };
+      this.#tell({ type: "look", atMs: clock.wallMs(), objects, problems: [reason], rates: [] });
     } finally {
       deadline.cancel();
     }
+  }
+
+  /** The watches of an API server that is paused, partitioned or without a store stay open, so only the lab's probe shows that. */
+  #observeObjects({ apiAnswers }: LabStatus): Freshness {
+    const watches = Object.values(this.#sources);
+    if (!apiAnswers && this.access.isBehindAPIServer)
+      return worstOf([{ state: "stale", reason: "The API server is not responding", sinceMs: this.#respondedMs }, ...watches]);
+    const freshness = worstOf(watches);
+    if (freshness.state === "live") this.#respondedMs = this.access.realClock.wallMs();
+    return freshness;
   }
 
   #ratesOf(flows: readonly HostFlow[]): HostRate[] {

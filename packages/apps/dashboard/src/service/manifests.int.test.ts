@@ -29,3 +29,19 @@ it("keeps a 64-bit integer exact through a creation and an edit", async () => {
     await lab.close();
   }
 }, 120_000);
+
+it("leaves only the objects that failed in the text, so that it can be created again", async () => {
+  const lab = await startVirtualLab({ seed: 1, nodes: 1 });
+  const create = (yaml: string) => lab.finish(createObjects(lab.user.transport, yaml, "default", new AbortController().signal));
+  const map = (name: string): string => `{ apiVersion: v1, kind: ConfigMap, metadata: { name: ${name} } }`;
+  try {
+    const list = `{ apiVersion: v1, kind: List, items: [${map("c")}, ${map("BAD-d")}] }`;
+    const first = await create([map("a"), `# kept\n${map("BAD-b")}`, list, map("e")].join("\n---\n"));
+    expect(first.created.map(({ name }) => name)).toEqual(["a", "c", "e"]);
+    expect(first.remaining).toMatch(/^# kept\n/);
+    expect(first.errors).toEqual([expect.stringMatching(/^line 2: .*BAD-b/), expect.stringMatching(/^line 4: .*BAD-d/)]);
+    expect(await create(first.remaining.replaceAll("BAD-", ""))).toMatchObject({ created: [{ name: "b" }, { name: "d" }], errors: [] });
+  } finally {
+    await lab.close();
+  }
+}, 120_000);

@@ -1,7 +1,7 @@
 // Creates and edits objects from YAML. The requests are JSON over REST, so that the API server sees and rejects unknown fields.
 
 import { isJSONObject, parseAPIVersion, stringifyExactJSON } from "@lenj/apimachinery";
-import { parseYAML, parseYAMLDocuments } from "@lenj/apimachinery/yaml";
+import { formatYAML, parseYAML, parseYAMLDocuments } from "@lenj/apimachinery/yaml";
 import { messageOf } from "@lenj/base";
 import { isConflict, type KubeObject } from "@lenj/client";
 import { getRaw } from "@lenj/client/raw/read";
@@ -10,7 +10,7 @@ import { type RawTransport, readBody } from "@lenj/client/raw/transport";
 import { resourcePath } from "@lenj/client/rest/resource-path";
 import { mergeEdit } from "../model/merge-edit.js";
 import { formatRef, type ObjectRef, refOf } from "../model/object-ref.js";
-import type { Edit } from "../protocol/commands.js";
+import type { Creation, Edit } from "../protocol/commands.js";
 import type { ClusterAccess } from "./access.js";
 import { Kinds, scopeIn } from "./kinds.js";
 
@@ -25,30 +25,49 @@ export async function readObject(transport: RawTransport, path: string, signal: 
   return parseYAML(await readBody(await getRaw(transport, { path, signal })), exactly).value as KubeObject;
 }
 
-export async function createObjects(
-  transport: RawTransport,
-  yaml: string,
-  namespace: string,
-  signal: AbortSignal,
-): Promise<{ created: ObjectRef[]; errors: string[] }> {
-  const manifests = parseYAMLDocuments(yaml, exactly).flatMap(({ value, line }) => {
-    const items = isJSONObject(value) && value["kind"] === "List" && Array.isArray(value["items"]) ? value["items"] : [value];
-    return items.map((item) => ({ line, object: toObject(item, line) }));
-  });
+export async function createObjects(transport: RawTransport, yaml: string, namespace: string, signal: AbortSignal): Promise<Creation> {
+  const manifests = parseManifests(yaml);
   if (manifests.length === 0) throw new Error("The manifest has no objects");
   const kinds = new Kinds(transport);
   const created: ObjectRef[] = [];
-  const errors: string[] = [];
-  for (const { line, object } of manifests) {
+  const failures = new Map<Manifest, string>();
+  for (const manifest of manifests) {
+    const { object } = manifest;
     try {
       const resource = { ...(await kinds.resolve(refOf(object), signal)), ...parseAPIVersion(object.apiVersion ?? "") };
       const path = resourcePath(resource, { ...scopeIn(resource, object.metadata?.namespace || namespace), query });
       created.push(refOf(await write(transport, { method: "POST", path, signal }, object)));
     } catch (error) {
-      errors.push(`line ${line}: ${messageOf(error)}`);
+      failures.set(manifest, messageOf(error));
     }
   }
-  return { created, errors };
+  const remaining = created.length === 0 ? yaml : keepOnly(yaml, manifests, (manifest) => failures.has(manifest));
+  const lines = parseManifests(remaining).map(({ line }) => line);
+  return { created, remaining, errors: [...failures.values()].map((message, index) => `line ${lines[index]}: ${message}`) };
+}
+
+interface Manifest {
+  readonly line: number;
+  readonly object: KubeObject;
+}
+
+const parseManifests = (yaml: string): Manifest[] =>
+  parseYAMLDocuments(yaml, exactly).flatMap(({ value, line }) => {
+    const items = isJSONObject(value) && value["kind"] === "List" && Array.isArray(value["items"]) ? value["items"] : [value];
+    return items.map((item) => ({ line, object: toObject(item, line) }));
+  });
+
+/** A document keeps its text and comments, unless it is a List of which only a part is kept. */
+function keepOnly(yaml: string, manifests: readonly Manifest[], isKept: (manifest: Manifest) => boolean): string {
+  let endLine = 1;
+  const documents = yaml.split(/^(?=---(?:\s|$))/m).map((text, index, all) => {
+    const startLine = endLine;
+    endLine = index === all.length - 1 ? Infinity : startLine + text.split("\n").length - 1;
+    const own = manifests.filter(({ line }) => line >= startLine && line < endLine);
+    const kept = own.filter(isKept);
+    return kept.length > 0 && kept.length === own.length ? text : kept.map(({ object }) => `---\n${formatYAML(object)}`).join("");
+  });
+  return documents.join("").replace(/^---\n/, "");
 }
 
 /** Returns the conflicts. If there are any, nothing was written. */

@@ -1,7 +1,7 @@
 // Streams of objects, and of values that can only be polled.
 import { escapeFieldValue } from "@lenj/apimachinery";
-import { type Clock, delay, SeededRandom, type Timer, whenAborted } from "@lenj/base";
-import { apiVersionOf, InformerFactory, type KubeObject, type ServedResource } from "@lenj/client";
+import { type Clock, delay, type Timer } from "@lenj/base";
+import { apiVersionOf, dropManagedFields, type KubeObject, type ServedResource } from "@lenj/client";
 import { getRaw } from "@lenj/client/raw/read";
 import { type RawTransport, readBody } from "@lenj/client/raw/transport";
 import { resourcePath } from "@lenj/client/rest/resource-path";
@@ -9,13 +9,11 @@ import type { CallContext } from "../protocol/dispatcher.js";
 import type { ObjectChanges, ObjectSelection, ResourceTable } from "../protocol/reads.js";
 import type { ReadAccess } from "./access.js";
 import { scopeIn } from "./kinds.js";
+import { listAndWatch } from "./watch.js";
 
 /** Changes are collected for this long before they are sent. */
 export const batchMs = 200;
 const pollIntervalMsMax = 10_000;
-
-export const createInformers = ({ client, realClock }: ReadAccess): InformerFactory =>
-  new InformerFactory({ client, clock: realClock, random: new SeededRandom(realClock.wallMs() >>> 0) });
 
 const withType = (resource: ServedResource, object: KubeObject): KubeObject => ({
   apiVersion: apiVersionOf(resource),
@@ -32,31 +30,36 @@ export async function streamObjects(
   const fieldSelector = Object.entries(fields)
     .map(([field, value]) => `${field}=${escapeFieldValue(value)}`)
     .join();
-  const informers = createInformers(access);
-  const informer = informers.informer<KubeObject>(resource, { ...scopeIn(resource, namespace), ...(fieldSelector && { fieldSelector }) });
+  const options = { ...scopeIn(resource, namespace), ...(fieldSelector && { fieldSelector }), signal };
+  const known = new Set<string>();
   const pending = new Map<string, KubeObject | undefined>();
   let timer: Timer | undefined;
   const flush = (): void => {
     timer?.cancel();
     timer = undefined;
     emit({
-      changed: [...pending.values()].flatMap((object) => (object === undefined ? [] : withType(resource, object))),
+      changed: [...pending.values()].flatMap((object) => (object === undefined ? [] : withType(resource, dropManagedFields(object)))),
       gone: [...pending].flatMap(([uid, object]) => (object === undefined ? uid : [])),
     });
     pending.clear();
   };
-  const onChange = ({ metadata }: KubeObject, object?: KubeObject): void => {
-    pending.set(metadata?.uid ?? "", object);
+  const uidOf = ({ metadata }: KubeObject): string => metadata?.uid ?? "";
+  const onChange = (uid: string, object?: KubeObject): void => {
+    pending.set(uid, object);
+    known[object === undefined ? "delete" : "add"](uid);
     timer ??= access.realClock.after(batchMs, flush);
   };
   try {
-    informers.start();
-    await informer.whenSynced(signal);
-    informer.addHandler({ onAdd: (object) => onChange(object, object), onUpdate: onChange, onDelete: (object) => onChange(object) });
-    flush();
-    await whenAborted(signal);
+    await listAndWatch(access, resource, options, {
+      onList: (objects) => {
+        for (const uid of known) onChange(uid);
+        for (const object of objects) onChange(uidOf(object), object);
+        flush();
+      },
+      onPut: (object) => onChange(uidOf(object), object),
+      onDelete: (object) => onChange(uidOf(object)),
+    });
   } finally {
-    await informers.close();
     timer?.cancel();
   }
 }

@@ -1,21 +1,20 @@
 // Implements the queries and streams, in Node.js and in a worker. Nothing here changes the cluster.
 import { formatYAML } from "@lenj/apimachinery/yaml";
-import { delay, whenAborted } from "@lenj/base";
-import { dropManagedFields, resources } from "@lenj/client";
-import { getRaw } from "@lenj/client/raw/read";
+import { whenAborted } from "@lenj/base";
+import { dropManagedFields, isNotFound } from "@lenj/client";
 import { resourcePath } from "@lenj/client/rest/resource-path";
 import { type Handler, handle } from "../protocol/dispatcher.js";
 import * as reads from "../protocol/reads.js";
 import type { ReadAccess } from "./access.js";
 import { checkYAML } from "./check-yaml.js";
 import { DashboardFeed } from "./feed.js";
+import { followLog } from "./follow-log.js";
 import { createInsightReads } from "./insight/handlers.js";
 import { Kinds } from "./kinds.js";
 import { readObject } from "./manifests.js";
 import { poll, readTable, streamObjects } from "./object-streams.js";
 import { explainObject } from "./why.js";
 
-const logCharactersPerMs = 500;
 const tablePollMs = 1_000;
 const discoveryPollMs = 3_000;
 
@@ -26,7 +25,7 @@ export interface ReadService {
 }
 
 export function startReadService(access: ReadAccess): ReadService {
-  const { transport, lab, realClock } = access;
+  const { client, transport, lab, realClock } = access;
   const kinds = new Kinds(transport);
   const feed = new DashboardFeed(access);
   feed.start();
@@ -42,16 +41,12 @@ export function startReadService(access: ReadAccess): ReadService {
       const resource = await kinds.resolve(selection, context.signal);
       await poll(realClock, tablePollMs, context, () => readTable(transport, resource, selection.namespace, context.signal));
     }),
-    handle(reads.followLog, async ({ namespace, pod, container, previous, timestamps }, { signal, emit }) => {
-      const query = { container, previous, timestamps, follow: !previous, tailLines: reads.logLinesMax };
-      const path = resourcePath(resources.pods, { namespace, name: pod, subresource: "log", query });
-      const { body } = await getRaw(transport, { path, signal });
-      emit("");
-      for await (const text of body) {
-        emit(text);
-        // A container that floods its log is read more slowly, so that the page stays responsive.
-        await delay(realClock, text.length / logCharactersPerMs, signal);
-      }
+    handle(reads.followLog, (request, context) => followLog(access, request, context)),
+    handle(reads.readDeletion, async ({ target, uid }, { signal }) => {
+      const found = await client.get(...(await kinds.locate(target, signal)), { signal }).catch((error: unknown) => {
+        if (!isNotFound(error)) throw error;
+      });
+      return found && found.metadata?.uid === uid ? { finalizers: found.metadata.finalizers ?? [] } : null;
     }),
     handle(reads.readYAML, async (ref, { signal }) => {
       const [resource, key] = await kinds.locate(ref, signal);

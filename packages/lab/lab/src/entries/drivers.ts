@@ -29,6 +29,7 @@ export {
 export { withLabLock } from "../state/drivers/lab-lock.js";
 export {
   commandFor,
+  describeStopped,
   findLab,
   findLabToStop,
   kubeconfigVariableOf,

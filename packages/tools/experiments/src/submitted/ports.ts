@@ -7,9 +7,17 @@ import { createKubectl } from "@lenj/kubectl/kubectl";
 import type { LabClient } from "@lenj/lab";
 import { MemoryFiles, resolvePath } from "@lenj/shell/files";
 import { inputOf } from "@lenj/shell/process";
+import type { ExperimentRecord } from "../record.js";
 import { execArguments } from "../run/exec.js";
 import type { Network, RunPorts } from "../run/ports.js";
-import type { ExampleFiles } from "./submission.js";
+import type { ExampleFiles, ReadSubmission } from "./submission.js";
+
+export interface RunArchive {
+  /** `directory` is the experiment's, among the examples. Returns the path of the saved run. */
+  keep(run: ReadSubmission & { readonly directory: string; readonly record: ExperimentRecord }): string;
+  /** The HTML report of a saved run. */
+  report(path: string): string;
+}
 
 export interface SubmissionAccess {
   readonly client: ApiClient;
@@ -18,6 +26,8 @@ export interface SubmissionAccess {
   readonly clock: Clock;
   readonly examples: ExampleFiles;
   readonly openNetwork: () => Network;
+  /** Absent where runs are not saved. */
+  readonly archive?: RunArchive;
   /** What no run on this lab can check. */
   readonly limits?: readonly string[];
 }

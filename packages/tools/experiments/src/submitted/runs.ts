@@ -3,8 +3,9 @@
 // Owns:  the current run, and the result of the last one.
 // S1. `observe` has no side effects, so a simulation may be observed at any time.
 
+import { messageOf } from "@lenj/base";
 import { judge, type Verdict } from "../judge/judge.js";
-import type { Progress, TimelineEntry } from "../record.js";
+import type { ExperimentRecord, Progress, TimelineEntry } from "../record.js";
 import { type PlotData, plotDataOf, spansOf } from "../report/plot-data.js";
 import { checkLab, runExperiment } from "../run/run-experiment.js";
 import { createSubmissionPorts, type SubmissionAccess } from "./ports.js";
@@ -24,6 +25,8 @@ export interface RunState {
   readonly spans: ReturnType<typeof spansOf>;
   readonly timeline: readonly TimelineEntry[];
   readonly verdict?: Verdict;
+  /** The path of the saved run. */
+  readonly savedAs?: string;
 }
 
 interface Run extends Pick<RunState, "name" | "seed" | "durationMs"> {
@@ -52,11 +55,21 @@ export class SubmittedRuns {
   start(submission: Submission): void {
     if (this.#run !== undefined && this.#run.final === undefined)
       throw new Error(`The experiment "${this.#run.name}" is running. Stop it first.`);
-    const { file, experiment } = readSubmission(submission, this.access.examples);
+    const read = readSubmission(submission, this.access.examples);
+    const { file, experiment } = read;
     const ports = createSubmissionPorts(this.access, directoryOf(submission));
     const { name, durationMs, seed = Math.floor(ports.clock.wallMs()) % 2 ** 31 } = experiment;
     const run: Run = { name, durationMs, seed, stop: new AbortController(), timeline: [], message: "" };
     const { signal } = run.stop;
+    let saving: Partial<RunState> = {};
+    const keep = (record: ExperimentRecord): void => {
+      try {
+        const savedAs = this.access.archive?.keep({ ...read, directory: directoryOf(submission), record });
+        saving = savedAs === undefined ? {} : { savedAs };
+      } catch (error) {
+        saving = { message: `Cannot save the run: ${messageOf(error)}` };
+      }
+    };
     const execute = async (): Promise<Partial<RunState>> => {
       await checkLab(file, experiment, ports, signal);
       const record = await runExperiment({
@@ -67,7 +80,9 @@ export class SubmittedRuns {
         onEntry: (entry) => run.timeline.push(entry),
         onWait: (reason) => (run.message = `Waiting: ${reason}`),
         onStart: (observe) => Object.assign(run, { observe, message: "" }),
+        onInterrupted: keep,
       });
+      keep(record);
       const verdict = judge(record, experiment.expect);
       const plots = plotDataOf(record, verdict.violations[0]?.atMs);
       return { phase: "Finished", message: "", verdict, plots, timeline: record.timeline.slice(-timelineEntriesMax) };
@@ -76,7 +91,7 @@ export class SubmittedRuns {
     this.#ended = execute()
       .catch(({ message }: Error): Partial<RunState> => (signal.aborted ? { phase: "Stopped", message: "" } : { phase: "Error", message }))
       .then((outcome) => {
-        run.final = { ...stateOf(run), ...outcome, isActive: false };
+        run.final = { ...stateOf(run), ...outcome, ...saving, isActive: false };
         delete run.observe;
       });
   }
@@ -85,6 +100,13 @@ export class SubmittedRuns {
   stop(): Promise<void> {
     this.#run?.stop.abort(new Error("The experiment was stopped"));
     return this.#ended;
+  }
+
+  /** The HTML report of the last run. Throws Error if that run was not saved. */
+  report(): string {
+    const path = this.#run?.final?.savedAs;
+    if (path === undefined || this.access.archive === undefined) throw new Error("The last run was not saved, so it has no report");
+    return this.access.archive.report(path);
   }
 
   /** Returns the same object each time once the run has ended. */

@@ -16,16 +16,26 @@ export interface Submission {
 
 const needsHost = "which the dashboard does not allow. Use `lenj experiment run FILE` with a lab.";
 
+export interface ReadSubmission {
+  readonly file: ExperimentFile;
+  readonly experiment: Experiment;
+  /** The text of the example files that it names, by those names. */
+  readonly inputs: Readonly<Record<string, string>>;
+}
+
 export const directoryOf = ({ path }: Submission): string => resolvePath("/", `${path}/..`);
 
 /** Throws ExperimentError. */
-export function readSubmission(submission: Submission, examples: ExampleFiles): { file: ExperimentFile; experiment: Experiment } {
+export function readSubmission(submission: Submission, examples: ExampleFiles): ReadSubmission {
   const { path: name, text } = submission;
   if (typeof name !== "string" || typeof text !== "string") throw new ExperimentError("An experiment needs a path and a text");
   if (text.length > experimentBytesMax) throw new ExperimentError(`${name} is larger than ${experimentBytesMax / 2 ** 20} MiB`);
+  const inputs: Record<string, string> = {};
   const find = (other: string): string | undefined => {
     const path = resolvePath(directoryOf(submission), other).slice(1);
-    return Object.hasOwn(examples, path) ? examples[path] : undefined;
+    const found = Object.hasOwn(examples, path) ? examples[path] : undefined;
+    if (found !== undefined) inputs[other] = found;
+    return found;
   };
   const readOther = (other: string): string => {
     const found = find(other);
@@ -38,7 +48,7 @@ export function readSubmission(submission: Submission, examples: ExampleFiles): 
     file,
     findHostUses(experiment, (other) => find(other) !== undefined),
   );
-  return { file, experiment };
+  return { file, experiment, inputs };
 }
 
 function findHostUses(experiment: Experiment, isExample: (name: string) => boolean): FileProblem[] {

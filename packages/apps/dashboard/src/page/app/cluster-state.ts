@@ -1,9 +1,11 @@
 // What every view may need to know of the cluster, as signals.
 //
 // Owns: the subscriptions that last as long as the page.
+// Each new connection may lead to another cluster, so it starts with nothing known.
 import type { ServedResource } from "@lenj/client";
 import type { Capabilities } from "@lenj/lab";
 import { batch, computed, type Signal, signal } from "@preact/signals";
+import { type Freshness, failed, live, loading, worstOf } from "../../model/freshness.js";
 import { type Finding, findingsOf } from "../../model/health.js";
 import type { DashboardMessage, Look, NodeView, PodView } from "../../model/messages.js";
 import type { Happening } from "../../model/story.js";
@@ -11,19 +13,23 @@ import { buildTree, type Workload, workloadKinds } from "../../model/workloads.j
 import { World } from "../../model/world.js";
 import type { Stream } from "../../protocol/calls.js";
 import { watchCapabilities, watchKinds, watchLab, watchObjects } from "../../protocol/reads.js";
-import type { ConnectionState, DataSource } from "../../protocol/source.js";
-import { applyChanges, follow } from "./follow.js";
+import type { DataSource } from "../../protocol/source.js";
+import { applyChanges, follow, type Loaded } from "./follow.js";
 
 /** The lab's status arrives twice a second. A connection that is silent for this long counts as lost. */
 const silenceMsMax = 20_000;
 
 export class ClusterState {
-  readonly #world = new World();
   readonly #stops: (() => void)[] = [];
   readonly #workloads = workloadKinds.map((kind) => ({ kind, objects: signal<readonly Workload[]>() }));
   #silence: ReturnType<typeof setTimeout> | undefined;
 
-  readonly connection = signal<ConnectionState>("connecting");
+  readonly #lab = signal(loading);
+  readonly #others = signal<ReadonlyMap<object, Freshness>>(new Map());
+
+  /** Counts the connections after the first. A component that keeps data must not outlive its generation. */
+  readonly generation = signal(0);
+  readonly connection = signal(live);
   readonly look = signal<Look>();
   readonly pods = signal<readonly PodView[]>([]);
   readonly nodes = signal<readonly NodeView[]>([]);
@@ -34,7 +40,19 @@ export class ClusterState {
   readonly status = computed(() => this.look.value?.status);
   /** The cluster's time. NaN until it is known. */
   readonly nowMs = computed(() => this.look.value?.atMs ?? Number.NaN);
-  readonly isSynced = computed(() => this.look.value?.isSynced === true && this.#workloads.every(({ objects }) => objects.value));
+  /** Of `status` and `happenings`. */
+  readonly labFreshness = computed(() => worstOf([this.connection.value, this.#lab.value]));
+  readonly isLabStale = computed(() => "reason" in this.labFreshness.value);
+  /** Of everything here, and so of the cluster's objects in general. */
+  readonly freshness = computed(() =>
+    worstOf([this.labFreshness.value, this.look.value?.objects ?? loading, ...this.#others.value.values()]),
+  );
+  /** Whether `tree` has been complete. */
+  readonly isSynced = computed(() => {
+    const objects = this.look.value?.objects ?? loading;
+    const hasPods = objects.state === "stale" ? objects.sinceMs !== undefined : objects.state === "live";
+    return hasPods && this.#workloads.every(({ objects }) => objects.value);
+  });
   readonly tree = computed(() =>
     buildTree(
       this.#workloads.flatMap(({ objects }) => objects.value ?? []),
@@ -44,15 +62,26 @@ export class ClusterState {
 
   /** Empty only if the cluster is known to be healthy. */
   readonly findings = computed((): readonly Finding[] => {
-    if (this.connection.value === "lost") return [{ tone: "bad", text: "Connection lost" }];
-    const found = this.look.value === undefined ? [] : findingsOf(this.look.value, this.nodes.value, this.tree.value.roots);
-    return found.length > 0 || this.isSynced.value ? found : [{ tone: "muted", text: "Loading…" }];
+    const [look, lab, all] = [this.look.value, this.labFreshness.value, this.freshness.value];
+    if ("reason" in lab) return [{ tone: "bad", text: lab.reason }];
+    const isStale = "reason" in all;
+    const found = look === undefined ? [] : findingsOf(look, isStale ? [] : this.nodes.value, isStale ? [] : this.tree.value.roots);
+    if (found.length > 0 || all.state === "live") return found;
+    return [isStale ? { tone: "warn", text: all.reason } : { tone: "muted", text: "Loading…" }];
   });
 
   constructor(readonly source: DataSource) {
+    let hasConnected = false;
+    const reduce = (world: World | undefined, message: DashboardMessage): World => this.#apply(world ?? new World(), message);
     this.#stops.push(
-      source.onState((state) => (this.connection.value = state)),
-      source.subscribe(watchLab, {}, { onReset: () => this.#world.clear(), onItem: (message) => batch(() => this.#onMessage(message)) }),
+      source.onState((state) => {
+        if (state === "lost") this.#onLost(Date.now());
+        if (state !== "connected") return;
+        this.connection.value = live;
+        if (hasConnected) this.generation.value++;
+        hasConnected = true;
+      }),
+      follow(source, watchLab, {}, { initial: undefined, reduce }, (loaded) => batch(() => this.#onLab(loaded))),
     );
     this.#keep(this.capabilities, watchCapabilities, {}, (_, latest) => latest);
     this.#keep(this.kinds, watchKinds, {}, (_, latest) => latest);
@@ -70,17 +99,37 @@ export class ClusterState {
     params: NoInfer<Params>,
     reduce: (value: T, item: Item) => T,
   ): void {
-    this.#stops.push(follow(this.source, stream, params, { initial: kept.peek(), reduce }, ({ value }) => (kept.value = value)));
+    const onChange = ({ value, freshness }: Loaded<T>): void =>
+      batch(() => {
+        kept.value = value;
+        if (this.#others.peek().get(kept) !== freshness) this.#others.value = new Map(this.#others.peek()).set(kept, freshness);
+      });
+    const initial = kept.peek();
+    onChange({ value: initial, freshness: loading });
+    this.#stops.push(follow(this.source, stream, params, { initial, reduce }, onChange));
   }
 
-  #onMessage(message: DashboardMessage): void {
+  #apply(world: World, message: DashboardMessage): World {
+    world.apply(message);
+    if (message.type === "pods") this.pods.value = [...world.pods.values()];
+    return world;
+  }
+
+  #onLab({ value: world, freshness }: Loaded<World | undefined>): void {
     clearTimeout(this.#silence);
-    this.#silence = setTimeout(() => (this.connection.value = "lost"), silenceMsMax);
-    this.connection.value = "connected";
-    this.#world.apply(message);
-    this.nodes.value = this.#world.nodes;
-    this.happenings.value = this.#world.happenings;
-    if (message.type === "look") this.look.value = message;
-    if (message.type === "pods") this.pods.value = [...this.#world.pods.values()];
+    if (freshness.state === "live") {
+      this.#silence = setTimeout(() => this.#onLost(Date.now() - silenceMsMax), silenceMsMax);
+      this.connection.value = live;
+    }
+    this.#lab.value = freshness;
+    this.look.value = world?.look;
+    this.nodes.value = world?.nodes ?? [];
+    this.happenings.value = world?.happenings ?? [];
+    if (world === undefined) this.pods.value = [];
+  }
+
+  #onLost(sinceMs: number): void {
+    const previous = this.connection.peek().state === "live" ? this.#lab.peek() : this.connection.peek();
+    this.connection.value = failed(previous, "Connection lost", sinceMs);
   }
 }

@@ -1,13 +1,16 @@
 // How components read the cluster. Parameters are compared as JSON, so they need no memoization.
+// Each read is repeated after a failure, and reports its freshness to the enclosing `Sources`.
 import { messageOf } from "@lenj/base";
 import type { KubeObject } from "@lenj/client";
 import { createContext, type RefObject } from "preact";
 import { useContext, useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { type Freshness, live, loading } from "../../model/freshness.js";
 import type { Query, Stream } from "../../protocol/calls.js";
 import { type ObjectSelection, watchObjects } from "../../protocol/reads.js";
 import type { DataSource } from "../../protocol/source.js";
 import type { ClusterState } from "./cluster-state.js";
-import { applyChanges, follow, type Loaded } from "./follow.js";
+import { applyChanges, follow, type Loaded, load } from "./follow.js";
+import { useFreshness } from "./sources.js";
 
 export const ClusterContext = createContext<ClusterState | undefined>(undefined);
 
@@ -24,40 +27,44 @@ export function useQuery<Params, Result>(
   query: Query<Params, Result>,
   params: NoInfer<Params>,
   version?: unknown,
-): Loaded<Result | undefined> & { readonly reload: () => void } {
+): Loaded<Result | undefined> & { readonly loadedMs: number; readonly reload: () => void } {
   const source = useSource();
   const key = JSON.stringify([query.name, params]);
-  const [state, setState] = useState<Loaded<Result | undefined> & { key?: string; run?: string }>({ value: undefined });
+  const [state, setState] = useState<Loaded<Result | undefined> & { key: string; loadedMs: number }>();
+  const current = state?.key === key ? state : { value: undefined, freshness: loading, loadedMs: 0 };
   const [reloads, setReloads] = useState(0);
-  const running = useRef<string>();
-  const run = JSON.stringify([key, version, reloads]);
+  const run = JSON.stringify([version, reloads]);
+  const last = useRef<{ key: string; run: string; isRunning: boolean; stop?: () => void }>();
   useEffect(() => {
-    if (running.current === key || (state.run === run && running.current === undefined)) return;
-    running.current = key;
-    const finish = (loaded: Loaded<Result | undefined>): void => {
-      if (running.current !== key) return;
-      running.current = undefined;
-      setState({ ...loaded, key, run });
-    };
-    source.query(query, params).then(
-      (value) => finish({ value }),
-      (error: unknown) => finish({ value: undefined, error: messageOf(error) }),
-    );
+    if (last.current?.key === key && (last.current.isRunning || last.current.run === run)) return;
+    last.current?.stop?.();
+    const own: typeof last.current = (last.current = { key, run, isRunning: true });
+    own.stop = load(source, query, params, current, (loaded) => {
+      own.isRunning = loaded.freshness.state !== "live";
+      setState({ ...loaded, key, loadedMs: own.isRunning ? current.loadedMs : Date.now() });
+    });
   });
-  return { ...(state.key === key ? state : { value: undefined }), reload: () => setReloads((count) => count + 1) };
+  useEffect(() => () => last.current?.stop?.(), []);
+  useFreshness(current.freshness);
+  return { ...current, reload: () => setReloads((count) => count + 1) };
 }
 
+/** `endText` says why the stream may end. Without it, the value is simply complete then. */
 export function useStream<Params, Item, T>(
   stream: Stream<Params, Item>,
   params: NoInfer<Params>,
   reduce: (value: T, item: Item) => T,
   initial: T,
+  endText?: string,
 ): Loaded<T> {
   const source = useSource();
   const key = JSON.stringify([stream.name, params]);
   const [state, setState] = useState<Loaded<T> & { key: string }>();
   useEffect(() => follow(source, stream, params, { initial, reduce }, (loaded) => setState({ ...loaded, key })), [key]);
-  return state?.key === key ? state : { value: initial };
+  const current = state?.key === key ? state : { value: initial, freshness: loading };
+  const ended: Freshness = endText === undefined ? live : { state: "gone", reason: endText };
+  useFreshness(current.freshness.state === "gone" ? ended : current.freshness);
+  return current;
 }
 
 export const useLatest = <Params, Item>(stream: Stream<Params, Item>, params: NoInfer<Params>): Loaded<Item | undefined> =>

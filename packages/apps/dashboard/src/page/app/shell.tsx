@@ -4,8 +4,9 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { parseRef } from "../../model/object-ref.js";
 import { CreateDialog } from "../detail/dialogs.js";
 import { ObjectDetail } from "../detail/object-detail.js";
-import { Empty, ErrorBoundary, IconButton, Marked, Notice, PageFilters } from "../ui/basics.js";
+import { Empty, ErrorBoundary, IconButton, Marked, PageFilters } from "../ui/basics.js";
 import { Icon } from "../ui/icon.js";
+import { FreshnessNotice, Sources } from "../ui/sources.js";
 import { Toasts } from "../ui/toasts.js";
 import type { Extensions, View } from "./extensions.js";
 import { useCluster, useObjects, useShortcuts } from "./hooks.js";
@@ -18,7 +19,7 @@ export function Shell({ views = [], tabs = [], header: Controls, dock: Dock, sid
   const [isCreating, setCreating] = useState(false);
   const [isMenuOpen, setMenuOpen] = useState(false);
   const main = useRef<HTMLElement>(null);
-  const { connection } = useCluster();
+  const { generation, isLabStale } = useCluster();
   const { view: id, params } = route.value;
   const view = id === "" ? views[0] : views.find((one) => one.id === id);
   const target = parseRef(params["object"] ?? "");
@@ -30,7 +31,7 @@ export function Shell({ views = [], tabs = [], header: Controls, dock: Dock, sid
     if (key === "Escape") setMenuOpen(false);
   });
   return (
-    <div class="app">
+    <div class="app" data-stale={isLabStale.value || undefined}>
       <header class="top-bar">
         <button type="button" class="button skip" onClick={() => main.current?.focus()}>
           Skip to content
@@ -57,15 +58,13 @@ export function Shell({ views = [], tabs = [], header: Controls, dock: Dock, sid
       <Navigation views={views} current={view} isOpen={isMenuOpen} onNavigate={() => setMenuOpen(false)} />
       <div class="app-center">
         <main ref={main} tabIndex={-1}>
-          {connection.value === "lost" && (
-            <Notice tone="bad">
-              <Marked text={`The connection is lost, so this page shows the last known state. ${lostText}`} />
-            </Notice>
-          )}
-          <div class="panes" data-split={target && ""}>
+          <ClusterNotice lostText={lostText} />
+          <div key={generation.value} class="panes" data-split={target && ""}>
             <div class="view">
               <PageFilters.Provider value={view?.isFiltered && <Filters />}>
-                <ErrorBoundary key={id}>{view ? <view.component /> : <Empty title={`There is no view "${id}"`} />}</ErrorBoundary>
+                <ErrorBoundary key={id}>
+                  <Sources>{view ? <view.component /> : <Empty title={`There is no view "${id}"`} />}</Sources>
+                </ErrorBoundary>
               </PageFilters.Provider>
             </div>
             {target && <ObjectDetail key={params["object"]} target={target} tabs={tabs} />}
@@ -78,6 +77,11 @@ export function Shell({ views = [], tabs = [], header: Controls, dock: Dock, sid
       {isCreating && <CreateDialog onClose={() => setCreating(false)} />}
     </div>
   );
+}
+
+function ClusterNotice({ lostText }: { lostText: string }) {
+  const { connection, freshness } = useCluster();
+  return <FreshnessNotice freshness={freshness.value} advice={connection.value.state === "live" ? "" : lostText} />;
 }
 
 function Navigation(props: { views: readonly View[]; current: View | undefined; isOpen: boolean; onNavigate: () => void }) {
@@ -103,7 +107,7 @@ function Navigation(props: { views: readonly View[]; current: View | undefined; 
 }
 
 function HealthSummary() {
-  const { findings, nodes, pods } = useCluster();
+  const { findings, freshness, nodes, pods } = useCluster();
   const { 0: worst, length } = findings.value;
   const expected = pods.value.filter(({ state }) => state !== "done");
   return (
@@ -115,10 +119,12 @@ function HealthSummary() {
         </span>
         {length > 1 && <b> +{length - 1}</b>}
       </a>
-      <span id="counts">
-        {nodes.value.filter(({ isReady }) => isReady).length}/{nodes.value.length} nodes ·{" "}
-        {expected.filter(({ state }) => state === "ready").length}/{expected.length} pods Ready
-      </span>
+      {freshness.value.state === "live" && (
+        <span id="counts">
+          {nodes.value.filter(({ isReady }) => isReady).length}/{nodes.value.length} nodes ·{" "}
+          {expected.filter(({ state }) => state === "ready").length}/{expected.length} pods Ready
+        </span>
+      )}
     </div>
   );
 }

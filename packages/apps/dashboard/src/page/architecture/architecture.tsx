@@ -2,7 +2,7 @@
 import { useState } from "preact/hooks";
 import { useCluster, useShortcuts } from "../app/hooks.js";
 import { route } from "../app/router.js";
-import { Empty, Marked } from "../ui/basics.js";
+import { Loading } from "../ui/sources.js";
 import { ProcessCard, StoreCard } from "./control-plane.js";
 import { NodeCards } from "./nodes.js";
 import { Panel } from "./panel.js";
@@ -43,13 +43,8 @@ export function Architecture() {
 }
 
 function Stage({ selection }: { selection: Selection }) {
-  const { status, problems } = useCluster().look.value ?? {};
-  if (status === undefined)
-    return (
-      <Empty title={problems ? "The lab is not responding" : "Loading…"}>
-        <Marked text={problems?.join("; ") ?? ""} />
-      </Empty>
-    );
+  const status = useCluster().status.value;
+  if (status === undefined) return <Loading />;
   const stores = status.processes.filter(({ kind }) => kind === "store");
   const newest = Math.max(0, ...stores.map(({ store }) => store?.commit ?? 0));
   const others = status.processes.filter(({ kind, name }) => kind !== "store" && !name.includes("/"));

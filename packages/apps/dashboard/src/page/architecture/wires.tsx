@@ -14,7 +14,8 @@ type Point = readonly [x: number, y: number];
 type Curve = readonly [Point, Point, Point, Point];
 
 export function Wires({ status, selection }: { status: LabStatus; selection: Selection }) {
-  const wires = wiresOf(status, useCluster().look.value?.rates ?? []);
+  const { look, labFreshness } = useCluster();
+  const wires = wiresOf(status, (labFreshness.value.state === "live" && look.value?.rates) || []);
   const element = useRef<SVGSVGElement>(null);
   const [boxes, setBoxes] = useState<ReadonlyMap<string | undefined, DOMRect>>(new Map());
   const hosts = [...new Set(wires.flatMap(({ a, b }) => [a, b]))].sort().join();

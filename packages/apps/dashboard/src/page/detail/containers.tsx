@@ -3,24 +3,27 @@ import { messageOf } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Terminal as XTerm } from "@xterm/xterm";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { containerStatusOf } from "../../model/facts.js";
 import { execInPod } from "../../protocol/commands.js";
 import { followLog, type LogRequest, logLinesMax } from "../../protocol/reads.js";
 import type { TabProps } from "../app/extensions.js";
 import { useSource, useStream } from "../app/hooks.js";
-import { Empty, Notice } from "../ui/basics.js";
+import { Empty } from "../ui/basics.js";
+import { download } from "../ui/download.js";
+import { Missing } from "../ui/sources.js";
 import { Terminal } from "../ui/terminal.js";
 
 /** Older output is dropped. */
 const logCharactersMax = 500_000;
 
 function useContainer({ object, target }: TabProps) {
-  const { metadata, spec, status } = object as corev1.Pod;
+  const { metadata, spec } = object as corev1.Pod;
   const names = [spec?.containers, spec?.initContainers, spec?.ephemeralContainers].flatMap((list) => list?.map(({ name }) => name) ?? []);
   const [chosen, choose] = useState(metadata?.annotations?.["kubectl.kubernetes.io/default-container"]);
   const container = names.find((name) => name === chosen) ?? names[0] ?? "";
   return {
     container: { namespace: target.namespace ?? "", pod: target.name, container },
-    status: [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])].find(({ name }) => name === container),
+    status: containerStatusOf(object as corev1.Pod, container),
     picker: (
       <select aria-label="Container" value={container} onChange={({ currentTarget }) => choose(currentTarget.value)}>
         {names.map((name) => (
@@ -66,18 +69,13 @@ export function LogsTab(props: TabProps) {
   );
 }
 
-function download(name: string, text: string): void {
-  const href = URL.createObjectURL(new Blob([text], { type: "text/plain" }));
-  Object.assign(document.createElement("a"), { href, download: name }).click();
-  URL.revokeObjectURL(href);
-}
-
 function Log({ search, shownText, ...request }: LogRequest & { search: string; shownText: { current: string } }) {
-  const { value, error } = useStream(
+  const { value } = useStream(
     followLog,
     request,
     (text: string | undefined, more) => ((text ?? "") + more).slice(-logCharactersMax),
     undefined,
+    request.previous ? undefined : "The container has stopped, so this log is complete.",
   );
   const element = useRef<HTMLPreElement>(null);
   const isAtEnd = useRef(true);
@@ -94,13 +92,10 @@ function Log({ search, shownText, ...request }: LogRequest & { search: string; s
   const onScroll = ({ currentTarget: log }: { currentTarget: HTMLElement }) =>
     (isAtEnd.current = log.scrollHeight - log.scrollTop - log.clientHeight < 20);
   return (
-    <>
-      <Notice tone="warn">{error}</Notice>
-      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard scrolls the log. */}
-      <pre ref={element} class="output container-log" role="log" aria-label="Log" tabIndex={0} onScroll={onScroll}>
-        {text || (!error && <span class="muted">{value === undefined ? "Loading…" : "No lines"}</span>)}
-      </pre>
-    </>
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard scrolls the log.
+    <pre ref={element} class="output container-log" role="log" aria-label="Log" tabIndex={0} onScroll={onScroll}>
+      {text || <span class="muted">{value === undefined ? <Missing /> : "No lines"}</span>}
+    </pre>
   );
 }
 
@@ -123,7 +118,14 @@ export function TerminalTab(props: TabProps) {
     terminal.onResize(sendSize);
     sendSize();
     terminal.focus();
-    void result.then((code) => `Exited with code ${code}`, messageOf).then((text) => terminal.writeln(`\r\n[${text}]`));
+    const onEnd = (text: string): void => {
+      terminal.options.disableStdin = true;
+      terminal.writeln(`\r\n[${text}]`);
+    };
+    result.then(
+      (code) => onEnd(`Exited with code ${code}`),
+      (error: unknown) => onEnd(["Disconnected", messageOf(error)].filter(Boolean).join(": ")),
+    );
     return cancel;
   };
   return (

@@ -5,6 +5,7 @@ import { demonstration } from "../../model/demonstrations.js";
 import { argumentsOf, formatRef } from "../../model/object-ref.js";
 import type { Workload } from "../../model/workloads.js";
 import { createObjects, deleteObject, scaleObject } from "../../protocol/commands.js";
+import { readDeletion } from "../../protocol/reads.js";
 import type { TabProps } from "../app/extensions.js";
 import { useSource, useSubmit } from "../app/hooks.js";
 import { namespace, navigate } from "../app/router.js";
@@ -15,6 +16,9 @@ import { YamlEditor } from "../ui/yaml-editor.js";
 import { defaultNamespace, newManifest } from "./drafts.js";
 
 export type Closable = { readonly onClose: () => void };
+
+/** The field is an int32. */
+const replicasMax = 2 ** 31 - 1;
 
 const example = `apiVersion: apps/v1
 kind: Deployment
@@ -39,15 +43,20 @@ export function CreateDialog({ onClose }: Closable) {
   const source = useSource();
   const request = { yaml: newManifest.value ?? example, namespace: namespace.value || defaultNamespace.value };
   const run = async (): Promise<string> => {
-    const { created, errors } = await source.command(createObjects, request);
+    const { created, remaining, errors } = await source.command(createObjects, request);
     const report = created.map(({ kind, name }) => `${kind} ${name} created`);
-    if (errors.length > 0) throw new Error([...errors, ...report].join("\n"));
-    if (newManifest.value === request.yaml) newManifest.value = undefined;
+    if (newManifest.value === request.yaml) newManifest.value = errors.length > 0 ? remaining : undefined;
+    if (errors.length > 0) throw new Error([...errors, ...report.map((text) => `${text}, and removed from the text`)].join("\n"));
     navigate({ params: { object: created[0] && formatRef(created[0]), tab: undefined } });
     return created.length === 1 ? report.join() : `${created.length} objects created`;
   };
+  const onDiscard = (): void => {
+    newManifest.value = undefined;
+    onClose();
+  };
+  const command = `kubectl create -n ${request.namespace} -f -`;
   return (
-    <CommandDialog verb="Create" subject="from YAML" command={`kubectl create -n ${request.namespace} -f -`} run={run} onClose={onClose}>
+    <CommandDialog verb="Create" subject="from YAML" command={command} run={run} onClose={onClose} onDiscard={onDiscard}>
       <YamlEditor label="Manifest" value={request.yaml} onInput={(text) => (newManifest.value = text)} />
     </CommandDialog>
   );
@@ -68,7 +77,14 @@ export function ScaleDialog({ object, target, onClose }: TabProps & Closable) {
     >
       <label class="field">
         Replicas
-        <input type="number" min={0} required value={replicas} onInput={({ currentTarget }) => setReplicas(currentTarget.value)} />
+        <input
+          type="number"
+          min={0}
+          max={replicasMax}
+          required
+          value={replicas}
+          onInput={({ currentTarget }) => setReplicas(currentTarget.value)}
+        />
       </label>
     </CommandDialog>
   );
@@ -77,7 +93,13 @@ export function ScaleDialog({ object, target, onClose }: TabProps & Closable) {
 export function DeleteDialog({ object, target, onClose }: TabProps & Closable) {
   const source = useSource();
   const subject = `${target.kind} ${target.name}`;
-  const run = () => source.command(deleteObject, { target, uid: object.metadata?.uid ?? "" }).then(() => `${subject} deleted`);
+  const request = { target, uid: object.metadata?.uid ?? "" };
+  const run = async (): Promise<string> => {
+    await source.command(deleteObject, request);
+    const rest = await source.query(readDeletion, request).catch(() => ({ finalizers: [] }));
+    if (rest === null) return `${subject} deleted`;
+    return `${subject} is being deleted${rest.finalizers.length > 0 ? `. It waits for the finalizers ${rest.finalizers.join(", ")}` : ""}`;
+  };
   return (
     <CommandDialog verb="Delete" subject={subject} command={`kubectl delete ${argumentsOf(target)}`} run={run} onClose={onClose}>
       <p>This also deletes the objects that it owns or contains.</p>
@@ -91,10 +113,11 @@ interface CommandDialogProps extends Closable {
   readonly command: string;
   /** Resolves with a report. */
   readonly run: () => Promise<string>;
+  readonly onDiscard?: () => void;
   readonly children: ComponentChildren;
 }
 
-export function CommandDialog({ verb, subject, command, run, onClose, children }: CommandDialogProps) {
+export function CommandDialog({ verb, subject, command, run, onClose, onDiscard, children }: CommandDialogProps) {
   const { isBusy, error, submit } = useSubmit();
   const onSubmit = (event: Event): void => {
     event.preventDefault();
@@ -107,6 +130,11 @@ export function CommandDialog({ verb, subject, command, run, onClose, children }
         <Notice tone="bad">{error}</Notice>
         <div class="row">
           <code class="command-line">{command}</code>
+          {onDiscard && (
+            <button type="button" class="button" disabled={isBusy} onClick={onDiscard}>
+              Discard
+            </button>
+          )}
           <button type="submit" class={verb === "Delete" ? "button danger" : "button primary"} disabled={isBusy}>
             {verb}
           </button>

@@ -2,12 +2,15 @@
 import type { KubeObject } from "@lenj/client";
 import { podTarget } from "@lenj/faults";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { live } from "../../model/freshness.js";
 import { formatKind, type ObjectRef, refOf } from "../../model/object-ref.js";
 import { rollingKinds } from "../../model/rollout.js";
 import type { DetailTab } from "../app/extensions.js";
 import { useCluster, useObjects, useShortcuts } from "../app/hooks.js";
 import { hrefToView, navigate, route } from "../app/router.js";
-import { Badge, Empty, ErrorBoundary, IconButton, Notice, RevisionBadge } from "../ui/basics.js";
+import { useFreshness } from "../app/sources.js";
+import { Badge, ErrorBoundary, IconButton, RevisionBadge, TerminatingBadge } from "../ui/basics.js";
+import { Loading, Sources } from "../ui/sources.js";
 import { Tabs } from "../ui/tabs.js";
 import { DeleteDialog, ScaleDialog } from "./dialogs.js";
 import { hasDraft } from "./drafts.js";
@@ -16,13 +19,10 @@ import { YamlTab } from "./yaml.js";
 
 const close = (): void => navigate({ params: { object: undefined, tab: undefined } });
 
-export function ObjectDetail({ target, tabs }: { target: ObjectRef; tabs: readonly DetailTab[] }) {
-  const { value: found, error } = useObjects({ ...target, fields: { "metadata.name": target.name } });
-  const last = useRef<KubeObject>();
-  const object = (last.current = found?.[0] ?? last.current);
-  const isGone = found?.length === 0;
-  const available = tabs.filter(({ appliesTo }) => object && (appliesTo?.(object) ?? true));
-  const tab = available.find(({ id }) => id === route.value.params["tab"]) ?? available[0];
+type Props = { readonly target: ObjectRef; readonly tabs: readonly DetailTab[] };
+
+export function ObjectDetail({ target, tabs }: Props) {
+  const { kinds } = useCluster();
   const pane = useRef<HTMLElement>(null);
   useLayoutEffect(() => {
     const opener = document.activeElement as HTMLElement | null;
@@ -36,32 +36,48 @@ export function ObjectDetail({ target, tabs }: { target: ObjectRef; tabs: readon
       <div class="dialog-head">
         <div>
           <p class="muted">
-            {object?.kind ?? target.kind}
+            {kinds.value?.find(({ group, resource }) => group === target.group && resource === target.kind)?.kind ?? target.kind}
             {target.namespace && ` in ${target.namespace}`}
           </p>
           <h2>{target.name}</h2>
         </div>
         <IconButton icon="close" label="Close (Esc)" onClick={close} />
       </div>
-      <Notice tone="bad">{error}</Notice>
-      {isGone && (
-        <Notice tone="warn">{object ? "This object was deleted. This is its last known state." : "This object does not exist."}</Notice>
-      )}
+      <Sources>
+        <Details target={target} tabs={tabs} />
+      </Sources>
+    </section>
+  );
+}
+
+function Details({ target, tabs }: Props) {
+  const { value: found, freshness } = useObjects({ ...target, fields: { "metadata.name": target.name } });
+  const last = useRef<KubeObject>();
+  const object = (last.current = found?.[0] ?? last.current);
+  const isGone = found?.length === 0;
+  const reason = object ? "This object was deleted. This is its last known state." : "This object does not exist.";
+  useFreshness(isGone ? { state: "gone", reason } : live);
+  const available = tabs.filter(({ appliesTo }) => object && (appliesTo?.(object) ?? true));
+  const tab = available.find(({ id }) => id === route.value.params["tab"]) ?? available[0];
+  return (
+    <>
       {object && !isGone && <Actions key={object.metadata?.uid} object={object} />}
       {object && tab && (
         <Tabs label="Details" tabs={available} selected={tab.id} onSelect={(id) => navigate({ params: { tab: id } }, { replace: true })}>
           <ErrorBoundary key={object.metadata?.uid}>
-            <tab.component object={object} target={refOf(object)} />
+            <Sources>
+              <tab.component object={object} target={refOf(object)} />
+            </Sources>
           </ErrorBoundary>
         </Tabs>
       )}
-      {!object && (isGone || error) && hasDraft(target) && (
+      {!object && freshness.state !== "loading" && hasDraft(target) && (
         <div class="tab-panel">
           <YamlTab object={{}} target={target} />
         </div>
       )}
-      {!found && !error && <Empty title="Loading…" />}
-    </section>
+      {!found && <Loading />}
+    </>
   );
 }
 
@@ -75,7 +91,7 @@ function Actions({ object }: { object: KubeObject }) {
   return (
     <div class="row">
       <span class="row grow">
-        {node?.status && <Badge tone={node.tone}>{node.status}</Badge>}
+        {node?.status ? <Badge tone={node.tone}>{node.status}</Badge> : <TerminatingBadge object={object} />}
         {node?.ready && (
           <span class="muted">
             {node.ready} {target.kind === "Job" ? "complete" : "ready"}

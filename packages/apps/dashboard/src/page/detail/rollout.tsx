@@ -6,8 +6,9 @@ import type { Workload } from "../../model/workloads.js";
 import { rollOut } from "../../protocol/commands.js";
 import type { TabProps } from "../app/extensions.js";
 import { useObjects, useSource } from "../app/hooks.js";
-import { Age, Empty, Notice } from "../ui/basics.js";
+import { Age, Empty } from "../ui/basics.js";
 import { Dialog } from "../ui/dialog.js";
+import { Loading } from "../ui/sources.js";
 import { type Closable, CommandDialog } from "./dialogs.js";
 
 export const RestartDialog = ({ target, onClose }: TabProps & Closable): JSX.Element => (
@@ -18,14 +19,14 @@ export const RestartDialog = ({ target, onClose }: TabProps & Closable): JSX.Ele
 
 export function RollbackDialog({ object, target, onClose }: TabProps & Closable): JSX.Element {
   const kind = target.kind === "Deployment" ? "ReplicaSet" : "ControllerRevision";
-  const { value, error } = useObjects<Workload>({ group: "apps", kind, namespace: target.namespace });
+  const { value } = useObjects<Workload>({ group: "apps", kind, namespace: target.namespace });
   const history = historyOf(object.metadata?.uid, value ?? []);
   const [chosen, choose] = useState<number>();
   const revision = chosen ?? history[1]?.number;
   if (revision === undefined)
     return (
       <Dialog title={`Roll back ${target.kind} ${target.name}`} onClose={onClose}>
-        {error ? <Notice tone="bad">{error}</Notice> : <Empty title={value ? "There is no earlier revision" : "Loading…"} />}
+        {value ? <Empty title="There is no earlier revision" /> : <Loading />}
       </Dialog>
     );
   return (

@@ -11,7 +11,8 @@ import { OwnershipTree } from "../views/workloads.js";
 
 export function SummaryTab({ object, target }: TabProps) {
   const { byId } = useCluster().tree.value;
-  const { uid = "", labels = {}, ownerReferences = [] } = object.metadata ?? {};
+  const { metadata } = object;
+  const { uid = "", labels = {}, ownerReferences = [] } = metadata ?? {};
   const kind = formatKind(target);
   const node = byId.get(uid);
   const pods = [...byId.values()].filter(({ pod }) =>
@@ -42,6 +43,8 @@ export function SummaryTab({ object, target }: TabProps) {
             ))}
           </Fact>
         )}
+        {!node?.pod && <Fact name="Images">{node?.images}</Fact>}
+        {metadata?.deletionTimestamp && <Fact name="Waits for finalizers">{metadata.finalizers?.join(", ")}</Fact>}
         {factsOf(object).map(({ name, text, link }) => (
           <Fact key={name + text} name={name}>
             {link ? <ObjectLink target={link} /> : text}

@@ -2,20 +2,20 @@
 import { type Explanation, explainObject } from "../../protocol/reads.js";
 import type { TabProps } from "../app/extensions.js";
 import { useQuery } from "../app/hooks.js";
-import { Age, Empty, Marked, Notice } from "../ui/basics.js";
+import { Age, Marked, Notice } from "../ui/basics.js";
+import { formatTime, Loading } from "../ui/sources.js";
 
 export function WhyTab({ object, target }: TabProps) {
-  const { value, error, reload } = useQuery(explainObject, target, object.metadata?.resourceVersion);
+  const { value, loadedMs, reload } = useQuery(explainObject, target, object.metadata?.resourceVersion);
   return (
     <>
       <div class="row">
-        <span class="muted grow">From the object's state down to its causes</span>
+        <span class="muted grow">From the object's state down to its causes{value && `, as of ${formatTime(loadedMs)}`}</span>
         <button type="button" class="button" onClick={reload}>
           Refresh
         </button>
       </div>
-      <Notice tone="bad">{error}</Notice>
-      {value ? <Causes causes={[value]} /> : !error && <Empty title="Loading…" />}
+      {value ? <Causes causes={[value]} /> : <Loading />}
       {value?.notChecked && <p class="muted">Not checked: {value.notChecked}</p>}
     </>
   );

@@ -4,7 +4,8 @@ import { useRef, useState } from "preact/hooks";
 import type { TreeNode } from "../../model/workloads.js";
 import type { TabProps } from "../app/extensions.js";
 import { useCluster, useObjects } from "../app/hooks.js";
-import { Empty, Notice } from "../ui/basics.js";
+import { Empty } from "../ui/basics.js";
+import { Loading } from "../ui/sources.js";
 import { LogsTab } from "./containers.js";
 
 const podsOf = (node: TreeNode): TreeNode[] => (node.pod ? [node] : node.children.flatMap(podsOf));
@@ -37,10 +38,9 @@ export function WorkloadLogsTab({ object }: TabProps): JSX.Element {
 }
 
 function PodLogs({ target }: Pick<TabProps, "target">): JSX.Element {
-  const { value, error } = useObjects({ ...target, fields: { "metadata.name": target.name } });
+  const { value } = useObjects({ ...target, fields: { "metadata.name": target.name } });
   // The previous pod's object lists the containers meanwhile, so that the filter and the options stay.
   const last = useRef(value?.[0]);
   last.current = value?.[0] ?? last.current;
-  if (error) return <Notice tone="bad">{error}</Notice>;
-  return last.current ? <LogsTab object={last.current} target={target} /> : <Empty title="Loading…" />;
+  return last.current ? <LogsTab object={last.current} target={target} /> : <Loading />;
 }

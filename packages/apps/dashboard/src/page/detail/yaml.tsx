@@ -4,7 +4,8 @@ import { applyEdit } from "../../protocol/commands.js";
 import { readYAML } from "../../protocol/reads.js";
 import type { TabProps } from "../app/extensions.js";
 import { useQuery, useSource, useSubmit } from "../app/hooks.js";
-import { Empty, Notice } from "../ui/basics.js";
+import { Notice } from "../ui/basics.js";
+import { Loading } from "../ui/sources.js";
 import { toast } from "../ui/toasts.js";
 import { YamlEditor } from "../ui/yaml-editor.js";
 import { draftOf, setDraft } from "./drafts.js";
@@ -18,7 +19,7 @@ export function YamlTab({ object, target }: TabProps) {
   const [frozen, setFrozen] = useState<string>();
   const draft = draftOf(target);
   const original = draft?.original ?? frozen ?? live.value;
-  if (original === undefined) return live.error ? <Notice tone="bad">{live.error}</Notice> : <Empty title="Loading…" />;
+  if (original === undefined) return <Loading />;
 
   const endEdit = async (): Promise<void> => {
     setDraft(target, undefined);

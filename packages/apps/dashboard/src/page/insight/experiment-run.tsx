@@ -4,13 +4,23 @@ import { seconds } from "@lenj/experiments/judge/findings";
 import type { Verdict } from "@lenj/experiments/judge/judge";
 import type { RunState } from "@lenj/experiments/submitted/runs";
 import type { JSX } from "preact";
+import { readExperimentReport } from "../../protocol/insight.js";
+import { useSource } from "../app/hooks.js";
 import { Badge, Marked, Notice } from "../ui/basics.js";
+import { download } from "../ui/download.js";
+import { toast } from "../ui/toasts.js";
 import { LanePlots } from "./lane-plots.js";
 
 const verdictTones = { PASSED: "good", FAILED: "bad", INCONCLUSIVE: "warn" } as const;
 
 export function ExperimentRun({ run }: { readonly run: RunState }): JSX.Element {
-  const { name, seed, phase, isActive, message, elapsedMs, durationMs, plots, spans, timeline, verdict } = run;
+  const { name, seed, phase, isActive, message, elapsedMs, durationMs, plots, spans, timeline, verdict, savedAs } = run;
+  const source = useSource();
+  const downloadReport = (): unknown =>
+    source.query(readExperimentReport, {}).then(
+      (html) => download("report.html", html),
+      ({ message }: Error) => toast(message, "bad"),
+    );
   const tone = verdict === undefined ? (isActive ? "busy" : phase === "Error" ? "bad" : "muted") : verdictTones[verdict.result];
   const lengthSeconds = Math.max(durationMs / 1_000, plots.lanes[0]?.times.at(-1) ?? 0);
   return (
@@ -25,6 +35,16 @@ export function ExperimentRun({ run }: { readonly run: RunState }): JSX.Element 
             {seconds(elapsedMs)}, seed {seed}
           </span>
         </div>
+        {savedAs !== undefined && (
+          <div class="row">
+            <span class="muted grow saved-run">
+              Saved as <code>{savedAs}</code>
+            </span>
+            <button type="button" class="button" onClick={downloadReport}>
+              Download the report
+            </button>
+          </div>
+        )}
         {isActive && <progress aria-label="Progress" value={elapsedMs} max={durationMs} />}
         {message !== "" && (
           <Notice tone={isActive ? "busy" : "bad"}>

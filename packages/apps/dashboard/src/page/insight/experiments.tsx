@@ -16,7 +16,7 @@ const drafts = signal<Readonly<Record<string, string>>>({});
 
 export function ExperimentsView(): JSX.Element {
   const source = useSource();
-  const { value: examples = [], error } = useQuery(listExperiments, {});
+  const { value: examples = [] } = useQuery(listExperiments, {});
   const { value: run } = useLatest(watchExperiment, {});
   const [refusal, setRefusal] = useState<string>();
   const path = chosenPath.value;
@@ -36,7 +36,7 @@ export function ExperimentsView(): JSX.Element {
         </button>
       }
     >
-      {(refusal ?? error)?.split("\n").map((line) => (
+      {refusal?.split("\n").map((line) => (
         <Notice key={line} tone="bad">
           <Marked text={line} />
         </Notice>

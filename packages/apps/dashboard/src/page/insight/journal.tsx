@@ -23,9 +23,9 @@ const nothing = { entries: [], problems: {} };
 export function useJournal<Entry>(stream: JournalStream<Entry>, kind: string, uid?: string): JournalState<Entry> {
   const { status } = useCluster();
   const names = useComputed(() => status.value?.processes.flatMap((one) => (one.kind === kind ? [one.name] : [])).join()).value;
-  const { value, error } = useStream(stream, { processes: names ? names.split(",") : [], uid }, collect<Entry>, nothing);
-  const problems = [...Object.values(value.problems), ...(error === undefined ? [] : [error])];
-  return { entries: value.entries, problems: problems.filter((text) => text !== ""), isLoading: problems.length === 0 };
+  const { value } = useStream(stream, { processes: names ? names.split(",") : [], uid }, collect<Entry>, nothing);
+  const problems = Object.values(value.problems);
+  return { entries: value.entries, problems: problems.filter((text) => text !== ""), isLoading: problems.length === 0 && names !== "" };
 }
 
 function collect<Entry>(known: Collected<Entry>, { process: name, entries, problem }: JournalBatch<Entry>): Collected<Entry> {

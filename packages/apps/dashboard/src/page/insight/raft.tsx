@@ -8,6 +8,7 @@ import { runAction } from "../../protocol/commands.js";
 import { watchElections } from "../../protocol/insight.js";
 import { useCluster, useSource } from "../app/hooks.js";
 import { Empty, Page } from "../ui/basics.js";
+import { Missing } from "../ui/sources.js";
 import { toast } from "../ui/toasts.js";
 import { JournalProblems, useJournal } from "./journal.js";
 import { keyOf, RoundDiagram, TermCard } from "./raft-rounds.js";
@@ -58,7 +59,7 @@ export function RaftView(): JSX.Element {
         <Members members={members} leader={leader} />
         {selected !== undefined && <RoundDiagram round={selected} members={names} />}
       </div>
-      {terms.length === 0 && <Empty title={isLoading ? "Loading…" : "No election is recorded"} />}
+      {terms.length === 0 && <Empty title={isLoading ? <Missing /> : "No election is recorded"} />}
       {terms.map((term) => (
         <TermCard key={term.term} term={term} members={names} selected={selected} onSelect={(round) => select(keyOf(round))} />
       ))}

@@ -9,7 +9,8 @@ import { podRef } from "../../model/object-ref.js";
 import { recomputePlacement, watchAttempts } from "../../protocol/insight.js";
 import { useQuery } from "../app/hooks.js";
 import { filter, hrefTo, route } from "../app/router.js";
-import { Age, Badge, Empty, Notice, ObjectLink, Page } from "../ui/basics.js";
+import { Age, Badge, Name, ObjectLink, Page } from "../ui/basics.js";
+import { formatTime, Loading, Missing } from "../ui/sources.js";
 import { Table } from "../ui/table.js";
 import { JournalProblems, useJournal } from "./journal.js";
 import { Filters, Scores } from "./placement.js";
@@ -36,16 +37,24 @@ export function SchedulerView(): JSX.Element {
           label="Scheduling attempts"
           rows={rows}
           keyOf={keyOf}
-          empty={isLoading ? "Loading…" : "No scheduling attempts match"}
+          empty={isLoading ? <Missing /> : "No scheduling attempts match"}
           columns={[
             {
               title: "Pod",
+              widthMin: 160,
               sortBy: ({ name }) => name,
               render: (one) => (
                 <a href={hrefTo({ params: { attempt: keyOf(one) } })} aria-current={one === selected}>
-                  {one.name}
+                  <Name text={one.name} />
                 </a>
               ),
+            },
+            {
+              title: "Namespace",
+              width: 112,
+              isOptional: true,
+              sortBy: ({ namespace }) => namespace,
+              render: ({ namespace }) => namespace,
             },
             {
               title: "Result",
@@ -75,7 +84,7 @@ export function SchedulingTab({ object: { metadata } }: { readonly object: KubeO
   const { namespace = "", name = "", uid = "" } = metadata ?? {};
   const { entries, problems, isLoading } = useJournal(watchAttempts, "scheduler", uid);
   const [choice, choose] = useState("");
-  if (isLoading) return <Empty title="Loading…" />;
+  if (isLoading) return <Loading />;
   const attempt = choice === "now" ? undefined : (entries.find((one) => keyOf(one) === choice) ?? entries.at(-1));
   return (
     <div class="stack">
@@ -112,13 +121,13 @@ const Recorded = ({ attempt }: { readonly attempt: Attempt }): JSX.Element => (
 );
 
 function Recomputed({ namespace, name }: { readonly namespace: string; readonly name: string }): JSX.Element {
-  const { value, error } = useQuery(recomputePlacement, { namespace, name });
-  if (value === undefined) return error === undefined ? <Empty title="Loading…" /> : <Notice tone="bad">{error}</Notice>;
+  const { value, loadedMs } = useQuery(recomputePlacement, { namespace, name });
+  if (value === undefined) return <Loading />;
   return (
     <>
       <p>
-        <Badge tone="warn">Recomputed</Badge> from the current state of the cluster, with the default profile. The scheduler's own decision
-        may differ.
+        <Badge tone="warn">Recomputed</Badge> from the state of the cluster at {formatTime(loadedMs)}, with the default profile. The
+        scheduler's own decision may differ.
       </p>
       <Filters placement={value} />
       <Scores placement={value} />

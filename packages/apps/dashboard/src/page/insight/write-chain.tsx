@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { actionOf, actorOf, isByUser, type Write, type WriteGraph } from "../../model/insight/write-graph.js";
 import { filter, hrefTo, navigate } from "../app/router.js";
-import { Age, Badge, ObjectLink } from "../ui/basics.js";
+import { Age, Badge, Name, ObjectLink } from "../ui/basics.js";
 import { formatOffset } from "./journal.js";
 
 const rowsPerPage = 200;
@@ -16,7 +16,8 @@ export const WriteLink = ({ revision }: { readonly revision: number }): JSX.Elem
 
 export const WrittenObject = ({ write }: { readonly write: Write }): JSX.Element => (
   <ObjectLink target={write}>
-    <span class="muted">{write.kind}</span> {write.name}
+    <span class="muted">{write.kind} </span>
+    <Name text={write.name} />
   </ObjectLink>
 );
 

@@ -6,6 +6,7 @@ import { actionOf, actorOf, isByUser, WriteGraph } from "../../model/insight/wri
 import { watchWrites } from "../../protocol/insight.js";
 import { filter, hrefTo, navigate, route } from "../app/router.js";
 import { Age, Empty, Page } from "../ui/basics.js";
+import { Missing } from "../ui/sources.js";
 import { Table } from "../ui/table.js";
 import { JournalProblems, useJournal } from "./journal.js";
 import { Action, Causes, WriteChain, WriteLink, WriteSummary, WrittenObject } from "./write-chain.js";
@@ -30,7 +31,7 @@ export function WritesView(): JSX.Element {
       >
         <JournalProblems problems={problems} />
         {write === undefined ? (
-          <Empty title={isLoading ? "Loading…" : "This write is not in the journal"} />
+          <Empty title={isLoading ? <Missing /> : "This write is not in the journal"} />
         ) : (
           <WriteChain key={selected} graph={graph} write={write} />
         )}
@@ -65,17 +66,25 @@ export function WritesView(): JSX.Element {
         label="Writes"
         rows={rows}
         keyOf={({ revision }) => String(revision)}
-        empty={isLoading ? "Loading…" : "No writes match"}
+        empty={isLoading ? <Missing /> : "No writes match"}
         columns={[
-          { title: "Revision", width: 88, sortBy: ({ revision }) => revision, render: ({ revision }) => <WriteLink revision={revision} /> },
-          { title: "Action", width: 136, sortBy: actionOf, render: (write) => <Action write={write} /> },
+          { title: "Revision", width: 84, sortBy: ({ revision }) => revision, render: ({ revision }) => <WriteLink revision={revision} /> },
+          { title: "Action", width: 128, sortBy: actionOf, render: (write) => <Action write={write} /> },
           {
             title: "Object",
+            widthMin: 240,
             sortBy: ({ kind, name }) => `${kind} ${name}`,
             render: (write) => <WrittenObject write={write} />,
           },
-          { title: "By", width: 210, isOptional: true, sortBy: actorOf, render: actorOf },
-          { title: "Cause", width: 210, isOptional: true, render: (write) => <Causes write={write} /> },
+          {
+            title: "Namespace",
+            width: 112,
+            isOptional: true,
+            sortBy: ({ namespace = "" }) => namespace,
+            render: ({ namespace }) => namespace,
+          },
+          { title: "By", width: 180, isOptional: true, sortBy: actorOf, render: actorOf },
+          { title: "Cause", width: 140, isOptional: true, render: (write) => <Causes write={write} /> },
           {
             title: "Effects",
             width: 72,
@@ -83,7 +92,7 @@ export function WritesView(): JSX.Element {
             sortBy: ({ revision }) => graph.countEffects(revision),
             render: ({ revision }) => graph.countEffects(revision) || "",
           },
-          { title: "Age", width: 72, isOptional: true, sortBy: ({ timeMs }) => -timeMs, render: ({ timeMs }) => <Age sinceMs={timeMs} /> },
+          { title: "Age", width: 68, isOptional: true, sortBy: ({ timeMs }) => -timeMs, render: ({ timeMs }) => <Age sinceMs={timeMs} /> },
         ]}
       />
     </Page>
@@ -97,7 +106,7 @@ export function WritesTab({ object }: { readonly object: KubeObject }): JSX.Elem
     <div class="stack">
       <JournalProblems problems={problems} />
       {writes.length === 0 ? (
-        <Empty title={isLoading ? "Loading…" : "The journal has no write of this object"} />
+        <Empty title={isLoading ? <Missing /> : "The journal has no write of this object"} />
       ) : (
         <p class="muted">The latest writes come first. Select a revision to see its causes and effects.</p>
       )}

@@ -2,6 +2,7 @@
 
 import { formatHumanDuration } from "@lenj/apimachinery/time/human-duration";
 import { messageOf } from "@lenj/base";
+import type { KubeObject } from "@lenj/client";
 import { type ComponentChildren, type ComponentProps, createContext } from "preact";
 import { useContext, useErrorBoundary } from "preact/hooks";
 import { formatRef, type ObjectRef } from "../../model/object-ref.js";
@@ -65,7 +66,7 @@ export const Notice = ({ tone, children }: Parent<{ tone: Tone }>) =>
     </div>
   ) : null;
 
-export const Empty = ({ title, children }: Parent<{ title: string }>) => (
+export const Empty = ({ title, children }: Parent<{ title: ComponentChildren }>) => (
   <div class="empty">
     <strong>{title}</strong>
     {children && <div>{children}</div>}
@@ -78,6 +79,20 @@ export function Age({ sinceMs }: { sinceMs: number }) {
   return Number.isFinite(ageMs) ? <span title={new Date(sinceMs).toISOString()}>{formatHumanDuration(Math.max(0, ageMs))}</span> : null;
 }
 
+/** The suffix of a pod's name, or the tag of an image. */
+const tailLength = 8;
+
+/** A table shortens it in the middle, because similar names differ at their end. */
+export const Name = ({ text }: { text: string }) => (
+  <span class="long-name" title={text}>
+    <span>{text.slice(0, -tailLength)}</span>
+    {text.slice(-tailLength)}
+  </span>
+);
+
+export const TerminatingBadge = ({ object: { metadata } }: { object: KubeObject }) =>
+  metadata?.deletionTimestamp ? <Badge tone="warn">Terminating</Badge> : null;
+
 /** Opens the object beside the current view. */
 export function ObjectLink({ target, tab, children }: Parent<{ target: ObjectRef; tab?: string }>) {
   const object = formatRef(target);
@@ -87,7 +102,7 @@ export function ObjectLink({ target, tab, children }: Parent<{ target: ObjectRef
       title={`${target.kind} ${target.name}`}
       aria-current={route.value.params["object"] === object}
     >
-      {children ?? target.name}
+      {children ?? <Name text={target.name} />}
     </a>
   );
 }

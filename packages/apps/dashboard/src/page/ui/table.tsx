@@ -2,8 +2,9 @@
 import type { ComponentChildren } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
 import { sortRows } from "../../model/sort-rows.js";
-import { compareNames } from "../../model/world.js";
+import { orderOf, type SortValue } from "../../model/sort-values.js";
 import { useWidth } from "../app/hooks.js";
+import { Missing } from "./sources.js";
 
 /** As in styles/table.css. */
 const rowPixels = 38;
@@ -19,7 +20,7 @@ export interface Column<Row> {
   readonly width?: number;
   /** What a column without a width needs before optional columns are shown. */
   readonly widthMin?: number;
-  readonly sortBy?: (row: Row) => string | number;
+  readonly sortBy?: (row: Row) => SortValue;
   /** Left out of a narrow table, beginning with the widest. */
   readonly isOptional?: boolean;
 }
@@ -49,10 +50,11 @@ export function Table<Row>({
   const [topRow, setTopRow] = useState(0);
   const [order, setOrder] = useState({ title: "", sign: 1 });
   const sortBy = columns.find(({ title }) => title === order.title)?.sortBy;
-  const sorted = useMemo(
-    () => (sortBy && rows ? sortRows(rows, (a, b) => order.sign * compare(sortBy(a), sortBy(b)), depthOf) : rows) ?? [],
-    [rows, sortBy, order],
-  );
+  const sorted = useMemo(() => {
+    if (sortBy === undefined || rows === undefined) return rows ?? [];
+    const compare = orderOf(rows.map(sortBy));
+    return sortRows(rows, (a, b) => order.sign * compare(sortBy(a), sortBy(b)), depthOf);
+  }, [rows, sortBy, order]);
   const count = Math.ceil(innerHeight / rowPixels) + 2 * spareRows;
   const first = Math.max(0, Math.min(topRow - spareRows, sorted.length - count));
   const below = Math.max(0, sorted.length - first - count);
@@ -85,7 +87,7 @@ export function Table<Row>({
           ))}
         </tbody>
       </table>
-      {sorted.length === 0 && <div class="empty">{rows === undefined ? "Loading…" : empty}</div>}
+      {sorted.length === 0 && <div class="empty">{rows === undefined ? <Missing /> : empty}</div>}
     </div>
   );
 }
@@ -124,5 +126,3 @@ function fitColumns<Row>(columns: readonly Column<Row>[], available: number): re
     available,
   );
 }
-
-const compare = (a: string | number, b: string | number): number => (typeof a === "number" ? a - Number(b) : compareNames(a, String(b)));

@@ -3,7 +3,7 @@
 import type { KubeObject } from "@lenj/client";
 import { createdMsOf, refOf } from "../../model/object-ref.js";
 import { compareNames } from "../../model/world.js";
-import { Age, ObjectLink } from "../ui/basics.js";
+import { Age, ObjectLink, TerminatingBadge } from "../ui/basics.js";
 import type { Column } from "../ui/table.js";
 
 type Row = { readonly object: KubeObject };
@@ -14,7 +14,14 @@ const namespaceOf = ({ object }: Row): string => object.metadata?.namespace ?? "
 export const uidOf = ({ object }: Row): string | undefined => object.metadata?.uid;
 export const byName = (a: Row, b: Row): number => compareNames(namespaceOf(a), namespaceOf(b)) || compareNames(nameOf(a), nameOf(b));
 
-export const nameColumn: Column<Row> = { title: "Name", render: ({ object }) => <ObjectLink target={refOf(object)} />, sortBy: nameOf };
+const linkOf = ({ object }: Row) => (
+  <span class="tree-name">
+    <ObjectLink target={refOf(object)} />
+    <TerminatingBadge object={object} />
+  </span>
+);
+
+export const nameColumn: Column<Row> = { title: "Name", render: linkOf, sortBy: nameOf };
 export const namespaceColumn: Column<Row> = { title: "Namespace", width: 130, isOptional: true, render: namespaceOf, sortBy: namespaceOf };
 export const ageColumn: Column<Row> = {
   title: "Age",

@@ -5,7 +5,8 @@ import { refTo } from "../../model/object-ref.js";
 import type { TabProps } from "../app/extensions.js";
 import { useObjects, useWidth } from "../app/hooks.js";
 import { filter, namespace } from "../app/router.js";
-import { Age, Badge, Empty, Notice, ObjectLink, Page } from "../ui/basics.js";
+import { Age, Badge, Empty, ObjectLink, Page } from "../ui/basics.js";
+import { Loading } from "../ui/sources.js";
 import { type Column, Table } from "../ui/table.js";
 import { namespaceColumn, uidOf } from "./columns.js";
 
@@ -45,15 +46,15 @@ function objectOf({ object }: Row) {
 const columns: readonly Column<Row>[] = [
   { title: "Age", width: 76, isOptional: true, render: ({ atMs }) => <Age sinceMs={atMs} />, sortBy: ({ atMs }) => -atMs },
   { title: "Reason", width: 160, render: reasonOf, sortBy: ({ object }) => object.reason ?? "" },
-  { title: "Object", width: 230, render: objectOf, sortBy: ({ object }) => object.involvedObject?.name ?? "" },
-  { title: "Message", widthMin: 380, render: ({ object }) => object.message },
-  namespaceColumn,
+  { title: "Object", width: 250, render: objectOf, sortBy: ({ object }) => object.involvedObject?.name ?? "" },
+  { title: "Message", widthMin: 300, render: ({ object }) => object.message },
+  { ...namespaceColumn, isOptional: false },
   { title: "Count", width: 76, isOptional: true, render: ({ count }) => count, sortBy: ({ count }) => count },
 ];
 
 export function Events() {
   const [isWarningsOnly, setWarningsOnly] = useState(false);
-  const { value, error } = useObjects<corev1.Event>({
+  const { value } = useObjects<corev1.Event>({
     ...eventKind,
     namespace: namespace.value,
     fields: isWarningsOnly ? { type: "Warning" } : {},
@@ -71,7 +72,6 @@ export function Events() {
   );
   return (
     <Page title="Events" description="What controllers, the scheduler and kubelets report about objects." actions={toggle}>
-      <Notice tone="bad">{error}</Notice>
       <div ref={frame} class="tab-panel">
         {width < tablePixelsMin ? (
           <div class="card">
@@ -91,12 +91,13 @@ export function EventsTab({ object, target }: TabProps) {
     target.kind === "Node"
       ? { "involvedObject.kind": "Node", "involvedObject.name": target.name }
       : { "involvedObject.uid": object.metadata?.uid ?? "" };
-  const { value: events, error } = useObjects<corev1.Event>({ ...eventKind, namespace: target.namespace, fields });
-  return error ? <Notice tone="bad">{error}</Notice> : <EventList events={events} />;
+  const { value: events } = useObjects<corev1.Event>({ ...eventKind, namespace: target.namespace, fields });
+  return <EventList events={events} />;
 }
 
 function EventList({ events, showsObjects }: { events: readonly corev1.Event[] | undefined; showsObjects?: boolean }) {
-  if (!events?.length) return <Empty title={events ? "No events" : "Loading…"} />;
+  if (events === undefined) return <Loading />;
+  if (events.length === 0) return <Empty title="No events" />;
   return (
     <ul class="entries">
       {rowsOf(events)
@@ -108,6 +109,7 @@ function EventList({ events, showsObjects }: { events: readonly corev1.Event[] |
               <span class="muted">
                 <Age sinceMs={row.atMs} /> ago{row.count > 1 && ` · ${row.count} times`} ·{" "}
                 {row.object.reportingComponent || row.object.source?.component}
+                {showsObjects && ` · ${row.object.metadata?.namespace}`}
               </span>
             </div>
             {showsObjects && objectOf(row)}

@@ -25,6 +25,7 @@ import { runAction } from "../../protocol/commands.js";
 import { useCluster, useObjects, useSubmit } from "../app/hooks.js";
 import { hrefTo, navigate, route } from "../app/router.js";
 import { Badge, Empty, Marked, Notice, Page } from "../ui/basics.js";
+import { Loading } from "../ui/sources.js";
 import { toast } from "../ui/toasts.js";
 
 const scopeTitles = { lab: "Lab", pod: "Pods", "service account": "Service accounts" };
@@ -45,7 +46,7 @@ export function Faults() {
             </a>
           ))}
         </nav>
-        {capabilities ? <FaultForm key={selected} type={selected} capabilities={capabilities} /> : <Empty title="Loading…" />}
+        {capabilities ? <FaultForm key={selected} type={selected} capabilities={capabilities} /> : <Loading />}
       </div>
     </Page>
   );

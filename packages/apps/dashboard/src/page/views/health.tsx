@@ -2,21 +2,23 @@
 import type { ObjectRef } from "../../model/object-ref.js";
 import { useCluster } from "../app/hooks.js";
 import { Badge, Empty, Marked, ObjectLink, Page } from "../ui/basics.js";
+import { Missing } from "../ui/sources.js";
 
 /** The worst findings are listed, and the others counted. */
 const listedMax = 100;
 const severities = { bad: "Problem", warn: "Warning", busy: "In progress", good: "Healthy", muted: "Unknown" };
 
 export function Health() {
-  const { findings, status, nodes, pods, tree } = useCluster();
+  const { findings, isSynced, status, nodes, pods, tree } = useCluster();
   const workloads = tree.value.roots.filter(({ pod, tone }) => pod === undefined && tone !== "muted");
+  const known = (states: readonly boolean[]) => (isSynced.value ? states : undefined);
   return (
     <Page title="Health" description="The lab's processes and faults, and the nodes, workloads and pods of all namespaces.">
       <div class="tiles">
-        <Tile title="Processes running" states={status.value?.processes.map(({ state }) => state === "running") ?? []} />
-        <Tile title="Nodes Ready" states={nodes.value.map(({ isReady }) => isReady)} />
-        <Tile title="Workloads healthy" states={workloads.map(({ tone }) => tone === "good")} />
-        <Tile title="Pods Ready" states={pods.value.filter(({ state }) => state !== "done").map(({ state }) => state === "ready")} />
+        <Tile title="Processes running" states={status.value?.processes.map(({ state }) => state === "running")} />
+        <Tile title="Nodes Ready" states={known(nodes.value.map(({ isReady }) => isReady))} />
+        <Tile title="Workloads healthy" states={known(workloads.map(({ tone }) => tone === "good"))} />
+        <Tile title="Pods Ready" states={known(pods.value.filter(({ state }) => state !== "done").map(({ state }) => state === "ready"))} />
       </div>
       <div class="card">
         {findings.value.length === 0 && <Empty title="Healthy">Everything is in its desired state, and no fault is active.</Empty>}
@@ -49,7 +51,14 @@ function AboutObject({ text, target }: { text: string; target: ObjectRef }) {
   );
 }
 
-function Tile({ title, states }: { title: string; states: readonly boolean[] }) {
+function Tile({ title, states }: { title: string; states: readonly boolean[] | undefined }) {
+  if (states === undefined)
+    return (
+      <div class="card usage">
+        <span class="muted">{title}</span>
+        <Missing />
+      </div>
+    );
   const good = states.filter(Boolean).length;
   return (
     <div class="card usage" data-tone={good === states.length ? "good" : "warn"}>

@@ -5,7 +5,7 @@ import type { NodeView, PodView } from "../../model/messages.js";
 import { nodeStatusOf } from "../../model/world.js";
 import { useCluster, useObjects } from "../app/hooks.js";
 import { filter } from "../app/router.js";
-import { Badge, Notice, Page } from "../ui/basics.js";
+import { Badge, Page } from "../ui/basics.js";
 import { type Column, Table } from "../ui/table.js";
 import { ageColumn, byName, nameColumn, uidOf } from "./columns.js";
 
@@ -28,6 +28,8 @@ function usageColumn(title: string, resource: keyof NodeView["allocatable"], sca
   return { title, width: resource === "pods" ? 110 : 150, isOptional: resource !== "pods", render, sortBy: usedOf };
 }
 
+const addressOf = ({ object }: Row): string => object.status?.addresses?.[0]?.address ?? "";
+
 const columns: readonly Column<Row>[] = [
   { ...nameColumn, widthMin: 130 },
   {
@@ -39,7 +41,7 @@ const columns: readonly Column<Row>[] = [
   usageColumn("Pods", "pods"),
   usageColumn("CPU requests", "cpu"),
   usageColumn("Memory requests", "memory", 2 ** 30, "GiB"),
-  { title: "Address", width: 160, isOptional: true, render: ({ object }) => object.status?.addresses?.[0]?.address },
+  { title: "Address", width: 160, isOptional: true, render: addressOf, sortBy: addressOf },
   {
     title: "Taints",
     width: 240,
@@ -51,7 +53,7 @@ const columns: readonly Column<Row>[] = [
 
 export function Nodes() {
   const cluster = useCluster();
-  const { value: nodes, error } = useObjects<corev1.Node>({ group: "", kind: "Node" });
+  const { value: nodes } = useObjects<corev1.Node>({ group: "", kind: "Node" });
   const views = new Map(cluster.nodes.value.map((view) => [view.name, view]));
   const podsByNode = groupBy(cluster.pods.value, ({ node, state }) => (state === "done" || state === "failed" ? "" : node));
   const rows = nodes
@@ -62,7 +64,6 @@ export function Nodes() {
     .filter(({ object, status }) => filter.value(object.metadata, status.text));
   return (
     <Page title="Nodes" description="The scheduler places pods by their requests, not by what they use.">
-      <Notice tone="bad">{error}</Notice>
       <Table label="Nodes" rows={rows?.sort(byName)} keyOf={uidOf} columns={columns} />
     </Page>
   );

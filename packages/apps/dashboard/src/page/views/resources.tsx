@@ -6,7 +6,8 @@ import { compareNames } from "../../model/world.js";
 import { type ResourceTable, watchTable } from "../../protocol/reads.js";
 import { useCluster, useLatest } from "../app/hooks.js";
 import { filter, namespace, navigate, route } from "../app/router.js";
-import { Badge, Empty, Notice, ObjectLink, Page, type Tone } from "../ui/basics.js";
+import { Badge, ObjectLink, Page, type Tone } from "../ui/basics.js";
+import { Loading } from "../ui/sources.js";
 import { type Column, Table } from "../ui/table.js";
 import { Tabs } from "../ui/tabs.js";
 import { ageColumn, byName, nameColumn, namespaceColumn, uidOf } from "./columns.js";
@@ -47,13 +48,12 @@ export const Configuration = () => (
 );
 
 export function CustomResources() {
-  const { value: definitions, error } = useLatest(watchTable, parseKind(definitionKind));
+  const { value: definitions } = useLatest(watchTable, parseKind(definitionKind));
   const names = new Set(definitions?.rows.map(({ object }) => object.metadata?.name));
   const kinds = useCluster().kinds.value?.filter(({ resource, group }) => names.has(`${resource}.${group}`));
   return (
     <Page title="Custom resources" description="The kinds that CustomResourceDefinitions add to the API.">
-      <Notice tone="bad">{error}</Notice>
-      {definitions && kinds ? <KindTabs kinds={[...kinds.map(formatKind).sort(), definitionKind]} /> : <Empty title="Loading…" />}
+      {definitions && kinds ? <KindTabs kinds={[...kinds.map(formatKind).sort(), definitionKind]} /> : <Loading />}
     </Page>
   );
 }
@@ -97,7 +97,7 @@ function KindTabs({ kinds }: { kinds: readonly string[] }) {
 
 function KindTable({ kind }: { kind: string }) {
   const ref = parseKind(kind);
-  const { value: table, error } = useLatest(watchTable, { ...ref, namespace: namespace.value });
+  const { value: table } = useLatest(watchTable, { ...ref, namespace: namespace.value });
   const all = table?.rows ?? [];
   const columns: Column<Row>[] = [
     nameColumn,
@@ -110,12 +110,7 @@ function KindTable({ kind }: { kind: string }) {
   ];
   const rows = table?.rows.filter(({ object, cells }) => filter.value(object.metadata, ...cells)).sort(byName);
   const empty = all.length === 0 ? `There is no ${ref.kind}${namespace.value && ` in namespace ${namespace.value}`}.` : undefined;
-  return (
-    <>
-      <Notice tone="bad">{error}</Notice>
-      {(table || !error) && <Table label={ref.kind} rows={rows} keyOf={uidOf} columns={columns} empty={empty} />}
-    </>
-  );
+  return <Table label={ref.kind} rows={rows} keyOf={uidOf} columns={columns} empty={empty} />;
 }
 
 /** As wide as its text, and left out if it has no value in any row. */

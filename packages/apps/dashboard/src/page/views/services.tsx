@@ -4,7 +4,7 @@ import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import { refOf, refTo } from "../../model/object-ref.js";
 import { useObjects } from "../app/hooks.js";
 import { filter, namespace } from "../app/router.js";
-import { Badge, Notice, ObjectLink } from "../ui/basics.js";
+import { Badge, ObjectLink, TerminatingBadge } from "../ui/basics.js";
 import { type Column, Table } from "../ui/table.js";
 import { ageColumn, byName, namespaceColumn } from "./columns.js";
 
@@ -48,14 +48,9 @@ const columns: readonly Column<Row>[] = [
 ];
 
 export function ServiceList() {
-  const { value, error } = useObjects<corev1.Service>({ group: "", kind: "Service", namespace: namespace.value });
+  const { value } = useObjects<corev1.Service>({ group: "", kind: "Service", namespace: namespace.value });
   const services = value?.filter(({ metadata, spec }) => filter.value(metadata, spec?.type, spec?.clusterIP));
-  return (
-    <>
-      <Notice tone="bad">{error}</Notice>
-      <ServiceTable services={services} namespace={namespace.value} />
-    </>
-  );
+  return <ServiceTable services={services} namespace={namespace.value} />;
 }
 
 export function ServiceTable(props: { services: readonly corev1.Service[] | undefined; namespace: string | undefined }) {
@@ -89,6 +84,7 @@ function nameOf({ object, endpoint }: Row) {
   return (
     <span class="tree-name" style={{ "--depth": depth }} data-depth={depth}>
       <span class="kind">{target?.kind ?? "Address"}</span> {target ? <ObjectLink target={target} /> : endpoint?.addresses?.[0]}
+      {!endpoint && <TerminatingBadge object={object} />}
     </span>
   );
 }

@@ -5,16 +5,11 @@ import type { Filter } from "../../model/search.js";
 import { flattenTree, type TreeNode, type TreeRow } from "../../model/workloads.js";
 import { useCluster } from "../app/hooks.js";
 import { filter } from "../app/router.js";
-import { Age, Badge, IconButton, ObjectLink, Page, RevisionBadge } from "../ui/basics.js";
+import { Age, Badge, IconButton, Name, ObjectLink, Page, RevisionBadge } from "../ui/basics.js";
 import { type Column, Table } from "../ui/table.js";
 
 /** An owner sorts by the restarts of all its pods. */
 const restartsOf = ({ pod, children }: TreeNode): number => children.reduce((sum, child) => sum + restartsOf(child), pod?.restarts ?? 0);
-
-function readyShareOf({ ready }: TreeNode): number {
-  const [count = 0, desired = 0] = ready.split("/").map(Number);
-  return desired === 0 ? 1 : count / desired;
-}
 
 const columns: readonly Column<TreeRow>[] = [
   {
@@ -23,26 +18,26 @@ const columns: readonly Column<TreeRow>[] = [
     render: ({ node }) => node.status && <Badge tone={node.tone}>{node.status}</Badge>,
     sortBy: ({ node }) => node.status,
   },
-  { title: "Ready", width: 92, isOptional: true, render: ({ node }) => node.ready, sortBy: ({ node }) => readyShareOf(node) },
+  { title: "Ready", width: 76, isOptional: true, render: ({ node }) => node.ready, sortBy: ({ node }) => node.ready },
   { title: "Restarts", width: 80, isOptional: true, render: ({ node }) => node.pod?.restarts, sortBy: ({ node }) => restartsOf(node) },
   {
     title: "Namespace",
-    width: 120,
+    width: 104,
     isOptional: true,
     render: ({ node, depth }) => depth === 0 && node.ref.namespace,
     sortBy: ({ node }) => node.ref.namespace ?? "",
   },
   {
     title: "Node",
-    width: 100,
+    width: 80,
     isOptional: true,
     render: ({ node: { pod } }) => pod?.node && <ObjectLink target={nodeRef(pod.node)} />,
     sortBy: ({ node }) => node.pod?.node ?? "",
   },
-  { title: "Images", width: 160, isOptional: true, render: ({ node }) => node.images, sortBy: ({ node }) => node.images },
+  { title: "Images", width: 150, isOptional: true, render: ({ node }) => <Name text={node.images} />, sortBy: ({ node }) => node.images },
   {
     title: "Age",
-    width: 76,
+    width: 68,
     isOptional: true,
     render: ({ node }) => <Age sinceMs={node.createdMs} />,
     sortBy: ({ node }) => -node.createdMs || 0,
@@ -88,7 +83,7 @@ export function OwnershipTree({
       rows={roots && flattenTree(roots, isMatch, collapsed)}
       keyOf={({ node }) => node.id}
       depthOf={({ depth }) => depth}
-      columns={[{ title: "Name", widthMin: 360, render: name, sortBy: ({ node }) => node.ref.name }, ...columns]}
+      columns={[{ title: "Name", widthMin: 306, render: name, sortBy: ({ node }) => node.ref.name }, ...columns]}
       empty={roots?.length === 0 ? "There are no workloads yet. Add one with Create." : undefined}
     />
   );

@@ -30,6 +30,7 @@ export function createInsightReads(access: ReadAccess): Handler<"read">[] {
       return placementOf(verdictsNow(pod, view));
     }),
     handle(calls.listExperiments, () => runsOf(access).examples()),
+    handle(calls.readExperimentReport, () => runsOf(access).report()),
     handle(calls.watchExperiment, (_, context) =>
       poll(access.realClock, experimentPollMs, context, async () => runsOf(access).observe() ?? null),
     ),
