@@ -17,7 +17,7 @@ type Entries = Readonly<Record<string, string>>;
 export const nativeModules: string[] = ["bcrypt", "classic-level"];
 
 const require = createRequire(root);
-const { requireNode } = require("./scripts/node-version.cjs") as { requireNode: (range: string) => void };
+const { requireNode } = require(`${root}scripts/node-version.cjs`) as { requireNode: (range: string) => void };
 const { engines } = require("./package.json") as { engines: { node: string } };
 const versionCheck = `(${requireNode.toString()})(${JSON.stringify(engines.node)});`;
 
