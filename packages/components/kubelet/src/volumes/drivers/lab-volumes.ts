@@ -21,6 +21,8 @@ async function announce(given: VolumeRequest, ready: ReadyVolume): Promise<Ready
   const obstacle = obstacleOf(given, ready);
   const mounts = podContainers(pod).flatMap(({ container }) => container.volumeMounts?.filter(({ name }) => name === volume.name) ?? []);
   if (obstacle === undefined) await mkdir(directory, { recursive: true, mode: 0o750 });
+  // A hostPath without a type need not exist. The runtime would create it in the same way, but only after the lab has opened it.
+  if (obstacle === undefined && !existsSync(ready.path)) await mkdir(ready.path, { recursive: true, mode: 0o755 });
   const { isMounted } = await sendVolumeMessage({
     type: "use",
     podUID: podUID(pod),
