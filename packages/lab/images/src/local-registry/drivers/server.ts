@@ -8,7 +8,7 @@ import { createWriteStream, existsSync, rmSync, statSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { Server, Socket } from "node:net";
 import { pipeline } from "node:stream/promises";
-import { closerOf } from "@lenj/base";
+import { closerOf, closingOnTimeout, serverTimeouts, startTimeouts } from "@lenj/base";
 import { requestURL } from "@lenj/component-base";
 import { type Descriptor, mediaTypes } from "../../drivers/image-store.js";
 import { sendBlob, sendFailure } from "../../drivers/responses.js";
@@ -54,13 +54,16 @@ export function serveLocalRegistry(listener: Server, directory: string, { hostPo
     if (hostPort !== undefined && headers.host?.endsWith(`:${socket.localPort}`)) headers.host = `localhost:${hostPort}`;
     await route(images, request, response);
   };
-  // A large layer may take any time.
-  const server = createServer({ requestTimeout: 0 }, (request, response) => {
+  const server = createServer(serverTimeouts, (request, response) => {
     serve(request, response).catch((error: unknown) => sendFailure(response, error));
   });
+  startTimeouts(closingOnTimeout(server));
   listener.on("connection", (socket) => server.emit("connection", socket.setNoDelay()));
   const close = closerOf(listener);
-  return () => void close();
+  return () => {
+    server.close();
+    void close();
+  };
 }
 
 const handlers: Readonly<Record<string, (call: Call) => unknown>> = {
