@@ -55,7 +55,7 @@ export function writeRun(path: string, run: SavedRun): void {
 /** Returns the path. */
 export function keepRun(state: string, run: SavedRun): string {
   const path = `${state}/runs/${run.record.startedAt.replace(/[-:.Z]/g, "")}-${run.record.seed}.lenj-run`;
-  makeDirectory(dirname(path), 0o755);
+  makeDirectory(dirname(path));
   writeRun(`${path}.tmp`, run);
   publishFile(`${path}.tmp`, path);
   for (const old of keptRuns(state).slice(0, -keptMax)) if (old !== path) rmSync(old, { force: true });

@@ -8,6 +8,6 @@ export function ownedObjectsIn(state: string): ObjectList {
   return {
     read: () =>
       readStateFile<{ objects?: ObjectReference[] }>(file, "Delete it, and then what the last experiment has left.")?.objects ?? [],
-    write: (objects) => (objects.length === 0 ? removeDurably(file) : writeDurably(file, JSON.stringify({ objects }), { mode: 0o644 })),
+    write: (objects) => (objects.length === 0 ? removeDurably(file) : writeDurably(file, JSON.stringify({ objects }))),
   };
 }

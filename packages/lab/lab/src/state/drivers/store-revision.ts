@@ -18,7 +18,7 @@ function readRevision(paths: LabPaths): number | undefined {
 /** Called at each start and before each rewind. The record never decreases. */
 export function recordRevision(paths: LabPaths, revision: number): void {
   if (revision <= (readRevision(paths) ?? -1)) return;
-  writeDurably(fileOf(paths), String(revision), { mode: 0o644 });
+  writeDurably(fileOf(paths), String(revision));
 }
 
 /** A revision higher than any that a client of this lab can have seen. */

@@ -21,7 +21,7 @@ export class FaultFile {
   }
 
   update(change: Partial<StoredFaults>): void {
-    writeDurably(this.#file, JSON.stringify({ ...this.read(), ...change }), { mode: 0o644 });
+    writeDurably(this.#file, JSON.stringify({ ...this.read(), ...change }));
   }
 
   /** The same handler, with each fault listed in `toClear` from before its injection until it is cleared. */
