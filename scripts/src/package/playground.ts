@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { pathToFileURL } from "node:url";
+import { minifySync } from "oxc-minify";
 import { inPackages, root } from "../checkout.js";
 import { noticesOf } from "./notices.js";
 import { bundleForBrowser } from "./pages.js";
@@ -23,7 +24,7 @@ export async function buildPlayground(file: string, manualURL?: string): Promise
     readPageContent(this: void): object;
   };
   const notices = noticesOf(worker.metafile, page.metafile);
-  const [bootScript, pageScript] = [inScript(boot.text), inScript(page.text)];
+  const [bootScript, pageScript] = [inScript(boot.text), inScript(withShortNames(page.text))];
   const html = `<!doctype html>
 <html lang="en">
 <head>
@@ -37,7 +38,7 @@ ${manualURL === undefined ? "" : `<link rel="help" href="${manualURL}">`}<style>
 </head>
 <body>
 <div id="root"><p class="empty">Loading the Lenj playground…<noscript>It needs JavaScript.</noscript></p></div>
-<script id="worker" type="text/plain">${inScript(worker.text)}</script>
+<script id="worker" type="text/plain">${inScript(withShortNames(worker.text))}</script>
 <script id="course" type="application/json">${JSON.stringify(readPageContent()).replaceAll("<", "\\u003c")}</script>
 <script>${bootScript}</script>
 <template id="licences">${`${notices}\nLICENSE\n\n${read("LICENSE")}`.replaceAll("&", "&amp;").replaceAll("<", "&lt;")}</template>
@@ -56,6 +57,13 @@ ${manualURL === undefined ? "" : `<link rel="help" href="${manualURL}">`}<style>
 function policyFor(scripts: readonly string[]): string {
   const hashes = scripts.map((script) => `'sha256-${createHash("sha256").update(script).digest("base64")}'`).join(" ");
   return `default-src 'none'; script-src ${hashes} 'unsafe-eval'; worker-src blob:; style-src 'unsafe-inline'; img-src data:; base-uri 'none'; form-action 'none'`;
+}
+
+/** esbuild gives each top-level name of a bundle its own letters. Oxc reuses names across scopes, which gzip stores in 3% less. */
+function withShortNames(script: string): string {
+  const { code, errors } = minifySync("bundle.js", script, { compress: false, mangle: true });
+  if (errors.length > 0) throw new Error(`Cannot minify the playground: ${errors[0]?.message}`);
+  return code;
 }
 
 /** HTML, "Restrictions for contents of script elements". These sequences occur only in strings and regular expressions. */
