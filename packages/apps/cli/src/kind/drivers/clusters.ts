@@ -1,9 +1,6 @@
 // The labs that stand in for kind clusters.
-import { once } from "node:events";
-import { createServer, type Server } from "node:net";
-import { setTimeout as sleep } from "node:timers/promises";
 import { nodesOf } from "@lenj/lab";
-import { findLabToStop, kindClusterNames, type Lab, labIdentity, readLabPid, stateOfKindCluster } from "@lenj/lab/drivers";
+import { findLabToStop, kindClusterNames, type Lab, readLabPid, stateOfKindCluster, withLabLock } from "@lenj/lab/drivers";
 
 /** Prints a line to standard error, unless the user has asked for silence and it is no warning. */
 export type Log = (text: string) => void;
@@ -18,25 +15,8 @@ export const listClusters = (): string[] => kindClusterNames().filter((name) => 
 
 export const nodeNamesOf = (lab: Lab | undefined): string[] => (lab === undefined ? [] : nodesOf(lab.config).map(({ name }) => name));
 
-const lockPollMs = 100;
-
-/** Commands that create, start or delete one cluster take turns. The kernel releases the lock of a command that is killed. */
-export async function withClusterLock<T>(name: string, work: () => Promise<T>): Promise<T> {
-  if (process.platform !== "linux") return work();
-  const lock = await takeLock(`\0lenj-kind-${labIdentity(stateOfKindCluster(name))}`);
-  return work().finally(() => lock.close());
-}
-
-async function takeLock(address: string): Promise<Server> {
-  for (; ; await sleep(lockPollMs))
-    try {
-      const server = createServer().listen(address).unref();
-      await once(server, "listening");
-      return server;
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== "EADDRINUSE") throw error;
-    }
-}
+/** Commands that create, start or delete one cluster take turns. */
+export const withClusterLock = <T>(name: string, work: () => Promise<T>): Promise<T> => withLabLock(stateOfKindCluster(name), work);
 
 /** Starts a cluster that has stopped, as Docker starts kind's nodes after a reboot. Throws Error with `missing` if there is none. */
 export async function openCluster(name: string, missing: string, log: Log): Promise<Lab> {
