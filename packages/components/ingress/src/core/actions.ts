@@ -44,6 +44,8 @@ export interface Action extends HeaderChanges {
   /** Replaces the whole path. $1 to $9 stand for the groups of the route's pattern. */
   readonly rewriteTarget?: string | undefined;
   readonly bodyBytesMax?: number | undefined;
+  /** Of the status line and headers of a backend's HTTP/1.1 response. */
+  readonly headBytesMax?: number | undefined;
   readonly timeouts?: Timeouts;
   readonly backends: readonly Backend[];
   readonly canary?: Canary | undefined;

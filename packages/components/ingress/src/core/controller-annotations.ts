@@ -11,7 +11,7 @@ const ofControllers =
 const harmlessOfNginx = new RegExp(
   `^(${[
     // Buffers and diagnostics.
-    "(client-body-buffer-size|proxy-(request-)?buffering|proxy-(buffer|busy-buffers|max-temp-file)-size|proxy-buffers-number)=.*",
+    "(client-body-buffer-size|proxy-(request-)?buffering|proxy-(busy-buffers|max-temp-file)-size|proxy-buffers-number)=.*",
     "(enable-(access-log|rewrite-log|opentelemetry|opentracing)|open(telemetry|tracing)-[a-z-]+)=.*",
     // They modify a feature that closes the route if it is on, or that a lab does not have.
     "(enable-global-auth|limit-(allowlist|whitelist|burst-multiplier|rate-after)|http2-push-preload)=.*",

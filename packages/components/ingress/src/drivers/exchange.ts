@@ -41,6 +41,10 @@ class Refusal extends Error {
   }
 }
 
+/** Each name and each value is followed by two bytes. */
+const headBytesOf = ({ statusMessage, rawHeaders }: BackendResponse): number =>
+  rawHeaders.reduce((sum, text) => sum + text.length + 2, `HTTP/1.1 200 ${statusMessage}\r\n\r\n`.length);
+
 class Exchange {
   readonly #stop = new AbortController();
   #changes: readonly HeaderFilter[] = [];
@@ -81,7 +85,11 @@ class Exchange {
     this.signal.throwIfAborted();
     const { action, backend, token } = outcome;
     const response = await forwarder.send(backend.target, this.#callOf(incoming, outcome, upgradeTo), token);
-    const { affinity } = action;
+    const { affinity, headBytesMax = Number.POSITIVE_INFINITY } = action;
+    if (!backend.protocol?.startsWith("h2") && headBytesOf(response) > headBytesMax) {
+      (response.upgraded?.socket ?? response.body)?.destroy();
+      throw new Refusal({ statusCode: 502, message: `the response's headers are larger than proxy-buffer-size (${headBytesMax} bytes)` });
+    }
     const pinned = affinity && endpointToken(response.endpoint);
     const cookie =
       affinity && pinned !== token ? [{ name: "set-cookie", value: `${affinity.cookie}=${pinned}; ${affinity.attributes}` }] : [];

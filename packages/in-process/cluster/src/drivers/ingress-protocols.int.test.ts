@@ -227,6 +227,13 @@ describe("an Ingress of class nginx", () => {
     await lab.expect(504, "quick.test", "/hang");
   });
 
+  it("responds 502 if a response's headers exceed proxy-buffer-size", async () => {
+    await apply("tiny", { "proxy-buffer-size": "32" });
+    await apply("roomy", { "proxy-buffer-size": "1k" });
+    expect((await lab.expect(502, "tiny.test", "/")).body).toContain("larger than proxy-buffer-size (32 bytes)");
+    await lab.expect(200, "roomy.test", "/");
+  });
+
   it("keeps a session on one pod by a cookie", async () => {
     await lab.service(
       "three",

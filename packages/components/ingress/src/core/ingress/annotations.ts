@@ -32,7 +32,7 @@ export interface IngressSettings {
 }
 
 /** Of ingress-nginx. The other classes have no limits. */
-const nginxDefaults = { bodyBytesMax: 1 << 20, timeoutMs: 60_000 } as const;
+const nginxDefaults = { bodyBytesMax: 1 << 20, headBytesMax: 4096, timeoutMs: 60_000 } as const;
 /** Node.js's timers take no more than 2^31 - 1 milliseconds. */
 const timeoutMsMax = 2 ** 31 - 1;
 const token = /^[\w!#$%&'*+.^`|~-]+$/;
@@ -70,6 +70,7 @@ export function readSettings(
     cors: readCors(reader),
     timeouts: readTimeouts(reader, isNginx),
     bodyBytesMax: bodyBytesMax === 0 ? undefined : bodyBytesMax,
+    headBytesMax: reader.read("proxy-buffer-size", "a size such as 16k", parseSize) ?? (isNginx ? nginxDefaults.headBytesMax : undefined),
   };
   const settings = {
     ports: readPorts(reader),
