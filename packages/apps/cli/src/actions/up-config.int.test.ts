@@ -50,15 +50,21 @@ it("refuses a kind file with all settings that it cannot honour", () => {
 });
 
 it("says where the settings of kubelets have no effect", () => {
-  const omittedFlags = ["podPidsLimit", "cpuManagerPolicy", "registerWithTaints"].flatMap((field) => kubeletFlagOf(field) ?? []);
+  const omittedFlags = ["registerWithTaints"].flatMap((field) => kubeletFlagOf(field) ?? []);
+  const args = ["--pod-max-pids=9", "--cpu-manager-policy=static"];
   const surroundings = (isLimited: boolean) => ({
     hasFakeNodes: isLimited,
     controllers: isLimited ? [] : ["pids", "cpuset"],
     areRegistered: isLimited,
   });
-  expect(describeKubeletLimits({ kubelet: { omittedFlags } }, surroundings(true))).toHaveLength(4);
-  expect(() => describeKubeletLimits({ kubelet: { omittedFlags } }, { ...surroundings(true), areNew: true })).toThrow("podPidsLimit");
-  expect(describeKubeletLimits({ kubelet: { omittedFlags } }, surroundings(false))).toEqual([]);
+  const withoutCgroups = { hasFakeNodes: false, controllers: [], areRegistered: false, areNew: true };
+  for (const arg of ["--single-process-oom-kill", "--memory-swap-behavior=LimitedSwap", "--memory-manager-policy=Static"])
+    expect(() => describeKubeletLimits({ kubelet: { args: [arg] } }, withoutCgroups)).toThrow("no writable cgroup");
+  const neutral = ["--single-process-oom-kill=false", "--pod-max-pids=-1", "--cpu-manager-policy=none"];
+  expect(describeKubeletLimits({ kubelet: { args: neutral } }, withoutCgroups)).toEqual([]);
+  expect(describeKubeletLimits({ kubelet: { args, omittedFlags } }, surroundings(true))).toHaveLength(4);
+  expect(() => describeKubeletLimits({ kubelet: { args, omittedFlags } }, { ...surroundings(true), areNew: true })).toThrow("podPidsLimit");
+  expect(describeKubeletLimits({ kubelet: { args, omittedFlags } }, surroundings(false))).toEqual([]);
   expect(describeKubeletLimits({ "node-1/kubelet": { args: ["--max-pods=3"] } }, surroundings(true))).toEqual([]);
 });
 

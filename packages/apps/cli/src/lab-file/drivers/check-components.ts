@@ -169,10 +169,25 @@ interface KubeletSurroundings {
   readonly areRegistered: boolean;
 }
 
+/** The kubelet's settings that act through a cgroup. `neutral` matches the values that ask for nothing. */
 const cgroupSettings = [
-  { field: "podPidsLimit", flag: "pod-max-pids", controller: "pids" },
-  { field: "cpuManagerPolicy", flag: "cpu-manager-policy", controller: "cpuset" },
+  { field: "podPidsLimit", controller: "pids", neutral: /^(-1|0)$/ },
+  { field: "cpuManagerPolicy", controller: "cpuset", neutral: /^(none)?$/ },
+  { field: "memoryManagerPolicy", controller: "cpuset", neutral: /^(None)?$/ },
+  { field: "singleProcessOOMKill", controller: "memory", neutral: /^false$/ },
+  { field: "memorySwap.swapBehavior", controller: "memory", neutral: /^(NoSwap)?$/ },
 ];
+
+/** From the kubelet's flags, or else from its configuration file. */
+function kubeletValueOf({ args = [] }: ComponentSettings, field: string): string | undefined {
+  const [arg, file] = [kubeletFlagOf(field), "config"].map((flag) => args.findLast((one) => flagOf(one) === flag));
+  if (arg !== undefined) return arg.includes("=") ? flagValueOf(arg) : "true";
+  const document = file === undefined || flagValueOf(file) === "" ? {} : parseYAML(readUserText(flagValueOf(file))).value;
+  return field
+    .split(".")
+    .reduce<unknown>((value, key) => mappingOf(value)[key], document)
+    ?.toString();
+}
 
 /** One line for each setting of kubelets that this lab cannot honour everywhere. Throws Error for a new one that no node enforces. Call it after {@link checkComponents}. */
 export function describeKubeletLimits(components: Components, lab: KubeletSurroundings): string[] {
@@ -181,7 +196,10 @@ export function describeKubeletLimits(components: Components, lab: KubeletSurrou
     kubelets.some(([, { args = [], omittedFlags = [] }]) => [...args.map(flagOf), ...omittedFlags].includes(flag));
   const unenforced = [
     ...cgroupSettings
-      .filter(({ flag, controller }) => sets(flag) && !lab.controllers.includes(controller))
+      .filter(({ controller }) => !lab.controllers.includes(controller))
+      .filter(({ field, neutral }) =>
+        kubelets.flatMap(([, settings]) => kubeletValueOf(settings, field) ?? []).some((value) => !neutral.test(value)),
+      )
       .map(({ field, controller }) => `${field} is not enforced: no writable cgroup has the ${controller} controller`),
     ...(kubelets.some(([, { args = [] }]) => args.some((arg) => /^--(kube|system)-reserved=(.*,)?pid=/.test(arg)))
       ? ["a reservation of pid is not enforced"]
