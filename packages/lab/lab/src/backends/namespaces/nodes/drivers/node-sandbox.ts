@@ -64,7 +64,8 @@ export class NodeSandbox {
         ...["sh", initScript, host.name, String(cgroups?.version ?? 0), directory, readyFile, controllers.join(" ")],
         ...[planRoot(files, directory), planMounts(files, directory)],
       ],
-      { stdio: ["ignore", "ignore", "inherit"] },
+      // A privileged pod can read the init's environment, and the user's may hold tokens.
+      { stdio: ["ignore", "ignore", "inherit"], env: { PATH: process.env["PATH"] } },
     );
     const sandbox = new NodeSandbox(options, joinFiles, init);
     await sandbox.#waitReady(readyFile);
