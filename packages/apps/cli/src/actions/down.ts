@@ -1,5 +1,6 @@
 // `lenj down`: stops the lab and leaves only its state directory, which --purge deletes too.
 import { existsSync } from "node:fs";
+import { attempt } from "@lenj/base";
 import { discardUnsyncedLayers } from "@lenj/lab/backends";
 import {
   describeRemains,
@@ -8,6 +9,7 @@ import {
   ignoreInGit,
   labPaths,
   namesIn,
+  protectStateDirectory,
   purgeStateDirectory,
   readLabPid,
   recordStoreFiles,
@@ -56,7 +58,11 @@ async function stop({ print = printToStdout, ...options }: DownOptions): Promise
   if (backendOf(lab.config) === "namespaces")
     for (const host of namesIn(lab.paths.hosts))
       if (existsSync(`${lab.paths.hosts}/${host}/system/work`)) removeOwnTree(`${lab.paths.hosts}/${host}/system/work`);
-  if (!options.purge) return print("Lab is down\n");
+  if (!options.purge) {
+    // An earlier release may have started it. A full disk must not fail the stop.
+    attempt(() => protectStateDirectory(lab.paths.state));
+    return print("Lab is down\n");
+  }
   unmergeLab(lab);
   const kept = purgeStateDirectory(lab.paths.state);
   forgetLab(lab.config.id);

@@ -53,6 +53,7 @@ export {
   describeRemains,
   isSavedRun,
   namesIn,
+  protectStateDirectory,
   purgeStateDirectory,
   removeOwnTree,
   unfinishedFork,
