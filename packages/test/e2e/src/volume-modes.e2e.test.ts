@@ -71,6 +71,8 @@ describeLab("volumes and nodes", () => {
         /^pvc-\S+_default_own\n$/,
       );
 
+      expect(await reader.type("lenj --name kind-paths snapshot save s 2>&1 || true")).toContain(`volumes are in the mounted ${kept}`);
+
       await reader.type("kubectl delete pod,pvc deleted");
       await eventually("the deleted volume's directory to go", async () => readdirSync(kept).length === 1, 60_000);
       await reader.type("lenj kind delete cluster --name paths");

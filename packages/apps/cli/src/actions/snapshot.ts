@@ -50,8 +50,17 @@ export async function save(name: string, { state }: StateOption): Promise<void> 
   const backend = backendOf(lab.config);
   if (backend === "namespaces") await saveFromHost(lab, name);
   else await withPatience(withLab(lab, (client) => client.saveSnapshot(name)));
+  noteSharedFiles(lab, "The snapshot does not hold");
   const orFork = backend === "compose" ? "" : `, or create another lab from it with \`lenj fork ${name} --state DIRECTORY\``;
   say(`Saved. Go back to it with \`lenj rewind ${name}\`${orFork}`);
+}
+
+/** The host's own files are never the lab's to save or restore. */
+function noteSharedFiles({ config }: Lab, subject: string): void {
+  if (backendOf(config) !== "namespaces") return;
+  const mounted = [...new Set(config.mounts?.filter(({ readOnly }) => !readOnly).map(({ hostPath }) => hostPath))];
+  const shared = config.isolateNodes ? mounted : ["the host's directories"];
+  if (shared.length > 0) say(`${subject} the files in ${shared.join(", ")}, which nodes share with the host`);
 }
 
 async function saveFromHost(lab: Lab, name: string): Promise<void> {
@@ -119,6 +128,7 @@ async function rewindStopping(name: string, state: string): Promise<void> {
   say(`Going back to ${name}`);
   await rewindState(lab, name, () => down({ state, purge: false }));
   noteMissingImages(lab, name);
+  noteSharedFiles(lab, "A rewind does not restore");
   const restored = changedSettings(lab.config, readOwnLab(state).config).filter((key) => !isPullThroughOff || key !== "pull through");
   if (restored.length > 0) say(`These settings are the snapshot's again: ${restored.join(", ")}`);
 }
@@ -168,6 +178,7 @@ async function copyLab(name: string, state: string, target: string): Promise<Lab
   for (const flag of await forkState(origin, name, { id: labIdentity(target), paths: labPaths(target) }))
     say(`The fork writes its own file: ${flag}`);
   noteMissingImages(origin, name);
+  noteSharedFiles(readOwnLab(target), "Both labs write to");
   const { id, ports } = origin.config;
   const differing = changedSettings(origin.config, {
     ...withAccessOf(origin.config, readFacts(origin.paths, name).config),

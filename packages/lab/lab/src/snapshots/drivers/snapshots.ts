@@ -15,6 +15,7 @@ import type { Lab } from "../../state/drivers/lab-state.js";
 import { isSnapshot, isUnfinishedSnapshot, namesIn, removeOwnTree, unfinishedSnapshot } from "../../state/drivers/state-directory.js";
 import type { LabConfig, LabPaths } from "../../topology/config.js";
 import { findConfigProblem } from "../../topology/config-problem.js";
+import { localPathMountsOf } from "../../topology/local-paths.js";
 import { nodesOf } from "../../topology/nodes.js";
 import { copyFolder } from "./copy-folder.js";
 import { FreezeBusyError, whileFrozen, whileLocked } from "./freeze.js";
@@ -51,6 +52,12 @@ export async function saveSnapshot(name: string, options: SaveOptions): Promise<
   const { config, paths } = options.lab;
   checkOwnStore(config);
   checkNewName(paths, name);
+  const shared = localPathMountsOf(config).find(({ readOnly }) => !readOnly);
+  if (shared !== undefined)
+    throw new Error(
+      `Cannot save a snapshot: the cluster's volumes are in the mounted ${shared.hostPath}, which a rewind must not overwrite. ` +
+        "Create the cluster without that entry of extraMounts.",
+    );
   const exclusively = config.backend === "process" ? whileLocked : whileFrozen;
   const create = (thaw: () => void): Promise<void> =>
     createSnapshot(paths, name, async (draft) => {
