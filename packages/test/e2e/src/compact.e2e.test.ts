@@ -70,7 +70,9 @@ describeLab("a compact lab", () => {
       return drain;
     };
     const first = await startDrain();
-    expect((await lab.lenj("scale", "nodes", "2")).stderr).toContain("The lab is being scaled to 1 node");
+    // Another command would wait for the first. A client of the lab API is refused.
+    const client = await connectLab(readLab(lab.state));
+    await expect(client.scale(2).finally(() => client.close())).rejects.toThrow("The lab is being scaled to 1 node");
     await stop(first.child, "SIGINT");
     await eventually("the drain to end", async () => (await lab.mustLenj("events")).includes("its drain was cancelled"));
     expect(await lab.must(["get", "node", "node-2"])).not.toContain("SchedulingDisabled");

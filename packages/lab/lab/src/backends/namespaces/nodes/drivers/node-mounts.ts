@@ -16,7 +16,7 @@ import { surveyEtc } from "./host-etc.js";
 import { hostLib } from "./node-lib.js";
 import { findProgramNeeds, type NodeNeed, prepareStateNeeds } from "./node-needs.js";
 
-export type NodeFiles = Pick<LabConfig, "isolateNodes" | "mounts" | "containerRuntime" | "components">;
+export type NodeFiles = Pick<LabConfig, "isolateNodes" | "mounts" | "containerRuntime" | "components" | "member" | "hasSystemPods">;
 
 const systemDirectories = ["/bin", "/boot", "/etc", "/lib", "/lib32", "/lib64", "/libx32", "/nix", "/opt", "/sbin", "/usr"];
 /** A package that is installed on a node must not be recorded as installed on the host. */
@@ -161,7 +161,7 @@ export function planMounts(files: NodeFiles, directory: string): string {
     ...(resolvConf !== undefined && existsSync(resolvConf) ? [call("share_read_only", resolvConfOf({ state }), resolvConf)] : []),
     ...programs.map(planNeed),
     ...[...mounts].sort((a, b) => a.nodePath.length - b.nodePath.length).flatMap(planMount),
-    ...(isStateCovered ? prepareStateNeeds(directory).map(planNeed) : []),
+    ...(isStateCovered ? prepareStateNeeds(files, directory).map(planNeed) : []),
   ].join("\n");
 }
 

@@ -18,15 +18,20 @@ const readOnly = (path: string): NodeNeed => ({ path, readOnly: true });
 const writable = (path: string): NodeNeed => ({ path, readOnly: false });
 
 /** `directory` is the node's own in the state directory. Creates what must exist before it can be mounted. */
-export function prepareStateNeeds(directory: string): NodeNeed[] {
+export function prepareStateNeeds({ member, hasSystemPods }: Pick<LabConfig, "member" | "hasSystemPods">, directory: string): NodeNeed[] {
   const [state, node] = [resolve(directory, "../.."), basename(directory)];
   const logs = nodeComponents.map((kind) => `${state}/logs/${node}_${kind}.log`);
   for (const path of ["logs", "cni", "hosts/volumes"]) mkdirSync(`${state}/${path}`, { recursive: true });
   mkdirSync(`${state}/hosts/images`, { recursive: true, mode: 0o711 });
   // biome-ignore lint/plugin: logs need not survive a power cut
   for (const log of logs) closeSync(openSync(log, "a", 0o600));
-  const credentials = ["pki/ca.crt", `pki/${node}.crt`, `pki/${node}.key`, `kubeconfigs/${node}`, `kubeconfigs/${node}-proxy`];
+  const credentials = ["pki/ca.crt", `pki/${node}.crt`, `pki/${node}.key`];
+  const kubeconfigs = [node, `${node}-proxy`].map((name) => readOnly(`${state}/kubeconfigs/${name}`));
   return [
+    // The kubelet serves the components' logs as those of their pods.
+    ...(hasSystemPods ? [readOnly(`${state}/logs`)] : []),
+    // On a joined host, the directory has only this node's, and the kubelet replaces its own when it rotates its certificate.
+    ...(member === undefined ? kubeconfigs : [writable(`${state}/kubeconfigs`)]),
     ...[directory, `${state}/hosts/images`, `${state}/hosts/volumes`, `${state}/component-output`, ...logs].map(writable),
     ...[...credentials.map((path) => `${state}/${path}`), `${state}/cni`, resolvConfOf({ state })].map(readOnly),
   ].filter(({ path }) => existsSync(path));
