@@ -119,13 +119,15 @@ describeLab("a lab and its host", () => {
   it("are not touched by an exploration, whose fork goes when it is killed", async () => {
     const pids = async (): Promise<unknown[]> => (await lab.processes()).map(({ pid }) => pid);
     const before = await pids();
-    const setup = "[{ run: 'kubectl create configmap once && lenj kill scheduler-1 && echo $LENJ_STATE > fork' }]";
+    const setup = "[{ run: 'kubectl create configmap once && lenj kill scheduler-1 && sh leaks.sh; echo $LENJ_STATE > fork' }]";
+    write("leaks.sh", `node ${lenjProgram} --state ${lab.state} kill scheduler-1 2> refusal; echo "$ETCDCTL_KEY" > key`);
     const file = write(
       "long.yaml",
       `{ name: long, duration: 10m, setup: ${setup.replace("lenj", `node ${lenjProgram}`)}, load: { writes: {} } }`,
     );
     const [program = "", ...args] = [...lab.prefix, process.execPath, lenjProgram, "--state", lab.state, "experiment", "explore", file];
-    const explorer = spawn(program, args, { detached: true, stdio: ["ignore", "ignore", "inherit"] });
+    const env = { ...process.env, ETCDCTL_KEY: `${lab.state}/pki/etcd/client.key` };
+    const explorer = spawn(program, args, { detached: true, stdio: ["ignore", "ignore", "inherit"], env });
     const exited = once(explorer, "exit");
     try {
       await eventually("the setup to run", async () => existsSync(`${reader.folder}/fork`) && read("fork") !== "", 240_000);
@@ -133,6 +135,10 @@ describeLab("a lab and its host", () => {
       process.kill(-Number(explorer.pid), "SIGKILL");
       await exited;
     }
+    expect([read("refusal"), read("key")]).toEqual([
+      expect.stringContaining("an attempt on its fork"),
+      `${read("fork").trim()}/pki/etcd/client.key\n`,
+    ]);
     await eventually("the fork to be removed", async () => !existsSync(read("fork").trim()), 120_000);
     expect((await lab.kubectl(["get", "configmap", "once"])).stderr).toContain("not found");
     expect([await pids(), await lab.mustLenj("snapshot", "list")]).toEqual([before, expect.stringContaining("No snapshots")]);

@@ -6,8 +6,9 @@ import { createApiClient, loadKubeconfig, resources } from "@lenj/client";
 import type { LoadedExperiment } from "@lenj/experiments/drivers/experiment-file";
 import { loopbackPortsOf } from "@lenj/experiments/run/loopback-ports";
 import { findForkObstacle } from "@lenj/lab/backends";
-import { type Lab, readOwnLab, readStatus } from "@lenj/lab/drivers";
+import { forkOriginVariable, type Lab, readOwnLab, readStatus } from "@lenj/lab/drivers";
 import type { corev1 } from "@lenj/proto/k8s";
+import { variablesOf } from "./env.js";
 import { interruptibly } from "./experiment.js";
 import { say } from "./experiment-files.js";
 import type { KeeperResponse } from "./fork-keeper.js";
@@ -28,10 +29,11 @@ export async function withAttempts<T>(
   const lab = readOwnLab(state);
   const obstacle = findForkObstacle(lab) ?? (await findPortObstacle(lab, loopbackPortsOf(experiment)));
   if (obstacle !== undefined) throw new Error(`Cannot run the attempts on a fork of the lab in ${lab.paths.state}: ${obstacle}.`);
-  return await interruptibly((signal) => onFork(lab.paths.state, signal, work));
+  return await interruptibly((signal) => onFork(lab, signal, work));
 }
 
-async function onFork<T>(origin: string, signal: AbortSignal, work: (attempts: Attempts) => Promise<T>): Promise<T> {
+async function onFork<T>(lab: Lab, signal: AbortSignal, work: (attempts: Attempts) => Promise<T>): Promise<T> {
+  const origin = lab.paths.state;
   const keeper = spawn(process.execPath, [process.argv[1] ?? "", "--state", origin, "experiment", "keep-fork"], {
     detached: true,
     windowsHide: true,
@@ -39,6 +41,9 @@ async function onFork<T>(origin: string, signal: AbortSignal, work: (attempts: A
   });
   const exited = once(keeper, "exit");
   say("The attempts run on a temporary fork of the lab");
+  // The experiment's commands inherit this environment. Nothing in it may lead to the original, not even a `lenj` that names it.
+  process.env[forkOriginVariable] = origin;
+  const inherited = Object.entries(variablesOf(lab)).flatMap(([name, value]) => (process.env[name] === value ? name : []));
   const prepare = async (): Promise<string> => {
     keeper.send({}, () => {});
     const lost = exited.then((): [KeeperResponse] => [{ error: "the process that manages it has exited" }]);
@@ -46,6 +51,8 @@ async function onFork<T>(origin: string, signal: AbortSignal, work: (attempts: A
       signal.throwIfAborted(),
     );
     if ("error" in response) throw new Error(`Cannot start the fork: ${response.error}`);
+    const own = variablesOf(readOwnLab(response.state));
+    for (const name of inherited) process.env[name] = own[name];
     return response.state;
   };
   try {

@@ -1,12 +1,10 @@
 // `lenj env`: environment variables that point other tools at the lab.
 
 import { quoteForShell } from "@lenj/lab";
-import { kubeconfigVariableOf, readOwnLab } from "@lenj/lab/drivers";
+import { kubeconfigVariableOf, type Lab, readOwnLab } from "@lenj/lab/drivers";
 
-/** Lines for `eval "$(lenj env)"`, or on Windows for PowerShell's `lenj env | Invoke-Expression`. */
-export function formatEnvironment(options: { state: string }): string {
-  const { config, paths } = readOwnLab(options.state);
-  const variables = {
+export function variablesOf({ config, paths }: Lab): Record<string, string> {
+  return {
     KUBECONFIG: kubeconfigVariableOf(paths),
     ETCDCTL_API: "3",
     // Without https://: etcdctl 3.4 would send the scheme in HTTP/2's :authority, which is not valid there; the certificates say TLS.
@@ -21,8 +19,12 @@ export function formatEnvironment(options: { state: string }): string {
     LENJ_CERT: `${paths.pki}/admin.crt`,
     LENJ_KEY: `${paths.pki}/admin.key`,
   };
+}
+
+/** Lines for `eval "$(lenj env)"`, or on Windows for PowerShell's `lenj env | Invoke-Expression`. */
+export function formatEnvironment(options: { state: string }): string {
   const isPowerShell = process.platform === "win32" && process.env["SHELL"] === undefined;
-  return Object.entries(variables)
+  return Object.entries(variablesOf(readOwnLab(options.state)))
     .map(([name, value]) =>
       isPowerShell ? `$env:${name} = '${value.replace(/['\u2018-\u201b]/g, "$&$&")}'\n` : `export ${name}=${quoteForShell(value)}\n`,
     )

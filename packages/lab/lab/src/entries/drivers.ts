@@ -32,6 +32,7 @@ export {
   describeStopped,
   findLab,
   findLabToStop,
+  forkOriginVariable,
   kubeconfigVariableOf,
   type Lab,
   labIdentity,

@@ -68,9 +68,17 @@ export function prepareToStart({ config, paths }: Lab): Lab {
   return { config, paths: labPaths(paths.state) };
 }
 
+/** Names the state directory of a lab that this process must leave alone, because it was started for an attempt on a fork of that lab. */
+export const forkOriginVariable = "LENJ_FORK_ORIGIN";
+const forkOrigin = process.env[forkOriginVariable];
+
 /** The lab in a state directory, if there is one. Throws DamagedLabError, or Error for a lab.json that is not Lenj's. */
 export function findLab(state: string): Lab | undefined {
   const paths = labPaths(state);
+  if (paths.state === forkOrigin)
+    throw new Error(
+      `Cannot use the lab in ${forkOrigin}: this command belongs to an attempt on its fork. Name no lab or cluster: LENJ_STATE and KUBECONFIG select the fork.`,
+    );
   const file = `${paths.state}/lab.json`;
   const damaged = (problem: string): Error =>
     new DamagedLabError({ config: readCopy(paths) ?? guessConfig(labIdentity(state), paths), paths }, problem);
