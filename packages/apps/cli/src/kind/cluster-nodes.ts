@@ -85,7 +85,7 @@ export function convertNodes(nodes: readonly ClusterNode[], lab: Conversion): vo
   }
 }
 
-/** Of the nodes that the lab has. kind's ingress recipe labels a node for its controller, whose place the lab's ingress proxy takes. */
+/** Of the nodes that the lab has. kind's ingress recipe labels a control plane node, which a lab may lack; any node can run its controller. */
 export function addKubeletFlag(
   nodes: readonly ClusterNode[],
   flag: string,
@@ -94,7 +94,7 @@ export function addKubeletFlag(
   onHost?: (path: string) => string | undefined,
 ): boolean {
   const names = nodes.flatMap(({ name }) => name ?? []);
-  if (names.length === 0) return flag === "node-labels" && value === "ingress-ready=true";
+  if (names.length === 0) return flag === "node-labels" && value === "ingress-ready=true" && lab.addFlag("node-1/kubelet", flag, value);
   return names.every((name) => lab.addFlag(`${name}/kubelet`, flag, value, onHost));
 }
 

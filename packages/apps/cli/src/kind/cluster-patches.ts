@@ -200,6 +200,12 @@ function convertRegistration(patch: Mapping, scope: Scope): void {
   consumeMatching(patch, ofNodes);
 }
 
+/** By the innermost of the `extraVolumes` that contain the path. */
+function isReadOnly(path: string, volumes: readonly Mapping[]): boolean {
+  const binds = volumes.map((volume) => [`${meaningOf(volume["readOnly"]) === true}:`, textOf(volume["mountPath"])] as const);
+  return sourceOf(path, binds)?.startsWith("true:") === true;
+}
+
 function convertControlPlane(patch: Mapping, scope: Scope): void {
   const { lab, onHost, settings } = scope;
   const [apiserver, store] = [mappingOf(patch["apiServer"]), mappingOf(mappingOf(patch["etcd"])["local"])];
@@ -208,6 +214,8 @@ function convertControlPlane(patch: Mapping, scope: Scope): void {
     const { extraArgs, extraVolumes } = mappingOf(section);
     const volumes = mappingsOf(extraVolumes).map((volume) => bindOf(volume, "mountPath"));
     const add = (flag: string, value: string): boolean => {
+      // In kind, the component could not open the file.
+      if (flag === "audit-log-path" && isReadOnly(value, mappingsOf(extraVolumes))) return false;
       const port = flag === "listen-metrics-urls" ? Number(/^http:\/\/0\.0\.0\.0:(\d+)$/.exec(value)?.[1]) : 0;
       if (settings === undefined || !(port > 0 && port <= 65_535))
         return lab.addFlag(component, flag, value, (path) => onHost(sourceOf(path, volumes) ?? path));

@@ -131,6 +131,12 @@ export class Conversion {
     );
   }
 
+  /** Whether a component's flag names this path of the host, or one below it. */
+  hasFlagFor(path: string): boolean {
+    const values = Object.values(this.#components).flatMap(({ args }) => Object.values(args).flat());
+    return values.some((value) => sourceOf(value, [["", path]]) !== undefined);
+  }
+
   removeFlag(component: string, flag: string): void {
     delete this.#components[component]?.args[flag];
   }

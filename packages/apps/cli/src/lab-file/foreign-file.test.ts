@@ -195,3 +195,24 @@ it.each([
   ["volumes: [{ volume: $DATA:/var/lib/rancher/k3s/storage }]", "volumes[0].volume: "],
   ["options: { k3s: { extraArgs: [{ arg: --flannel-backend=none }] } }", "(--flannel-backend)"],
 ])("refuses %s of k3d by name", (text, name) => expect(k3d(text)?.refused).toEqual([expect.stringContaining(name)]));
+
+it("drops no setting of a control plane node that the lab does not have", () => {
+  const converted = convert(`
+apiVersion: kind.x-k8s.io/v1alpha4
+kind: Cluster
+nodes:
+  - labels: { ingress-ready: "true", other: a }
+    extraMounts: [{ hostPath: own, containerPath: /own }, { hostPath: all, containerPath: /all }]
+  - { role: worker, extraMounts: [{ hostPath: all, containerPath: /all }] }
+`);
+  expect(converted?.refused).toEqual(["nodes[0].labels.other", expect.stringContaining("nodes[0].extraMounts[0]: ")]);
+  expect(converted?.options["components"]).toEqual({ "node-1/kubelet": { args: { "node-labels": ["ingress-ready=true"] } } });
+});
+
+it.each([true, false])("refuses an audit log in a volume only if that is read-only: %s", (readOnly) => {
+  const volumes = `extraVolumes: [{ name: a, hostPath: /a, mountPath: /a, readOnly: ${readOnly} }]`;
+  const patch = `{ kind: ClusterConfiguration, apiServer: { extraArgs: { audit-log-path: /a/log }, ${volumes} } }`;
+  expect(kind(`nodes: [{ kubeadmConfigPatches: ["${patch}"] }]`)?.refused).toEqual(
+    readOnly ? [expect.stringContaining("audit-log-path")] : [],
+  );
+});

@@ -4,7 +4,7 @@ import { convertClusterPatches } from "../kind/cluster-patches.js";
 import { checkClusterShape } from "../kind/cluster-shape.js";
 import { convertContainerdPatches } from "../kind/containerd-patches.js";
 import { convertNetworking, convertPortMappings } from "../kind/networking.js";
-import { type Conversion, consume } from "./conversion.js";
+import { type Bind, type Conversion, consume } from "./conversion.js";
 import type { Mapping } from "./yaml-values.js";
 
 const loopback = "127.0.0.1";
@@ -13,6 +13,13 @@ const loopback = "127.0.0.1";
 function nameOf(ordinal: number, controlPlanes: number, workers: number): string | undefined {
   const number = workers === 0 ? ordinal : ordinal - controlPlanes;
   return number > 0 ? `node-${number}` : undefined;
+}
+
+/** The lab has no node for these mounts. They act only through a component's flag, or if a worker has the same. */
+function refuseUnusedMounts(path: string, binds: readonly Bind[], lab: Conversion): void {
+  for (const [index, [source, target]] of binds.entries())
+    if (!lab.hasFlagFor(source) && !lab.mounts.some(({ hostPath, nodePath }) => hostPath === source && nodePath === target))
+      lab.refuse(`${path}.extraMounts[${index}]`, "beside workers, an ordinary lab has no control plane node, and no flag uses this mount");
 }
 
 /** `portMin` is the lowest port on which the user may listen. */
@@ -28,6 +35,7 @@ export function convertKind(cluster: Mapping, lab: Conversion, portMin: number):
     if (binds.some(([, target]) => /^\/var\/local-path-provisioner(\/|$)/.test(target)))
       lab.refuse(`${path}.extraMounts`, "an ordinary lab does not keep volumes in /var/local-path-provisioner");
   convertClusterPatches(cluster, nodes, { version: version ?? lab.host.defaultVersion }, lab);
+  for (const { path, name, binds } of nodes) if (name === undefined) refuseUnusedMounts(path, binds, lab);
   convertContainerdPatches(cluster);
   const { isDualStack, api } = convertNetworking(cluster, lab);
   if (isDualStack) lab.set("ip-families", "ipv4,ipv6");
