@@ -2,8 +2,9 @@
 
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, readFileSync } from "node:fs";
+import { accessSync, constants, existsSync, readFileSync } from "node:fs";
 import { createServer } from "node:http";
+import { attempt } from "@lenj/base";
 import { lenjPath } from "@lenj/base/installation";
 
 const page = lenjPath("dist/playground/index.html");
@@ -11,7 +12,10 @@ const page = lenjPath("dist/playground/index.html");
 const builder = lenjPath("scripts/dist/playground.js");
 
 export async function playground(port: number): Promise<void> {
-  if (existsSync(builder)) execFileSync(process.execPath, [builder], { stdio: ["ignore", "ignore", "inherit"] });
+  if (existsSync(builder) && attempt(() => accessSync(lenjPath("dist"), constants.W_OK) ?? true))
+    execFileSync(process.execPath, [builder], { stdio: ["ignore", "ignore", "inherit"] });
+  if (!existsSync(page))
+    throw new Error(`Cannot build the playground: ${lenjPath("dist")} is not writable. Run \`npm run playground\` as its owner.`);
   const html = readFileSync(page);
   const server = createServer(({ method, url = "" }, response) => {
     if (!/^\/(index\.html)?(\?|$)/.test(url)) response.writeHead(404).end();
