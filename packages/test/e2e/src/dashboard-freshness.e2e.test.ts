@@ -57,6 +57,16 @@ describeLab("the dashboard of a lab that changes", () => {
     await inBoth(expectLive);
   });
 
+  scenario("marks a log whose node does not respond, although its stream stays open", async () => {
+    await lab.mustLenj("pause", "node-1/kubelet");
+    await first.see("[data-freshness]", /(10250: i\/o timeout|node is not responding)\. This is the last known state/);
+    await lab.mustLenj("resume", "node-1/kubelet");
+    await lab.up();
+    await say("after-the-pause");
+    await first.see("[role=log]", /after-the-pause/);
+    await inBoth(expectLive);
+  });
+
   scenario("marks the objects while the API server is paused, whose watches stay open", async () => {
     await lab.mustLenj("pause", "apiserver-1");
     await expectStale(second, "The API server is not responding");
