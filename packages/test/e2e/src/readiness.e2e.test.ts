@@ -114,7 +114,8 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     schedulerFile({ leaderElection: { leaderElect: false } });
     process.env["PATH"] = `${directory}/bin:${PATH}`;
     const settings = [`scheduler:--config=${directory}/scheduler.yaml`, "controller-manager:--leader-elect-resource-name=other"];
-    lab = await Lab.own("--backend=namespaces", "--compact", "--nodes=1", ...settings.map((setting) => `--component-arg=${setting}`));
+    const flags = ["--backend=namespaces", "--compact", "--nodes=1", `--mount=${directory}`];
+    lab = await Lab.own(...flags, ...settings.map((setting) => `--component-arg=${setting}`));
   });
 
   afterAll(async () => {

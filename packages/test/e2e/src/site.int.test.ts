@@ -52,8 +52,9 @@ describeNeeding(["downloads", "chromium"], "the site", () => {
       await open("");
       await browser.page.click("#local-search button");
       await browser.page.locator("#localsearch-input").fill(words);
-      await browser.page.waitForSelector("a.result");
-      expect(await browser.page.$eval("a.result", (link) => link.href)).toContain(`${site}docs/${page}`);
+      // The list may still show the results for the first letters.
+      const first = await browser.page.waitForSelector(`.results li:first-child a.result[href*="docs/${page}"]`);
+      expect(await first?.evaluate((link) => link.href)).toContain(`${site}docs/${page}`);
     },
     120_000,
   );
