@@ -4,6 +4,7 @@ import type { networkingv1 } from "@lenj/proto/k8s";
 import type { Action, Redirect, Timeouts } from "../actions.js";
 import type { BackendProtocol } from "../backend.js";
 import type { Affinity, CanaryRule } from "../balancing.js";
+import { nginxPrefix } from "../controller-annotations.js";
 import type { Cors } from "../cors.js";
 import type { Problem } from "../objects.js";
 import { httpPort, httpsPort } from "../site.js";
@@ -46,7 +47,9 @@ export function readSettings(
   secretData: SecretReader,
   classProblem: string | undefined,
 ): IngressSettings {
-  const reader = new AnnotationReader(metadata?.annotations);
+  // Traefik ignores ingress-nginx's annotations, so an allow-list that worked here would leave the route open in production.
+  const applying = Object.entries(metadata?.annotations ?? {}).filter(([key]) => flavor !== "traefik" || !key.startsWith(nginxPrefix));
+  const reader = new AnnotationReader(Object.fromEntries(applying));
   const isNginx = flavor === "nginx";
   const access = readAccess(reader, metadata?.namespace ?? "", secretData);
   const rewriteTarget = reader.text(

@@ -156,6 +156,7 @@ describe("redirects", () => {
     [{ annotations: { "permanent-redirect": "https://b.test", "permanent-redirect-code": "308" } }, "/x", {}, "308 https://b.test"],
     [{ annotations: { "temporal-redirect": "https://b.test" } }, "/x", {}, "302 https://b.test"],
     [{ className: "traefik", annotations: { "traefik.ingress.kubernetes.io/router.entrypoints": "websecure" } }, "/", {}, "404"],
+    [{ className: "traefik", annotations: { "whitelist-source-range": "192.0.2.1/32" } }, "/", {}, "web /"],
     [{ className: "traefik", annotations: { "traefik.ingress.kubernetes.io/router.tls": "true" } }, "/", secure, "web /"],
   ])("%j answers %s %j with %s", (shape, target, more, expected) => expect(result([ingress("web", shape)], target, more)).toBe(expected));
 });
