@@ -66,6 +66,18 @@ describeNeeding(["chromium"], "the playground", () => {
     }
   }, timeoutMs);
 
+  scenario("keeps a timeline, with its files, when an action in the past starts another", async () => {
+    const tab = await openTab();
+    await enter(tab, "echo homework > mine; echo written-$(cat mine)", "written-homework");
+    await tab.choose(".dock [role=tab]", "History");
+    await tab.choose('[data-kind="action"] button', "Go to just before");
+    await tab.see(".banner", "You are in the past");
+    await enter(tab, "cat mine", "No such file");
+    await openSaved(tab, "echo homework");
+    await tab.see(screen, "written-homework");
+    await enter(tab, "echo again-$(cat mine)", "again-homework");
+  });
+
   scenario("keeps the progress, files, drafts and clusters of two tabs", async () => {
     const first = await openTab();
     await enter(first, "lenj learn start containers", "Started containers");

@@ -9,7 +9,8 @@ const work = (letters: string, draft?: string, seed = 1): Work => ({
 it.each([
   ["nothing is stored", work("a"), work(""), undefined, "replace"],
   ["the tab continues its own work", work("ab"), work("a"), work("a"), "replace"],
-  ["the tab has rewound and branched", work("ac"), work("ab"), work("ab"), "replace"],
+  ["the tab has rewound and branched", work("ac"), work("ab"), work("ab"), "copy"],
+  ["the tab has stopped a replay, and acted", work("c"), work("ab"), work("ab"), "copy"],
   ["the tab has changed its own draft", work("a", "2"), work("a", "1"), work("a", "1"), "replace"],
   ["another tab has continued", work("a"), work("a"), work("ab"), "skip"],
   ["both tabs have continued", work("ac"), work("a"), work("ab"), "copy"],

@@ -1,4 +1,6 @@
-// Decides where a tab saves its session, so that it replaces nothing that another tab has saved.
+// Decides where a tab saves its session, so that it replaces nothing that was saved.
+//
+// W1. A saved timeline only grows. One that branches, in this tab or another, is saved beside it.
 import type { Texts } from "../session/home.js";
 import type { Recording } from "./recording.js";
 
@@ -25,6 +27,8 @@ export const isSameWork = (a: Work, b: Work): boolean => containsWork(a, b) && c
 
 /** `base` is the tab's work at its previous save. "copy" saves under a new ID. */
 export function planSave(own: Work, base: Work, stored: Work | undefined): "replace" | "skip" | "copy" {
-  if (stored === undefined || containsWork(base, stored) || containsWork(own, stored)) return "replace";
+  if (stored === undefined || containsWork(own, stored)) return "replace";
+  // Only the tab's own drafts may be overwritten.
+  if (containsWork(base, stored) && containsWork(own, { ...stored, drafts: {} })) return "replace";
   return containsWork(stored, own) ? "skip" : "copy";
 }

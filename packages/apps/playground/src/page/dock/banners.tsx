@@ -87,7 +87,7 @@ function TimeBanner() {
   if (isInPast.value)
     return (
       <Banner tone="warn" actions={{ "Go to the end": () => seek(reported("end") ?? { timeMs: 0 }) }}>
-        You are in the past. A new action replaces the rest of the timeline.
+        You are in the past. A new action starts another timeline, and this one stays under Saved.
       </Banner>
     );
   return isPaused.value ? (

@@ -1,7 +1,7 @@
 // Chooses the session that the page shows, and saves it.
 //
 // S1. A tab keeps its session across reloads. A new tab continues the user's latest session.
-// S2. Only the user deletes a saved session. Two tabs that change the same session end up with one each.
+// S2. Only the user deletes a saved session. Two tabs that change the same session end up with one each, and so do two timelines.
 // S3. A session from a link never replaces the user's own. It runs no JavaScript until the user allows that.
 import { messageOf } from "@lenj/base";
 import { navigate, route } from "@lenj/dashboard/page/app/router";
@@ -71,7 +71,8 @@ export const leaveSharedSession = (): void => resume(readLatest);
 export function openSaved(id: string): void {
   resume(() => {
     const saved = readSession(id);
-    return saved && { ...saved, changedAtMs: Date.now() };
+    // It may have been left in the past, where its later work does not show.
+    return saved && { ...saved, target: saved.recording.end ?? saved.target, changedAtMs: Date.now() };
   });
 }
 
