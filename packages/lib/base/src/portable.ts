@@ -6,6 +6,7 @@ export { BoundedQueue } from "./async/bounded-queue.js";
 export { resultOf } from "./async/callback.js";
 export { KeyedLock } from "./async/keyed-lock.js";
 export { Notifier } from "./async/notifier.js";
+export { type PollOptions, pollUntil } from "./async/poll.js";
 export { singleFlight } from "./async/single-flight.js";
 export { finishSteps, type Steps } from "./async/steps.js";
 export { TaskGroup } from "./async/task-group.js";
@@ -13,7 +14,7 @@ export { countBefore, defined, getOrInsert, groupBy, isRecord } from "./collecti
 export { compareStrings } from "./compare-strings.js";
 export { Doorbell } from "./deprecated.js";
 export { SystemClock } from "./drivers/system-clock.js";
-export { attempt, ignoring, messageOf } from "./errors.js";
+export { attempt, coded, ignoring, messageOf } from "./errors.js";
 export { InvariantError, invariant, unreachable } from "./invariant.js";
 export { canonicalJSON, equalJSON } from "./json.js";
 export {
