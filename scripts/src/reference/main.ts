@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { root } from "../checkout.js";
 import { loadFormats } from "../surface/formats.js";
+import { codeReference } from "./codes.js";
 import { cliReference, componentReference } from "./command-lines.js";
 import { fileReference } from "./files.js";
 import { grpcReference } from "./grpc.js";
@@ -12,6 +13,7 @@ const schema = (format: string): string =>
   `\`lenj schema ${format}\` prints its JSON Schema, for editors; Lenj itself checks more than a schema can. A key without a value counts as absent. As in Kubernetes, YAML reads \`y\`, \`no\` and \`on\` as booleans, also in keys, unless they are quoted.`;
 const pages: Readonly<Record<string, readonly string[]>> = {
   cli: await cliReference(),
+  codes: codeReference(),
   components: componentReference(),
   grpc: grpcReference(root),
   "lab-file": fileReference(

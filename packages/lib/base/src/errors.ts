@@ -16,3 +16,6 @@ export const ignoring =
   (error: unknown): undefined => {
     if (!tests.some((isExpected) => isExpected(error))) throw error;
   };
+
+/** A message for users, with the code under which docs/reference/codes.md explains it. The entries are in docs/codes. */
+export const coded = (code: string, message: string): string => `${message} [${code}]`;

@@ -7,7 +7,7 @@
 import { spawnSync } from "node:child_process";
 import { chmodSync, existsSync, lstatSync, readdirSync, rmdirSync, rmSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
-import { attempt } from "@lenj/base";
+import { attempt, coded } from "@lenj/base";
 import { makeDirectory, removeDurably } from "@lenj/base/durable";
 import { asLabRoot } from "../../host/drivers/user-namespace.js";
 import { quoteIfNeeded } from "../../text/shell.js";
@@ -110,7 +110,12 @@ export function protectStateDirectory(state: string): void {
 /** Throws Error unless a new lab can be kept in `state`, an absolute path without symbolic links. Writes nothing. */
 export function checkNewStateDirectory(state: string): void {
   const refuse = (reason: string): never => {
-    throw new Error(`Cannot create a lab in ${state}: ${reason}. Choose another directory with --state.${describeRemains(state)}`);
+    throw new Error(
+      coded(
+        "state-directory-not-empty",
+        `Cannot create a lab in ${state}: ${reason}. Choose another directory with --state.${describeRemains(state)}`,
+      ),
+    );
   };
   // Nodes mount their own directories over these, and their processes would not find the lab's files.
   const hidden = /^\/(run|var\/log|sys|proc)(\/|$)/.exec(state)?.[1];
