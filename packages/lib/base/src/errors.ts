@@ -19,3 +19,9 @@ export const ignoring =
 
 /** A message for users, with the code under which docs/reference/codes.md explains it. The entries are in docs/codes. */
 export const coded = (code: string, message: string): string => `${message} [${code}]`;
+
+/** A test for errors of the system, such as ENOENT, or others with a `code`. */
+export const hasCode =
+  (...codes: readonly (string | number)[]) =>
+  (error: unknown): boolean =>
+    codes.includes((error as { code?: string | number } | null | undefined)?.code ?? "");

@@ -14,7 +14,7 @@ export { countBefore, defined, getOrInsert, groupBy, isRecord } from "./collecti
 export { compareStrings } from "./compare-strings.js";
 export { Doorbell } from "./deprecated.js";
 export { SystemClock } from "./drivers/system-clock.js";
-export { attempt, coded, ignoring, messageOf } from "./errors.js";
+export { attempt, coded, hasCode, ignoring, messageOf } from "./errors.js";
 export { InvariantError, invariant, unreachable } from "./invariant.js";
 export { canonicalJSON, equalJSON } from "./json.js";
 export {
@@ -33,7 +33,7 @@ export { unavailableInBrowser } from "./platform/unavailable.js";
 export { type Random, SeededRandom } from "./random/random.js";
 export { parseRegExp } from "./regexp.js";
 export * from "./rootless-ids.js";
-export { capitalize, fnv1a, pathSegments, plural } from "./text.js";
+export { capitalize, cut, editDistance, fnv1a, pathSegments, plural } from "./text.js";
 export { type Clock, delay, pause, startDeadline, type Timer, timeoutReason } from "./time/clock.js";
 export { parseDurationNs } from "./time/duration.js";
 export { type ClockSpeed, FastClock, formatClockSpeed, parseClockSpeed, untilWall } from "./time/fast-clock.js";

@@ -4,8 +4,8 @@ export interface PollOptions {
   readonly clock: Clock;
   /** Rejects the poll with its reason. */
   readonly signal?: AbortSignal | undefined;
-  /** The pause after each read. Default: 50 ms. */
-  readonly intervalMs?: number;
+  /** The pause after each read, which may depend on the time since the first. Default: 50 ms. */
+  readonly intervalMs?: number | ((waitedMs: number) => number);
   /** Default: none. */
   readonly timeoutMs?: number;
 }
@@ -18,13 +18,15 @@ export async function pollUntil<T>(
   read: () => T | undefined | false | Promise<T | undefined | false>,
   { clock, signal, intervalMs = 50, timeoutMs = Number.POSITIVE_INFINITY }: PollOptions,
 ): Promise<T | undefined> {
-  const deadlineMs = clock.monotonicMs() + timeoutMs;
+  const startedMs = clock.monotonicMs();
+  const deadlineMs = startedMs + timeoutMs;
   for (;;) {
     signal?.throwIfAborted();
     const isLast = clock.monotonicMs() >= deadlineMs;
     const value = await read();
     if (value !== undefined && value !== false) return value;
     if (isLast) return undefined;
-    await delay(clock, Math.min(intervalMs, Math.max(0, deadlineMs - clock.monotonicMs())), signal);
+    const pauseMs = typeof intervalMs === "number" ? intervalMs : intervalMs(clock.monotonicMs() - startedMs);
+    await delay(clock, Math.min(pauseMs, Math.max(0, deadlineMs - clock.monotonicMs())), signal);
   }
 }

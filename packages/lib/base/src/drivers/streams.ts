@@ -1,6 +1,6 @@
 // Reads what a stream, an HTTP server or a child process sends, with a bound on its size.
 import type { ChildProcess } from "node:child_process";
-import type { ClientRequest } from "node:http";
+import type { ClientRequest, IncomingMessage } from "node:http";
 
 /** Stops reading, which destroys a stream, as soon as it has more than `bytesMax`. The result may exceed that by one chunk. */
 export async function readStart(source: AsyncIterable<Buffer>, bytesMax: number): Promise<Buffer> {
@@ -25,6 +25,10 @@ export async function readWhole(source: AsyncIterable<Buffer>, bytesMax: number,
  * server does. Otherwise a request can cross the server's close. The timeout is that of Go's clients, and ends no request.
  */
 export const keptConnections = { keepAlive: true, timeout: 90_000 } as const;
+
+/** Ends `request` with `body`. A later error of the request shows when the response is read. */
+export const responseTo = (request: ClientRequest, body?: string | Uint8Array): Promise<IncomingMessage> =>
+  new Promise((resolve, reject) => request.on("error", reject).on("response", resolve).end(body));
 
 /** Ends `request` with `body`, and reads the response. */
 export function fetchText(request: ClientRequest, bytesMax: number, body?: string): Promise<{ code: number; text: string }> {

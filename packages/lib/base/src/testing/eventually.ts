@@ -1,4 +1,5 @@
-import { setTimeout as sleep } from "node:timers/promises";
+import { pollUntil } from "../async/poll.js";
+import { SystemClock } from "../drivers/system-clock.js";
 
 const intervalMsMax = 200;
 const slowIntervalMsMax = 1_000;
@@ -13,19 +14,20 @@ export async function eventually<T>(
   probe: () => Promise<T | undefined | false> | T | undefined | false,
   timeoutMs = 60_000,
 ): Promise<T> {
-  const startedMs = performance.now();
-  for (;;) {
-    const probedMs = performance.now();
-    let cause: unknown;
+  let cause: unknown;
+  let probedMs = 0;
+  const read = async (): Promise<T | undefined | false> => {
+    [cause, probedMs] = [undefined, performance.now()];
     try {
-      const found = await probe();
-      if (found !== undefined && found !== false) return found;
+      return await probe();
     } catch (error) {
       cause = error;
+      return undefined;
     }
-    const waitedMs = performance.now() - startedMs;
-    if (waitedMs > timeoutMs) throw new Error(`Waited ${timeoutMs} ms for ${what}${cause === undefined ? "" : `: ${cause}`}`, { cause });
-    const limitMs = Math.min(slowIntervalMsMax, Math.max(intervalMsMax, 4 * (performance.now() - probedMs)));
-    await sleep(Math.min(limitMs, 1 + waitedMs / 4));
-  }
+  };
+  const intervalMs = (waitedMs: number): number =>
+    Math.min(1 + waitedMs / 4, slowIntervalMsMax, Math.max(intervalMsMax, 4 * (performance.now() - probedMs)));
+  const found = await pollUntil(read, { clock: new SystemClock(), intervalMs, timeoutMs });
+  if (found === undefined) throw new Error(`Waited ${timeoutMs} ms for ${what}${cause === undefined ? "" : `: ${cause}`}`, { cause });
+  return found;
 }
