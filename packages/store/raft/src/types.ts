@@ -82,7 +82,7 @@ export interface ConfChange {
 interface Envelope {
   readonly from: MemberID;
   readonly to: MemberID;
-  /** Sender's term; 0 on the "readIndex" of older releases. */
+  /** The sender's term. */
   readonly term: Term;
 }
 

@@ -19,7 +19,7 @@ export function onReadRequest(core: RaftCore, role: LeaderRole, read: PendingRea
  */
 export function onForwardedRead(core: RaftCore, role: LeaderRole, message: ReadIndexMessage): void {
   const isQuorum = quorumReached(core.membership, (id) => Number(id === core.id || id === message.from)) === 1;
-  if (isQuorum && message.term === core.term && hasCommittedInTerm(core)) answerRead(core, message, core.log.committed);
+  if (isQuorum && hasCommittedInTerm(core)) answerRead(core, message, core.log.committed);
   else onReadRequest(core, role, message);
 }
 

@@ -13,13 +13,10 @@ export function step(core: RaftCore, message: Message): void {
   if (message.type === "vote" || message.type === "preVote" || message.type === "voteResp" || message.type === "preVoteResp") {
     maybeCommitByVote(core, message);
   }
-  // Read requests of older releases have no term.
-  if (message.term > 0) {
-    if (message.term > core.term && !onHigherTerm(core, message)) return;
-    if (message.term < core.term) {
-      onLowerTerm(core, message);
-      return;
-    }
+  if (message.term > core.term && !onHigherTerm(core, message)) return;
+  if (message.term < core.term) {
+    onLowerTerm(core, message);
+    return;
   }
   if (message.type === "vote" || message.type === "preVote") {
     onVoteRequest(core, message);
