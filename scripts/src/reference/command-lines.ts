@@ -1,7 +1,7 @@
 // The reference of the `lenj` command and of the components' flags, from their help.
 import type { Command } from "commander";
 import { processes } from "../package/programs.js";
-import { helpOf, loadCLI } from "../surface/command-lines.js";
+import { helpOf, loadCLI, visibleCommands } from "../surface/command-lines.js";
 import { code, link, prose, table } from "./markdown.js";
 
 export async function cliReference(): Promise<string[]> {
@@ -19,12 +19,6 @@ export async function cliReference(): Promise<string[]> {
     ...[...groups.values()].flat().flatMap((command) => section(command, "lenj")),
   ];
 }
-
-const visibleCommands = (command: Command): Command[] =>
-  command
-    .createHelp()
-    .visibleCommands(command)
-    .filter((child) => child.name() !== "help");
 
 function section(command: Command, parent: string): string[] {
   const path = `${parent} ${command.name()}`;

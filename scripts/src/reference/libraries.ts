@@ -1,7 +1,6 @@
 // The references of the published libraries, from their declaration files.
 import type { Node } from "@babel/types";
-import { type Declaration, exportsOf } from "../surface/declarations.js";
-import { typesOf } from "../surface/record.js";
+import { type Declaration, exportsOfEntry } from "../surface/declarations.js";
 import { code, prose, table } from "./markdown.js";
 
 /** Users do not construct the classes that take these. */
@@ -9,7 +8,7 @@ const wiring = /\b(Parts|Ports)\b/;
 
 /** `first` are the names to begin with. */
 export function libraryReference(entry: string, introduction: string, first: readonly string[]): string[] {
-  const exported = [...exportsOf(typesOf(entry))];
+  const exported = [...exportsOfEntry(entry)];
   // `resources` lists every built-in kind, and the namespaces of API types have no declaration of their own.
   const isListed = ([name, { source }]: (typeof exported)[number]): boolean => source === undefined || name === "resources";
   const rankOf = ([name]: (typeof exported)[number]): number => (first.includes(name) ? first.indexOf(name) : first.length);
@@ -38,7 +37,7 @@ const keysOf = (source: Source): string => Array.from(codeOf(source).matchAll(/r
 function usedTypesOf(declarations: readonly [string, Declaration][], names: Names): [string, Declaration][] {
   const all = [...declarations];
   for (const [, { source }] of all)
-    for (let [name] of source === undefined || isDeprecated(source.node) ? [] : codeOf(source).matchAll(typeName)) {
+    for (let [name] of source === undefined ? [] : codeOf(source).matchAll(typeName)) {
       const found = wiring.test(name) ? undefined : source?.lookUp(name);
       if (found?.source === undefined || found.isValue || names.has(found.source.node)) continue;
       while ([...names.values()].includes(name)) name += "2";
@@ -49,7 +48,7 @@ function usedTypesOf(declarations: readonly [string, Declaration][], names: Name
 }
 
 function describe(name: string, { source, members }: Declaration, names: Names, remark = ""): string[] {
-  if (source === undefined || isDeprecated(source.node)) return [];
+  if (source === undefined) return [];
   const onPage = (word: string): string => names.get(source.lookUp(word)?.source?.node ?? ({} as Node)) ?? word;
   const textOf = ({ start, end }: Node): string => source.text.slice(start ?? 0, end ?? 0).replace(typeName, onPage);
   const signatureOf = (node: Node): string => textOf(node).replace(/\/\*\*.*?\*\/|\breadonly (?=\w+\??:)|;$/gs, "");
@@ -58,7 +57,7 @@ function describe(name: string, { source, members }: Declaration, names: Names, 
   const constructors = all.filter(
     (node) => node.type === "TSDeclareMethod" && node.kind === "constructor" && !node.accessibility && !wiring.test(textOf(node)),
   );
-  const nodes = [...constructors, ...members.map(({ node }) => node)].filter((node) => !isDeprecated(node));
+  const nodes = [...constructors, ...members.map(({ node }) => node)];
   const rows = nodes.map((node) => [code(signatureOf(node)), commentOf(node)]);
   const body =
     members.length > 0
@@ -78,4 +77,3 @@ function describe(name: string, { source, members }: Declaration, names: Names, 
 
 const commentOf = (node: Node | undefined): string =>
   (node?.leadingComments?.at(-1)?.value ?? "").replace(/^ *\* ?/gm, "").replace(/\{@link ([^}]*)\}/g, "`$1`");
-const isDeprecated = (node: Node | undefined): boolean => commentOf(node).includes("@deprecated");

@@ -17,20 +17,16 @@ export async function loadCLI(): Promise<Command> {
   return ((await import(file)) as { createProgram(): Command }).createProgram();
 }
 
-/** Every command below and including `command`, with the words that name it. */
-export function commandsOf(command: Command, path = command.name()): [string, Command][] {
-  return [[path, command], ...command.commands.flatMap((child) => commandsOf(child, `${path} ${child.name()}`))];
-}
-
-/** Runs a component with arguments that make it exit at once, and returns its output. */
-export function runComponent(component: string, args: readonly string[]): string {
-  const { stdout, stderr } = spawnSync(process.execPath, [programOf(component), ...args], { encoding: "utf8", timeout: 60_000 });
-  return stdout + stderr;
-}
+export const visibleCommands = (command: Command): Command[] =>
+  command
+    .createHelp()
+    .visibleCommands(command)
+    .filter((child) => child.name() !== "help");
 
 /** What `--help` prints: the summary, and the flags that are not hidden. */
 export function helpOf(component: string): { summary: string; flags: Flag[] } {
-  const help = runComponent(component, ["--help"]);
+  const { stdout, stderr } = spawnSync(process.execPath, [programOf(component), "--help"], { encoding: "utf8", timeout: 60_000 });
+  const help = stdout + stderr;
   const flags = [...help.matchAll(/^ +(?:-\w, )?(--[\w-]+) ?(\S*)\n +(.*)$/gm)].map(([, name = "", type = "", text = ""]) => ({
     name,
     type,

@@ -4,18 +4,16 @@ import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { parse } from "@babel/parser";
 import type { Node, Statement } from "@babel/types";
+import { root } from "../checkout.js";
 
 export interface Member {
   readonly name: string;
-  readonly isStatic: boolean;
   readonly node: Node;
 }
 
 export interface Declaration {
   /** Exists at run time: a function, class, constant or enum. */
   readonly isValue: boolean;
-  readonly isType: boolean;
-  readonly typeParameterCount: number;
   /** The public members of a class or interface, without inherited ones. */
   readonly members: readonly Member[];
   /** The declaring statement, the text of its file, and what a name means there. Absent for a namespace, or a name from another project. */
@@ -24,11 +22,13 @@ export interface Declaration {
 
 type LookUp = (name: string) => Declaration | undefined;
 
-const opaque: Declaration = { isValue: false, isType: false, typeParameterCount: 0, members: [] };
+const opaque: Declaration = { isValue: false, members: [] };
 const cache = new Map<string, Map<string, Declaration>>();
 
+export const exportsOfEntry = (entry: string): ReadonlyMap<string, Declaration> => exportsOf(resolve(root, entry));
+
 /** `file` is a .d.ts file. */
-export function exportsOf(file: string): ReadonlyMap<string, Declaration> {
+function exportsOf(file: string): ReadonlyMap<string, Declaration> {
   const known = cache.get(file);
   if (known !== undefined) return known;
   const exported = new Map<string, Declaration>();
@@ -45,10 +45,8 @@ export function exportsOf(file: string): ReadonlyMap<string, Declaration> {
     }
     return body.flatMap((statement) => declared(statement, text, local)).find(([each]) => each === name)?.[1];
   };
-  const add = (name: string, found: Declaration, isTypeOnly: boolean): void => {
-    const { isValue, isType } = exported.get(name) ?? opaque;
-    exported.set(name, { ...found, isValue: isValue || (found.isValue && !isTypeOnly), isType: isType || found.isType });
-  };
+  const add = (name: string, found: Declaration, isTypeOnly: boolean): void =>
+    void exported.set(name, { ...found, isValue: exported.get(name)?.isValue || (found.isValue && !isTypeOnly) });
   for (const statement of body) {
     if (statement.type === "ExportAllDeclaration")
       for (const [name, found] of from(statement.source.value)) add(name, found, statement.exportKind === "type");
@@ -81,9 +79,8 @@ function declared(statement: Statement, text: string, lookUp: LookUp): [string, 
     case "ClassDeclaration":
     case "TSInterfaceDeclaration":
     case "TSTypeAliasDeclaration": {
-      const typeParameterCount = node.typeParameters?.type === "TSTypeParameterDeclaration" ? node.typeParameters.params.length : 0;
       const members = node.type === "TSTypeAliasDeclaration" ? [] : membersOf(node.body.body);
-      return [[nameOf(node.id), { isValue: node.type === "ClassDeclaration", isType: true, typeParameterCount, members, source }]];
+      return [[nameOf(node.id), { isValue: node.type === "ClassDeclaration", members, source }]];
     }
     default:
       return [];
@@ -94,7 +91,7 @@ function membersOf(nodes: readonly Node[]): Member[] {
   return nodes.flatMap((node) => {
     if (!("key" in node) || ("computed" in node && node.computed) || ("accessibility" in node && node.accessibility)) return [];
     const name = nameOf(node.key);
-    return name === "" || name === "constructor" ? [] : [{ name, isStatic: "static" in node && node.static === true, node }];
+    return name === "" || name === "constructor" ? [] : [{ name, node }];
   });
 }
 

@@ -6,6 +6,8 @@ import { packageDirectories, root } from "../checkout.js";
 const read = (path: string): string => readFileSync(`${root}${path}`, "utf8");
 const filesBelow = (directory: string): string[] =>
   readdirSync(`${root}${directory}`, { recursive: true }).map((name) => `${directory}/${name}`);
+/** How Lenj's own processes talk to each other. */
+const privateVariables = /^LENJ_(AGENT_\w+|ENTRANCE_SECRET|GATEWAY_ROUTES|HIDDEN|REPLACED|REPLACEMENT|SCOPE_SCRIPT|STORE_MEMBERS)$/;
 const sorted = (names: readonly string[]): string[] => [...new Set(names)].sort();
 
 export function namesInSource(): { readonly variables: string[]; readonly keys: string[] } {
@@ -19,8 +21,9 @@ export function namesInSource(): { readonly variables: string[]; readonly keys: 
     )
     .flatMap(({ type, value }) => (typeof type === "object" && typeof value === "string" ? [value] : []));
   const deployment = ["docker-compose.yml", "run.sh", "node.sh", "store.sh"].map((name) => read(`deploy/${name}`)).join();
+  const variables = [...words.filter((word) => /^LENJ_[A-Z\d_]+$/.test(word)), ...(deployment.match(/(?<=\$\{)LENJ_\w+/g) ?? [])];
   return {
-    variables: sorted([...words.filter((word) => /^LENJ_[A-Z\d_]+$/.test(word)), ...(deployment.match(/(?<=\$\{)LENJ_\w+/g) ?? [])]),
+    variables: sorted(variables.filter((name) => !privateVariables.test(name))),
     keys: sorted(words.flatMap((word) => word.match(/\blenj\.dev\/[\w-]+/g) ?? [])),
   };
 }
