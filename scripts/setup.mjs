@@ -141,17 +141,15 @@ function outsidePackages() {
   return JSON.stringify(Object.entries(packages).filter(([path, { link }]) => path.includes("node_modules/") && !link));
 }
 
-/** A new workspace package needs no installation. A renamed one also stays importable under its `lenj.formerNames`. */
+/** A new workspace package needs no installation. */
 function linkPackages() {
   for (const folder of packageDirectories()) {
-    const { name, lenj } = manifestOf(folder);
-    for (const link of [name, ...(lenj?.formerNames ?? [])].map((each) => `${root}node_modules/${each}`)) {
-      if (existsSync(`${link}/package.json`)) continue;
-      mkdirSync(dirname(link), { recursive: true });
-      rmSync(link, { force: true });
-      // On Windows, a junction needs no privilege. Other systems ignore the type.
-      symlinkSync(`../../${folder}`, link, "junction");
-    }
+    const link = `${root}node_modules/${manifestOf(folder).name}`;
+    if (existsSync(`${link}/package.json`)) continue;
+    mkdirSync(dirname(link), { recursive: true });
+    rmSync(link, { force: true });
+    // On Windows, a junction needs no privilege. Other systems ignore the type.
+    symlinkSync(`../../${folder}`, link, "junction");
   }
 }
 

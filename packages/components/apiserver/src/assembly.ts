@@ -71,8 +71,6 @@ export type { APIServerSettings, ServerContext } from "./settings.js";
 /** An api-server that answers whoever calls its pipeline; nothing listens. */
 export interface APIServer {
   readonly handlerContext: HandlerContext;
-  /** @deprecated Use `handlerContext`. */
-  readonly machine: HandlerContext;
   /** The way of every request. */
   readonly pipeline: Pipeline;
   readonly rest: RESTFront;
@@ -249,7 +247,6 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
   let closed: Promise<void> | undefined;
   return {
     handlerContext,
-    machine: handlerContext,
     pipeline,
     rest,
     faults,

@@ -18,7 +18,7 @@ describe("a client in the api-server's own process", () => {
   afterEach(() => test.close());
 
   const clientOf = (front = new TestFront(test)) =>
-    createInProcessClient({ machine: test.handlerContext, pipeline: front.pipeline }, { name: "someone" });
+    createInProcessClient({ handlerContext: test.handlerContext, pipeline: front.pipeline }, { name: "someone" });
 
   it("creates, reads, changes, lists and deletes objects of its own", async () => {
     const client = clientOf();

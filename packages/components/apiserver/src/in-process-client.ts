@@ -29,17 +29,17 @@ export interface InProcessUser {
 /** Messages of a watch or list that may wait for a slow reader. */
 const bufferedMessagesMax = 16;
 
-/** `user` is trusted like the subject of a client certificate. Reads `machine`, the name that existing callers pass. */
-export function createInProcessClient(server: Pick<APIServer, "machine" | "pipeline">, user: InProcessUser): ApiClient {
+/** `user` is trusted like the subject of a client certificate. */
+export function createInProcessClient(server: Pick<APIServer, "handlerContext" | "pipeline">, user: InProcessUser): ApiClient {
   return new ResourceServiceClient(new InProcessTransport(server, user), user.agent ?? user.name);
 }
 
 /** What the server serves, without its documents. */
-export function createInProcessDiscovery({ machine }: Pick<APIServer, "machine">): Pick<DiscoveryClient, "discover"> {
+export function createInProcessDiscovery({ handlerContext }: Pick<APIServer, "handlerContext">): Pick<DiscoveryClient, "discover"> {
   let last: { readonly groups: unknown; readonly discovery: Discovery } | undefined;
   return {
     discover: async () => {
-      const { groups } = machine.resources();
+      const { groups } = handlerContext.resources();
       if (last?.groups !== groups) last = { groups, discovery: parseDiscovery([aggregatedDiscovery(groups, "v2") as GroupDiscoveryList]) };
       return last.discovery;
     },
@@ -52,8 +52,8 @@ export class InProcessTransport implements ResourceTransport {
   readonly #handlers: ResourceHandlers;
   readonly #about: Pick<RpcCall, "metadata" | "peer" | "sendHeaders">;
 
-  constructor(server: Pick<APIServer, "machine" | "pipeline">, user: InProcessUser) {
-    this.#handlers = createResourceService(server.machine, server.pipeline);
+  constructor(server: Pick<APIServer, "handlerContext" | "pipeline">, user: InProcessUser) {
+    this.#handlers = createResourceService(server.handlerContext, server.pipeline);
     const certificate = { verified: true, commonName: user.name, organizations: [...(user.groups ?? [])], raw: allocBytes(0) };
     const peer: GrpcPeer = { address: "127.0.0.1:0", commonName: user.name, certificate };
     const { agent = user.name } = user;
@@ -74,7 +74,7 @@ export class InProcessTransport implements ResourceTransport {
       };
       signal?.addEventListener("abort", onAbort, { once: true });
       const own = this.#about.metadata;
-      const metadata = cause === undefined ? own : { ...own, fields: [...(own.fields ?? []), causeHeader, formatCause(cause)] };
+      const metadata = cause === undefined ? own : { ...own, fields: [...own.fields, causeHeader, formatCause(cause)] };
       const answer = this.#handler(method)(request, { ...this.#about, metadata, path: method.path, signal: call.signal }) as Promise<Res>;
       answer.then(
         (response) => {

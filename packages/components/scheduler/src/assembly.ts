@@ -11,9 +11,6 @@ import type { AttemptJournal } from "./scheduling/attempt-journal.js";
 import type { Extender } from "./scheduling/extender.js";
 import { SchedulingLoop } from "./scheduling/scheduling-loop.js";
 
-/** @deprecated Import it from `@lenj/scheduler-framework/cache`. */
-export { ClusterCache } from "@lenj/scheduler-framework/cache";
-
 export interface SchedulerPorts {
   readonly client: ApiClient;
   readonly clock: Clock;

@@ -4,7 +4,7 @@
 // Not:   where pods go: the scheduler decides, and is asked what it would do (core/).
 // A1. Every node that was added and is not Ready yet counts as it will be, so that the same pod makes nothing grow twice.
 // A2. A node that is to go is tainted first. That is all that a restarted autoscaler has to know to go on.
-import { type Clock, Doorbell, delay, type Logger, type Random, TaskGroup } from "@lenj/base";
+import { type Clock, delay, type Logger, Notifier, type Random, TaskGroup } from "@lenj/base";
 import { type ApiClient, EventSink, type Informer, InformerFactory, objectName, referenceTo, resources } from "@lenj/client";
 import { hasFakeNodeLabel } from "@lenj/fake-nodes/labels";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
@@ -54,7 +54,7 @@ export class Autoscaler {
   readonly #events: EventSink;
   readonly #removal: NodeRemoval;
   readonly #tasks = new TaskGroup();
-  readonly #bell = new Doorbell();
+  readonly #changes = new Notifier();
   /** Nodes that the provider runs, by name. */
   readonly #running = new Map<string, NodeGroup>();
   /** Nodes that do not run any more, until their Node objects are deleted. */
@@ -69,7 +69,7 @@ export class Autoscaler {
     this.#pods = this.#informers.informer<corev1.Pod>(resources.pods);
     this.#nodes = this.#informers.informer<corev1.Node>(resources.nodes);
     this.#daemonSets = this.#informers.informer<appsv1.DaemonSet>(resources.daemonSets);
-    const onChange = (): void => this.#bell.ring();
+    const onChange = (): void => this.#changes.notify();
     for (const informer of [this.#nodes, this.#informers.informer(resources.podDisruptionBudgets)])
       informer.addHandler({ onAdd: onChange, onUpdate: onChange, onDelete: onChange });
     this.#pods.addHandler({
@@ -105,7 +105,7 @@ export class Autoscaler {
     const { clock, logger } = this.#options;
     await this.#informers.waitForSync(signal);
     await this.#resume();
-    for (let nextInMs: number | undefined = 0; ; await this.#bell.sleep(clock, nextInMs, signal)) {
+    for (let nextInMs: number | undefined = 0; ; await this.#changes.wait(clock, nextInMs, signal)) {
       await delay(clock, lookMsMin, signal);
       try {
         await this.#look(signal);
@@ -199,7 +199,7 @@ export class Autoscaler {
   /** Expendable pods are left out, and nominated pods count on their nodes. */
   #observed(): NodeSnapshot {
     // What was counted of the nodes as they are does not hold for others.
-    const { families: _, nodeStats: __, landscape: ___, changes: ____, nominated, ...snapshot } = this.#cache.snapshot();
+    const { families: _, nodeStats: __, changes: ___, nominated, ...snapshot } = this.#cache.snapshot();
     const nodes = snapshot.nodes.map((info) => {
       const pods = [...info.pods, ...(nominated?.get(info.name) ?? [])].filter(({ pod }) => !isExpendable(pod));
       // The scheduler's cache skips updates that scheduling does not depend on, such as annotations.

@@ -31,11 +31,6 @@ export {
   validateTLSFiles,
   watchTLSFiles,
 } from "./drivers/tls-files.js";
-export * from "./portable.js";
-
-/** @deprecated Does nothing. Pass `--heap-growing-percent` and `--max-semi-space-size` to Node.js. */
-export function limitHeapGrowth(): void {}
-/** @deprecated Does nothing. Pass V8's flags to Node.js. */
-export function optimiseLate(): void {}
 export * from "./drivers/volume-client.js";
+export * from "./portable.js";
 export * from "./volume-socket.js";

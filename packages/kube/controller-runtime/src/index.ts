@@ -1,5 +1,4 @@
 export { allOrFirstError, slowStartBatch } from "./actions/batches.js";
-export { Expectations } from "./actions/expectations.js";
 export { defineController } from "./controller/controller.js";
 export {
   type ControllerDefinition,

@@ -12,7 +12,6 @@ export { finishSteps, type Steps } from "./async/steps.js";
 export { TaskGroup } from "./async/task-group.js";
 export { countBefore, defined, getOrInsert, groupBy, isRecord } from "./collections.js";
 export { compareStrings } from "./compare-strings.js";
-export { Doorbell } from "./deprecated.js";
 export { SystemClock } from "./drivers/system-clock.js";
 export { attempt, coded, hasCode, ignoring, messageOf } from "./errors.js";
 export { InvariantError, invariant, unreachable } from "./invariant.js";
@@ -28,7 +27,6 @@ export {
 } from "./kubernetes-version.js";
 export { type LogFields, type Logger, silentLogger } from "./logger.js";
 export { formatIP, type IPAddress, type IPFamily, type IPRange, parseIP, parseIPRange, parseZonedIP } from "./net/ip-address.js";
-export type { OnceRequired } from "./once-required.js";
 export { unavailableInBrowser } from "./platform/unavailable.js";
 export { type Random, SeededRandom } from "./random/random.js";
 export { parseRegExp } from "./regexp.js";

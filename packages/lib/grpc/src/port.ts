@@ -4,7 +4,7 @@
 // P2. After a call has ended, writing to it does nothing.
 // P3. Callbacks of a stream are assigned by the handler before it returns; nothing is delivered earlier.
 import type { Duplex } from "node:stream";
-import type { Logger, OnceRequired } from "@lenj/base";
+import type { Logger } from "@lenj/base";
 
 /** One method, in the shape of the service definitions that ts-proto generates. */
 export interface RpcMethod {
@@ -18,13 +18,11 @@ export interface RpcMethod {
 
 export type RpcService = Readonly<Record<string, RpcMethod>>;
 
-export type RpcMetadata = OnceRequired<RpcMetadataMembers, "fields">;
-
-interface RpcMetadataMembers {
+export interface RpcMetadata {
   /** First value of an ASCII header. `name` in lower case. */
   get(name: string): string | undefined;
   /** All names, in lower case, and values in turn; binary values (names that end in `-bin`) in base64. */
-  readonly fields?: readonly string[];
+  readonly fields: readonly string[];
 }
 
 /** Names in lower case; one that ends in `-bin` has a Buffer. */
@@ -37,15 +35,13 @@ export interface RpcPeer {
   readonly commonName: string | undefined;
 }
 
-export type RpcCall = OnceRequired<RpcCallMembers, "sendHeaders">;
-
-interface RpcCallMembers {
+export interface RpcCall {
   readonly path: string;
   readonly metadata: RpcMetadata;
   readonly peer: RpcPeer;
   /** Aborts when the client cancels, its deadline passes or the connection ends. Made when first asked for. */
   readonly signal: AbortSignal;
-  /** Begins the answer with headers of its own; only before its first message. */
+  /** Begins the answer with headers of its own; only before its first message. Absent if the transport has no headers. */
   sendHeaders?(fields: RpcFields): void;
 }
 

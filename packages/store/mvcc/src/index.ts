@@ -1,5 +1,4 @@
 export { type Backend, type Table, tables } from "./backend.js";
-export { sizeOfVarint, writeVarint } from "./deprecated.js";
 export { isMvccError, MvccError, type MvccErrorCode } from "./errors.js";
 export { crc32c, DataHash } from "./hash.js";
 export { endOfKeys, isEmptyRange, isInRange, type Key, type KeyRange, keyFromBytes, keyRangeFromWire, keyToBytes } from "./key-range.js";

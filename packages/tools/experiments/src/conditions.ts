@@ -3,9 +3,6 @@ import type { GroupVersionKind } from "@lenj/apimachinery";
 import { type CelType, compile, createEnvironment, dynType, formatType, listType, type Program } from "@lenj/apimachinery/cel";
 import { suggest } from "@lenj/lab";
 
-/** @deprecated Only for programs of earlier releases. */
-export { compileSeriesSelector, parseSampleValue } from "./metrics.js";
-
 /** The expression does not fit the object: it mixes types, seems to misspell a key, or expects a zero that is omitted. */
 export class MismatchError extends Error {}
 /** It might hold if the omitted field read as zero or empty. */

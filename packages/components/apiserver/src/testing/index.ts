@@ -2,7 +2,6 @@ export { controllerRoles } from "../auth/rbac/bootstrap-policy/controller-roles.
 export { GuardedWriter } from "../drivers/store/guarded-write.js";
 export { type TestWrite, testWrite, type WriteFacts } from "./admission-write.js";
 export { testDeclarations } from "./declarations.js";
-export { startTestMachine, type TestMachine, type TestMachineOptions } from "./deprecated.js";
 export { MemoryReader } from "./memory-reader.js";
 export { MemoryStorage } from "./memory-storage.js";
 export { randomObject } from "./random-object.js";

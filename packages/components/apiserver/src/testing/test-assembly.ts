@@ -37,9 +37,7 @@ export interface TestAssemblyOptions {
   readonly authorizer?: Authorizer;
 }
 
-export interface TestAssembly
-  extends AsyncDisposable,
-    Pick<APIServer, "handlerContext" | "machine" | "pipeline" | "rest" | "reader" | "writer"> {
+export interface TestAssembly extends AsyncDisposable, Pick<APIServer, "handlerContext" | "pipeline" | "rest" | "reader" | "writer"> {
   readonly schemas: SchemaRegistry;
   readonly storage: MemoryStorage;
   readonly clock: ManualClock;
@@ -80,7 +78,6 @@ export async function startTestAssembly(options: TestAssemblyOptions = {}): Prom
   schemas ??= createSchemaRegistry(loadSchemaTable());
   return {
     handlerContext,
-    machine: handlerContext,
     pipeline,
     rest,
     reader,

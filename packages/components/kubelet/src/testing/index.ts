@@ -1,5 +1,4 @@
 export { startContainerd, testImage } from "./containerd-node.js";
-export * from "./deprecated.js";
 export { embeddedTestImage } from "./embedded-node.js";
 export { NodeSandbox, nodeNeeds } from "./node-sandbox.js";
 export { container, pod } from "./pod-fixtures.js";

@@ -70,11 +70,6 @@ export class NodeSandbox {
     return sandbox;
   }
 
-  /** @deprecated Use `directory`. */
-  get folder(): string {
-    return this.directory;
-  }
-
   call<T>(method: HostRequest["method"], ...args: unknown[]): Promise<T> {
     const id = ++this.#sequence;
     return new Promise<T>((resolve, reject) => {

@@ -1,6 +1,4 @@
 import { isUnavailable } from "@lenj/client";
-import { PretendNode } from "../deprecated/pretend-node.js";
-import { NumberedNode } from "../fake-node.js";
 import { type Cluster, type corev1, type Fault, resources, startCluster } from "../index.js";
 
 const web = (replicas: number, nodeName?: string): object => ({
@@ -115,7 +113,6 @@ describe("faults of an in-process cluster", () => {
     expect(cluster.faults()).toEqual([{ type: "power-off", target: "node-1" }]);
     cluster.powerOn("node-1");
     expect(cluster.faults()).toEqual([]);
-    expect(PretendNode).toBe(NumberedNode);
   });
 
   it.each<[Fault, string]>([

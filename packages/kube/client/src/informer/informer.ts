@@ -8,7 +8,7 @@
 // I4. Cached objects are never written to; `freeze` makes the runtime enforce it.
 // Upstream: client-go tools/cache SharedIndexInformer.
 
-import type { Logger, OnceRequired } from "@lenj/base";
+import type { Logger } from "@lenj/base";
 import { abortable } from "@lenj/base";
 import type { GroupVersionResource, KubeObject } from "../api-client.js";
 import { handlingEvent } from "../cause.js";
@@ -33,15 +33,13 @@ export interface InformerHandler<T extends KubeObject> {
  * A cache of one resource, kept current by a watch. It reconnects with backoff (200 ms doubling to 10 s, plus jitter) and relists when its
  * resource version has expired. There is no periodic resync.
  */
-export type Informer<T extends KubeObject> = OnceRequired<InformerMembers<T>, "revision">;
-
-interface InformerMembers<T extends KubeObject> {
+export interface Informer<T extends KubeObject> {
   readonly resource: GroupVersionResource;
   readonly lister: Lister<T>;
   /** True once the cache has held a complete state. It stays true during later outages. */
   readonly hasSynced: boolean;
   /** The resource version that the cache has reached; 0 before it has synced, or if the server's versions are not numbers. */
-  readonly revision?: number;
+  readonly revision: number;
   /** Calls `onAdd` for every cached object before it returns. The returned function removes the handler. */
   addHandler(handler: InformerHandler<T>): () => void;
   /** Adds an index for `lister.byIndex`, including the objects already cached. Adding a name again has no effect. */
@@ -67,8 +65,8 @@ export interface InformerSettings<T extends KubeObject> {
   readonly listLive?: ListLive<T>;
 }
 
-/** The informers of an InformerFactory always know their revision. */
-export type FactoryInformer<T extends KubeObject> = InformerMembers<T> & { readonly revision: number };
+/** The informers of an InformerFactory can always list from the api-server. */
+export type FactoryInformer<T extends KubeObject> = Informer<T> & { readonly listLive: ListLive<T> };
 
 export class SharedInformer<T extends KubeObject> implements Informer<T> {
   readonly resource: GroupVersionResource;

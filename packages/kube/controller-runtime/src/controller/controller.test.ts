@@ -82,18 +82,14 @@ const create = (name: string, because = "the test wants it") =>
 describe("defineController()", () => {
   const isB = (_: unknown, after: KubeObject | undefined): boolean => after?.metadata?.name === "b";
   const toWeb = (): string[] => ["shop/web"];
-  it.each([
-    ["onReconciled", "watch()", (informer: Informer<KubeObject>) => watch(informer, toWeb, { predicate: isB })],
-    ["onLooked", "the deprecated matters", (informer: Informer<KubeObject>) => watch(informer, toWeb, { matters: isB })],
-    ["onLooked", "the deprecated namesFor", (informer: Informer<KubeObject>) => ({ informer, namesFor: toWeb, matters: isB })],
-  ])("calls %s for the events that pass a watch with %s", async (hook, _, watchOf) => {
+  it("calls onReconciled for the events that pass a watch's predicate", async () => {
     const reports: boolean[] = [];
     const run = await start(
       () => ({}),
       (configMaps) => ({
-        watches: [watchOf(configMaps)],
+        watches: [watch(configMaps, toWeb, { predicate: isB })],
         observe: () => ({ object: service() }),
-        [hook]: (_: unknown, { isSuccess }: { isSuccess: boolean }) => reports.push(isSuccess),
+        onReconciled: (_: unknown, { isSuccess }: { isSuccess: boolean }) => reports.push(isSuccess),
       }),
     );
     await run.client.create(resources.configMaps, configMap("a"));

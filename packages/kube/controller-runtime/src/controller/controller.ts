@@ -65,7 +65,7 @@ export function defineController<Observed extends { readonly object: KubeObject 
       isSuccess = true;
       return result;
     } finally {
-      (definition.onReconciled ?? definition.onLooked)?.(observed, {
+      definition.onReconciled?.(observed, {
         plan,
         isSuccess,
         seconds: (ports.clock.monotonicMs() - startedMs) / 1_000,
@@ -147,7 +147,7 @@ export function defineController<Observed extends { readonly object: KubeObject 
     }
   }
 
-  for (const { informer, namesFor, matters, mapFunction = namesFor, predicate = matters, batchMs = 0 } of watches) {
+  for (const { informer, mapFunction, predicate, batchMs = 0 } of watches) {
     if (mapFunction === undefined) continue;
     const onChange = (before: KubeObject | undefined, after: KubeObject | undefined): void => {
       if (predicate?.(before, after) === false) return;

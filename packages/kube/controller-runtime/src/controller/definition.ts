@@ -34,8 +34,6 @@ export interface WatchSettings<T> {
    * extend the wait and share the one reconcile. Default: 0, which enqueues the keys immediately.
    */
   readonly batchMs?: number;
-  /** @deprecated Use `predicate`. */
-  readonly matters?: Predicate<T>;
 }
 
 /** A cache that a controller reads, and how its events trigger reconciles. Create one with {@link watch}. */
@@ -43,8 +41,6 @@ export interface Watch extends WatchSettings<KubeObject> {
   readonly informer: Informer<KubeObject>;
   /** Without one, the controller waits for the cache to sync and to reflect its writes, but events trigger nothing. */
   readonly mapFunction?: MapFunction<KubeObject>;
-  /** @deprecated Use `mapFunction`. */
-  readonly namesFor?: MapFunction<KubeObject>;
 }
 
 /**
@@ -55,8 +51,7 @@ export interface Watch extends WatchSettings<KubeObject> {
  * watch(pods, (pod) => servicesSelecting(pod), { batchMs: 100 });
  */
 export function watch<T extends KubeObject>(informer: Informer<T>, mapFunction?: MapFunction<T>, settings: WatchSettings<T> = {}): Watch {
-  // `namesFor` is set too, for existing callers that read it from the result.
-  return { ...settings, informer, ...(mapFunction && { mapFunction, namesFor: mapFunction }) } as unknown as Watch;
+  return { ...settings, informer, ...(mapFunction && { mapFunction }) } as unknown as Watch;
 }
 
 /** The map function for a controller's own resource: it reconciles the object that changed. */
@@ -100,6 +95,4 @@ export interface ControllerDefinition<Observed extends { readonly object: KubeOb
   readonly plan: (observed: Observed) => Plan;
   /** Called after each reconcile that produced a plan, whether it succeeded or not. Intended for metrics. */
   readonly onReconciled?: (observed: Observed, report: ReconcileReport) => void;
-  /** @deprecated Use `onReconciled`. */
-  readonly onLooked?: (observed: Observed, report: ReconcileReport) => void;
 }

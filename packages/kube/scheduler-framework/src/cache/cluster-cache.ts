@@ -115,7 +115,6 @@ export class ClusterCache {
       nodes: this.#table.nodes,
       families: this.#table.families,
       nodeStats: this.#table.nodeStats,
-      landscape: this.#table.nodeStats,
       changes: this.#table,
       nominated: this.#nominated.byNode(),
       namespaceLabels: (namespace) => this.#namespaces.lister.get(undefined, namespace)?.metadata?.labels,

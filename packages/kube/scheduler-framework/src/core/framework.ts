@@ -1,5 +1,4 @@
 // What a scheduler plugin is. Extension points and their meaning are kube-scheduler's.
-import type { OnceRequired } from "@lenj/base";
 import type { GroupVersionResource, ObjectKey } from "@lenj/client";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
 import type { DeviceUse, NodeInfo, NodeSnapshot, PlacedPod, VolumeView } from "./node-snapshot.js";
@@ -123,11 +122,9 @@ export function normalizeScores(scores: readonly number[], normalization: Normal
   });
 }
 
-export type PreemptionPlan = OnceRequired<PreemptionPlanMembers, "violations">;
-
-interface PreemptionPlanMembers {
+export interface PreemptionPlan {
   readonly node: string;
   readonly victims: readonly corev1.Pod[];
   /** Victims that a disruption budget would have kept. */
-  readonly violations?: number;
+  readonly violations: number;
 }

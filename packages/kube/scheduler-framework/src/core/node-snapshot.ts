@@ -2,21 +2,18 @@
 //
 // N1. A NodeInfo's sums are those of exactly the pods in its list.
 // N2. A snapshot never changes; taking a pod away for a what-if gives another NodeInfo.
-import type { OnceRequired } from "@lenj/base";
 import type { corev1, resourcev1, storagev1 } from "@lenj/proto/k8s";
 import { NodeStats } from "./node-stats.js";
 import { familyOf, PodFamilies } from "./pod-families.js";
 import { addResources, noResources, type PodRequests, parseResources, podRequests, type ResourceAmounts } from "./pod-resources.js";
 
-export type PlacedPod = OnceRequired<PlacedPodMembers, "family">;
-
-interface PlacedPodMembers {
+export interface PlacedPod {
   /** Replaced by newer versions as long as they do not differ in anything that scheduling depends on. */
   pod: corev1.Pod;
   readonly requests: PodRequests;
   readonly hostPorts: readonly HostPort[];
-  /** Pods of one family are equivalent for affinity and spreading; see pod-families.ts. Absent: computed when needed. */
-  readonly family?: string;
+  /** Pods of one family are equivalent for affinity and spreading; see pod-families.ts. */
+  readonly family: string;
 }
 
 export interface HostPort {
@@ -44,8 +41,6 @@ export interface NodeSnapshot {
   /** Both are computed from the nodes if absent; see `familiesIn`, `nodeStatsOf`. */
   readonly families?: PodFamilies;
   readonly nodeStats?: NodeStats;
-  /** @deprecated Use `nodeStats`. */
-  readonly landscape?: NodeStats;
   /** Which nodes changed, for whoever remembers something of them. */
   readonly changes?: NodeChanges;
   /** Labels of namespaces, for affinity by namespace selector. */

@@ -143,7 +143,7 @@ function comparePlans(a: PreemptionPlan, b: PreemptionPlan): number {
       .reduce((first, start) => (start < first ? start : first));
   const byAge = earliest(a) === earliest(b) ? 0 : earliest(a) > earliest(b) ? -1 : 1;
   return (
-    (a.violations ?? 0) - (b.violations ?? 0) ||
+    a.violations - b.violations ||
     highest(a) - highest(b) ||
     sum(a) - sum(b) ||
     a.victims.length - b.victims.length ||

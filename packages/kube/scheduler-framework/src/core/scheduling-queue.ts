@@ -4,7 +4,7 @@
 // Q2. Active pods leave by priority, then by the time they were first queued.
 // Q3. An event that arrives while a pod is in flight counts for it: had it come a moment later it would have woken the pod.
 // Upstream: pkg/scheduler/backend/queue.
-import type { Clock, OnceRequired } from "@lenj/base";
+import type { Clock } from "@lenj/base";
 import { eventRevision, withRevision } from "@lenj/client/cause";
 import type { corev1 } from "@lenj/proto/k8s";
 import BTreeModule from "sorted-btree";
@@ -14,9 +14,7 @@ import { priorityOf } from "./preemption.js";
 // The library is CommonJS: seen from here, its class is the `default` of the default import.
 const BTree = BTreeModule.default;
 
-export type QueuedPod = OnceRequired<QueuedPodMembers, "isPreempting">;
-
-interface QueuedPodMembers {
+export interface QueuedPod {
   readonly key: string;
   pod: corev1.Pod;
   readonly queuedAtMs: number;
@@ -26,7 +24,7 @@ interface QueuedPodMembers {
   rejectedBy: ReadonlySet<string>;
   failedAtMs: number;
   /** Others are evicted for it: it waits for the last of them, or for room that is enough. */
-  isPreempting?: boolean;
+  isPreempting: boolean;
   /** The revisions of the write that queued the pod, and of the one that last woke it. */
   causes?: readonly number[];
 }

@@ -1,4 +1,4 @@
-import { Doorbell, Notifier } from "../index.js";
+import { Notifier } from "../index.js";
 import { ManualClock } from "../time/manual-clock.js";
 
 const { signal } = new AbortController();
@@ -10,11 +10,4 @@ it("ends a wait when notified, also if the notification came first", async () =>
   await expect(waiting).resolves.toBeUndefined();
   notifier.notify();
   await expect(notifier.wait(new ManualClock(), undefined, signal)).resolves.toBeUndefined();
-});
-
-it("still works under its former names", async () => {
-  const doorbell = new Doorbell();
-  const sleeping = doorbell.sleep(new ManualClock(), undefined, signal);
-  doorbell.ring();
-  await expect(sleeping).resolves.toBeUndefined();
 });

@@ -41,9 +41,6 @@ export function becomeProgram(name: string): void {
   createRequire(file)(file);
 }
 
-/** @deprecated Call `load`: the whole `lenj` command is one bundle. */
-export const importBundled = <Exports>(_path: string, load: () => Promise<Exports>): Promise<Exports> => load();
-
 export const isBundle = (file: string): boolean => file.startsWith(bundles);
 
 export function areBundlesCurrent(): boolean {

@@ -87,7 +87,7 @@ export function runRpcServerContract(name: string, factory: DriverFactory): void
         const { client } = await start(
           {
             list: (text, stream) => {
-              asked = stream.metadata.fields ?? [];
+              asked = stream.metadata.fields;
               stream.sendHeaders?.(fields);
               if (text === "fail") stream.fail(new TextError(9, "no"));
               else stream.end();

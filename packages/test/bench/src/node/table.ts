@@ -7,7 +7,7 @@ import { resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { intFlag } from "@lenj/component-base";
-import { capsuleProgram, removeCapsuleCgroups } from "@lenj/kubelet/testing";
+import { nodeSandboxScript, removeNodeSandboxCgroups } from "@lenj/kubelet/testing";
 import { note } from "../aims.js";
 import { missing, namesFlag, programsFlag, readFlags } from "../read-flags.js";
 import { onInterrupt } from "../scratch.js";
@@ -68,20 +68,20 @@ function printSide(side: string, pods: number, results: readonly NodeResult[]): 
   printRow(side, of);
 }
 
-/** In a capsule of its own, with which everything ends. */
+/** In a sandbox of its own, with which everything ends. */
 async function measureSide(side: string, settings: NodeSettings): Promise<NodeResult[]> {
   const folder = mkdtempSync(`${tmpdir()}/lenj-bench-`);
   const name = folder.split("/").at(-1) as string;
   const program = fileURLToPath(new URL("./inside.js", import.meta.url));
   const command = [process.execPath, program, folder, side, JSON.stringify(settings)];
-  const capsule = spawn("sh", ["-c", capsuleProgram, "sh", name, ...command], { stdio: ["ignore", "pipe", "inherit"] });
-  const kill = (): boolean => capsule.kill("SIGKILL");
+  const sandbox = spawn("sh", ["-c", nodeSandboxScript, "sh", name, ...command], { stdio: ["ignore", "pipe", "inherit"] });
+  const kill = (): boolean => sandbox.kill("SIGKILL");
   // The rest of what ends here waits for its end.
   const stopListening = onInterrupt(kill);
-  const exited = once(capsule, "exit");
+  const exited = once(sandbox, "exit");
   try {
     const results: NodeResult[] = [];
-    for await (const line of createInterface(capsule.stdout)) results.push(JSON.parse(line) as NodeResult);
+    for await (const line of createInterface(sandbox.stdout)) results.push(JSON.parse(line) as NodeResult);
     const [code] = await exited;
     if (code !== 0) throw new Error(`the node with ${side} was killed or failed`);
     return results;
@@ -89,7 +89,7 @@ async function measureSide(side: string, settings: NodeSettings): Promise<NodeRe
     kill();
     await exited;
     stopListening();
-    await removeCapsuleCgroups(name);
+    await removeNodeSandboxCgroups(name);
     rmSync(folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 200 });
   }
 }

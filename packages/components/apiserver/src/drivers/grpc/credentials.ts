@@ -10,7 +10,7 @@ export interface GrpcPeer extends RpcPeer {
 
 /** What a call carries to prove who sent it. */
 export function callCredentials({ metadata, peer }: Pick<RpcCall, "metadata" | "peer">): Credentials {
-  const headers = headersOf(metadata.fields ?? ["authorization", metadata.get("authorization") ?? ""]);
+  const headers = headersOf(metadata.fields);
   const token = /^Bearer\s+(\S+)\s*$/i.exec(headers.get("authorization")?.[0] ?? "")?.[1];
   return { clientCertificate: (peer as GrpcPeer).certificate, bearerToken: token, headers };
 }

@@ -6,7 +6,6 @@
 // H3. Transient failures are retried with back-off and Retry-After. A download continues by Range for as long as it makes progress.
 import { createHash, type Hash } from "node:crypto";
 import { closeSync, constants, createReadStream, existsSync, openSync, rmSync, statSync, writeSync } from "node:fs";
-import { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { publishTree } from "@lenj/base/durable";
 import { isRuntimeError, RuntimeError } from "../../core/errors.js";
@@ -195,17 +194,6 @@ export class RegistryClient {
       }
     };
     return shareWork(`${file}.work`, { isDone: () => existsSync(file), work, signal });
-  }
-
-  /** One request, without verification. `offset` is 0 if the host ignores ranges. @deprecated Use `stream` or `download`. */
-  async blob(digest: string, from: number, signal: AbortSignal): Promise<{ offset: number; body: ReadableStream<Uint8Array> }> {
-    const { offset, response } = await this.#openBlob(digest, from, signal);
-    return { offset, body: Readable.toWeb(response.body) as ReadableStream<Uint8Array> };
-  }
-
-  /** One request, without verification. @deprecated Use `stream`. */
-  async nearBlob(digest: string, signal: AbortSignal): Promise<Readable> {
-    return (await this.#openBlob(digest, 0, signal)).response.body;
   }
 
   /** Writes at explicit positions and never truncates, so that a second writer of the same blob does no harm. */

@@ -2,17 +2,14 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { buffer } from "node:stream/consumers";
 import { silentLogger } from "@lenj/base";
 import { describeNeeding } from "@lenj/base/testing";
-import { parseImageReference } from "../../core/image-reference.js";
 import { makeCertificates } from "../../testing/test-certificates.js";
 import { TestRegistry } from "../../testing/test-registry.js";
 import { observeNodePrivileges } from "../host/node-facts.js";
 import { Launcher } from "../launcher/launcher.js";
 import { ImageStore } from "./image-store.js";
 import { LayerStack } from "./layer-stack.js";
-import { hostsFor, RegistryClient } from "./registry-client.js";
 
 const login = { username: "robot", password: "secret", token: "t0ken" };
 const credentials = { username: "robot", password: "secret", identityToken: "", registryToken: "" };
@@ -147,18 +144,5 @@ describeNeeding(["openssl"], "a registry over HTTPS", () => {
     });
     expect(registry.requests).toEqual([]);
     await expect(open([registry.host]).pull(name("team/web:1"), credentials, signal)).resolves.toMatch(/^sha256:/);
-  }, 30_000);
-
-  it("is still read by the deprecated blob() and nearBlob()", async () => {
-    const reference = parseImageReference(name("team/web:own"));
-    const client = new RegistryClient(reference, hostsFor(registry.host, []), credentials);
-    const { config } = JSON.parse(registry.manifest("team/web:own")) as { config: { digest: string; size: number } };
-    try {
-      const { offset, body } = await client.blob(config.digest, 0, signal);
-      const sizes = [(await buffer(body)).length, (await buffer(await client.nearBlob(config.digest, signal))).length];
-      expect([offset, ...sizes]).toEqual([0, config.size, config.size]);
-    } finally {
-      await client.close();
-    }
   }, 30_000);
 });

@@ -3,7 +3,7 @@
 // Owns:  what the lab remembers of other machines (machines.json), and the links to them, which end with the lab's world.
 // M1. A node that is deleted while its kubelet lives registers again; its machine is forgotten when it has not for `forgetAfterMs`.
 import { randomInt } from "node:crypto";
-import { type Clock, Doorbell, defined, delay, getOrInsert, type Logger, type Random } from "@lenj/base";
+import { type Clock, defined, delay, getOrInsert, type Logger, Notifier, type Random } from "@lenj/base";
 import { readStateFile, writeDurably } from "@lenj/base/durable";
 import { type ApiClient, InformerFactory, isNotFound, type KubeObject, resources } from "@lenj/client";
 import { parseSigningRequest } from "@lenj/component-base/pki";
@@ -49,7 +49,7 @@ export class RemoteHostController {
   readonly #linked = new Map<string, string>();
   readonly #routed = new Map<string, string>();
   readonly #missingSinceMs = new Map<string, number>();
-  readonly #news = new Doorbell();
+  readonly #news = new Notifier();
 
   constructor(readonly options: RemoteHostControllerOptions) {
     this.#file = `${options.lab.paths.state}/machines.json`;
@@ -61,7 +61,7 @@ export class RemoteHostController {
     const informers = new InformerFactory(this.options);
     const nodes = informers.informer<corev1.Node>(resources.nodes);
     const requests = informers.informer<CSR>(resources.certificateSigningRequests);
-    const onChange = (): void => this.#news.ring();
+    const onChange = (): void => this.#news.notify();
     for (const informer of [nodes, requests]) informer.addHandler({ onAdd: onChange, onUpdate: onChange, onDelete: onChange });
     informers.start();
     await informers.waitForSync(signal);
@@ -75,7 +75,7 @@ export class RemoteHostController {
         continue;
       }
       // Missing nodes are looked at again when nobody tells anything new.
-      await this.#news.sleep(clock, forgetAfterMs, signal);
+      await this.#news.wait(clock, forgetAfterMs, signal);
     }
   }
 

@@ -6,7 +6,7 @@ import { type Clock, delay, ignoring } from "@lenj/base";
 import { makeDirectory, writeDurably } from "@lenj/base/durable";
 import { type ApiClient, type ClientConfig, createApiClient, formatKubeconfig, isApiError, isNotFound, resources } from "@lenj/client";
 import type { KeyedCertificate } from "@lenj/component-base/pki";
-import { type CertificateWish, clientCertificateOf, requestCertificate, servingCertificateOf } from "@lenj/kubelet/identity";
+import { type CertificateOptions, clientCertificateOf, requestCertificate, servingCertificateOf } from "@lenj/kubelet/identity";
 import type { corev1 } from "@lenj/proto/k8s";
 import { apiserverPorts } from "../../topology/addresses.js";
 import type { LabPaths, RemoteLink } from "../../topology/config.js";
@@ -16,7 +16,7 @@ import { hostAddressAnnotation, linkAnnotation, parseLink, remoteHostLabel } fro
 const stepMsMax = 30_000;
 const pollMs = 200;
 
-const proxyCertificate: CertificateWish = {
+const proxyCertificate: CertificateOptions = {
   signerName: "kubernetes.io/kube-apiserver-client",
   usages: ["digital signature", "client auth"],
   subject: { commonName: proxyUser },
@@ -84,7 +84,7 @@ export async function writeIdentity(
   paths: LabPaths,
 ): Promise<void> {
   const { name, link, identity, ca } = node;
-  const request = (wish: CertificateWish): Promise<KeyedCertificate> =>
+  const request = (wish: CertificateOptions): Promise<KeyedCertificate> =>
     requestCertificate({ client, clock }, wish, AbortSignal.timeout(stepMsMax));
   const [serving, proxy] = await Promise.all([request(servingCertificateOf(name, [link.address, "127.0.0.1"])), request(proxyCertificate)]);
   for (const folder of [paths.pki, paths.kubeconfigs]) makeDirectory(folder);

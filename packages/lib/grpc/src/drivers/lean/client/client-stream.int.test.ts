@@ -7,7 +7,6 @@ import type { GrpcDriverName } from "../../driver-choice.js";
 import { openClientStream } from "../../factories.js";
 import { createGrpcJsDriver } from "../../grpc-js/grpc-js-driver.js";
 import { createLeanDriver } from "../lean-driver.js";
-import { ClientStream } from "./client-stream.js";
 
 class Talk {
   readonly heard: string[] = [];
@@ -73,18 +72,6 @@ describe.each(pairs)("the $client client stream at the $server server", ({ clien
     expect(heard).toEqual(texts.map((text) => text.toUpperCase()));
     await until(() => stream.unsentBytes === 0);
   });
-
-  if (client === "lean")
-    it("still takes frames by onFrame()", async () => {
-      const { heard, stream } = await start((call) => {
-        call.onMessage = (text) => call.write(text);
-      });
-      stream.write(Buffer.from("a"));
-      await until(() => heard.length === 1);
-      const data = Buffer.from([0, 0, 0, 0, 1, 98]);
-      expect(stream instanceof ClientStream && stream.onFrame(0, 0, 1, data, 0, data.length)).toBe(true);
-      expect(heard).toEqual(["a", "b"]);
-    });
 
   it("goes on past every window, both ways", async () => {
     let bytes = 0;

@@ -67,11 +67,6 @@ export class ClientStream extends SendSide implements ClientSide, ClientCallStre
 
   onLastSent(): void {}
 
-  /** @deprecated The stream's connection reads the frames; this hands one to it. */
-  onFrame(type: number, flags: number, id: number, bytes: Buffer, start: number, end: number): boolean {
-    return this.#connection.onFrame(type, flags, id, bytes, start, end);
-  }
-
   onPayload(bytes: Buffer, start: number, end: number): void {
     this.#messages.read(bytes, start, end, this);
   }

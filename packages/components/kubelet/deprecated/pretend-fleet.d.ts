@@ -1,2 +1,0 @@
-/** @deprecated Import @lenj/fake-nodes/fleet. */
-export * from "@lenj/fake-nodes/fleet";

@@ -1,2 +1,0 @@
-/** @deprecated Import @lenj/fake-nodes. */
-export * from "@lenj/fake-nodes";

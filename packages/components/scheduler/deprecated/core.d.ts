@@ -1,2 +1,0 @@
-/** @deprecated Import @lenj/scheduler-framework. */
-export * from "@lenj/scheduler-framework";

@@ -1,2 +1,0 @@
-/** @deprecated Import @lenj/scheduler-framework/plugins. */
-export * from "@lenj/scheduler-framework/plugins";
