@@ -11,7 +11,7 @@ RUN sed -i 's/\r$//' deploy/*.sh packages/lab/images/assets/*/*.mjs && chmod +x 
   && if [ -e scripts/setup.mjs ]; then node scripts/setup.mjs --to-run && deploy/stage.sh /opt/lenj; \
   elif [ -d node_modules/classic-level ] && [ -d node_modules/bcrypt ]; then mkdir -p /opt && cp -a /src /opt/lenj; \
   else npm install --omit=dev --no-audit --no-fund && cp -a /src /opt/lenj; fi \
-  && chmod -R a+rX /opt/lenj && node /opt/lenj/packages/store/dist/main.js --help > /dev/null
+  && chmod -R a+rX /opt/lenj && node /opt/lenj/dist/programs/store.js --help > /dev/null
 
 FROM ${BASE}
 RUN (for binary in ip nft conntrack ps strace unshare mount; do command -v $binary > /dev/null || exit 1; done) \

@@ -52,7 +52,7 @@ services:
     image: ${LENJ_IMAGE:-lenj:local}
     build: { context: .., dockerfile: deploy/Dockerfile, args: { BASE: "${LENJ_BASE_IMAGE:-node:24-bookworm-slim}" } }
     command:
-      - packages/lab/dist/deploy.js
+      - dist/programs/lab-deploy.js
       - credentials
       - --state=/credentials
       - --kubeconfig=/host/kubeconfig
@@ -93,7 +93,7 @@ services:
     depends_on:
       credentials: { condition: service_completed_successfully }
     command:
-      - packages/apiserver/dist/main.js
+      - dist/programs/apiserver.js
       - --bind-address=0.0.0.0
       - --advertise-address=10.200.0.21
       - --secure-port=6443
@@ -135,7 +135,7 @@ services:
     hostname: scheduler-1
     healthcheck: { <<: *healthy, test: [CMD, node, deploy/healthy.mjs, "https://127.0.0.1:10259/healthz"] }
     depends_on: *api-ready
-    command: [packages/scheduler/dist/main.js, --kubeconfig=/credentials/kubeconfigs/scheduler, --leader-elect=true]
+    command: [dist/programs/scheduler.js, --kubeconfig=/credentials/kubeconfigs/scheduler, --leader-elect=true]
     networks: { fabric: { ipv4_address: 10.200.0.31 } }
     volumes: [credentials:/credentials:ro]
 
@@ -145,7 +145,7 @@ services:
     healthcheck: { <<: *healthy, test: [CMD, node, deploy/healthy.mjs, "https://127.0.0.1:10257/healthz"] }
     depends_on: *api-ready
     command:
-      - packages/controller-manager/dist/main.js
+      - dist/programs/controller-manager.js
       - --kubeconfig=/credentials/kubeconfigs/controller-manager
       - --use-service-account-credentials=true
       - --leader-elect=true
@@ -166,7 +166,7 @@ services:
     healthcheck: { <<: *healthy, test: [CMD, node, deploy/healthy.mjs, "http://127.0.0.1:8181/healthz"] }
     depends_on: *api-ready
     command:
-      - packages/dns/dist/main.js
+      - dist/programs/dns.js
       - --kubeconfig=/credentials/kubeconfigs/dns
       - --cluster-domain=cluster.local
       - --listen-address=10.200.0.53:53
@@ -182,7 +182,7 @@ services:
     depends_on:
       credentials: { condition: service_completed_successfully }
     command:
-      - packages/lab/dist/deploy.js
+      - dist/programs/lab-deploy.js
       - addons
       - --kubeconfig=/credentials/kubeconfigs/admin-inside
       - --state=/credentials
@@ -196,7 +196,7 @@ services:
     healthcheck: { <<: *healthy, test: [CMD, node, deploy/healthy.mjs, "http://127.0.0.1:5000/v2/"] }
     depends_on:
       credentials: { condition: service_completed_successfully }
-    command: [packages/lab/dist/deploy.js, registry, --folder=/host/registry, --owner-of=/host, --port=5000, --push-port=5001, "--host-port=${LENJ_REGISTRY_PORT:-9500}"]
+    command: [dist/programs/lab-deploy.js, registry, --folder=/host/registry, --owner-of=/host, --port=5000, --push-port=5001, "--host-port=${LENJ_REGISTRY_PORT:-9500}"]
     networks: { fabric: { ipv4_address: 10.200.0.5 } }
     ports: ["127.0.0.1:${LENJ_REGISTRY_PORT:-9500}:5001"]
     volumes: ["${LENJ_HOST_DIR:-./state}:/host"]
@@ -207,7 +207,7 @@ services:
     hostname: gateway
     healthcheck: { <<: *healthy, test: [CMD, node, deploy/healthy.mjs, "http://127.0.0.1:10256/readyz"] }
     depends_on: *api-ready
-    command: [packages/lab/dist/deploy.js, gateway, --state=/credentials, "--node-ports=${LENJ_NODE_PORTS:-30080}"]
+    command: [dist/programs/lab-deploy.js, gateway, --state=/credentials, "--node-ports=${LENJ_NODE_PORTS:-30080}"]
     cap_add: [NET_ADMIN]
     sysctls: { net.ipv4.ip_forward: 1 }
     networks: { fabric: { ipv4_address: 10.200.0.80 } }

@@ -44,7 +44,7 @@ name=$(hostname)
 address=$(hostname -i)
 # A node whose address the engine chose makes its own credentials: only such a one may write here.
 [ ! -w /credentials/kubeconfigs ] \
-  || node packages/lab/dist/deploy.js join --state=/credentials --name="$name" --address="$address"
+  || node dist/programs/lab-deploy.js join --state=/credentials --name="$name" --address="$address"
 # The kubelet knows pods' names by the cluster's DNS; a packet from this host to a service needs a route before it is rewritten.
 ip route add 10.96.0.0/16 dev eth0 src "$address"
 ip route replace unreachable 169.254.0.0/16
@@ -80,7 +80,7 @@ keep() {
 [ -e /dev/fuse ] || mknod -m 600 /dev/fuse c 10 229 || true
 keep dist/programs/lab-volume-agent.js &
 volumes=$!
-keep packages/runtime/dist/main.js \
+keep dist/programs/runtime.js \
   --listen=unix:///run/lenj/runtime.sock \
   --root=/var/lib/lenj/runtime \
   --state=/run/lenj/runtime \
@@ -91,7 +91,7 @@ runtime=$!
 # The kubelet announces volumes only if the socket is there.
 until [ -S /run/lenj/volumes.sock ]; do sleep 0.05; done
 # The disk is the host's: how full it is must not evict pods.
-keep packages/kubelet/dist/main.js \
+keep dist/programs/kubelet.js \
   --kubeconfig="/credentials/kubeconfigs/$name" \
   --hostname-override="$name" \
   --node-ip="$address" \
@@ -112,7 +112,7 @@ keep packages/kubelet/dist/main.js \
   --container-log-dir=/var/lib/lenj/log/containers \
   --pod-manifest-path=/var/lib/lenj/manifests &
 kubelet=$!
-keep packages/proxy/dist/main.js \
+keep dist/programs/proxy.js \
   --kubeconfig="/credentials/kubeconfigs/$name-proxy" \
   --hostname-override="$name" \
   --cluster-cidr=10.244.0.0/16 \

@@ -6,7 +6,7 @@ draft=.lenj-rewound
 cd /volumes
 rm -rf ./*/$draft
 trap 'rm -rf /volumes/*/$draft' EXIT
-store() { node /opt/lenj/packages/store/dist/main.js "$@"; }
+store() { node /opt/lenj/dist/programs/store.js "$@"; }
 status=$(store snapshot status /snapshot/store.db --write-out=json)
 saved=$(echo "$status" | sed -n 's/.*"revision": *\([0-9]*\).*/\1/p')
 for member in $(echo "$2" | tr , ' '); do

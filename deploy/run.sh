@@ -1,8 +1,7 @@
 #!/bin/sh
-# Runs a component in its container. Usage: run.sh packages/COMPONENT/dist/main.js FLAG...
+# Runs a component in its container. Usage: run.sh dist/programs/COMPONENT.js FLAG...
 set -eu
-component=${1#packages/}
-component=${component%%/*}
+component=$(basename "$1" .js)
 # The API server calls webhooks and extension servers, which are pods.
 for range in ${LENJ_GATEWAY_ROUTES:-}; do ip route replace "$range" via 10.200.0.80; done
 # Faults write these files: `kill --hold` of a node's process, and `clock-skew`.

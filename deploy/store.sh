@@ -4,7 +4,7 @@ set -eu
 name=$(hostname)
 address=$(hostname -i)
 pki=/credentials/pki/etcd
-exec node --max-semi-space-size=4 --heap-growing-percent=50 packages/store/dist/main.js \
+exec node --max-semi-space-size=4 --heap-growing-percent=50 dist/programs/store.js \
   --name="$name" \
   --data-dir=/data \
   --listen-client-urls="https://$address:2379" \

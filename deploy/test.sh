@@ -6,7 +6,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 [ "${1:-}" = inside ] || exec "$here/test-engine.sh" deploy/test.sh inside
 
 work=$HOME
-cli=$HOME/lenj/packages/cli/dist/main.js
+cli=$HOME/lenj/dist/programs/cli.js
 started=$(date +%s)
 step=start
 say() {
@@ -122,9 +122,6 @@ expect "407" fails curl --silent --show-error --proxytunnel --proxy "$tunnel" "h
 resolves() { kubectl exec "$pod" -- node -e 'dns.promises.resolve4("outside.test").then(console.log)' | grep 192.0.2.7; }
 eventually "a pod to resolve an outside name" resolves
 kill $!
-# The deprecated predecessor of the gateway still starts.
-expect "^10.200.2.[0-9]*:" docker run --rm --network=lenj_fabric --cap-add=NET_ADMIN --env=LENJ_ENTRANCE_SECRET=secret \
-  --volume=lenj_credentials:/credentials:ro lenj:local packages/lab/dist/deploy.js entrance --state=/credentials
 expect "^http_proxy=" docker exec "$(docker ps --quiet --filter=label=com.docker.compose.service=node-1)" env
 expect "^default" docker exec "$(docker ps --quiet --filter=label=com.docker.compose.service=node-1)" ip route
 say "node port, Ingress and outside DNS"
@@ -174,22 +171,23 @@ say "an API fault, through a fixture"
 
 # Bad links.
 milliseconds_to() { curl --silent --output "$work/out" --write-out '%{time_total}' "$1" | awk '{ print int($1 * 1000) }'; }
-expect "has a link 60 ms slower" lenj link registry --delay 60ms
+expect "has 60 ms of network delay" lenj delay registry 60ms
 slow=$(milliseconds_to http://127.0.0.1:9500/v2/)
 [ "$slow" -ge 120 ] || { echo "a link that is 60 ms slower both ways answers after $slow ms" >&2; failed; }
 say "a slow link: $slow ms"
-expect "has its whole link again" lenj link registry
+expect "has no network delay any more" lenj clear --all
 # A rate hits only what exceeds it.
-expect "at 0.1 Mbit/s" lenj link registry --rate 100kbit
+expect "limit of 100 kbit/s" lenj bandwidth registry 100kbit
 is_limited() {
   timeout 2 curl --silent --header "X-Padding: $(printf %08000d 0)" "http://127.0.0.1:9500/v2/?[1-50]"
   lenj faults | grep "bandwidth.* [1-9][0-9]* packet"
 }
 eventually "hits of a bandwidth" is_limited
-expect "has its whole link again" lenj link registry
-expect "losing 10 %, at 1 Mbit/s" lenj link node-1 --loss 10% --rate 1mbit
+expect "has no bandwidth limit any more" lenj clear --all
+expect "has 10% packet loss" lenj loss node-1 10%
+expect "limit of 1 Mbit/s" lenj bandwidth node-1 1mbit
 expect "node-1 *losing 10 %" status_table
-expect "has its whole link again" lenj link node-1
+expect "has no packet loss any more" lenj clear --all
 expect "paused until" lenj pause apiserver-1
 expect "resumed" lenj resume apiserver-1
 
@@ -231,7 +229,7 @@ say "a killed experiment's fault was undone"
 
 # Pulling a node's plug: the container is killed and started again; its kubelet comes back with the pods it had.
 # What makes its link slow goes with it.
-expect "has a link 5 ms slower" lenj link node-2 --delay 5ms
+expect "has 5 ms of network delay" lenj delay node-2 5ms
 expect "node-2 powered off" lenj power off node-2
 expect "node-2 started" lenj power on node-2
 eventually "two Ready nodes after node-2 was killed" both_ready

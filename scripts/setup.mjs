@@ -153,15 +153,12 @@ function linkPackages() {
   }
 }
 
-/** A checkout that was built before packages had groups has compiled files at packages/NAME/dist, which would still run. */
+/** No build writes to packages/NAME/dist, so what an earlier one left there would run old code. */
 function removeUngroupedOutput() {
-  if (!existsSync(`${root}packages/base/dist`)) return;
-  const old = packageDirectories().map((directory) => `packages/${posix.basename(directory)}`);
-  for (const output of ["packages/proto/src/gen", ...old.map((directory) => `${directory}/dist`)])
-    rmSync(`${root}${output}`, { recursive: true, force: true });
-  for (const directory of ["packages/proto/src", ...old].map((path) => `${root}${path}`))
-    if (existsSync(directory) && readdirSync(directory).length === 0) rmdirSync(directory);
-  rmSync(`${root}dist/programs`, { recursive: true, force: true });
+  for (const directory of packageDirectories().map((path) => `${root}packages/${posix.basename(path)}`)) {
+    for (const output of ["dist", "assets", "src/gen"]) rmSync(`${directory}/${output}`, { recursive: true, force: true });
+    for (const path of [`${directory}/src`, directory]) if (existsSync(path) && readdirSync(path).length === 0) rmdirSync(path);
+  }
 }
 
 /** Puts `lenj` and the components on the PATH of `npx` and of npm scripts. */

@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { areBundlesCurrent, bundleNameOf, onBundled } from "@lenj/base/programs";
 import { inPackages, root } from "./checkout.js";
 import { bundlePrograms } from "./package/bundler.js";
-import { writeEntryPoints } from "./package/entry-points.js";
+import { writeEnvtestAssets } from "./package/envtest-assets.js";
 import { noticesFile, noticesOf } from "./package/notices.js";
 import { bundlePages } from "./package/pages.js";
 import { programs } from "./package/programs.js";
@@ -16,4 +16,4 @@ if (!areBundlesCurrent()) {
   onBundled(begun);
 }
 await bundlePages();
-writeEntryPoints(root);
+writeEnvtestAssets();

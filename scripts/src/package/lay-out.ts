@@ -7,7 +7,6 @@ import { bundleFilesOf } from "@lenj/base/programs";
 import { inPackages, root } from "../checkout.js";
 import { bundleForBoth, bundleModules, nativeModules } from "./bundler.js";
 import { copyDeclarations, declarationsOf } from "./declarations.js";
-import { writeEntryPoints } from "./entry-points.js";
 import { noticesFile, noticesOf } from "./notices.js";
 import { buildPlayground, playgroundPage } from "./playground.js";
 import type { Recipe } from "./recipes.js";
@@ -23,7 +22,6 @@ export async function layOut(recipe: Recipe, stage: string): Promise<void> {
   if (bin !== undefined) {
     for (const file of new Set(Object.values(bin).flatMap(bundleFilesOf))) copy(`${root}dist/programs/${file}`, `dist/programs/${file}`);
     copy(`${root}dist/programs/${noticesFile}`, noticesFile);
-    writeEntryPoints(stage);
   }
   const { license, engines } = require("./package.json") as Record<string, unknown>;
   const manifest = {

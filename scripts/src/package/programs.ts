@@ -1,6 +1,6 @@
 // The programs that are bundled, named as in @lenj/base/programs.
 
-export const mainOf = (name: string): string => `${name}/dist/main.js`;
+const mainOf = (name: string): string => `${name}/dist/main.js`;
 
 /** The components, which users also start themselves. */
 export const processes = [

@@ -24,7 +24,7 @@ export const recipes: readonly Recipe[] = [
     keywords: ["cluster", "fault-injection", "chaos-engineering", "envtest"],
     bin: { lenj: "cli", ...Object.fromEntries(processes.map((name) => [`lenj-${name}`, name])) },
     files: [
-      ...["dist/programs", "dist/dashboard", "dist/report", "proto", "examples", "docs", "README.md", "CHANGELOG.md"],
+      ...["dist/programs", "dist/envtest", "dist/dashboard", "dist/report", "proto", "examples", "docs", "README.md", "CHANGELOG.md"],
       ...["ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md", "packages/store/store/README.md"],
       "packages/lab/images/assets",
       "packages/lab/lab/src/backends/namespaces/nodes/drivers/node-init.sh",

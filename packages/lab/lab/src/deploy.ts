@@ -85,13 +85,6 @@ program
   });
 
 program
-  .command("entrance", { hidden: true })
-  .requiredOption("--state <directory>")
-  .action(async ({ state }: { state: string }) =>
-    (await import("./backends/compose/drivers/entrance.js")).serveEntrance({ kubeconfigs: `${state}/kubeconfigs` }),
-  );
-
-program
   .command("gateway")
   .description("forward the published ports of a Compose lab to Ingresses and Services")
   .requiredOption("--state <directory>", "where the cluster's credentials are kept")

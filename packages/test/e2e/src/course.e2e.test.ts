@@ -46,7 +46,7 @@ describeLab("the course", () => {
         writeFileSync(`${cwd}/context`, JSON.stringify({ apiVersion: "v1", kind: "Config", contexts }));
       },
     });
-    const PATH = `${repository}node_modules/.bin:${process.env["PATH"]}:${repository}packages/envtest/assets`;
+    const PATH = `${repository}node_modules/.bin:${process.env["PATH"]}:${repository}dist/envtest`;
     const options = { cwd, env: { ...process.env, PATH, LENJ_STATE: lab.state }, timeoutMs: patienceMs };
     const terminal: Terminal = {
       write: (name, text) => writeFileSync(`${cwd}/${name}`, text),

@@ -1,4 +1,4 @@
-// Who may use the server of `lenj dashboard`, and its HTTP routes.
+// Who may use the server of `lenj dashboard`.
 import { once } from "node:events";
 import { WebSocket } from "ws";
 import { type Dashboard, startDashboard } from "./dashboard.js";
@@ -20,15 +20,15 @@ describeLab("the dashboard's server", () => {
 
   afterAll(() => dashboard?.close(), 60_000);
 
-  it("needs the token, and accepts changes only from its own page", async () => {
-    const ask = async (path: string, headers: Record<string, string>, method = "GET"): Promise<number> =>
-      (await fetch(`${origin}${path}`, { method, headers })).status;
+  it("needs the token, and serves only its own page", async () => {
+    const ask = async (path: string, headers: Record<string, string>): Promise<number> =>
+      (await fetch(`${origin}${path}`, { headers })).status;
     for (const path of ["/", "/page/main.js", "/style.css", "/icon.svg"])
       expect([await ask(path, {}), await ask(path, { cookie })]).toEqual([401, 200]);
-    expect([await ask("//", {}), await ask("//", { cookie }), await ask("/messages", {})]).toEqual([401, 404, 401]);
+    expect([await ask("//", {}), await ask("//", { cookie })]).toEqual([401, 404]);
     expect(await ask("/page/../main.js", { cookie })).toBe(404);
-    expect(await ask("/heal", { cookie, origin: "http://example.org" }, "POST")).toBe(403);
-    expect(await ask("/heal", { cookie, origin }, "POST")).toBe(200);
+    expect(await ask("/", { cookie, origin: "http://example.org" })).toBe(403);
+    expect(await ask("/", { cookie, origin })).toBe(200);
     expect((await fetch(origin, { headers: { cookie } })).headers.get("content-security-policy")).toMatch(/^default-src 'self';/);
   }, 60_000);
 
@@ -48,16 +48,5 @@ describeLab("the dashboard's server", () => {
     expect(String(await once(socket, "message"))).toContain("kind: Node");
     socket.send("{");
     expect((await once(socket, "close"))[0]).toBe(1007);
-  }, 60_000);
-
-  it("keeps the routes of earlier releases", async () => {
-    const trace = await (await fetch(`${origin}/write`, { method: "POST", headers: { cookie, origin } })).json();
-    expect(trace).toMatchObject({ leader: expect.stringMatching(/^store-/) as string, revision: expect.stringMatching(/^\d+$/) as string });
-    let text = "";
-    for await (const chunk of (await fetch(`${origin}/messages`, { headers: { cookie } })).body ?? []) {
-      text += Buffer.from(chunk as Uint8Array).toString();
-      if (text.includes('"type":"look"')) break;
-    }
-    expect(new Set(text.match(/(?<=^data: \{"type":")\w+/gm))).toEqual(new Set(["nodes", "pods", "story", "look"]));
   }, 60_000);
 });

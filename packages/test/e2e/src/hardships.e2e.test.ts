@@ -16,25 +16,25 @@ describeLab("hardships", () => {
       return (JSON.parse(summary) as { node: { memory: { workingSetBytes: number } } }).node.memory.workingSetBytes / 2 ** 20;
     };
     const before = await usedMebibytes();
-    await lab.mustLenj("press", "node-3", "--memory", "512Mi");
+    await lab.mustLenj("stress", "node-3", "--memory", "512Mi");
     try {
       // Pods of other tests may be going meanwhile.
       await eventually("the memory to be taken", async () => (await usedMebibytes()) > Math.max(before + 128, 512));
     } finally {
-      await lab.mustLenj("press", "node-3");
+      await lab.mustLenj("clear", "--all");
     }
   }, 120_000);
 
   it("keep a node's processor busy, as its kubelet tells", async () => {
     const usedSeconds = async (): Promise<number> =>
       JSON.parse(await lab.must(["get", "--raw", "/api/v1/nodes/node-3/proxy/stats/summary"])).node.cpu.usageCoreNanoSeconds / 1e9;
-    await lab.mustLenj("press", "node-3", "--cpu", "1");
+    await lab.mustLenj("stress", "node-3", "--cpu", "1");
     try {
       const before = await usedSeconds();
       // The node by itself would take minutes for that.
       await eventually("the processor to be taken", async () => (await usedSeconds()) > before + 4);
     } finally {
-      await lab.mustLenj("press", "node-3");
+      await lab.mustLenj("clear", "--all");
     }
   }, 120_000);
 
@@ -63,18 +63,18 @@ describeLab("hardships", () => {
       );
       return Number((await Promise.all([received, sent]))[0].stdout);
     };
-    await lab.mustLenj("link", "node-3", "--loss", "30%");
+    await lab.mustLenj("loss", "node-3", "30%");
     try {
       // 140 are expected; chance is further off than that once in a billion times.
       expect(Math.abs((await arriving()) - 140)).toBeLessThan(42);
     } finally {
-      await lab.mustLenj("link", "node-3");
+      await lab.mustLenj("clear", "--all");
     }
     expect(await arriving()).toBe(200);
   }, 120_000);
 
   it("do not fill the machine's own disk", async () => {
-    expect(await lab.lenj("press", "node-3", "--disk", "1Mi")).toMatchObject({ code: 1, stderr: expect.stringContaining("--node-disk") });
+    expect(await lab.lenj("stress", "node-3", "--storage", "1Mi")).toMatchObject({ code: 1, stderr: expect.stringContaining("--node-disk") });
   });
 
   it("fill a node's disk until it evicts a pod; the room comes back, and a disk outlasts a loss of power", async () => {
@@ -118,7 +118,7 @@ describeLab("hardships", () => {
       await eventually("the eviction", async () => (await statusOf("reason")) === "Evicted");
       expect(await statusOf("message")).toContain("The node was low on resource: ephemeral-storage");
       await own.must(["wait", "node/node-1", "--for=condition=DiskPressure"]);
-      await own.mustLenj("press", "node-1");
+      await own.mustLenj("clear", "--all");
       await eventually("the room to be back", async () => (await disk()).availableBytes > capacityBytes / 2);
     } finally {
       await own.down();
@@ -127,12 +127,12 @@ describeLab("hardships", () => {
 
   it("end a store replica whose disk is full while the others go on; with room it follows again", async () => {
     const { name, restarts } = await eventually("a follower", async () => (await lab.processes()).find(({ role }) => role === "follower"));
-    await lab.mustLenj("disk", name, "--full");
+    await lab.mustLenj("io-fault", name, "--error", "full");
     try {
       await eventually("the replica to end", async () => (await lab.process(name)).restarts > restarts);
       await lab.must(["create", "configmap", "despite-a-full-disk"]);
     } finally {
-      await lab.mustLenj("disk", name);
+      await lab.mustLenj("clear", "--all");
     }
     await eventually("it to follow", async () => (await lab.process(name)).role === "follower");
     await lab.must(["delete", "configmap", "despite-a-full-disk"]);

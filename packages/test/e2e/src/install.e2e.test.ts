@@ -91,7 +91,7 @@ describeNeeding(["downloads", "git"], "an installed package", () => {
     expect(bundles.filter((name) => !readFileSync(`${own}/${name}`).equals(readFileSync(`${installed}/${name}`)))).toEqual([]);
     run("npx", "lenj", "--version");
     expect(readdirSync(installed)).toContainEqual(expect.stringMatching(/^cli\..*\.cache$/));
-    for (const path of ["lenj/packages/store/dist/main.js", "@lenj/store/packages/store/dist/main.js"])
+    for (const path of ["lenj/dist/programs/store.js", "@lenj/store/dist/programs/store.js"])
       expect(run(process.execPath, `node_modules/${path}`, "--version")).toContain("etcd Version");
   });
 

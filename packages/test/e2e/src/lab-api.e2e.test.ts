@@ -151,7 +151,7 @@ describeLab("the lab API", () => {
   it("has commands that inject, list and clear faults, and streams their events", async () => {
     const events = client.events({ follow: true });
     expect(await lab.mustLenj("delay", node, "5ms", "--for", "1h")).toBe("node-1 has 5 ms of network delay (for 3600 s)\n");
-    for await (const { text } of events) if (text.startsWith("has 5 ms")) break;
+    for await (const { code, text } of events) if (code === "fault-injected" && text.startsWith("has 5 ms")) break;
     await lab.mustLenj("partition", node, "store-1", "--one-way");
     await lab.mustLenj("clock-skew", kubelet, "-2s");
     const [, id = ""] = /^(\d+) +delay +node-1 /m.exec(await lab.mustLenj("faults")) ?? [];
@@ -166,16 +166,15 @@ describeLab("the lab API", () => {
     expect(await lab.lenj("loss", node, "120%")).toMatchObject({ code: 1, stderr: expect.stringContaining("from 0 to 100") });
   }, 120_000);
 
-  it("keeps the commands of earlier releases, each of which replaces what it set before", async () => {
-    expect(await lab.mustLenj("link", node, "--delay", "5ms", "--loss", "1%")).toBe("node-1 has a link 5 ms slower, losing 1 %\n");
-    await lab.mustLenj("link", node, "--rate", "1mbit");
-    await lab.mustLenj("link", node, "--rate", "10mbit");
-    expect((await client.status()).links).toEqual([{ host: node, rateBits: 1e7 }]);
-    expect(await lab.mustLenj("link", node)).toBe("node-1 has its whole link again\n");
-    expect(await lab.mustLenj("refuse", kubelet)).toBe(`${kubelet} is refused by the api-server\n`);
-    await lab.mustLenj("refuse", kubelet, "--end");
+  it("sums the faults of a link, and throttles a process", async () => {
+    await lab.mustLenj("delay", node, "5ms");
+    await lab.mustLenj("loss", node, "1%");
+    await lab.mustLenj("bandwidth", node, "10mbit");
+    expect((await client.status()).links).toEqual([{ host: node, delayMs: 5, lossPercent: expect.closeTo(1), rateBits: 1e7 }]);
+    expect(await lab.mustLenj("throttle", kubelet)).toContain(`${kubelet} is throttled`);
+    await lab.mustLenj("clear", "--all");
     expect(await client.faults()).toEqual([]);
-    expect(await lab.mustLenj("--help")).not.toMatch(/^ +(link|disk|press|skew|refuse|heal) /m);
+    expect((await client.status()).links).toEqual([]);
   }, 120_000);
 
   it("serves administrators on 127.0.0.1 while the api-server is down, and nobody else", async () => {

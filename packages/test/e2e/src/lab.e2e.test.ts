@@ -240,7 +240,7 @@ describeLab("a lab", () => {
           "--regid=65534",
           "--clear-groups",
           process.execPath,
-          `${repository}packages/cli/dist/main.js`,
+          `${repository}dist/programs/cli.js`,
           "--state",
           `${home}/lab`,
           ...args,

@@ -39,7 +39,7 @@ export class PageFolder implements Disposable {
       cwd: this.path,
       encoding: "utf8",
       // Last, a kubectl for machines that have none.
-      env: { ...env, PATH: `${this.path}/node_modules/.bin:${process.env["PATH"]}:${repository}packages/envtest/assets` },
+      env: { ...env, PATH: `${this.path}/node_modules/.bin:${process.env["PATH"]}:${repository}dist/envtest` },
     });
     return { code: status, output: `${stdout}${stderr}` };
   }

@@ -39,7 +39,7 @@ const isListening = (port: number): Promise<boolean> =>
     const socket = connect(port, "127.0.0.1", () => done(socket.destroy().destroyed)).on("error", () => done(false));
   });
 
-const lab = new ProcessLab(resolve("node_modules/lenj/packages/cli/dist/main.js"));
+const lab = new ProcessLab(resolve("node_modules/lenj/dist/programs/cli.js"));
 process.stdout.write(`Node.js ${process.version} on ${process.platform}\n`);
 
 await check("@lenj/cluster runs a manifest, and @lenj/client reads the result", async () => {

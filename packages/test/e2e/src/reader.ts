@@ -92,7 +92,7 @@ export class Reader {
   get #place(): { readonly cwd: string; readonly env: NodeJS.ProcessEnv } {
     const { NODE_TEST_CONTEXT: _, JEST_WORKER_ID: __, NODE_ENV: ___, LENJ_STATE: ____, XDG_STATE_HOME: _____, ...env } = process.env;
     // Last, a kubectl for machines that have none.
-    const path = `${repository}node_modules/.bin:${env["PATH"]}:${repository}packages/envtest/assets`;
+    const path = `${repository}node_modules/.bin:${env["PATH"]}:${repository}dist/envtest`;
     return { cwd: this.folder, env: { ...env, HOME: `${this.folder}/home`, PATH: path } };
   }
 }

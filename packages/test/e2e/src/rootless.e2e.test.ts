@@ -105,7 +105,7 @@ describeLab("a rootless lab", () => {
     await Promise.all([store, registry].map(untilReached));
     await lab.mustLenj("loss", "node-1", "100%");
     expect(await reaches(store)).toBe(false);
-    await lab.mustLenj("loss", "node-1", "0%");
+    await lab.mustLenj("clear", "--all");
     await untilReached(store);
   }, 180_000);
 

@@ -1,6 +1,6 @@
 // The check of the public surface in `npm run verify` reports each kind of break, and nothing that is still there.
 import { pathToFileURL } from "node:url";
-import { repository, run } from "./lab.js";
+import { repository } from "./lab.js";
 
 it("reports released names that are gone or hidden", async () => {
   const { findBreaks, readSurface } = await import(pathToFileURL(`${repository}scripts/dist/surface/names.js`).href);
@@ -25,14 +25,3 @@ it("reports released names that are gone or hidden", async () => {
     "key of experiment files load.gone",
   ]);
 }, 120_000);
-
-it.each([
-  ["store/dist/main.js", "lenj-store"],
-  ["dns/dist/main.js", "lenj-dns"],
-  ["apiserver/dist/main.js", "lenj-apiserver"],
-  ["lab/dist/deploy.js", "credentials"],
-  ["lab/dist/main.js", "Usage: lenj"],
-  ["cli/dist/main.js", "Usage: lenj"],
-])("runs packages/%s, as released manuals and Compose files name it", async (path, text) => {
-  expect(await run(process.execPath, [`packages/${path}`, "--help"])).toMatchObject({ code: 0, stdout: expect.stringContaining(text) });
-});

@@ -109,9 +109,9 @@ describeLab("a node of another machine", () => {
     const certificate = (): string =>
       /client-certificate-data"?: "?([^\s"]+)/.exec(readFileSync(`${far.state}/kubeconfigs/far-1`, "utf8"))?.[1] ?? "";
     const first = certificate();
-    await far.must("skew", "far-1/kubelet", "8000h");
+    await far.must("clock-skew", "far-1/kubelet", "8000h");
     await eventually("another certificate", () => Promise.resolve(![first, ""].includes(certificate())));
-    await far.must("skew", "far-1/kubelet", "0s");
+    await far.must("clear", "--all");
     // The new one counts.
     await eventually("the node to be seen again", async () => /^far-1 +Ready/m.test(await kubectl("get", "nodes", "--no-headers")));
     expect(new X509Certificate(Buffer.from(certificate(), "base64")).subject).toBe("O=system:nodes\nCN=system:node:far-1");
@@ -135,7 +135,7 @@ describeLab("a node of another machine", () => {
       "--hostname-override=own",
     ];
     const serving = ["--rotate-server-certificates", "--port=10249", "--register-node=false"];
-    const kubelet = far.spawn(process.execPath, `${repository}packages/kubelet/dist/main.js`, ...flags, ...serving);
+    const kubelet = far.spawn(process.execPath, `${repository}dist/programs/kubelet.js`, ...flags, ...serving);
     await eventually("the kubelet to have a name", () => Promise.resolve(existsSync(kubeconfig)));
     // People decide about what its server shows.
     const asked = await eventually(

@@ -9,7 +9,7 @@ import { freePort } from "@lenj/base/testing";
 import { type ApiClient, createApiClient, formatKubeconfig, parseKubeconfig, resources } from "@lenj/client";
 import { createAuthority, createServiceAccountKey, issueCertificate } from "@lenj/component-base/pki";
 
-const lenj = lenjPath("packages/cli/dist/main.js");
+const lenj = lenjPath("dist/programs/cli.js");
 const days = { validDays: 1, nowMs: Date.now() };
 
 /** Asks until the answer is 200, as envtest does. */

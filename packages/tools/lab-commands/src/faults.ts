@@ -73,8 +73,7 @@ export const faultCommands: readonly Runnable<LabContext>[] = [
   },
   {
     name: "heal",
-    isHidden: true,
-    description: "deprecated: use clear. Ends all partitions, those of one host, or the one between two hosts",
+    description: "reconnect two hosts, one host with all others, or all hosts; unlike clear, it can end a part of a partition",
     arguments: [{ usage: "[a]" }, { usage: "[b]" }],
     async run(context, ends: [string?, string?]) {
       const namespace = await context.namespace();

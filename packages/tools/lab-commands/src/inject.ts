@@ -55,7 +55,7 @@ export async function injectInto(
     };
     const changes: Change[] = [];
     const faults = hitEachPacketOnce(targets.map(faultOn));
-    for (const result of await Promise.allSettled(faults.map((one) => injectAll(context, lab, [one], options.for)))) {
+    for (const result of await Promise.allSettled(faults.map((one) => injectAndWait(context, lab, one, options.for)))) {
       if (result.status === "fulfilled") changes.push(...result.value);
       else {
         context.stderr(`lenj: ${(result.reason as Error).message}\n`);
@@ -68,7 +68,7 @@ export async function injectInto(
 
 export async function injectFault(context: LabContext, fault: Fault, forMs: number | undefined): Promise<void> {
   await changeLab(context, (lab) =>
-    injectAll(context, lab, [forMs === undefined ? fault : withDuration(fault)], forMs).catch(async (error: unknown) => {
+    injectAndWait(context, lab, forMs === undefined ? fault : withDuration(fault), forMs).catch(async (error: unknown) => {
       const { type, target } = fault;
       if (type === "kill" || type === "restart")
         await refuseNode(lab, type, target, `lenj power-off ${target}${type === "restart" ? " --for 5s" : ""}`);
@@ -89,14 +89,11 @@ export async function refuseNode(lab: LabClient, verb: string, target: string, c
 }
 
 /** In a Compose lab this waits for the duration, and the faults end at once if the command dies. A duration of 0 is none. */
-export async function injectAll(context: LabContext, lab: LabClient, faults: readonly Fault[], durationMs = 0): Promise<Change[]> {
+async function injectAndWait(context: LabContext, lab: LabClient, fault: Fault, durationMs = 0): Promise<Change[]> {
   const options = durationMs > 0 ? { durationMs } : {};
   const session = durationMs > 0 && (await lab.capabilities()).backend === "compose" ? await lab.openSession() : undefined;
-  const changes: Change[] = [];
-  for (const fault of faults) {
-    const injected = await injectMembers(lab, fault, options, session);
-    changes.push(...injected, ...(fault.type === "power-off" ? await readLosses(lab, injected) : []));
-  }
+  const injected = await injectMembers(lab, fault, options, session);
+  const changes = [...injected, ...(fault.type === "power-off" ? await readLosses(lab, injected) : [])];
   if (session === undefined) return changes;
   await context.sleep(durationMs);
   await session.close();

@@ -25,7 +25,6 @@ export interface CommandSyntax {
   readonly description: string;
   readonly arguments?: readonly ArgumentSyntax[];
   readonly options?: readonly OptionSyntax[];
-  readonly isHidden?: boolean;
   /** An unknown option counts as an argument. */
   readonly allowsUnknownOptions?: boolean;
 }

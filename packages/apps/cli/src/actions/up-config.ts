@@ -6,7 +6,6 @@ import { attempt, kubernetesRelease } from "@lenj/base";
 import { findProgram } from "@lenj/base/programs";
 import { readUserText } from "@lenj/lab/drivers";
 import type { Command } from "commander";
-import { formerNames } from "../deprecated.js";
 import { mapPaths, readComponents, resolveValues } from "../lab-file/components.js";
 import { describeRefused } from "../lab-file/conversion.js";
 import { honoursFlag, takesText } from "../lab-file/drivers/check-components.js";
@@ -27,11 +26,10 @@ const fileBytesMax = 64 * 1024;
 
 /** The keys of a lab's file: each is parsed like the flag of the same name. */
 export function settingsOf(command: Command): Setting[] {
-  const options = command.options.filter(({ long, negate, hidden }) => !flagsOnly.includes(long ?? "") && !negate && !hidden);
+  const options = command.options.filter(({ long, negate }) => !flagsOnly.includes(long ?? "") && !negate);
   const settings = options.map(
     (option): Setting => ({
       name: option.name(),
-      formerName: formerNames[option.name()],
       isSwitch: option.isBoolean(),
       list: lists[option.name()],
       parse: (text, previous) => (option.parseArg === undefined ? text : option.parseArg(text, previous)),

@@ -12,5 +12,5 @@ export function addEnvtest(program: Command): void {
       "Print the directory of the etcd, kube-apiserver and kubectl for envtest. Usage: export KUBEBUILDER_ASSETS=$(lenj envtest path)\n\n" +
         "Set LENJ_ENVTEST_CONTROLLERS=true to also run the built-in controllers, such as garbage collection.",
     )
-    .action(() => void process.stdout.write(`${resolve(lenjPath("packages/envtest/assets"))}\n`));
+    .action(() => void process.stdout.write(`${resolve(lenjPath("dist/envtest"))}\n`));
 }

@@ -1,7 +1,6 @@
 import { faultCommands } from "@lenj/lab-commands/faults";
 import type { Command } from "commander";
 import type { ProgramContext } from "./context.js";
-import { addDeprecatedFaults } from "./deprecated-faults.js";
 import { addSyntax } from "./syntax.js";
 
 export function addFaults(program: Command, context: ProgramContext): void {
@@ -9,5 +8,4 @@ export function addFaults(program: Command, context: ProgramContext): void {
     const command = addSyntax(program, fault);
     command.action(() => fault.run(context, command.processedArgs, command.opts()));
   }
-  addDeprecatedFaults(program, context);
 }

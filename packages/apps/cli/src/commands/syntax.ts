@@ -5,7 +5,7 @@ import { forCommander } from "../arguments.js";
 
 export function addSyntax(program: Command, syntax: CommandSyntax): Command {
   const command = program
-    .command(syntax.name, { hidden: syntax.isHidden ?? false })
+    .command(syntax.name)
     .summary(syntax.summary ?? "")
     .description(syntax.description)
     .allowUnknownOption(syntax.allowsUnknownOptions ?? false);

@@ -19,14 +19,13 @@ import {
   parseSeconds,
   parseTimeMs,
 } from "../arguments.js";
-import { addDeprecatedOptions } from "../deprecated.js";
 import { parseComponentArg, parseComponentBinary } from "../lab-file/components.js";
 import type { UpFlags } from "../up-options.js";
 import { parseKubernetesVersion, versionRange } from "../version-options.js";
 import type { ProgramContext } from "./context.js";
 
 export function addUp(program: Command, context: ProgramContext): void {
-  const up = program
+  program
     .command("up")
     .summary("start the lab and wait until it is ready")
     .description(
@@ -179,5 +178,4 @@ export function addUp(program: Command, context: ProgramContext): void {
         context.stderr(`Creating a lab in this directory. To start the lab in ${parent} instead, name it with --state.\n`);
       await up({ ...fromFile, ...given, state: context.stateHere() });
     });
-  addDeprecatedOptions(up);
 }

@@ -5,8 +5,6 @@ import { meaningOf } from "./yaml-values.js";
 export interface Setting {
   /** The flag without its dashes: "node-memory". */
   readonly name: string;
-  /** A deprecated key that is accepted too. */
-  readonly formerName?: string | undefined;
   /** Whether the flag takes no value. */
   readonly isSwitch: boolean;
   /** How a YAML list is read: as a repeated flag, or as one value with commas. Absent: a list is refused. */
@@ -20,7 +18,7 @@ export interface Setting {
 /** Reading stops after this many. */
 const problemsMax = 20;
 
-/** Returns the values by current name. Throws Error with the file, line and key of every problem. */
+/** Returns the values by name. Throws Error with the file, line and key of every problem. */
 export function readSettings(file: string, text: string, settings: readonly Setting[]): ReadonlyMap<string, unknown> {
   const { value, duplicates } = parseFile(file, text);
   const problems = duplicates.map((problem) => `${file}: ${problem}`);
@@ -34,11 +32,9 @@ export function readSettings(file: string, text: string, settings: readonly Sett
   let hasUnknownKey = false;
   for (const [name, given] of entries) {
     if (problems.length >= problemsMax) break;
-    const setting = settings.find((one) => one.name === name || one.formerName === name);
+    const setting = settings.find((one) => one.name === name);
     try {
       if (setting === undefined) throw new Error(`is not a known option${hasUnknownKey ? "" : `: must be one of ${names.join(", ")}`}`);
-      if (name !== setting.name && entries.some(([other]) => other === setting.name))
-        throw new Error(`is the former name of ${setting.name}, which is also set. Remove one of them.`);
       // A key whose entries are all commented out has no value.
       const parsed = given === null ? undefined : readValue(setting, given);
       if (parsed !== undefined) values.set(setting.name, parsed);

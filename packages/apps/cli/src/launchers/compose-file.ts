@@ -44,7 +44,7 @@ export function planComposeFile(template: string, { config, paths }: Lab, image:
     credentials: {
       build: undefined,
       environment: undefined,
-      command: ["packages/lab/dist/deploy.js", "import", "/host", "/credentials"],
+      command: ["dist/programs/lab-deploy.js", "import", "/host", "/credentials"],
       volumes: ["credentials:/credentials", state],
     },
     apiserver: {
@@ -61,7 +61,7 @@ export function planComposeFile(template: string, { config, paths }: Lab, image:
       volumes: [state],
     },
     gateway: {
-      command: ["packages/lab/dist/deploy.js", "gateway", "--state=/credentials"],
+      command: ["dist/programs/lab-deploy.js", "gateway", "--state=/credentials"],
       ports: [
         publish(ports.ingress?.[0], gatewayPorts.http),
         publish(ports.ingress?.[1], gatewayPorts.https),

@@ -35,7 +35,7 @@ export async function withDashboard(state: string, port: number, use: (url: stri
   };
   try {
     await session.access.lab.status();
-    const server = await serveDashboard(() => session, port);
+    const server = await serveDashboard(() => session.handlers, port);
     const following = followRuns(server.resetPages);
     try {
       await use(server.url);

@@ -1,22 +1,17 @@
 // The dashboard's web server: the page's files, and the data interface on a WebSocket. It listens on 127.0.0.1 only.
-// `GET /messages` and the POST routes are the interface of earlier releases.
 
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
 import type { AddressInfo } from "node:net";
-import { messageOf } from "@lenj/base";
+import { attempt } from "@lenj/base";
 import { lenjPath } from "@lenj/base/installation";
 import { requestURL } from "@lenj/component-base";
 import { WebSocketServer } from "ws";
 import { type AccessFacts, cookieName, cookieValue, decideAccess } from "../model/access.js";
 import { serviceRestart } from "../protocol/calls.js";
-import { Dispatcher, type Handler } from "../protocol/dispatcher.js";
-import { watchLab } from "../protocol/reads.js";
-import type { ClusterAccess } from "../service/access.js";
-import { runAction } from "../service/commands.js";
-import { traceWrite } from "../service/trace-write.js";
-import { backlogBytesMax, serveSocket } from "./socket.js";
+import type { Handler } from "../protocol/dispatcher.js";
+import { serveSocket } from "./socket.js";
 
 /** A larger message closes the WebSocket. An edit carries its object twice. */
 const requestBytesMax = 16 * 1024 * 1024;
@@ -40,20 +35,15 @@ const headers = {
   "cache-control": "no-store",
 };
 
-export interface DashboardParts {
-  readonly access: ClusterAccess;
-  readonly handlers: readonly Handler[];
-}
-
 export interface DashboardServer {
   /** The address to open, which has the token. */
   readonly url: string;
-  /** Makes each page forget what it knows and connect again, to the current parts. */
+  /** Makes each page forget what it knows and connect again, to the current handlers. */
   readonly resetPages: () => void;
   readonly close: () => Promise<void>;
 }
 
-export async function serveDashboard(parts: () => DashboardParts, port: number): Promise<DashboardServer> {
+export async function serveDashboard(handlers: () => readonly Handler[], port: number): Promise<DashboardServer> {
   const secret = randomBytes(24).toString("base64url");
   let ownPort = port;
   const server = createServer((request, response) => {
@@ -64,17 +54,13 @@ export async function serveDashboard(parts: () => DashboardParts, port: number):
       const cookie = `${cookieName(ownPort)}=${cookieValue(secret)}; HttpOnly; SameSite=Strict; Path=/`;
       response.writeHead(303, { "set-cookie": cookie, location: `/?socketToken=${secret}` }).end();
     } else if (access !== "allowed") response.writeHead(access.code, { "content-type": "text/plain" }).end(`${access.reason}\n`);
-    else
-      answer(parts(), request, response, url).catch((error: unknown) => {
-        if (response.headersSent) response.destroy();
-        else sendJSON(response, 409, { error: messageOf(error) });
-      });
+    else sendFile(response, url.pathname);
   });
   const sockets = new WebSocketServer({ noServer: true, path: "/socket", maxPayload: requestBytesMax });
   server.on("upgrade", (request, connection, head) => {
     connection.on("error", () => connection.destroy());
     const access = decideAccess({ ...factsOf(request, requestURL(request), ownPort), isUpgrade: true }, secret);
-    if (access === "allowed") return sockets.handleUpgrade(request, connection, head, (socket) => serveSocket(socket, parts().handlers));
+    if (access === "allowed") return sockets.handleUpgrade(request, connection, head, (socket) => serveSocket(socket, handlers()));
     const code = access === "enters" ? 401 : access.code;
     connection.end(`HTTP/1.1 ${code} ${STATUS_CODES[code]}\r\nconnection: close\r\ncontent-length: 0\r\n\r\n`, () => connection.destroy());
   });
@@ -101,8 +87,7 @@ export async function serveDashboard(parts: () => DashboardParts, port: number):
   };
 }
 
-const factsOf = ({ method = "GET", headers: { host, origin, cookie } }: IncomingMessage, url: URL, port: number): AccessFacts => ({
-  method,
+const factsOf = ({ headers: { host, origin, cookie } }: IncomingMessage, url: URL, port: number): AccessFacts => ({
   host,
   origin,
   cookie,
@@ -110,39 +95,9 @@ const factsOf = ({ method = "GET", headers: { host, origin, cookie } }: Incoming
   token: url.searchParams.get("token"),
 });
 
-async function answer(parts: DashboardParts, request: IncomingMessage, response: ServerResponse, url: URL): Promise<void> {
-  request.resume();
-  if (request.method === "POST") {
-    if (url.pathname === "/write") sendJSON(response, 200, await traceWrite(parts.access));
-    else {
-      const done = await runAction(parts.access, url);
-      sendJSON(response, done === undefined ? 404 : 200, done ?? { error: `Unknown request ${url.pathname}` });
-    }
-    return;
-  }
-  if (url.pathname === "/messages") sendMessages(parts.handlers, response);
-  else sendFile(response, url.pathname);
-}
-
-function sendMessages(handlers: readonly Handler[], response: ServerResponse): void {
-  response.writeHead(200, { "content-type": "text/event-stream" });
-  const dispatcher = new Dispatcher(handlers, (reply) => {
-    if (reply.type !== "item" || response.writableLength > backlogBytesMax) response.destroy();
-    else response.write(`data: ${JSON.stringify(reply.value)}\n\n`);
-  });
-  dispatcher.receive({ ...watchLab, id: 1, type: "call", params: {} });
-  response.once("close", () => dispatcher.close());
-}
-
 function sendFile(response: ServerResponse, path: string): void {
   const file = files.get(path);
-  if (file === undefined) response.writeHead(404, { "content-type": "text/plain" }).end("There is no such page\n");
-  else {
-    const content = readFileSync(lenjPath(`dist/dashboard/${file.name}`));
-    response.writeHead(200, { "content-type": `${file.type}; charset=utf-8` }).end(content);
-  }
-}
-
-function sendJSON(response: ServerResponse, code: number, body: unknown): void {
-  response.writeHead(code, { "content-type": "application/json" }).end(JSON.stringify(body));
+  const content = file && attempt(() => readFileSync(lenjPath(`dist/dashboard/${file.name}`)));
+  if (file === undefined || content === undefined) response.writeHead(404, { "content-type": "text/plain" }).end("There is no such page\n");
+  else response.writeHead(200, { "content-type": `${file.type}; charset=utf-8` }).end(content);
 }

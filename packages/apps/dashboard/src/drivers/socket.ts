@@ -5,7 +5,7 @@ import { isRequest } from "../protocol/calls.js";
 import { Dispatcher, type Handler } from "../protocol/dispatcher.js";
 
 /** A page with more unsent data than this is disconnected, and then connects again. */
-export const backlogBytesMax = 64 * 1024 * 1024;
+const backlogBytesMax = 64 * 1024 * 1024;
 /** RFC 6455, section 7.4.1. */
 const invalidPayload = 1007;
 

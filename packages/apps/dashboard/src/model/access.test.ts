@@ -1,16 +1,15 @@
-import { type AccessFacts, cookieName, decideAccess } from "./access.js";
+import { type AccessFacts, cookieName, cookieValue, decideAccess } from "./access.js";
 
 const port = 4321;
 const secret = "s3cret";
 const page: AccessFacts = {
-  method: "GET",
   host: `127.0.0.1:${port}`,
   origin: undefined,
   token: null,
   port,
-  cookie: `a=b; ${cookieName(port)}=${secret}`,
+  cookie: `a=b; ${cookieName(port)}=${cookieValue(secret)}`,
 };
-const change: AccessFacts = { ...page, method: "POST", origin: `http://127.0.0.1:${port}` };
+const change: AccessFacts = { ...page, isUpgrade: true, token: secret, origin: `http://127.0.0.1:${port}` };
 const codeOf = (facts: AccessFacts): unknown => {
   const access = decideAccess(facts, secret);
   return typeof access === "string" ? access : access.code;
@@ -25,12 +24,12 @@ describe("access to the dashboard", () => {
     expect(codeOf({ ...page, cookie: `${cookieName(port)}=wrong` })).toBe(401);
   });
 
-  it("changes something only for the dashboard's own page", () => {
+  it("opens a WebSocket only for the dashboard's own page", () => {
     expect(codeOf(change)).toBe("allowed");
     expect(codeOf({ ...change, origin: "http://example.org" })).toBe(403);
     expect(codeOf({ ...change, origin: `http://127.0.0.1:${port + 1}` })).toBe(403);
     expect(codeOf({ ...change, origin: undefined })).toBe(403);
-    expect(codeOf({ ...change, cookie: undefined, token: secret })).toBe(401);
+    expect(codeOf({ ...change, token: null })).toBe(401);
   });
 
   it("answers under no foreign name", () => expect(codeOf({ ...page, host: `example.org:${port}` })).toBe(403));

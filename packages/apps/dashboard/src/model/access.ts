@@ -1,13 +1,12 @@
 // Who may talk to the dashboard: only a browser that was given its address, and only from its own page. Pure.
 //
 // A1. Nothing is answered under a name that is not this machine's own: a foreign page cannot point its name here.
-// A2. A change or a WebSocket needs an Origin that is the dashboard's own.
+// A2. A WebSocket needs an Origin that is the dashboard's own.
 // A3. Browsers send a cookie to every port of its host, so also to a pod behind an Ingress. The WebSocket gives an administrator's
 //     access, and therefore needs the token itself, which cannot be derived from the cookie.
 import { createHash, timingSafeEqual } from "node:crypto";
 
 export interface AccessFacts {
-  readonly method: string;
   readonly isUpgrade?: boolean;
   readonly host: string | undefined;
   readonly origin: string | undefined;
@@ -23,19 +22,18 @@ export const cookieName = (port: number): string => `lenj-dashboard-${port}`;
 export const cookieValue = (secret: string): string => digest(secret).toString("base64url");
 
 /** "enters": the address has the token; the browser gets a cookie for what follows. */
-export function decideAccess({ method, isUpgrade, host, origin, cookie, token, port }: AccessFacts, secret: string): Access {
+export function decideAccess({ isUpgrade = false, host, origin, cookie, token, port }: AccessFacts, secret: string): Access {
   const own = [`127.0.0.1:${port}`, `localhost:${port}`];
   if (host === undefined || !own.includes(host)) return { code: 403, reason: "The dashboard is served only at 127.0.0.1" };
-  const isChange = isUpgrade === true || (method !== "GET" && method !== "HEAD");
-  if (origin === undefined ? isChange : origin !== `http://${host}`)
+  if (origin === undefined ? isUpgrade : origin !== `http://${host}`)
     return { code: 403, reason: "Only the dashboard's own page may do that" };
   const hasToken = token !== null && isSame(token, secret);
-  if (!isChange && hasToken) return "enters";
+  if (!isUpgrade && hasToken) return "enters";
   const given = (cookie ?? "")
     .split(/; */)
     .find((part) => part.startsWith(`${cookieName(port)}=`))
     ?.slice(cookieName(port).length + 1);
-  const hasCookie = given !== undefined && (isSame(given, cookieValue(secret)) || isSame(given, secret));
+  const hasCookie = given !== undefined && isSame(given, cookieValue(secret));
   if (isUpgrade ? hasToken : hasCookie) return "allowed";
   return { code: 401, reason: "Open the address that `lenj dashboard` printed: it has the token" };
 }

@@ -24,7 +24,8 @@ export function createCommandHandlers(access: ClusterAccess): Handler<"command">
   return [
     ...createInsightCommands(access),
     handle(commands.runAction, async ({ path, parameters }) => {
-      const outcome = await runAction(access, { pathname: path, searchParams: new URLSearchParams(parameters) });
+      const searchParams = new URLSearchParams(parameters);
+      const outcome = (await changeLab(access.lab, { pathname: path, searchParams })) ?? (await demonstrate(client, path, searchParams));
       if (outcome === undefined) throw new Error(`Unknown action ${path}`);
       return outcome;
     }),
@@ -73,12 +74,4 @@ export function createCommandHandlers(access: ClusterAccess): Handler<"command">
       }
     }),
   ];
-}
-
-/** Undefined for an unknown path. */
-export async function runAction(
-  { lab, client }: ClusterAccess,
-  url: Pick<URL, "pathname" | "searchParams">,
-): Promise<commands.Outcome | undefined> {
-  return (await changeLab(lab, url)) ?? (await demonstrate(client, url.pathname, url.searchParams));
 }

@@ -12,12 +12,11 @@ describe("the routes that change a lab", () => {
   afterAll(() => started.close());
 
   it.each([
-    ["/inject?type=delay&target=node-1&latency=1s", { type: "delay", target: "node-1", delayMs: 1_000 }, "/link?host=node-1"],
-    ["/link?host=node-1&delayMs=20", { type: "delay", target: "node-1", delayMs: 20 }, "/link?host=node-1"],
+    ["/inject?type=delay&target=node-1&latency=1s", { type: "delay", target: "node-1", delayMs: 1_000 }, "/clear?id=ID"],
     ["/inject?type=kill&target=scheduler-1&hold=true", { type: "kill", target: "scheduler-1", hold: true }, "/start?target=scheduler-1"],
-    ["/process?name=scheduler-1&verb=pause", { type: "pause", target: "scheduler-1" }, "/process?name=scheduler-1&verb=resume"],
-    ["/power?node=node-1&to=off", { type: "power-off", target: "node-1" }, "/power?node=node-1&to=on"],
-    ["/partition?a=node-1&b=apiserver-1", { type: "partition", target: "node-1", from: "apiserver-1" }, "/clear?id=ID"],
+    ["/inject?type=pause&target=scheduler-1", { type: "pause", target: "scheduler-1" }, "/resume?target=scheduler-1"],
+    ["/inject?type=power-off&target=node-1", { type: "power-off", target: "node-1" }, "/power-on?target=node-1"],
+    ["/inject?type=partition&target=node-1&from=apiserver-1", { type: "partition", target: "node-1", from: "apiserver-1" }, "/clear?id=ID"],
   ])("%s injects a fault that can be ended", async (path, fault, end) => {
     await post(path);
     const active = await started.lab.faults();

@@ -54,7 +54,6 @@ function explainCommands(
 ): number {
   const rows = Object.entries(groups).flatMap(([heading, commands]) =>
     commands
-      .filter(({ isHidden }) => !isHidden)
       .map((command) => ({ heading, term: command.name, help: command.summary ?? command.description })),
   );
   const [first = "--help"] = words;
@@ -74,7 +73,6 @@ export function shapeOfProgram({ name, groups }: Program): CommandShape {
     name,
     Object.values(groups)
       .flat()
-      .filter(({ isHidden }) => !isHidden)
       .map(shapeOf),
   );
 }

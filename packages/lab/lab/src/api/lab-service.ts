@@ -15,7 +15,6 @@ import {
   qualifyTarget,
   scopeOf,
   scopesOf,
-  settingOf,
   summarizeCut,
   type TargetScope,
   toFault,
@@ -144,11 +143,6 @@ export class LabService implements LabClient {
     }
     // Before, too: a fault that has ended unnoticed must not count as overlapping with this one.
     await this.#keeper.prune();
-    // Scripts for earlier releases end a loss by setting it to 0%.
-    if (fault.type === "loss" && !(fault.lossPercent || fault.duplicatePercent || fault.corruptPercent) && lifetime.session === undefined) {
-      const earlier = this.#keeper.faults.filter((one) => one.session === undefined && settingOf(one.fault) === settingOf(fault));
-      await this.#keeper.clear(earlier.map(({ id }) => id));
-    }
     const id = await this.#keeper.apply(fault, handler, lifetime);
     const { cut, wasDown } = this.#keeper.faults.find((one) => one.id === id) ?? {};
     return { id, ...confirm(describe(wasDown), cut && summarizeCut(cut)) };

@@ -19,7 +19,7 @@ export interface LabConfig {
   readonly ports: {
     readonly apiserver: number;
     readonly grpc: number;
-    /** lenj.lab.v1 with TLS. Absent in a Compose lab, and until a lab of an earlier release is started again. */
+    /** lenj.lab.v1 with TLS. Each start chooses it. Absent in a Compose lab. */
     readonly labApi?: number;
     readonly stores: readonly number[];
     /** For Ingresses and Gateways: HTTP and HTTPS. */
@@ -186,5 +186,3 @@ export const resolvConfOf = ({ state }: Pick<LabPaths, "state">): string => `${s
 export const apiSocketOf = ({ sockets }: LabPaths): string => `${sockets}/api.sock`;
 /** An HTTP CONNECT proxy to addresses inside the lab. */
 export const tunnelSocketOf = ({ sockets }: LabPaths): string => `${sockets}/tunnel.sock`;
-/** Where the supervisor of an earlier release serves JSON over HTTP. */
-export const formerSocketOf = ({ sockets }: LabPaths): string => `${sockets}/control.sock`;

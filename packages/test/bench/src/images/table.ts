@@ -12,7 +12,7 @@ import { median } from "../store/load.js";
 import { entrypointLayer, LargeImage, pushImage } from "./large-image.js";
 import { run, type Side, type SideOptions, startContainerds, startLab } from "./sides.js";
 
-const ownCLI = lenjPath("packages/cli/dist/main.js");
+const ownCLI = lenjPath("dist/programs/cli.js");
 const flags = {
   megabytes: intFlag("Size of the unpacked image, in MB", 1_000),
   scale: intFlag("Factor for the size of the image", 1),
@@ -20,7 +20,7 @@ const flags = {
   rounds: intFlag("Number of rebuilds", 3),
   quick: boolFlag("Measure only one rebuild"),
   alone: boolFlag("Measure only Lenj"),
-  cli: stringFlag("Another build of Lenj to measure: packages/cli/dist/main.js of another checkout"),
+  cli: stringFlag("Another build of Lenj to measure: dist/programs/cli.js of another checkout"),
 } as const;
 const changedLayerBytes = 1e6;
 

@@ -6,7 +6,7 @@ import { delimiter, resolve } from "node:path";
 import { lenjPath } from "@lenj/base/installation";
 import { resolveKubectl } from "@lenj/lab/drivers";
 
-const ownFolder = resolve(lenjPath("packages/envtest/assets"));
+const ownFolder = resolve(lenjPath("dist/envtest"));
 // Whoever put this folder on the PATH would find this very command.
 process.env["PATH"] = (process.env["PATH"] ?? "")
   .split(delimiter)

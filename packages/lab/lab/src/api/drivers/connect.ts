@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { descendantsOf } from "../../host/drivers/process-tree.js";
 import { describeStopped, type Lab, readLabPid } from "../../state/drivers/lab-state.js";
-import { apiSocketOf, formerSocketOf } from "../../topology/config.js";
+import { apiSocketOf } from "../../topology/config.js";
 import type { LabStatus } from "../control.js";
 import type { LabClient } from "../lab-client.js";
 import type { LabChannel } from "./lab-channel.js";
@@ -30,15 +30,13 @@ export async function openChannel(lab: Lab): Promise<LabChannel> {
   if (lab.config.containers !== undefined) {
     const { startComposeServer } = await import("../../backends/compose/drivers/start-server.js");
     await startComposeServer(lab, () => isListening(apiSocketOf(lab.paths)));
-  } else if (await isListening(formerSocketOf(lab.paths))) {
-    throw new Error("The lab was started by an older version of Lenj. Restart it with `lenj down` and `lenj up`.");
   }
   return new (await import("./lab-channel.js")).LabChannel(lab.paths);
 }
 
-/** Whether the supervisor of a namespaces or process lab, of any release, accepts connections. */
+/** Whether the supervisor of a namespaces or process lab accepts connections. */
 export async function isUp(lab: Lab): Promise<boolean> {
-  return readLabPid(lab) !== undefined && ((await isListening(apiSocketOf(lab.paths))) || (await isListening(formerSocketOf(lab.paths))));
+  return readLabPid(lab) !== undefined && (await isListening(apiSocketOf(lab.paths)));
 }
 
 /** Throws Error if a stopped lab's port leads elsewhere. A fork or a copy of the lab would accept its credentials. */

@@ -27,12 +27,7 @@ export function createLabClient(channel: LabChannel): LabClient {
         const object = { ...reference, session: id };
         await (undoPatch === undefined ? channel.call(methods.ownObject, object) : channel.call(methods.ownChange, { object, undoPatch }));
       },
-      use: (uids) =>
-        channel.call(methods.useObjects, { session: id, uids: [...uids] }).then(
-          ({ deletingUids }) => deletingUids,
-          // An earlier release has started the lab.
-          (error: LabError) => (error.code === "UNIMPLEMENTED" ? [] : Promise.reject(error)),
-        ),
+      use: async (uids) => (await channel.call(methods.useObjects, { session: id, uids: [...uids] })).deletingUids,
       close: () => {
         // The faults of a lab that is down have ended with it.
         closing ??= channel

@@ -1,6 +1,6 @@
 // Connections to addresses inside a lab for programs outside of it, by HTTP's CONNECT.
 //
-// Neither a Unix socket nor a container engine's published port carries a TCP reset. So if both ends send the header below, what the
+// Neither a Unix socket nor a container engine's published port carries a TCP reset. So if the client sends the header below, what the
 // server sends travels in frames: a 32-bit length, then the bytes. An empty frame is the server's FIN; an end without one is a reset.
 import { type IncomingMessage, request } from "node:http";
 import { connect, type Socket } from "node:net";
@@ -30,7 +30,7 @@ export function openTunnel({ url = "", headers }: IncomingMessage, socket: Duple
     socket.end(last, () => setTimeout(() => socket.destroy(), lingerMs).unref());
   };
   const pass = async (): Promise<void> => {
-    socket.write(`HTTP/1.1 200 OK\r\n${isFramed ? `${framedHeader}: 1\r\n` : ""}\r\n`);
+    socket.write("HTTP/1.1 200 OK\r\n\r\n");
     socket.pipe(inside);
     for await (const chunk of receive(inside)) await send(socket, isFramed ? frameOf(chunk) : chunk);
     if (isFramed) socket.write(frameOf(Buffer.alloc(0)));
@@ -69,30 +69,20 @@ async function* contentOf(frames: AsyncIterable<Buffer>): AsyncGenerator<Buffer>
   throw Object.assign(new Error("read ECONNRESET"), { code: "ECONNRESET" });
 }
 
-/** A connection to `address` inside the lab. A reset looks like its end. Rejects with the code that connecting failed with. */
-export async function connectInside(server: ServiceProxy["server"], address: string, signal: AbortSignal): Promise<Socket> {
-  return (await requestTunnel(server, address, signal)).socket;
-}
-
 /** Like `connectInside`, but the stream fails if the server resets the connection. */
 export async function connectStreamInside(server: ServiceProxy["server"], address: string, signal: AbortSignal): Promise<Duplex> {
-  const { socket, isFramed } = await requestTunnel({ ...server, headers: { ...server.headers, [framedHeader]: "1" } }, address, signal);
-  // A lab of an earlier release sends no frames. Its Unix socket is wrapped too, because it cannot be reset.
-  return streamOf(socket, isFramed ? contentOf : undefined);
+  return streamOf(await connectInside({ ...server, headers: { ...server.headers, [framedHeader]: "1" } }, address, signal), contentOf);
 }
 
-function requestTunnel(
-  server: ServiceProxy["server"],
-  address: string,
-  signal: AbortSignal,
-): Promise<{ socket: Socket; isFramed: boolean }> {
+/** A connection to `address` inside the lab. A reset looks like its end. Rejects with the code that connecting failed with. */
+export function connectInside(server: ServiceProxy["server"], address: string, signal: AbortSignal): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const call = request({ ...server, method: "CONNECT", path: address, signal });
     call.once("connect", (response, socket, head) => {
       if (response.statusCode === 200) {
         // Some servers speak first.
         if (head.length > 0) socket.unshift(head);
-        resolve({ socket, isFramed: framedHeader in response.headers });
+        resolve(socket);
         return;
       }
       socket.destroy();

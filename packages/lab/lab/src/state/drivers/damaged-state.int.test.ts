@@ -29,7 +29,7 @@ import { ensureCredentials } from "./pki.js";
 import { findRepairedLab } from "./repair-state.js";
 import { recordStoreFiles } from "./store-files.js";
 
-const main = lenjPath("packages/cli/dist/main.js");
+const main = lenjPath("dist/programs/cli.js");
 const dataSet = fileURLToPath(new URL("../../../testdata/format-3.tgz", import.meta.url));
 
 let directory: string;

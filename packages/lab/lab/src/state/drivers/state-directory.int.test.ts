@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import { lenjPath } from "@lenj/base/installation";
 import { listenLocally } from "../../backends/namespaces/drivers/lab-namespaces.js";
 
-const main = lenjPath("packages/cli/dist/main.js");
+const main = lenjPath("dist/programs/cli.js");
 const earlierLab = fileURLToPath(new URL("../../../testdata/format-1.tgz", import.meta.url));
 const project = { "notes.txt": "mine", "src/app.js": "1", "logs/app.log": "2", "bin/tool": "3", "snapshots/a/ui.png": "4" };
 
@@ -121,7 +121,7 @@ it("exports a deployment's credentials over its own files only", () => {
   const deploy = (kubeconfig: string) =>
     spawnSync(
       process.execPath,
-      [main.replace("cli/dist/main.js", "lab/dist/deploy.js"), "credentials", "--state", `${directory}/state`, "--kubeconfig", kubeconfig],
+      [lenjPath("dist/programs/lab-deploy.js"), "credentials", "--state", `${directory}/state`, "--kubeconfig", kubeconfig],
       { encoding: "utf8" },
     );
   expect(deploy(`${directory}/user/config`).stderr).toContain("Lenj did not create it");

@@ -45,9 +45,8 @@ export class ContainerEngine {
     const { state } = this.lab.paths;
     const config: ComposeConfig = this.lab.config;
     if (!isStartedByCompose(config)) return projectOf(config);
-    // Earlier releases recorded no container. Docker Desktop knows a bind mount by another path than the host does.
-    const filter = config.writtenBy === undefined ? `volume=${state}` : `id=${config.writtenBy}`;
-    const [project] = await this.#list([filter], '{{.Label "com.docker.compose.project"}}');
+    // Not by its volume: Docker Desktop knows a bind mount by another path than the host does.
+    const [project] = await this.#list([`id=${config.writtenBy}`], '{{.Label "com.docker.compose.project"}}');
     if (!project) throw new Error(`No containers belong to ${state}: start them with \`docker compose up -d\``);
     return project;
   }

@@ -23,7 +23,7 @@ const guarded = (isReady: string): string[] => [
 
 export const stressArguments = ({ Id }: Container, { cpus = 0, memoryBytes = 0 }: Fault<"stress">): string[] => [
   ...["exec", "--interactive", Id, "sh", ...guarded("true")],
-  ...["node", "packages/lab/dist/bin/stress.js", String(cpus), String(memoryBytes)],
+  ...["node", "dist/programs/lab-stress.js", String(cpus), String(memoryBytes)],
 ];
 
 /** The target's container may not trace, so another one joins its PID namespace. */

@@ -111,7 +111,7 @@ async function startDelayContainer(host: Container, delayMs: number): Promise<vo
   const client = spawn("docker", [
     ...["run", "--rm", "--sig-proxy=false", `--name=lenj-delay-${randomBytes(4).toString("hex")}`, `--label=${delayLabelOf(host)}`],
     ...[`--network=container:${host.Id}`, `--pid=container:${host.Id}`, "--cap-add=NET_ADMIN", "--device=/dev/net/tun"],
-    ...[host.Config.Image, "packages/lab/dist/deploy.js", "delay", "eth0", String(Math.round(delayMs * 1_000))],
+    ...[host.Config.Image, "dist/programs/lab-deploy.js", "delay", "eth0", String(Math.round(delayMs * 1_000))],
   ]);
   await firstLine(client, `Cannot slow the link of ${nameOf(host)}`);
   client.kill("SIGKILL");

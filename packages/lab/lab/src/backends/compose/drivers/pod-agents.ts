@@ -20,7 +20,7 @@ import type { AgentMessage, AgentRequest } from "./pod-agent.js";
 
 /** deploy/node.sh runs in mount and cgroup namespaces of its own. */
 const startScript = `set -- $(ps -eo pid,args | grep 'node[.]sh inside'); exec nsenter --target="$1" --mount --cgroup --wd \
-  node packages/lab/dist/deploy.js pod-agent --kubeconfig=/credentials/kubeconfigs/admin-inside`;
+  node dist/programs/lab-deploy.js pod-agent --kubeconfig=/credentials/kubeconfigs/admin-inside`;
 /** A paused node does not respond. */
 const responseMsMax = 90_000;
 

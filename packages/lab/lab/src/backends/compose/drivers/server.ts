@@ -5,7 +5,7 @@ import { existsSync, rmdirSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { attempt, SystemClock } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
-import { deprecatedSpellings, type Fault, type FaultType, faultsOf, isApiFault } from "@lenj/faults";
+import { type Fault, type FaultType, isApiFault } from "@lenj/faults";
 import { isListening } from "../../../api/drivers/connect.js";
 import { serveLab } from "../../../api/drivers/lab-server.js";
 import { LabService } from "../../../api/lab-service.js";
@@ -64,11 +64,10 @@ async function clearLeftovers({ network, faults, serviceAccountFaults }: Compose
 
 /** Link faults outlive a server that was killed, and must stay clearable. */
 async function adoptLinks(service: LabService, { network }: ComposeBackend): Promise<void> {
-  for (const { host, ...quality } of network.faults.links)
-    for (const spelling of deprecatedSpellings.filter(({ name }) => name === "slow"))
-      try {
-        for (const fault of faultsOf(spelling, host, quality)) await service.inject(fault);
-      } catch {
-        // Its container is gone.
-      }
+  const faults = network.faults.links.flatMap(({ host: target, delayMs, lossPercent, rateBits }): Fault[] => [
+    ...(delayMs ? [{ type: "delay", target, delayMs } as const] : []),
+    ...(lossPercent ? [{ type: "loss", target, lossPercent } as const] : []),
+    ...(rateBits ? [{ type: "bandwidth", target, rateBits } as const] : []),
+  ]);
+  for (const fault of faults) await service.inject(fault).catch(() => {}); // Its container is gone.
 }

@@ -63,7 +63,7 @@ async function writeSnapshot(engine: ContainerEngine, { processes }: BackendStat
   const running = writers.filter(({ State }) => State.Status === "running").map(({ Id }) => Id);
   const pki = "/credentials/pki/etcd";
   const access = `--endpoints=https://${addressOf(leader)}:${storePorts.client} --cacert=${pki}/ca.crt --cert=${pki}/client.crt --key=${pki}/client.key`;
-  const saveStore = `node packages/store/dist/main.js snapshot save /tmp/store.db ${access} >&2 && cat /tmp/store.db && rm /tmp/store.db`;
+  const saveStore = `node dist/programs/store.js snapshot save /tmp/store.db ${access} >&2 && cat /tmp/store.db && rm /tmp/store.db`;
   try {
     if (running.length > 0) await engine.docker("pause", ...running);
     await saveOutput(`${draft}/store.db`, ["exec", leader.Id, "sh", "-c", saveStore]);

@@ -69,7 +69,7 @@ async function connect({ Id, State }: Container): Promise<Agent> {
   child.on("error", () => {}).stdin.on("error", () => {});
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
   if ((await lines.next()).value !== "")
-    return { powerOff: async () => "its volume agent does not run; the image may be of an earlier release" };
+    return { powerOff: async () => "its volume agent does not run" };
   return {
     async powerOff(fault) {
       child.stdin.write(`${JSON.stringify(fault)}\n`);
