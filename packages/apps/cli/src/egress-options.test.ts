@@ -4,20 +4,20 @@ import { type EgressHost, parseEgressVariable, planEgress } from "./egress-optio
 const user: EgressHost = { isRoot: false };
 const bare: EgressHost = { isRoot: false, slirpProblem: "slirp4netns not found" };
 const off: EgressHost = { isRoot: false, isEgressOff: true };
-const slirp = { hasOutside: true, usesSlirp: true } as const;
+const slirp = { hasEgress: true, usesSlirp: true } as const;
 
 it.each<[string, boolean | undefined, Partial<LabConfig> | undefined, string, EgressHost, object]>([
   ["a new lab has egress", undefined, undefined, "namespaces", user, { egress: "default", ...slirp }],
-  ["--no-egress turns it off", false, { egress: "default", ...slirp }, "namespaces", user, {}],
-  ["a new lab under the variable has none", undefined, undefined, "namespaces", off, {}],
-  ["a lab without the key stays off", undefined, {}, "namespaces", user, {}],
-  ["the variable keeps the setting", undefined, { hasOutside: true }, "namespaces", off, { egress: "on" }],
-  ["the next start has egress again", undefined, { egress: "on" }, "namespaces", user, slirp],
+  ["--no-egress turns it off", false, { egress: "default", ...slirp }, "namespaces", user, { egress: "off" }],
+  ["a new lab under the variable has none", undefined, undefined, "namespaces", off, { egress: "off" }],
+  ["a lab without the key stays off", undefined, {}, "namespaces", user, { egress: "off" }],
+  ["the variable keeps the setting", undefined, { egress: "on", hasEgress: true }, "namespaces", off, { egress: "on" }],
+  ["the next start has egress again", undefined, { egress: "on" }, "namespaces", user, { egress: "on", ...slirp }],
   ["a host without slirp4netns gets a lab", undefined, undefined, "namespaces", bare, { egress: "default" }],
   ["root does not get NAT by default", undefined, undefined, "namespaces", { ...bare, isRoot: true }, { egress: "default" }],
-  ["an earlier root lab keeps NAT", undefined, { hasOutside: true }, "namespaces", { ...bare, isRoot: true }, { hasOutside: true }],
-  ["a process lab has none", undefined, undefined, "process", user, {}],
-  ["an earlier Compose lab keeps egress", undefined, { containers: true }, "compose", bare, { egress: "default", hasOutside: true }],
+  ["root gets NAT for --egress", undefined, { egress: "on", hasEgress: true }, "namespaces", { ...bare, isRoot: true }, { egress: "on", hasEgress: true }],
+  ["a process lab has none", undefined, undefined, "process", user, { egress: "off" }],
+  ["a Compose lab keeps egress", undefined, { containers: true, egress: "default" }, "compose", bare, { egress: "default", hasEgress: true }],
   ["a Compose lab remembers off", undefined, { containers: true, egress: "off" }, "compose", user, { egress: "off" }],
 ])("%s", (_, flag, last, backend, host, expected) =>
   expect(planEgress(flag, last as LabConfig | undefined, backend, host)).toStrictEqual(expected),

@@ -1,8 +1,7 @@
 // Decides whether one start of a lab has egress: from the flag, the lab's setting, LENJ_EGRESS and the host. Pure.
 import type { LabConfig } from "@lenj/lab";
 
-export type EgressConfig = Pick<LabConfig, "egress" | "hasOutside" | "usesSlirp">;
-type Setting = NonNullable<LabConfig["egress"]>;
+export type EgressConfig = Pick<LabConfig, "egress" | "hasEgress" | "usesSlirp">;
 
 export interface EgressHost {
   readonly isRoot: boolean;
@@ -25,20 +24,12 @@ export function parseEgressVariable(value: string | undefined, flag: boolean | u
   return true;
 }
 
-/** In earlier releases, a Compose lab always had egress, and other labs only with `hasOutside`. */
-export const egressSettingOf = ({ egress, hasOutside, containers }: EgressConfig & Pick<LabConfig, "containers">): Setting =>
-  egress ?? (hasOutside ? "on" : containers ? "default" : "off");
-
-/** Whether the start that wrote `config` had egress. */
-export const hasEgress = (config: LabConfig): boolean => config.hasOutside ?? (config.containers === true && config.egress === undefined);
-
 /** Throws Error if the host cannot provide what `flag` asks for. */
 export function planEgress(flag: boolean | undefined, last: LabConfig | undefined, backend: string, host: EgressHost): EgressConfig {
   const ofNewLab = host.isEgressOff || backend === "process" ? "off" : "default";
-  const egress = flag === undefined ? (last === undefined ? ofNewLab : egressSettingOf(last)) : flag ? "on" : "off";
-  if (egress === "off") return backend === "compose" ? { egress } : {};
-  if (host.isEgressOff) return { egress };
-  const on = { hasOutside: true, ...(egress === "default" && { egress }) } as const;
+  const egress = flag === undefined ? (last === undefined ? ofNewLab : (last.egress ?? "off")) : flag ? "on" : "off";
+  if (egress === "off" || host.isEgressOff) return { egress };
+  const on = { egress, hasEgress: true } as const;
   if (backend !== "namespaces") return on;
   if (host.slirpProblem === undefined) return { ...on, usesSlirp: true };
   // The veth link changes the host's rules and forwarding, so it is never the default.

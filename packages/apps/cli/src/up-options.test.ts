@@ -57,24 +57,24 @@ describe("the configuration of a lab", () => {
     expect(planConfig({ isolateNodes: true }, shared, host).isolateNodes).toBe(true);
   });
 
-  it("has no keys for the defaults of earlier releases", () => {
+  it("has no keys for what is off by default", () => {
     expect(planConfig({}, undefined, host)).toStrictEqual({
       isolateNodes: true,
       nodes: 3,
       storeReplicas: 3,
       containerRuntime: "embedded",
       egress: "default",
-      hasOutside: true,
+      hasEgress: true,
       usesSlirp: true,
     });
     expect(planConfig({ compact: true }, undefined, host).storeReplicas).toBe(1);
   });
 
-  it("stores every flag under the key that earlier releases used", () =>
+  it("stores every flag", () =>
     expect(planConfig(everything, undefined, host)).toStrictEqual({
       isolateNodes: true,
       nodes: 2,
-      pretendNodes: 50,
+      fakeNodes: 50,
       nodeGroups: ["small,max=5"],
       storeReplicas: 5,
       apiservers: 2,
@@ -88,7 +88,8 @@ describe("the configuration of a lab", () => {
       pullThrough: false,
       published: everything.publish,
       hasIPv6: true,
-      hasOutside: true,
+      egress: "on",
+      hasEgress: true,
       usesSlirp: true,
       allowedHostPorts: everything.allowHostPort,
       grpcDriver: "grpc-js",
@@ -104,7 +105,7 @@ describe("the configuration of a lab", () => {
   it("returns to the defaults when a later start asks for them", () => {
     const flags = { fakeNodes: 0, nodeGroup: [], apiservers: 1, dnsReplicas: 1, compact: false, egress: false, pullThrough: true };
     const keys = Object.keys(planConfig(flags, labOf(everything), host));
-    const reset = ["pretendNodes", "nodeGroups", "apiservers", "dnsReplicas", "isCompact", "hasOutside", "pullThrough"];
+    const reset = ["fakeNodes", "nodeGroups", "apiservers", "dnsReplicas", "isCompact", "hasEgress", "pullThrough"];
     expect(keys.filter((key) => reset.includes(key))).toEqual([]);
   });
 
@@ -219,8 +220,8 @@ describe("flags that match a running lab", () => {
   it.each([{}, { containers: true }] as const)("turn egress off for later starts too, with %j", (backend) => {
     const running: LabConfig = { ...labOf({ egress: false }), ...backend, egress: "default" };
     expect(rememberFlags({}, running)).toEqual(running);
-    expect(planConfig({}, running, host).hasOutside).toBe(true);
-    expect(planConfig({}, rememberFlags({ egress: false }, running), host).hasOutside).toBeUndefined();
+    expect(planConfig({}, running, host).hasEgress).toBe(true);
+    expect(planConfig({}, rememberFlags({ egress: false }, running), host).hasEgress).toBeUndefined();
   });
 
   it("pin a port", () => expect(rememberFlags({ port: 6443 }, labOf({})).ports.chosen).toEqual(["--port"]));

@@ -23,7 +23,7 @@ import {
 } from "@lenj/lab";
 import { groupLabel, parseNodeGroup } from "@lenj/node-autoscaler/groups";
 import type { IPFamily } from "./arguments.js";
-import { type EgressHost, hasEgress, planEgress } from "./egress-options.js";
+import { type EgressHost, planEgress } from "./egress-options.js";
 import { mergeComponents } from "./lab-file/components.js";
 import { checkVersionChange } from "./version-options.js";
 
@@ -107,7 +107,7 @@ const formatComponents = (components: Components = {}): string =>
 
 /** The flags whose values differ from the configuration, each with the lab's value where that is short. */
 function differencesOf(flags: UpFlags, config: LabConfig): Record<string, string> {
-  const { apiservers = 1, dnsReplicas = 1, pretendNodes = 0, nodeGroups = [], published = [] } = config;
+  const { apiservers = 1, dnsReplicas = 1, fakeNodes = 0, nodeGroups = [], published = [] } = config;
   const version = config.kubernetesVersion ?? kubernetesRelease;
   const compared: [flag: string, requested: unknown, actual: unknown, description?: string][] = [
     ["backend", flags.backend, backendOf(config), `the ${backendOf(config)} backend`],
@@ -130,13 +130,13 @@ function differencesOf(flags: UpFlags, config: LabConfig): Record<string, string
     ["node-memory", flags.nodeMemory, config.nodeMemoryBytes],
     ["node-cpus", flags.nodeCpus, config.nodeCPUs],
     ["node-disk", flags.nodeDisk, config.nodeDiskBytes],
-    ["fake-nodes", flags.fakeNodes, pretendNodes, plural(pretendNodes, "fake node")],
+    ["fake-nodes", flags.fakeNodes, fakeNodes, plural(fakeNodes, "fake node")],
     ["node-group", flags.nodeGroup?.join(" "), nodeGroups.join(" ")],
     ["ip-families", flags.ipFamilies?.join(), familiesOf(config), `--ip-families ${familiesOf(config)}`],
     ["clock", isOtherClock(flags, config.clock), false, describeClock(config.clock)],
     ["compact", flags.compact, config.isCompact ?? false],
     ["chaos-mesh", flags.chaosMesh, config.hasChaosMesh ?? false, config.hasChaosMesh ? "--chaos-mesh" : "no --chaos-mesh"],
-    ["egress", flags.egress, hasEgress(config), `egress ${hasEgress(config) ? "on" : "off"}`],
+    ["egress", flags.egress, config.hasEgress === true, `egress ${config.hasEgress ? "on" : "off"}`],
     ["allow-host-port", flags.allowHostPort?.map(formatHostPort).join(), (config.allowedHostPorts ?? []).map(formatHostPort).join()],
     ["grpc-driver", flags.grpcDriver, config.grpcDriver],
     ["pull-through", flags.pullThrough, config.pullThrough ?? true],
@@ -175,10 +175,8 @@ const portFlags = { port: "--port", registryPort: "--registry-port", ingressPort
 export function rememberFlags(flags: UpFlags, running: LabConfig): LabConfig {
   const given = Object.entries(portFlags).flatMap(([key, flag]) => (flags[key as keyof typeof portFlags] === undefined ? [] : flag));
   const chosen = [...new Set([...(running.ports.chosen ?? []), ...given])];
-  const { egress: _, ...withoutEgress } = running;
-  // Without `egress`, the setting is what this start has, except in a Compose lab.
-  const settled = flags.egress === false && running.containers === true ? { ...running, egress: "off" as const } : withoutEgress;
-  return { ...(flags.egress === undefined ? running : settled), ports: { ...running.ports, ...(chosen.length > 0 && { chosen }) } };
+  const egress = flags.egress !== undefined && ({ egress: flags.egress ? "on" : "off" } as const);
+  return { ...running, ...egress, ports: { ...running.ports, ...(chosen.length > 0 && { chosen }) } };
 }
 
 /** Throws Error if the flags change something that is fixed at creation, or ask for what this host cannot provide. */
@@ -216,11 +214,12 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
     apiservers: unless(1, flags.apiservers ?? last?.apiservers),
     dnsReplicas: unless(1, flags.dnsReplicas ?? last?.dnsReplicas),
     clock: last?.clock ?? planClock(flags, host.nowMs),
-    pretendNodes: unless(0, flags.fakeNodes ?? last?.pretendNodes),
+    fakeNodes: unless(0, flags.fakeNodes ?? last?.fakeNodes),
+    fakeNodePrefix: last?.fakeNodePrefix,
     pullThrough: unless(true, flags.pullThrough ?? last?.pullThrough),
     registryLogins: logins.length === 0 ? undefined : logins,
     egress: egress.egress,
-    hasOutside: egress.hasOutside,
+    hasEgress: egress.hasEgress,
     usesSlirp: egress.usesSlirp,
     allowedHostPorts: hostPorts.length === 0 ? undefined : hostPorts,
     nodeGroups: nodeGroups.length === 0 ? undefined : nodeGroups,

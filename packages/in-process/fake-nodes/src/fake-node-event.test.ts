@@ -10,11 +10,10 @@ it("warns a pod that did not ask for a fake node, and says how to avoid such nod
     type: "Warning",
     message: expect.stringMatching(/no container really runs.*DoesNotExist/),
   });
-  for (const label of ["lenj.dev/fake", "lenj.dev/pretend"])
-    expect(fakeNodeEvent({ spec: { containers: [], nodeSelector: { [label]: "true" } } }, "n1").type).toBe("Normal");
+  expect(fakeNodeEvent({ spec: { containers: [], nodeSelector: { "lenj.dev/fake": "true" } } }, "n1").type).toBe("Normal");
 });
 
-it.each(["lenj.dev/fake", "lenj.dev/pretend"])("does not count a node labelled %s as a real node", async (label) => {
+it("does not count a fake node as a real node", async () => {
   const clock = new ManualClock();
   const client = new FakeApiClient({ clock });
   const watch = new NodeWatch({ client, clock, random: new SeededRandom(1), logger: silentLogger });
@@ -24,7 +23,7 @@ it.each(["lenj.dev/fake", "lenj.dev/pretend"])("does not count a node labelled %
     return watch.hasRealNodes;
   };
   await watch.whenSynced(new AbortController().signal);
-  expect(await after(client.create(resources.nodes, { metadata: { name: "fake", labels: { [label]: "true" } } }))).toBe(false);
+  expect(await after(client.create(resources.nodes, { metadata: { name: "fake", labels: { "lenj.dev/fake": "true" } } }))).toBe(false);
   expect(await after(client.create(resources.nodes, { metadata: { name: "real" } }))).toBe(true);
   expect(await after(client.delete(resources.nodes, { name: "real" }))).toBe(false);
   await watch.close();

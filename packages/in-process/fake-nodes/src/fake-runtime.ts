@@ -21,7 +21,7 @@ export class FakeRuntime extends MemoryRuntime<FakeWorkload> {
   readonly #behaviours = new Map<string, PodBehaviour>();
 
   constructor(readonly options: FakeRuntimeOptions) {
-    super("pretend", options);
+    super("fake", options);
   }
 
   async runPodSandbox(config: Draft<cri.PodSandboxConfig>, _handler: string, { signal }: CallLimits = {}): Promise<string> {

@@ -6,6 +6,7 @@ import { boolFlag, type FlagValues, intFlag, mapFlag, stringFlag } from "@lenj/c
 export const fakeNodesFlags = {
   kubeconfig: stringFlag("Path to the kubeconfig of a user who may impersonate nodes; its gRPC endpoint is used"),
   nodes: intFlag("Number of fake nodes", 1),
+  "name-prefix": stringFlag("Beginning of each node's name, which its number follows", "fake-"),
   "hostname-override": stringFlag("Name of the node, with --nodes=1"),
   "node-ip": stringFlag("Address of the node, with --nodes=1"),
   "node-address-range": stringFlag(
@@ -19,7 +20,6 @@ export const fakeNodesFlags = {
   "tls-private-key-file": stringFlag("Key of the serving certificate"),
   "healthz-bind-address": stringFlag("Address of the health endpoint", "127.0.0.1"),
   "healthz-port": intFlag("Port of the health endpoint", 10248),
-  "remove-others": boolFlag("Delete the fake nodes of earlier runs that this run does not recreate", true),
   "skip-folder-attach": boolFlag("Do not wait for Lenj's controller manager to attach its volumes, as the kubelet's flag"),
   "only-examples": boolFlag("Simulate only the pods of Lenj's examples, and leave all others Pending"),
 } as const;

@@ -6,7 +6,7 @@
 // A2. A node that is to go is tainted first. That is all that a restarted autoscaler has to know to go on.
 import { type Clock, delay, type Logger, Notifier, type Random, TaskGroup } from "@lenj/base";
 import { type ApiClient, EventSink, type Informer, InformerFactory, objectName, referenceTo, resources } from "@lenj/client";
-import { hasFakeNodeLabel } from "@lenj/fake-nodes/labels";
+import { hasFakeNodeLabel, migrateNodeLabels } from "@lenj/fake-nodes/labels";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { createNodeInfo, type NodeSnapshot, priorityOf } from "@lenj/scheduler-framework";
 import { ClusterCache } from "@lenj/scheduler-framework/cache";
@@ -143,7 +143,7 @@ export class Autoscaler {
     for (const node of this.#nodes.lister.list()) {
       const { name = "", labels = {} } = node.metadata ?? {};
       if (labels[groupLabel] === undefined || this.#running.has(name)) continue;
-      const isReal = !hasFakeNodeLabel(labels);
+      const isReal = !hasFakeNodeLabel(migrateNodeLabels(labels));
       const group = groups.find((one) => one.name === labels[groupLabel] && (one.isReal === true) === isReal);
       if (group !== undefined && this.#sizeOf(group) < group.max) await this.#add(group, name);
       else this.#stopped.add(name);

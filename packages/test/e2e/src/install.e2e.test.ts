@@ -114,8 +114,8 @@ describeNeeding(["downloads", "git"], "an installed package", () => {
 
   it("finds envtest's commands and starts each process's program", () => {
     expect(run(`${run("npx", "lenj", "envtest", "path").trim()}/etcd`, "--help")).toContain("--unsafe-no-fsync");
-    const pretendNodes = `${folder}/node_modules/lenj/dist/programs/fake-nodes.js`;
-    expect(run(process.execPath, pretendNodes, "--help")).toContain("Usage");
+    const fakeNodes = `${folder}/node_modules/lenj/dist/programs/fake-nodes.js`;
+    expect(run(process.execPath, fakeNodes, "--help")).toContain("Usage");
     for (const name of ["apiserver", "controller-manager", "dns", "kubelet", "proxy", "runtime", "scheduler", "store"])
       expect(run(`${folder}/node_modules/.bin/lenj-${name}`, "--help")).toContain("Usage");
   }, 300_000);

@@ -5,8 +5,7 @@ import type { corev1 } from "@lenj/proto/k8s";
 import { type Cause, conditionCauses, warningCauses } from "./cause.js";
 import type { ClusterView } from "./view.js";
 
-export const isFake = (node: corev1.Node | undefined): boolean =>
-  ["lenj.dev/fake", "lenj.dev/pretend"].some((key) => node?.metadata?.labels?.[key] === "true");
+export const isFake = (node: corev1.Node | undefined): boolean => node?.metadata?.labels?.["lenj.dev/fake"] === "true";
 
 const readyOf = ({ status }: corev1.Node): corev1.NodeCondition | undefined => status?.conditions?.find(({ type }) => type === "Ready");
 

@@ -14,7 +14,7 @@ const object = (apiVersion: string, kind: string, metadata: string, rest = ""): 
 const isReady = 'conditions: [{ type: Ready, status: "True" }]';
 const nodes =
   object("v1", "Node", "name: real, uid: real", `status: { allocatable: { pods: "10" }, ${isReady} }`) +
-  object("v1", "Node", 'name: fake, labels: { lenj.dev/pretend: "true" }', `status: { ${isReady} }`);
+  object("v1", "Node", 'name: fake, labels: { lenj.dev/fake: "true" }', `status: { ${isReady} }`);
 const pod = ({ container = "", spec = "", status = isReady, node = "real", metadata = "" } = {}): string =>
   object(
     ...["v1", "Pod", `name: web, uid: p, labels: { app: web }, ${metadata}`],

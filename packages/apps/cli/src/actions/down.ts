@@ -8,6 +8,7 @@ import {
   forgetLab,
   ignoreInGit,
   labPaths,
+  migrateStateDirectory,
   namesIn,
   protectStateDirectory,
   purgeStateDirectory,
@@ -59,11 +60,12 @@ async function stop({ print = printToStdout, ...options }: DownOptions): Promise
     for (const host of namesIn(lab.paths.hosts))
       if (existsSync(`${lab.paths.hosts}/${host}/system/work`)) removeOwnTree(`${lab.paths.hosts}/${host}/system/work`);
   if (!options.purge) {
-    // An earlier release may have started it. A full disk must not fail the stop.
+    // A full disk must not fail the stop.
     attempt(() => protectStateDirectory(lab.paths.state));
     return print("Lab is down\n");
   }
   unmergeLab(lab);
+  migrateStateDirectory(lab.paths);
   const kept = purgeStateDirectory(lab.paths.state);
   forgetLab(lab.config.id);
   print("Lab is down, its state is gone\n");

@@ -2,7 +2,6 @@
 import { resolve } from "node:path";
 import { restoreBackup } from "@lenj/lab/backends";
 import { readOwnLab } from "@lenj/lab/drivers";
-import { hasEgress } from "../egress-options.js";
 import { down } from "./down.js";
 import { readSwitches, up } from "./up.js";
 
@@ -16,5 +15,5 @@ export async function restore(file: string, state: string): Promise<void> {
     });
     process.stdout.write(`Restored ${file}\n`);
   };
-  await up({ state, prepare, isEgressSuspended: !hasEgress(lab.config) });
+  await up({ state, prepare, isEgressSuspended: !lab.config.hasEgress });
 }

@@ -32,7 +32,6 @@ import {
 import { formatTable } from "@lenj/lab-commands/table";
 import { withPatience } from "../commands/context.js";
 import { startProgress } from "../drivers/follow-start.js";
-import { hasEgress } from "../egress-options.js";
 import { launcherOf } from "../launchers/choose.js";
 import { backendOf, checkUnchanged } from "../up-options.js";
 import { down } from "./down.js";
@@ -109,7 +108,7 @@ export function remove(name: string, { state }: StateOption): void {
 export async function rewind(name: string, { state }: StateOption): Promise<void> {
   const lab = readOwnLab(state);
   if (backendOf(lab.config) !== "compose")
-    return await up({ state, prepare: () => rewindStopping(name, state), isEgressSuspended: !hasEgress(lab.config) });
+    return await up({ state, prepare: () => rewindStopping(name, state), isEgressSuspended: !lab.config.hasEgress });
   // Its containers are kept, with their environment.
   if (readSwitches().isEgressOff) checkUnchanged({ egress: false }, lab.config);
   const progress = startProgress();
@@ -141,7 +140,7 @@ async function checkSettings({ paths }: Lab, name: string): Promise<void> {
   });
 }
 
-/** Earlier releases saved none, and the user may have deleted damaged ones. */
+/** A snapshot may have none, and the user may have deleted damaged ones. */
 function noteMissingImages({ paths }: Lab, name: string): void {
   if (existsSync(`${paths.state}/registry`) && !existsSync(`${snapshotDirectory(paths, name)}/registry`))
     say("The snapshot has no images, so pods that pull one get the lab's current tags");
@@ -150,7 +149,7 @@ function noteMissingImages({ paths }: Lab, name: string): void {
 }
 
 /** Where the key of lab.json does not resemble the flag. */
-const settingNames: Readonly<Record<string, string>> = { published: "publish", pretendNodes: "fake nodes", isCompact: "compact" };
+const settingNames: Readonly<Record<string, string>> = { published: "publish", isCompact: "compact" };
 
 function changedSettings(before: object, after: object): string[] {
   const [old, now] = [new Map(Object.entries(before)), new Map(Object.entries(after))];
@@ -163,7 +162,7 @@ export async function fork(name: string, { state, target }: StateOption & { read
   // Two forks in opposite directions must take the locks in the same order.
   const [first = "", second = ""] = [state, target].map((path) => labPaths(path).state).sort();
   const origin = await withLabLock(first, () => withLabLock(second, () => copyLab(name, state, target)));
-  await up({ state: target, isEgressSuspended: !hasEgress(origin.config) });
+  await up({ state: target, isEgressSuspended: !origin.config.hasEgress });
 }
 
 /** Returns the original. */

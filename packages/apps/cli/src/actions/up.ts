@@ -154,7 +154,7 @@ async function startOn(backend: Backend, options: UpOptions, existing: Lab | und
     const areNew = !isDeepStrictEqual(existing?.config.components, checked.components);
     const lab = {
       areNew,
-      hasFakeNodes: config.pretendNodes !== undefined || realGroupsOf(config.nodeGroups).length < (config.nodeGroups ?? []).length,
+      hasFakeNodes: config.fakeNodes !== undefined || realGroupsOf(config.nodeGroups).length < (config.nodeGroups ?? []).length,
       controllers,
       areRegistered: existing !== undefined && areNew,
     };

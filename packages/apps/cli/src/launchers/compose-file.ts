@@ -28,7 +28,7 @@ export function planComposeFile(template: string, { config, paths }: Lab, image:
     });
   const members = ordinals(config.storeReplicas).map((n) => `store-${n}=https://${storeAddress(n)}:${storePorts.peer}`);
   const servers = ordinals(config.storeReplicas).map((n) => `https://${storeAddress(n)}:${storePorts.client}`);
-  const outbound = { environment: { LENJ_EGRESS: config.hasOutside === true ? "" : "off", LENJ_REGISTRY_MIRRORS: mirrors.join() } };
+  const outbound = { environment: { LENJ_EGRESS: config.hasEgress === true ? "" : "off", LENJ_REGISTRY_MIRRORS: mirrors.join() } };
   const stateful = [
     ...replicas("store", config.storeReplicas, storeAddress, (n) => ({
       environment: { LENJ_STORE_MEMBERS: members.join() },

@@ -94,7 +94,7 @@ async function start(request: StartRequest): Promise<Lab> {
   writeFileSync(file, planComposeFile(readFileSync(lenjPath("deploy/docker-compose.yml"), "utf8"), lab, image, mirrors));
   say(`starting the Compose project ${projectOf(lab.config)}`);
   if (await succeeds([...compose, "--project-name", projectOf(lab.config), "--file", file, "up", "--detach"], startMsMax)) {
-    if (lab.config.hasOutside === true)
+    if (lab.config.hasEgress === true)
       say("egress: nodes are on Docker's network, with its routes to the outside (--no-egress turns this off)");
     return lab;
   }

@@ -16,8 +16,8 @@ export function slirpProblem(): string | undefined {
 
 /** Waits until the host helper has brought up what the configuration asks for. */
 export async function reportEgress(lab: Lab, say: Progress): Promise<void> {
-  const { egress, hasOutside, usesSlirp, allowedHostPorts = [] } = lab.config;
-  if (egress !== undefined && !hasOutside) {
+  const { egress = "off", hasEgress, usesSlirp, allowedHostPorts = [] } = lab.config;
+  if (egress !== "off" && !hasEgress) {
     const reason = process.env["LENJ_EGRESS"] === "off" ? "LENJ_EGRESS is off" : slirpProblem();
     say(`egress is off in this start: ${reason ?? "it was off before. `lenj down` and `lenj up` turn it on"}`);
   }
@@ -30,6 +30,6 @@ export async function reportEgress(lab: Lab, say: Progress): Promise<void> {
     if (performance.now() > deadlineMs) return say(problem);
     await setTimeout(pollMs);
   }
-  if (hasOutside) say(`egress: pods reach the host's networks through ${usesSlirp ? "slirp4netns" : "NAT"} (--no-egress turns this off)`);
+  if (hasEgress) say(`egress: pods reach the host's networks through ${usesSlirp ? "slirp4netns" : "NAT"} (--no-egress turns this off)`);
   if (allowedHostPorts.length > 0) say(`${hostName}: pods reach the host's loopback at ${allowedHostPorts.map(formatHostPort).join(", ")}`);
 }

@@ -26,7 +26,7 @@ function checkOptions({ config, flags }: StartRequest): void {
     "--registry-port": flags.registryPort,
     "--registry-login": config.registryLogins?.length,
     "--ip-families ipv4,ipv6": config.hasIPv6,
-    "--egress": config.hasOutside,
+    "--egress": config.hasEgress,
     "--allow-host-port": config.allowedHostPorts?.length,
     "--ingress-port": flags.ingressPort,
     "--ingress-tls-port": flags.ingressTlsPort,

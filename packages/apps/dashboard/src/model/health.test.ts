@@ -64,7 +64,7 @@ describe("the health summary", () => {
   );
 
   it("reports the lab's problems and unhealthy nodes, the worst first", () => {
-    const node = { isReady: true, isCordoned: false, isPretend: true, pressures: [], allocatable: { cpu: 1, memory: 1, pods: 1 } };
+    const node = { isReady: true, isCordoned: false, isFake: true, pressures: [], allocatable: { cpu: 1, memory: 1, pods: 1 } };
     const nodes = [
       { ...node, name: "a", pressures: ["DiskPressure"] },
       { ...node, name: "b", isReady: false },

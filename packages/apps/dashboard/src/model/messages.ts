@@ -37,7 +37,7 @@ export interface NodeView {
   readonly pressures: readonly string[];
   readonly allocatable: Readonly<Record<"cpu" | "memory" | "pods", number>>;
   readonly isCordoned: boolean;
-  readonly isPretend: boolean;
+  readonly isFake: boolean;
 }
 
 export type PodState = "waiting" | "starting" | "running" | "ready" | "ending" | "failed" | "done";

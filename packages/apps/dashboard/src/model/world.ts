@@ -34,7 +34,7 @@ export function nodeStatusOf(node: Partial<NodeView>, status: LabStatus | undefi
   if (status?.nodes.some(({ name, power }) => name === node.name && power === "off")) return { tone: "bad", text: "Powered off" };
   if (!node.isReady) return { tone: "bad", text: "Not Ready" };
   const warning = node.pressures?.[0] ?? (node.isCordoned && "Cordoned");
-  return warning ? { tone: "warn", text: warning } : { tone: "good", text: node.isPretend ? "Ready (fake)" : "Ready" };
+  return warning ? { tone: "warn", text: warning } : { tone: "good", text: node.isFake ? "Ready (fake)" : "Ready" };
 }
 
 /** "node-2" before "node-10". */

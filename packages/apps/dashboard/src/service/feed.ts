@@ -223,5 +223,5 @@ const viewNode = (node: corev1.Node): NodeView => ({
     .map(({ type }) => type),
   allocatable: { cpu: allocatableOf(node, "cpu"), memory: allocatableOf(node, "memory"), pods: allocatableOf(node, "pods") },
   isCordoned: node.spec?.unschedulable === true,
-  isPretend: node.metadata?.labels?.["lenj.dev/pretend"] === "true",
+  isFake: node.metadata?.labels?.["lenj.dev/fake"] === "true",
 });

@@ -88,8 +88,3 @@ export class FakeNodeFleet {
     await this.client.close();
   }
 }
-
-/** @deprecated Use {@link FakeNodeFleet}. */
-export const PretendFleet = FakeNodeFleet;
-/** @deprecated Use {@link FakeNodeFleet}. */
-export type PretendFleet = FakeNodeFleet;

@@ -20,7 +20,7 @@ export interface NodeGroup {
 }
 
 export const groupLabel = "lenj.dev/node-group";
-export { pretendLabel } from "@lenj/fake-nodes/labels";
+export { hasFakeNodeLabel, migrateNodeLabels } from "@lenj/fake-nodes/labels";
 
 /** Labels of the group's nodes beside those that every node has. */
 export const labelsOf = ({ name, labels, isReal }: NodeGroup): Record<string, string> => ({
@@ -64,8 +64,7 @@ export function parseNodeGroup(text: string): NodeGroup {
       if (!/^\d+$/.test(value) || Number(value) > nodesMax) fail(`${key} must be a number from 0 to ${nodesMax}`);
       limits[key] = Number(value);
     } else if (key === "kind") {
-      // "pretend" is a deprecated alias of "fake".
-      if (!(isReal ? ["real"] : ["fake", "pretend"]).includes(value)) fail("kind must be either real or fake");
+      if (value !== (isReal ? "real" : "fake")) fail("kind must be either real or fake");
     } else if (key === "idle") idleMs = parseIdleMs(value) ?? fail("idle must be a duration, such as 30s or 5m");
     else if (key.startsWith("label:")) labels[key.slice("label:".length)] = value;
     else if (key.startsWith("taint:")) {
@@ -90,7 +89,7 @@ export function parseNodeGroup(text: string): NodeGroup {
  * so that a lab that stores such a group still opens.
  */
 export function newGroupProblem({ name: group, capacity, labels, taints }: NodeGroup): string | undefined {
-  if (group === "node" || group === "pretend") return `the lab's own nodes are named ${group}-N; choose another name`;
+  if (group === "node" || group === "fake") return `the lab's own nodes are named ${group}-N; choose another name`;
   const unknown = Object.keys(capacity).find((name) => !Object.hasOwn(defaultCapacity, name) && !/^hugepages-|.\/./.test(name));
   if (unknown !== undefined)
     return `unknown setting ${unknown}: must be min, max, idle, kind, label:KEY, taint:KEY, or a resource such as cpu or example.com/gpu`;

@@ -164,7 +164,7 @@ describe("findUnneeded()", () => {
 });
 
 it("labels the nodes of a fake group as fake", () =>
-  expect(templateNode(parseNodeGroup("a"), "a-1").metadata?.labels).toMatchObject({ "lenj.dev/fake": "true", "lenj.dev/pretend": "true" }));
+  expect(templateNode(parseNodeGroup("a"), "a-1").metadata?.labels).toMatchObject({ "lenj.dev/fake": "true" }));
 
 it.each([
   ["node", "own nodes are named node-N"],
@@ -179,7 +179,7 @@ describe("a group of real nodes", () => {
     expect(group).toMatchObject({ isReal: true, idleMs: 120_000 });
     const { metadata, status } = templateNode(group, "work-1");
     expect(status?.allocatable).toEqual({ cpu: "1", memory: String(500 * 2 ** 20), pods: "110" });
-    expect(metadata?.labels?.["lenj.dev/pretend"]).toBeUndefined();
+    expect(metadata?.labels?.["lenj.dev/fake"]).toBeUndefined();
   });
 
   it.each([
@@ -192,9 +192,9 @@ describe("a group of real nodes", () => {
   ])("refuses %s", (text, problem) => expect(() => parseNodeGroup(text)).toThrow(problem));
 });
 
-it.each(["fake", "pretend"])("accepts kind=%s as the default kind of a node group", (kind) => {
-  expect(parseNodeGroup(`a,kind=${kind}`)).toEqual(parseNodeGroup("a"));
-  expect(() => parseNodeGroup(`a,kind=${kind},kind=real`)).toThrow("kind must be either real or fake");
+it("accepts kind=fake as the default kind of a node group", () => {
+  expect(parseNodeGroup("a,kind=fake")).toEqual(parseNodeGroup("a"));
+  expect(() => parseNodeGroup("a,kind=fake,kind=real")).toThrow("kind must be either real or fake");
 });
 
 it("reads a taint without a value", () =>

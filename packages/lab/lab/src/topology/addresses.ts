@@ -70,10 +70,10 @@ export const groupNodesMax = ({ nodeGroups = [] }: Pick<LabConfig, "nodeGroups">
   nodeGroups.reduce((sum, text) => sum + parseNodeGroup(text).max, 0);
 
 /** Every node has 254 addresses for its pods. */
-export const podCIDROf = (config: Pick<LabConfig, "nodes" | "pretendNodes" | "nodeGroups" | "member">): string =>
+export const podCIDROf = (config: Pick<LabConfig, "nodes" | "fakeNodes" | "nodeGroups" | "member">): string =>
   config.member !== undefined
     ? config.member.link.podCIDR
-    : config.nodes + (config.pretendNodes ?? 0) + groupNodesMax(config) > 250
+    : config.nodes + (config.fakeNodes ?? 0) + groupNodesMax(config) > 250
       ? addressPlan.widePodCIDR
       : addressPlan.podCIDR;
 

@@ -73,7 +73,7 @@ export function withComponentSettings(processes: readonly ProcessSpec[], { compo
     const own = withoutFlags(spec.args, [...omittedFlags, ...(requestsCertificate ? ["tls-cert-file", "tls-private-key-file"] : [])]);
     const upstream = upstreamFlags[spec.kind];
     const beside =
-      ["kubelet", "pretend-nodes", "node-autoscaler"].includes(spec.kind) && hasUpstreamControllers ? ["--skip-folder-attach"] : [];
+      ["kubelet", "fake-nodes", "node-autoscaler"].includes(spec.kind) && hasUpstreamControllers ? ["--skip-folder-attach"] : [];
     if (binary === undefined || upstream === undefined) return [{ ...spec, args: overrideArgs([...own, ...beside], args) }];
     const base = [...withoutFlags(own, upstream.without), ...upstream.added(`${paths.hosts}/${spec.host}`)];
     return [{ ...spec, program: binary, args: overrideArgs(base, args) }, ...(spec.kind === "proxy" ? [routesProcess(spec)] : [])];

@@ -50,7 +50,9 @@ export interface LabConfig {
   /** Undefined: one. */
   readonly dnsReplicas?: number;
   /** Fake nodes, beside the others; undefined: none. */
-  readonly pretendNodes?: number;
+  readonly fakeNodes?: number;
+  /** The beginning of their names. Undefined: "fake-". */
+  readonly fakeNodePrefix?: string;
   /** Groups of nodes that grow and shrink with their pods, as `--node-group` has them. */
   readonly nodeGroups?: readonly string[];
   /** The real nodes that these groups have now. */
@@ -61,10 +63,10 @@ export interface LabConfig {
   readonly clock?: ClockSpeed;
   /** Nodes, pods and Services have IPv6 addresses, too. */
   readonly hasIPv6?: true;
-  /** What the user chose, where `hasOutside` does not show it: LENJ_EGRESS or the host may keep one start from having egress. */
+  /** What the user chose. LENJ_EGRESS or the host may still keep one start from having egress. Undefined: "off". */
   readonly egress?: "on" | "default" | "off";
   /** In this start, pods and nodes reach what the host reaches. */
-  readonly hasOutside?: true;
+  readonly hasEgress?: true;
   /** It does so through slirp4netns. Absent: through a veth pair, or Docker's network. */
   readonly usesSlirp?: true;
   /** Ports of the host's loopback that pods reach at host.lenj.internal. */

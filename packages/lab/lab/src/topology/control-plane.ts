@@ -203,19 +203,20 @@ export function dnsProcess(ordinal: number, config: LabConfig, paths: LabPaths):
   };
 }
 
-export function fakeNodesProcess(count: number, paths: LabPaths): ProcessSpec {
+export function fakeNodesProcess({ fakeNodes: count, fakeNodePrefix }: LabConfig, paths: LabPaths): ProcessSpec {
   return {
-    name: "pretend-nodes",
-    kind: "pretend-nodes",
-    host: "pretend-nodes",
+    name: "fake-nodes",
+    kind: "fake-nodes",
+    host: "fake-nodes",
     health: `${fakeNodesAddress}:10248`,
     args: [
-      `--kubeconfig=${paths.kubeconfigs}/pretend-nodes`,
+      `--kubeconfig=${paths.kubeconfigs}/fake-nodes`,
       `--nodes=${count}`,
+      ...(fakeNodePrefix === undefined ? [] : [`--name-prefix=${fakeNodePrefix}`]),
       `--node-address-range=${fakeNodesRange}`,
       `--client-ca-file=${paths.pki}/ca.crt`,
-      `--tls-cert-file=${paths.pki}/pretend-nodes.crt`,
-      `--tls-private-key-file=${paths.pki}/pretend-nodes.key`,
+      `--tls-cert-file=${paths.pki}/fake-nodes.crt`,
+      `--tls-private-key-file=${paths.pki}/fake-nodes.key`,
       `--healthz-bind-address=${fakeNodesAddress}`,
     ],
   };

@@ -9,7 +9,7 @@ export interface HostRelay extends HostPort {
   readonly nameServer?: number;
 }
 
-export type HostAccess = Pick<LabConfig, "hasOutside" | "allowedHostPorts" | "kind">;
+export type HostAccess = Pick<LabConfig, "hasEgress" | "allowedHostPorts" | "kind">;
 
 export const hostName = "host.lenj.internal";
 export const hostAddress = "10.200.0.2";
@@ -21,12 +21,12 @@ const forwarderPorts = [53, 54, 55];
 
 export const formatHostPort = ({ port, protocol }: HostPort): string => (protocol === "tcp" ? `${port}` : `${port}/udp`);
 
-export function hostRelaysOf({ hasOutside, allowedHostPorts = [], kind }: HostAccess): HostRelay[] {
+export function hostRelaysOf({ hasEgress, allowedHostPorts = [], kind }: HostAccess): HostRelay[] {
   const forwarders = forwarderPorts.flatMap((port, nameServer) =>
     (["udp", "tcp"] as const).map((protocol) => ({ address: forwarderAddress, port, protocol, nameServer })),
   );
   return [
-    ...(hasOutside === true ? forwarders : []),
+    ...(hasEgress === true ? forwarders : []),
     ...allowedHostPorts.map((port) => ({ ...port, address: hostAddress })),
     ...(kind === undefined ? [] : [{ address: kindClustersAddress, port: apiserverPorts.rest, protocol: "tcp" as const }]),
   ];
@@ -37,7 +37,7 @@ export const reachesHost = (config: HostAccess): boolean => hostRelaysOf(config)
 /** `saved` with what `current` lets pods reach: going back to a snapshot does not undo that choice. */
 export function withAccessOf(current: LabConfig, saved: LabConfig): LabConfig {
   const isAccess = (key: string): boolean =>
-    ["egress", "hasOutside", "usesSlirp", "allowedHostPorts", "registryLogins", "isolateNodes"].includes(key);
+    ["egress", "hasEgress", "usesSlirp", "allowedHostPorts", "registryLogins", "isolateNodes"].includes(key);
   const entries = [...Object.entries(saved).filter(([key]) => !isAccess(key)), ...Object.entries(current).filter(([key]) => isAccess(key))];
   return Object.fromEntries(entries) as LabConfig;
 }
@@ -50,6 +50,6 @@ const kindHostsOf = ({ kind, nodes }: LabConfig): string[] =>
 
 /** Flags of cluster DNS. */
 export const hostDNSArgsOf = (config: LabConfig): string[] => [
-  ...(config.hasOutside === true ? [`--forward=${forwarderPorts.map((port) => `${forwarderAddress}:${port}`).join()}`] : []),
+  ...(config.hasEgress === true ? [`--forward=${forwarderPorts.map((port) => `${forwarderAddress}:${port}`).join()}`] : []),
   ...(reachesHost(config) ? [`--hosts=${[`${hostName}=${hostAddress}`, ...kindHostsOf(config)].join()}`] : []),
 ];

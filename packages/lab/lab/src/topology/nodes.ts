@@ -69,7 +69,7 @@ export function nodeProcesses({ name, address, group }: LabNode, config: LabConf
       `--registry-mirror=http://${addressPlan.address}:${addressPlan.registryPort}`,
       "--registry-mirror-auth",
       // Otherwise a node with egress would pull by itself what the lab does not have.
-      ...(config.hasOutside === true && config.pullThrough === false ? [`--direct-registry=${labRanges.join()}`] : []),
+      ...(config.hasEgress === true && config.pullThrough === false ? [`--direct-registry=${labRanges.join()}`] : []),
       `--shared-image-root=${paths.hosts}/images`,
       `--cni-conf-dir=${paths.state}/cni`,
       "--health-port=10351",

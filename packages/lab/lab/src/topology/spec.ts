@@ -10,7 +10,7 @@ export type ProcessKind =
   | "kubelet"
   | "runtime"
   | "proxy"
-  | "pretend-nodes"
+  | "fake-nodes"
   | "chaos-mesh"
   | "node-autoscaler";
 

@@ -81,7 +81,7 @@ export function systemPodObjects(config: LabConfig): ReturnType<typeof clusterOb
 
 /** Fake nodes have no proxy, and the kubelet of a remote node cannot reach the supervisor. */
 function onOwnNodes(...otherLabels: string[]): corev1.Affinity {
-  const matchExpressions = ["lenj.dev/pretend", remoteHostLabel, ...otherLabels].map((key) => ({ key, operator: "DoesNotExist" as const }));
+  const matchExpressions = ["lenj.dev/fake", remoteHostLabel, ...otherLabels].map((key) => ({ key, operator: "DoesNotExist" as const }));
   return { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions }] } } };
 }
 

@@ -72,14 +72,14 @@ describe("the plan of a lab", () => {
     expect([clusterAddress(config), clusterAddress({ apiservers: 2 })]).toEqual(["10.200.0.21", "10.200.0.20"]);
   });
 
-  it("has pretend nodes only where they were asked for, and then room for their pods", () => {
+  it("has fake nodes only where they were asked for, and then room for their pods", () => {
     const rangeOf = (name: string, changed: Partial<LabConfig>): string | undefined =>
       find(name, changed).args.find((arg) => arg.startsWith("--cluster-cidr="));
-    expect(find("pretend-nodes")).toBeUndefined();
-    expect(rangeOf("controller-manager-1", { pretendNodes: 10 })).toBe("--cluster-cidr=10.244.0.0/16");
+    expect(find("fake-nodes")).toBeUndefined();
+    expect(rangeOf("controller-manager-1", { fakeNodes: 10 })).toBe("--cluster-cidr=10.244.0.0/16");
     for (const name of ["controller-manager-1", "node-1/proxy"])
-      expect(rangeOf(name, { pretendNodes: 1_000 })).toBe("--cluster-cidr=10.244.0.0/14");
-    expect(find("pretend-nodes", { pretendNodes: 1_000 }).args).toContain("--nodes=1000");
+      expect(rangeOf(name, { fakeNodes: 1_000 })).toBe("--cluster-cidr=10.244.0.0/14");
+    expect(find("fake-nodes", { fakeNodes: 1_000 }).args).toContain("--nodes=1000");
     // As their process gives them out: its certificate is good for these.
     const addresses = fakeNodeAddresses(1_000);
     expect([addresses[0], addresses[253], addresses[254]]).toEqual(["10.200.128.2", "10.200.128.255", "10.200.129.0"]);

@@ -48,9 +48,9 @@ export function planTopology(config: LabConfig, paths: LabPaths): Topology {
     { name: "controller-manager-1", address: controllerManagerAddress, kind: "control-plane" },
     ...ordinals(dnsReplicas).map((n) => ({ name: `dns-${n}`, address: dnsAddress(n), kind: "control-plane" as const })),
     ...nodesOf(config).map(({ name, address }) => ({ name, address, kind: "node" as const })),
-    ...(config.pretendNodes === undefined
+    ...(config.fakeNodes === undefined
       ? []
-      : [{ name: "pretend-nodes", address: fakeNodesAddress, kind: "control-plane" as const, range: fakeNodesRange }]),
+      : [{ name: "fake-nodes", address: fakeNodesAddress, kind: "control-plane" as const, range: fakeNodesRange }]),
     ...(config.nodeGroups === undefined
       ? []
       : [{ name: "node-autoscaler", address: autoscalerAddress, kind: "control-plane" as const, range: groupRange }]),
@@ -64,7 +64,7 @@ export function planTopology(config: LabConfig, paths: LabPaths): Topology {
     schedulerProcess(paths),
     ...ordinals(dnsReplicas).map((n) => dnsProcess(n, config, paths)),
     ...nodesOf(config).flatMap((node) => nodeProcesses(node, config, paths)),
-    ...(config.pretendNodes === undefined ? [] : [fakeNodesProcess(config.pretendNodes, paths)]),
+    ...(config.fakeNodes === undefined ? [] : [fakeNodesProcess(config, paths)]),
     ...(config.nodeGroups === undefined ? [] : [autoscalerProcess(config.nodeGroups, paths)]),
     ...(config.hasChaosMesh ? [chaosMeshProcess(paths)] : []),
   ];
@@ -96,7 +96,7 @@ const emulatingKinds: readonly ProcessKind[] = [
   "controller-manager",
   "kubelet",
   "proxy",
-  "pretend-nodes",
+  "fake-nodes",
   "node-autoscaler",
 ];
 

@@ -35,13 +35,13 @@ export interface RolloutSizes {
   readonly objects: number;
 }
 
-/** Our scheduler, and nodes that pretend to run pods, for as many pods as the Deployments want while they roll. */
+/** Our scheduler, and fake nodes, for as many pods as the Deployments want while they roll. */
 export async function startNodes(plane: ControlPlane, sizes: RolloutSizes): Promise<void> {
   const { kubeconfig, folder } = plane;
   plane.run("scheduler", ownProgram("scheduler"), [`--kubeconfig=${kubeconfig}`, "--leader-elect=false", "--secure-port=0"]);
   let next = 0;
   const count = Math.ceil((sizes.deployments * podsPerDeployment * 1.5) / podsPerNode);
-  plane.run("pretend-nodes", ownProgram("fake-nodes"), [
+  plane.run("fake-nodes", ownProgram("fake-nodes"), [
     ...[
       `--kubeconfig=${kubeconfig}`,
       `--nodes=${count}`,

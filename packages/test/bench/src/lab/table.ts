@@ -168,7 +168,7 @@ async function measureCheckPerf(lab: BenchLab, rounds: number): Promise<void> {
   print("etcdctl check perf --load=m on a new lab: slowest request", median(slowest), "s");
 }
 
-/** The cluster of tests, open to kubectl, with the example deployed. Its nodes only pretend to run pods. */
+/** The cluster of tests, open to kubectl, with the example deployed. Its nodes are fake. */
 async function measureOneProcess(nodes: number): Promise<void> {
   const script = `const { startCluster } = await import(${JSON.stringify(`${root}packages/in-process/cluster/dist/index.js`)});
     const cluster = await startCluster({ nodes: ${nodes}, clock: "real" });

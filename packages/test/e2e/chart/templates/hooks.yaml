@@ -12,7 +12,7 @@ metadata:
   annotations:
     helm.sh/hook: "pre-install,pre-upgrade"
     helm.sh/hook-delete-policy: "before-hook-creation,hook-succeeded"
-    lenj.dev/behaviour: '{"exit":{"afterMs":100,"code":0}}' # where nodes only pretend to run pods
+    lenj.dev/behaviour: '{"exit":{"afterMs":100,"code":0}}' # on fake nodes
 spec:
   restartPolicy: Never
   containers:

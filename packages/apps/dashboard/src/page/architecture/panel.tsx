@@ -52,9 +52,9 @@ function HostPanel({ host, selection }: Props & { host: string }) {
     <>
       <div class="row panel-links">
         {node && <ObjectLink target={nodeRef(host)}>Details</ObjectLink>}
-        {!node?.isPretend && <a href={hrefToView("faults", { fault: "delay", target: host })}>More faults</a>}
+        {!node?.isFake && <a href={hrefToView("faults", { fault: "delay", target: host })}>More faults</a>}
       </div>
-      {node?.isPretend && <p class="muted">This is a fake node. Its pods run no containers.</p>}
+      {node?.isFake && <p class="muted">This is a fake node. Its pods run no containers.</p>}
       {lastExit && <p class="muted">Last exit: {lastExit}</p>}
       <Actions actions={status.value ? actionsOn(host, status.value) : []} selection={selection} />
       {own.length > 0 && <h3>Pods</h3>}

@@ -1,7 +1,8 @@
 // Keeps a node's unpacked images for a copy of its index, such as a lab's snapshot. A hold is a claim in the tree store (tree-store.ts).
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { makeDirectory, readStateFile, removeDurably, writeAllDurably } from "@lenj/base/durable";
+import { makeDirectory, removeDurably, writeAllDurably } from "@lenj/base/durable";
+import { readImageIndex } from "./image-index.js";
 
 /** `root` is the runtime's --root. */
 export const imageIndexOf = (root: string): string => join(root, "images.json");
@@ -11,9 +12,7 @@ export const treesOf = (index: string, store: string): string[] => treesNamedBy(
 
 /** Relative to the store's directory. */
 export function treesNamedBy(index: string): string[] {
-  const entries = readStateFile<{ id: string; trees?: string[] }[]>(index, "") ?? [];
-  // Earlier releases flattened every image.
-  const keys = entries.flatMap(({ id, trees }) => trees ?? [id.slice("sha256:".length)]);
+  const keys = readImageIndex(index).flatMap(({ trees }) => trees);
   return [...new Set(keys)].map((key) => `rootfs/${key}`);
 }
 

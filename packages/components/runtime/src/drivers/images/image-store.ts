@@ -8,12 +8,13 @@
 import { mkdirSync } from "node:fs";
 import { buffer } from "node:stream/consumers";
 import { KeyedLock, type Logger } from "@lenj/base";
-import { isDamaged, readStateFile, writeDurably } from "@lenj/base/durable";
+import { isDamaged, writeDurably } from "@lenj/base/durable";
 import { RuntimeError } from "../../core/errors.js";
 import { formatImageReference, formatRepository, type ImageReference, isImageID, parseImageReference } from "../../core/image-reference.js";
 import type { ImageConfig, NodePrivileges } from "../../core/process-plan.js";
 import type { Launcher } from "../launcher/launcher.js";
 import { imageIndexOf } from "./image-holds.js";
+import { readImageIndex } from "./image-index.js";
 import { hexOf, type ImagePull, ImageUnpacker, layerKeysOf } from "./image-unpacker.js";
 import { RegistryClient, type RegistryCredentials, type RegistrySettings, resolveRemoteImage } from "./registry-client.js";
 import { TreeStore } from "./tree-store.js";
@@ -218,9 +219,7 @@ export class ImageStore {
       this.#releaseUnused(this.#trees.keys());
       this.#save();
     }
-    for (const entry of readStateFile<IndexEntry[]>(file, "") ?? []) {
-      // Earlier releases flattened every image.
-      entry.trees ??= [hexOf(entry.id)];
+    for (const entry of readImageIndex<IndexEntry>(file)) {
       // The index may come from a snapshot, and a power cut may have lost claims.
       for (const key of entry.trees) this.#trees.claim(key);
       if (entry.trees.every((key) => this.#trees.has(key))) this.#images.set(entry.id, entry);

@@ -24,7 +24,7 @@ export function planProcessTopology(config: LabConfig, paths: LabPaths): Topolog
 function fakeKubelet({ name, address }: LabNode, { nodeCPUs, nodeMemoryBytes, runsOnlyExamples }: LabConfig, paths: LabPaths): ProcessSpec {
   return {
     name: `${name}/kubelet`,
-    kind: "pretend-nodes",
+    kind: "fake-nodes",
     host: name,
     health: `${address}:10248`,
     args: [
@@ -36,7 +36,6 @@ function fakeKubelet({ name, address }: LabNode, { nodeCPUs, nodeMemoryBytes, ru
       `--tls-cert-file=${paths.pki}/${name}.crt`,
       `--tls-private-key-file=${paths.pki}/${name}.key`,
       `--healthz-bind-address=${address}`,
-      "--remove-others=false",
       ...(runsOnlyExamples ? ["--only-examples"] : []),
     ],
   };

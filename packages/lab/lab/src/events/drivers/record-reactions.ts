@@ -48,7 +48,7 @@ export function recordAnswers({ readStores, readLinks, client, clock, events, lo
   const isSeenWorking = (): boolean => clock.wallMs() - events.lastMs > quietMs && clock.monotonicMs() - renewedMs < renewalAgeMsMax;
   const watching = watchAPI({ client, clock, pauseMs: lookMs, readLinks, isSeenWorking, onChange: record, signal: stopped.signal });
   const informers = new InformerFactory({ client, clock, random: new SystemRandom() });
-  const selector = isOwnNode === undefined ? { labelSelector: "lenj.dev/pretend!=true" } : {};
+  const selector = isOwnNode === undefined ? { labelSelector: "lenj.dev/fake!=true" } : {};
   informers.informer<corev1.Node>(resources.nodes, { ...selector, transform: keepConditions }).addHandler({
     onUpdate: (before, after) => {
       const name = after.metadata?.name ?? "";

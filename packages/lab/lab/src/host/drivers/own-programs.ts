@@ -5,7 +5,7 @@ import { nodeFlagsOf, type ProgramKind } from "../../topology/node-flags.js";
 
 /** The file to run for a kind of process: store, apiserver, kubelet, … */
 export function ownProgram(kind: string): string {
-  if (kind === "pretend-nodes") return programFile("fake-nodes/dist/main.js");
+  if (kind === "fake-nodes") return programFile("fake-nodes/dist/main.js");
   if (kind === "balancer" || kind === "chaos-mesh") return programFile(`lab/dist/bin/${kind}.js`);
   return programOf(kind);
 }

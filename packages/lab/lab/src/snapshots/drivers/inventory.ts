@@ -1,7 +1,6 @@
 // The list of a snapshot's files, by which a partial or damaged copy is told from a snapshot that never had them.
 //
 // Owns:  <snapshot>/files.json: for each entry its path, its size (null for a directory or a link) and a CRC-32.
-//        Snapshots of earlier releases lack it.
 import { isDamaged, readStateFile, writeDurably } from "@lenj/base/durable";
 import { run } from "../../host/drivers/run.js";
 import { asLabRoot } from "../../host/drivers/user-namespace.js";

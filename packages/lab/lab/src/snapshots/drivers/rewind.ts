@@ -9,6 +9,7 @@ import { copyImages } from "@lenj/images/copy";
 import { repairImages } from "@lenj/images/repair";
 import { type Lab, writeLab } from "../../state/drivers/lab-state.js";
 import { namesIn, removeOwnTree } from "../../state/drivers/state-directory.js";
+import { migrateConfig } from "../../state/migrate-config.js";
 import type { LabConfig, LabPaths } from "../../topology/config.js";
 import { withAccessOf } from "../../topology/host-access.js";
 import { copyFolder } from "./copy-folder.js";
@@ -52,7 +53,7 @@ export function finishRewind(paths: LabPaths): "finished" | "discarded" | undefi
   const config = readStateFile<LabConfig>(`${hosts}/${pending}/lab.json`, "");
   if (config !== undefined) {
     copyImages(`${hosts}/${pending}/registry`, `${state}/registry`);
-    writeLab({ config, paths });
+    writeLab({ config: migrateConfig(config), paths });
     removeDurably(`${hosts}/${pending}/lab.json`);
   }
   const outcome = existsSync(`${hosts}.rewound`) ? "discarded" : existsSync(`${hosts}.before`) ? "finished" : undefined;

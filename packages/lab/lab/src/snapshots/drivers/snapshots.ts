@@ -12,11 +12,12 @@ import { findDamagedImageFile, mendImages, repairImages, verifyImages } from "@l
 import type { corev1 } from "@lenj/proto/k8s";
 import { run } from "../../host/drivers/run.js";
 import type { Lab } from "../../state/drivers/lab-state.js";
-import { isSnapshot, isUnfinishedSnapshot, namesIn, removeOwnTree, unfinishedSnapshot } from "../../state/drivers/state-directory.js";
-import type { LabConfig, LabPaths } from "../../topology/config.js";
+import { isSnapshot, namesIn, removeOwnTree, unfinishedSnapshot } from "../../state/drivers/state-directory.js";
+import type { LabPaths } from "../../topology/config.js";
 import { findConfigProblem } from "../../topology/config-problem.js";
 import { localPathMountsOf } from "../../topology/local-paths.js";
 import { nodesOf } from "../../topology/nodes.js";
+import { migrateSnapshot, type SnapshotFacts } from "../migrate-snapshot.js";
 import { copyFolder } from "./copy-folder.js";
 import { FreezeBusyError, whileFrozen, whileLocked } from "./freeze.js";
 import { findChangedFile, inventoryOf, writeInventory } from "./inventory.js";
@@ -25,14 +26,8 @@ import { checkOwnStore, readRevisionOf } from "./store-members.js";
 
 const namePattern = /^[a-z0-9][a-z0-9.-]{0,62}$/;
 
-export interface SnapshotFacts {
-  readonly config: LabConfig;
-  readonly savedAt: string;
-  /** Volumes of earlier versions: their objects name a place in the lab's own folder. */
-  readonly boundVolumes: readonly string[];
-  /** Tells a snapshot that lost its files.json from one of an earlier release. */
-  readonly hasInventory?: boolean;
-}
+/** `createSnapshot` adds the rest. */
+type SavedFacts = Omit<SnapshotFacts, "hasInventory">;
 
 export const snapshotDirectory = ({ state }: LabPaths, name: string): string => `${state}/snapshots/${name}`;
 
@@ -73,15 +68,14 @@ export async function saveSnapshot(name: string, options: SaveOptions): Promise<
 function checkNewName(paths: LabPaths, name: string): void {
   if (!namePattern.test(name))
     throw new Error(`Cannot name a snapshot ${JSON.stringify(name)}: must be lowercase letters, digits, dots and dashes`);
-  const directory = snapshotDirectory(paths, name);
-  if (existsSync(directory) && !isUnfinishedSnapshot(name, directory))
+  if (existsSync(snapshotDirectory(paths, name)))
     throw new Error(`There is a snapshot ${name} already: \`lenj snapshot remove ${name}\` first, or choose another name`);
 }
 
 /** N1. `write` fills a new directory with the store and the volumes. The caller ensures that only one runs at a time. */
-export async function createSnapshot(paths: LabPaths, name: string, write: (draft: string) => Promise<SnapshotFacts>): Promise<void> {
+export async function createSnapshot(paths: LabPaths, name: string, write: (draft: string) => Promise<SavedFacts>): Promise<void> {
   for (const other of namesIn(snapshotDirectory(paths, "")))
-    if (isUnfinishedSnapshot(other, snapshotDirectory(paths, other))) removeOwnTree(snapshotDirectory(paths, other));
+    if (other.startsWith(unfinishedSnapshot)) removeOwnTree(snapshotDirectory(paths, other));
   checkNewName(paths, name);
   const draft = snapshotDirectory(paths, unfinishedSnapshot);
   try {
@@ -101,7 +95,7 @@ export async function createSnapshot(paths: LabPaths, name: string, write: (draf
   }
 }
 
-async function writeSnapshot(folder: string, options: SaveOptions): Promise<SnapshotFacts> {
+async function writeSnapshot(folder: string, options: SaveOptions): Promise<SavedFacts> {
   const { lab, client } = options;
   const { config, paths } = lab;
   await options.saveStore(`${folder}/store.db`);
@@ -167,9 +161,9 @@ export function readFacts(paths: LabPaths, name: string): SnapshotFacts {
     if (!size) throw damaged(name, `${directory}/${entry}`, size === 0 ? "empty" : "missing");
   }
   const file = `${directory}/snapshot.json`;
-  const facts = isDamaged(file) ? undefined : readStateFile<Partial<SnapshotFacts>>(file, "");
-  if (typeof facts?.savedAt !== "string" || findConfigProblem({ ...facts.config }) !== undefined) throw damaged(name, file);
-  return { boundVolumes: [], ...facts } as SnapshotFacts;
+  const facts = migrateSnapshot(isDamaged(file) ? {} : (readStateFile<Partial<SnapshotFacts>>(file, "") ?? {}));
+  if (typeof facts.savedAt !== "string" || findConfigProblem({ ...facts.config }) !== undefined) throw damaged(name, file);
+  return facts;
 }
 
 /** Like {@link readFacts}, but also checks the names and sizes of all files, and the images. A damaged blob is replaced if the lab has it intact. */
@@ -178,7 +172,7 @@ export async function checkSnapshotFiles(paths: LabPaths, name: string, readsCon
   const directory = snapshotDirectory(paths, name);
   const hasNodeFiles = facts.config.backend !== "process" && facts.config.containers === undefined;
   if (hasNodeFiles && !existsSync(`${directory}/hosts`)) throw damaged(name, `${directory}/hosts`, "missing");
-  const changed = await findChangedFile(directory, { hasInventory: facts.hasInventory === true, readsContent });
+  const changed = await findChangedFile(directory, { hasInventory: facts.hasInventory, readsContent });
   if (changed?.file === `${directory}/store.db`) throw damaged(name, changed.file, changed.problem);
   if (changed !== undefined)
     throw new Error(

@@ -10,6 +10,7 @@ import { makeDirectory, writeDurably } from "@lenj/base/durable";
 import { quoteIfNeeded } from "../../text/shell.js";
 import type { LabConfig, LabPaths } from "../../topology/config.js";
 import { findConfigProblem } from "../../topology/config-problem.js";
+import { migrateConfig } from "../migrate-config.js";
 import { DamagedLabError, guessConfig, hasLabFiles } from "./damaged-lab.js";
 import { findOriginal } from "./known-labs.js";
 import { hasStoreData, labFileCopy, protectStateDirectory } from "./state-directory.js";
@@ -124,7 +125,7 @@ function parseLabConfig(text: string): LabConfig | undefined {
   return attempt(() => {
     const config = JSON.parse(text.replace(/^\uFEFF/, "")) as LabConfig;
     const isOwn = /^[0-9a-f]{10}$/.test(config.id) || (typeof config.id === "string" && Array.isArray(config.ports.stores));
-    return isOwn ? config : undefined;
+    return isOwn ? migrateConfig(config) : undefined;
   });
 }
 

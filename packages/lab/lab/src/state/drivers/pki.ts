@@ -157,7 +157,7 @@ export async function ensureCredentials(config: LabConfig, paths: LabPaths, nowM
   // A fake node watches the whole cluster, and impersonates its node for everything else.
   if (config.backend === "process") users.push("admin");
   const fleets = [
-    ["pretend-nodes", fakeNodeAddresses(config.pretendNodes ?? 0)],
+    ["fake-nodes", fakeNodeAddresses(config.fakeNodes ?? 0)],
     ["node-autoscaler", groupNodeAddresses(groupNodesMax(config))],
     ["chaos-mesh", config.hasChaosMesh ? [chaosMeshAddress] : []],
   ] as const;

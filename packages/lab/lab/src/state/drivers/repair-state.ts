@@ -4,6 +4,7 @@ import { discardUnsyncedLayers, repairNodeImages } from "../../snapshots/drivers
 import { finishRestore } from "../../snapshots/drivers/restore-backup.js";
 import { finishRewind } from "../../snapshots/drivers/rewind.js";
 import { findLab, type Lab, readLabPid } from "./lab-state.js";
+import { migrateStateDirectory } from "./migrate-directory.js";
 import { checkStoreFiles } from "./store-files.js";
 
 /** The lab in `state`, if there is one. `say` gets a line about each repair. */
@@ -12,6 +13,7 @@ export function findRepairedLab(state: string, say: (line: string) => void): Lab
   if (lab === undefined || lab.config.member !== undefined) return lab;
   for (const line of repairImages(`${lab.paths.state}/registry`)) say(line);
   if (lab.config.containers === true || readLabPid(lab) !== undefined) return lab;
+  migrateStateDirectory(lab.paths);
   const rewind = finishRewind(lab.paths);
   if (rewind === "finished") say("finished an interrupted rewind: the lab is at its snapshot");
   if (rewind === "discarded") say("discarded an interrupted rewind: the lab is as it was before");

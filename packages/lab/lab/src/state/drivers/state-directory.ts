@@ -23,7 +23,7 @@ const ownEntries = [
   ...ownFiles.flatMap((name) => [name, `${name}.tmp`]),
 ];
 const ownLog =
-  /^(supervisor|events|images|egress|machines|ingress|pretend-nodes|node-autoscaler|chaos-mesh|(store|apiserver|balancer|scheduler|controller-manager|dns)-\d+|.+_(kubelet|runtime|proxy|routes|pressure))\.log(\.1)?$/;
+  /^(supervisor|events|images|egress|machines|ingress|fake-nodes|node-autoscaler|chaos-mesh|(store|apiserver|balancer|scheduler|controller-manager|dns)-\d+|.+_(kubelet|runtime|proxy|routes|pressure))\.log(\.1)?$/;
 
 /** The settings that Lenj last wrote to lab.json. */
 export const labFileCopy = ".lenj-lab.json";
@@ -35,7 +35,7 @@ const sharedDirectories: Readonly<Record<string, (name: string, path: string) =>
   logs: isOwnLog,
   bin: (name) => /^(kubectl(\.tmp)?|carrier|\.lenj-download-\w{6})$/.test(name),
   runs: (name) => isSavedRun(name.replace(/\.tmp$/, "")),
-  snapshots: (name, path) => isSnapshot(path) || isUnfinishedSnapshot(name, path),
+  snapshots: (name, path) => isSnapshot(path) || name.startsWith(unfinishedSnapshot),
   cni: () => false,
 };
 
@@ -57,10 +57,10 @@ const sharedPatterns = [
 /** A run that `lenj experiment run` saved by itself. A file that the user renames is the user's. */
 export const isSavedRun = (name: string): boolean => /^\d{8}T\d{9}-\d+\.lenj-run$/.test(name);
 
-/** Also one that has lost a file. The unfinished ones of earlier releases have two of these names as well. */
+/** Also one that has lost a file. */
 export const isSnapshot = (path: string): boolean => {
   const found = namesIn(path).filter((name) => ["snapshot.json", "store.db", "hosts", "claims.tar"].includes(name));
-  return found.length >= 2 && (found.includes("snapshot.json") || (found.includes("store.db") && !path.endsWith(".growing")));
+  return found.length >= 2 && (found.includes("snapshot.json") || found.includes("store.db"));
 };
 
 export const hasStoreData = (state: string): boolean => existsSync(`${state}/hosts/store-1/member`) && existsSync(`${state}/pki/etcd`);
@@ -70,13 +70,6 @@ export const unfinishedSnapshot = ".lenj-unfinished";
 
 /** Where a fork is written, in its own state directory, until it is complete. */
 export const unfinishedFork = ".lenj-unfinished-fork";
-
-/** Earlier releases wrote to NAME.growing, starting with the store's file. The name alone proves nothing. */
-export function isUnfinishedSnapshot(name: string, path: string): boolean {
-  if (name.startsWith(unfinishedSnapshot)) return true;
-  const entries = name.endsWith(".growing") ? namesIn(path) : [];
-  return entries.length > 0 && entries.every((entry) => /^(store\.db(\.part)?|hosts)$/.test(entry));
-}
 
 function ownPaths(state: string): string[] {
   return [
@@ -89,7 +82,7 @@ function ownPaths(state: string): string[] {
   ];
 }
 
-/** D3. Called at each start, so it also protects a lab of an earlier release. What is created later gets its mode from its writer. */
+/** D3. Called at each start and stop. What is created later gets its mode from its writer. */
 export function protectStateDirectory(state: string): void {
   const own = ownPaths(state);
   const isKnown = (name: string): boolean =>

@@ -5,7 +5,7 @@ import type { LabPaths } from "../../topology/config.js";
 
 /** More than a lab writes between two starts. */
 export const revisionsSkipped = 1_000_000_000;
-/** Earlier releases kept no record, and each of their rewinds skipped as many revisions. */
+/** Without a record, the lab is assumed to have been rewound fewer than a thousand times. */
 const unrecordedRevisionMax = 1_000 * revisionsSkipped;
 
 const fileOf = ({ state }: LabPaths): string => `${state}/store-revision`;

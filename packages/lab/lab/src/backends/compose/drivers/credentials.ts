@@ -61,6 +61,8 @@ export async function createCredentials(options: CredentialsOptions): Promise<vo
     ports,
     containerRuntime: "embedded",
     containers: true,
+    egress: "default",
+    hasEgress: true,
     writtenBy: hostname(),
   };
   const lab = { config, paths: labPaths(state) };

@@ -26,6 +26,7 @@ import { readStores, type StatusObserver } from "../../supervision/drivers/obser
 import type { Progress } from "../../supervision/drivers/progress.js";
 import { keepDNSEndpoints } from "../network/drivers/dns-endpoints.js";
 import { findFormerNodes } from "../nodes/former-nodes.js";
+import { migrateSystemWorkloads } from "../system-pods/drivers/migrate-workloads.js";
 import { removeSystemPodObjects } from "../system-pods/drivers/remove-objects.js";
 
 /** A wait polls at a thirtieth of the time that it has taken so far, within these bounds. */
@@ -160,6 +161,7 @@ async function ensureClusterObjects(options: BringUpOptions): Promise<void> {
         ensureObject(client, { resource, object: config.kind ? asInKind(object) : object }, { signal }),
   );
   if (!config.hasSystemPods && config.backend !== "process") writes.push(() => removeSystemPodObjects(client, config, signal));
+  if (config.hasSystemPods && (config.fakeNodes ?? config.nodeGroups)) writes.push(() => migrateSystemWorkloads(client, signal));
   const { registry } = config.ports;
   // The scripts of a kind cluster announce their own.
   if (registry !== undefined && config.kind === undefined) writes.push(() => announceLocalRegistry(client, registry));
@@ -185,18 +187,18 @@ async function removeFormerNodes(options: BringUpOptions): Promise<void> {
 
 /** Of `--fake-nodes` or a group. The numbered nodes of a process lab are fake too, but each is a host of its own. */
 const isInFleet = ({ metadata }: corev1.Node, config: LabConfig): boolean =>
-  metadata?.labels?.["lenj.dev/pretend"] === "true" && !nodesOf(config).some(({ name }) => name === metadata.name);
+  metadata?.labels?.["lenj.dev/fake"] === "true" && !nodesOf(config).some(({ name }) => name === metadata.name);
 
 /** Resolves with their number. A list of a thousand nodes is not asked for all the time. */
 async function untilFakeNodesReady(options: BringUpOptions): Promise<number> {
   const { client, clock, config, progress, signal } = options;
-  const { pretendNodes: expected = 0 } = config;
+  const { fakeNodes: expected = 0 } = config;
   let reported = 0;
   if (expected === 0) return 0;
   return await until(options, async () => {
     await delay(clock, 500, signal);
     const listed = await client
-      .list<corev1.Node>(resources.nodes, { labelSelector: "lenj.dev/pretend=true", signal })
+      .list<corev1.Node>(resources.nodes, { labelSelector: "lenj.dev/fake=true", signal })
       .catch(() => undefined);
     const ready = listed?.items.filter((node) => isNodeReady(node) && isInFleet(node, config)).length ?? 0;
     if (ready >= expected) return expected;
@@ -212,7 +214,7 @@ async function untilFakeNodesReady(options: BringUpOptions): Promise<number> {
 
 async function routePodNetworks({ client, config, supervisor, signal }: BringUpOptions): Promise<void> {
   if (config.backend === "process") return;
-  const { items } = await client.list<corev1.Node>(resources.nodes, { labelSelector: "lenj.dev/pretend!=true", signal });
+  const { items } = await client.list<corev1.Node>(resources.nodes, { labelSelector: "lenj.dev/fake!=true", signal });
   for (const { name, address } of nodesOf(config))
     await supervisor.routePods(items.find((node) => node.metadata?.name === name)?.spec?.podCIDRs ?? [], address);
 }

@@ -111,7 +111,7 @@ export class Supervisor extends LabSupervisor {
     this.#network = await BridgeNetwork.create(this.topology.hosts, {
       partAddress: this.config.member && remoteBridgeAddress(this.config.member.link),
       hasIPv6: this.config.hasIPv6 === true,
-      hasOutside: this.config.hasOutside === true,
+      hasEgress: this.config.hasEgress === true,
     });
     // Everything waits for the control plane, which needs no node.
     for (const host of this.topology.hosts)

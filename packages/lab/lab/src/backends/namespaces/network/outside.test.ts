@@ -14,7 +14,7 @@ it("reads the host's name servers, and replaces them for nodes", () => {
 });
 
 it("tells a missing relay from a missing route", () => {
-  const config = { hasOutside: true, usesSlirp: true } as LabConfig;
+  const config = { hasEgress: true, usesSlirp: true } as LabConfig;
   const tables = { tcp: "", udp: " 61: 0300C80A:0035 00000000:0000 07 ", route: "Iface\noutside\t00000000\t0200C90A\t0003" };
   const problemWith = (changed: Partial<typeof tables>): string | undefined =>
     egressProblemOf(config, (name) => changed[name] ?? tables[name]);

@@ -65,7 +65,7 @@ export function egressProblemOf(config: LabConfig, tables: (name: "tcp" | "udp" 
   const [relay] = hostRelaysOf(config);
   if (relay !== undefined && !isBound(relay, tables(relay.protocol)))
     return `pods cannot reach the host, because the lab's helper process is not running: ${restart}`;
-  if (config.hasOutside !== true || new RegExp(`^${outsideDevice}\\s+00000000\\s`, "m").test(tables("route"))) return undefined;
+  if (config.hasEgress !== true || new RegExp(`^${outsideDevice}\\s+00000000\\s`, "m").test(tables("route"))) return undefined;
   return `egress is down: ${config.usesSlirp === true ? "slirp4netns has exited and is restarting (see logs/egress.log)" : restart}`;
 }
 

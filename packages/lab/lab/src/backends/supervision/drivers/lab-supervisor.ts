@@ -327,7 +327,7 @@ export abstract class LabSupervisor {
   protected async stopProcesses(): Promise<void> {
     const order: readonly (readonly ProcessSpec["kind"][])[] = [
       ["chaos-mesh"],
-      ["node-autoscaler", "pretend-nodes", "kubelet", "proxy", "runtime", "dns", "scheduler", "controller-manager"],
+      ["node-autoscaler", "fake-nodes", "kubelet", "proxy", "runtime", "dns", "scheduler", "controller-manager"],
       ["apiserver"],
       ["balancer"],
       ["store"],

@@ -94,7 +94,7 @@ export class StatusObserver {
       components: components.filter(({ name }) => isWanted?.(name) ?? true),
       isComponentsOnly: isWanted !== undefined,
       nodes,
-      hasOtherNodes: (supervisor.config.pretendNodes ?? 0) > 0 || (supervisor.config.nodeGroups ?? []).length > 0,
+      hasOtherNodes: (supervisor.config.fakeNodes ?? 0) > 0 || (supervisor.config.nodeGroups ?? []).length > 0,
       // Once the lab has started, the autoscaler adds and removes them.
       optionalNodes: progress.phase === "ready" ? groupNodes : [],
       // A status does not wait for what is known to time out.
@@ -135,7 +135,7 @@ export class StatusObserver {
     const selector =
       config.member !== undefined
         ? { fieldSelector: `metadata.name=${config.member.name}` }
-        : { labelSelector: config.backend === "process" ? `kubernetes.io/hostname in (${names.join()})` : "lenj.dev/pretend!=true" };
+        : { labelSelector: config.backend === "process" ? `kubernetes.io/hostname in (${names.join()})` : "lenj.dev/fake!=true" };
     return (await this.client.list<corev1.Node>(resources.nodes, { ...selector, signal }).catch(() => undefined))?.items;
   }
 }

@@ -15,7 +15,7 @@ export function keepPodRoutes(supervisor: LabSupervisor, client: ApiClient, cloc
       logger.warn("Cannot route to the pods of a node", { node: node.name, error });
     });
   };
-  informers.informer<corev1.Node>(resources.nodes, { labelSelector: "lenj.dev/pretend!=true" }).addHandler({
+  informers.informer<corev1.Node>(resources.nodes, { labelSelector: "lenj.dev/fake!=true" }).addHandler({
     onAdd: (node, isInInitialList) => {
       if (!isInInitialList) route(node);
     },

@@ -28,7 +28,7 @@ const [drainMarginMs, drainMsMax] = [50, 3_000];
 export interface BridgeNetworkOptions {
   readonly partAddress?: string | undefined;
   readonly hasIPv6?: boolean;
-  readonly hasOutside?: boolean;
+  readonly hasEgress?: boolean;
 }
 
 interface LinkEnd {
@@ -50,7 +50,7 @@ export class BridgeNetwork {
 
   private constructor(
     readonly hasIPv6: boolean,
-    readonly hasOutside: boolean,
+    readonly hasEgress: boolean,
     private readonly filter: PacketFilter,
   ) {}
 
@@ -60,9 +60,9 @@ export class BridgeNetwork {
    */
   static async create(
     hosts: readonly Host[],
-    { partAddress, hasIPv6 = false, hasOutside = false }: BridgeNetworkOptions = {},
+    { partAddress, hasIPv6 = false, hasEgress = false }: BridgeNetworkOptions = {},
   ): Promise<BridgeNetwork> {
-    const created = new BridgeNetwork(hasIPv6, hasOutside, await PacketFilter.create());
+    const created = new BridgeNetwork(hasIPv6, hasEgress, await PacketFilter.create());
     const [address, length] = [addressIPv6Of(addressPlan.address), addressPlan.prefixLengthIPv6];
     const whole = [
       `addr add ${addressPlan.address}/${addressPlan.prefixLength} dev ${addressPlan.bridge}`,
@@ -125,7 +125,7 @@ export class BridgeNetwork {
           ? `route add ${addressPlan.serviceCIDR} dev eth0 src ${host.address}`
           : `route add ${addressPlan.widePodCIDR} via ${addressPlan.address}`,
         ...(this.hasIPv6 ? ipv6LinesOf(host) : []),
-        ...(this.hasOutside ? [`route add default via ${addressPlan.address}`] : []),
+        ...(this.hasEgress ? [`route add default via ${addressPlan.address}`] : []),
       ].join("\n"),
     });
     this.#attached.add(host.name);

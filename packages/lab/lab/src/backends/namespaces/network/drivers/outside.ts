@@ -15,7 +15,7 @@ import { egressProblemOf, formatHostRoutes, formatMasquerade, outsideDevice, out
 const forwarding = "/proc/sys/net/ipv4/ip_forward";
 /** Says that forwarding was off before the lab came. */
 const markOf = ({ state }: Pick<LabPaths, "state">): string => `${state}/forwarding-was-off`;
-const usesVeth = ({ hasOutside, usesSlirp, containers }: LabConfig): boolean => hasOutside === true && !usesSlirp && !containers;
+const usesVeth = ({ hasEgress, usesSlirp, containers }: LabConfig): boolean => hasEgress === true && !usesSlirp && !containers;
 
 /** Runs a command in the bridge's namespace. */
 export async function runInside(lab: Lab, command: readonly string[], input: string): Promise<void> {
@@ -27,7 +27,7 @@ export async function runInside(lab: Lab, command: readonly string[], input: str
 export async function openOutside(lab: Lab): Promise<void> {
   if (!reachesHost(lab.config)) return;
   await runInside(lab, ["ip", "-batch", "-"], formatHostRoutes(lab.config));
-  if (lab.config.hasOutside === true)
+  if (lab.config.hasEgress === true)
     await runInside(lab, ["nft", "-f", "-"], formatMasquerade("lenj-outside", `oifname "${outsideDevice}"`));
   if (usesVeth(lab.config)) await openVeth(lab);
 }

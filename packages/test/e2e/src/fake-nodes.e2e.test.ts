@@ -5,7 +5,7 @@ import { startDashboard } from "./dashboard.js";
 import { describeLab, eventually, type Lab } from "./lab.js";
 import { Reader } from "./reader.js";
 
-describeLab("pretend nodes", () => {
+describeLab("fake nodes", () => {
   const reader = new Reader();
   let lab: Lab;
   const k = (...args: string[]): Promise<string> => lab.must(args);
@@ -20,12 +20,12 @@ describeLab("pretend nodes", () => {
   afterAll(() => reader.close(), 60_000);
 
   it("are Ready, run what is bound to them, and say why there is no log", async () => {
-    expect((await k("get", "nodes", "-l", "lenj.dev/pretend=true", "--no-headers")).match(/ Ready /g)).toHaveLength(50);
+    expect((await k("get", "nodes", "-l", "lenj.dev/fake=true", "--no-headers")).match(/ Ready /g)).toHaveLength(50);
     // They say as often as the others that they live, for all are given the same time.
     const durations = await k("get", "leases", "-n", "kube-node-lease", "-o", "jsonpath={..leaseDurationSeconds}");
     expect(new Set(durations.split(" "))).toEqual(new Set(["40"]));
     const spec = {
-      nodeSelector: { "lenj.dev/pretend": "true" },
+      nodeSelector: { "lenj.dev/fake": "true" },
       containers: [{ name: "app", image: "example.com/app:1", resources: { requests: { cpu: "100m" } } }],
     };
     const template = { metadata: { labels: { app: "agent" }, annotations: { "lenj.dev/behaviour": '{"usage":{"milliCPU":70}}' } }, spec };
@@ -52,11 +52,11 @@ describeLab("pretend nodes", () => {
   }, 120_000);
 
   it("warn a pod that landed on one, and let it avoid them as the warning says", async () => {
-    await k("run", "stray", "--image=example.com/app:1", '--overrides={"spec":{"nodeName":"pretend-1"}}');
+    await k("run", "stray", "--image=example.com/app:1", '--overrides={"spec":{"nodeName":"fake-1"}}');
     const affinity = {
       nodeAffinity: {
         requiredDuringSchedulingIgnoredDuringExecution: {
-          nodeSelectorTerms: [{ matchExpressions: [{ key: "lenj.dev/pretend", operator: "DoesNotExist" }] }],
+          nodeSelectorTerms: [{ matchExpressions: [{ key: "lenj.dev/fake", operator: "DoesNotExist" }] }],
         },
       },
     };
@@ -65,7 +65,7 @@ describeLab("pretend nodes", () => {
     const eventsOf = async (name: string): Promise<corev1.Event[]> =>
       (await lab.get<{ items: corev1.Event[] }>("events", `--field-selector=reason=FakeNode,involvedObject.name=${name}`)).items;
     const warning = await eventually("the warning", async () => (await eventsOf("stray"))[0]);
-    expect(warning).toMatchObject({ type: "Warning", message: expect.stringContaining("Node pretend-1 is a fake node") });
+    expect(warning).toMatchObject({ type: "Warning", message: expect.stringContaining("Node fake-1 is a fake node") });
     expect(await eventsOf("real")).toEqual([]);
     await k("delete", "pod", "stray", "real");
   }, 180_000);
@@ -73,7 +73,7 @@ describeLab("pretend nodes", () => {
   it("serve metrics to a bearer token that may read them on that node, and to nobody else", async () => {
     await k("run", "scraper", "--image=lenj.local/web:1", '--overrides={"spec":{"nodeName":"node-1"}}');
     await k("create", "serviceaccount", "scraper");
-    await k("create", "clusterrole", "scraper", "--verb=get", "--resource=nodes/metrics", "--resource-name=pretend-1");
+    await k("create", "clusterrole", "scraper", "--verb=get", "--resource=nodes/metrics", "--resource-name=fake-1");
     await k("create", "clusterrolebinding", "scraper", "--clusterrole=scraper", "--serviceaccount=default:scraper");
     const token = (await k("create", "token", "scraper")).trim();
     await k("wait", "--for=condition=Ready", "pod/scraper", "--timeout=120s");
@@ -87,13 +87,13 @@ describeLab("pretend nodes", () => {
       const address = await k("get", "node", node, "-o", "jsonpath={.status.addresses[0].address}");
       return k("exec", "scraper", "--", "node", "-e", script, `https://${address}:10250${path}`, bearer);
     };
-    expect(await scrape("pretend-1", "/metrics/resource", token)).toMatch(/^200 .*^node_memory_working_set_bytes [1-9]/ms);
-    expect(await scrape("pretend-1", "/metrics/cadvisor", token)).toMatch(/^200 .*^machine_cpu_cores\S* 4/ms);
-    expect(await scrape("pretend-1", "/metrics", token)).toMatch(/^200 .*^kubelet_node_name\{node="pretend-1"\} 1/ms);
-    expect(await scrape("pretend-1", "/stats/summary", token)).toMatch(/^403 Forbidden \(user=system:serviceaccount:default:scraper/);
-    expect(await scrape("pretend-2", "/metrics/resource", token)).toMatch(/^403 /);
-    expect(await scrape("pretend-1", "/metrics/resource", "wrong")).toBe("401 Unauthorized");
-    expect(await scrape("pretend-1", "/metrics/resource")).toBe("401 Unauthorized");
+    expect(await scrape("fake-1", "/metrics/resource", token)).toMatch(/^200 .*^node_memory_working_set_bytes [1-9]/ms);
+    expect(await scrape("fake-1", "/metrics/cadvisor", token)).toMatch(/^200 .*^machine_cpu_cores\S* 4/ms);
+    expect(await scrape("fake-1", "/metrics", token)).toMatch(/^200 .*^kubelet_node_name\{node="fake-1"\} 1/ms);
+    expect(await scrape("fake-1", "/stats/summary", token)).toMatch(/^403 Forbidden \(user=system:serviceaccount:default:scraper/);
+    expect(await scrape("fake-2", "/metrics/resource", token)).toMatch(/^403 /);
+    expect(await scrape("fake-1", "/metrics/resource", "wrong")).toBe("401 Unauthorized");
+    expect(await scrape("fake-1", "/metrics/resource")).toBe("401 Unauthorized");
     await k("delete", "pod", "scraper");
   }, 240_000);
 
@@ -108,7 +108,7 @@ describeLab("pretend nodes", () => {
         selector: { matchLabels: { app: name } },
         template: {
           metadata: { labels: { app: name } },
-          spec: { nodeSelector: { "lenj.dev/pretend": "true" }, containers: [{ name: "app", image: "example.com/app:1" }] },
+          spec: { nodeSelector: { "lenj.dev/fake": "true" }, containers: [{ name: "app", image: "example.com/app:1" }] },
         },
       },
     }));
