@@ -33,7 +33,7 @@ export async function restoreBackup(file: Uint8Array, servers: APIServers, mirro
     node.powerOff();
     node.powerOn();
   }
-  supervisor.record("lab", "restored the store from a backup");
+  supervisor.events.add({ code: "store-restored", subject: "lab", text: "restored the store from a backup" });
   // Raft messages of the former cluster must not reach the new one.
   await delay(supervisor.own.clock, stores[0]?.network.inFlightMs ?? 0);
   await startProcesses(servers);

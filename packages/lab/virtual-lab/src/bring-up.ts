@@ -41,7 +41,7 @@ export async function bringUp(servers: APIServers, mirror: Mirror): Promise<void
       const node = mirror.object<corev1.Node>(`minions/${name}`);
       return isReady(node) && node?.spec?.podCIDR !== undefined && !node.spec.taints?.length;
     });
-  servers.supervisor.record("lab", "is ready");
+  servers.supervisor.events.add({ code: "lab-ready", subject: "lab", text: "is ready" });
 }
 
 async function waitFor({ supervisor }: APIServers, what: string, isDone: () => boolean): Promise<void> {

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { tmpdir } from "node:os";
 import { describeLab, eventually, Lab, repository } from "./lab.js";
 
-function unpack(format: number): Lab {
+function unpack(format: number | string): Lab {
   const directory = mkdtempSync(`${tmpdir()}/lenj-e2e-earlier-`);
   mkdirSync(`${directory}/lab`, { mode: 0o700 });
   execFileSync("tar", ["-xzf", `${repository}packages/lab/lab/testdata/format-${format}.tgz`, "-C", `${directory}/lab`]);
@@ -113,6 +113,28 @@ describeLab("a lab's state", () => {
       expect(existsSync(lab.state)).toBe(false);
     } finally {
       await fork.down();
+      await lab.down();
+    }
+  }, 400_000);
+
+  it("with fake nodes keeps their names, their pods and its events, and is purged whole", async () => {
+    const lab = unpack("4-fake-nodes");
+    const pods = (): Promise<string> =>
+      lab.must(["get", "pods", "--no-headers", "--output=custom-columns=:metadata.uid,:spec.nodeName,:status.phase"]);
+    try {
+      await lab.up("--fake-nodes=3");
+      await lab.must(["wait", "--for=condition=Ready", "node/g-1", "--timeout=120s"]);
+      const nodes = await lab.must(["get", "nodes", "--selector=lenj.dev/fake=true", "--output=jsonpath={.items[*].metadata.name}"]);
+      expect(nodes).toBe("g-1 pretend-1 pretend-2 pretend-3");
+      // They select the label that fake nodes had then.
+      await lab.must(["wait", "--for=condition=Ready", "pod", "--all", "--timeout=120s"]);
+      expect(await pods()).toBe(await lab.must(["get", "configmap", "pods", "--output=jsonpath={.data.listed}"]));
+      await lab.must(["--namespace=kube-system", "rollout", "status", "daemonset/kube-proxy", "--timeout=120s"]);
+      expect(await lab.get("daemonset", "kube-proxy", "--namespace=kube-system")).toMatchObject({ status: { desiredNumberScheduled: 1 } });
+      expect(await lab.mustLenj("events")).toMatch(/pretend-nodes +started$.*fake-nodes +started$/ms);
+      await lab.mustLenj("down", "--purge");
+      expect(existsSync(lab.state)).toBe(false);
+    } finally {
       await lab.down();
     }
   }, 400_000);

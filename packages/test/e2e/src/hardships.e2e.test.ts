@@ -74,7 +74,10 @@ describeLab("hardships", () => {
   }, 120_000);
 
   it("do not fill the machine's own disk", async () => {
-    expect(await lab.lenj("stress", "node-3", "--storage", "1Mi")).toMatchObject({ code: 1, stderr: expect.stringContaining("--node-disk") });
+    expect(await lab.lenj("stress", "node-3", "--storage", "1Mi")).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining("--node-disk"),
+    });
   });
 
   it("fill a node's disk until it evicts a pod; the room comes back, and a disk outlasts a loss of power", async () => {

@@ -28,6 +28,6 @@ export function addScale(program: Command, context: ProgramContext): void {
 }
 
 async function printDrains(lab: LabClient, signal: AbortSignal): Promise<void> {
-  for await (const { subject, text } of lab.events({ follow: true, signal }))
-    if (text.startsWith("is being drained")) process.stdout.write(`${subject} ${text}\n`);
+  for await (const { code, subject, text } of lab.events({ follow: true, signal }))
+    if (code === "node-draining") process.stdout.write(`${subject} ${text}\n`);
 }

@@ -11,10 +11,9 @@ import { createLabRuns } from "@lenj/experiments/drivers/submitted-runs";
 import { NodeTransport } from "@lenj/kubectl/drivers/node-transport";
 import { connectLab, describeStopped, isUp, type Lab, readLabPid, readOwnLab } from "@lenj/lab/drivers";
 import type { Handler } from "../protocol/dispatcher.js";
-import type { StoreMember } from "../service/access.js";
+import type { ClusterAccess, StoreMember } from "../service/access.js";
 import { createCommandHandlers } from "../service/commands.js";
 import { startReadService } from "../service/reads.js";
-import type { DashboardParts } from "./server.js";
 
 export interface LabRun {
   readonly identity: string;
@@ -22,7 +21,9 @@ export interface LabRun {
   readonly config: ClientConfig;
 }
 
-export interface LabSession extends DashboardParts {
+export interface LabSession {
+  readonly access: ClusterAccess;
+  readonly handlers: readonly Handler[];
   /** Fails the running calls and all later ones with `reason`, which a further call replaces. */
   close(reason: Error): Promise<void>;
 }

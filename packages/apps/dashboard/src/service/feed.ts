@@ -124,9 +124,13 @@ export class DashboardFeed {
     let sinceMs = 0;
     return this.#repeat(lookMs, async () => {
       try {
-        for await (const { timeMs, subject, text } of this.access.lab.events({ sinceMs, follow: true, signal: this.#closed.signal })) {
+        for await (const { timeMs, code, subject, text } of this.access.lab.events({
+          sinceMs,
+          follow: true,
+          signal: this.#closed.signal,
+        })) {
           sinceMs = timeMs + 1;
-          this.#untold.push({ atMs: timeMs, subject, text });
+          this.#untold.push({ atMs: timeMs, code, subject, text });
         }
       } catch {
         // The status reports a lab that is down.

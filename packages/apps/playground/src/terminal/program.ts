@@ -53,8 +53,7 @@ function explainCommands(
   caller: Process,
 ): number {
   const rows = Object.entries(groups).flatMap(([heading, commands]) =>
-    commands
-      .map((command) => ({ heading, term: command.name, help: command.summary ?? command.description })),
+    commands.map((command) => ({ heading, term: command.name, help: command.summary ?? command.description })),
   );
   const [first = "--help"] = words;
   if (isHelpFlag(first)) {
@@ -69,12 +68,7 @@ function explainCommands(
 
 /** For completion. */
 export function shapeOfProgram({ name, groups }: Program): CommandShape {
-  return nest(
-    name,
-    Object.values(groups)
-      .flat()
-      .map(shapeOf),
-  );
+  return nest(name, Object.values(groups).flat().map(shapeOf));
 }
 
 function nest(name: string, shapes: readonly CommandShape[]): CommandShape {

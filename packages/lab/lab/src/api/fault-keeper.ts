@@ -24,7 +24,7 @@ import type { ActiveFault } from "./control.js";
 import { LabError } from "./errors.js";
 import { FaultSettings, groupOf, type Handler } from "./fault-settings.js";
 import { HitTally } from "./hit-tally.js";
-import type { Change } from "./lab-client.js";
+import type { Change, NewEvent } from "./lab-client.js";
 
 const retryMs = 1_000;
 const observeEveryMs = 1_000;
@@ -83,7 +83,7 @@ export class FaultKeeper {
   /** Unless it `observesRegularly`, it notices an interruption only in `prune`. */
   constructor(
     readonly clock: Clock,
-    readonly log: (change: Change) => void,
+    readonly log: (event: NewEvent) => void,
     readonly observesRegularly = true,
   ) {}
 
@@ -272,11 +272,11 @@ export class FaultKeeper {
         text: "fault" in effect ? await this.#remove(kept, effect) : await effect.clear().then(() => effect.clearedText),
       };
       this.#finish(kept, reason);
-      this.log(change);
+      this.log("fault" in effect ? { code: "fault-cleared", ...change } : { code: "object-cleaned-up", uid: effect.uid, ...change });
       return change;
     } catch (error) {
       const text = `cannot be restored yet, retrying: ${messageOf(error)}`;
-      if (kept.failure === undefined) this.log({ subject, text });
+      if (kept.failure === undefined) this.log({ code: "warning", subject, text });
       kept.failure = messageOf(error);
       if (this.#kept.has(kept))
         kept.timer = this.clock.after(retryMs, () => {
@@ -313,7 +313,8 @@ export class FaultKeeper {
     if (!this.#kept.delete(kept) || record === undefined || kept.isRefused || !("fault" in effect)) return;
     const message = (reason === "Interrupted" && effect.handler.explainEnd?.(effect.fault)) || endMessages[reason];
     this.#record(record, reason, message);
-    if (reason === "Interrupted") this.log({ subject, text: `lost its ${effect.fault.type} fault early: ${message}` });
+    if (reason === "Interrupted")
+      this.log({ code: "fault-interrupted", subject, text: `lost its ${effect.fault.type} fault early: ${message}` });
   }
 
   #record(fault: ActiveFault, endReason: EndReason, endMessage: string): void {

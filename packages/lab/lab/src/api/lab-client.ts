@@ -15,10 +15,33 @@ export interface Change {
   readonly text: string;
 }
 
+/** What an event means. A process has stopped if that was requested, and has exited otherwise. */
+export type EventCode =
+  | `lab-${"starting" | "ready" | "stopping" | "scaled"}`
+  | `process-${"started" | "stopped" | "exited"}`
+  | `fault-${"injected" | "cleared" | "interrupted"}`
+  | "repaired"
+  | `node-${"ready" | "not-ready" | "added" | "draining" | "removed"}`
+  | `store-${"leader-elected" | "leader-lost" | "restored"}`
+  | "lease-acquired"
+  | `api-${"up" | "slow" | "down"}`
+  | `object-${"changed" | "owned" | "finalized" | "cleaned-up"}`
+  | "service-published"
+  | "warning";
+
 export interface LabEvent extends Change {
   /** Milliseconds since 1970. */
   readonly timeMs: number;
+  /** Programs read this, because `text` may be reworded. Absent in events that an earlier release recorded. */
+  readonly code?: EventCode;
+  /** With "object-changed": the object's namespace. */
+  readonly namespace?: string;
+  /** With "object-cleaned-up": the object's UID. */
+  readonly uid?: string;
 }
+
+/** An event that is yet to be recorded. */
+export type NewEvent = Omit<LabEvent, "timeMs"> & { readonly code: EventCode };
 
 export interface EventOptions {
   /** Start with the retained events from this time on; 0 gives all of them. Default: no past events. */

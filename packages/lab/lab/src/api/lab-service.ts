@@ -30,6 +30,7 @@ import { injectMembers, joinMembers, splitIDs } from "./inject-members.js";
 import type {
   Capabilities,
   Change,
+  EventCode,
   EventOptions,
   FaultQuery,
   FaultSelector,
@@ -59,7 +60,7 @@ export class LabService implements LabClient {
   ) {
     this.#events = events;
     // A virtual lab reads its own status regularly.
-    this.#keeper = new FaultKeeper(clock, (change) => this.#record(change), backend.name !== "virtual");
+    this.#keeper = new FaultKeeper(clock, (event) => void events.add(event), backend.name !== "virtual");
     this.#objects = new SessionObjects(backend, this.#keeper, owned);
   }
 
@@ -132,7 +133,7 @@ export class LabService implements LabClient {
     const confirm = (text: string, loss = damageOf().damage): Injected => ({
       ...waitOf(),
       ...damageOf(),
-      ...this.#record({ ...change, text: loss === undefined ? text : `${text}; ${loss}` }),
+      ...this.#record("fault-injected", { ...change, text: loss === undefined ? text : `${text}; ${loss}` }),
     });
     if (!isLasting(fault)) {
       await handler.inject(fault);
@@ -214,7 +215,7 @@ export class LabService implements LabClient {
     return await this.#change(() => this.#operation("heal")(host, other));
   };
   readonly selectPods: LabOperations["selectPods"] = async (selection) => this.#operation("selectPods")(selection);
-  readonly scale: LabOperations["scale"] = (...args) => this.#change(() => this.#operation("scale")(...args));
+  readonly scale: LabOperations["scale"] = (...args) => this.#change(() => this.#operation("scale")(...args), "lab-scaled");
   readonly saveSnapshot: LabOperations["saveSnapshot"] = async (name) => this.#operation("saveSnapshot")(name);
   readonly listSnapshots: LabOperations["listSnapshots"] = async () => this.#operation("listSnapshots")();
   readonly deleteSnapshot: LabOperations["deleteSnapshot"] = async (name) => this.#operation("deleteSnapshot")(name);
@@ -294,14 +295,14 @@ export class LabService implements LabClient {
   }
 
   /** An operation may end faults. */
-  async #change(operate: () => Promise<Change>): Promise<Change> {
+  async #change(operate: () => Promise<Change>, code: EventCode = "repaired"): Promise<Change> {
     await this.#keeper.prune();
     const change = await this.#keeper.endingFaults(operate);
-    return this.#record(change);
+    return this.#record(code, change);
   }
 
-  #record(change: Change): Change {
-    this.#events.add(change.subject, change.text);
+  #record(code: EventCode, change: Change): Change {
+    this.#events.add({ code, subject: change.subject, text: change.text });
     return change;
   }
 }

@@ -46,7 +46,7 @@ export class SessionObjects {
     if (object.uid === "") throw new LabError("INVALID_ARGUMENT", "The object's uid is missing");
     if (!isJSONObject(attempt(() => JSON.parse(object.undoPatch ?? "{}"))))
       throw new LabError("INVALID_ARGUMENT", "The patch must be a JSON object");
-    this.keeper.log(changeOf(object));
+    this.keeper.log({ code: "object-owned", ...changeOf(object) });
     this.#owners.set({ ...object }, session);
     // The client may have died meanwhile.
     if (!this.keeper.isOpen(session)) this.release(session);
@@ -104,6 +104,7 @@ export class SessionObjects {
   }
 
   async #finalize(objects: readonly ObjectReference[]): Promise<void> {
-    for (const text of (await this.backend.finalizeObjects?.(objects, this.keeper.clock)) ?? []) this.keeper.log({ subject, text });
+    for (const text of (await this.backend.finalizeObjects?.(objects, this.keeper.clock)) ?? [])
+      this.keeper.log({ code: "object-finalized", subject, text });
   }
 }

@@ -19,7 +19,7 @@ export class Supervision {
 
   constructor(readonly lab: Lab) {
     this.events = new EventLog(lab.paths, this.clock);
-    this.events.add("lab", "starts");
+    this.events.add({ code: "lab-starting", subject: "lab", text: "starts" });
     releaseMemoryWhenIdle();
   }
 
@@ -31,7 +31,7 @@ export class Supervision {
   readonly onStatus = (status: LabStatus): void => {
     if (this.#wasReady || !isReady(status)) return;
     this.#wasReady = true;
-    this.events.add("lab", "is ready");
+    this.events.add({ code: "lab-ready", subject: "lab", text: "is ready" });
   };
 
   /** Tells those who wait for the start how `steps` ended. */

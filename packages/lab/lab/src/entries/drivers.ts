@@ -3,11 +3,11 @@ export { checkOwnPort, connectLab, isUp, openChannel, readStatus, withHostPids, 
 export { createLabClient } from "../api/drivers/grpc-lab-client.js";
 export { LabChannel, supervisorMethods } from "../api/drivers/lab-channel.js";
 export { serveLab } from "../api/drivers/lab-server.js";
-export { migrateStateDirectory } from "../state/drivers/migrate-directory.js";
 export { requestStop } from "../api/drivers/stop-lab.js";
 export { connectInside, connectStreamInside, openTunnel } from "../api/drivers/tunnels.js";
 export { bridgeLabApi } from "../backends/compose/drivers/tls-bridge.js";
 export { eventFileOf } from "../events/drivers/event-log.js";
+export { decodeEventLine } from "../events/event-line.js";
 export { relay, streamOf } from "../host/drivers/connections.js";
 export { resolveKubectl } from "../host/drivers/kubectl-binary.js";
 export { nodeArgs, ownProgram } from "../host/drivers/own-programs.js";
@@ -47,6 +47,7 @@ export {
   writeLab,
   writeLabPid,
 } from "../state/drivers/lab-state.js";
+export { migrateStateDirectory } from "../state/drivers/migrate-directory.js";
 export { ensureCredentials } from "../state/drivers/pki.js";
 export { findRepairedLab } from "../state/drivers/repair-state.js";
 export {

@@ -5,7 +5,7 @@ export type { ActiveFault, BackendName, LabStatus, ProcessStatus } from "../api/
 export { LabDownError, LabError, unknownName } from "../api/errors.js";
 export { readParameter } from "../api/fault-text.js";
 export { injectMembers } from "../api/inject-members.js";
-export type { Capabilities, Change, LabClient, LabSession, ServiceProxy } from "../api/lab-client.js";
+export type { Capabilities, Change, EventCode, LabClient, LabSession, ServiceProxy } from "../api/lab-client.js";
 export { LabService } from "../api/lab-service.js";
 export type {
   BackendStatus,
@@ -29,7 +29,7 @@ export { cutsOf, Partitions } from "../backends/supervision/partitions.js";
 export { watchAPI } from "../events/api-watch.js";
 export { changeOf, isClusterObject, toldReasons } from "../events/cluster-events.js";
 export { EventFeed, formatEvent } from "../events/event-feed.js";
-export { changesBetween, isReaction } from "../events/status-changes.js";
+export { changesBetween, exitEvent, isReaction, leaseChange, startEvent } from "../events/status-changes.js";
 export { type Check, diagnose, diagnoseDocker, type HostFacts, isBlocking, summarize } from "../host/diagnosis.js";
 export { describeKubectlBuilds } from "../host/kubectl-builds.js";
 export { installCommand, requiredCommands } from "../host/requirements.js";

@@ -1,2 +1,2 @@
 // The contract that every backend must pass.
-export { type ContractCase, contract, exampleFault, type Probe } from "../backends/testing/contract.js";
+export { type ContractCase, contract, type Probe } from "../backends/testing/contract.js";

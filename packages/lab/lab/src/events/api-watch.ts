@@ -1,8 +1,9 @@
 // Finds the times at which the Kubernetes API stops and resumes responding, with one small read after the other.
 import { type Clock, pause } from "@lenj/base";
 import { type ApiClient, resources } from "@lenj/client";
+import type { NewEvent } from "../api/lab-client.js";
 import { allowanceMsOf } from "../status/delay-allowance.js";
-import { apiChange, type Change } from "./status-changes.js";
+import { apiChange } from "./status-changes.js";
 
 /** That of a status. */
 const responseMsMax = 2_000;
@@ -22,7 +23,7 @@ export interface APIWatchOptions {
   /** Whether something else shows that the API works, so that this read can be left out. */
   readonly isSeenWorking?: () => boolean;
   /** An outage or a delay is known only some time after its beginning. */
-  readonly onChange: (change: Change, agoMs: number) => void;
+  readonly onChange: (change: NewEvent, agoMs: number) => void;
   readonly signal: AbortSignal;
 }
 
@@ -57,7 +58,7 @@ export async function watchAPI(options: APIWatchOptions): Promise<void> {
     const now = !responds ? "down" : tookMs < slowMs ? "fast" : "slow";
     if ((now === "down") !== (last === "down")) onChange(apiChange(responds), responds ? 0 : tookMs);
     else if (now === "slow" && last === "fast")
-      onChange({ subject: "api", text: `took ${(tookMs / 1_000).toFixed(1)} s to respond` }, tookMs);
+      onChange({ code: "api-slow", subject: "api", text: `took ${(tookMs / 1_000).toFixed(1)} s to respond` }, tookMs);
     last = now;
     do await pause(clock, pauseMs, signal);
     while (last === "fast" && !signal.aborted && isSeenWorking?.() === true);

@@ -1,6 +1,6 @@
 // The recent events of a lab, and their delivery to clients that follow them.
 import type { Clock } from "@lenj/base";
-import type { EventOptions, LabEvent } from "../api/lab-client.js";
+import type { EventOptions, LabEvent, NewEvent } from "../api/lab-client.js";
 
 /** A follower that falls further behind misses events. */
 const retainedMax = 10_000;
@@ -27,9 +27,8 @@ export class EventFeed {
     return this.#events.at(-1)?.timeMs ?? 0;
   }
 
-  /** `subject`: the process or host that it happened to, or "lab". */
-  add(subject: string, text: string): LabEvent {
-    const event = { timeMs: this.clock.wallMs(), subject, text };
+  add(given: NewEvent): LabEvent {
+    const event = { timeMs: this.clock.wallMs(), ...given };
     if (this.#events.push(event) > retainedMax) {
       this.#events.shift();
       this.#dropped++;

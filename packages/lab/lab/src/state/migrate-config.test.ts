@@ -10,11 +10,20 @@ it.each<[object, object]>([
   [{ nodeGroups: ["a,kind=pretend,max=2"] }, { nodeGroups: ["a,kind=fake,max=2"] }],
   [{ nodeGroups: ["fake,max=2"] }, { nodeGroups: ["fake,max=2"], fakeNodePrefix: "pretend-" }],
   [{ hasOutside: true }, { egress: "on", hasEgress: true }],
-  [{ egress: "default", hasOutside: true }, { egress: "default", hasEgress: true }],
+  [
+    { egress: "default", hasOutside: true },
+    { egress: "default", hasEgress: true },
+  ],
   [{ egress: "on" }, { egress: "on" }],
   [{ containers: true }, { containers: true, egress: "default", hasEgress: true }],
-  [{ containers: true, hasOutside: true }, { containers: true, egress: "on", hasEgress: true }],
-  [{ containers: true, egress: "off" }, { containers: true, egress: "off" }],
+  [
+    { containers: true, hasOutside: true },
+    { containers: true, egress: "on", hasEgress: true },
+  ],
+  [
+    { containers: true, egress: "off" },
+    { containers: true, egress: "off" },
+  ],
 ])("migrates %j once", (stored, expected) => {
   const config = migrateConfig({ ...base, ...stored } as LabConfig);
   expect(config).toStrictEqual({ ...base, ...expected });
@@ -22,6 +31,7 @@ it.each<[object, object]>([
   expect(migrateConfig(config)).toStrictEqual(config);
 });
 
-it.each([{ nodeGroups: "a" }, { nodeGroups: [null, 1] }, { hasOutside: "yes" }, { pretendNodes: -1 }])("leaves %j to be refused", (stored) =>
-  expect(findConfigProblem({ ...migrateConfig({ ...base, ...stored } as LabConfig) })).toBeDefined(),
+it.each([{ nodeGroups: "a" }, { nodeGroups: [null, 1] }, { hasOutside: "yes" }, { pretendNodes: -1 }])(
+  "leaves %j to be refused",
+  (stored) => expect(findConfigProblem({ ...migrateConfig({ ...base, ...stored } as LabConfig) })).toBeDefined(),
 );

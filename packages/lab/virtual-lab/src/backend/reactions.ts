@@ -1,7 +1,7 @@
 // Records how the cluster reacts to faults, as a real lab does: new leaders, nodes that are not Ready, rollouts and evictions.
 
 import { delay } from "@lenj/base";
-import { changeOf, changesBetween, type LabService, toldReasons } from "@lenj/lab";
+import { changeOf, changesBetween, type LabService, leaseChange, toldReasons } from "@lenj/lab";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
 import { decodeObject, keyRoot, type Mirror } from "../store/mirror.js";
 import type { Supervisor } from "./supervisor.js";
@@ -13,12 +13,11 @@ export function recordWrites(supervisor: Supervisor, mirror: Mirror): void {
     if (change.key.startsWith(`${keyRoot}events/`)) {
       const event = decodeObject<corev1.Event>(change);
       if (event === undefined || !toldReasons.some((reason) => reason === event.reason)) return;
-      const { subject, text } = changeOf(event);
-      supervisor.record(subject, text);
+      supervisor.events.add(changeOf(event));
     } else if (change.key.startsWith(`${keyRoot}leases/kube-system/`)) {
       const [before, after] = [change.previous, change].map(decodeObject<coordinationv1.Lease>);
       const holder = after?.spec?.holderIdentity;
-      if (holder && holder !== before?.spec?.holderIdentity) supervisor.record(after.metadata?.name ?? "", `is led by ${holder}`);
+      if (holder && holder !== before?.spec?.holderIdentity) supervisor.events.add(leaseChange(after.metadata?.name ?? "", holder));
     }
   });
 }
@@ -36,7 +35,7 @@ export async function recordStatusChanges(supervisor: Supervisor, lab: LabServic
   for (let before = await lab.status(); ; ) {
     await delay(supervisor.own.clock, statusPeriodMs);
     const after = await lab.status();
-    for (const { subject, text } of changesBetween(before, after)) supervisor.record(subject, text);
+    for (const event of changesBetween(before, after)) supervisor.events.add(event);
     before = after;
   }
 }

@@ -54,10 +54,6 @@ export class Supervisor implements FaultTargets, Supervision {
     return this.hosts.find((host) => host.address === address)?.name;
   }
 
-  record(subject: string, text: string): void {
-    this.events.add(subject, text);
-  }
-
   process(name: string): LabProcess {
     return find("process", name, this.processes);
   }

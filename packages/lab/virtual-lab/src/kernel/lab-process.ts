@@ -5,7 +5,7 @@
 import type { Clock, Logger, Random, Timer } from "@lenj/base";
 import { messageOf } from "@lenj/base";
 import type { JournalPage } from "@lenj/base/journal";
-import { applyExit, applyStart, newRecord, type ProcessKind, type ProcessRecord } from "@lenj/lab";
+import { applyExit, applyStart, type EventFeed, exitEvent, newRecord, type ProcessKind, type ProcessRecord, startEvent } from "@lenj/lab";
 import { Incarnation } from "./incarnation.js";
 import type { LabLoop } from "./lab-loop.js";
 import { ProcessLog } from "./process-log.js";
@@ -37,7 +37,7 @@ export interface Supervision {
   readonly loop: LabLoop;
   readonly skewsMs: ReadonlyMap<string, number>;
   isPoweredOn(host: string): boolean;
-  record(subject: string, text: string): void;
+  readonly events: EventFeed;
 }
 
 export class LabProcess<Running extends Program = Program> {
@@ -91,7 +91,7 @@ export class LabProcess<Running extends Program = Program> {
     this.incarnation = incarnation;
     this.#isStopping = false;
     this.record = applyStart(this.record, loop.nowMs);
-    this.supervision.record(this.name, "started");
+    this.supervision.events.add({ subject: this.name, ...startEvent });
     void this.#run(incarnation);
     return true;
   }
@@ -144,7 +144,7 @@ export class LabProcess<Running extends Program = Program> {
       error = thrown;
     }
     logger.error("Cannot continue", { error });
-    this.#exit(incarnation, `exit code 1: ${messageOf(error)}`, "");
+    this.#exit(incarnation, `exit code 1: ${messageOf(error)}`, false);
   }
 
   #signal(incarnation: Incarnation, signal: string): void {
@@ -159,7 +159,7 @@ export class LabProcess<Running extends Program = Program> {
     );
   }
 
-  #exit(incarnation: Incarnation, exit: string, remark = ", as asked"): void {
+  #exit(incarnation: Incarnation, exit: string, isAsked = true): void {
     if (this.incarnation !== incarnation) return;
     const { loop } = this.supervision;
     this.incarnation = undefined;
@@ -168,7 +168,7 @@ export class LabProcess<Running extends Program = Program> {
     this.running = undefined;
     const { record, restartInMs } = applyExit(this.record, exit, loop.nowMs, this.#isStopping);
     this.record = record;
-    this.supervision.record(this.name, `ended (${exit}${remark})${restartInMs === undefined ? "" : `; starts again in ${restartInMs} ms`}`);
+    this.supervision.events.add({ subject: this.name, ...exitEvent(exit, isAsked, restartInMs) });
     if (restartInMs === undefined) return;
     this.#restart = loop.after(restartInMs, () => {
       loop.describe(`${this.name} restarts`);

@@ -62,9 +62,8 @@ export class Coverage {
     const lost = observeWorkloads(this.before).filter(({ name, uid }) => !applied.has(uid) && problems.includes(`${name} is gone`));
     const cleaned = new Set<string>();
     if (lost.length > 0)
-      for await (const { subject, text } of this.ports.lab.events({ sinceMs }))
-        for (const { name } of lost)
-          if (subject === "experiment" && text === `deleted ${name.replace(/ .*\//, "s/")}`) cleaned.add(`${name} is gone`);
+      for await (const event of this.ports.lab.events({ sinceMs }))
+        for (const { name, uid } of lost) if (event.code === "object-cleaned-up" && event.uid === uid) cleaned.add(`${name} is gone`);
     return problems.map((text) => (cleaned.has(text) ? `${text}, ${cleanedUp}` : text));
   }
 

@@ -96,8 +96,8 @@ export async function runExperiment(options: RunOptions): Promise<ExperimentReco
 /** The failures that follow say nothing about the service. */
 async function abortWhenLabStops({ lab, clock }: RunPorts, run: AbortController): Promise<void> {
   try {
-    for await (const { subject, text } of lab.events({ sinceMs: clock.wallMs(), follow: true, signal: run.signal }))
-      if (subject === "lab" && text === "stops") break;
+    for await (const { code } of lab.events({ sinceMs: clock.wallMs(), follow: true, signal: run.signal }))
+      if (code === "lab-stopping") break;
   } catch {
     // The stream lasts for as long as the lab.
   }

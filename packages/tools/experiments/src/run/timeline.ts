@@ -31,10 +31,18 @@ export async function watchLab(
 ): Promise<void> {
   const readLinks = async (): Promise<{ host: string; delayMs: number }[]> =>
     (await lab.faults()).flatMap(({ fault }) => (fault.type === "delay" ? { host: fault.target, delayMs: fault.delayMs } : []));
-  void watchAPI({ client, clock, pauseMs: apiPauseMs, slowMs: apiSlowMs, readLinks, onChange, signal });
+  void watchAPI({
+    client,
+    clock,
+    pauseMs: apiPauseMs,
+    slowMs: apiSlowMs,
+    readLinks,
+    onChange: ({ subject, text }, agoMs) => onChange({ subject, text }, agoMs),
+    signal,
+  });
   try {
-    for await (const { timeMs, subject, text } of lab.events({ sinceMs: clock.wallMs(), follow: true, signal }))
-      if (isReaction(text)) onChange({ subject, text }, Math.max(0, clock.wallMs() - timeMs));
+    for await (const event of lab.events({ sinceMs: clock.wallMs(), follow: true, signal }))
+      if (isReaction(event)) onChange({ subject: event.subject, text: event.text }, Math.max(0, clock.wallMs() - event.timeMs));
   } catch {
     // The lab has stopped, which the verdict reports.
   }
@@ -53,12 +61,11 @@ export async function labEntries(
       .filter(({ isFault, text }) => isFault || text.startsWith("lost its "))
       .map(({ subject, text }) => `${subject} ${text.replace(/; in effect from .*/, "")}`),
   );
-  const isElsewhere = (subject: string, text: string): boolean =>
-    namespace !== undefined &&
-    ((/ \(namespace (\S+)\)$/.exec(text) ?? /^(?:pod|serviceaccount)\/([^/]+)\//.exec(subject))?.[1] ?? namespace) !== namespace;
+  const isElsewhere = (subject: string, own: string | undefined): boolean =>
+    namespace !== undefined && (own ?? /^(?:pod|serviceaccount)\/([^/]+)\//.exec(subject)?.[1] ?? namespace) !== namespace;
   try {
-    for await (const { timeMs, subject, text } of lab.events({ sinceMs }))
-      if ((/^(started|ended)/.test(text) || isClusterObject(subject)) && !isElsewhere(subject, text))
+    for await (const { timeMs, code, subject, text, namespace: own } of lab.events({ sinceMs }))
+      if ((code?.startsWith("process-") || isClusterObject(subject)) && !isElsewhere(subject, own))
         entries.push(inNamespace({ atMs: timeMs - sinceMs, subject, text, isFault: false }, namespace));
   } catch {
     // The lab has stopped, which the verdict reports.

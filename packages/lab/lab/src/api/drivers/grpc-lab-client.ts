@@ -5,7 +5,7 @@ import type { JournalPage } from "@lenj/base/journal";
 import { type Fault, toFault } from "@lenj/faults";
 import { LabServiceService as methods } from "@lenj/proto/lab";
 import { LabDownError, LabError } from "../errors.js";
-import type { Capabilities, Injected, InjectOptions, LabClient, LabSession, SessionOptions } from "../lab-client.js";
+import type { Capabilities, Injected, InjectOptions, LabClient, LabEvent, LabSession, SessionOptions } from "../lab-client.js";
 import { decodeActiveFault, decodeStatus, encodeFault } from "../messages.js";
 import { type LabChannel, supervisorMethods } from "./lab-channel.js";
 
@@ -46,7 +46,8 @@ export function createLabClient(channel: LabChannel): LabClient {
       const { faults, ...rest } = await channel.call(methods.getCapabilities, {});
       return { ...rest, faults: Object.fromEntries(faults.map(({ type, targets }) => [type, targets])) } as Capabilities;
     },
-    events: ({ sinceMs, follow = false, signal } = {}) => channel.stream(methods.watchEvents, { sinceMs, follow }, signal ?? closed.signal),
+    events: ({ sinceMs, follow = false, signal } = {}) =>
+      channel.stream(methods.watchEvents, { sinceMs, follow }, signal ?? closed.signal) as AsyncIterable<LabEvent>,
     inject: (fault, options) => inject(fault, options),
     faults: async ({ includeEnded, ids } = {}) =>
       ids?.length === 0

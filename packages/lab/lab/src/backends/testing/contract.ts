@@ -56,7 +56,7 @@ export const contract: readonly ContractCase[] = [
 ];
 
 /** A valid fault of any type, made of its descriptor's examples. */
-export function exampleFault(type: FaultType, target: string): Fault {
+function exampleFault(type: FaultType, target: string): Fault {
   const values = parametersIn(scopeOf(target), type).map((parameter) => [
     parameter.field,
     parameter.example && readParameter(parameter, parameter.example),
@@ -84,6 +84,9 @@ async function checkFault(type: FaultType, subject: ContractSubject): Promise<vo
   if (!isLasting(fault)) return assert.deepEqual(listed, []);
   assert.deepEqual(listed, [[id, fault]]);
   assert.deepEqual(await lab.clear({ ids: [id] }), [{ subject: fault.target, text: describeCleared(fault) }]);
+  const codes: (string | undefined)[] = [];
+  for await (const { code } of lab.events({ sinceMs: 0 })) if (code?.startsWith("fault-")) codes.push(code);
+  assert.deepEqual(codes.slice(-2), ["fault-injected", "fault-cleared"]);
   await untilEffect(probe, false);
   assert.deepEqual(await lab.faults(), []);
 }

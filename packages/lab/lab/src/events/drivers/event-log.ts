@@ -1,10 +1,11 @@
 // What happened to a lab, one line each: faults that the user made, and what its processes did. `lenj events` shows it.
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from "node:fs";
 import type { Clock } from "@lenj/base";
-import type { LabEvent } from "../../api/lab-client.js";
+import type { LabEvent, NewEvent } from "../../api/lab-client.js";
 import { keepLogsBounded } from "../../state/drivers/rotate-logs.js";
 import type { LabPaths } from "../../topology/config.js";
-import { EventFeed, formatEvent } from "../event-feed.js";
+import { EventFeed } from "../event-feed.js";
+import { decodeEventLine, encodeEventLine } from "../event-line.js";
 
 /** While the disk is full, this many of the latest events wait in memory. */
 const unwrittenMax = 1_000;
@@ -13,27 +14,27 @@ export const eventFileOf = (paths: LabPaths): string => `${paths.logs}/events.lo
 
 const readEvents = (paths: LabPaths): string => (existsSync(eventFileOf(paths)) ? readFileSync(eventFileOf(paths), "utf8") : "");
 
-function parseEvent(line: string): LabEvent[] {
-  const [, time, subject = "", text = ""] = /^(\S+Z) {2}(\S+) {2,}(.*)$/.exec(line) ?? [];
-  return time === undefined ? [] : [{ timeMs: Date.parse(time), subject, text }];
-}
-
 /** An EventFeed that starts with the events in the file, and appends new ones to it. Each supervisor has one, so it also starts log rotation. */
 export class EventLog extends EventFeed {
   readonly #file: string;
   #unwritten: string[] = [];
 
   constructor(paths: LabPaths, clock: Clock) {
-    super(clock, readEvents(paths).split("\n").flatMap(parseEvent));
+    super(
+      clock,
+      readEvents(paths)
+        .split("\n")
+        .flatMap((line) => decodeEventLine(line) ?? []),
+    );
     this.#file = eventFileOf(paths);
     mkdirSync(paths.logs, { recursive: true });
     void keepLogsBounded(paths.logs);
   }
 
-  /** `subject`: the process or host that it happened to, or "lab". Never throws: a full disk must not stop the caller from repairing the lab. */
-  override add(subject: string, text: string): LabEvent {
-    const event = super.add(subject, text);
-    this.#unwritten.push(formatEvent(event));
+  /** Never throws: a full disk must not stop the caller from repairing the lab. */
+  override add(given: NewEvent): LabEvent {
+    const event = super.add(given);
+    this.#unwritten.push(encodeEventLine(event));
     try {
       appendFileSync(this.#file, this.#unwritten.join(""), { mode: 0o600 });
       this.#unwritten = [];

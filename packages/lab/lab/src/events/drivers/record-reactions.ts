@@ -6,12 +6,13 @@ import { statSync, watch } from "node:fs";
 import { type Clock, readFilePart, SystemRandom, singleFlight } from "@lenj/base";
 import { type ApiClient, InformerFactory, type KubeObject, resources } from "@lenj/client";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
+import type { NewEvent } from "../../api/lab-client.js";
 import { isNodeReady } from "../../status/node-ready.js";
 import type { StoreStatus } from "../../status/store-status.js";
 import { type ReadLinks, watchAPI } from "../api-watch.js";
 import { changeOf, toldReasons } from "../cluster-events.js";
 import type { EventFeed } from "../event-feed.js";
-import { type Change, nodeChange, storeChanges } from "../status-changes.js";
+import { leaseChange, nodeChange, storeChanges } from "../status-changes.js";
 
 /** A replica says that it leads before its metrics do. */
 const settleMs = 150;
@@ -41,7 +42,7 @@ export interface RecordOptions {
 
 /** Returns the function that stops. */
 export function recordAnswers({ readStores, readLinks, client, clock, events, logs, isOwnNode }: RecordOptions): () => Promise<void> {
-  const record = ({ subject, text }: Change): void => void events.add(subject, text);
+  const record = (event: NewEvent): void => void events.add(event);
   const stopped = new AbortController();
   if (readStores !== undefined) watchStores(readStores, logs, record, stopped.signal);
   let renewedMs = Number.NEGATIVE_INFINITY;
@@ -69,7 +70,7 @@ export function recordAnswers({ readStores, readLinks, client, clock, events, lo
     onUpdate: (before, { metadata, spec }) => {
       renewedMs = clock.monotonicMs();
       const holder = spec?.holderIdentity ?? "";
-      if (holder !== "" && holder !== before.spec?.holderIdentity) events.add(metadata?.name ?? "", `is led by ${holder}`);
+      if (holder !== "" && holder !== before.spec?.holderIdentity) record(leaseChange(metadata?.name ?? "", holder));
     },
   });
   informers.start();
@@ -79,7 +80,7 @@ export function recordAnswers({ readStores, readLinks, client, clock, events, lo
   };
 }
 
-function watchStores(readStores: ReadStores, logs: string | undefined, record: (change: Change) => void, signal: AbortSignal): void {
+function watchStores(readStores: ReadStores, logs: string | undefined, record: (event: NewEvent) => void, signal: AbortSignal): void {
   const known = new Map<string, { readonly round: number; readonly status: StoreStatus }>();
   let rounds = 0;
   let timer: NodeJS.Timeout | undefined;

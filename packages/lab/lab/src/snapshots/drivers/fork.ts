@@ -34,8 +34,7 @@ export async function forkState(
   fork: { readonly id: string; readonly paths: LabPaths },
 ): Promise<string[]> {
   const { config, boundVolumes } = await checkSnapshot(paths, name);
-  if (boundVolumes.length > 0)
-    throw new Error(`Cannot fork ${name}: its volumes ${boundVolumes.join(", ")} are bound to ${paths.hosts}`);
+  if (boundVolumes.length > 0) throw new Error(`Cannot fork ${name}: its volumes ${boundVolumes.join(", ")} are bound to ${paths.hosts}`);
   const shared = localPathMountsOf(config).find(({ readOnly }) => !readOnly);
   if (shared !== undefined)
     throw new Error(`Cannot fork ${name}: its volumes are in the mounted ${shared.hostPath}, where the fork would change and delete them`);

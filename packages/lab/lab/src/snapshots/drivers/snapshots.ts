@@ -27,7 +27,7 @@ import { checkOwnStore, readRevisionOf } from "./store-members.js";
 const namePattern = /^[a-z0-9][a-z0-9.-]{0,62}$/;
 
 /** `createSnapshot` adds the rest. */
-type SavedFacts = Omit<SnapshotFacts, "hasInventory">;
+export type SavedFacts = Omit<SnapshotFacts, "hasInventory">;
 
 export const snapshotDirectory = ({ state }: LabPaths, name: string): string => `${state}/snapshots/${name}`;
 

@@ -11,6 +11,7 @@ export function migrateStateDirectory({ state, logs, pki, kubeconfigs }: LabPath
   // An unfinished snapshot was NAME.growing, and began with the store's file. The name alone proves nothing.
   for (const name of namesIn(`${state}/snapshots`).filter((one) => one.endsWith(".growing"))) {
     const entries = namesIn(`${state}/snapshots/${name}`);
-    if (entries.length > 0 && entries.every((entry) => /^(store\.db(\.part)?|hosts)$/.test(entry))) removeOwnTree(`${state}/snapshots/${name}`);
+    if (entries.length > 0 && entries.every((entry) => /^(store\.db(\.part)?|hosts)$/.test(entry)))
+      removeOwnTree(`${state}/snapshots/${name}`);
   }
 }

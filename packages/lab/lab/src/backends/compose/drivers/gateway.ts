@@ -31,7 +31,7 @@ export async function serveGateway({ config, paths }: Lab, nodePorts: readonly n
       spec: { name },
       logFile: "/proc/self/fd/1",
       command: () => ({ program: process.execPath, args, env: process.env, entersPidNamespace: false }),
-      onEvent: (text) => logger.info(`${name} ${text}`),
+      onEvent: ({ text }) => logger.info(`${name} ${text}`),
     });
   };
   // Packets need a route before the proxy's rules rewrite their destination.

@@ -15,7 +15,7 @@ import {
   listSnapshots,
   readFacts,
   removeSnapshot,
-  type SnapshotFacts,
+  type SavedFacts,
   snapshotDirectory,
 } from "../../../snapshots/drivers/snapshots.js";
 import type { Lab } from "../../../state/drivers/lab-state.js";
@@ -55,7 +55,7 @@ export function snapshotOperations(engine: ContainerEngine, status: () => Promis
   };
 }
 
-async function writeSnapshot(engine: ContainerEngine, { processes }: BackendStatus, draft: string): Promise<SnapshotFacts> {
+async function writeSnapshot(engine: ContainerEngine, { processes }: BackendStatus, draft: string): Promise<SavedFacts> {
   const containers = lasting(await engine.containers());
   const leader = containers.find((container) => processes.some(({ name, role }) => name === nameOf(container) && role === "leader"));
   if (leader === undefined) throw new Error("The store has no leader. See `lenj status`.");

@@ -68,8 +68,7 @@ async function connect({ Id, State }: Container): Promise<Agent> {
   // The missing lines report it.
   child.on("error", () => {}).stdin.on("error", () => {});
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
-  if ((await lines.next()).value !== "")
-    return { powerOff: async () => "its volume agent does not run" };
+  if ((await lines.next()).value !== "") return { powerOff: async () => "its volume agent does not run" };
   return {
     async powerOff(fault) {
       child.stdin.write(`${JSON.stringify(fault)}\n`);

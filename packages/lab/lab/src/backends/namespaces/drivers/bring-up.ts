@@ -197,9 +197,7 @@ async function untilFakeNodesReady(options: BringUpOptions): Promise<number> {
   if (expected === 0) return 0;
   return await until(options, async () => {
     await delay(clock, 500, signal);
-    const listed = await client
-      .list<corev1.Node>(resources.nodes, { labelSelector: "lenj.dev/fake=true", signal })
-      .catch(() => undefined);
+    const listed = await client.list<corev1.Node>(resources.nodes, { labelSelector: "lenj.dev/fake=true", signal }).catch(() => undefined);
     const ready = listed?.items.filter((node) => isNodeReady(node) && isInFleet(node, config)).length ?? 0;
     if (ready >= expected) return expected;
     const text = `${ready} of ${plural(expected, "fake node")} Ready`;

@@ -22,7 +22,8 @@ export const portHandlers = (ports: LoadBalancerPorts, events: EventLog): Superv
     ports.attach(send);
     return untilAborted(signal);
   },
-  reportListener: ({ name, address }) => events.add(`service/${name}`, `answers at ${address}`),
+  reportListener: ({ name, address }) =>
+    events.add({ code: "service-published", subject: `service/${name}`, text: `answers at ${address}` }),
 });
 
 export const groupNodeHandlers = (nodes: GroupNodes): SupervisorHandlers => ({

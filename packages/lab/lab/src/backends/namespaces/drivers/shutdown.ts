@@ -31,7 +31,7 @@ export function endInOrder(stop: AbortController, { supervisor, client, closeCon
   setInterval(() => void checkState(), stateCheckMs).unref();
   stop.signal.addEventListener("abort", () => {
     logger.info("Stopping");
-    events.add("lab", "stops");
+    events.add({ code: "lab-stopping", subject: "lab", text: "stops" });
     supervisor
       .close()
       .then(() => client.close())

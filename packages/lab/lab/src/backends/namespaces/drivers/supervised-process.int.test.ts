@@ -45,7 +45,7 @@ const orders: (readonly Verb[])[] = verbs.flatMap((first) => verbs.map((second) 
         spec: { name },
         logFile: `${folder}/${where}-${name}.log`,
         command: hosts[where],
-        onEvent: (text) => events.push(text),
+        onEvent: ({ text }) => events.push(text),
       });
 
     it(
@@ -113,7 +113,7 @@ it.each([
       spec: { name: "broken" },
       logFile,
       command: () => ({ program: "sh", args: ["-c", `${script}; exit 3`], env, entersPidNamespace: false }),
-      onEvent: (text) => events.push(text),
+      onEvent: ({ text }) => events.push(text),
     });
     supervised.start();
     await eventually("its end", () => events[1]);

@@ -9,6 +9,7 @@ import { constants } from "node:os";
 import { dirname } from "node:path";
 import { readFilePart } from "@lenj/base";
 import { bystanderMessage } from "@lenj/component-base";
+import { exitEvent, type ProcessEvent, startEvent } from "../../../events/status-changes.js";
 import { areStopped } from "../../../host/drivers/process-tree.js";
 import { lastWords } from "../../../status/log-errors.js";
 import { bystanderExit } from "../../../status/start-problems.js";
@@ -41,8 +42,8 @@ export interface ProcessOptions {
   readonly colocatedLogs?: ReadonlyMap<string, string>;
   /** The command that runs the process where it belongs; asked anew at every start. Throws while its node is off. */
   readonly command: () => { program: string; args: string[]; env: NodeJS.ProcessEnv; entersPidNamespace: boolean };
-  /** Told of every start and end, in words. */
-  readonly onEvent: (text: string) => void;
+  /** Told of every start and end. */
+  readonly onEvent: (event: ProcessEvent) => void;
   /** Gets the exit code as a shell reports it: 128 and the number of a signal. */
   readonly onExit?: (code: number) => void;
   /** Gives the process an IPC channel, for `send` too. */
@@ -149,7 +150,7 @@ export class SupervisedProcess {
     if (log !== "ignore") closeSync(log);
     this.#child = child;
     this.#record = applyStart(this.#record, performance.now());
-    this.options.onEvent("started");
+    this.options.onEvent(startEvent);
     this.#exited = new Promise((resolve) => {
       const onEnd = (exit: string, code = 128): void => {
         this.options.onExit?.(code);
@@ -267,9 +268,7 @@ export class SupervisedProcess {
     const described = culprit === undefined ? exit : `${exit}: ${culprit.reason}`;
     const { record, restartInMs } = applyExit(this.#record, described, nowMs, this.#stopping);
     this.#record = record;
-    this.options.onEvent(
-      `ended (${described}${isAsked ? ", as asked" : ""})${restartInMs === undefined ? "" : `; starts again in ${restartInMs} ms`}`,
-    );
+    this.options.onEvent(exitEvent(described, isAsked, restartInMs));
     if (restartInMs === undefined) return;
     this.#restart = setTimeout(() => {
       try {
@@ -315,7 +314,7 @@ export class SupervisedProcess {
       }
       return openSync(logFile, "a");
     } catch (error) {
-      this.options.onEvent(`has no log: ${(error as Error).message}`);
+      this.options.onEvent({ code: "warning", text: `has no log: ${(error as Error).message}` });
       return "ignore";
     }
   }

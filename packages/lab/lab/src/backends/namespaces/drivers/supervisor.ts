@@ -198,7 +198,7 @@ export class Supervisor extends LabSupervisor {
       spec: { name },
       logFile: logFileOf(this.paths, name),
       command: () => ({ program: process.execPath, args, env: processEnvironment(), entersPidNamespace: false }),
-      onEvent: (text) => this.events.add(name, text),
+      onEvent: (event) => this.events.add({ subject: name, ...event }),
     });
   }
 

@@ -21,9 +21,7 @@ it("finds the nodes that the settings no longer have", () => {
 });
 
 it("spares nodes that the lab did not create", () =>
-  expect(findFormerNodes([node("node-7"), node("fake-9"), node("mine-1", { "lenj.dev/node-group": "work" })], { nodes: 1 })).toEqual(
-    [],
-  ));
+  expect(findFormerNodes([node("node-7"), node("fake-9"), node("mine-1", { "lenj.dev/node-group": "work" })], { nodes: 1 })).toEqual([]));
 
 it("finds the fake nodes that an earlier release stored", () => {
   const stored = ["pretend-1", "pretend-2"].map((name) => node(name, { "lenj.dev/pretend": "true" }));

@@ -16,7 +16,8 @@ export function findFormerNodes(
     const [, prefix = "", digits] = /^(.+)-(\d+)$/.exec(name) ?? [];
     const ordinal = Number(digits);
     if (labels[groupLabel] === prefix) return !groups.includes(prefix);
-    if (`${prefix}-` === (config.fakeNodePrefix ?? "fake-")) return hasFakeNodeLabel(migrateNodeLabels(labels)) && ordinal > (config.fakeNodes ?? 0);
+    if (`${prefix}-` === (config.fakeNodePrefix ?? "fake-"))
+      return hasFakeNodeLabel(migrateNodeLabels(labels)) && ordinal > (config.fakeNodes ?? 0);
     return absent.some((n) => name === nodeName(n, config) && status?.addresses?.some(({ address }) => address === nodeAddress(n)));
   };
   return nodes.filter(isFormer).map(({ metadata }) => metadata?.name ?? "");

@@ -5,6 +5,7 @@ import type { ApiFaultSet, LinkQuality } from "@lenj/faults";
 import type { LabStatus, NodeStatus, ProcessStatus } from "../../../api/control.js";
 import { LabError } from "../../../api/errors.js";
 import type { EventLog } from "../../../events/drivers/event-log.js";
+import { exitEvent, startEvent } from "../../../events/status-changes.js";
 import { nodeArgs, ownProgram } from "../../../host/drivers/own-programs.js";
 import { isDiskFull } from "../../../state/drivers/disk-space.js";
 import type { Component } from "../../../status/component-flags.js";
@@ -352,11 +353,12 @@ export abstract class LabSupervisor {
             spec.program === undefined ? this.#programOf(spec, others) : [...spec.args],
           ),
         signals: this.options.signals,
-        onEvent: (text) => {
+        onEvent: (event) => {
           for (const { name } of group) {
-            this.events.add(name, text);
-            if (text === "started") this.onStarted(name);
-            if (text === "started" && (others.length === 0 || this.isWanted(name))) this.runs?.onStarted(name);
+            this.events.add({ subject: name, ...event });
+            if (event.code !== "process-started") continue;
+            this.onStarted(name);
+            if (others.length === 0 || this.isWanted(name)) this.runs?.onStarted(name);
           }
         },
         onExit: (code) => {
@@ -370,7 +372,7 @@ export abstract class LabSupervisor {
 
   #onReport(group: readonly ProcessSpec[], { logFile, exitCode }: ColocatedReport): void {
     const name = group.find((spec) => logFileOf(this.paths, spec.name) === logFile)?.name ?? "";
-    this.events.add(name, exitCode === undefined ? "started" : `ended (exit code ${exitCode}, as asked)`);
+    this.events.add({ subject: name, ...(exitCode === undefined ? startEvent : exitEvent(`exit code ${exitCode}`, true)) });
     if (exitCode === undefined) this.runs?.onStarted(name);
     else this.runs?.onExited(name, exitCode);
   }

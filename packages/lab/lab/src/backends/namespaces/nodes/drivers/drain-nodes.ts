@@ -2,6 +2,7 @@
 import { type Clock, delay, messageOf } from "@lenj/base";
 import { type ApiClient, isApiError, isNotFound, type KubeObject, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
+import type { NewEvent } from "../../../../api/lab-client.js";
 
 const pollMs = 250;
 /** Without a pod that leaves. One that terminates may have a long grace period. */
@@ -12,7 +13,7 @@ export interface DrainOptions {
   readonly client: ApiClient;
   readonly clock: Clock;
   /** Gets what the drain of a node waits for, whenever that changes. */
-  readonly report: (node: string, text: string) => void;
+  readonly report: (event: NewEvent) => void;
   readonly signal: AbortSignal;
 }
 
@@ -32,7 +33,7 @@ export async function drainNodes(names: readonly string[], options: DrainOptions
     for (const name of names) await drain(name, options);
   } catch (error) {
     for (const name of cordoned) await cordon(name, false);
-    if (signal.aborted) for (const name of names) report(name, "stays: its drain was cancelled");
+    if (signal.aborted) for (const name of names) report({ code: "warning", subject: name, text: "stays: its drain was cancelled" });
     throw error;
   }
 }
@@ -59,7 +60,7 @@ async function drain(name: string, { client, clock, report, signal }: DrainOptio
     if (stalledMs > stallMsMax[refusals.length > 0 ? "refused" : "terminating"]) throw new Error(`${name} stays: ${reason}`);
     if (stalledMs > reportAfterMs && reason !== said) {
       said = reason;
-      report(name, `is being drained: ${reason}`);
+      report({ code: "node-draining", subject: name, text: `is being drained: ${reason}` });
     }
     await delay(clock, pollMs, signal);
   }

@@ -57,9 +57,9 @@ export class GroupNodes {
         await this.#keepOnly(others);
         throw error;
       }
-      events.add(name, `added to node group ${group}`);
+      events.add({ code: "node-added", subject: name, text: `added to node group ${group}` });
       this.#routePods(node).catch((error: Error) => {
-        if (!signal.aborted) events.add(name, `has no route to its pods: ${error.message}`);
+        if (!signal.aborted) events.add({ code: "warning", subject: name, text: `has no route to its pods: ${error.message}` });
       });
     });
   }
@@ -71,7 +71,7 @@ export class GroupNodes {
       const { hardships, events } = this.options.supervisor;
       await this.#keepOnly(this.list().filter((other) => other !== node));
       hardships.onPoweredOff(name);
-      events.add(name, `removed from node group ${node.group}`);
+      events.add({ code: "node-removed", subject: name, text: `removed from node group ${node.group}` });
     });
   }
 

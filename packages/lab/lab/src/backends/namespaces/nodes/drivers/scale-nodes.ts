@@ -52,10 +52,9 @@ async function scaleNodes({ supervisor, client, clock, status }: ScaleOptions, c
   if (podCIDROf(next) !== podCIDROf(config)) throw new Error(`Cannot have ${count} nodes while the lab runs: its pods need more addresses`);
   const changed = ordinals(Math.max(count, config.nodes)).slice(Math.min(count, config.nodes));
   if (count < config.nodes) {
-    const report = (node: string, text: string): void => void supervisor.events.add(node, text);
     // No kubelet would confirm an eviction. The pod garbage collector removes the pods of a deleted Node.
     const running = changed.map(nameOf).filter((name) => supervisor.isPoweredOn(name));
-    await drainNodes(running.reverse(), { client, clock, report, signal });
+    await drainNodes(running.reverse(), { client, clock, report: (event) => supervisor.events.add(event), signal });
     await supervisor.setNodes({ nodes: count });
     updateLab(paths, { nodes: count });
     for (const n of changed) await client.delete(resources.nodes, { name: nameOf(n) }).catch(unlessGone);
