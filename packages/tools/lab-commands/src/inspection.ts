@@ -43,7 +43,10 @@ export const placeSyntax: CommandSyntax = {
   name: "place",
   summary: "show where the scheduler would place pods, from files alone",
   description:
-    "Show where the scheduler would place pending pods, and those that Deployments, StatefulSets, Jobs and DaemonSets still lack. Needs no running cluster.",
+    "Show where the scheduler would place pending pods, and those that Deployments, StatefulSets, Jobs and DaemonSets still lack. Needs no running cluster.\n\n" +
+    "Pods are scheduled one at a time, highest priority first, up to 20,000. Pods that a NoExecute taint or preemption evicts are scheduled again if a controller would recreate them. " +
+    "A changed pod template is not rolled out. Admission applies only priorities and the default StorageClass, so LimitRanges, RuntimeClasses, quotas and webhooks have no effect. " +
+    "A new PVC with immediate binding does not restrict the choice of nodes. CronJobs, unknown kinds and unknown fields are ignored with a warning.",
   arguments: [{ usage: "<files...>", help: "output of `kubectl get nodes,pods -A -o yaml`, and your manifests; - reads standard input" }],
   options: [namespaceOption("objects that name none")],
 };

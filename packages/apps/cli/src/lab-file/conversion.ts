@@ -1,7 +1,7 @@
 // Builds Lenj's options from another tool's configuration. Pure.
 //
 // V1. A converter deletes from the document what it honours, and what is harmless. Whatever remains is refused, so nothing is ignored.
-import { isRecord } from "@lenj/base";
+import { coded, isRecord } from "@lenj/base";
 import type { NodeMount } from "@lenj/lab";
 import { isPathFlag } from "./components.js";
 import { type Mapping, meaningOf, textOf } from "./yaml-values.js";
@@ -51,7 +51,10 @@ function remainingPaths(value: unknown, path = ""): string[] {
 }
 
 export const describeRefused = (refused: readonly string[], alternative: string): string =>
-  `Lenj does not support these settings:\n  ${refused.join("\n  ")}\nChange or remove them, or ${alternative}.`;
+  coded(
+    "cluster-setting-unsupported",
+    `Lenj does not support these settings:\n  ${refused.join("\n  ")}\nChange or remove them, or ${alternative}.`,
+  );
 
 export const describeLowPort = (port: number): string =>
   `without root, port ${port} needs \`sudo sysctl -w net.ipv4.ip_unprivileged_port_start=${port}\``;

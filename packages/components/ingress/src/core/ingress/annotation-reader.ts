@@ -1,6 +1,7 @@
 // Reads the annotations of one Ingress, and accounts for those that are invalid or that nothing read. Pure.
 //
 // A1. An annotation that changes responses and is not honoured closes the routes of its Ingress.
+import { coded } from "@lenj/base";
 import { changesResponses, nginxPrefix } from "../controller-annotations.js";
 import type { Problem } from "../objects.js";
 
@@ -55,7 +56,7 @@ export class AnnotationReader {
   /** A1. */
   close(reason: string, cause: string): void {
     this.closedBecause ??= cause;
-    this.problems.push({ reason, message: `The routes of this Ingress are closed (503), because ${cause}.` });
+    this.problems.push({ reason, message: coded("ingress-closed", `The routes of this Ingress are closed (503), because ${cause}.`) });
   }
 
   /** Call last. `implied` has the values that apply where an annotation is absent, by name. */

@@ -5,6 +5,7 @@
 // N2. The store and the volumes are saved as of one instant: the nodes and the controller-manager are stopped meanwhile.
 // N3. A damaged snapshot is listed and can be removed, but is never restored.
 import { existsSync, statSync } from "node:fs";
+import { coded } from "@lenj/base";
 import { isDamaged, makeDirectory, publishTree, readStateFile, renameDurably, writeDurably } from "@lenj/base/durable";
 import { type ApiClient, resources } from "@lenj/client";
 import { copyImages } from "@lenj/images/copy";
@@ -150,7 +151,12 @@ function checkExists(paths: LabPaths, name: string): void {
 }
 
 const damaged = (name: string, file: string, problem = "damaged"): Error =>
-  new Error(`Cannot use snapshot ${name}: ${file} is ${problem}. Delete the snapshot with \`lenj snapshot remove ${name}\`.`);
+  new Error(
+    coded(
+      "snapshot-damaged",
+      `Cannot use snapshot ${name}: ${file} is ${problem}. Delete the snapshot with \`lenj snapshot remove ${name}\`.`,
+    ),
+  );
 
 /** Throws Error, with the names that there are, for one that is not there, and for one with a missing or empty file. */
 export function readFacts(paths: LabPaths, name: string): SnapshotFacts {
@@ -176,7 +182,10 @@ export async function checkSnapshotFiles(paths: LabPaths, name: string, readsCon
   if (changed?.file === `${directory}/store.db`) throw damaged(name, changed.file, changed.problem);
   if (changed !== undefined)
     throw new Error(
-      `Cannot use snapshot ${name}: ${changed.file} is ${changed.problem}. To use what is left, write [] to ${inventoryOf(directory)}.`,
+      coded(
+        "snapshot-damaged",
+        `Cannot use snapshot ${name}: ${changed.file} is ${changed.problem}. To use what is left, write [] to ${inventoryOf(directory)}.`,
+      ),
     );
   mendImages(`${directory}/registry`, `${paths.state}/registry`);
   const image =
@@ -184,7 +193,10 @@ export async function checkSnapshotFiles(paths: LabPaths, name: string, readsCon
     (readsContent ? verifyImages(`${directory}/registry`, `${paths.state}/registry`) : undefined);
   if (image !== undefined)
     throw new Error(
-      `Cannot use snapshot ${name}: ${image} is damaged. Load or push that image again, or delete ${directory}/registry to use the lab's current tags.`,
+      coded(
+        "snapshot-damaged",
+        `Cannot use snapshot ${name}: ${image} is damaged. Load or push that image again, or delete ${directory}/registry to use the lab's current tags.`,
+      ),
     );
   const file = findDamagedIndex(`${directory}/hosts`);
   if (file !== undefined) throw damaged(name, file);

@@ -3,6 +3,7 @@
 // Owns:  <hosts>/store-N/stopped.json, the sizes of a member's files after `lenj down`, and the checksums of LevelDB's logs.
 // F1. A record applies only while the member has no other files. LevelDB creates new ones whenever it opens a database.
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { coded } from "@lenj/base";
 import { crc32 } from "@lenj/base/crc32";
 import { isDamaged, readStateFile, syncTree, writeDurably } from "@lenj/base/durable";
 import { ordinals } from "../../topology/addresses.js";
@@ -62,6 +63,9 @@ export function checkStoreFiles(lab: Lab): string[] {
   if (losses.length === 0 || losses.length * 2 < members.length)
     return losses.map((loss) => `${loss}: rebuild that member with \`lenj replace\``);
   throw new Error(
-    `The lab's store has lost data: ${losses.join("; ")}.\nGo back to a snapshot with \`lenj rewind NAME\`, or delete ${founded} to start with what is left, if the store can.`,
+    coded(
+      "store-data-lost",
+      `The lab's store has lost data: ${losses.join("; ")}.\nGo back to a snapshot with \`lenj rewind NAME\`, or delete ${founded} to start with what is left, if the store can.`,
+    ),
   );
 }

@@ -1,5 +1,5 @@
 // Empties nodes, as `kubectl drain` does. A drain that does not finish leaves its nodes as schedulable as they were.
-import { type Clock, delay, messageOf } from "@lenj/base";
+import { type Clock, coded, delay, messageOf } from "@lenj/base";
 import { type ApiClient, isApiError, isNotFound, type KubeObject, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { NewEvent } from "../../../../api/lab-client.js";
@@ -57,7 +57,8 @@ async function drain(name: string, { client, clock, report, signal }: DrainOptio
       refusals.push(...(await evict(client, pod)));
     const reason = refusals[0] ?? `the pod ${keyOf(staying[0])} is terminating`;
     const stalledMs = clock.monotonicMs() - sinceMs;
-    if (stalledMs > stallMsMax[refusals.length > 0 ? "refused" : "terminating"]) throw new Error(`${name} stays: ${reason}`);
+    if (stalledMs > stallMsMax[refusals.length > 0 ? "refused" : "terminating"])
+      throw new Error(coded("drain-stalled", `Cannot drain ${name}, so no node was removed: ${reason}`));
     if (stalledMs > reportAfterMs && reason !== said) {
       said = reason;
       report({ code: "node-draining", subject: name, text: `is being drained: ${reason}` });
