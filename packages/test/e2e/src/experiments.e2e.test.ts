@@ -46,7 +46,8 @@ describeLab("experiments", () => {
       // The page's own experiment; how long things take is the machine's affair.
       const own = readPage("docs/how-to/experiments.md").files.get("mine.yaml") ?? "";
       writeFileSync(`${reader.folder}/mine.yaml`, own.replace("writeGap: 8s", "writeGap: 30s").replace("20%", "90%"));
-      expect(await reader.type("lenj experiment run FILE", { FILE: "mine.yaml --seed 7" })).toContain("PASSED: The store loses its leader");
+      const said = await reader.type("lenj experiment run mine.yaml", { "mine.yaml": "mine.yaml --seed 7" });
+      expect(said).toContain("PASSED: The store loses its leader");
     } finally {
       await reader.close();
     }
