@@ -17,12 +17,15 @@ export interface ClusterOptions {
   readonly startTime?: string | Date;
   /**
    * When the default StorageClass `standard` is created. "on-demand": once a PVC has waited two seconds for it, which leaves a test free to
-   * bring its own classes and volumes. "at-start": before the test begins, as in a lab. Default "on-demand".
+   * bring its own classes and volumes; it is not the default class while the test has one, or a PersistentVolume without a class.
+   * "at-start": before the test begins, as in a lab. "never": for PVCs that must stay Pending. Default "on-demand".
    */
   readonly standardStorageClass?: "on-demand" | "at-start" | "never";
   /**
    * What each pod does on its node. Default: it starts within two seconds and runs until it is deleted; init containers, Job pods and
-   * Helm hook pods complete after one second.
+   * Helm hook pods complete after one second, unless you set `exit` or `fails` in them. Every image has a non-root user. After a pod
+   * with the argument `--secret-name=NAME` has completed, pods can mount the Secret NAME although it does not exist. The fake nodes of a lab
+   * forget such names when the lab restarts; upgrade the release to run its Job again.
    */
   readonly behaviourOf?: (pod: corev1.Pod) => PodBehaviour;
   /** Gives the result of each `kubectl exec` or other exec request. Default: exec fails, because fake pods have no processes. */

@@ -87,9 +87,11 @@ const podScript = shape(
     fields: {
       selector: labelSelector.optional("A label selector. Default: every pod."),
       readyAfter: durationOrZero.optional("When it becomes ready."),
-      exitAfter: durationOrZero.optional("When its containers exit. Default with `exitCode`: 1s."),
+      exitAfter: durationOrZero.optional(
+        "When its containers exit. A step waits up to 10 minutes for that, so `24h` keeps a Job running. Default with `exitCode`: 1s.",
+      ),
       exitCode: exitCode.optional("Default with `exitAfter`: 0."),
-      exec: listOf(exec, listLengthMax, "The results of commands in it."),
+      exec: listOf(exec, listLengthMax, "The results of commands in it. A command that is not listed is an error."),
     },
   },
   ({ selector = "", readyAfter, exitAfter, exitCode, exec }): PodScript =>

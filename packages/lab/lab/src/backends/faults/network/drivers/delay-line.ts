@@ -2,6 +2,7 @@
 //
 // Owns:  the program that does it, and the rules that lead there. They go with it, however it ends: the link is whole again then.
 // L1. With `isKept`, the tap and the empty table stay. Removing a hook drops the packets that faults on pods are holding in that namespace.
+import { coded } from "@lenj/base";
 import { architecture, spawnProgram } from "@lenj/syscalls/spawn";
 import { run, tryRun } from "../../../../host/drivers/run.js";
 import { assembleDelayLine, formatBypass, formatDetour, formatDetourFlush, formatDetourRemoval, tapOf } from "../delay-line.js";
@@ -30,7 +31,10 @@ export async function startDelayLine(device: string, delayMs: number, namespace?
   const hasTap = new Promise<true>((resolve) => child.stdout?.on("data", () => resolve(true)));
   if ((await Promise.race([hasTap, ended])) !== true)
     throw new Error(
-      "Cannot inject delay: the kernel has no sch_netem, and this user cannot open /dev/net/tun. A delay of a pod needs neither.",
+      coded(
+        "delay-needs-netem",
+        "Cannot inject delay: the kernel has no sch_netem, and this user cannot open /dev/net/tun. A delay of a pod needs neither.",
+      ),
     );
   try {
     // Without an address it has nothing to say of its own.
@@ -39,7 +43,8 @@ export async function startDelayLine(device: string, delayMs: number, namespace?
     await run("nsenter", nft, { input: formatDetour(device) });
   } catch (cause) {
     await close();
-    throw new Error(`A delay takes a kernel with sch_netem, or else Linux 5.16 and nft 1.0.1: ${(cause as Error).message}`, { cause });
+    const problem = `Cannot inject delay: it needs a kernel with sch_netem, or else Linux 5.16 and nft 1.0.1: ${(cause as Error).message}`;
+    throw new Error(coded("delay-needs-netem", problem), { cause });
   }
   return { bypass: () => tryRun("nsenter", nft, { input: formatBypass(device) }), close };
 }

@@ -5,7 +5,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
-import { attempt, getOrInsert } from "@lenj/base";
+import { attempt, coded, getOrInsert } from "@lenj/base";
 import { findProgram, programFile } from "@lenj/base/programs";
 import type { FaultParameters } from "@lenj/faults";
 import { type ProcessOptions, SupervisedProcess } from "../../../namespaces/drivers/supervised-process.js";
@@ -58,7 +58,7 @@ export class Hardships {
     this.#disks.delete(name);
     if (quality === undefined) return;
     if (findProgram("strace") === undefined)
-      throw new Error("Bad disks are made with the program strace, which is missing (Debian package strace)");
+      throw new Error(`Cannot inject a disk fault into ${name}: strace is missing. Install the package strace.`);
     this.#disks.set(name, { quality });
     await this.onStarted(name);
     await this.#confirmAttached(name);
@@ -73,7 +73,12 @@ export class Hardships {
     while (this.ports.pidOf(name) === pid && disk?.tracer === tracer && this.#disks.get(name) === disk && !isTracedBy(pid, tracer)) {
       if (tracer.pid === undefined || (tracer.exitCode ?? 0) !== 0) {
         this.#disks.delete(name);
-        throw new Error(`Cannot inject a disk fault into ${name}: strace cannot attach to it. Check that the host allows ptrace.`);
+        throw new Error(
+          coded(
+            "fault-needs-ptrace",
+            `Cannot inject a disk fault into ${name}: strace cannot attach to it. Check that the host allows ptrace.`,
+          ),
+        );
       }
       if (tracer.exitCode !== null || tracer.signalCode !== null) return;
       await new Promise((resolve) => setTimeout(resolve, pollMs));

@@ -6,7 +6,7 @@ import { createHash, randomUUID } from "node:crypto";
 import { type BigIntStats, existsSync } from "node:fs";
 import { lstat, readdir } from "node:fs/promises";
 import { posix } from "node:path";
-import { SeededRandom } from "@lenj/base";
+import { coded, SeededRandom } from "@lenj/base";
 import { type Fault, listSome } from "@lenj/faults";
 import { resolveInRoot } from "@lenj/runtime/faults";
 import { LabError } from "../../../../api/errors.js";
@@ -42,7 +42,10 @@ export async function prepareDamage(fault: Fault<"kill">, pod: RunningPod): Prom
   for (const file of all) isFound ||= pattern.test(file.path) && (await hasData(file).catch(() => false));
   if (!isFound)
     throw new Error(
-      `no file with data other than zeros matches ${damage}. Its PVCs and emptyDirs have ${listSome(paths, paths.length) || "none"}.`,
+      coded(
+        "damage-matches-no-file",
+        `no file with data other than zeros matches ${damage}. Its PVCs and emptyDirs have ${listSome(paths, paths.length) || "none"}.`,
+      ),
     );
   return async () => {
     // Replicas with equal files get different damage. Other pods have another name in each run.

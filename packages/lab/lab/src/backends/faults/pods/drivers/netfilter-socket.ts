@@ -1,4 +1,5 @@
 // A netlink socket to netfilter in another network namespace, through a relay process.
+import { coded } from "@lenj/base";
 import {
   assembleNetfilterRelay,
   decodeQueueMessage,
@@ -52,7 +53,10 @@ export function openNetfilterSocket(through: readonly string[], onPacket: (packe
   let bound = 0;
   const bind: NetfilterSocket["bind"] = async (queue, detail, table, chain) => {
     bound = queue;
-    if (!(await request(encodeQueueBind(queue, detail)))) throw new Error("the kernel lacks the module nfnetlink_queue");
+    if (!(await request(encodeQueueBind(queue, detail))))
+      throw new Error(
+        coded("fault-needs-nfqueue", "the kernel lacks the module nfnetlink_queue. Load it with `sudo modprobe nfnetlink_queue`."),
+      );
     // Kernels have xt_NFQUEUE, nft_queue or both.
     if (!(await request(encodeQueueRule(table, chain, queue))))
       await runNft(through, `add rule inet ${table} ${chain} queue num ${queue} bypass\n`);

@@ -1,7 +1,7 @@
 // Finds a pod's processes and namespaces, through the api-server and the CRI of its node.
 
 import { Client, credentials, type MethodDefinition, type ServiceError, status as statusCodes } from "@grpc/grpc-js";
-import { resultOf } from "@lenj/base";
+import { coded, resultOf } from "@lenj/base";
 import { type ApiClient, isNotFound, resources } from "@lenj/client";
 import { parsePodTarget } from "@lenj/faults";
 import { componentOf } from "@lenj/kubelet/system-pods";
@@ -81,7 +81,8 @@ export class RunningPod {
     const component = componentOf(object);
     if (component !== undefined) throw new Error(`the pod has no container: it stands for ${component}, so target that instead`);
     const initPid = host.initPidOf(nodeName);
-    if (initPid === undefined) throw new Error(`its node ${nodeName} is powered off, fake or on another host`);
+    if (initPid === undefined)
+      throw new Error(coded("fault-needs-real-node", `its node ${nodeName} is powered off, fake or on another host`));
     const node = `/proc/${initPid}`;
     const socket = `${node}/root${host.runtimeSocket}`;
     const filter = { id: "", state: { state: PodSandboxState.SANDBOX_READY }, labelSelector: { "io.kubernetes.pod.uid": uidOf(object) } };
@@ -104,7 +105,7 @@ export class RunningPod {
   /** The prefix of a command that runs in the network namespace of the pod or of its node, with the host's files. */
   enterNetwork(of: "pod" | "node" = "pod"): string[] {
     if (this.object.spec?.hostNetwork === true)
-      throw new Error(`the pod uses the network of ${this.object.spec.nodeName}; target that node instead`);
+      throw new Error(coded("fault-on-host-network", `the pod uses the network of ${this.object.spec.nodeName}; target that node instead`));
     return ["nsenter", `--net=${of === "pod" ? this.sandbox.directory : this.node}/ns/net`, "--"];
   }
 

@@ -4,7 +4,7 @@
 // T1. Children are traced from their start. So are commands of `kubectl exec`: Lenj's runtime holds them at a gate until then.
 // T2. A command that another runtime starts is found by polling.
 import type { ChildProcess } from "node:child_process";
-import { attempt, getOrInsert, KeyedLock } from "@lenj/base";
+import { attempt, coded, getOrInsert, KeyedLock } from "@lenj/base";
 import { execGateOf } from "@lenj/runtime/faults";
 import { syscallNumber } from "@lenj/syscalls";
 import {
@@ -111,7 +111,12 @@ class Tracer {
       this.#send(encodeSync());
       await confirm("the tracer", () => this.#syncs.done >= sync || this.undo.isOver);
       if (tids.some(isFree))
-        throw new Error(`cannot trace container ${name}. Check that the host allows ptrace and that no debugger is attached.`);
+        throw new Error(
+          coded(
+            "fault-needs-ptrace",
+            `cannot trace container ${name}. Check that the host allows ptrace and that no debugger is attached.`,
+          ),
+        );
       tids = main.pids().flatMap(threadsOf).filter(isFree);
     }
   }
