@@ -38,7 +38,7 @@ describeLab("volumes that are mounted", () => {
   }, 90_000);
 
   it("are full at their capacity, one for all nodes, and can be cloned and grown", async () => {
-    await lab.apply(/```yaml\n(.*?)```/s.exec(readFileSync(`${repository}docs/how-to/volumes.md`, "utf8"))?.[1] ?? "");
+    await lab.apply(/```yaml\n(apiVersion: storage.*?)```/s.exec(readFileSync(`${repository}docs/how-to/volumes.md`, "utf8"))?.[1] ?? "");
     await create("PersistentVolumeClaim", "small", { storageClassName: "limited", accessModes, ...sized("16Mi") });
     await Promise.all(["node-1", "node-2"].map((node) => startPod(node, node, claimed("small"), { securityContext: { runAsUser: 1000 } })));
     expect((await inPod("node-1", `echo kept > /data/word; ${fill(20)}`)).stderr).toContain("No space left on device");
