@@ -1,0 +1,26 @@
+title: Faults
+codes:
+  fault-needs-real-node:
+    example: "Cannot inject pause into pod/default/web-0: its node fake-1 is powered off, fake or on another host"
+    meaning: A fault on a pod acts on the pod's processes and network namespace, so the pod must run on a real node of a namespaces or Compose lab, on the lab's own host.
+    remedy: Power the node on, or move the pod to such a node with a `nodeSelector`.
+  fault-on-host-network:
+    example: "Cannot inject delay into pod/default/agent: the pod uses the network of node-1; target that node instead"
+    meaning: A pod with `hostNetwork` has no network namespace of its own, so a network, DNS or HTTP fault would affect its whole node.
+    remedy: Inject a network fault into the node, or inject the fault into the pod's clients.
+  fault-needs-ptrace:
+    example: "Cannot inject io-fault into pod/default/db-0: cannot trace container db. Check that the host allows ptrace and that no debugger is attached."
+    meaning: "`io-fault`, and `clock-skew` on a pod, use ptrace. A process can have only one tracer, and a host can forbid tracing."
+    remedy: Detach any debugger or strace from the process. Check `sysctl kernel.yama.ptrace_scope`, and the seccomp profile if the lab runs in a container.
+  fault-needs-nfqueue:
+    example: "Cannot inject delay into pod/default/web-0: the kernel lacks the module nfnetlink_queue. Load it with `sudo modprobe nfnetlink_queue`."
+    meaning: "`delay` and `bandwidth` on a pod hold its packets in the kernel's NFQUEUE."
+    remedy: Load the module. If the kernel does not have it, inject the fault into the pod's node.
+  delay-needs-netem:
+    example: "Cannot inject delay: the kernel has no sch_netem, and this user cannot open /dev/net/tun. A delay of a pod needs neither."
+    meaning: A `delay` of a host uses the kernel's netem. Without netem, it needs Linux 5.16, nft 1.0.1 and access to `/dev/net/tun`.
+    remedy: Run `sudo modprobe sch_netem`, or grant access to `/dev/net/tun`, or delay a pod instead.
+  damage-matches-no-file:
+    example: "Cannot inject kill into pod/default/db-0: no file with data other than zeros matches /data/*.wal. Its PVCs and emptyDirs have /data/db.log."
+    meaning: Nothing was killed. `--damage` needs a file that has data, in a writable PVC or `emptyDir`. The pattern has no braces, and symbolic links are not followed.
+    remedy: Use a pattern that matches one of the listed paths, or wait until the store has written to the file.
