@@ -6,7 +6,7 @@
 // Source: go-yaml v2 (decode.go), sigs.k8s.io/yaml.
 
 import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
-import type { Alias, Node, Pair, Scalar, YAMLMap } from "yaml";
+import type { Alias, Document, Node, Pair, Scalar, YAMLMap } from "yaml";
 import { isSchemaError } from "../schema/errors.js";
 import { parseExactJSON } from "../schema/exact-json.js";
 import { findDuplicateKeys } from "../schema/json-text.js";
@@ -16,7 +16,7 @@ import loadYAMLLibrary from "./library.cjs";
 import { resolvePlain } from "./scalar.js";
 import { syntaxError } from "./syntax-error.js";
 import { depthMax, tokensOf } from "./tokens.js";
-import { parseUnindented } from "./unindented.js";
+import { lexUnindented } from "./unindented.js";
 import { YAMLError } from "./yaml-error.js";
 
 export interface YAMLDocument {
@@ -57,6 +57,12 @@ export function onlyDocument([first, second]: readonly YAMLDocument[]): YAMLDocu
   return first ?? { value: null, duplicates: [], line: 1 };
 }
 
+/** Undefined if the text has another error. */
+function parseUnindented(library: Library, text: string): Document.Parsed[] | undefined {
+  const documents = [...new library.Composer(syntaxOnly).compose(tokensOf(text, lexUnindented(library, text), new library.Parser()))];
+  return documents.some(({ errors }) => errors.length > 0) ? undefined : documents;
+}
+
 /** All documents of the text that hold something, in order. Throws YAMLError. */
 export function parseYAMLDocuments(
   input: Uint8Array | string,
@@ -71,13 +77,13 @@ export function parseYAMLDocuments(
   const library = loadYAMLLibrary();
   try {
     const composer = new library.Composer(syntaxOnly);
-    const documents = [...composer.compose(tokensOf(text, new library.Lexer(), new library.Parser()))];
+    const documents = [...composer.compose(tokensOf(text, new library.Lexer().lex(text), new library.Parser()))];
     // Directives alone make no document, and their problems lie with the stream.
     const stream = documents.length === 0 ? composer.streamInfo() : undefined;
     const stray = stream?.errors[0] ?? stream?.warnings[0];
     if (stray !== undefined) throw syntaxError(stray, text);
     const mayBeUnindented = documents.some(({ errors }) => errors.some(({ code }) => code === "MISSING_CHAR" || code === "BAD_INDENT"));
-    return ((mayBeUnindented && parseUnindented(library, text, syntaxOnly)) || documents).flatMap((document) => {
+    return ((mayBeUnindented && parseUnindented(library, text)) || documents).flatMap((document) => {
       const [problem] = document.errors;
       if (problem !== undefined) throw syntaxError(problem, text);
       if (document.directives.yaml.explicit === true && document.directives.yaml.version !== "1.1") {

@@ -1,5 +1,5 @@
 // The syntax tree of a YAML text, with a limit on nesting. The library has none, and needs seconds to exhaust its stack on a deep text.
-import type { CST, Lexer, Parser } from "yaml";
+import type { CST, Parser } from "yaml";
 import { lineAt } from "./decode-text.js";
 import { YAMLError } from "./yaml-error.js";
 
@@ -9,8 +9,8 @@ export const depthMax = 1_000;
 const stackMax = depthMax + 2;
 
 /** Throws YAMLError as soon as the nesting is too deep. */
-export function* tokensOf(text: string, lexer: Lexer, parser: Parser): Generator<CST.Token> {
-  for (const lexeme of lexer.lex(text)) {
+export function* tokensOf(text: string, lexemes: Iterable<string>, parser: Parser): Generator<CST.Token> {
+  for (const lexeme of lexemes) {
     yield* parser.next(lexeme);
     if (parser.stack.length > stackMax) throw new YAMLError(`exceeded max depth of ${depthMax}`, lineAt(text, parser.offset));
   }
