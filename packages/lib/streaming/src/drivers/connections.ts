@@ -25,6 +25,7 @@ type Done = (error?: Error | null) => void;
 /**
  * Lets a socket be read to its end when its peer has stopped listening. Servers close their connection right after their last words;
  * something said to them meanwhile fails, and a socket that fails drops what it has not been asked for yet.
+ * Node.js has no way to survive a failed write, other than to replace the methods that a stream's implementer provides.
  */
 export function readToTheEnd(socket: Duplex): void {
   const isGone = (error?: Error | null): boolean => ["EPIPE", "ECONNRESET"].includes((error as NodeJS.ErrnoException | null)?.code ?? "");

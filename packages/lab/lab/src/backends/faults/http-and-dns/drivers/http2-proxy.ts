@@ -5,7 +5,6 @@
 // G3. The server's resets keep their code, because clients retry a stream that was refused.
 // G4. A GOAWAY must not refuse the requests that are on their way, because few clients repeat them (RFC 9113, section 6.8).
 import { once } from "node:events";
-import { writeSync } from "node:fs";
 import {
   type ClientHttp2Session,
   connect,
@@ -17,7 +16,8 @@ import {
   type ServerHttp2Stream,
 } from "node:http2";
 import type { Socket } from "node:net";
-import { attempt, groupBy } from "@lenj/base";
+import { Duplex } from "node:stream";
+import { groupBy } from "@lenj/base";
 import { actsOnResponse, grpcStatuses, type Header } from "@lenj/faults";
 import { isGRPC, type Message, matchesResponse, withoutHeaders } from "@lenj/faults/effects/http";
 import { beyondAllStreams, goAwayBefore } from "../open-connections.js";
@@ -27,17 +27,13 @@ const { NGHTTP2_CANCEL, NGHTTP2_FLAG_END_STREAM, NGHTTP2_REFUSED_STREAM } = cons
 const limits = { maxSessionMemory: 1_024, maxHeaderListPairs: 10_000, maxSendHeaderBlockLength: 2 ** 20 };
 const ignore = (): void => {}; // The stream or session closes after its error.
 
-/** G4. Node.js ignores new streams after any GOAWAY of its own. It writes whole frames, so one fits in while nothing is queued. */
-function announceShutdown(client: Socket): boolean {
-  const { fd = -1, writeQueueSize } = (client as { _handle?: { fd: number; writeQueueSize: number } })._handle ?? {};
-  return writeQueueSize === 0 && attempt(() => writeSync(fd, goAwayBefore(beyondAllStreams))) !== undefined;
-}
-
 export function serveHTTP2(client: Socket, server: Socket, faults: () => Faults, hasEnded: () => boolean): void {
   const upstream = connect("http://pod", { ...limits, createConnection: () => server, settings: { enablePush: false } }).on(
     "error",
     ignore,
   );
+  // Node.js takes a socket over, but it writes whole frames to any other stream, so that one of ours fits in between.
+  const wire = Duplex.from({ readable: client, writable: client }).on("error", ignore);
   const front = createServer(limits).on("session", (session) => {
     session.on("error", ignore).once("close", () => upstream.destroy());
     upstream.once("goaway", () => session.close()).once("close", () => session.close());
@@ -45,8 +41,10 @@ export function serveHTTP2(client: Socket, server: Socket, faults: () => Faults,
     session.on("stream", (stream, headers) => {
       // After the last fault has ended, clients must reconnect to get past the proxy. By then, they have its SETTINGS.
       stream.once("close", () => {
-        if (isAnnounced || !hasEnded() || session.closed || session.destroyed || !announceShutdown(client)) return;
+        if (isAnnounced || !hasEnded() || session.closed || session.destroyed) return;
         isAnnounced = true;
+        // G4. Node.js would ignore new streams after a GOAWAY of its own.
+        wire.write(goAwayBefore(beyondAllStreams));
         session.ping(() => session.close());
       });
       stream.on("error", ignore);
@@ -54,7 +52,7 @@ export function serveHTTP2(client: Socket, server: Socket, faults: () => Faults,
     });
   });
   client.allowHalfOpen = false;
-  front.emit("connection", client);
+  front.emit("connection", wire);
 }
 
 async function exchange(
