@@ -9,10 +9,10 @@ import {
   type RunningComponent,
   serveHealth,
 } from "@lenj/component-base";
+import { Counter } from "prom-client";
 import { type Answer, answerQuestion, rotateAddresses } from "../core/answers.js";
 import { defaultBlocks } from "../core/corefile/corefile.js";
 import type { Upstream } from "../core/corefile/forward.js";
-import { ReadyAnswers } from "../core/ready-answers.js";
 import { type Question, resolve } from "../core/resolve.js";
 import type { Reply } from "../core/respond.js";
 import { type DNSOptions, describeLoops, dnsFlags, parseResolvConf, parseUpstreams, validateDNSOptions } from "../options.js";
@@ -20,7 +20,6 @@ import { createClusterView } from "./cluster-view.js";
 import { followConfigMap } from "./config-map.js";
 import { DNSServer, type Query } from "./dns-server.js";
 import { OutsideAnswers } from "./outside-answers.js";
-import { createTally } from "./tally.js";
 
 async function start(options: DNSOptions, context: ComponentContext): Promise<RunningComponent> {
   const { logger, clock, random, metrics, health } = context;
@@ -35,8 +34,19 @@ async function start(options: DNSOptions, context: ComponentContext): Promise<Ru
     serial = Math.max(serial + 1, Math.floor(clock.wallMs() / 1_000));
   };
   const view = createClusterView(informers, onChange);
-  const countRequest = createTally(metrics, "coredns_dns_requests_total", "type", "DNS requests, by query type.");
-  const countResponse = createTally(metrics, "coredns_dns_responses_total", "rcode", "DNS responses, by their code.");
+  const registers = [metrics];
+  const requests = new Counter({
+    name: "coredns_dns_requests_total",
+    help: "DNS requests, by query type.",
+    labelNames: ["type"],
+    registers,
+  });
+  const responses = new Counter({
+    name: "coredns_dns_responses_total",
+    help: "DNS responses, by their code.",
+    labelNames: ["rcode"],
+    registers,
+  });
   const listen = parseBindAddress(options.listenAddress) ?? { address: "0.0.0.0", port: 53 };
   const upstreams = await readUpstreams(options);
   const outside = new OutsideAnswers(upstreams, view, () => clock.monotonicMs());
@@ -50,39 +60,21 @@ async function start(options: DNSOptions, context: ComponentContext): Promise<Ru
       onChange();
     });
   let turn = 0;
-  const ready = new ReadyAnswers();
-  /** Replies that the cluster alone decides, with the state that they were made from. */
-  const versions = new WeakMap<Reply, number>();
   const answer = async (query: Query): Promise<Reply | Buffer> => {
     // Before the first complete state a missing name would be a lie.
     if (!informers.hasSynced) return { rcode: "SERVFAIL" };
     const found = resolve({ name: query.name, type: query.type }, sources);
     if (!("reply" in found)) return outside.answer(query, found);
-    const reply = { ...found.reply, answers: rotateAddresses(found.reply.answers ?? [], turn++) };
-    versions.set(reply, serial);
-    return reply;
+    return { ...found.reply, answers: rotateAddresses(found.reply.answers ?? [], turn++) };
   };
   const server = await DNSServer.start({
     ...listen,
     isRecursionAvailable: upstreams.length > 0 || events !== undefined,
     answer: async (query) => {
-      countRequest(query.type);
+      requests.inc({ type: query.type });
       const reply = await answer(query);
-      countResponse(Buffer.isBuffer(reply) ? rcodeOf(reply) : reply.rcode);
+      responses.inc({ rcode: Buffer.isBuffer(reply) ? rcodeOf(reply) : reply.rcode });
       return reply;
-    },
-    ready: {
-      find: (message) => {
-        const known = ready.find(message, serial);
-        if (known === undefined) return undefined;
-        countRequest(known.type);
-        countResponse(known.rcode);
-        return known.bytes;
-      },
-      keep: ({ message, type }, reply, bytes) => {
-        const version = versions.get(reply);
-        if (version !== undefined) ready.keep(message, version, type, reply, bytes);
-      },
     },
   });
   health.register("informer-sync", () => {
@@ -92,7 +84,7 @@ async function start(options: DNSOptions, context: ComponentContext): Promise<Ru
   const healthServers = await Promise.all(binds.map((bind) => serveHealth({ ...bind, health, metrics })));
   informers.start();
   return {
-    failed: Promise.race([informers.failed, server.failed]),
+    failed: informers.failed,
     close: async () => {
       outside.close();
       await server.close();

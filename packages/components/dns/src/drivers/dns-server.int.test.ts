@@ -23,7 +23,8 @@ describe("DNSServer", () => {
       port,
       answer: ({ name, type }) => {
         if (name === "missing.test") return { rcode: "NXDOMAIN" };
-        const addresses = name === "many.test" ? many : ["10.96.0.7"];
+        const [, host] = /^host-(\d+)/.exec(name) ?? [];
+        const addresses = name === "many.test" ? many : [host === undefined ? "10.96.0.7" : `10.96.1.${host}`];
         return { rcode: "NOERROR", answers: type === "A" ? addresses.map((data) => ({ name, type, ttl: 5, data })) : [] };
       },
     });
@@ -35,6 +36,16 @@ describe("DNSServer", () => {
 
   it("answers over UDP", async () => {
     expect(await resolver.resolve4("web.test")).toEqual(["10.96.0.7"]);
+  });
+
+  it("gives each of many who ask at once their own answer", async () => {
+    const names = Array.from({ length: 50 }, (_, n) => `host-${n}.test`);
+    const answers = await Promise.all(names.map((name) => resolver.resolve4(name)));
+    expect(answers).toEqual(names.map((_, n) => [`10.96.1.${n}`]));
+  });
+
+  it("says that a port is taken", async () => {
+    await expect(DNSServer.start(server.options)).rejects.toMatchObject({ code: "EADDRINUSE" });
   });
 
   it("says when a name does not exist", async () => {

@@ -2,12 +2,12 @@
 //
 // D1. A packet that cannot be read is dropped (UDP) or ends its connection (TCP); it never reaches the answering function.
 // D2. At most `pendingMax` questions wait for their answer at once; more are dropped, and asked again by their resolvers.
+import { createSocket, type RemoteInfo } from "node:dgram";
 import { lookup } from "node:dns/promises";
 import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
 import packet, { type DecodedPacket } from "dns-packet";
 import { encodeReply, type Reply, refuseQuery, type Transport } from "../core/respond.js";
-import { Datagrams } from "./datagrams.js";
 
 export interface Query {
   readonly name: string;
@@ -24,12 +24,6 @@ export interface DNSServerOptions {
   readonly address: string;
   readonly port: number;
   readonly answer: Answerer;
-  /** Answers over UDP that need no work any more. */
-  readonly ready?: {
-    readonly find: (message: Buffer) => Buffer | undefined;
-    /** `reply` went back as `bytes`. */
-    readonly keep: (query: Query, reply: Reply, bytes: Buffer) => void;
-  };
   /** Whether names outside of the own zone are looked up, too. */
   readonly isRecursionAvailable?: boolean;
 }
@@ -40,9 +34,10 @@ const pendingMax = 4_096;
 
 export class DNSServer {
   readonly #sockets = new Set<Socket>();
-  #udp: Datagrams | undefined;
+  readonly #udp = createSocket("udp4", (message, peer) => void this.#onDatagram(message, peer));
   readonly #tcp: Server = createServer((socket) => this.#serveConnection(socket));
   #pending = 0;
+  #isClosed = false;
 
   private constructor(readonly options: DNSServerOptions) {}
 
@@ -57,28 +52,24 @@ export class DNSServer {
     const { port } = this.options;
     const { address } = await lookup(this.options.address, 4);
     this.#tcp.maxConnections = tcpConnectionsMax;
-    this.#udp = await Datagrams.open({ address, port, onMessage: (message, answer) => this.#onDatagram(message, answer) });
     try {
+      await once(this.#udp.bind(port, address), "listening");
       await once(this.#tcp.listen(port, address), "listening");
     } catch (error) {
-      await this.#udp.close();
+      this.#udp.close();
       throw error;
     }
+    this.#udp.on("error", () => {}); // One datagram is lost, and its resolver asks again.
   }
 
-  /** Resolves when the UDP port was lost. */
-  get failed(): Promise<Error> {
-    return this.#udp?.failed ?? new Promise(() => {});
-  }
-
-  #onDatagram(message: Buffer, answer: (message: Buffer) => void): void {
-    const ready = this.options.ready?.find(message);
-    if (ready !== undefined) answer(ready);
-    else void this.#respond(message, "udp").then((reply) => reply !== undefined && answer(reply));
+  async #onDatagram(message: Buffer, { address, port }: RemoteInfo): Promise<void> {
+    const reply = await this.#respond(message, "udp");
+    if (reply !== undefined && port !== 0 && !this.#isClosed) this.#udp.send(reply, port, address);
   }
 
   async close(): Promise<void> {
-    const closed = Promise.all([this.#udp?.close(), new Promise<void>((resolve) => this.#tcp.close(() => resolve()))]);
+    this.#isClosed = true;
+    const closed = Promise.all([once(this.#udp.close(), "close"), once(this.#tcp.close(), "close")]);
     for (const socket of this.#sockets) socket.destroy();
     await closed;
   }
@@ -118,18 +109,14 @@ export class DNSServer {
       return undefined;
     }
     if (query.type !== "query" || this.#pending >= pendingMax) return undefined;
-    const { answer, ready, isRecursionAvailable = false } = this.options;
+    const { answer, isRecursionAvailable = false } = this.options;
     this.#pending++;
     try {
       const { name = "", type = "A" } = query.questions?.[0] ?? {};
       const refusal = refuseQuery(query);
       if (refusal !== undefined) return encodeReply(query, refusal, transport, isRecursionAvailable);
-      const asked = { name, type, message, transport };
-      const reply = await answer(asked);
-      if (Buffer.isBuffer(reply)) return reply;
-      const bytes = encodeReply(query, reply, transport, isRecursionAvailable);
-      if (transport === "udp") ready?.keep(asked, reply, bytes);
-      return bytes;
+      const reply = await answer({ name, type, message, transport });
+      return Buffer.isBuffer(reply) ? reply : encodeReply(query, reply, transport, isRecursionAvailable);
     } catch {
       return encodeReply(query, { rcode: "SERVFAIL" }, transport, isRecursionAvailable);
     } finally {
