@@ -1,4 +1,3 @@
-export { afterAccepting } from "./drivers/accept-first.js";
 export { chosenGrpcDriver, type GrpcDriverName, grpcDriverVariable, isGrpcDriverName } from "./drivers/driver-choice.js";
 export { createServerDriver, createUnaryClient, openClientStream } from "./drivers/factories.js";
 export { channelCredentials, channelOptions } from "./drivers/grpc-js/channel.js";
@@ -10,5 +9,5 @@ export { unsentBytesMax } from "./drivers/lean/limits.js";
 export { createWebDriver, type WebDriver, type WebDriverOptions } from "./drivers/lean/web/web-driver.js";
 export type { WebStream } from "./drivers/lean/web/web-stream.js";
 export { idlePageTimeoutMs, Listener, type ListenerOptions, type ListenerTLS, type ListenerTLSLimits } from "./drivers/listener.js";
-export { BurstTLSServer } from "./drivers/tls-server.js";
+export { TLSServer } from "./drivers/tls-server.js";
 export * from "./portable.js";

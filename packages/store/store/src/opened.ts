@@ -3,7 +3,6 @@
 // Owns:  the order of opening and closing.
 // Not:   listening (member), when it is opened anew (in-service).
 import type { Clock, Logger, Random } from "@lenj/base";
-import { afterAccepting } from "@lenj/grpc";
 import { ConfChangeContext } from "@lenj/proto/raft";
 import type { ConfChange, MemoryLog } from "@lenj/raft";
 import type { Registry } from "prom-client";
@@ -105,7 +104,7 @@ async function open(parts: MemberParts, identity: Identity, initialPeers: readon
       },
       {
         clock,
-        nextTurn: afterAccepting,
+        nextTurn: setImmediate,
         random,
         logger,
         state,

@@ -9,10 +9,10 @@
 
 import { createServer as createHttpServer, type Server as HttpServer, type RequestListener } from "node:http";
 import { createServer as createNetServer, type Server, type Socket } from "node:net";
-import type { DetailedPeerCertificate, SecureContextOptions, SecureVersion, Server as TLSServer, TLSSocket } from "node:tls";
+import type { DetailedPeerCertificate, SecureContextOptions, SecureVersion, TLSSocket } from "node:tls";
 import { closingOnTimeout, defined, serverTimeouts, startTimeouts } from "@lenj/base";
 import type { RpcDriver, RpcPeer } from "../port.js";
-import { BurstTLSServer } from "./tls-server.js";
+import { TLSServer } from "./tls-server.js";
 
 const http2Preface = Buffer.from("PRI * HTTP/2.0");
 /** A connection that has not said which protocol it speaks by then is ended. */
@@ -68,7 +68,7 @@ export class Listener {
     if (tls === undefined) {
       this.#server = createNetServer({ noDelay: true }, (socket) => this.#onPlain(socket));
     } else {
-      const server = new BurstTLSServer({
+      const server = new TLSServer({
         ...this.#contextOf(tls),
         ALPNCallback: ({ protocols }) => this.#protocolFor(protocols),
         requestCert: tls.requireClientCert,

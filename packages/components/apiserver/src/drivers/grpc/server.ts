@@ -8,7 +8,7 @@ import type { AddressInfo, Socket } from "node:net";
 import type { Server, TLSSocket } from "node:tls";
 import type { Logger } from "@lenj/base";
 import { closerOf } from "@lenj/base";
-import { BurstTLSServer, createServerDriver, type RpcDriver } from "@lenj/grpc";
+import { createServerDriver, type RpcDriver, TLSServer } from "@lenj/grpc";
 import type { GrpcService } from "../../grpc/service.js";
 import { CallFailure, failureOf } from "../../grpc/service-errors.js";
 import { statusOf } from "../../rest/respond.js";
@@ -55,7 +55,7 @@ export class GrpcServer {
     for (const { definition, handlers } of services) this.#driver.addService(definition, handlers);
     this.#stopServing = addHealthService(this.#driver, names);
     addReflectionService(this.#driver, names);
-    this.#server = new BurstTLSServer({
+    this.#server = new TLSServer({
       ...contextOf(tls),
       minVersion: "TLSv1.2",
       ALPNProtocols: ["h2"],

@@ -6,9 +6,9 @@ import { once } from "node:events";
 import { createServer as createHTTP1Server, type Server as HTTP1Server, type IncomingMessage } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import type { Server as TLSServer, TLSSocket } from "node:tls";
+import type { TLSSocket } from "node:tls";
 import { closerOf, closingOnTimeout, type Logger, serverTimeouts, silentLogger, startTimeouts } from "@lenj/base";
-import { BurstTLSServer, createWebDriver, type WebDriver } from "@lenj/grpc";
+import { createWebDriver, TLSServer, type WebDriver } from "@lenj/grpc";
 import { chosenGrpcDriver } from "@lenj/grpc/driver-choice";
 import type { Exchange } from "../../rest/exchange.js";
 import { certificateOf } from "../client-certificate.js";
@@ -61,7 +61,7 @@ export class HTTPServer {
     );
     closingOnTimeout(this.#http1).on("upgrade", onUpgrade);
     this.#http1.setTimeout(0);
-    this.#server = new BurstTLSServer({
+    this.#server = new TLSServer({
       cert: tls.cert,
       key: tls.key,
       minVersion: "TLSv1.2",

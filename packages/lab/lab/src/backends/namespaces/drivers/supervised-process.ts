@@ -7,7 +7,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, mkdirSync, openSync, statSync } from "node:fs";
 import { constants } from "node:os";
 import { dirname } from "node:path";
-import { readFilePart } from "@lenj/base";
+import { attempt, readFilePart } from "@lenj/base";
 import { bystanderMessage } from "@lenj/component-base";
 import { exitEvent, type ProcessEvent, startEvent } from "../../../events/status-changes.js";
 import { areStopped } from "../../../host/drivers/process-tree.js";
@@ -165,6 +165,15 @@ export class SupervisedProcess {
     return true;
   }
 
+  /** For a start that nobody waits for. Its node may have lost power meanwhile; power on starts its processes. */
+  startIfPossible(): void {
+    try {
+      this.start();
+    } catch {
+      this.#record = { ...this.#record, phase: "stopped" };
+    }
+  }
+
   /** A process that is not running gets nothing. */
   send(message: object): void {
     if (this.#child?.connected === true) this.#child.send(message, () => {});
@@ -263,21 +272,14 @@ export class SupervisedProcess {
     this.#isPaused = false;
     const nowMs = performance.now();
     const isAsked = this.#stopping || isKilledByUser(this.#record, nowMs);
-    const culprit = isAsked ? undefined : this.#findCulprit(exit);
+    const culprit = isAsked ? undefined : attempt(() => this.#findCulprit(exit));
     this.#failure = culprit && { exit, culprit: culprit.name };
     const described = culprit === undefined ? exit : `${exit}: ${culprit.reason}`;
     const { record, restartInMs } = applyExit(this.#record, described, nowMs, this.#stopping);
     this.#record = record;
     this.options.onEvent(exitEvent(described, isAsked, restartInMs));
     if (restartInMs === undefined) return;
-    this.#restart = setTimeout(() => {
-      try {
-        this.start();
-      } catch {
-        // The node was powered off meanwhile; power on starts its processes.
-        this.#record = { ...this.#record, phase: "stopped" };
-      }
-    }, restartInMs);
+    this.#restart = setTimeout(() => this.startIfPossible(), restartInMs);
   }
 
   /** The component that ended a combined process is the one that did not stop because of another. */

@@ -1,5 +1,4 @@
 import type { Server } from "node:net";
-import { SystemClock } from "@lenj/base";
 import { programFile } from "@lenj/base/programs";
 import type { ApiFaultSet, LinkQuality } from "@lenj/faults";
 import type { LabStatus, NodeStatus, ProcessStatus } from "../../../api/control.js";
@@ -20,7 +19,6 @@ import type { ProcessOptions } from "../../namespaces/drivers/supervised-process
 import { SupervisedProcess, sizeOf } from "../../namespaces/drivers/supervised-process.js";
 import { relay } from "../../namespaces/network/drivers/relay.js";
 import type { HostFlow } from "../../namespaces/network/host-flows.js";
-import { StoreAdmission } from "../../namespaces/network/store-admission.js";
 import { ComponentRuns } from "../component-runs.js";
 import type { LabNetwork } from "../lab-network.js";
 import { Partitions } from "../partitions.js";
@@ -45,7 +43,6 @@ export abstract class LabSupervisor {
   );
   readonly #closers: (() => void | Promise<void>)[] = [];
   readonly #replacement: StoreReplacement;
-  readonly #admission = new StoreAdmission(new SystemClock());
   /** How far the clocks of processes are ahead. */
   readonly skewsMs = new Map<string, number>();
   /** What an api-server gets when it starts. */
@@ -152,15 +149,7 @@ export abstract class LabSupervisor {
     const isStore = name.startsWith("store-");
     const address = isStore ? this.host(name).address : clusterAddress(this.config);
     const port = isStore ? storePorts.client : name === "grpc" ? apiserverPorts.grpc : apiserverPorts.rest;
-    const target = { address, port };
-    this.#closers.push(relay(server, () => (isStore ? this.#admit(name).then(() => target) : target)));
-  }
-
-  async #admit(member: string): Promise<void> {
-    const { isRunning, isPaused } = this.process(member);
-    // Clients must not be steered to a member that cannot serve them.
-    const isWell = isRunning && !isPaused && this.linkOf(member) === undefined && !this.partitions.cuts.some((cut) => cut.includes(member));
-    if (isWell) await this.#admission.admit(member === "store-1");
+    this.#closers.push(relay(server, () => ({ address, port })));
   }
 
   addCloser(close: () => void | Promise<void>): void {
@@ -199,7 +188,8 @@ export abstract class LabSupervisor {
       if (process.options.onMessage !== undefined)
         process.send({ logFile: logFileOf(this.paths, name), isWanted } satisfies ColocatedRequest);
       else if (!isWanted) void process.stop(stopGraceMs);
-      else if (!process.isKeptDown && !process.isRunning && (host?.kind !== "node" || this.isPoweredOn(host.name))) process.start();
+      else if (!process.isKeptDown && !process.isRunning && (host?.kind !== "node" || this.isPoweredOn(host.name)))
+        process.startIfPossible();
     };
     setTimeout(apply, delayMs);
   }
@@ -239,8 +229,9 @@ export abstract class LabSupervisor {
         await this.heal(host.name, undefined);
         await this.setLink(host.name, undefined);
         if (this.isPoweredOn(host.name)) await this.stopNode(host.name, false);
-        for (const spec of this.topology.processes) if (spec.host === host.name) this.#processes.delete(spec.name);
       }
+      // Together with the topology, because timers look up each of its processes.
+      for (const { name, host } of this.topology.processes) if (!next.hosts.some((one) => one.name === host)) this.#processes.delete(name);
       const added = next.hosts.filter((host) => !isIn(this.topology.hosts, host));
       this.#supervise(next.processes.filter(({ name }) => !this.#processes.has(name)));
       [this.topology, this.#config] = [next, config];
