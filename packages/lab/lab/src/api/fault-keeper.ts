@@ -240,7 +240,7 @@ export class FaultKeeper {
   #observeLater(afterMs: number): void {
     const observe = async (): Promise<void> => {
       const sinceMs = this.clock.monotonicMs();
-      await Promise.all([this.prune(), this.countHits()]);
+      await Promise.allSettled([this.prune(), this.countHits()]);
       this.#observeLater(Math.max(observeEveryMs, 9 * (this.clock.monotonicMs() - sinceMs)));
     };
     this.#observer = this.faults.length === 0 ? undefined : this.clock.after(afterMs, () => void observe());

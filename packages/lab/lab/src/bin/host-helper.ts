@@ -11,6 +11,7 @@ import { readLab } from "../state/drivers/lab-state.js";
 
 const [node = "", program = "", state = "", mode] = process.argv;
 const lab = readLab(state);
+process.stdout.on("error", () => {}); // The disk is full.
 const say = (text: string): void => void process.stdout.write(`${new Date().toISOString()} ${text}\n`);
 
 async function serve(): Promise<void> {
@@ -26,6 +27,6 @@ async function serve(): Promise<void> {
 
 void (mode === "bind" ? bindHostRelays(lab) : serve())
   .catch((error: unknown) => {
-    if (!(error instanceof LabDownError)) say(String(error));
+    if (!(error instanceof LabDownError)) throw error;
   })
   .then(() => process.exit(0));

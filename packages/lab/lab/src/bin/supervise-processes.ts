@@ -61,8 +61,6 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
   for (const [position, name] of start.listeners.entries())
     if (name !== "lab-api") supervisor.addRelay(name, listeners[position] as Server);
   endInOrder(stop, { supervisor, client, closeControl, events, logger });
-  // Until here an error ends the process, which `lenj up` reports.
-  process.on("uncaughtException", (error) => logger.error("Unexpected error", { error }));
   process.send?.({ type: "received" });
 
   await supervision.start("Lab", async () => {

@@ -1,4 +1,5 @@
 // Entry of the supervisor process, inside the lab's namespaces. `lenj up` starts it and hands it its listeners.
+// An uncaught error ends it, and with it the lab: Node.js writes the stack to supervisor.log.
 
 import type { Server } from "node:net";
 import { messageOf, plural, SystemRandom } from "@lenj/base";
@@ -110,8 +111,6 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
   });
 }
 
-process.on("uncaughtException", (error) => logger.error("Unexpected error", { error }));
-process.on("unhandledRejection", (error) => logger.error("Unexpected rejection", { error }));
 allowConcurrentWaits();
 receiveStart()
   .then((start) => main(...start))

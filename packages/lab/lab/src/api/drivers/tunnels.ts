@@ -10,12 +10,14 @@ import type { ServiceProxy } from "../lab-client.js";
 
 const framedHeader = "lenj-framed";
 const lengthBytes = 4;
+const portMax = 65_535;
 const lingerMs = 5_000;
 
 /** Answers a CONNECT. `tunnels`: those that are open. */
 export function openTunnel({ url = "", headers }: IncomingMessage, socket: Duplex, tunnels: Set<Socket>): void {
   const [, host = "", port = ""] = /^(\d+\.\d+\.\d+\.\d+):(\d+)$/.exec(url) ?? [];
-  if (host === "") {
+  socket.on("error", () => socket.destroy());
+  if (host === "" || Number(port) > portMax) {
     socket.end("HTTP/1.1 400 Bad Request\r\n\r\n");
     return;
   }
@@ -45,7 +47,6 @@ export function openTunnel({ url = "", headers }: IncomingMessage, socket: Duple
   });
   inside.on("error", (error: NodeJS.ErrnoException) => isOpen || close(`HTTP/1.1 502 ${error.code ?? "Failed"}\r\n\r\n`));
   inside.once("close", () => isOpen || tunnels.delete(inside));
-  socket.on("error", () => inside.destroy());
   socket.once("close", () => inside.destroy());
 }
 

@@ -3,7 +3,7 @@
 //
 // A store member is read when it logs a change of leader, or each second if its log is not a file here. Watches tell the rest.
 import { statSync, watch } from "node:fs";
-import { type Clock, readFilePart, SystemRandom, singleFlight } from "@lenj/base";
+import { attempt, type Clock, readFilePart, SystemRandom, singleFlight } from "@lenj/base";
 import { type ApiClient, InformerFactory, type KubeObject, resources } from "@lenj/client";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
 import type { NewEvent } from "../../api/lab-client.js";
@@ -132,4 +132,6 @@ function watchStoreLogs(folder: string, onChange: () => void): () => void {
   return () => watcher.close();
 }
 
-const readPart = (file: string, from: number, to: number): string => readFilePart(file, from, to - from).toString("utf8");
+/** Empty if the file was deleted. */
+const readPart = (file: string, from: number, to: number): string =>
+  attempt(() => readFilePart(file, from, to - from).toString("utf8")) ?? "";

@@ -30,6 +30,7 @@ export class FreezeBusyError extends Error {
 /** Runs `work` while the processes are stopped, or until it calls `thaw`. Throws FreezeBusyError if another process holds the lock. */
 export async function whileFrozen<T>({ lock, list }: FreezeOptions, work: (thaw: () => void) => Promise<T>): Promise<T> {
   const guard = spawn("flock", ["--nonblock", lock, "sh", "-c", guardScript], { detached: true, stdio: ["pipe", "pipe", "ignore"] });
+  guard.stdin.on("error", () => {}); // It has exited.
   const exited = once(guard, "exit");
   if (!(await Promise.race([once(guard.stdout, "data").then(() => true), exited.then(() => false)]))) throw new FreezeBusyError(lock);
   try {

@@ -6,7 +6,7 @@
 // L2. State that outlives the supervisor is under the state directory; nothing else needs to be known to start again.
 
 import { mkdirSync } from "node:fs";
-import { defined } from "@lenj/base";
+import { defined, messageOf } from "@lenj/base";
 import { sizeOf } from "@lenj/node-autoscaler/groups";
 import type { EventLog } from "../../../events/drivers/event-log.js";
 import { nodeArgs, ownProgram } from "../../../host/drivers/own-programs.js";
@@ -158,7 +158,7 @@ export class Supervisor extends LabSupervisor {
   }
 
   protected override onStarted(name: string): void {
-    void this.hardships.onStarted(name);
+    this.hardships.onStarted(name).catch((error: unknown) => this.events.add(name, `lost its disk fault: ${messageOf(error)}`));
   }
 
   protected override async stopProcesses(): Promise<void> {

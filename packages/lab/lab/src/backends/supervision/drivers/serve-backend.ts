@@ -1,7 +1,7 @@
 // A supervisor as a LabBackend, and the servers of its lab API.
 
 import type { Server as Listener } from "node:net";
-import type { Clock } from "@lenj/base";
+import { type Clock, messageOf } from "@lenj/base";
 import type { ApiClient } from "@lenj/client";
 import type { Fault } from "@lenj/faults";
 import { untilAborted } from "../../../api/drivers/grpc-serving.js";
@@ -48,7 +48,7 @@ export async function serveBackend(parts: BackendParts): Promise<() => void> {
   const lab = new LabService(backendOf(parts), { clock, events, owned: ownedObjectsIn(paths.state) });
   const secure = listener && serveLabWithTLS(paths, lab, listener);
   const local = await serveLab(paths, lab, internalHandlersOf(parts));
-  void cleanUpAfterStart(lab, parts.progress);
+  cleanUpAfterStart(lab, parts.progress).catch((error: unknown) => events.add("lab", `cannot clean up yet: ${messageOf(error)}`));
   return () => {
     lab.close();
     for (const server of [secure, local]) server?.close();

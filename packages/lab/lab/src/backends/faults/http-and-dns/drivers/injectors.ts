@@ -3,9 +3,11 @@
 // Owns:  the proxy processes and their nftables tables.
 // I1. A table is deleted when its proxy exits, for whatever reason, and the proxy's faults end with it.
 // I2. After its last fault a proxy gets no new connections, but finishes the requests and streams that are in flight.
+
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
+import { messageOf } from "@lenj/base";
 import { programFile } from "@lenj/base/programs";
 import { type Fault, httpFaultProblem } from "@lenj/faults";
 import { LabError } from "../../../../api/errors.js";
@@ -39,7 +41,7 @@ class ProxyProcess {
     const node = [process.execPath, ...nodeArgs(["proxy"], programFile("lab/dist/bin/intercept.js"))];
     this.#child = spawn(program, [...args, ...node, type, `${port}`, table]);
     this.#acknowledgements = createInterface(this.#child.stdout)[Symbol.asyncIterator]();
-    this.#errors = text(this.#child.stderr);
+    this.#errors = text(this.#child.stderr).catch(messageOf);
     this.#removeTable = async () => pod.sandbox.isAlive && (await runNft(pod.enterNetwork(), removeRedirect(table)));
     const onExit = (): void => {
       this.hasExited = true;

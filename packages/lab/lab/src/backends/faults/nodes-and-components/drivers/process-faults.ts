@@ -163,7 +163,7 @@ export class Hardships {
     const freeze = this.#frozen.get(node);
     this.#frozen.delete(node);
     clearInterval(freeze?.watchdog);
-    void freeze?.undo.run();
+    freeze?.undo.run().catch(() => {});
   }
 
   async close(): Promise<void> {

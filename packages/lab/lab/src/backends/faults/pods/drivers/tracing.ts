@@ -166,7 +166,7 @@ class Tracer {
       else this.#delayed.set(tid, { timer: setTimeout(() => this.#resume(tid, errorNumber), delayMs), by });
     };
     if (pending.length === 0) proceed();
-    else void Promise.all(pending).then(proceed);
+    else void Promise.allSettled(pending).then(proceed);
   }
 
   #resume(tid: number, errorNumber: number): void {

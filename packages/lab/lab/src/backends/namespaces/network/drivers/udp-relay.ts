@@ -18,6 +18,8 @@ export function relayUDP(inside: Socket, locate: () => RelayTarget, isOneShot = 
   const flows = new Map<string, Flow>();
   inside.on("error", () => {}); // One datagram is lost.
   inside.on("message", (datagram, client) => {
+    // No response could be sent to it.
+    if (client.port === 0) return;
     const key = `${client.address}:${client.port}`;
     const flow = flows.get(key) ?? openFlow(key, (response) => inside.send(response, client.port, client.address));
     flows.delete(key);

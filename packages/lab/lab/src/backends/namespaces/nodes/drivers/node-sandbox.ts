@@ -39,7 +39,7 @@ export class NodeSandbox {
     init: ChildProcess,
   ) {
     this.#init = init;
-    this.#ended = new Promise((resolve) => init.once("exit", () => resolve()));
+    this.#ended = new Promise((resolve) => init.once("exit", () => resolve()).on("error", () => resolve()));
   }
 
   /** Powers the node on; resolves when its mounts are in place. The host's network namespace must exist. */
