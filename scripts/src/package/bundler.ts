@@ -4,11 +4,10 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { basename } from "node:path";
 import { pathToFileURL } from "node:url";
-import { type BuildOptions, build, type Metafile, type Plugin } from "esbuild";
+import { type BuildOptions, build, type Metafile } from "esbuild";
 import { root } from "../checkout.js";
 import { moduleEnd, moduleStart } from "./code-cache.js";
 import { separateLibraries, trimLibraries } from "./libraries.js";
-import { spreadsBanner, withStableSpreads } from "./spreads.js";
 
 /** Compiled files, by the name of their bundle. */
 type Entries = Readonly<Record<string, string>>;
@@ -20,14 +19,6 @@ const require = createRequire(root);
 const { requireNode } = require(`${root}scripts/node-version.cjs`) as { requireNode: (range: string) => void };
 const { engines } = require("./package.json") as { engines: { node: string } };
 const versionCheck = `(${requireNode.toString()})(${JSON.stringify(engines.node)});`;
-
-const stableSpreads: Plugin = {
-  name: "stable-spreads",
-  setup: (building) =>
-    building.onLoad({ filter: /[\\/]packages[\\/].*[\\/]dist[\\/].*\.js$/ }, ({ path }) =>
-      path.includes("node_modules", root.length) ? undefined : { contents: withStableSpreads(readFileSync(path, "utf8")) },
-    ),
-};
 
 const common = {
   absWorkingDir: root,
@@ -59,9 +50,9 @@ export async function bundlePrograms(entries: Entries, outdir: string): Promise<
   await prepareCodeCache(outdir);
   const libraries: Record<string, string> = {};
   // As the function that Node.js makes of a module, so that the text is not copied at each start.
-  const options = { ...cached, outdir, banner: { js: moduleStart + spreadsBanner }, footer: { js: moduleEnd } };
-  const programs = await build({ ...options, entryPoints: entries, plugins: [separateLibraries(libraries), trimLibraries, stableSpreads] });
-  const separate = await build({ ...options, entryPoints: libraries, plugins: [stableSpreads] });
+  const options = { ...cached, outdir, banner: { js: moduleStart }, footer: { js: moduleEnd } };
+  const programs = await build({ ...options, entryPoints: entries, plugins: [separateLibraries(libraries), trimLibraries] });
+  const separate = await build({ ...options, entryPoints: libraries });
   const outputs = { ...programs.metafile.outputs, ...separate.metafile.outputs };
   const filesOf = (name: string): string[] => {
     const { imports = [] } = Object.entries(outputs).find(([file]) => basename(file) === `${name}.code.cjs`)?.[1] ?? {};
@@ -73,7 +64,6 @@ export async function bundlePrograms(entries: Entries, outdir: string): Promise<
     const text = `#!/usr/bin/env node
 ${versionCheck}
 const cache=require("./code-cache.cjs");
-if(require.main===module)cache.applyV8Flags("${name}");
 module.exports=cache.runCached(require.resolve("./${name}.code.cjs"),"${idOf(outdir, name)}");
 `;
     writeFileSync(`${outdir}/${name}.js`, text, { mode: 0o755 });
@@ -86,7 +76,7 @@ module.exports=cache.runCached(require.resolve("./${name}.code.cjs"),"${idOf(out
 /** Writes `NAME.js` for `import` and `NAME.cjs` for `require`, with one cached bundle behind both. */
 export async function bundleForBoth(entries: Entries, outdir: string): Promise<Metafile[]> {
   await prepareCodeCache(outdir);
-  const { metafile } = await build({ ...cached, outdir, entryPoints: entries, banner: { js: spreadsBanner }, plugins: [stableSpreads] });
+  const { metafile } = await build({ ...cached, outdir, entryPoints: entries });
   for (const [name, file] of Object.entries(entries)) {
     const names = Object.keys((await import(pathToFileURL(file).href)) as object);
     writeFileSync(
@@ -104,8 +94,8 @@ module.exports=cache.isMainWorld(globalThis)?cache.runCached(code,"${idOf(outdir
 export async function bundleModules(entries: Entries, outdir: string): Promise<Metafile[]> {
   const commonJS = `import{createRequire as __createRequire}from"node:module";const require=__createRequire(import.meta.url),
 __dirname=require("node:url").fileURLToPath(new URL(".",import.meta.url));`;
-  const options = { format: "esm", splitting: true, banner: { js: commonJS + spreadsBanner } } as const;
-  return [(await build({ ...common, ...options, outdir, entryPoints: entries, plugins: [stableSpreads] })).metafile];
+  const options = { format: "esm", splitting: true, banner: { js: commonJS } } as const;
+  return [(await build({ ...common, ...options, outdir, entryPoints: entries })).metafile];
 }
 
 async function prepareCodeCache(outdir: string): Promise<void> {

@@ -4,9 +4,8 @@ import { isAscii } from "node:buffer";
 import { accessSync, constants, existsSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname } from "node:path";
-import { cachedDataVersionTag, setFlagsFromString } from "node:v8";
+import { cachedDataVersionTag } from "node:v8";
 import { runInThisContext, Script } from "node:vm";
-import { v8FlagsOf } from "@lenj/base/v8-flags";
 
 /** By then a program has begun its work, and most of what it will ever run is compiled; on a slow or busy machine by the second. */
 const warmAfterMs = [5_000, 20_000];
@@ -15,23 +14,6 @@ const briefRunMs = 1_000;
 
 export const moduleStart = "(function(exports,require,module,__filename,__dirname){";
 export const moduleEnd = "\n})";
-
-/** Every program with flags of its own loads these, and they load most others. */
-const usualBuiltins = ["crypto", "dns", "fs/promises", "http2", "https", "os", "timers/promises", "zlib"];
-
-/**
- * Before Node.js 24, any V8 flag invalidates the code cache of the built-in modules, which doubles the start of a small program.
- * So the flags of the start are reset, now that they have taken effect, and the other flags are set after those modules are loaded.
- */
-export function applyV8Flags(program: string): void {
-  const isGiven = (flag: string): boolean => process.execArgv.some((given) => given.split("=")[0] === flag.split("=")[0]);
-  if (isGiven("--max-semi-space-size")) setFlagsFromString("--max-semi-space-size=0");
-  if (isGiven("--no-short-builtin-calls")) setFlagsFromString("--short-builtin-calls");
-  const flags = v8FlagsOf([program]).filter((flag) => !isGiven(flag));
-  if (flags.length === 0) return;
-  for (const name of usualBuiltins) createRequire(process.execPath)(`node:${name}`);
-  setFlagsFromString(flags.join(" "));
-}
 
 /** `id` changes with the text of `file`. */
 export function runCached(file: string, id: string): unknown {

@@ -16,7 +16,6 @@ export {
   type HealthServerOptions,
   serveHealth,
 } from "./drivers/health.js";
-export { afterLongRest, releaseMemoryWhenIdle } from "./drivers/idle-memory.js";
 export { createLogger, type LogFormat, type LoggingChoice, type LoggingOptions, type LogLevel } from "./drivers/logging.js";
 export { createMetrics, registerBuildInfo } from "./drivers/metrics.js";
 export { NftTables } from "./drivers/nft-tables.js";

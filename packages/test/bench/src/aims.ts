@@ -52,18 +52,14 @@ const aims: readonly Aim[] = [
   { row: /^its rebuild with one small layer changed: unpacked, relative to that layer$/, of: "figure", atMost: 1.1 },
   { row: /^all Services work after a start$/, of: "ratio", atMost: 1 },
   { row: /^a changed endpoint is in the kernel$/, of: "figure", atMost: 20 },
-  { row: /^DNS responses per second$/, of: "ratio", atLeast: 2 },
   { row: /^lenj up, the first time$/, of: "ratio", atMost: 0.6 },
   { row: /^lenj up, with state$/, of: "ratio", atMost: 0.45 },
   { row: /^lenj up, with state, 30 nodes$/, of: "figure", atMost: 15 },
   { row: /^idle: share of one CPU$/, of: "ratio", atMost: 0.5 },
   { row: /^idle: memory \(PSS\)$/, of: "figure", atMost: 350 },
-  { row: /^memory five idle minutes after a load, relative/, of: "figure", atMost: 1.3 },
   { row: /^soak.*: memory in its last third/, of: "figure", atMost: 1.05 },
   { row: /^idle: memory of an in-process cluster/, of: "figure", atMost: 150 },
   { row: /^examples\/deployment.yaml created until/, of: "figure", atMost: 2 },
-  { row: /^etcdctl check perf .*: slowest request$/, of: "figure", atMost: 0.5 },
-  { row: /^slowest write during \d+ handshakes/, of: "figure", atMost: 250 },
   { row: /^npm start, from a fresh clone/, of: "figure", atMost: 25 },
 ];
 

@@ -5,18 +5,15 @@ import { standaloneStoreFlags } from "@lenj/base/programs";
 
 let directory = lenjPath("dist/programs");
 
-/** Older releases have a directory for each program. */
-const find = (name: string): string | undefined => [`${directory}/${name}.js`, `${directory}/${name}/dist/main.js`].find(existsSync);
-
 /** Others, such as those of another checkout. Throws where there are none. */
 export function usePrograms(path: string): void {
   directory = path;
-  if (find("scheduler") === undefined) throw new Error(`--programs: there is no scheduler.js in ${path}`);
+  if (!existsSync(`${path}/scheduler.js`)) throw new Error(`--programs: there is no scheduler.js in ${path}`);
 }
 
 export function ownProgram(name: string): string {
-  const path = find(name);
-  if (path === undefined) throw new Error(`there is no ${name}.js in ${directory}: run npm run build`);
+  const path = `${directory}/${name}.js`;
+  if (!existsSync(path)) throw new Error(`there is no ${name}.js in ${directory}: run npm run build`);
   return path;
 }
 

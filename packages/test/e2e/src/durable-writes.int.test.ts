@@ -19,8 +19,8 @@ it("lint rejects each way to write a file in product code, except with a reason"
   const directory = mkdtempSync(`${tmpdir()}/lenj-lint-`);
   try {
     for (const path of ["scripts", "packages/lab/lab/src"]) mkdirSync(`${directory}/${path}`, { recursive: true });
-    for (const file of ["biome.json", "scripts/durable-writes.grit", "scripts/no-literal-spread.grit"])
-      cpSync(repository + file, `${directory}/${file}`);
+    const rules = ["durable-writes", "no-literal-spread", "no-private-members"].map((name) => `scripts/${name}.grit`);
+    for (const file of ["biome.json", ...rules]) cpSync(repository + file, `${directory}/${file}`);
     for (const file of ["state.ts", "state.test.ts"]) writeFileSync(`${directory}/packages/lab/lab/src/${file}`, source);
     const biome = `${repository}node_modules/@biomejs/biome/bin/biome`;
     const { code, stdout } = await run(process.execPath, [biome, "lint", "--reporter=github", "packages"], { cwd: directory });

@@ -20,7 +20,6 @@ import type { Registry } from "prom-client";
 import { type Emulation, emulationFlags, emulationOf, gateProblems } from "../emulation/index.js";
 import { boolFlag, type FlagSpecs, type FlagValues, formatUsage, type ParsedFlags, parseFlags, stringFlag } from "../flags.js";
 import { HealthChecks } from "../health-checks.js";
-import { releaseMemoryWhenIdle } from "./idle-memory.js";
 import { createLogger, type LogFormat, type LoggingChoice, redirectConsole } from "./logging.js";
 import { createMetrics } from "./metrics.js";
 
@@ -98,7 +97,6 @@ export type PreparedComponent = (othersEnded: Promise<void>, alone?: AbortSignal
 export async function runTogether(components: readonly (PreparedComponent | undefined)[]): Promise<void> {
   if (!components.every((run) => run !== undefined)) return;
   setDefaultAutoSelectFamilyAttemptTimeout(slowHandshakes.autoSelectFamilyAttemptTimeout);
-  releaseMemoryWhenIdle();
   let onEnded = (): void => {};
   const oneEnded = new Promise<void>((resolve) => {
     onEnded = resolve;

@@ -1,7 +1,7 @@
 // What the supervisor of every lab on this host has, and how its start ends.
 import { messageOf, SystemClock } from "@lenj/base";
 import { type ApiClient, createApiClient, loadKubeconfig } from "@lenj/client";
-import { createLogger, releaseMemoryWhenIdle } from "@lenj/component-base";
+import { createLogger } from "@lenj/component-base";
 import type { LabStatus } from "../api/control.js";
 import { Progress } from "../backends/supervision/drivers/progress.js";
 import { EventLog } from "../events/drivers/event-log.js";
@@ -20,7 +20,6 @@ export class Supervision {
   constructor(readonly lab: Lab) {
     this.events = new EventLog(lab.paths, this.clock);
     this.events.add({ code: "lab-starting", subject: "lab", text: "starts" });
-    releaseMemoryWhenIdle();
   }
 
   async connectAs(user: string): Promise<ApiClient> {

@@ -11,6 +11,8 @@ export function nodeFlagsOf(kinds: readonly ProgramKind[], hasSourceMaps: boolea
   return [
     // The api-server, which all ask, would spend a tenth of its time on a small young generation.
     `--max-semi-space-size=${kinds.includes("apiserver") ? 16 : 2}`,
+    // On a large host, V8 lets a busy process grow to four times its live heap.
+    ...(kinds.includes("store") ? ["--heap-growing-percent=50"] : []),
     // Else the first connection has all public authorities of Node.js parsed, though it trusts only the lab's: a tenth of a start.
     ...(kinds.some((kind) => meetStrangers.includes(kind)) ? [] : ["--use-openssl-ca"]),
     ...(hasSourceMaps ? ["--enable-source-maps"] : []),

@@ -8,7 +8,8 @@ import { createRequire } from "node:module";
 import { basename, delimiter } from "node:path";
 import { lenjPath } from "./installation.js";
 
-export { standaloneStoreFlags, v8FlagsOf } from "./v8-flags.js";
+/** For a store outside a lab, as its README recommends. */
+export const standaloneStoreFlags: readonly string[] = ["--max-semi-space-size=4", "--heap-growing-percent=50"];
 
 /** Only a checkout has it. */
 const packages = lenjPath("node_modules/@lenj/");

@@ -64,7 +64,7 @@ export function runProgramSync(program: AssembledProgram): number {
 }
 
 /** Open, executable files that no directory lists. Hardened hosts mount /tmp with noexec, but a lab and each node have their own /run. */
-export function openNameless(contents: readonly Uint8Array[]): number[] {
+function openNameless(contents: readonly Uint8Array[]): number[] {
   try {
     return openIn(tmpdir(), contents);
   } catch (error) {

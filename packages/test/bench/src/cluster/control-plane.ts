@@ -3,7 +3,6 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { findKind } from "@lenj/api";
 import { silentLogger } from "@lenj/base";
-import { v8FlagsOf } from "@lenj/base/programs";
 import { eventually, freeMemberAddress, memberFlags } from "@lenj/base/testing";
 import { type ApiClient, createApiClient, formatKubeconfig, type KubeObject, loadKubeconfig, resources } from "@lenj/client";
 import { writeTestCredentials } from "@lenj/component-base/testing";
@@ -72,7 +71,7 @@ export class ControlPlane {
 
   /** A program that ends in .js is run by Node.js. */
   run(name: string, program: string, args: readonly string[]): void {
-    const command = program.endsWith(".js") ? [process.execPath, ...v8FlagsOf([name]), program] : [program];
+    const command = program.endsWith(".js") ? [process.execPath, program] : [program];
     this.#sessions.start(name, [...command, ...args], `${this.folder}/${name}.log`);
   }
 

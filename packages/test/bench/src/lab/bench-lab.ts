@@ -18,10 +18,6 @@ export class BenchLab {
     return run(process.execPath, [this.program, "--state", this.state, ...args]);
   }
 
-  etcdctlVariables(): NodeJS.ProcessEnv {
-    return Object.fromEntries([...this.lenj("env").matchAll(/(ETCDCTL_\w+)='(.*)'/g)].map(([, name = "", value]) => [name, value]));
-  }
-
   pids(): number[] {
     return [...familyOf(Number(readFileSync(`${this.state}/world.pid`, "utf8"))), ...startedWith(`host-helper.js\0${this.state}\0`)];
   }

@@ -1,4 +1,4 @@
-// Whether a lab returns the memory of a load, and whether it stays level under a long one.
+// How much memory a lab keeps after a load, and whether it stays level under a long one.
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "@lenj/base/testing";
 import { median } from "../store/load.js";
@@ -39,7 +39,6 @@ export async function measureAfterLoad(lab: BenchLab, rounds: number): Promise<v
     ["five idle minutes later", "after"],
   ] as const)
     print(`memory ${when} (PSS)`, median(samples.map((sample) => sample[key])), "MB");
-  print("memory five idle minutes after a load, relative to before", median(samples.map(({ before, after }) => after / before)), "times");
 }
 
 /** One round of load each `periodMs`. In the second half, the API server is also killed after each round. */

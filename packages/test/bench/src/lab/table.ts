@@ -12,30 +12,16 @@ import { createApiClient, type KubeObject, loadKubeconfig, resources } from "@le
 import { type FlagValues, floatFlag, intFlag, stringFlag } from "@lenj/component-base";
 import type { appsv1 } from "@lenj/proto/k8s";
 import { etcdFlag, missing, namesFlag, readFlags } from "../read-flags.js";
-import { runCheckPerf } from "../store/check-perf.js";
 import { median } from "../store/load.js";
 import { usageOf } from "../store/usage.js";
 import { BenchLab, run } from "./bench-lab.js";
 import { measureFloor, measureIdleFloor } from "./floor.js";
-import { measureHandshakes } from "./handshakes.js";
 import { measureAfterLoad, measureSoak } from "./memory.js";
 import { memoryOf } from "./processes.js";
 import { print, printBeside } from "./rows.js";
 import { withUpstream } from "./upstream.js";
 
-const usualParts = [
-  "install",
-  "floor",
-  "idle-floor",
-  "start",
-  "idle",
-  "many-nodes",
-  "compact",
-  "one-process",
-  "check-perf",
-  "handshakes",
-  "after-load",
-];
+const usualParts = ["install", "floor", "idle-floor", "start", "idle", "many-nodes", "compact", "one-process", "after-load"];
 const root = lenjPath();
 const program = `${root}/dist/programs/cli.js`;
 const manifest = `${root}/examples/deployment.yaml`;
@@ -76,8 +62,6 @@ export async function benchLab(argv: readonly string[]): Promise<void> {
     if (only.includes("compact"))
       for (const measure of [measureStarts, measureIdle]) await measure(lab, values, ", compact", [size, "--compact"]);
     if (only.includes("one-process")) await measureOneProcess(nodes);
-    if (only.includes("check-perf")) await measureCheckPerf(lab, rounds);
-    if (only.includes("handshakes")) await measureHandshakes(lab, rounds);
     if (only.includes("after-load")) await measureAfterLoad(lab, rounds);
     if (only.includes("soak")) await measureSoak(lab, Math.round(values.soakMinutes * values.soakSpeed), 60_000 / values.soakSpeed);
   } finally {
@@ -153,19 +137,6 @@ async function measureIdle(lab: BenchLab, values: Values, label: string, flags: 
   } finally {
     lab.lenj("down", "--purge");
   }
-}
-
-/** Its 200 clients each connect to all members at once, over TLS. Each round has a new lab, whose code V8 has not optimized yet. */
-async function measureCheckPerf(lab: BenchLab, rounds: number): Promise<void> {
-  const slowest: number[] = [];
-  while (slowest.length < rounds)
-    await lab.use(async () => {
-      const lines = await runCheckPerf([], lab.etcdctlVariables(), "m");
-      const [, seconds] = /Slowest request took\D*([\d.]+)s/.exec(lines.join("\n")) ?? [];
-      if (seconds === undefined) throw new Error(`etcdctl check perf reported no slowest request:\n${lines.join("\n")}`);
-      slowest.push(Number(seconds));
-    });
-  print("etcdctl check perf --load=m on a new lab: slowest request", median(slowest), "s");
 }
 
 /** The cluster of tests, open to kubectl, with the example deployed. Its nodes are fake. */

@@ -7,16 +7,12 @@ export const checkLoads = ["s", "m", "l"] as const;
 export type CheckLoad = (typeof checkLoads)[number];
 
 /** Returns the check's own lines: throughput, slowest request, standard deviation, and its verdict. */
-export function checkPerf(cluster: BenchCluster, load: CheckLoad): Promise<string[]> {
+export async function checkPerf(cluster: BenchCluster, load: CheckLoad): Promise<string[]> {
   const authority = cluster.options.certificates?.authorityFile;
   const args = [`--endpoints=${cluster.endpoints.join(",")}`, ...(authority === undefined ? [] : [`--cacert=${authority}`])];
-  return runCheckPerf(args, {}, load);
-}
-
-export async function runCheckPerf(args: readonly string[], environment: NodeJS.ProcessEnv, load: CheckLoad): Promise<string[]> {
   const child = spawn("setsid", ["--wait", "etcdctl", ...args, "check", "perf", `--load=${load}`], {
     stdio: ["ignore", "pipe", "pipe"],
-    env: { ...process.env, ...environment, ETCDCTL_API: "3" },
+    env: { ...process.env, ETCDCTL_API: "3" },
   });
   let output = "";
   for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk: Buffer) => (output += chunk.toString()));

@@ -1,7 +1,6 @@
 // The ports of a run that may use the user's host: its files, commands and network.
 import { cpus } from "node:os";
 import { resolve } from "node:path";
-import { setFlagsFromString } from "node:v8";
 import { SystemClock } from "@lenj/base";
 import { loadKubeconfig } from "@lenj/client";
 import { discoverResources } from "@lenj/lab/drivers";
@@ -14,8 +13,6 @@ import type { Environment } from "./environment.js";
 /** Paths are relative to `directory`, and commands run in it. */
 export function createHostPorts(environment: Environment, directory: string): RunPorts {
   const { lab, client, limits, applyDirectly, readPath } = environment;
-  // A check's pattern must not stall the load, as it would by backtracking.
-  setFlagsFromString("--enable-experimental-regexp-engine-on-excessive-backtracks");
   const clock = new SystemClock();
   const commands = new Commands(environment, directory);
   const network = new ClusterNetwork({ lab, client, clock });

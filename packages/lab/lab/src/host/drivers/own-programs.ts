@@ -1,6 +1,5 @@
 // What a lab runs for each of its processes.
-import { isBundle, programFile, programOf, v8FlagsOf } from "@lenj/base/programs";
-import { startFlagsOf } from "@lenj/base/v8-flags";
+import { isBundle, programFile, programOf } from "@lenj/base/programs";
 import { nodeFlagsOf, type ProgramKind } from "../../topology/node-flags.js";
 
 /** The file to run for a kind of process: store, apiserver, kubelet, … */
@@ -12,6 +11,5 @@ export function ownProgram(kind: string): string {
 
 /** What Node.js is given to run `file`, in which these components are. */
 export function nodeArgs(kinds: readonly ProgramKind[], file: string): string[] {
-  const setsOwnFlags = isBundle(file) && kinds.length === 1;
-  return [...(setsOwnFlags ? [] : v8FlagsOf(kinds)), ...startFlagsOf(kinds), ...nodeFlagsOf(kinds, !isBundle(file)), file];
+  return [...nodeFlagsOf(kinds, !isBundle(file)), file];
 }

@@ -3,7 +3,6 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { removeDurably, syncAll } from "@lenj/base/durable";
-import { afterLongRest } from "@lenj/component-base";
 import { Level } from "level";
 import { type LevelDatabaseOptions, operationsPerTurn, type StorageEngine, type WriteOperation, workOf } from "./storage-engine.js";
 
@@ -79,11 +78,6 @@ export async function openLevelEngine(location: string, options: LevelDatabaseOp
     await db.close();
     throw error;
   });
-  // Any compaction first writes the memtable to disk, whose small blocks pin most of the C heap. No key is in this range.
-  const dropMemtable = (): Promise<void> => engine.compactRange(Uint8Array.of(0xff), Uint8Array.of(0xff));
-  afterLongRest.add(dropMemtable);
-  db.once("closing", () => afterLongRest.delete(dropMemtable));
   // The library declares what its browser twin has, too; on disk it offers all of this.
-  const engine = Object.assign(db, { batch: db.writePlain.bind(db), nextTurn }) as unknown as StorageEngine;
-  return engine;
+  return Object.assign(db, { batch: db.writePlain.bind(db), nextTurn }) as unknown as StorageEngine;
 }
