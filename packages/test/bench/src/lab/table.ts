@@ -15,13 +15,12 @@ import { etcdFlag, missing, namesFlag, readFlags } from "../read-flags.js";
 import { median } from "../store/load.js";
 import { usageOf } from "../store/usage.js";
 import { BenchLab, run } from "./bench-lab.js";
-import { measureFloor, measureIdleFloor } from "./floor.js";
 import { measureAfterLoad, measureSoak } from "./memory.js";
 import { memoryOf } from "./processes.js";
 import { print, printBeside } from "./rows.js";
 import { withUpstream } from "./upstream.js";
 
-const usualParts = ["install", "floor", "idle-floor", "start", "idle", "many-nodes", "compact", "one-process", "after-load"];
+const usualParts = ["install", "start", "idle", "many-nodes", "compact", "one-process", "after-load"];
 const root = lenjPath();
 const program = `${root}/dist/programs/cli.js`;
 const manifest = `${root}/examples/deployment.yaml`;
@@ -54,8 +53,6 @@ export async function benchLab(argv: readonly string[]): Promise<void> {
   );
   try {
     if (only.includes("install")) measureInstall(`${folder}/clone`);
-    if (only.includes("floor")) for (const count of [nodes, nodes * 10]) await measureFloor(folder, count, rounds);
-    if (only.includes("idle-floor")) await measureIdleFloor(folder, nodes, rounds, values.idle);
     if (only.includes("start") || only.includes("lab")) await measureStarts(lab, values, "", [size]);
     if (only.includes("idle") || only.includes("lab")) await measureIdle(lab, values, "", [size]);
     if (only.includes("many-nodes")) await measureStarts(lab, values, `, ${nodes * 10} nodes`, [`--nodes=${nodes * 10}`]);
