@@ -158,7 +158,9 @@ export class Supervisor extends LabSupervisor {
   }
 
   protected override onStarted(name: string): void {
-    this.hardships.onStarted(name).catch((error: unknown) => this.events.add(name, `lost its disk fault: ${messageOf(error)}`));
+    this.hardships.onStarted(name).catch((error: unknown) => {
+      this.events.add({ code: "warning", subject: name, text: `lost its disk fault: ${messageOf(error)}` });
+    });
   }
 
   protected override async stopProcesses(): Promise<void> {

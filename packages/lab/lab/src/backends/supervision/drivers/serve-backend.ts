@@ -48,7 +48,9 @@ export async function serveBackend(parts: BackendParts): Promise<() => void> {
   const lab = new LabService(backendOf(parts), { clock, events, owned: ownedObjectsIn(paths.state) });
   const secure = listener && serveLabWithTLS(paths, lab, listener);
   const local = await serveLab(paths, lab, internalHandlersOf(parts));
-  cleanUpAfterStart(lab, parts.progress).catch((error: unknown) => events.add("lab", `cannot clean up yet: ${messageOf(error)}`));
+  cleanUpAfterStart(lab, parts.progress).catch((error: unknown) => {
+    events.add({ code: "warning", subject: "lab", text: `cannot clean up yet: ${messageOf(error)}` });
+  });
   return () => {
     lab.close();
     for (const server of [secure, local]) server?.close();
