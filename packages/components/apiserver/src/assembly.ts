@@ -6,7 +6,7 @@
 import type { ResourceDeclaration } from "@lenj/apimachinery";
 import { generateUID } from "@lenj/apimachinery";
 import { createSchemaRegistry } from "@lenj/apimachinery/schema";
-import { type Clock, delay, startDeadline, TaskGroup } from "@lenj/base";
+import { type Clock, delay, pollUntil, startDeadline, TaskGroup } from "@lenj/base";
 import { allowListeners } from "@lenj/base/listeners";
 import type { HealthChecks } from "@lenj/component-base";
 import type { Registry } from "prom-client";
@@ -285,7 +285,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
         live.endWatchers();
         handlerContext.interceptors.endHeldWatches();
         fronts?.stopAccepting();
-        await drained(pipeline, clock);
+        await pollUntil(() => pipeline.inFlight === 0, { clock, intervalMs: 20, timeoutMs: drainTimeoutMs });
         await fronts?.close();
         await feed.close();
         live.close();
@@ -329,9 +329,4 @@ function registerHealth(
 function withEventTTL(declaration: ResourceDeclaration, ttlSeconds: number): ResourceDeclaration {
   const { storage } = declaration;
   return storage?.ttlSeconds === undefined ? declaration : { ...declaration, storage: { ...storage, ttlSeconds } };
-}
-
-async function drained(pipeline: Pipeline, clock: Clock): Promise<void> {
-  const endMs = clock.monotonicMs() + drainTimeoutMs;
-  while (pipeline.inFlight > 0 && clock.monotonicMs() < endMs) await delay(clock, 20);
 }

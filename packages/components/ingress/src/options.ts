@@ -1,5 +1,5 @@
 import { isIP } from "node:net";
-import { parseIPRange } from "@lenj/base";
+import { attempt, parseIPRange } from "@lenj/base";
 import { type FlagValues, parseBindAddress, stringFlag } from "@lenj/component-base";
 
 export const ingressFlags = {
@@ -38,13 +38,6 @@ export function validateIngressOptions(options: IngressOptions): string[] {
   return problems;
 }
 
-function isRange(text: string): boolean {
-  try {
-    parseIPRange(text);
-    return true;
-  } catch {
-    return false;
-  }
-}
+const isRange = (text: string): boolean => attempt(() => parseIPRange(text)) !== undefined;
 
 export const listOf = (text: string): string[] => (text === "" ? [] : text.split(","));

@@ -1,7 +1,7 @@
 // What users see of their pods is the same on every runtime. A container's part is said twice: as a script, and for fake nodes.
 // With LENJ_TEST_KUBELET=PROGRAM the same is asked of upstream's kubelet on the embedded runtime.
 import { SystemClock, SystemRandom, silentLogger } from "@lenj/base";
-import { describeNeeding, type Need } from "@lenj/base/testing";
+import { describeNeeding, eventually, type Need } from "@lenj/base/testing";
 import { type GroupVersionResource, type KubeObject, resources } from "@lenj/client";
 import { FakeApiClient } from "@lenj/client/testing";
 import { embeddedTestImage, NodeSandbox, nodeNeeds, testImage } from "@lenj/kubelet/testing";
@@ -45,14 +45,7 @@ async function startFake(): Promise<SuiteNode> {
 
 /** Tries again until nothing is thrown; after a minute rejects with what was. */
 async function until(attempt: () => Promise<unknown>): Promise<void> {
-  for (const deadlineMs = performance.now() + 60_000; ; await new Promise((resolve) => setTimeout(resolve, 50))) {
-    try {
-      await attempt();
-      return;
-    } catch (error) {
-      if (performance.now() > deadlineMs) throw error;
-    }
-  }
+  await eventually("the attempt to succeed", () => attempt().then(() => true));
 }
 
 interface Part extends Partial<corev1.Container> {

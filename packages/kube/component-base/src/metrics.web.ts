@@ -1,4 +1,5 @@
 // Metrics in the Prometheus text format for browsers, where prom-client does not load.
+import { getOrInsert } from "@lenj/base";
 
 type Labels = Readonly<Record<string, string | number>>;
 
@@ -60,9 +61,7 @@ abstract class Metric {
 
   protected seriesOf(labels: Labels): Series {
     const key = this.options.labelNames?.map((name) => labels[name]).join("\0") ?? "";
-    let series = this.#series.get(key);
-    if (series === undefined) this.#series.set(key, (series = { labels, value: 0, counts: [] }));
-    return series;
+    return getOrInsert(this.#series, key, () => ({ labels, value: 0, counts: [] }));
   }
 }
 

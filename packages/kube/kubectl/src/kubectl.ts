@@ -1,9 +1,11 @@
 // kubectl as a shell command. It reaches the cluster only through a RawTransport, and waits only on the clock of its process.
+
+import { cut } from "@lenj/base";
 import type { RawTransport } from "@lenj/client/raw/transport";
 import type { Command, Process } from "@lenj/shell/process";
 import { complete } from "./cli/complete.js";
 import { formatErrors, quote, UsageError, unsupported } from "./cli/errors.js";
-import { CommandLine, cut } from "./cli/flags.js";
+import { CommandLine } from "./cli/flags.js";
 import { formatHelp, nextWords } from "./cli/help.js";
 import { Invocation, type Session } from "./cli/invocation.js";
 import { type Connection, defaultConnection, Kubeconfig } from "./cli/kubeconfig.js";

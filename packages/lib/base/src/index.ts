@@ -9,4 +9,6 @@ export { closingOnTimeout, serverTimeouts, startTimeouts } from "./drivers/serve
 export { slowHandshakes } from "./drivers/slow-handshakes.js";
 export { fetchText, keptConnections, outcomeOf, readStart, readWhole, responseTo } from "./drivers/streams.js";
 export { type TLSPeer, tlsPeerOf } from "./drivers/tls-peer.js";
+export { type Mount, parseMountInfo } from "./mountinfo.js";
+export { parseServerName } from "./net/client-hello.js";
 export * from "./portable.js";

@@ -1,4 +1,6 @@
 // Regular expressions that users write into schemas and rules: Go's syntax, and time linear in the text whatever the expression is.
+
+import { getOrInsert } from "@lenj/base";
 import type { RE2JS } from "re2js";
 import loadRE2Library from "./re2-library.cjs";
 
@@ -8,13 +10,10 @@ const compiledMax = 1_024;
 
 /** Throws Error with Go's words: "error parsing regexp: missing closing ): `(a`". */
 export function compilePattern(source: string): RE2JS {
-  let pattern = compiled.get(source);
-  if (pattern === undefined) {
-    pattern = loadRE2Library().RE2JS.compile(source);
+  return getOrInsert(compiled, source, () => {
     if (compiled.size >= compiledMax) compiled.clear();
-    compiled.set(source, pattern);
-  }
-  return pattern;
+    return loadRE2Library().RE2JS.compile(source);
+  });
 }
 
 /** What is wrong with an expression; undefined when nothing is. */

@@ -1,6 +1,8 @@
 // What expressions work on. Plain values are plain JavaScript: null, booleans, texts, bigint for int, number for double.
 //
 // Lists, maps and objects are interfaces, because most of them are JSON data that is converted only where an expression looks.
+
+import { compareBytes } from "@lenj/base/bytes";
 import { CelError, noSuchOverload } from "./errors.js";
 import { formatDouble, UInt } from "./numbers.js";
 import {
@@ -287,12 +289,6 @@ function compareTexts(a: string, b: string): number {
 
 /** Halves of characters beyond 16 bits come after all others. */
 const rank = (unit: number): number => (unit < 0xd800 ? unit : unit < 0xe000 ? unit + 0x2000 : unit - 0x800);
-
-function compareBytes(a: Uint8Array, b: Uint8Array): number {
-  const length = Math.min(a.length, b.length);
-  for (let i = 0; i < length; i++) if (a[i] !== b[i]) return (a[i] as number) - (b[i] as number);
-  return a.length - b.length;
-}
 
 export function sizeOf(value: Value): number {
   if (typeof value === "string") return textLength(value);

@@ -3,7 +3,7 @@ export { type CommandStatus, exitStatus, failureStatus, parseStatus } from "./co
 export { readTerminalSizes, type TerminalSize } from "./command/terminal-size.js";
 export { acceptCommand, type CommandStreams, type WantedStreams } from "./drivers/accept-command.js";
 export { type ConnectPort, portForwardProtocol, servePortForward, tunnelProtocol } from "./drivers/accept-port-forward.js";
-export { closeGently, joinConnections } from "./drivers/connections.js";
+export { relaySession } from "./drivers/connections.js";
 export { connectSPDY, relayUpgrade, requestUpgrade, type SwitchedConnection } from "./drivers/dial.js";
 export { isWebSocketUpgrade, negotiate, offeredProtocols, refuseUpgrade, type Upgrade } from "./drivers/upgrade.js";
 export { SPDYSession, type SPDYSessionOptions, SPDYStream } from "./spdy/session.js";

@@ -5,7 +5,7 @@ import { type ChildProcess, execFileSync, spawn, spawnSync } from "node:child_pr
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { lenjPath } from "@lenj/base/installation";
-import { freePort } from "@lenj/base/testing";
+import { eventually, freePort } from "@lenj/base/testing";
 import { type ApiClient, createApiClient, formatKubeconfig, parseKubeconfig, resources } from "@lenj/client";
 import { createAuthority, createServiceAccountKey, issueCertificate } from "@lenj/component-base/pki";
 
@@ -127,8 +127,10 @@ describe("lenj envtest", () => {
     expect((await client.list(resources.pods)).items).toHaveLength(1);
     // Asked for by the variable above.
     await client.create(resources.namespaces, { metadata: { name: "made-later" } });
-    while ((await client.list(resources.serviceAccounts, { namespace: "made-later" })).items.length === 0)
-      await new Promise((resolve) => setTimeout(resolve, 100));
+    await eventually(
+      "the account",
+      async () => (await client.list(resources.serviceAccounts, { namespace: "made-later" })).items.length > 0,
+    );
     await client.close();
     expect([await end(apiserver), await end(etcd)]).toEqual([0, 0]);
   }, 300_000);

@@ -4,6 +4,7 @@ import { createServer } from "node:http";
 import { type AddressInfo, connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { fileURLToPath } from "node:url";
+import { eventually } from "@lenj/base/testing";
 import { PullRequestQueue, serveRegistry } from "@lenj/images";
 import { loginFor, pullImage } from "@lenj/images/pull";
 import { ImageStore } from "@lenj/images/store";
@@ -73,7 +74,7 @@ describe("an image in a registry", () => {
         const result = await wishes.want({ name: `${registry.host}/shop/nothing:1` });
         return "failure" in result && result.failure !== "disabled";
       };
-      while (!(await isHelperThere())) await new Promise((resolve) => setTimeout(resolve, 50));
+      await eventually("the helper", isHelperThere);
       const ask = (path: string): Promise<Response> => fetch(`http://127.0.0.1:${port}/v2/${path}?ns=${registry.host}`);
       expect((await ask("shop/other/manifests/1")).status).toBe(200);
       const missing = await ask("shop/nothing/manifests/1");

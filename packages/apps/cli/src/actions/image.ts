@@ -41,20 +41,20 @@ export function list(state: string): void {
   print([...new Set([...Object.keys(store.names()), ...tagged])].sort());
 }
 
-export function remove(state: string, name: string): void {
+export async function remove(state: string, name: string): Promise<void> {
   const [store, full] = [openStore(state), normalizeImageName(name)];
   const pushed = new PushedImages(store.folder);
   const [, host = "", repository = "", reference = ""] = /^([^/]+)\/([^:@]+)[:@](.+)$/.exec(full) ?? [];
   const isLocal = host === registryOf(state) || pushed.wasPushedTo(host, repository);
   const isPushed = isLocal && pushed.findManifest(repository, reference) !== undefined;
   if (isPushed) pushed.remove(repository, reference);
-  if (!isPushed || store.names()[full] !== undefined) store.remove(full);
+  if (!isPushed || store.names()[full] !== undefined) await store.remove(full);
   print([full]);
 }
 
-export function prune(state: string): void {
+export async function prune(state: string): Promise<void> {
   const [store, registry, nowMs] = [openStore(state), registryOf(state), new SystemClock().wallMs()];
-  print([...store.prune(nowMs), ...new PushedImages(store.folder).prune(nowMs).map((name) => `${registry}/${name}`)]);
+  print([...(await store.prune(nowMs)), ...new PushedImages(store.folder).prune(nowMs).map((name) => `${registry}/${name}`)]);
 }
 
 export async function pruneCache(): Promise<void> {

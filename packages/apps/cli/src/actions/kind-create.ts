@@ -68,7 +68,7 @@ async function startCluster(cluster: ConvertedCluster, options: CreateOptions, a
     const lab = await startLab({ ...merged, backend: "namespaces", systemPods: true, state }, (text) => log(` • ${text}`));
     const { ingress, registry } = lab.config.ports;
     log(` • Lenj's ingress proxy is at the ports ${ingress?.join(" and ")}, and its registry at localhost:${registry}`);
-    exportKubeconfig(name, lab, options.kubeconfig, false, log);
+    await exportKubeconfig(name, lab, options.kubeconfig, false, log);
   } catch (error) {
     const lab = findCluster(name);
     if (options.retain !== true && lab !== undefined) await destroy(lab);
@@ -157,7 +157,7 @@ export async function deleteCluster(name: string, kubeconfig: string | undefined
     const [authority, nodes] = [authorityOf(lab), nodeNamesOf(lab).map((node) => `"${node}"`)];
     await destroy(lab);
     log(`Deleted nodes: [${nodes.join(" ")}]`);
-    if (authority !== undefined) removeKubeconfig(name, authority, kubeconfig);
+    if (authority !== undefined) await removeKubeconfig(name, authority, kubeconfig);
   });
 }
 

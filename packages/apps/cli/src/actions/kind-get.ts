@@ -34,7 +34,7 @@ export async function getKubeconfig(name: string, isInternal: boolean, log: Log)
 }
 
 export async function exportToKubeconfig(name: string, file: string | undefined, isInternal: boolean, log: Log): Promise<void> {
-  exportKubeconfig(name, await open(name, log), file, isInternal, log);
+  await exportKubeconfig(name, await open(name, log), file, isInternal, log);
 }
 
 /** Each node gets a directory with its /var/log, as in kind. `lenj/` has the logs of all processes. */

@@ -39,7 +39,7 @@ export async function loadArchives(archives: readonly string[], options: LoadOpt
       if (path !== archive) await pipeline(archive === "/dev/stdin" ? process.stdin : createReadStream(archive), createWriteStream(path));
       const before = store.names();
       for (const name of await loadArchive(store, path)) {
-        followPodmanName(store, name, before);
+        await followPodmanName(store, name, before);
         log(`Image: "${name}" loaded for all nodes.`);
       }
     }
@@ -47,10 +47,10 @@ export async function loadArchives(archives: readonly string[], options: LoadOpt
 }
 
 /** `load docker-image` gives an image of Podman a second name, without localhost/. It must not stay with the former image. */
-function followPodmanName(store: ImageStore, name: string, before: Readonly<Record<string, NamedImage>>): void {
+async function followPodmanName(store: ImageStore, name: string, before: Readonly<Record<string, NamedImage>>): Promise<void> {
   if (!name.startsWith("localhost/") || before[name] === undefined) return;
   const short = normalizeImageName(name.slice("localhost/".length));
-  if (before[short]?.digest === before[name].digest) store.updateNames((names) => ({ [short]: names[name] }));
+  if (before[short]?.digest === before[name].digest) await store.updateNames((names) => ({ [short]: names[name] }));
 }
 
 async function withScratch(use: (directory: string) => Promise<void>): Promise<void> {

@@ -86,7 +86,7 @@ const describeFakePods = ({ runsOnlyExamples }: LabConfig): string =>
 async function ensureStarted(given: UpOptions, say: Progress): Promise<{ lab: Lab; wasUp: boolean }> {
   const { isEgressOff, isPullThroughOff } = readSwitches(given.egress);
   const options: UpOptions = { ...(isPullThroughOff && { pullThrough: false }), ...given };
-  const existing = findRepairedLab(options.state, say);
+  const existing = await findRepairedLab(options.state, say);
   if (existing === undefined) checkNewStateDirectory(labPaths(options.state).state);
   if (existing?.config.member !== undefined)
     throw new Error(`${options.state} holds a node that joined a lab on another host. Start it with \`lenj join\`.`);

@@ -2,19 +2,26 @@
 import { randomUUID } from "node:crypto";
 import { closeSync, existsSync, openSync, statSync } from "node:fs";
 import { dirname } from "node:path";
+import { hasCode } from "@lenj/base";
 import { followLinks, makeDirectory, removeDurably, syncPath, writeDurably } from "@lenj/base/durable";
 import { readUserText } from "@lenj/lab/drivers";
 
-const lockPollMs = 20;
+export class LockedError extends Error {}
 
-/** Replaces the file atomically, holding the lock file that kubectl uses too. */
-export function changeKubeconfig(path: string, edit: (text: string) => string, lockWaitMsMax = 0): void {
+/** Replaces the file atomically, holding the lock file that kubectl uses too. Like kubectl, it does not wait for that. */
+export function changeKubeconfig(path: string, edit: (text: string) => string): void {
   makeDirectory(dirname(path));
   if (statSync(path, { throwIfNoEntry: false })?.isFile() === false) throw new Error(`Cannot change ${path}: it is not a regular file`);
   const file = followLinks(path);
   // kubectl locks the path as it was given, even if that is a symbolic link.
   const lock = `${path}.lock`;
-  takeLock(path, lock, lockWaitMsMax);
+  try {
+    // biome-ignore lint/plugin: a lock
+    closeSync(openSync(lock, "wx"));
+  } catch (error) {
+    if (!hasCode("EEXIST")(error)) throw error;
+    throw new LockedError(`Cannot change ${path}: another process has locked it. If none is running, remove ${lock}.`, { cause: error });
+  }
   try {
     const text = existsSync(file) ? readUserText(file) : "";
     let changed: string;
@@ -30,16 +37,4 @@ export function changeKubeconfig(path: string, edit: (text: string) => string, l
     // A lock that came back after a power cut would block kubectl and `lenj up`.
     removeDurably(lock);
   }
-}
-
-function takeLock(file: string, lock: string, waitMsMax: number): void {
-  for (const deadlineMs = performance.now() + waitMsMax; ; Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, lockPollMs))
-    try {
-      // biome-ignore lint/plugin: a lock
-      return closeSync(openSync(lock, "wx"));
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
-      if (performance.now() >= deadlineMs)
-        throw new Error(`Cannot change ${file}: another process has locked it. If none is running, remove ${lock}.`, { cause: error });
-    }
 }

@@ -3,7 +3,7 @@
 // AU1. All events of a request have its audit id; annotations grow from stage to stage.
 // AU2. Objects are noted as they are when they come in and go out: what changes them later does not change the log.
 // Source: k8s.io/apiserver pkg/endpoints/filters/audit.go, pkg/audit/request.go.
-import { isStatusError, type Status } from "@lenj/apimachinery";
+import { formatMicroTime, isStatusError, type Status } from "@lenj/apimachinery";
 import { parseExactJSON, stringifyExactJSON } from "@lenj/apimachinery/schema";
 import type { Clock } from "@lenj/base";
 import type { UserInfo } from "../auth/ports.js";
@@ -103,8 +103,8 @@ class Trail implements AuditTrail {
       ...(stage !== "RequestReceived" && { responseStatus: statusOf(code, problem) }),
       ...(this.#requestObject !== undefined && { requestObject: this.#requestObject }),
       ...(this.#responseObject !== undefined && { responseObject: this.#responseObject }),
-      requestReceivedTimestamp: microTime(record.receivedWallMs),
-      stageTimestamp: microTime(options.clock.wallMs()),
+      requestReceivedTimestamp: formatMicroTime(record.receivedWallMs),
+      stageTimestamp: formatMicroTime(options.clock.wallMs()),
       ...(Object.keys(this.#annotations).length > 0 && { annotations: this.#annotations }),
     };
     options.sink.write(stringifyExactJSON(event));
@@ -126,5 +126,3 @@ function statusOf(code: number | undefined, problem: Status | undefined): object
   const { status, message, reason, details } = problem;
   return { metadata: {}, status, message, reason, ...(details !== undefined && { details }), code: code ?? problem.code };
 }
-
-const microTime = (wallMs: number): string => new Date(wallMs).toISOString().replace("Z", "000Z");

@@ -1,4 +1,6 @@
 // The states of a cache by their value in the indexed field of their resource: a kubelet asks for the pods of its node, not for all.
+
+import { getOrInsert } from "@lenj/base";
 import type { CachedObject } from "./cached-object.js";
 import type { IndexOf } from "./watcher-groups.js";
 
@@ -19,8 +21,7 @@ export class ObjectIndex {
     }
     if (after === undefined) return;
     const value = this.#indexOf(after.object);
-    let states = this.#byValue.get(value);
-    if (states === undefined) this.#byValue.set(value, (states = new Map()));
+    const states = getOrInsert(this.#byValue, value, () => new Map());
     states.set(after.key, after);
   }
 

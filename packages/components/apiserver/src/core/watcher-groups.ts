@@ -1,6 +1,8 @@
 // Watchers by what can concern them, so that a change costs as many questions as there are watchers that may want it.
 //
 // G1. A watcher is in exactly one group: the narrowest that holds every object of its selection.
+
+import { getOrInsert } from "@lenj/base";
 import type { CacheEvent, Selection } from "./cache-event.js";
 
 interface Watching {
@@ -20,8 +22,7 @@ export class WatcherGroups<W extends Watching> {
 
   add(watcher: W): void {
     const name = groupOf(watcher.selection);
-    let group = this.#groups.get(name);
-    if (group === undefined) this.#groups.set(name, (group = new Set()));
+    const group = getOrInsert(this.#groups, name, () => new Set());
     group.add(watcher);
   }
 

@@ -1,6 +1,7 @@
 // lenj.api.v1.PodService: logs, exec, attach and port-forward, on the handlers that REST uses too.
 
 import { PassThrough, type Readable, Writable } from "node:stream";
+import { text as readText } from "node:stream/consumers";
 import { newBadRequest, newInternalError, newServiceUnavailable } from "@lenj/apimachinery";
 import { whenAborted } from "@lenj/base";
 import type { DuplexHandler, RpcDuplexStream, ServerStreamHandler } from "@lenj/grpc";
@@ -146,10 +147,4 @@ function logQuery(request: LogsRequest): URLSearchParams {
   for (const [name, value] of Object.entries(given))
     if (value !== undefined && value !== "" && value !== false) query.set(name, String(value));
   return query;
-}
-
-async function readText(stream: Readable): Promise<string> {
-  let text = "";
-  for await (const bytes of stream as AsyncIterable<Buffer>) text += bytes.toString("utf8");
-  return text;
 }

@@ -26,7 +26,7 @@ import {
   within,
 } from "@lenj/apimachinery/apply";
 import { stringifyExactJSON } from "@lenj/apimachinery/schema";
-import type { Clock } from "@lenj/base";
+import { type Clock, getOrInsert } from "@lenj/base";
 import type { Warnings } from "../core/warnings.js";
 import type { ServedResource, ServedResources } from "../resources/served-resources.js";
 import type { Call, WriteOptions } from "./call.js";
@@ -117,14 +117,11 @@ export class ManagedFieldsTracker {
     const known = this.#endpoints.get(resource) ?? new Map<string, EndpointType>();
     this.#endpoints.set(resource, known);
     const name = subresource?.name ?? "";
-    let endpoint = known.get(name);
-    if (endpoint === undefined) {
+    return getOrInsert(known, name, () => {
       const strategy = subresource === undefined ? declaration.strategy : subresource.strategy;
       const type = resource.codec.applyType(declaration.gvk);
-      endpoint = { apiVersion: apiVersionOf(declaration), subresource: name, ...type, versions: writtenBy(strategy) };
-      known.set(name, endpoint);
-    }
-    return endpoint;
+      return { apiVersion: apiVersionOf(declaration), subresource: name, ...type, versions: writtenBy(strategy) };
+    });
   }
 
   #convert(call: Call, object: Typed, apiVersion: string, answers: ReadonlyMap<string, KubernetesObject>): Typed | undefined {

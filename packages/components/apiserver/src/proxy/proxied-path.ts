@@ -1,4 +1,5 @@
 // Paths behind a proxy subresource, and links of the pages there. Source: k8s.io/apimachinery pkg/util/proxy/transport.go.
+import { attempt } from "@lenj/base";
 
 export interface ProxiedPath {
   /** Up to and with `/proxy`, as links of a page need it. */
@@ -41,14 +42,8 @@ export function rewriteLink(link: string, { prefix, hosts }: PageAddress): strin
   return `${path === prefix || path.startsWith(`${prefix}/`) ? path : prefix + path}${tail}`;
 }
 
-function decode(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    // Not percent-encoded: it means itself.
-    return text;
-  }
-}
+/** Text that is not percent-encoded means itself. */
+const decode = (text: string): string => attempt(() => decodeURIComponent(text)) ?? text;
 
 function encodePath(text: string): string {
   return encodeURI(text).replace(/[?#!'()*]/g, (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`);

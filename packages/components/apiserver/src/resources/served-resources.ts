@@ -2,6 +2,7 @@
 //
 // Owns:  nothing; a snapshot never changes. Another set of resources is another snapshot (see live-resources.ts).
 import { formatAPIVersion, type GroupVersionKind, newInternalError, type ResourceDeclaration, type Subresource } from "@lenj/apimachinery";
+import { getOrInsert } from "@lenj/base";
 import type { ObjectCodec } from "../core/codec.js";
 import { aggregatedDiscovery, type DiscoveryGroup, groupDeclarations } from "../core/discovery.js";
 import type { ResourceExtension } from "../handlers/extension.js";
@@ -75,15 +76,12 @@ export class ServedResources {
 
   aggregated(which: "core" | "named", version: "v2" | "v2beta1"): object {
     const key = `${which}/${version}`;
-    let document = this.#aggregated.get(key);
-    if (document === undefined) {
-      document = aggregatedDiscovery(
+    return getOrInsert(this.#aggregated, key, () =>
+      aggregatedDiscovery(
         this.groups.filter(({ name }) => (name === "") === (which === "core")),
         version,
-      );
-      this.#aggregated.set(key, document);
-    }
-    return document;
+      ),
+    );
   }
 }
 

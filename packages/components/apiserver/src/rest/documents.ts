@@ -1,5 +1,6 @@
 // Paths outside the resource API: discovery, OpenAPI, version, health, metrics.
 
+import { getOrInsert } from "@lenj/base";
 import { type Bytes, decodeUTF8, encodeUTF8 } from "@lenj/base/bytes";
 import { createHash } from "@lenj/base/hash";
 import type { HealthChecks, HealthEndpoint } from "@lenj/component-base";
@@ -31,13 +32,10 @@ export interface DocumentOptions {
 export function createDocumentHandler(options: DocumentOptions): NonResourceHandler {
   const etags = new WeakMap<object, { body: Bytes; etag: string }>();
   const rendered = (document: object): { body: Bytes; etag: string } => {
-    let known = etags.get(document);
-    if (known === undefined) {
+    return getOrInsert(etags, document, () => {
       const body = encodeUTF8(`${JSON.stringify(document)}\n`);
-      known = { body, etag: `"${createHash("sha512").update(body).digest("hex").toUpperCase()}"` };
-      etags.set(document, known);
-    }
-    return known;
+      return { body, etag: `"${createHash("sha512").update(body).digest("hex").toUpperCase()}"` };
+    });
   };
 
   // Documents with other servers in them, as long as neither side changes.

@@ -2,6 +2,7 @@
 import { formatAPIVersion, type GroupVersionKind, type KubernetesObject, type ResourceDeclaration } from "@lenj/apimachinery";
 import { envelopeAround, fieldHead, stringifyExactJSON } from "@lenj/apimachinery/schema";
 import { formatYAML } from "@lenj/apimachinery/yaml";
+import { attempt, getOrInsert } from "@lenj/base";
 import { allocBytes, allocUninitialized, asBytes, type Bytes, concatBytes, encodeUTF8 } from "@lenj/base/bytes";
 import type { CachedObject } from "../core/cached-object.js";
 import type { ObjectCodec } from "../core/codec.js";
@@ -40,9 +41,7 @@ export function stateJSON(declaration: ResourceDeclaration, state: CachedObject)
 const heads = new WeakMap<ResourceDeclaration, Bytes>();
 
 function headOf(declaration: ResourceDeclaration): Bytes {
-  let head = heads.get(declaration);
-  if (head === undefined) heads.set(declaration, (head = encodeUTF8(jsonHead(declaration.gvk))));
-  return head;
+  return getOrInsert(heads, declaration, () => encodeUTF8(jsonHead(declaration.gvk)));
 }
 
 const isWhole = ({ definition }: ResourceDeclaration): boolean => definition !== undefined;
@@ -146,11 +145,7 @@ export function encodeDocument(document: object, representation: Pick<Representa
 
 /** Numbers that only the exact printer knows are worth more than the indentation. */
 export function prettyJSON(document: object): string {
-  try {
-    return JSON.stringify(document, null, 2);
-  } catch {
-    return stringifyExactJSON(document);
-  }
+  return attempt(() => JSON.stringify(document, null, 2)) ?? stringifyExactJSON(document);
 }
 
 export function contentTypeOf(representation: Representation): string {

@@ -4,7 +4,7 @@
 // Not:   the other ServiceCIDRs, and when a range may go: that is the controller-manager's.
 // SR1. Nothing is given out of a range that is on its way out.
 // Source: pkg/registry/core/service/ipallocator/cidrallocator.go, pkg/controlplane/controller/defaultservicecidr.
-import { hasReason, isStatusError } from "@lenj/apimachinery";
+import { formatTime, hasReason, isStatusError } from "@lenj/apimachinery";
 import { type Clock, ignoring, type Logger, pause } from "@lenj/base";
 import type { networkingv1 } from "@lenj/proto/k8s";
 import type { ObjectReader } from "../auth/ports.js";
@@ -77,7 +77,7 @@ export class DefaultServiceCIDR {
       return;
     }
     if (readinessOf(object) !== undefined || own.join() !== cidrs.join()) return;
-    const lastTransitionTime = `${new Date(clock.wallMs()).toISOString().slice(0, 19)}Z`;
+    const lastTransitionTime = formatTime(clock.wallMs());
     const message = "Kubernetes default Service CIDR is ready";
     const ready = { type: "Ready", status: "True", reason: "", message, lastTransitionTime };
     await writer.update(serviceCIDRs, undefined, { ...object, status: { conditions: [ready] } }, signal, "status");

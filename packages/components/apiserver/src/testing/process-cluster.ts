@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
+import { responseTo } from "@lenj/base";
 import { programOf } from "@lenj/base/programs";
 import { eventually, freeMemberAddress, freePort, type MemberAddress, memberFlags, type Need, stop } from "@lenj/base/testing";
 import { formatKubeconfig } from "@lenj/client";
@@ -135,7 +136,7 @@ export class ProcessCluster implements AsyncDisposable {
     return stdout + (stderr.includes("version difference") ? "" : stderr);
   }
 
-  fetch(
+  async fetch(
     path: string,
     options: {
       method?: string;
@@ -146,27 +147,20 @@ export class ProcessCluster implements AsyncDisposable {
       onOpen?: () => void;
     } = {},
   ): Promise<{ code: number; headers: Record<string, string | string[] | undefined>; body: string }> {
-    return new Promise((resolve, reject) => {
-      const { ca, cert, key } = this.pem;
-      const sent = request(
-        {
-          host: "127.0.0.1",
-          port: options.port ?? this.ports.rest,
-          path,
-          method: options.method ?? "GET",
-          headers: options.headers ?? {},
-          ca,
-          agent: false,
-          ...(options.anonymous !== true && { cert, key }),
-        },
-        (response) => {
-          options.onOpen?.();
-          text(response).then((body) => resolve({ code: response.statusCode ?? 0, headers: response.headers, body }), reject);
-        },
-      );
-      sent.on("error", reject);
-      sent.end(options.body);
+    const { ca, cert, key } = this.pem;
+    const sent = request({
+      host: "127.0.0.1",
+      port: options.port ?? this.ports.rest,
+      path,
+      method: options.method ?? "GET",
+      headers: options.headers ?? {},
+      ca,
+      agent: false,
+      ...(options.anonymous !== true && { cert, key }),
     });
+    const response = await responseTo(sent, options.body);
+    options.onOpen?.();
+    return { code: response.statusCode ?? 0, headers: response.headers, body: await text(response) };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -8,9 +8,9 @@ import {
   type ComponentDefinition,
   createClientMetrics,
   type RunningComponent,
-  readTLSFiles,
   registerBuildInfo,
   serveHealth,
+  serverIdentity,
 } from "@lenj/component-base";
 import { createQueueMetrics, type LeaderElectorOptions, LeadersClient, runAsLeader } from "@lenj/controller-runtime";
 import { DelegatedAccess } from "@lenj/controller-runtime/access";
@@ -67,7 +67,7 @@ async function start(options: ControllerManagerOptions, component: ComponentCont
           health,
           metrics,
           journal: manager.journal,
-          tls: { ...(await servingCertificate(options, clock.wallMs())), ca: clientConfig.caData },
+          tls: { ...(await serverIdentity(options, clock.wallMs())), ca: clientConfig.caData },
           access: new DelegatedAccess({ allowAnonymous: true, reviewTokens: true }, { client, clock }),
         });
   const tasks = new TaskGroup();
@@ -106,21 +106,6 @@ function candidacy(
     },
     onNewLeader: (identity) => dependencies.logger.info("New leader elected", { identity }),
   };
-}
-
-async function servingCertificate(options: ControllerManagerOptions, nowMs: number): Promise<{ cert: string; key: string }> {
-  const { cert, key } = readTLSFiles({ certFile: options.tlsCertFile, keyFile: options.tlsPrivateKeyFile });
-  if (cert !== undefined && key !== undefined) return { cert, key };
-  const { createAuthority, issueCertificate } = await import("@lenj/component-base/pki");
-  const authority = await createAuthority({ commonName: `${hostname()}-ca`, validDays: 365, nowMs });
-  return issueCertificate(authority, {
-    commonName: hostname(),
-    dnsNames: [hostname(), "localhost"],
-    ipAddresses: ["127.0.0.1"],
-    usages: ["server"],
-    validDays: 365,
-    nowMs,
-  });
 }
 
 export const component: ComponentDefinition<typeof flags> = {

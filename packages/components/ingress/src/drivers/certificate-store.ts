@@ -5,6 +5,7 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { createServer, type Server, type TLSSocket } from "node:tls";
+import { getOrInsert } from "@lenj/base";
 import type { KeyedCertificate } from "@lenj/component-base/pki";
 import type { SecretRef } from "../core/site.js";
 
@@ -62,13 +63,10 @@ export class CertificateStore {
       found.push(certificate);
     }
     const versions = found.map(({ version }) => version).join();
-    let loaded = this.#terminators.get(versions);
-    if (loaded === undefined) {
-      loaded = tryTerminator(found);
+    return getOrInsert(this.#terminators, versions, () => {
       if (this.#terminators.size >= terminatorsMax) this.#terminators.clear();
-      this.#terminators.set(versions, loaded);
-    }
-    return loaded;
+      return tryTerminator(found);
+    });
   }
 }
 

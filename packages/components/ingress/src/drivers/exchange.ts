@@ -5,7 +5,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Http2ServerRequest, Http2ServerResponse } from "node:http2";
 import type { Duplex } from "node:stream";
 import type { TLSSocket } from "node:tls";
-import type { Logger, Random } from "@lenj/base";
+import { type Logger, type Random, relay } from "@lenj/base";
 import { changeHeaders } from "../core/actions.js";
 import type { HeaderFilter, Headers } from "../core/backend.js";
 import { endpointToken } from "../core/balancing.js";
@@ -213,10 +213,7 @@ export async function upgrade(
     const { socket } = upgraded;
     client.write(upgraded.head);
     socket.write(head);
-    socket.on("error", () => client.destroy());
-    socket.once("close", () => client.end(() => client.destroy()));
-    client.once("close", () => socket.destroy());
-    socket.pipe(client).pipe(socket);
+    void relay(client, socket);
     exchange.limits?.endTotal();
     for (const side of [socket, client]) exchange.limits?.watchResponse(side);
   } catch (error) {

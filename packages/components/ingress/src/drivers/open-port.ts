@@ -5,7 +5,7 @@ import { createServer as createHTTP2Server, type Http2Session } from "node:http2
 import { createServer, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { TLSSocket } from "node:tls";
-import { parseServerName } from "../core/client-hello.js";
+import { parseServerName } from "@lenj/base";
 import { headerBytesMax, headerCountMax, isTunnelRequest } from "../core/message.js";
 import type { Terminator } from "./certificate-store.js";
 import type { ClientRequest, ClientResponse } from "./exchange.js";

@@ -5,7 +5,7 @@
 // E2. For a full disk images go first, and pods only if that was not enough.
 // E3. Below a soft threshold the node has pressure at once, and pods go for it only when that lasts.
 // Source: pkg/kubelet/eviction/eviction_manager.go.
-import { type Clock, delay, type Logger, Notifier, type TaskGroup } from "@lenj/base";
+import { type Clock, type Logger, Notifier, pollUntil, type TaskGroup } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { NodeMeter } from "../node/node-meter.js";
 import { isCriticalPod, podKey, podUID } from "../pods/core/identity.js";
@@ -182,7 +182,7 @@ export class NodePressure {
     logger.info("Evicting a pod", { pod: podKey(worker.pod), because: verdict.message });
     warnPod(worker.pod, verdict.reason, verdict.message);
     worker.stop({ verdict, graceSeconds });
-    const endMs = clock.monotonicMs() + graceSeconds * 1000 + endedWithinMs;
-    while ((!worker.isCleaned || hasRemains(podUID(worker.pod))) && clock.monotonicMs() < endMs) await delay(clock, 1_000, signal);
+    const timeoutMs = graceSeconds * 1000 + endedWithinMs;
+    await pollUntil(() => worker.isCleaned && !hasRemains(podUID(worker.pod)), { clock, signal, intervalMs: 1_000, timeoutMs });
   }
 }

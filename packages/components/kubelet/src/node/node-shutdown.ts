@@ -2,7 +2,7 @@
 //
 // Z1. A shutdown is never cancelled.
 // Z2. Each priority group gets its grace period, including volume teardown, and no more. What remains stops with the host.
-import { type Clock, delay, type Logger } from "@lenj/base";
+import { type Clock, type Logger, pollUntil } from "@lenj/base";
 import type { EvictablePod } from "../eviction/node-pressure.js";
 import { podKey } from "../pods/core/identity.js";
 import type { PodVerdict } from "../pods/core/status.js";
@@ -48,8 +48,11 @@ export class NodeShutdown {
         const own = worker.pod.spec?.terminationGracePeriodSeconds ?? group.graceSeconds;
         worker.stop({ verdict, graceSeconds: Math.max(1, Math.min(own, group.graceSeconds)) });
       }
-      const endMs = clock.monotonicMs() + group.graceSeconds * 1_000;
-      while (group.pods.some(({ isCleaned }) => !isCleaned) && clock.monotonicMs() < endMs) await delay(clock, pollMs);
+      await pollUntil(() => group.pods.every(({ isCleaned }) => isCleaned), {
+        clock,
+        intervalMs: pollMs,
+        timeoutMs: group.graceSeconds * 1_000,
+      });
     }
   }
 }

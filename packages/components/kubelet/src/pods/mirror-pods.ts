@@ -117,10 +117,7 @@ export class MirrorPods {
       },
       spec: pod.spec as corev1.PodSpec,
     };
-    await client.create<corev1.Pod>(resources.pods, mirror, { signal }).catch((error: unknown) => {
-      // The watch has not shown it yet.
-      if (!isAlreadyExists(error)) throw error;
-    });
+    await client.create<corev1.Pod>(resources.pods, mirror, { signal }).catch(ignoring(isAlreadyExists)); // The watch has not shown it yet.
   }
 
   async #delete(mirror: corev1.Pod, signal: AbortSignal): Promise<void> {

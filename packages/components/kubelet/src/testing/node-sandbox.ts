@@ -4,6 +4,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { pollUntil, SystemClock } from "@lenj/base";
 import { describeNeeding, type Need } from "@lenj/base/testing";
 import type { KubeObject, resources } from "@lenj/client";
 import { testImage } from "./containerd-node.js";
@@ -97,13 +98,9 @@ export class NodeSandbox {
 
   /** Polls until `check` accepts the result; rejects with the last result after `timeoutMs`. */
   async until<T>(ask: () => Promise<T>, check: (value: T) => boolean, timeoutMs = 30_000): Promise<T> {
-    const deadline = Date.now() + timeoutMs;
-    for (;;) {
-      const value = await ask();
-      if (check(value)) return value;
-      if (Date.now() > deadline) throw new Error(`Not reached in ${timeoutMs} ms; last seen: ${JSON.stringify(value, undefined, 1)}`);
-      await new Promise((resolve) => setTimeout(resolve, 50));
-    }
+    let value!: T;
+    if (await pollUntil(async () => check((value = await ask())), { clock: new SystemClock(), timeoutMs })) return value;
+    throw new Error(`Not reached in ${timeoutMs} ms; last seen: ${JSON.stringify(value, undefined, 1)}`);
   }
 
   /** Kills the node sandbox with everything in it and removes what it left. */

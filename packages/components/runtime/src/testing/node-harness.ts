@@ -3,12 +3,12 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, rmSync } from "node:fs";
 import { rm } from "node:fs/promises";
+import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { attempt } from "@lenj/base";
+import { attempt, isConnecting } from "@lenj/base";
 import { programOf } from "@lenj/base/programs";
 import { eventually } from "@lenj/base/testing";
-import { isListening } from "../drivers/cri/server.js";
 
 export interface TestNode {
   readonly directory: string;
@@ -81,7 +81,7 @@ while :; do sleep 1000 & wait; done`;
     startRuntime: async () => {
       rmSync(socket, { force: true });
       runtime = starter({ directory, socket, enter });
-      await eventually("the runtime's socket", () => isListening(socket));
+      await eventually("the runtime's socket", () => isConnecting(connect(socket)));
     },
     killRuntime: async () => {
       const child = runtime;

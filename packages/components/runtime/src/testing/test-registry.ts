@@ -2,10 +2,10 @@
 import { createHash } from "node:crypto";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { createServer as createSecureServer } from "node:https";
-import type { AddressInfo } from "node:net";
 import type { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
+import { listen } from "@lenj/base";
 import { type Header, pack } from "tar-stream";
 
 export interface TestFile {
@@ -64,8 +64,7 @@ export class TestRegistry {
         .end(body);
     };
     this.#server = options.tls === undefined ? createServer(serve) : createSecureServer(options.tls, serve);
-    await new Promise<void>((resolve) => this.#server?.listen(options.port ?? 0, "127.0.0.1", resolve));
-    this.host = `127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
+    this.host = `127.0.0.1:${await listen(this.#server, options.port)}`;
     this.url = `${options.tls === undefined ? "http" : "https"}://${this.host}`;
   }
 

@@ -3,8 +3,9 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { type IncomingHttpHeaders, type IncomingMessage, request, type ServerResponse } from "node:http";
-import type { AddressInfo, Server, Socket } from "node:net";
-import { SeededRandom, SystemClock, silentLogger } from "@lenj/base";
+import type { Server, Socket } from "node:net";
+import { text } from "node:stream/consumers";
+import { listen, responseTo, SeededRandom, SystemClock, silentLogger } from "@lenj/base";
 import { lenjPath } from "@lenj/base/installation";
 import { Proxy, type ProxyOptions } from "@lenj/ingress/assembly";
 import { type Cluster, startCluster } from "../index.js";
@@ -121,11 +122,11 @@ export class IngressFixture {
   }
 
   /** Starts a server on 127.0.0.1 and returns its port. */
-  async listen(server: Server): Promise<number> {
+  listen(server: Server): Promise<number> {
     server.on("connection", (socket: Socket) => this.#sockets.add(socket));
-    await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+
     this.#servers.push(server);
-    return (server.address() as AddressInfo).port;
+    return listen(server);
   }
 
   /** The pod address that stands for a port on 127.0.0.1. */
@@ -146,16 +147,13 @@ export class IngressFixture {
   }
 
   /** One request over plain HTTP/1.1. */
-  send(host: string, path: string, { method = "GET", body, headers = {}, address }: Sent = {}): Promise<Reply> {
-    return new Promise((resolve, reject) => {
-      const to = { host: address ?? "127.0.0.1", port: this.proxy.portOf(80, address) ?? 1 };
-      const outgoing = request({ ...to, path, method, headers: { host, ...headers }, agent: false, maxHeaderSize: 1 << 20 }, (message) => {
-        let text = "";
-        message.setEncoding("utf8").on("data", (chunk: string) => (text += chunk));
-        message.on("error", reject).on("end", () => resolve({ status: message.statusCode, headers: message.headers, body: text }));
-      });
-      outgoing.on("error", reject).end(body);
-    });
+  async send(host: string, path: string, { method = "GET", body, headers = {}, address }: Sent = {}): Promise<Reply> {
+    const to = { host: address ?? "127.0.0.1", port: this.proxy.portOf(80, address) ?? 1 };
+    const message = await responseTo(
+      request({ ...to, path, method, headers: { host, ...headers }, agent: false, maxHeaderSize: 1 << 20 }),
+      body,
+    );
+    return { status: message.statusCode, headers: message.headers, body: await text(message) };
   }
 
   /** Repeats a request until it gets this status: the proxy learns of changes through watches. */

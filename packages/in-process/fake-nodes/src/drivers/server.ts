@@ -1,12 +1,6 @@
-// The kubelet API of all fake nodes of a process: usage and metrics, and an explanation for requests that need a real container.
-//
-// Owns:  the listening socket and every connection; close() ends them.
-// S1. As on a real kubelet, every request but /healthz is authenticated and then authorized for the node whose address it came to.
-import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer } from "node:https";
-import type { AddressInfo } from "node:net";
-import { closerOf, closingOnTimeout, defined, serverTimeouts } from "@lenj/base";
+import { closerOf, closingOnTimeout, defined, listen, serverTimeouts } from "@lenj/base";
 import type { TLSMaterial } from "@lenj/component-base";
 import { Gate, sendText } from "@lenj/kubelet";
 import { refuseUpgrade } from "@lenj/streaming";
@@ -81,11 +75,7 @@ export async function serveFakeNodes(
       .catch(() => socket.destroy());
   });
   const close = closerOf(server);
-  await once(server.listen(port, address), "listening");
-  return {
-    port: (server.address() as AddressInfo).port,
-    close,
-  };
+  return { port: await listen(server, port, address), close };
 }
 
 /** Without the query and a trailing slash. */

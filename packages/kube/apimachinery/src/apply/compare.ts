@@ -2,7 +2,7 @@
 //
 // C1. What is equal costs one walk and no memory; names of list elements are made only where a list differs.
 // Source: sigs.k8s.io/structured-merge-diff typed/compare.go.
-import { equalJSON } from "@lenj/base";
+import { equalJSON, getOrInsert } from "@lenj/base";
 import type { JSONObject, JSONValue } from "../meta/json.js";
 import { type FieldSet, leaf, type MutableFieldSet, union } from "./field-set.js";
 import { everyField } from "./owned-fields.js";
@@ -121,9 +121,7 @@ function grouped(shape: ListShape, list: readonly JSONValue[]): Map<string, JSON
   const groups = new Map<string, JSONValue[]>();
   for (const item of list) {
     const element = elementOf(shape, item);
-    const group = groups.get(element);
-    if (group === undefined) groups.set(element, [item]);
-    else group.push(item);
+    getOrInsert(groups, element, () => []).push(item);
   }
   return groups;
 }

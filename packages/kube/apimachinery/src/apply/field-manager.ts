@@ -2,7 +2,7 @@
 //
 // F1. Objects that nobody tracked stay untracked until the first apply; then what is there belongs to "before-first-apply".
 // Source: k8s.io/apimachinery pkg/util/managedfields/internal/{fieldmanager,skipnonapplied,stripmeta}.go.
-import { equalJSON } from "@lenj/base";
+import { attempt, equalJSON } from "@lenj/base";
 import type { JSONObject, JSONValue } from "../meta/json.js";
 import type { KubernetesObject, ManagedFieldsEntry } from "../meta/object.js";
 import { checkType } from "./check.js";
@@ -68,11 +68,7 @@ function isReset(entries: readonly ManagedFieldsEntry[]): boolean {
 }
 
 function readable(entries: readonly ManagedFieldsEntry[] | undefined): Map<string, Owner> {
-  try {
-    return readOwners(entries);
-  } catch {
-    return new Map(); // what nobody can read owns nothing
-  }
+  return attempt(() => readOwners(entries)) ?? new Map(); // what nobody can read owns nothing
 }
 
 export interface ApplyRequest extends WriteMark {

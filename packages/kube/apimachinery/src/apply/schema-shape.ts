@@ -1,4 +1,6 @@
 // Shapes of the declared types, each made once. Source: k8s.io/kube-openapi pkg/schemaconv.
+
+import { getOrInsert } from "@lenj/base";
 import type { FieldSchema, ListSchema, ScalarSchema, Schema, StructSchema } from "../schema/types.js";
 import { zeroOf } from "../schema/values.js";
 import { customShape } from "./custom-shape.js";
@@ -15,13 +17,10 @@ export function shapeOf(schema: StructSchema): Shape {
 
 function structShape(schema: StructSchema, atomic: boolean): Shape {
   const known = atomic ? atomicShapes : granularShapes;
-  let shape = known.get(schema);
-  if (shape === undefined) {
+  return getOrInsert(known, schema, () => {
     const { custom } = schema;
-    shape = custom === undefined ? new StructShape(schema, atomic) : customShape(custom.props, shapeOf(custom.objectMeta));
-    known.set(schema, shape);
-  }
-  return shape;
+    return custom === undefined ? new StructShape(schema, atomic) : customShape(custom.props, shapeOf(custom.objectMeta));
+  });
 }
 
 /** Fields are looked at when they are asked for: types refer to each other in cycles. */

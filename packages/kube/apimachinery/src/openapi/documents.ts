@@ -194,15 +194,12 @@ const factsHashes = new WeakMap<OpenAPIResource, string>();
 
 /** Of everything that the documents say of a resource. Definitions can be large, and stay as they are while others come and go. */
 function factsHash(resource: OpenAPIResource): string {
-  let hash = factsHashes.get(resource);
-  if (hash === undefined) {
+  return getOrInsert(factsHashes, resource, () => {
     const { gvk, listKind, plural, scope, verbs, subresources, returnsDeletedObject, definition } = resource;
     const endpoints = subresources.map((subresource) => [subresource.name, subresource.gvk, subresource.verbs]);
     const facts = [gvk, listKind, plural, scope, verbs, endpoints, returnsDeletedObject === true, definition ?? null];
-    hash = createHash("sha512").update(JSON.stringify(facts)).digest("base64");
-    factsHashes.set(resource, hash);
-  }
-  return hash;
+    return createHash("sha512").update(JSON.stringify(facts)).digest("base64");
+  });
 }
 
 /** Raised when the form of the documents changes, so that clients drop what they cached. */

@@ -1,4 +1,6 @@
 // Finding a field's schema, and what patches need to know of it.
+
+import { getOrInsert } from "@lenj/base";
 import type { PatchField, PatchSchema } from "../patch/strategic-merge-patch.js";
 import type { FieldSchema, Schema, StructSchema } from "./types.js";
 
@@ -6,12 +8,7 @@ const patchSchemas = new WeakMap<StructSchema, PatchSchema>();
 
 /** The view strategic merge patch has of a type. The same object for the same schema. */
 export function patchSchemaOf(schema: StructSchema): PatchSchema {
-  let view = patchSchemas.get(schema);
-  if (view === undefined) {
-    view = createPatchSchema(schema);
-    patchSchemas.set(schema, view);
-  }
-  return view;
+  return getOrInsert(patchSchemas, schema, () => createPatchSchema(schema));
 }
 
 function createPatchSchema(schema: StructSchema): PatchSchema {

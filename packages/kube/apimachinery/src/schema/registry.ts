@@ -3,7 +3,7 @@
 // Owns:  the compiled schemas and the kinds map.
 // R1. A type is compiled once; everyone sees the same object, so schemas may be compared by identity.
 // R2. Reference cycles (JSONSchemaProps) are closed by publishing a struct before its fields are filled in.
-import { invariant } from "@lenj/base";
+import { getOrInsert, invariant } from "@lenj/base";
 import { formatAPIVersion, type GroupVersionKind, parseAPIVersion } from "../meta/object.js";
 import { goTypeOf, listGoType, mapGoType, scalarGoType } from "./go-names.js";
 import type { FieldEntry, SchemaTable, TypeEntry } from "./table.js";
@@ -21,8 +21,7 @@ import type {
 
 /** Schemas of the table's types, which all registries of one table share. The table must not change afterwards. */
 export function createSchemaRegistry(table: SchemaTable): SchemaRegistry {
-  let types = compiled.get(table);
-  if (types === undefined) compiled.set(table, (types = new Map()));
+  const types = getOrInsert(compiled, table, () => new Map());
   return new TableRegistry(table, types);
 }
 

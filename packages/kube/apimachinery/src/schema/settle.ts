@@ -1,6 +1,8 @@
 // Objects that code has changed, brought back into the normal form: what is always shown is there, what is empty is gone.
 //
 // Not:   values themselves, which whoever set them wrote in their canonical form; order of fields; objects of clients (see decode.ts).
+
+import { getOrInsert } from "@lenj/base";
 import type { FieldSchema, Schema, StructSchema } from "./types.js";
 import { isZero, setKey, zeroOf } from "./values.js";
 
@@ -28,12 +30,7 @@ export function settle(schema: StructSchema, value: JSONRecord, asStored = false
 const shown = new WeakMap<StructSchema, readonly FieldSchema[]>();
 
 function alwaysShown(schema: StructSchema): readonly FieldSchema[] {
-  let fields = shown.get(schema);
-  if (fields === undefined) {
-    fields = schema.fields.filter(({ presence }) => presence === "always" || presence === "or-null");
-    shown.set(schema, fields);
-  }
-  return fields;
+  return getOrInsert(shown, schema, () => schema.fields.filter(({ presence }) => presence === "always" || presence === "or-null"));
 }
 
 function settledField({ schema, presence }: FieldSchema, given: unknown, asStored: boolean): unknown {

@@ -1,4 +1,6 @@
 // Label selectors: the LabelSelector object, the string grammar, matching. Source: k8s.io/apimachinery pkg/labels, pkg/apis/meta/v1/helpers.go.
+
+import { attempt } from "@lenj/base";
 import { formatFieldError, invalid } from "../field/field-error.js";
 import { isLabelValue, isQualifiedName } from "../validation/names.js";
 
@@ -160,12 +162,8 @@ export function compileLabelMap(labels: Labels | undefined): Selector {
 
 /** For table cells: the selector's text or `<none>`. */
 export function formatLabelSelector(selector: LabelSelector | undefined): string {
-  try {
-    return compileLabelSelector(selector).toString() || "<none>";
-  } catch {
-    // Stored before a rule existed: still to be printed.
-    return "<error>";
-  }
+  // A selector that was stored before a rule existed must still be printed.
+  return attempt(() => compileLabelSelector(selector).toString() || "<none>") ?? "<error>";
 }
 
 /** For table cells: `a=b,c=d` in order of keys, or `<none>`. */

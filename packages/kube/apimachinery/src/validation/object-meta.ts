@@ -1,4 +1,6 @@
 // Checks that hold for the metadata of every kind. Source: k8s.io/apimachinery pkg/api/validation/objectmeta.go.
+
+import { utf8Length } from "@lenj/base/bytes";
 import { type FieldError, forbidden, invalid, required, tooLong } from "../field/field-error.js";
 import { FieldPath } from "../field/path.js";
 import { semanticEqual } from "../meta/equality.js";
@@ -27,16 +29,6 @@ export function validateAnnotations(annotations: Readonly<Record<string, string>
   }
   if (bytes > annotationsBytesMax) errors.push(tooLong(path, annotationsBytesMax));
   return errors;
-}
-
-/** Bytes of a string in UTF-8, without encoding it. */
-export function utf8Length(text: string): number {
-  let bytes = text.length;
-  for (let position = 0; position < text.length; position += 1) {
-    const unit = text.charCodeAt(position);
-    if (unit >= 0x80) bytes += unit >= 0x800 && (unit < 0xd800 || unit > 0xdfff) ? 2 : 1;
-  }
-  return bytes;
 }
 
 export function validateOwnerReferences(references: readonly OwnerReference[] | undefined, path: FieldPath): FieldError[] {

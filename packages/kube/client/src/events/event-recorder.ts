@@ -4,6 +4,7 @@
 // E2. Writes about one object happen in order, one at a time. Those that wait and are about others go with them.
 // Upstream: client-go tools/record.
 
+import { formatTime } from "@lenj/apimachinery";
 import { BoundedQueue, type Clock, defined, type Logger, pause, type Random, TaskGroup } from "@lenj/base";
 import { allowListeners } from "@lenj/base/listeners";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -112,7 +113,7 @@ export class EventSink {
     if (decision.verb === "drop") return;
     const namespace = namespaceOf(event.object);
     if (decision.verb === "update") {
-      const body = { count: decision.count, lastTimestamp: timestamp(event.nowMs), message: decision.message };
+      const body = { count: decision.count, lastTimestamp: formatTime(event.nowMs), message: decision.message };
       try {
         await this.#options.client.patch(resources.events, { namespace, name: decision.name }, { type: "merge", body }, { signal });
         this.#correlator.onWritten(decision.key, decision);
@@ -128,7 +129,7 @@ export class EventSink {
   }
 
   #newEvent(event: ObservedEvent, message: string, namespace: string): corev1.Event & { metadata: { name: string } } {
-    const at = timestamp(event.nowMs);
+    const at = formatTime(event.nowMs);
     // Nanoseconds as upstream; the sequence keeps names apart that fall into one millisecond.
     const stamp = BigInt(Math.floor(event.nowMs)) * 1_000_000n + BigInt(this.#sequence++ % 1_000_000);
     return {
@@ -152,8 +153,4 @@ export class EventSink {
 /** Events about cluster-scoped objects live in "default". */
 function namespaceOf(object: corev1.ObjectReference): string {
   return object.namespace === undefined || object.namespace === "" ? "default" : object.namespace;
-}
-
-function timestamp(wallMs: number): string {
-  return `${new Date(wallMs).toISOString().slice(0, 19)}Z`;
 }

@@ -5,7 +5,7 @@
 // F3. Deletion honours finalizers, pod grace periods, propagation policy and preconditions as the api-server does.
 // F4. Objects are copied on the way in and out: no caller shares memory with the store.
 import { applyJSONPatch, type JSONValue } from "@lenj/apimachinery";
-import { BoundedQueue, type Clock, canonicalJSON, defined } from "@lenj/base";
+import { BoundedQueue, type Clock, canonicalJSON, defined, getOrInsert } from "@lenj/base";
 import { ManualClock } from "@lenj/base/testing";
 import type { metav1 } from "@lenj/proto/k8s";
 import type {
@@ -182,9 +182,7 @@ class MemoryObjects implements ApiClient {
 
   #room(gvr: GroupVersionResource): Map<string, KubeObject> {
     const id = idOf(gvr);
-    let room = this.#objects.get(id);
-    if (room === undefined) this.#objects.set(id, (room = new Map()));
-    return room;
+    return getOrInsert(this.#objects, id, () => new Map());
   }
 
   #must(gvr: GroupVersionResource, key: ObjectKey): KubeObject {

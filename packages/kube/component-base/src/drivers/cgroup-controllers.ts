@@ -1,5 +1,6 @@
 // In cgroup v2 a controller works in a group only when its parent hands it down. Source: the kernel's admin-guide/cgroup-v2.
 import { readFileSync, writeFileSync } from "node:fs";
+import { attempt } from "@lenj/base";
 
 /** Has the group at `directory` hand down what it can; returns what its children have. Never throws. */
 export function handControllersDown(directory: string): string[] {
@@ -19,12 +20,5 @@ export function handControllersDown(directory: string): string[] {
   return [...before, ...lacking.filter(enable)];
 }
 
-function namesIn(file: string): string[] {
-  try {
-    return readFileSync(file, "utf8")
-      .split(/\s/)
-      .filter((name) => name !== "");
-  } catch {
-    return []; // The group is gone.
-  }
-}
+/** None if the group is gone. */
+const namesIn = (file: string): string[] => attempt(() => readFileSync(file, "utf8").match(/\S+/g)) ?? [];

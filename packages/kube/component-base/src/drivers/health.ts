@@ -1,10 +1,8 @@
 // The small server for health checks and metrics.
 
-import { once } from "node:events";
 import { createServer as createHTTPServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { createServer as createHTTPSServer } from "node:https";
-import type { AddressInfo } from "node:net";
-import { closerOf, closingOnTimeout, serverTimeouts } from "@lenj/base";
+import { closerOf, closingOnTimeout, listen, serverTimeouts } from "@lenj/base";
 import { type JournalReader, journalPath } from "@lenj/base/journal";
 import type { Registry } from "prom-client";
 import type { HealthChecks, HealthEndpoint } from "../health-checks.js";
@@ -86,9 +84,5 @@ export async function serveHealth(options: HealthServerOptions): Promise<HealthS
       ? createHTTPServer(serverTimeouts, onRequest)
       : createHTTPSServer({ ...serverTimeouts, ...tls, requestCert: tls.ca !== undefined, rejectUnauthorized: false }, onRequest);
   const close = closerOf(closingOnTimeout(server));
-  await once(server.listen(options.port, options.address), "listening");
-  return {
-    port: (server.address() as AddressInfo).port,
-    close,
-  };
+  return { port: await listen(server, options.port, options.address), close };
 }

@@ -1,11 +1,11 @@
 // The resource types of a server, and the names by which users refer to them.
 import { parseAPIVersion } from "@lenj/apimachinery";
 import { createSchemaRegistry, type SchemaRegistry, type StructSchema } from "@lenj/apimachinery/schema";
+import { cut } from "@lenj/base";
 import type { GroupVersionResource, KubeObject } from "@lenj/client";
 import type { apidiscoveryv2 } from "@lenj/proto/k8s";
 import { loadSchemaTable } from "@lenj/proto/k8s-schema";
 import { quote } from "../cli/errors.js";
-import { cut } from "../cli/flags.js";
 
 export interface ResourceType extends GroupVersionResource, apidiscoveryv2.APIResourceDiscovery {
   readonly resource: string;

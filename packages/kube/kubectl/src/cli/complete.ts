@@ -1,11 +1,13 @@
 // Completion candidates: commands, flags, resource types and object names.
+
+import { cut } from "@lenj/base";
 import { type GroupVersionResource, resources } from "@lenj/client";
 import { readError } from "@lenj/client/raw/response-error";
 import { readBody } from "@lenj/client/raw/transport";
 import { itemsOf, type List, pathOf } from "../api/api.js";
 import { discover, requireType } from "../api/resource-types.js";
 import { nameOf } from "../api/workloads.js";
-import { CommandLine, cut, flagsOf } from "./flags.js";
+import { CommandLine, flagsOf } from "./flags.js";
 import { nextWords } from "./help.js";
 import type { Session } from "./invocation.js";
 import { route } from "./route.js";

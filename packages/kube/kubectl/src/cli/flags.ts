@@ -1,5 +1,5 @@
 // Command-line flags in the syntax of spf13/pflag: -n x, -nx, -it, --name x, --name=x and --wait=false.
-import { messageOf, parseDurationNs } from "@lenj/base";
+import { cut, messageOf, parseDurationNs } from "@lenj/base";
 import { quote, unsupported } from "./errors.js";
 
 /** Help texts by syntax: "-w, --watch" is a switch, "-o, --output=FORMAT" needs a value, and "--cascade[=background]" implies one. */
@@ -120,12 +120,6 @@ function checkValue({ placeholder, implied }: Flag, value: string): string | und
   } catch (error) {
     return messageOf(error);
   }
-}
-
-/** Splits at the first separator. */
-export function cut(text: string, separator: string): [before: string, after: string | undefined] {
-  const at = text.indexOf(separator);
-  return at < 0 ? [text, undefined] : [text.slice(0, at), text.slice(at + separator.length)];
 }
 
 /** Parses KEY=VALUE words. `what` names them in the error. */

@@ -1,4 +1,6 @@
 // One run of a subcommand: its command line, its API client, its output and the errors that did not stop it.
+
+import { cut } from "@lenj/base";
 import type { KubeObject } from "@lenj/client";
 import type { RawTransport } from "@lenj/client/raw/transport";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -7,7 +9,7 @@ import { Api, type Query } from "../api/api.js";
 import { readFile } from "../api/documents.js";
 import { discover, type ResourceType } from "../api/resource-types.js";
 import { baseFormat, createPrinter, qualifiedName } from "../print/printer.js";
-import { type CommandLine, cut } from "./flags.js";
+import type { CommandLine } from "./flags.js";
 import type { Kubeconfig } from "./kubeconfig.js";
 
 /** Listens until the signal aborts, and returns the local port. Port 0 selects a free one. */

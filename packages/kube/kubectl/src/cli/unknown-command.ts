@@ -1,4 +1,6 @@
 // The error for a word that names no command.
+
+import { editDistance } from "@lenj/base";
 import { quote, unsupported } from "./errors.js";
 
 /** The real kubectl has these, so they are no typos. Each has its advice. */
@@ -10,14 +12,6 @@ const missingCommands = new Map([
 /** cobra's SuggestionsMinimumDistance. */
 const editsMax = 2;
 
-/** Whether the Levenshtein distance is at most `edits`. */
-function isNear(a: string, b: string, edits: number): boolean {
-  if (a === "" || b === "") return a.length + b.length <= edits;
-  const [restA, restB] = [a.slice(1), b.slice(1)];
-  if (a[0] === b[0]) return isNear(restA, restB, edits);
-  return edits > 0 && (isNear(restA, restB, edits - 1) || isNear(restA, b, edits - 1) || isNear(a, restB, edits - 1));
-}
-
 export function unknownCommand(path: readonly string[], word: string, known: readonly string[]): Error {
   if (path.length > 0 || missingCommands.has(word))
     return unsupported(
@@ -25,7 +19,7 @@ export function unknownCommand(path: readonly string[], word: string, known: rea
       missingCommands.get(word) ?? `See '${["kubectl", ...path].join(" ")} --help' for its commands, or use the real kubectl with a lab.`,
     );
   const typed = word.toLowerCase();
-  const near = known.filter((name) => name.startsWith(typed) || isNear(typed, name, editsMax));
+  const near = known.filter((name) => name.startsWith(typed) || editDistance(typed, name) <= editsMax);
   const advice = near.length === 0 ? "" : `\n\nDid you mean this?\n${near.map((name) => `\t${name}\n`).join("")}`;
   return new Error(`unknown command ${quote(word)} for "kubectl"${advice}`);
 }

@@ -1,9 +1,10 @@
 // configMapGenerator and secretGenerator.
+
+import { cut } from "@lenj/base";
 import { encodeBase64 } from "@lenj/base/bytes";
 import { createHash } from "@lenj/base/hash";
 import type { KubeObject } from "@lenj/client";
 import { baseName } from "@lenj/shell/files";
-import { cut } from "../cli/flags.js";
 import { formatJSON } from "../print/json.js";
 import { checkKeys, hasName, type Resource } from "./resource.js";
 

@@ -1,7 +1,7 @@
 // The formats of -o that print whole objects.
 import { parseAPIVersion } from "@lenj/apimachinery";
+import { cut } from "@lenj/base";
 import type { KubeObject } from "@lenj/client";
-import { cut } from "../cli/flags.js";
 import { compileGoTemplate } from "./go-template.js";
 import { formatJSON } from "./json.js";
 import { compileField, compileTemplate } from "./json-path.js";

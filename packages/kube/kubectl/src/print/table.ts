@@ -1,9 +1,10 @@
 // The rows of `kubectl get`: a server's Table, or custom columns.
 import { formatLabels, ownValue, Quantity } from "@lenj/apimachinery";
+import { cut } from "@lenj/base";
 import type { KubeObject } from "@lenj/client";
 import { groupKind, type ResourceType } from "../api/resource-types.js";
 import { quote } from "../cli/errors.js";
-import { type CommandLine, cut } from "../cli/flags.js";
+import type { CommandLine } from "../cli/flags.js";
 import { formatValue } from "./json.js";
 import { compileField } from "./json-path.js";
 import { compare, naturalKey } from "./order.js";

@@ -1,6 +1,6 @@
+import { cut } from "@lenj/base";
 import type { authenticationv1, authorizationv1 } from "@lenj/proto/k8s";
 import { findType } from "../api/resource-types.js";
-import { cut } from "../cli/flags.js";
 import type { Invocation } from "../cli/invocation.js";
 import { allNamespacesFlag, type Subcommand } from "../cli/subcommand.js";
 import { ruleHeaders, ruleRows } from "../describe/rbac.js";

@@ -1,9 +1,10 @@
+import { cut } from "@lenj/base";
 import { encodeBase64 } from "@lenj/base/bytes";
 import type { corev1 } from "@lenj/proto/k8s";
 import { baseName, resolvePath } from "@lenj/shell/files";
 import { readFile } from "../api/documents.js";
 import { quote } from "../cli/errors.js";
-import { cut, parsePairs } from "../cli/flags.js";
+import { parsePairs } from "../cli/flags.js";
 import type { Invocation } from "../cli/invocation.js";
 import { generator } from "./generator.js";
 

@@ -1,5 +1,6 @@
+import { cut } from "@lenj/base";
 import type { corev1, networkingv1 } from "@lenj/proto/k8s";
-import { cut, type FlagTable, parsePairs } from "../cli/flags.js";
+import { type FlagTable, parsePairs } from "../cli/flags.js";
 import type { Subcommand } from "../cli/subcommand.js";
 import { generator, intOrString } from "./generator.js";
 

@@ -1,7 +1,8 @@
+import { cut } from "@lenj/base";
 import type { rbacv1 } from "@lenj/proto/k8s";
 import { findType } from "../api/resource-types.js";
 import { PlainError, quote } from "../cli/errors.js";
-import { type CommandLine, cut } from "../cli/flags.js";
+import type { CommandLine } from "../cli/flags.js";
 import type { Invocation } from "../cli/invocation.js";
 import type { Subcommand } from "../cli/subcommand.js";
 import { sortBy } from "../print/order.js";

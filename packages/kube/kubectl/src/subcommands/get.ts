@@ -1,8 +1,8 @@
+import { cut } from "@lenj/base";
 import { ApiError, isNotFound } from "@lenj/client";
 import { itemsOf, type List, pathOf } from "../api/api.js";
 import { blameNamespace, type Reference, resolveReferences, selectorQuery } from "../api/targets.js";
 import { quote, reword, UsageError } from "../cli/errors.js";
-import { cut } from "../cli/flags.js";
 import type { Invocation } from "../cli/invocation.js";
 import {
   allNamespacesFlag,

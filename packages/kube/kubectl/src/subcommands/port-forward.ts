@@ -1,9 +1,8 @@
-import { abortable } from "@lenj/base";
+import { abortable, cut } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { fetchTargets } from "../api/targets.js";
 import { nameOf } from "../api/workloads.js";
 import { quote, UsageError, unsupported } from "../cli/errors.js";
-import { cut } from "../cli/flags.js";
 import type { Invocation } from "../cli/invocation.js";
 import type { Subcommand } from "../cli/subcommand.js";
 import { findPods } from "./containers.js";

@@ -1,8 +1,8 @@
+import { cut } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { fetchTargets } from "../api/targets.js";
 import { modify } from "../api/write.js";
 import { UsageError } from "../cli/errors.js";
-import { cut } from "../cli/flags.js";
 import { type Subcommand, selectorFlag, writeFlags } from "../cli/subcommand.js";
 
 export const taint: Subcommand = {

@@ -1,10 +1,9 @@
-import { delay } from "@lenj/base";
+import { cut, delay } from "@lenj/base";
 import type { KubeObject } from "@lenj/client";
 import type { metav1 } from "@lenj/proto/k8s";
 import { ignoreNotFound, retryDelayMs } from "../api/api.js";
 import { fetchReference, type Reference, resolveReferences, type Target } from "../api/targets.js";
 import { quote } from "../cli/errors.js";
-import { cut } from "../cli/flags.js";
 import type { Invocation } from "../cli/invocation.js";
 import { allNamespacesFlag, fieldSelectorFlag, outputFlags, type Subcommand, selectionFlags } from "../cli/subcommand.js";
 import { formatValue } from "../print/json.js";

@@ -1,4 +1,6 @@
 // Statistics over all nodes that do not depend on their pods: label values, taints and images. Computed lazily.
+
+import { getOrInsert } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 
 /** A pseudo taint effect for `hasTaint` that stands for `spec.unschedulable`. */
@@ -48,11 +50,11 @@ export class NodeStats {
 
   /** The share of all nodes that have the image. */
   shareWithImage(name: string): number {
-    let count = this.#images.get(name);
-    if (count === undefined) {
-      count = this.nodes.filter(({ status }) => status?.images?.some(({ names }) => names?.includes(name)) === true).length;
-      this.#images.set(name, count);
-    }
+    const count = getOrInsert(
+      this.#images,
+      name,
+      () => this.nodes.filter(({ status }) => status?.images?.some(({ names }) => names?.includes(name)) === true).length,
+    );
     return count / this.nodes.length;
   }
 }

@@ -1,6 +1,7 @@
 // What a pod asks of a node, in whole numbers: CPU in millicores, everything else in its base unit.
 // Upstream: component-helpers resource.PodRequests; non-zero defaults of the scheduler's util package.
 import { Quantity } from "@lenj/apimachinery";
+import { getOrInsert } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 
 export interface ResourceAmounts {
@@ -68,12 +69,7 @@ export interface PodRequests {
  * sidecars started before it. Overhead comes on top.
  */
 export function podRequests(pod: corev1.Pod): PodRequests {
-  let requests = knownRequests.get(pod);
-  if (requests === undefined) {
-    requests = countRequests(pod);
-    knownRequests.set(pod, requests);
-  }
-  return requests;
+  return getOrInsert(knownRequests, pod, () => countRequests(pod));
 }
 
 /** A pod that waits is looked at often, and none is changed in place. */

@@ -84,21 +84,21 @@ export async function ensureBuiltInImages(store: ImageStore): Promise<string[]> 
     .update(readApplication("web/nslookup.mjs"));
   let made: Descriptor[] | undefined;
   const webLayers = (): Descriptor[] => (made ??= [layerOf(store, addBase), layerOf(store, addApplication)]);
-  return [...ensurePause(store), ...ensureWeb(store, webLayers, recipe.copy()), ...ensureStore(store, webLayers, recipe)];
+  return [await ensurePause(store), await ensureWeb(store, webLayers, recipe.copy()), await ensureStore(store, webLayers, recipe)].flat();
 }
 
-function ensurePause(store: ImageStore): string[] {
+async function ensurePause(store: ImageStore): Promise<string[]> {
   const names = store.names();
   if (pauseAliases.every((name) => names[name] !== undefined)) return [];
   const pause = Buffer.from(encodePause(hostArchitecture()));
   const image = buildImage(store, [layerOf(store, (tar) => tar.addFile("pause", pause, 0o755))], {
     Entrypoint: ["/pause"],
   });
-  store.updateNames(() => Object.fromEntries(pauseAliases.map((name) => [name, image])));
+  await store.updateNames(() => Object.fromEntries(pauseAliases.map((name) => [name, image])));
   return [pauseImage];
 }
 
-function ensureWeb(store: ImageStore, webLayers: () => Descriptor[], recipe: Hash): string[] {
+async function ensureWeb(store: ImageStore, webLayers: () => Descriptor[], recipe: Hash): Promise<string[]> {
   const mark = `${webImage}:node-${process.version}-${recipe.digest("hex").slice(0, 8)}`;
   const present = store.names();
   if ([mark, ...webVersions.map((version) => `${webImage}:${version}`)].every((name) => name in present)) return [];
@@ -115,12 +115,12 @@ function ensureWeb(store: ImageStore, webLayers: () => Descriptor[], recipe: Has
     for (const name of [`${webImage}:${version}`, `${webImage}:latest`, mark]) names[name] = image;
     made.push(`${webImage}:${version}`);
   }
-  store.updateNames(() => names);
+  await store.updateNames(() => names);
   return made;
 }
 
 /** The database of examples/database.yaml: the store of this Lenj on top of the web image. */
-function ensureStore(store: ImageStore, webLayers: () => Descriptor[], recipe: Hash): string[] {
+async function ensureStore(store: ImageStore, webLayers: () => Descriptor[], recipe: Hash): Promise<string[]> {
   const program = readStoreProgram();
   for (const content of [readApplication("store/etcdctl.mjs"), ...program.files.values()]) recipe.update(content);
   const wanted = `node-${process.version}-${recipe.digest("hex")}`;
@@ -131,7 +131,7 @@ function ensureStore(store: ImageStore, webLayers: () => Descriptor[], recipe: H
     ExposedPorts: { "2379/tcp": {}, "2380/tcp": {} },
     Labels: { [recipeLabel]: wanted },
   });
-  store.setName(storeImage, image);
+  await store.setName(storeImage, image);
   return [storeImage];
 }
 

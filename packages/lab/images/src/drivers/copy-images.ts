@@ -6,11 +6,11 @@ import { shareBlob } from "./blob-files.js";
 import { ImageStore, isBuiltIn } from "./image-store.js";
 
 /** Names and tags of `from` replace those in `to`, whose others stay. Built-in images are left out: every start builds them. */
-export function copyImages(from: string, to: string): void {
+export async function copyImages(from: string, to: string): Promise<void> {
   if (!existsSync(from)) return;
   const [source, target] = [new ImageStore(from), new ImageStore(to)];
   const named = Object.entries(source.names()).filter((entry) => !isBuiltIn(...entry));
   for (const digest of source.usedDigests(named.map(([, image]) => image))) shareBlob(source.blobPath(digest), target.blobPath(digest));
-  target.updateNames(() => Object.fromEntries(named));
+  await target.updateNames(() => Object.fromEntries(named));
   new PushedImages(from).copyTo(new PushedImages(to));
 }

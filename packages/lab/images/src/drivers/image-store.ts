@@ -20,7 +20,7 @@ import {
 import type { Readable } from "node:stream";
 import { Transform } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { attempt, readFilePart } from "@lenj/base";
+import { attempt, readFilePart, withLock } from "@lenj/base";
 import {
   makeDirectory,
   publishFile,
@@ -51,8 +51,6 @@ export interface NamedImage extends Descriptor {
 export const ownRegistry = "lenj.local";
 
 const manifestBytesMax = 8 * 1024 * 1024;
-/** A lock on the names that is held this long belongs to a process that was killed. */
-const lockMsMax = 10_000;
 
 export const mediaTypes = {
   manifest: "application/vnd.oci.image.manifest.v1+json",
@@ -205,51 +203,51 @@ export class ImageStore {
     return `${this.folder}/names.json`;
   }
 
-  setName(name: string, image: NamedImage): void {
-    this.updateName(name, () => image);
+  setName(name: string, image: NamedImage): Promise<void> {
+    return this.updateName(name, () => image);
   }
 
   /** I3. `change` returns undefined to remove the name. */
-  updateName(name: string, change: (current: NamedImage | undefined) => NamedImage | undefined): void {
-    this.updateNames((names) => ({ [name]: change(names[name]) }));
+  updateName(name: string, change: (current: NamedImage | undefined) => NamedImage | undefined): Promise<void> {
+    return this.updateNames((names) => ({ [name]: change(names[name]) }));
   }
 
   /** The same for several names, with one write. Names that `change` does not return stay. */
-  updateNames(change: (names: Readonly<Record<string, NamedImage>>) => Readonly<Record<string, NamedImage | undefined>>): void {
+  updateNames(change: (names: Readonly<Record<string, NamedImage>>) => Readonly<Record<string, NamedImage | undefined>>): Promise<void> {
     // I2, for blobs that are hard links.
     syncPath(`${this.folder}/blobs`);
-    withLock(`${this.namesFile}.lock`, () => {
+    return withLock(`${this.namesFile}.lock`, () => {
       const names = this.names();
       writeDurably(this.namesFile, JSON.stringify({ ...names, ...change(names) }, null, 1), { mode: 0o644 });
     });
   }
 
   /** Moves images here from a store on the same file system. */
-  takeImages(other: ImageStore, images: Readonly<Record<string, NamedImage>>): void {
+  takeImages(other: ImageStore, images: Readonly<Record<string, NamedImage>>): Promise<void> {
     const digests = [...other.usedDigests(Object.values(images))].filter((digest) => other.hasBlob(digest));
-    this.updateNames(() => {
+    return this.updateNames(() => {
       for (const digest of digests) renameDurably(other.blobPath(digest), this.blobPath(digest));
       return images;
     });
   }
 
   /** Removes a name, and the blobs that no other name needs. Throws Error if there is no such image, or if it is one of Lenj's own. */
-  remove(name: string): void {
+  async remove(name: string): Promise<void> {
     const image = this.names()[name];
     if (image === undefined) throw new Error(`Cannot remove ${name}: the lab has no such image. \`lenj image list\` shows the names.`);
     if (isBuiltIn(name, image)) throw new Error(`Cannot remove ${name}: it is built into every lab.`);
-    this.updateName(name, () => undefined);
+    await this.updateName(name, () => undefined);
     // I2: an image that is being loaded may share them.
-    withLock(`${this.namesFile}.lock`, () => {
+    await withLock(`${this.namesFile}.lock`, () => {
       const used = this.usedDigests();
       for (const digest of this.usedDigests([image])) if (!used.has(digest)) this.removeBlob(digest);
     });
   }
 
   /** Removes the images that were pulled for pods, and blobs that no name needs. Returns the removed names. */
-  prune(nowMs: number): string[] {
+  async prune(nowMs: number): Promise<string[]> {
     const cached = Object.entries(this.names()).flatMap(([name, { origin }]) => (origin === "cache" ? [name] : []));
-    for (const name of cached) this.remove(name);
+    for (const name of cached) await this.remove(name);
     removeAbandoned(`${this.folder}/blobs`, new Set([...this.usedDigests()].map((digest) => this.blobPath(digest))), nowMs);
     return cached;
   }
@@ -262,22 +260,4 @@ export const isBuiltIn = (name: string, { origin }: NamedImage): boolean =>
 export function normalizeImageName(name: string): string {
   const reference = parseImageReference(name);
   return formatImageReference(reference.digest === undefined ? reference : { ...reference, tag: undefined });
-}
-
-function withLock(file: string, work: () => void): void {
-  const pause = new Int32Array(new SharedArrayBuffer(4));
-  for (const startMs = performance.now(); performance.now() - startMs < lockMsMax; Atomics.wait(pause, 0, 0, 10)) {
-    try {
-      // biome-ignore lint/plugin: a lock
-      closeSync(openSync(file, "wx"));
-      break;
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
-    }
-  }
-  try {
-    work();
-  } finally {
-    removeDurably(file);
-  }
 }

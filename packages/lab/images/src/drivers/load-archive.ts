@@ -45,7 +45,7 @@ export async function loadArchive(store: ImageStore, path: string, nameOverride?
       throw new Error(`it contains ${named.length} images, and --name can name only one`);
     const entries = named.flatMap(({ manifest, names }) => names.map((name) => [name, { ...manifest, origin: "load" }] as const));
     for (const [name, image] of entries) checkName(store, name, image);
-    store.takeImages(draft, Object.fromEntries(entries));
+    await store.takeImages(draft, Object.fromEntries(entries));
     return [...new Set(entries.map(([name]) => name))];
   } catch (error) {
     throw new Error(`Cannot load ${path}: ${messageOf(error)}`, { cause: error });

@@ -155,7 +155,7 @@ describe("a tag", () => {
     const { mediaType, digest, size } = await push("loaded:1");
     const name = await pullByCommand(`${proxy.host}/loaded:1`);
     expect(findPreloaded(store, name)).toEqual({});
-    store.setName(name, { mediaType, digest, size, ...origin });
+    await store.setName(name, { mediaType, digest, size, ...origin });
     await push("loaded:1");
     proxy.requests.length = 0;
     expect([await pullOnNode(name), proxy.requests]).toEqual([digest, []]);
@@ -503,7 +503,7 @@ describe("the user's cache", () => {
       "a release that recorded no credentials",
       async (name) => {
         await pullImage(name, newLab());
-        newLab().cache?.updateName(name, (image) => image && { mediaType: image.mediaType, digest: image.digest, size: image.size });
+        await newLab().cache?.updateName(name, (image) => image && { mediaType: image.mediaType, digest: image.digest, size: image.size });
       },
       false,
     ],

@@ -37,7 +37,7 @@ export async function pullImage(given: string, options: PullOptions): Promise<st
   const name = normalizeImageName(given);
   await withClient({ name }, { ...options, mayUseHostLogin: () => true }, async (client, login) => {
     const manifest = await download(client, await lookUp(client, name, options), options);
-    options.store.setName(name, { ...manifest, origin: "pull" });
+    await options.store.setName(name, { ...manifest, origin: "pull" });
     await saveToCache(name, manifest, [login], options);
   });
   return name;
@@ -54,7 +54,7 @@ export async function pullForNode(request: PullRequest, options: NodePullOptions
       const found = await lookUp(client, name, options);
       isLookedUp = true;
       const manifest = await download(client, found, options);
-      options.store.updateName(name, (current) => recordPull(current, manifest, login));
+      await options.store.updateName(name, (current) => recordPull(current, manifest, login));
       // Not even the hash of a pod's Secret outlives its lab.
       await saveToCache(name, manifest, request.login !== undefined && login === hashLogin(request.login) ? [] : [login], options);
       return { manifest };
@@ -88,7 +88,7 @@ async function saveToCache(
 ): Promise<void> {
   try {
     await cache?.adoptImage(store, manifest);
-    cache?.updateName(name, (current) => {
+    await cache?.updateName(name, (current) => {
       const earlier = current?.digest === manifest.digest ? (current.logins ?? []) : [];
       return { ...manifest, origin: "cache", logins: [...new Set([...logins, ...earlier])] };
     });
@@ -105,7 +105,7 @@ async function takeFromCache(name: string, logins: readonly string[], { store, c
   if (cache?.manifestsOf(image.digest) === undefined || store.names()[name] !== undefined) return undefined;
   const manifest = { mediaType: image.mediaType, digest: image.digest, size: image.size };
   await store.adoptImage(cache, manifest);
-  store.updateName(name, (current) => current ?? recordPull(undefined, manifest, login));
+  await store.updateName(name, (current) => current ?? recordPull(undefined, manifest, login));
   return manifest;
 }
 

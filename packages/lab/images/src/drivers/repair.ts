@@ -60,7 +60,7 @@ function mendBlob(file: string, spare: string): boolean {
 }
 
 /** Removes what cannot be pulled any more from a lab's registry directory. Returns a line for the user about each loss. */
-export function repairImages(directory: string): string[] {
+export async function repairImages(directory: string): Promise<string[]> {
   if (!existsSync(directory)) return [];
   const store = new ImageStore(directory);
   const pushed = new PushedImages(directory).repair();
@@ -75,7 +75,7 @@ export function repairImages(directory: string): string[] {
   const faults = new Map(Object.entries(store.names()).map(([name, image]) => [name, findWrongBlob(store, image)]));
   removeCorrupt(`${directory}/blobs`);
   const lost = Object.entries(store.names()).filter(([, { digest }]) => store.manifestsOf(digest) === undefined);
-  store.updateNames(() => Object.fromEntries(lost.map(([name]) => [name, undefined])));
+  await store.updateNames(() => Object.fromEntries(lost.map(([name]) => [name, undefined])));
   // The others come back by themselves.
   const added = lost.filter(
     ([name, image]) => image.origin !== "cache" && !isBuiltIn(name, image) && !name.startsWith("registry.k8s.io/pause:"),

@@ -6,7 +6,7 @@ import { SystemClock, SystemRandom } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
 import { createLogger } from "@lenj/component-base";
 import { LabChannel, supervisorMethods } from "../api/drivers/lab-channel.js";
-import { relay } from "../backends/namespaces/network/drivers/relay.js";
+import { relayConnections } from "../backends/namespaces/network/drivers/relay.js";
 import { RemoteHostController } from "../remote-hosts/drivers/controller.js";
 import { readLab } from "../state/drivers/lab-state.js";
 
@@ -25,7 +25,7 @@ async function main(): Promise<void> {
     process.send?.({ error: (error as Error).message }, () => process.exit(1));
     throw error;
   }
-  relay(server, () => ({ address: "127.0.0.1", port: ports.apiserver }));
+  relayConnections(server, () => ({ address: "127.0.0.1", port: ports.apiserver }));
 
   const control = new LabChannel(lab.paths);
   control

@@ -19,7 +19,7 @@ import { IngressOnDemand } from "../backends/namespaces/network/drivers/ingress.
 import { LoadBalancerPorts } from "../backends/namespaces/network/drivers/load-balancer-ports.js";
 import { relayMapping } from "../backends/namespaces/network/drivers/port-mappings.js";
 import { publishedAddress } from "../backends/namespaces/network/drivers/published-services.js";
-import { relay } from "../backends/namespaces/network/drivers/relay.js";
+import { relayConnections } from "../backends/namespaces/network/drivers/relay.js";
 import { GroupNodes } from "../backends/namespaces/nodes/drivers/group-nodes.js";
 import { scaleOperation } from "../backends/namespaces/nodes/drivers/scale-nodes.js";
 import { receiveStart } from "../backends/supervision/drivers/hand-over.js";
@@ -82,12 +82,14 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
       const server = listeners[position] as Server;
       if (name === "lab-api" || name === "registry") return;
       if (name === "ingress-http" || name === "ingress-https")
-        return supervisor.addCloser(relay(server, (connection) => ingress.locate(name === "ingress-http" ? 80 : 443, connection)));
+        return supervisor.addCloser(
+          relayConnections(server, (connection) => ingress.locate(name === "ingress-http" ? 80 : 443, connection)),
+        );
       const mapping = config.kind?.portMappings?.find((_, index) => mappingListener(index) === name);
       if (mapping !== undefined) return supervisor.addCloser(relayMapping(server, mapping));
       const target = published.find(({ port }) => publishedListener(port) === name)?.target;
       if (target === undefined) supervisor.addRelay(name, server);
-      else supervisor.addCloser(relay(server, () => publishedAddress(client, target)));
+      else supervisor.addCloser(relayConnections(server, () => publishedAddress(client, target)));
     });
     progress.step(`created the network and ${plural(nodesOf(config).length, "node")}${supervisor.hasCgroups ? "" : " (without cgroups)"}`);
     supervisor.startAll();

@@ -31,7 +31,6 @@ export async function withLock<T>(path: string, work: () => Promise<T> | T): Pro
 async function takeLock(path: string): Promise<number | undefined> {
   let file: number | undefined;
   try {
-    // biome-ignore lint/plugin: a lock
     file = openSync(path, O_CREAT | O_RDWR | O_NOFOLLOW | lockingFlags, 0o600);
     const { uid, ino } = fstatSync(file);
     // Some shared file systems show one owner for all files.

@@ -159,12 +159,7 @@ export class TextClient {
 
 /** Everything that comes until the stream ends; rejects with its ServiceError. */
 export function allOf(stream: ClientReadableStream<string> | ClientDuplexStream<string, string>): Promise<string[]> {
-  return new Promise((resolve, reject) => {
-    const messages: string[] = [];
-    stream.on("data", (message: string) => messages.push(message));
-    stream.on("error", reject);
-    stream.on("end", () => resolve(messages));
-  });
+  return stream.toArray();
 }
 
 /** "code details" of the failure that is expected; throws when there is none. */

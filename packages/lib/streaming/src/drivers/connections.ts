@@ -1,24 +1,8 @@
-// Closes and joins connections without losing data in flight.
+// Relays the connections of streaming sessions without losing data in flight.
+
+import { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-
-/** How long a peer may take to hang up after it was sent everything. */
-const goodbyeMs = 30_000;
-
-/**
- * Ends a connection that somebody still reads from. It is closed when the peer has hung up: closing a socket with unread input
- * makes the kernel reset the connection, which takes back what the peer has not read yet.
- */
-export function closeGently(connection: Duplex): void {
-  if (connection.destroyed) return;
-  const startWaiting = (): void => {
-    const timer = setTimeout(() => connection.destroy(), goodbyeMs);
-    timer.unref();
-    connection.once("close", () => clearTimeout(timer));
-  };
-  if (connection.writableFinished) startWaiting();
-  else connection.once("finish", startWaiting);
-  connection.end();
-}
+import { relay } from "@lenj/base";
 
 type Done = (error?: Error | null) => void;
 
@@ -46,36 +30,10 @@ export function readToTheEnd(socket: Duplex): void {
   };
 }
 
-interface SocketLike extends Duplex {
-  setTimeout?(ms: number): void;
-  setNoDelay?(on: boolean): void;
-  setKeepAlive?(on: boolean, delayMs: number): void;
-}
-
 const keepAliveMs = 60_000;
 
-/** Pipes both ways until both connections are closed. Data from one side reaches the other even if the sender has disconnected. */
-export function joinConnections(first: Duplex, second: Duplex): Promise<void> {
-  return new Promise((resolve) => {
-    let open = 2;
-    const carry = (from: SocketLike, to: Duplex): void => {
-      from.setTimeout?.(0);
-      from.setNoDelay?.(true);
-      from.setKeepAlive?.(true, keepAliveMs);
-      from.on("error", () => {
-        // Its "close" follows.
-      });
-      from.pipe(to);
-      from.once("close", () => {
-        // The other side's data has no reader any more.
-        to.unpipe(from);
-        to.resume();
-        closeGently(to);
-        open -= 1;
-        if (open === 0) resolve();
-      });
-    };
-    carry(first, second);
-    carry(second, first);
-  });
+/** A session may be silent for as long as its peers are there. Resolves when both connections are closed. */
+export function relaySession(first: Duplex, second: Duplex): Promise<void> {
+  for (const side of [first, second]) if (side instanceof Socket) side.setTimeout(0).setKeepAlive(true, keepAliveMs);
+  return relay(first, second);
 }

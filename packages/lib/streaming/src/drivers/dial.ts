@@ -2,7 +2,7 @@
 import { type ClientRequest, type IncomingMessage, request } from "node:http";
 import { request as requestTLS } from "node:https";
 import type { Duplex } from "node:stream";
-import { joinConnections, readToTheEnd } from "./connections.js";
+import { readToTheEnd, relaySession } from "./connections.js";
 import type { Upgrade } from "./upgrade.js";
 
 export interface SwitchedConnection {
@@ -53,7 +53,7 @@ export function relayUpgrade(client: Upgrade, asked: ClientRequest): Promise<voi
       client.socket.write(responseHead(response));
       if (head.length > 0) client.socket.write(head);
       if (client.head.length > 0) socket.write(client.head);
-      joinConnections(client.socket, socket).then(resolve, reject);
+      relaySession(client.socket, socket).then(resolve, reject);
     });
     asked.once("response", (response) => {
       relayRefusal(client.socket, response).then(resolve, reject);

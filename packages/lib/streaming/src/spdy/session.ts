@@ -6,7 +6,7 @@
 // Y3. A reset and the connection's end cut streams (substream.ts): peers reset a stream as soon as they have sent everything.
 // Source: SPDY protocol draft 3.1 §2; facts of the streams in k8s.io/streaming httpstream.
 import type { Duplex } from "node:stream";
-import { closeGently } from "../drivers/connections.js";
+import { closeGently, send } from "@lenj/base";
 import { Substream } from "../substream.js";
 import { HeaderCodec, type Headers } from "./header-block.js";
 
@@ -189,10 +189,8 @@ export class SPDYSession {
   }
 
   #write(bytes: Buffer): Promise<void> {
-    return new Promise((resolve, reject) => {
-      if (this.connection.destroyed || this.connection.writableEnded) reject(new Error("SPDY connection is closed"));
-      else this.connection.write(bytes, (error) => (error ? reject(error) : resolve()));
-    });
+    if (this.connection.destroyed || this.connection.writableEnded) return Promise.reject(new Error("SPDY connection is closed"));
+    return send(this.connection, bytes);
   }
 
   #inOrder(task: () => Promise<void>): Promise<void> {

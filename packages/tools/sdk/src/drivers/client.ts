@@ -2,8 +2,8 @@
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { parseAPIVersion } from "@lenj/apimachinery";
+import { pollUntil, SystemClock } from "@lenj/base";
 import {
   type ClientConfig,
   createApiClient,
@@ -162,12 +162,11 @@ export class Client implements AsyncDisposable {
 
   #resource<T extends KubeObject>(version: string, what: string, matches: (served: ServedResource) => boolean): Resource<T> {
     const discover = async (): Promise<ServedResource> => {
-      for (const deadlineMs = Date.now() + discoveryTimeoutMs; Date.now() < deadlineMs; await sleep(pollMs)) {
-        if (!this.#served.some(matches)) this.#served = (await this.#discovery.discover()).resources;
-        const found = this.#served.find(matches);
-        if (found !== undefined) return { ...found, version };
-      }
-      throw new Error(`no matches for ${what}`);
+      const lookUp = async (): Promise<ServedResource | undefined> =>
+        this.#served.find(matches) ?? (this.#served = (await this.#discovery.discover()).resources).find(matches);
+      const found = await pollUntil(lookUp, { clock: new SystemClock(), intervalMs: pollMs, timeoutMs: discoveryTimeoutMs });
+      if (found === undefined) throw new Error(`no matches for ${what}`);
+      return { ...found, version };
     };
     return new Resource({ api: this.api, informers: this.#informers, discover }, this.namespace);
   }

@@ -4,10 +4,10 @@ import { existsSync, readFileSync, statSync } from "node:fs";
 import { connect } from "node:net";
 import { homedir } from "node:os";
 import { delimiter, resolve } from "node:path";
-import { attempt } from "@lenj/base";
+import { attempt, ignoring, pollUntil, SystemClock } from "@lenj/base";
 import { apiserverPorts, internalNameOf } from "@lenj/lab";
 import type { Lab } from "@lenj/lab/drivers";
-import { changeKubeconfig } from "../../drivers/change-kubeconfig.js";
+import { changeKubeconfig, LockedError } from "../../drivers/change-kubeconfig.js";
 import { clusterOf, mergeKubeconfig, unmergeKubeconfig } from "../../kubeconfig-merge.js";
 import type { Log } from "./clusters.js";
 
@@ -60,7 +60,7 @@ export async function checkContextIsFree(name: string, explicit: string | undefi
     );
 }
 
-export function exportKubeconfig(name: string, lab: Lab, explicit: string | undefined, isInternal: boolean, log: Log): void {
+export async function exportKubeconfig(name: string, lab: Lab, explicit: string | undefined, isInternal: boolean, log: Log): Promise<void> {
   const file = fileToWrite(explicit);
   const context = contextOf(name);
   const edit = (text: string): string => {
@@ -69,16 +69,26 @@ export function exportKubeconfig(name: string, lab: Lab, explicit: string | unde
       log(`WARNING: replacing the entries named ${context} in ${file}, which were another cluster's`);
     return mergeKubeconfig(unmergeKubeconfig(text, context, ""), formatClusterKubeconfig(name, lab, isInternal), context, true);
   };
-  if (file !== "/dev/null") changeKubeconfig(file, edit, lockWaitMsMax);
+  if (file !== "/dev/null") await changeInTurn(file, edit);
   log(`Set kubectl context to "${context}"`);
 }
 
 /** Removes the cluster's entries from all of the files, if they have its `authority`. */
-export function removeKubeconfig(cluster: string, authority: string, explicit: string | undefined): void {
+export async function removeKubeconfig(cluster: string, authority: string, explicit: string | undefined): Promise<void> {
   const context = contextOf(cluster);
   const edit = (text: string): string =>
     clusterOf(text, context)?.[authorityKey] === authority ? unmergeKubeconfig(text, context, "") : text;
   for (const file of filesOf(explicit))
-    if (existsSync(file) && statSync(file).isFile() && readFileSync(file, "utf8").includes(context))
-      changeKubeconfig(file, edit, lockWaitMsMax);
+    if (existsSync(file) && statSync(file).isFile() && readFileSync(file, "utf8").includes(context)) await changeInTurn(file, edit);
+}
+
+/** Like kind, waits for the lock: scripts create and delete several clusters at once. */
+async function changeInTurn(file: string, edit: (text: string) => string): Promise<void> {
+  const change = async (): Promise<boolean> => {
+    changeKubeconfig(file, edit);
+    return true;
+  };
+  const isLocked = (error: unknown): boolean => error instanceof LockedError;
+  // One more attempt reports the lock.
+  if (!(await pollUntil(() => change().catch(ignoring(isLocked)), { clock: new SystemClock(), timeoutMs: lockWaitMsMax }))) await change();
 }

@@ -1,5 +1,5 @@
 // Answers requests for tokens of service accounts. Source: pkg/registry/core/serviceaccount/storage/token.go, pkg/serviceaccount/claims.go.
-import { field, generateUID, newBadRequest, newConflict, newInternalError, newInvalid, newNotFound } from "@lenj/apimachinery";
+import { field, formatTime, generateUID, newBadRequest, newConflict, newInternalError, newInvalid, newNotFound } from "@lenj/apimachinery";
 import type { Clock, Random } from "@lenj/base";
 import { signJWT } from "@lenj/component-base/jwt";
 import type { authenticationv1, corev1 } from "@lenj/proto/k8s";
@@ -69,7 +69,7 @@ export function tokenRequestHandler(
       nbf: nowSeconds,
       sub: `system:serviceaccount:${namespace}:${name}`,
     });
-    const expirationTimestamp = new Date((nowSeconds + asked) * 1_000).toISOString().replace(/\.\d+Z$/, "Z");
+    const expirationTimestamp = formatTime((nowSeconds + asked) * 1_000);
     return {
       ...request,
       spec: { ...request.spec, audiences, expirationSeconds: asked },

@@ -1,5 +1,6 @@
 // The store as the server's flags describe it.
 import { randomBytes } from "node:crypto";
+import { getOrInsert } from "@lenj/base";
 import type { ComponentContext } from "@lenj/component-base";
 import type { EtcdClient } from "@lenj/etcd-client";
 import type { ObjectStorage } from "../../core/storage.js";
@@ -37,13 +38,10 @@ export function openStorage(
   const services = new Map<string, GuardedKeys>();
   const keysOf = (settings: KeyServiceSettings): GuardedKeys => {
     const id = JSON.stringify(settings);
-    let keys = services.get(id);
-    if (keys === undefined) {
+    return getOrInsert(services, id, () => {
       const service = connectKeyService(settings, random);
-      keys = new GuardedKeys({ name: settings.name, service, clock, draw: randomBytes, logger });
-      services.set(id, keys);
-    }
-    return keys;
+      return new GuardedKeys({ name: settings.name, service, clock, draw: randomBytes, logger });
+    });
   };
   const read = (content: string): readonly EncryptionRule[] => {
     try {

@@ -1,5 +1,7 @@
 // Says in the status of each FlowSchema whether its priority level exists.
 // Source: k8s.io/apiserver pkg/util/flowcontrol/apf_controller.go.
+
+import { formatTime } from "@lenj/apimachinery";
 import type { Clock } from "@lenj/base";
 import type { flowcontrolv1 } from "@lenj/proto/k8s";
 import type { ObjectChanger } from "../../admission/ports.js";
@@ -22,7 +24,7 @@ export function reportDangling({ reader, changer, clock }: { reader: ObjectReade
       type: "Dangling",
       status,
       reason: isThere ? "Found" : "NotFound",
-      lastTransitionTime: new Date(clock.wallMs()).toISOString().replace(/\.\d+Z$/, "Z"),
+      lastTransitionTime: formatTime(clock.wallMs()),
       message: `This FlowSchema references the PriorityLevelConfiguration object named ${JSON.stringify(level)} ${isThere ? "and it exists" : "but there is no such object"}`,
     };
     changer

@@ -1,5 +1,6 @@
 // The three controllers of CertificateSigningRequests: one approves, one signs, one clears away.
 
+import { attempt } from "@lenj/base";
 import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
 import { type KubeObject, resources } from "@lenj/client";
 import type { SigningRequest } from "@lenj/component-base/pki";
@@ -112,10 +113,7 @@ async function mayCreate({ client }: ControllerContext, { spec }: CSR, subresour
 
 function expiryOf({ status }: CSR): number | undefined {
   if (!status?.certificate) return undefined;
-  try {
-    return certificateExpiryMs(decodeBase64(status.certificate));
-  } catch {
-    // Another signer's certificate may be in any form; its age alone decides then.
-    return undefined;
-  }
+  const { certificate } = status;
+  // Another signer's certificate may be in any form; its age alone decides then.
+  return attempt(() => certificateExpiryMs(decodeBase64(certificate)));
 }

@@ -4,12 +4,13 @@
 // CS2. A request is signed only when approved, by the signer that it names, for usages which that signer allows.
 // Source: pkg/controller/certificates/{approver,signer,cleaner}.
 
+import { formatTime } from "@lenj/apimachinery";
 import { encodeBase64 } from "@lenj/base/bytes";
 import { resources } from "@lenj/client";
 import type { SigningRequest, SigningTerms } from "@lenj/component-base/pki";
 import type { Plan } from "@lenj/controller-runtime";
 import type { certificatesv1 } from "@lenj/proto/k8s";
-import { formatTime, parseTime } from "../../core/time.js";
+import { parseTime } from "../../core/time.js";
 import { problemOfClientRequest, problemOfServingRequest } from "./kubelet-request.js";
 
 type CSR = certificatesv1.CertificateSigningRequest;

@@ -5,11 +5,12 @@
 
 import { findDueRun } from "@lenj/api/cron-runs";
 import { type CronSchedule, isTimeZone, parseCronSchedule } from "@lenj/api/cron-schedule";
+import { formatTime } from "@lenj/apimachinery";
 import { type KubeObject, referenceTo, resources } from "@lenj/client";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { batchv1, corev1 } from "@lenj/proto/k8s";
 import { controllerOf, controllerReference } from "../../core/owner.js";
-import { formatTime, parseTime } from "../../core/time.js";
+import { parseTime } from "../../core/time.js";
 import { formatScheduledTime } from "./scheduled-time.js";
 
 const CRON_JOB_KIND = { apiVersion: "batch/v1", kind: "CronJob" } as const;

@@ -1,7 +1,9 @@
 // The status of a Deployment: counters, conditions and the judgement whether it progresses.
 // Source: pkg/controller/deployment/progress.go, sync.go calculateStatus.
+
+import { formatTime } from "@lenj/apimachinery";
 import type { appsv1 } from "@lenj/proto/k8s";
-import { formatTime, parseTime } from "../../core/time.js";
+import { parseTime } from "../../core/time.js";
 import { desiredReplicas, maxUnavailable, type ReplicaSetDraft, sumReplicas, sumStatus } from "./replica-sets.js";
 
 /** A deadline of this many seconds means: none. */

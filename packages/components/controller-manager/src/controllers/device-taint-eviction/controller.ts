@@ -1,11 +1,13 @@
 // Device taint eviction: deletes pods whose devices got a NoExecute taint that their claims do not tolerate, or no longer.
 // Source: pkg/controller/devicetainteviction.
+
+import { formatTime } from "@lenj/apimachinery";
 import { resources } from "@lenj/client";
 import { type Action, defineController, itself, type Plan, watch } from "@lenj/controller-runtime";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
 import { isPodFinished } from "../../core/pod-state.js";
-import { formatTime, parseTime } from "../../core/time.js";
+import { parseTime } from "../../core/time.js";
 
 const group = { group: "resource.k8s.io", version: "v1" };
 const BY_POOL = "pool";

@@ -3,11 +3,12 @@
 // PB1. When the answer cannot be found, no disruption is allowed and the condition says why.
 // PB2. A pod that was promised to an eviction counts as gone, until it is or two minutes have passed.
 // Source: pkg/controller/disruption/disruption.go.
+
+import { formatTime } from "@lenj/apimachinery";
 import type { Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { corev1, metav1, policyv1 } from "@lenj/proto/k8s";
 import { resolveIntOrPercent } from "../../core/int-or-percent.js";
 import { isPodReady } from "../../core/pod-state.js";
-import { formatTime } from "../../core/time.js";
 
 /** An evicted pod that is not being deleted after this time will not be. */
 export const DELETION_TIMEOUT_MS = 120_000;

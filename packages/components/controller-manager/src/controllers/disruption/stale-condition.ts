@@ -1,11 +1,12 @@
 // A pod that was to be disrupted and lives on two minutes later says so no more.
 // Source: pkg/controller/disruption syncStalePodDisruption.
+
+import { formatTime } from "@lenj/apimachinery";
 import { resources } from "@lenj/client";
 import { defineController, itself, type Plan, watch } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
 import { isPodActive } from "../../core/pod-state.js";
-import { formatTime } from "../../core/time.js";
 
 const STALE_AFTER_MS = 120_000;
 

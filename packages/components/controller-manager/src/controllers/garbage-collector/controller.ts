@@ -260,10 +260,7 @@ class GarbageCollector {
     this.#context.logger.debug("Deleting item", { resource: node.resource.resource, object: node.name, propagationPolicy, because });
     await this.#context.client
       .delete(gvrOf(node.resource), keyOf(node), { preconditions: { uid: node.uid }, propagationPolicy, ...withReason(call, because) })
-      .catch((error: unknown) => {
-        // After a conflict, the retry finds out whether the object is another one now.
-        if (!isNotFound(error)) throw error;
-      });
+      .catch(ignoring(isNotFound)); // After a conflict, the retry finds out whether the object is another one now.
   }
 
   async #read(entry: CatalogEntry, namespace: string | undefined, name: string, call: Call): Promise<KubeObject | undefined> {

@@ -1,10 +1,10 @@
 // Asks the metrics APIs for what an autoscaler's metrics name. Failures are readings, too: the plan tells them.
 // Source: pkg/controller/podautoscaler/metrics/client.go.
-import { compileLabelSelector, Quantity } from "@lenj/apimachinery";
+import { compileLabelSelector } from "@lenj/apimachinery";
 import type { ApiClient, GroupVersionResource, KubeObject } from "@lenj/client";
 import type { autoscalingv2 } from "@lenj/proto/k8s";
 import { parseTime } from "../../core/time.js";
-import type { Reading } from "./metrics.js";
+import { milliOf, type Reading } from "./metrics.js";
 import type { Sample } from "./usage.js";
 
 const podMetrics: GroupVersionResource = { group: "metrics.k8s.io", version: "v1beta1", resource: "pods" };
@@ -119,8 +119,4 @@ function samplesOf(items: readonly PodMetrics[], resource: string, container: st
     });
   }
   return samples;
-}
-
-function milliOf(text: string | undefined): number {
-  return Quantity.parse(text ?? "0").milliValue();
 }

@@ -139,7 +139,7 @@ function sumOf(values: Iterable<number>): number {
   return [...values].reduce((sum, value) => sum + value, 0);
 }
 
-function milliOf(text: string | undefined): number {
+export function milliOf(text: string | undefined): number {
   return Quantity.parse(text ?? "0").milliValue();
 }
 

@@ -1,11 +1,11 @@
 // What a HorizontalPodAutoscaler does next: the number of pods its target should have, and why. Pure.
 // Source: pkg/controller/podautoscaler/horizontal.go reconcileAutoscaler.
 
+import { formatTime } from "@lenj/apimachinery";
 import type { GroupVersionResource } from "@lenj/client";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { autoscalingv1, autoscalingv2, corev1 } from "@lenj/proto/k8s";
 import { changed } from "../../core/changed.js";
-import { formatTime } from "../../core/time.js";
 import { type History, normalize } from "./behavior.js";
 import { type MetricFailure, type Proposal, propose, type Reading, toleranceOf } from "./metrics.js";
 

@@ -2,8 +2,10 @@
 //
 // JO1. What was decided once stays decided: an interim condition says it before pods are let go, the final one after all of them ended.
 // Source: pkg/controller/job/job_controller.go syncJob.
+
+import { formatTime } from "@lenj/apimachinery";
 import type { batchv1 } from "@lenj/proto/k8s";
-import { formatTime, parseTime } from "../../core/time.js";
+import { parseTime } from "../../core/time.js";
 import { isIndexed } from "./indexes.js";
 import { isFailed } from "./job-pods.js";
 import { findPolicySuccess, judgeFailure } from "./policies.js";

@@ -4,13 +4,14 @@
 //     or counted twice wherever the process stops.
 // J2. The last condition, Complete or Failed, comes when no pod is left that runs, ends, or is not accounted for.
 // Source: pkg/controller/job/job_controller.go.
+
+import { formatTime } from "@lenj/apimachinery";
 import { resources } from "@lenj/client";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { batchv1, corev1 } from "@lenj/proto/k8s";
 import { type Claims, claimActions } from "../../core/owner.js";
 import { podCreation, podDeletion } from "../../core/pod-reports.js";
 import { isPodReady } from "../../core/pod-state.js";
-import { formatTime } from "../../core/time.js";
 import { type Accounts, accountsOf } from "./accounts.js";
 import { isIndexed } from "./indexes.js";
 import { isTracked, JOB_KIND, jobPod, TRACKING_FINALIZER } from "./job-pods.js";

@@ -4,13 +4,14 @@
 // N2. The finalizer is removed only after every resource was listed and found empty.
 // No defineController: what is left is known only from the answers to its own deletions, so there is no plan to make before them.
 // Source: pkg/controller/namespace/deletion.
+
+import { formatTime } from "@lenj/apimachinery";
 import { ignoring } from "@lenj/base";
 import { type CallOptions, type GroupVersionResource, isApiError, isNotFound, type KubeObject, resources } from "@lenj/client";
 import { PlanProblem } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
 import type { CatalogEntry } from "../../core/resource-catalog.js";
-import { formatTime } from "../../core/time.js";
 import { makeLoop } from "../../make-loop.js";
 
 const FINALIZER = "kubernetes";

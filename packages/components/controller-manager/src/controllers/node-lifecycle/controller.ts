@@ -1,12 +1,13 @@
 // Node lifecycle: notices nodes that fell silent, by this process's own clock since it last saw them change, and says so on
 // the node, on its pods and in taints.
 // Source: pkg/controller/nodelifecycle.
+
+import { formatTime } from "@lenj/apimachinery";
 import { objectName, referenceTo, resources } from "@lenj/client";
 import { Counter } from "@lenj/component-base/metrics";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
-import { formatTime } from "../../core/time.js";
 import { addNodeIndex } from "../../observe/index-names.js";
 import { type Evictions, planNode } from "./plan.js";
 import { planNodeWrites } from "./writes.js";

@@ -1,11 +1,12 @@
 // What is written about a node and its pods. Pure.
 //
 // NW1. Taints go first: they are a list that others change, too, and only the version that the plan was made on may be replaced.
+
+import { formatTime } from "@lenj/apimachinery";
 import { objectName, resources } from "@lenj/client";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
 import { readyCondition } from "../../core/pod-state.js";
-import { formatTime } from "../../core/time.js";
 import { type Evictions, planNode } from "./plan.js";
 
 export interface ObservedNodeWithPods {

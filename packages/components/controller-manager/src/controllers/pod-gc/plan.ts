@@ -3,9 +3,9 @@
 // PG1. A pod that goes before it has ended counts as failed from then on: no kubelet is left to say so, and its owner has to know.
 // Source: pkg/controller/podgc/gc_controller.go.
 
+import { formatTime } from "@lenj/apimachinery";
 import { compareStrings } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
-import { formatTime } from "../../core/time.js";
 
 const OUT_OF_SERVICE = "node.kubernetes.io/out-of-service";
 

@@ -1,8 +1,7 @@
 // The status of a ReplicaSet. Source: pkg/controller/replicaset/replica_set_utils.go.
-import { compileLabelMap } from "@lenj/apimachinery";
+import { compileLabelMap, formatTime } from "@lenj/apimachinery";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { isPodAvailable, isPodReady } from "../../core/pod-state.js";
-import { formatTime } from "../../core/time.js";
 
 export interface ReplicaSetStatusInput {
   readonly replicaSet: appsv1.ReplicaSet;

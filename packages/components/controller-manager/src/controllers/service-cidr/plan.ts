@@ -1,11 +1,12 @@
 // Ranges that Services get their addresses from: each is ready once it is protected, and goes only when no address is left without one.
 // Source: pkg/controller/servicecidrs/servicecidrs_controller.go, KEP-1880.
 
+import { formatTime } from "@lenj/apimachinery";
 import { parseZonedIP } from "@lenj/base";
 import type { Plan } from "@lenj/controller-runtime";
 import type { metav1, networkingv1 } from "@lenj/proto/k8s";
 import { changed } from "../../core/changed.js";
-import { formatTime, parseTime } from "../../core/time.js";
+import { parseTime } from "../../core/time.js";
 
 export const serviceCIDRs = { group: "networking.k8s.io", version: "v1", resource: "servicecidrs" } as const;
 const finalizer = "networking.k8s.io/service-cidr-finalizer";

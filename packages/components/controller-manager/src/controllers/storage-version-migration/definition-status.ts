@@ -2,10 +2,11 @@
 //
 // D1. Old versions are taken off the list only if the definition is as it was when the migration began: else objects may have been written in
 //     another version since.
+
+import { formatTime } from "@lenj/apimachinery";
 import { ignoring } from "@lenj/base";
 import { type ApiClient, isConflict, isNotFound, type KubeObject } from "@lenj/client";
 import type { apiextensionsv1 } from "@lenj/proto/k8s";
-import { formatTime } from "../../core/time.js";
 import { isTrue, type Migration } from "./steps.js";
 
 const definitions = { group: "apiextensions.k8s.io", version: "v1", resource: "customresourcedefinitions" } as const;

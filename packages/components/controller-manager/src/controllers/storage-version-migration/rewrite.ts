@@ -2,6 +2,8 @@
 //
 // R1. Nothing of an object changes, and none is made: each request names the uid and the version that were read.
 // R2. Objects that somebody wrote since the migration began are as they should be. So after a restart only the rest is left.
+
+import { ignoring } from "@lenj/base";
 import { type ApiClient, apiVersionOf, isApiError, isConflict, isNotFound, type KubeObject } from "@lenj/client";
 import { allOrFirstError } from "@lenj/controller-runtime";
 import type { CatalogEntry } from "../../core/resource-catalog.js";
@@ -30,10 +32,7 @@ export async function rewriteAll({ client, entry, checkpoint, signal }: Rewrite)
     const { namespace, name = "", uid, resourceVersion } = metadata;
     const key = namespace === undefined ? { name } : { namespace, name };
     const body = { apiVersion: apiVersionOf(entry), kind: entry.kind, metadata: { ...key, uid, resourceVersion } };
-    await client.patch(resource, key, { type: "apply", body }, { fieldManager, signal }).catch((error: unknown) => {
-      // Changed, gone, or made anew in the meantime.
-      if (!isConflict(error) && !isNotFound(error)) throw error;
-    });
+    await client.patch(resource, key, { type: "apply", body }, { fieldManager, signal }).catch(ignoring(isConflict, isNotFound)); // Changed, gone, or made anew in the meantime.
   };
   let next: string | undefined;
   do {

@@ -1,6 +1,8 @@
 // Where a migration is, and what comes next. Pure. Source: pkg/controller/storageversionmigrator.
+
+import { formatTime } from "@lenj/apimachinery";
 import type { metav1, storagemigrationv1beta1 } from "@lenj/proto/k8s";
-import { formatTime, parseTime } from "../../core/time.js";
+import { parseTime } from "../../core/time.js";
 
 export type Migration = storagemigrationv1beta1.StorageVersionMigration;
 

@@ -5,10 +5,11 @@
 //      a restart; else it is when they were first seen together.
 // Source: pkg/controller/tainteviction/taint_eviction.go.
 import { tolerates } from "@lenj/api/node-selection";
+import { formatTime } from "@lenj/apimachinery";
 import { objectName, resources } from "@lenj/client";
 import type { Action, Plan } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
-import { formatTime, parseTime } from "../../core/time.js";
+import { parseTime } from "../../core/time.js";
 
 export interface ObservedPodOnNode {
   readonly object: corev1.Pod;

@@ -1,7 +1,8 @@
 // What is behind a snapshot: a copy of the volume's folder, which is gone before the content goes. Pure.
+
+import { formatTime } from "@lenj/apimachinery";
 import type { Plan } from "@lenj/controller-runtime";
 import { changed } from "../../core/changed.js";
-import { formatTime } from "../../core/time.js";
 import { contentProtection, lookAgainMs, snapshotResources, type VolumeSnapshotContent } from "./kinds.js";
 
 export interface ObservedContent {

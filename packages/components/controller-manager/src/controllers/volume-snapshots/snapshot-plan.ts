@@ -5,11 +5,10 @@
 // Source: external-snapshotter pkg/common-controller.
 
 import { FOLDER_PROVISIONER, provisionedBy } from "@lenj/api/volume-matching";
-import { Quantity } from "@lenj/apimachinery";
+import { formatTime, Quantity } from "@lenj/apimachinery";
 import type { Action, Plan } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
 import { changed } from "../../core/changed.js";
-import { formatTime } from "../../core/time.js";
 import {
   boundProtection,
   contentNameOf,

@@ -1,4 +1,6 @@
 // Scenarios for the controllers of nodes, Services, credentials and policies.
+
+import { formatTime } from "@lenj/apimachinery";
 import { resources, type ServedResource } from "@lenj/client";
 import { createServiceAccountKey } from "@lenj/component-base/pki";
 import {
@@ -98,9 +100,7 @@ const heartbeat =
   (server) =>
     patch(nodes, name, {
       status: {
-        conditions: [
-          { type: "Ready", status: "True", lastHeartbeatTime: `${new Date(server.clock.wallMs()).toISOString().slice(0, 19)}Z` },
-        ],
+        conditions: [{ type: "Ready", status: "True", lastHeartbeatTime: formatTime(server.clock.wallMs()) }],
       },
     })(server);
 

@@ -1,5 +1,6 @@
 import { appendFileSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
+import { eventually } from "@lenj/base/testing";
 import type { LogOptions } from "../core/log-line.js";
 import { readLog } from "./log-reader.js";
 
@@ -31,7 +32,7 @@ async function read(options: Partial<LogOptions>, isRunning = () => false): Prom
 async function opened(file: string): Promise<void> {
   const { ino } = statSync(file);
   const isOpen = (descriptor: string): boolean => statSync(`/proc/self/fd/${descriptor}`, { throwIfNoEntry: false })?.ino === ino;
-  while (!readdirSync("/proc/self/fd").some(isOpen)) await new Promise((resolve) => setTimeout(resolve, 5));
+  await eventually("the file to be open", () => readdirSync("/proc/self/fd").some(isOpen));
 }
 
 it("reads all, the end, since a time and up to a size", async () => {

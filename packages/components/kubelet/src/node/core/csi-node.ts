@@ -1,5 +1,7 @@
 // What a node says of the storage drivers that run on it: in its CSINode, and in labels and an annotation of its Node. Pure.
 // Source: pkg/volume/csi/nodeinfomanager.
+
+import { attempt } from "@lenj/base";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 
 /** As the driver reported it for this node. */
@@ -62,10 +64,6 @@ export function metadataWithout({ metadata }: corev1.Node, driver: string): { an
 }
 
 function knownIDs(metadata: corev1.Node["metadata"]): Record<string, string> {
-  try {
-    return JSON.parse(metadata?.annotations?.[nodeIDs] ?? "{}") as Record<string, string>;
-  } catch {
-    // The annotation was overwritten with invalid content; rebuild it from the drivers.
-    return {};
-  }
+  // An annotation that was overwritten with invalid content is rebuilt from the drivers.
+  return attempt(() => JSON.parse(metadata?.annotations?.[nodeIDs] ?? "{}") as Record<string, string>) ?? {};
 }

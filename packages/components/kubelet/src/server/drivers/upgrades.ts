@@ -12,10 +12,10 @@ import {
   commandProtocol,
   connectSPDY,
   isWebSocketUpgrade,
-  joinConnections,
   offeredProtocols,
   portForwardProtocol,
   refuseUpgrade,
+  relaySession,
   relayUpgrade,
   requestUpgrade,
   type SwitchedConnection,
@@ -50,7 +50,7 @@ export class Upgrades {
     if (runtime === undefined) return;
     const { socket, head } = runtime;
     if (head.length > 0) socket.unshift(head);
-    const joined = await acceptWebSocket(upgrade, tunnelProtocol, (client) => joinConnections(createWebSocketStream(client), socket));
+    const joined = await acceptWebSocket(upgrade, tunnelProtocol, (client) => relaySession(createWebSocketStream(client), socket));
     if (joined === undefined) socket.destroy();
   }
 

@@ -9,6 +9,7 @@ import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { mkdir, readdir, readFile, rm, rmdir, stat, symlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { hasCode, ignoring } from "@lenj/base";
 import { makeDirectory, writeAllDurably } from "@lenj/base/durable";
 import type { CSIDisk, PublishedVolume, StagedVolume } from "../csi/csi-disk.js";
 import { giveToGroup } from "./group-ownership.js";
@@ -71,9 +72,7 @@ export function openCSIDisk(rootDirectory: string, nodeName: string): CSIDisk {
       }
       await writeRecord(deviceRecord(specName), record);
       await mkdir(deviceLinks(uid), { recursive: true, mode: 0o750 });
-      await symlink(target, join(deviceLinks(uid), specName)).catch((error: NodeJS.ErrnoException) => {
-        if (error.code !== "EEXIST") throw error;
-      });
+      await symlink(target, join(deviceLinks(uid), specName)).catch(ignoring(hasCode("EEXIST")));
     },
 
     async published(only) {
@@ -132,9 +131,7 @@ export function openCSIDisk(rootDirectory: string, nodeName: string): CSIDisk {
 /** Rejects where something is mounted still: removing it would remove the volume's content. */
 async function removeUnmounted(path: string): Promise<void> {
   if (await isMountPoint(path)) throw new Error(`${path} is still mounted`);
-  await rmdir(path).catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== "ENOENT") throw error;
-  });
+  await rmdir(path).catch(ignoring(hasCode("ENOENT")));
 }
 
 async function names(directory: string): Promise<string[]> {

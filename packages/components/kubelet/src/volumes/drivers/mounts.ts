@@ -3,6 +3,7 @@ import { constants, existsSync, readFileSync, realpathSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { type Mount, parseMountInfo } from "@lenj/base";
 import { runCommand } from "../../drivers/run-command.js";
 
 /** O_PATH of linux, which node's constants lack: a handle without read access, enough to mount and unmount. */
@@ -11,20 +12,10 @@ export const openPath = 0o10000000;
 /** A reading that has not begun: all who ask before it does share it. Each pod adds lines, and all of them may go at once. */
 let nextReading: Promise<Mount[]> | undefined;
 
-interface Mount {
-  readonly point: string;
-  /** The file system, and the directory in it. */
-  readonly shown: string;
-}
-
 function readMounts(): Promise<Mount[]> {
   nextReading ??= nextTurn().then(() => {
     nextReading = undefined;
-    const lines = readFileSync("/proc/self/mountinfo", "utf8").trimEnd().split("\n");
-    return lines.map((line) => {
-      const [, , device, root, point = ""] = line.split(" ", 5);
-      return { point: unescape(point), shown: `${device} ${root}` };
-    });
+    return parseMountInfo(readFileSync("/proc/self/mountinfo", "utf8"));
   });
   return nextReading;
 }
@@ -50,7 +41,9 @@ export async function twinsOf(given: string): Promise<string[]> {
   const path = canonical(given);
   const mounts = await readMounts();
   const own = mounts.findLast(({ point }) => point === path);
-  return mounts.filter(({ point, shown }) => shown === own?.shown && point !== path).map(({ point }) => point);
+  return mounts
+    .filter(({ point, device, root }) => device === own?.device && root === own.root && point !== path)
+    .map(({ point }) => point);
 }
 
 export async function isMountPoint(path: string): Promise<boolean> {
@@ -99,9 +92,4 @@ export async function unmountBelow(path: string): Promise<void> {
   for (const point of points) await unmount(point).catch(() => undefined);
   const left = await mountsBelow(path);
   if (left.length > 0) throw new Error(`Cannot unmount ${left.join(", ")}`);
-}
-
-// mountinfo writes blanks and backslashes in octal.
-function unescape(text: string): string {
-  return text.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));
 }

@@ -7,16 +7,14 @@
 import { constants } from "node:fs";
 import { chmod, type FileHandle, lstat, mkdir, open, readFile, readlink, realpath, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
+import { hasCode, ignoring } from "@lenj/base";
 import { bindDescriptor, isMountPoint, openPath, unmount } from "./mounts.js";
 
 /** Mounts `volume/subPath` at `target`. A sub-path that does not exist becomes a directory with the volume's own mode. */
 export async function mountSubPath(volume: string, subPath: string, target: string): Promise<void> {
   const base = await realpath(volume);
   const wanted = join(base, subPath);
-  const found = await realpath(wanted).catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== "ENOENT") throw error;
-    return undefined;
-  });
+  const found = await realpath(wanted).catch(ignoring(hasCode("ENOENT")));
   const handle = found === undefined ? await makeDirectories(base, relative(base, wanted)) : await openInside(base, found);
   try {
     await bind(handle, target);
@@ -31,10 +29,7 @@ const volumeFileBytesMax = 1024 * 1024;
 /** Text of a file in a volume, to which no link may lead out of it (P1); undefined: there is none. */
 export async function readVolumeFile(volume: string, path: string): Promise<string | undefined> {
   const base = await realpath(volume);
-  const found = await realpath(join(base, path)).catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== "ENOENT") throw error;
-    return undefined;
-  });
+  const found = await realpath(join(base, path)).catch(ignoring(hasCode("ENOENT")));
   if (found === undefined) return undefined;
   const handle = await openInside(base, found);
   try {

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseYAML } from "@lenj/apimachinery/yaml";
-import type { Logger } from "@lenj/base";
+import { attempt, type Logger } from "@lenj/base";
 import type { CDISpec } from "../../core/cdi.js";
 
 /** The later one wins. Upstream: cdi.DefaultSpecDirs. */
@@ -24,12 +24,5 @@ export function readCDISpecs(logger: Logger): CDISpec[] {
 }
 
 function namesIn(directory: string): string[] {
-  try {
-    return readdirSync(directory)
-      .filter((name) => /\.(json|ya?ml)$/.test(name))
-      .sort();
-  } catch {
-    // No vendor has been here.
-    return [];
-  }
+  return (attempt(() => readdirSync(directory)) ?? []).filter((name) => /\.(json|ya?ml)$/.test(name)).sort();
 }

@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLogger } from "@lenj/base";
+import { eventually } from "@lenj/base/testing";
 import { ContainerOutput } from "./container-output.js";
 
 it("reads the plain pipes of containers that are older than this runtime", async () => {
@@ -25,7 +26,7 @@ it("reads the plain pipes of containers that are older than this runtime", async
       logger: silentLogger,
       now: () => 0n,
     });
-    while (output.takenBytes < "one\ntwo\nthree".length) await new Promise((resolve) => setTimeout(resolve, 5));
+    await eventually("the output", () => output.takenBytes >= "one\ntwo\nthree".length);
     shim.stdin.end();
     await output.drained;
     expect(readFileSync(logPath, "utf8").split("\n").sort()).toEqual(

@@ -6,6 +6,7 @@ import { chmodSync, existsSync, mkdirSync, rmSync, statSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { isConnecting } from "@lenj/base";
 import { chosenGrpcDriver, createServerDriver, type RpcService } from "@lenj/grpc";
 import { ImageServiceService, RuntimeServiceService } from "@lenj/proto/cri";
 import type { Runtime } from "../runtime.js";
@@ -31,7 +32,7 @@ export async function serveCRI(path: string, runtime: Runtime, streaming: Stream
   mkdirSync(dirname(path), { recursive: true });
   if (existsSync(path)) {
     if (!statSync(path).isSocket()) throw new Error(`Cannot listen on ${path}: the file exists and is not a socket`);
-    if (await isListening(path)) throw new Error(`listen unix ${path}: bind: address already in use`);
+    if (await isConnecting(connect(path))) throw new Error(`listen unix ${path}: bind: address already in use`);
     rmSync(path, { force: true });
   }
   const { logger } = runtime.environment;
@@ -48,16 +49,4 @@ export async function serveCRI(path: string, runtime: Runtime, streaming: Stream
     await rpc.close();
     await closed;
   };
-}
-
-/** A socket's file is there before anybody listens, and after. */
-export function isListening(path: string): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = connect(path);
-    socket.once("connect", () => {
-      socket.destroy();
-      resolve(true);
-    });
-    socket.once("error", () => resolve(false));
-  });
 }

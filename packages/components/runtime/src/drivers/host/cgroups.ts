@@ -9,6 +9,7 @@ import { closeSync, mkdirSync, openSync, readFileSync, rmdirSync, writeFileSync,
 import { readdir } from "node:fs/promises";
 import { dirname, join, normalize } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { attempt, pollUntil, SystemClock } from "@lenj/base";
 import { handControllersDown } from "@lenj/component-base";
 import type { LinuxContainerResources } from "@lenj/proto/cri";
 import {
@@ -190,17 +191,12 @@ export class Cgroups {
 
   /** Sends SIGKILL to everything in the group until nothing is left, for at most `timeoutMs`. */
   async killAll(path: string, timeoutMs = 5_000): Promise<void> {
-    const deadline = performance.now() + timeoutMs;
-    for (let pids = this.processes(path); pids.length > 0 && performance.now() < deadline; pids = this.processes(path)) {
-      for (const pid of pids) {
-        try {
-          process.kill(pid, "SIGKILL");
-        } catch {
-          // Gone in the meantime.
-        }
-      }
-      await sleep(5);
-    }
+    const isEmpty = (): boolean => {
+      const pids = this.processes(path);
+      for (const pid of pids) attempt(() => process.kill(pid, "SIGKILL")); // It has just ended.
+      return pids.length === 0;
+    };
+    await pollUntil(isEmpty, { clock: new SystemClock(), intervalMs: 5, timeoutMs });
   }
 
   /** Removes the group in every hierarchy; false when the kernel holds on to it. Idempotent. */
@@ -236,11 +232,8 @@ export class Cgroups {
   #read(path: string, controller: string, file: string): string | undefined {
     const hierarchy = this.#find(controller);
     if (hierarchy === undefined) return undefined;
-    try {
-      return readFileSync(`${hierarchy.mountPoint}/${path}/${file}`, "utf8");
-    } catch {
-      return undefined; // The group or the file does not exist: callers treat both as "unknown".
-    }
+    // Callers treat a missing group and a missing file alike, as unknown.
+    return attempt(() => readFileSync(`${hierarchy.mountPoint}/${path}/${file}`, "utf8"));
   }
 
   #write(path: string, write: CgroupWrite): boolean {

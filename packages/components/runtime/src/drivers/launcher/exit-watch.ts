@@ -4,7 +4,7 @@
 // W2. A shim that died without writing its file is reported as lost. A sweep finds those whose exit the starter does not report.
 
 import { existsSync, type FSWatcher, mkdirSync, readdirSync, readFileSync, watch } from "node:fs";
-import { attempt } from "@lenj/base";
+import { attempt, readProcessStat } from "@lenj/base";
 import { exitFileBytes } from "../../core/launch/container-program.js";
 import { exitCodeOf } from "../../core/launch/reports.js";
 
@@ -108,19 +108,12 @@ export function readExit(file: string): ObservedExit | undefined {
 
 /** False for a process that is gone or waits to be reaped. */
 export function isProcessAlive(pid: number): boolean {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
-    const state = stat.slice(stat.lastIndexOf(")") + 2, stat.lastIndexOf(")") + 3);
-    return state !== "Z" && state !== "X";
-  } catch {
-    return false;
-  }
+  const [state = "X"] = readProcessStat(pid);
+  return state !== "Z" && state !== "X";
 }
 
 /** Parent of a process, or undefined when it is gone. */
 export function parentOfProcess(pid: number): number | undefined {
-  return attempt(() => {
-    const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
-    return Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[1]);
-  });
+  const [, parent] = readProcessStat(pid);
+  return parent === undefined ? undefined : Number(parent);
 }

@@ -10,6 +10,7 @@ import {
   toValue,
   type Value,
 } from "@lenj/apimachinery/cel";
+import { getOrInsert } from "@lenj/base";
 import type { resourcev1 } from "@lenj/proto/k8s";
 
 const environment = createDeviceEnvironment();
@@ -41,13 +42,10 @@ const programs = new Map<string, Program>();
 const programsMax = 1_000;
 
 function programOf(expression: string): Program {
-  let program = programs.get(expression);
-  if (program === undefined) {
-    program = compile(expression, environment);
+  return getOrInsert(programs, expression, () => {
     if (programs.size >= programsMax) programs.clear();
-    programs.set(expression, program);
-  }
-  return program;
+    return compile(expression, environment);
+  });
 }
 
 /** Throws what the expression is wrong about. */

@@ -1,6 +1,8 @@
 // Pods that want to be near, or far from, other pods.
 // Upstream: plugins/interpodaffinity. Terms of pods already placed count too: their required anti-affinity, and all their
 // preferences.
+
+import { getOrInsert } from "@lenj/base";
 import { fieldsOf } from "../../config/configuration-fields.js";
 import { type Plugin, scoreMax } from "../../core/framework.js";
 import { familiesIn, type NodeInfo, type NodeSnapshot, type PlacedPod } from "../../core/node-snapshot.js";
@@ -135,11 +137,7 @@ function repelledTallies({ pod }: PlacedPod, snapshot: NodeSnapshot): Tally[] {
 function weighNeighbours({ pod }: PlacedPod, snapshot: NodeSnapshot, hardWeight: number): ScoreState | "skip" {
   const weights = new Map<string, Map<string, number>>();
   const add = ({ topologyKey, weight }: Pick<Term, "topologyKey" | "weight">, counts: ReadonlyMap<string, number>): void => {
-    let own = weights.get(topologyKey);
-    if (own === undefined) {
-      own = new Map();
-      weights.set(topologyKey, own);
-    }
+    const own = getOrInsert(weights, topologyKey, () => new Map());
     for (const [value, count] of counts) own.set(value, (own.get(value) ?? 0) + weight * count);
   };
   const { preferred } = termsOf(pod);

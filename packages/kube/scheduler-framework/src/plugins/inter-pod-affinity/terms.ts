@@ -1,5 +1,6 @@
 // What a pod wants of its neighbours, ready to be held against many pods.
 import { compileLabelSelector, type Selector } from "@lenj/apimachinery";
+import { getOrInsert } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { NodeSnapshot } from "../../core/node-snapshot.js";
 import type { PodFamily } from "../../core/pod-families.js";
@@ -23,12 +24,7 @@ export interface AffinityTerms {
 const termsByFamily = new WeakMap<PodFamily, AffinityTerms>();
 
 export function termsOfFamily(family: PodFamily): AffinityTerms {
-  let terms = termsByFamily.get(family);
-  if (terms === undefined) {
-    terms = termsOf(family.example);
-    termsByFamily.set(family, terms);
-  }
-  return terms;
+  return getOrInsert(termsByFamily, family, () => termsOf(family.example));
 }
 
 export function termsOf(pod: corev1.Pod): AffinityTerms {

@@ -1,7 +1,5 @@
-// Connects to a running lab. grpc-js is loaded only when a connection is made.
-
-import { once } from "node:events";
-import { connect, type Socket } from "node:net";
+import { connect } from "node:net";
+import { isConnecting } from "@lenj/base";
 import { descendantsOf } from "../../host/drivers/process-tree.js";
 import { describeStopped, type Lab, readLabPid } from "../../state/drivers/lab-state.js";
 import { apiSocketOf } from "../../topology/config.js";
@@ -47,17 +45,6 @@ export async function checkOwnPort(lab: Lab, port: number | undefined): Promise<
 }
 
 export const isListening = (path: string): Promise<boolean> => isConnecting(connect(socketAddress(path)));
-
-async function isConnecting(socket: Socket): Promise<boolean> {
-  try {
-    await once(socket, "connect");
-    return true;
-  } catch {
-    return false;
-  } finally {
-    socket.destroy();
-  }
-}
 
 /** The status with PIDs as this process sees them. */
 export const readStatus = async (lab: Lab): Promise<LabStatus> => withHostPids(lab, await withLab(lab, (client) => client.status()));

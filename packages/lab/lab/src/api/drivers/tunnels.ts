@@ -4,8 +4,8 @@
 // server sends travels in frames: a 32-bit length, then the bytes. An empty frame is the server's FIN; an end without one is a reset.
 import { type IncomingMessage, request } from "node:http";
 import { connect, type Socket } from "node:net";
-import type { Duplex } from "node:stream";
-import { receive, send, streamOf } from "../../host/drivers/connections.js";
+import { Duplex } from "node:stream";
+import { receive, send } from "@lenj/base";
 import type { ServiceProxy } from "../lab-client.js";
 
 const framedHeader = "lenj-framed";
@@ -91,5 +91,26 @@ export function connectInside(server: ServiceProxy["server"], address: string, s
     });
     call.once("error", reject);
     call.end();
+  });
+}
+
+/** A stream that fails if `socket` is reset, but only once its reader has all that came before. */
+export function streamOf(socket: Socket, decode = (chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer> => chunks): Duplex {
+  const chunks = decode(receive(socket.on("error", () => {})))[Symbol.asyncIterator]();
+  return new Duplex({
+    readableHighWaterMark: 0,
+    read(): void {
+      chunks.next().then(
+        ({ done, value }) => this.push(done ? null : value),
+        (error: Error) => this.destroy(error),
+      );
+    },
+    // The reader gets the error. Node.js ends an HTTP request with an empty write, which fails if the server has already closed.
+    write: (chunk, _, done) => void (chunk.length === 0 ? done() : socket.write(chunk, () => done())),
+    final: (done) => void socket.end(() => done()),
+    destroy(error, done): void {
+      socket.destroy();
+      done(error);
+    },
   });
 }

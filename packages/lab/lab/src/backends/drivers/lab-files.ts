@@ -6,21 +6,12 @@
 import { closeSync, constants, openSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
 import { lstat, readdir } from "node:fs/promises";
 import { posix } from "node:path";
-import { attempt } from "@lenj/base";
+import { attempt, type Mount, parseMountInfo } from "@lenj/base";
 import { fileSystemType } from "@lenj/volatile-fs";
 
 const O_PATH = 0o10000000;
 
 /** Paths are Latin-1, which keeps any bytes. */
-interface Mount {
-  readonly id: string;
-  readonly device: string;
-  /** The directory of the file system that appears at `point`. */
-  readonly root: string;
-  readonly point: string;
-  readonly type: string;
-  readonly source: string;
-}
 
 interface Place {
   readonly mount: Mount;
@@ -35,18 +26,7 @@ const latin1 = (path: string): string => Buffer.from(path).toString("latin1");
 const isPrivate = ({ type, source }: Mount): boolean =>
   ["tmpfs", fileSystemType].includes(type) || source === "lenj-node" || source.startsWith("/dev/loop");
 
-/** See proc_pid_mountinfo(5). */
-function readMounts(processDirectory: string): Mount[] {
-  const unescaped = (text: string): string => text.replace(/\\([0-7]{3})/g, (_, code) => String.fromCharCode(Number.parseInt(code, 8)));
-  return readFileSync(`${processDirectory}/mountinfo`, "latin1")
-    .trimEnd()
-    .split("\n")
-    .map((line) => {
-      const [id = "", , device = "", root = "", point = "", ...rest] = line.split(" ").map(unescaped);
-      const [type = "", source = ""] = rest.slice(rest.indexOf("-") + 1);
-      return { id, device, root, point, type, source };
-    });
-}
+const readMounts = (processDirectory: string): Mount[] => parseMountInfo(readFileSync(`${processDirectory}/mountinfo`, "latin1"));
 
 /** Undefined for a file on none of `mounts`. */
 function placeOf(descriptor: number, mounts: readonly Mount[]): Place | undefined {

@@ -12,8 +12,7 @@ import { existsSync } from "node:fs";
 import { type FileHandle, open, stat } from "node:fs/promises";
 import { createServer, type IncomingMessage, type Server } from "node:http";
 import { json } from "node:stream/consumers";
-import { setTimeout as sleep } from "node:timers/promises";
-import { KeyedLock, messageOf } from "@lenj/base";
+import { KeyedLock, messageOf, pollUntil, SystemClock } from "@lenj/base";
 import { type VolumeMessage, type VolumeResponse, type VolumeUse, volumeSocket } from "@lenj/component-base";
 import { allVolumesOf, type Fault, failedCut, listedMax, type PowerCut, type VolumeCut } from "@lenj/faults";
 import { type Loss, type VolatileVolume, VolumeServer } from "@lenj/volatile-fs";
@@ -155,8 +154,8 @@ export class NodeVolumes implements VolumePower {
     await this.#lock.run(name, async () => {
       const { cut, initPid, obstacle } = node;
       const [directories, unmounted] = [directoriesOf(node), listUnmounted(node)];
-      const deadlineMs = performance.now() + (directories.some(({ volume }) => typeof volume !== "string") ? exitMsMax : 0);
-      while (performance.now() < deadlineMs && !this.options.isGone(initPid)) await sleep(2);
+      if (directories.some(({ volume }) => typeof volume !== "string"))
+        await pollUntil(() => this.options.isGone(initPid), { clock: new SystemClock(), intervalMs: 2, timeoutMs: exitMsMax });
       const seedOf = (index: number): number => createHash("sha256").update(`${cut?.seed} ${name} ${index}`).digest().readUInt32LE();
       const volumes = await Promise.all(directories.map((directory, index) => this.#leave(node, directory, seedOf(index))));
       const unknown = obstacle === undefined ? [] : [spareAll(name, obstacle)];

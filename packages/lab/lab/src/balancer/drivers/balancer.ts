@@ -3,10 +3,9 @@
 // Owns:  its listeners, the connections, the look at each server's /readyz.
 // Not:   which server is chosen and whose connections end (core/backends.ts).
 import { once } from "node:events";
-import { Agent, get } from "node:https";
+import { Agent, request } from "node:https";
 import { connect, createServer, type Server, type Socket } from "node:net";
-import { type Clock, type Logger, pause, TaskGroup } from "@lenj/base";
-import { join } from "../../backends/namespaces/network/drivers/relay.js";
+import { type Clock, fetchText, type Logger, pause, relay, TaskGroup } from "@lenj/base";
 import { Backends, type Readiness, readinessOf } from "../endpoints.js";
 
 const lookEveryMs = 700;
@@ -79,9 +78,7 @@ export class Balancer {
         this.#backends.onClosed(server);
         this.#sockets.get(server)?.delete(outside);
       });
-      if (inside.destroyed) outside.destroy();
-      else join(inside, outside);
-      return;
+      return relay(inside, outside);
     }
     inside.destroy();
   }
@@ -120,16 +117,11 @@ export class Balancer {
   }
 
   #ask(host: string, signal: AbortSignal): Promise<Readiness> {
-    return new Promise((resolve) => {
-      const request = get({ host, port: this.options.ports[0], path: "/readyz", agent: this.#agent, signal }, (response) => {
-        let text = "";
-        response.setEncoding("utf8");
-        response.on("data", (chunk: string) => (text += chunk));
-        response.on("end", () => resolve(readinessOf(response.statusCode ?? 0, text)));
-        response.on("error", () => resolve("down"));
-      });
-      request.on("error", () => resolve("down"));
-    });
+    const asked = request({ host, port: this.options.ports[0], path: "/readyz", agent: this.#agent, signal });
+    return fetchText(asked, Number.POSITIVE_INFINITY).then(
+      ({ code, text }) => readinessOf(code, text),
+      () => "down",
+    );
   }
 
   #cutOff(server: string): void {
@@ -137,18 +129,13 @@ export class Balancer {
   }
 }
 
-function dial(host: string, port: number): Promise<Socket | undefined> {
-  return new Promise((resolve) => {
-    const socket = connect({ host, port, noDelay: true });
-    const timer = setTimeout(() => socket.destroy(new Error("i/o timeout")), connectMs);
-    const settle = (found: Socket | undefined): void => {
-      clearTimeout(timer);
-      resolve(found);
-    };
-    socket.once("connect", () => settle(socket));
-    socket.on("error", () => {
-      socket.destroy();
-      settle(undefined);
-    });
-  });
+async function dial(host: string, port: number): Promise<Socket | undefined> {
+  const socket = connect({ host, port }).on("error", () => {});
+  const timer = setTimeout(() => socket.destroy(new Error("i/o timeout")), connectMs);
+  return once(socket, "connect")
+    .then(
+      () => socket,
+      () => undefined,
+    )
+    .finally(() => clearTimeout(timer));
 }

@@ -3,7 +3,7 @@
 // Owns:  what the lab remembers of other machines (machines.json), and the links to them, which end with the lab's world.
 // M1. A node that is deleted while its kubelet lives registers again; its machine is forgotten when it has not for `forgetAfterMs`.
 import { randomInt } from "node:crypto";
-import { type Clock, defined, delay, getOrInsert, type Logger, Notifier, type Random } from "@lenj/base";
+import { type Clock, defined, delay, getOrInsert, ignoring, type Logger, Notifier, type Random } from "@lenj/base";
 import { readStateFile, writeDurably } from "@lenj/base/durable";
 import { type ApiClient, InformerFactory, isNotFound, type KubeObject, resources } from "@lenj/client";
 import { parseSigningRequest } from "@lenj/component-base/pki";
@@ -139,7 +139,7 @@ export class RemoteHostController {
     const text = JSON.stringify(link);
     if (metadata?.annotations?.[linkAnnotation] === text) return;
     const body = { metadata: { annotations: { [linkAnnotation]: text } } };
-    await this.options.client.patch(resources.nodes, { name: metadata?.name ?? "" }, { type: "merge", body }).catch(unlessGone);
+    await this.options.client.patch(resources.nodes, { name: metadata?.name ?? "" }, { type: "merge", body }).catch(ignoring(isNotFound));
   }
 
   /** Lets the control plane reach its pods. */
@@ -169,7 +169,7 @@ export class RemoteHostController {
     const now = new Date(this.options.clock.wallMs()).toISOString().replace(/\.\d+/, "");
     const approved = { type: "Approved", status: "True" as const, reason: "NodeOfLab", message, lastUpdateTime: now };
     const next: CSR = { ...request, status: { ...request.status, conditions: [approved] } };
-    await this.options.client.update(resources.certificateSigningRequests, next, { subresource: "approval" }).catch(unlessGone);
+    await this.options.client.update(resources.certificateSigningRequests, next, { subresource: "approval" }).catch(ignoring(isNotFound));
   }
 }
 
@@ -181,8 +181,4 @@ export async function createLink(
 ): Promise<void> {
   const device = linkDevice(link.id);
   await run("ip", ["-batch", "-"], { input: `${formatLink(link, ends)}link set ${device} netns ${readLabPid(lab) ?? 0}\n` });
-}
-
-function unlessGone(error: unknown): void {
-  if (!isNotFound(error)) throw error;
 }

@@ -2,7 +2,7 @@
 // that says where the machine is. Upstream: kubelet TLS bootstrap.
 
 import { connect } from "node:net";
-import { type Clock, delay, ignoring } from "@lenj/base";
+import { type Clock, ignoring, pollUntil } from "@lenj/base";
 import { makeDirectory, writeDurably } from "@lenj/base/durable";
 import { type ApiClient, type ClientConfig, createApiClient, formatKubeconfig, isApiError, isNotFound, resources } from "@lenj/client";
 import type { KeyedCertificate } from "@lenj/component-base/pki";
@@ -67,14 +67,11 @@ export async function requestLink(client: ApiClient, name: string, address: stri
   const found = await client.get<corev1.Node>(resources.nodes, { name }).catch(unlessMissing);
   if (found === undefined) await client.create<corev1.Node>(resources.nodes, { apiVersion: "v1", kind: "Node", metadata });
   else await client.patch(resources.nodes, { name }, { type: "merge", body: { metadata } });
-  const deadlineMs = clock.monotonicMs() + stepMsMax;
-  for (;;) {
-    const text = (await client.get<corev1.Node>(resources.nodes, { name })).metadata?.annotations?.[linkAnnotation];
-    if (text !== undefined) return parseLink(text);
-    if (clock.monotonicMs() > deadlineMs)
-      throw new Error(`The lab did not create a link to ${address}. See \`logs/machines.log\` in its state directory`);
-    await delay(clock, pollMs);
-  }
+  const read = async (): Promise<string | undefined> =>
+    (await client.get<corev1.Node>(resources.nodes, { name })).metadata?.annotations?.[linkAnnotation];
+  const text = await pollUntil(read, { clock, intervalMs: pollMs, timeoutMs: stepMsMax });
+  if (text === undefined) throw new Error(`The lab did not create a link to ${address}. See \`logs/machines.log\` in its state directory`);
+  return parseLink(text);
 }
 
 /** Writes what the node's processes need to be known to the lab. */

@@ -58,8 +58,8 @@ export async function forkState(
     protectStateDirectory(state);
     makeDirectory(draft);
     for (const part of ["pki", "registry"]) await copyFolder(`${paths.state}/${part}`, `${draft}/${part}`);
-    repairImages(`${draft}/registry`);
-    copyImages(`${snapshot}/registry`, `${draft}/registry`);
+    await repairImages(`${draft}/registry`);
+    await copyImages(`${snapshot}/registry`, `${draft}/registry`);
     writeDurably(`${draft}/store-founded`, "");
     if (changed.length > 0) makeDirectory(`${draft}/component-output`);
     await layOut(snapshot, forked, { target: `${draft}/hosts`, bump: revisionsSkipped });

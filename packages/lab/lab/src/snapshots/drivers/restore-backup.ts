@@ -13,7 +13,7 @@ import { checkOwnStore, reserveRevisions, restoreMembers } from "./store-members
 /** `stop` is called only after the backup has been read, so a bad file leaves the lab running. */
 export async function restoreBackup({ config, paths }: Lab, file: string, stop: () => Promise<void>): Promise<void> {
   checkOwnStore(config);
-  finishRewind(paths);
+  await finishRewind(paths);
   finishRestore(paths);
   try {
     await restoreMembers(file, config, { target: `${paths.hosts}/.restoring`, bump: await reserveRevisions(file, paths) });

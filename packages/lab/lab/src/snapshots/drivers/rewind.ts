@@ -25,25 +25,25 @@ export async function rewindState({ config, paths }: Lab, name: string, stop: ()
   const snapshot = snapshotDirectory(paths, name);
   const rewound = `${paths.hosts}.rewound`;
   // A damaged registry could not take the snapshot's images.
-  repairImages(`${paths.state}/registry`);
-  finishRewind(paths);
+  await repairImages(`${paths.state}/registry`);
+  await finishRewind(paths);
   makeDirectory(paths.hosts);
   try {
     await layOut(snapshot, then, { target: rewound, bump: await reserveRevisions(`${snapshot}/store.db`, paths) });
     // Static pod manifests are the user's files, and in no snapshot.
     for (const host of namesIn(paths.hosts)) await copyFolder(`${paths.hosts}/${host}/manifests`, `${rewound}/${host}/manifests`);
     writeLab({ config: then, paths: { ...paths, state: `${rewound}/${pending}` } });
-    copyImages(`${snapshot}/registry`, `${rewound}/${pending}/registry`);
+    await copyImages(`${snapshot}/registry`, `${rewound}/${pending}/registry`);
     await syncTree(rewound);
     await stop();
     renameDurably(paths.hosts, `${paths.hosts}.before`);
   } finally {
-    finishRewind(paths);
+    await finishRewind(paths);
   }
 }
 
 /** R2. Discards a rewind that was not committed. Returns which of the two it did, if a rewind was under way. */
-export function finishRewind(paths: LabPaths): "finished" | "discarded" | undefined {
+export async function finishRewind(paths: LabPaths): Promise<"finished" | "discarded" | undefined> {
   const { hosts, state } = paths;
   if (!existsSync(hosts) && existsSync(`${hosts}.rewound`)) {
     // Unpacked images are the same at any time.
@@ -52,7 +52,7 @@ export function finishRewind(paths: LabPaths): "finished" | "discarded" | undefi
   }
   const config = readStateFile<LabConfig>(`${hosts}/${pending}/lab.json`, "");
   if (config !== undefined) {
-    copyImages(`${hosts}/${pending}/registry`, `${state}/registry`);
+    await copyImages(`${hosts}/${pending}/registry`, `${state}/registry`);
     writeLab({ config: migrateConfig(config), paths });
     removeDurably(`${hosts}/${pending}/lab.json`);
   }

@@ -82,9 +82,9 @@ export async function createSnapshot(paths: LabPaths, name: string, write: (draf
   try {
     makeDirectory(draft);
     const facts = await write(draft);
-    copyImages(`${paths.state}/registry`, `${draft}/registry`);
+    await copyImages(`${paths.state}/registry`, `${draft}/registry`);
     // An image that was damaged before must not make the snapshot unusable.
-    repairImages(`${draft}/registry`);
+    await repairImages(`${draft}/registry`);
     await writeInventory(draft);
     writeDurably(`${draft}/snapshot.json`, JSON.stringify({ ...facts, hasInventory: true }), { mode: 0o644 });
     await publishTree(draft, snapshotDirectory(paths, name));

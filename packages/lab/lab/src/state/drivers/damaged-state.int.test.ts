@@ -53,9 +53,9 @@ const damages = {
 };
 const kinds = Object.keys(damages) as (keyof typeof damages)[];
 
-function repair(): string {
+async function repair(): Promise<string> {
   const said: string[] = [];
-  findRepairedLab(state, (line) => said.push(line));
+  await findRepairedLab(state, (line) => said.push(line));
   return said.join("\n");
 }
 
@@ -143,13 +143,13 @@ it("a snapshot with a blob that has changed, but not in size, is refused until t
   expect([verifyImages(copy, registry), readFileSync(blob).equals(intact)]).toEqual([undefined, true]);
 });
 
-it("a node's damaged index of images costs the layers that no snapshot holds", () => {
+it("a node's damaged index of images costs the layers that no snapshot holds", async () => {
   const [images, index] = [`${state}/hosts/images`, "hosts/node-1/runtime/images.json"];
   for (const path of ["rootfs/held", "rootfs/free", "users/held/snapshot-earlier"]) mkdirSync(`${images}/${path}`, { recursive: true });
   for (const root of [state, `${state}/snapshots/earlier`]) mkdirSync(`${root}/hosts/node-1/runtime`, { recursive: true });
   writeFileSync(`${state}/snapshots/earlier/${index}`, '[{ "id": "sha256:a", "trees": ["held"] }]');
   writeFileSync(`${state}/${index}`, "");
-  expect(repair()).toContain("images.json was damaged");
+  expect(await repair()).toContain("images.json was damaged");
   expect(readdirSync(`${images}/rootfs`)).toEqual(["held"]);
   expect(hasLostLayers(`${state}/snapshots/earlier/hosts`, `${state}/hosts`)).toBe(false);
   rmSync(`${images}/rootfs/held`, { recursive: true });
@@ -165,12 +165,12 @@ it("an interrupted fork does not become a new lab, and can be purged", () => {
 
 it.each(kinds)("a store whose log is %s after a stop is not started without the user's consent", async (kind) => {
   await recordStoreFiles(readLab(state));
-  expect(repair()).toBe("");
+  expect(await repair()).toBe("");
   const log = `${state}/hosts/store-1/member/log/000003.log`;
   damages[kind](log);
-  expect(repair).toThrow(`The lab's store has lost data: ${log} is `);
+  await expect(repair()).rejects.toThrow(`The lab's store has lost data: ${log} is `);
   rmSync(`${state}/store-founded`);
-  expect(repair()).toBe("");
+  expect(await repair()).toBe("");
 });
 
 it("a store whose log has a changed byte after a stop is not started", async () => {
@@ -180,7 +180,7 @@ it("a store whose log has a changed byte after a stop is not started", async () 
     log,
     readFileSync(log).map((byte, at, all) => (at === all.length - 1 ? ~byte : byte)),
   );
-  expect(repair).toThrow(`The lab's store has lost data: ${log} is not as it was`);
+  await expect(repair()).rejects.toThrow(`The lab's store has lost data: ${log} is not as it was`);
 });
 
 it.each(kinds)("the command in the message restores all settings of a lab.json that is %s", (kind) => {
@@ -197,7 +197,7 @@ it.each([
   [{ nodes: "one" }, '"nodes" is "one", must be'],
   [{ storeReplicas: undefined }, '"storeReplicas" is missing'],
   [{ hasIPv6: false }, '"hasIPv6" is false, must be true or absent'],
-  [{ fakeNodes: 3 }, '"fakeNodes" is not a known key'],
+  [{ workers: 3 }, '"workers" is not a known key'],
 ])("a lab.json that was edited to have %j is refused, and can be purged", (change, problem) => {
   writeFileSync(`${state}/lab.json`, JSON.stringify({ ...readLab(state).config, ...change }));
   expect(lenj("up")).toMatchObject({ status: 1, stderr: expect.stringContaining(`${state}/lab.json is invalid: ${problem}`) });
@@ -224,42 +224,42 @@ it.each(kinds)("a certificate or key that is %s is replaced, unless users depend
   expect(read("pki/ca.crt")).toBe(kept[0]);
 });
 
-it.each(kinds)("an image with a layer that is %s is removed, so that it can be added again", (kind) => {
-  expect(repair()).toBe("");
+it.each(kinds)("an image with a layer that is %s is removed, so that it can be added again", async (kind) => {
+  expect(await repair()).toBe("");
   const [store, pushed] = [new ImageStore(`${state}/registry`), new PushedImages(`${state}/registry`)];
   const layers = [store.blobPath([...store.usedDigests()].at(-1) ?? ""), pushed.blobPath([...pushed.usedDigests()].at(-1) ?? "")];
   layers.forEach(damages[kind]);
-  const said = repair();
+  const said = await repair();
   expect(said).toContain(`${layers[1]} was damaged: push pushed:1 again`);
   expect(said).toContain("load or pull example.com/loaded:1 again");
   expect([store.names(), pushed.tags("pushed"), layers.filter((file) => existsSync(file))]).toEqual([{}, [], []]);
-  expect(repair()).toBe("");
+  expect(await repair()).toBe("");
 });
 
-it("an empty tag is removed, and the other images stay", () => {
+it("an empty tag is removed, and the other images stay", async () => {
   writeFileSync(`${state}/registry/pushed/repositories/pushed/tags/2`, "");
-  expect(repair()).toMatch(/tags\/2 was damaged: push pushed:2 again$/);
+  expect(await repair()).toMatch(/tags\/2 was damaged: push pushed:2 again$/);
   expect(lenj("image", "list").stdout).toBe("example.com/loaded:1\nlocalhost:37492/pushed:1\n");
 });
 
-it("a rewind that was interrupted before its commit is discarded", () => {
+it("a rewind that was interrupted before its commit is discarded", async () => {
   mkdirSync(`${state}/hosts.rewound`);
-  expect(repair()).toMatch(/^discarded an interrupted rewind[^\n]*$/);
-  expect(repair()).toBe("");
+  expect(await repair()).toMatch(/^discarded an interrupted rewind[^\n]*$/);
+  expect(await repair()).toBe("");
 });
 
-it("a rewind that was interrupted after its commit is finished, with its settings and images", () => {
+it("a rewind that was interrupted after its commit is finished, with its settings and images", async () => {
   const { config, paths } = readLab(state);
   cpSync(`${state}/snapshots/earlier/hosts`, `${state}/hosts.rewound`, { recursive: true, verbatimSymlinks: true });
   cpSync(`${state}/hosts/store-1`, `${state}/hosts.rewound/store-1`, { recursive: true });
   writeLab({ config: { ...config, nodes: 2 }, paths: { ...paths, state: `${state}/hosts.rewound/.rewind` } });
-  copyImages(`${state}/registry`, `${state}/hosts.rewound/.rewind/registry`);
+  await copyImages(`${state}/registry`, `${state}/hosts.rewound/.rewind/registry`);
   for (const name of ["example.com/loaded:1", "localhost:37492/pushed:1"]) lenj("image", "remove", name);
   expect(lenj("image", "list").stdout).toBe("");
   mkdirSync(`${state}/hosts/images`);
   execFileSync("mv", [`${state}/hosts`, `${state}/hosts.before`]);
-  expect(repair()).toMatch(/^finished an interrupted rewind[^\n]*$/);
+  expect(await repair()).toMatch(/^finished an interrupted rewind[^\n]*$/);
   expect([readLab(state).config.nodes, readdirSync(`${state}/hosts`)]).toEqual([2, ["images", "node-1", "store-1", "volumes"]]);
   expect(lenj("image", "list").stdout).toBe("example.com/loaded:1\nlocalhost:37492/pushed:1\n");
-  expect(repair()).toBe("");
+  expect(await repair()).toBe("");
 });

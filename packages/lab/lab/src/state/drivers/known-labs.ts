@@ -11,24 +11,25 @@ import { hasStoreData, namesIn } from "./state-directory.js";
 
 /** Windows requires a privilege for them, so a file holds the path there. */
 const hasSymlinks = process.platform !== "win32";
-const directory = (): string => `${process.env["XDG_STATE_HOME"] || `${homedir()}/.local/state`}/lenj`;
+export const userStateDirectory = (): string => `${process.env["XDG_STATE_HOME"] || `${homedir()}/.local/state`}/lenj`;
 
 /** Where the state of a named lab is. Throws Error for what is no name. */
 export function stateOfName(name: string): string {
   if (!/^([a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?|kind-[a-z0-9.-]{1,200})$/.test(name))
     throw new Error(`Cannot name a lab ${JSON.stringify(name)}: must be up to 40 lowercase letters, digits and dashes`);
-  return `${directory()}/named/${name}`;
+  return `${userStateDirectory()}/named/${name}`;
 }
 
 /** The lab of a kind cluster has the name of its context. */
 export const stateOfKindCluster = (name: string): string => stateOfName(`kind-${name}`);
 
 /** The names of the clusters whose labs may be there. */
-export const kindClusterNames = (): string[] => namesIn(`${directory()}/named`).flatMap((name) => /^kind-(.+)/.exec(name)?.[1] ?? []);
+export const kindClusterNames = (): string[] =>
+  namesIn(`${userStateDirectory()}/named`).flatMap((name) => /^kind-(.+)/.exec(name)?.[1] ?? []);
 
 /** The name of a lab by its state directory; undefined for one without. */
 export function nameOfState(state: string): string | undefined {
-  const named = normalize(`${directory()}/named/`);
+  const named = normalize(`${userStateDirectory()}/named/`);
   return state.startsWith(named) ? state.slice(named.length) : undefined;
 }
 
@@ -38,7 +39,7 @@ export const contextNameOf = (id: string, state: string): string => `lenj-${name
 /** For `lenj list`. A home that cannot be written to has no list, and labs all the same. */
 export function rememberLab(id: string, state: string): void {
   try {
-    const entry = `${directory()}/known/${id}`;
+    const entry = `${userStateDirectory()}/known/${id}`;
     makeDirectory(dirname(entry));
     if (!hasSymlinks) return writeDurably(entry, state);
     if (lstatSync(entry, { throwIfNoEntry: false }) !== undefined && readlinkSync(entry) === state) return;
@@ -51,7 +52,7 @@ export function rememberLab(id: string, state: string): void {
 }
 
 const stateOfId = (id: string): string =>
-  hasSymlinks ? readlinkSync(`${directory()}/known/${id}`) : readFileSync(`${directory()}/known/${id}`, "utf8");
+  hasSymlinks ? readlinkSync(`${userStateDirectory()}/known/${id}`) : readFileSync(`${userStateDirectory()}/known/${id}`, "utf8");
 
 /** Where the lab with this ID was last started, if it is still there and that is not `state`. */
 export function findOriginal(id: string, state: string): string | undefined {
@@ -62,11 +63,12 @@ export function findOriginal(id: string, state: string): string | undefined {
   });
 }
 
-export const knownIdOf = (state: string): string | undefined => namesIn(`${directory()}/known`).find((id) => stateOfId(id) === state);
+export const knownIdOf = (state: string): string | undefined =>
+  namesIn(`${userStateDirectory()}/known`).find((id) => stateOfId(id) === state);
 
 /** State directories of all labs that are still there, in the order of their names. */
 export function knownLabs(): string[] {
-  const known = `${directory()}/known`;
+  const known = `${userStateDirectory()}/known`;
   if (!existsSync(known)) return [];
   return readdirSync(known)
     .flatMap((id) => {
@@ -79,4 +81,4 @@ export function knownLabs(): string[] {
 }
 
 /** For `lenj down --purge`. */
-export const forgetLab = (id: string): void => removeDurably(`${directory()}/known/${id}`);
+export const forgetLab = (id: string): void => removeDurably(`${userStateDirectory()}/known/${id}`);

@@ -1,44 +1,33 @@
-// Commands that change a lab take turns.
-//
-// L1. The kernel releases the lock of a command that is killed, so no lock is ever stale.
-// L2. The lock is not in the state directory, which the holder may create or delete.
+// Commands that change a lab take turns. The lock is not in the state directory, which the holder may create or delete.
 import { AsyncLocalStorage } from "node:async_hooks";
-import { once } from "node:events";
-import { constants, open } from "node:fs/promises";
-import { createServer } from "node:net";
-import { setTimeout as sleep } from "node:timers/promises";
+import { closeSync, openSync } from "node:fs";
+import { attempt, withLock } from "@lenj/base";
+import { makeDirectory } from "@lenj/base/durable";
+import { userStateDirectory } from "./known-labs.js";
 import { labIdentity, labPaths } from "./lab-state.js";
 
-const pollMs = 50;
 const noticeMs = 1_000;
-/** open(2) of macOS and the BSDs. */
-const O_EXLOCK = 0x20;
 
 const held = new AsyncLocalStorage<readonly string[]>();
 
 /** Waits for other commands, and says so after a second. `work` may call this again for the same lab. */
 export async function withLabLock<T>(state: string, work: () => Promise<T> | T): Promise<T> {
-  const [id, outer] = [labIdentity(state), held.getStore() ?? []];
+  const [id, outer, paths] = [labIdentity(state), held.getStore() ?? [], labPaths(state)];
   if (outer.includes(id)) return work();
-  const text = `Waiting for another lenj command that is changing the lab in ${labPaths(state).state}\n`;
+  const text = `Waiting for another lenj command that is changing the lab in ${paths.state}\n`;
   const notice = setTimeout(() => process.stderr.write(text), noticeMs);
-  const lock = await takeLock(`lenj-lock-${id}`).finally(() => clearTimeout(notice));
-  try {
-    return await held.run([...outer, id], work);
-  } finally {
-    await lock.close();
-  }
+  // A home directory may be read-only or full.
+  return withLock(attempt(() => createInHome(`${id}.lock`)) ?? `${paths.sockets}.lock`, () => {
+    clearTimeout(notice);
+    return held.run([...outer, id], work);
+  }).finally(() => clearTimeout(notice));
 }
 
-async function takeLock(name: string): Promise<{ close(): unknown }> {
-  for (; ; await sleep(pollMs))
-    try {
-      if (process.platform !== "linux" && process.platform !== "win32")
-        return await open(`/tmp/${name}`, constants.O_CREAT | constants.O_NONBLOCK | O_EXLOCK, 0o644);
-      const server = createServer((socket) => socket.destroy());
-      await once(server.listen(process.platform === "linux" ? `\0${name}` : `\\\\.\\pipe\\${name}`).unref(), "listening");
-      return server;
-    } catch (error) {
-      if (!["EADDRINUSE", "EAGAIN"].includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
-    }
+/** No other user can create the file there first. */
+function createInHome(name: string): string {
+  const path = `${userStateDirectory()}/${name}`;
+  makeDirectory(userStateDirectory());
+  // biome-ignore lint/plugin: a lock, which Windows cannot open while it is held
+  if (process.platform !== "win32") closeSync(openSync(path, "a", 0o600));
+  return path;
 }

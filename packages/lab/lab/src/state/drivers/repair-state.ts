@@ -8,13 +8,13 @@ import { migrateStateDirectory } from "./migrate-directory.js";
 import { checkStoreFiles } from "./store-files.js";
 
 /** The lab in `state`, if there is one. `say` gets a line about each repair. */
-export function findRepairedLab(state: string, say: (line: string) => void): Lab | undefined {
+export async function findRepairedLab(state: string, say: (line: string) => void): Promise<Lab | undefined> {
   const lab = findLab(state);
   if (lab === undefined || lab.config.member !== undefined) return lab;
-  for (const line of repairImages(`${lab.paths.state}/registry`)) say(line);
+  for (const line of await repairImages(`${lab.paths.state}/registry`)) say(line);
   if (lab.config.containers === true || readLabPid(lab) !== undefined) return lab;
   migrateStateDirectory(lab.paths);
-  const rewind = finishRewind(lab.paths);
+  const rewind = await finishRewind(lab.paths);
   if (rewind === "finished") say("finished an interrupted rewind: the lab is at its snapshot");
   if (rewind === "discarded") say("discarded an interrupted rewind: the lab is as it was before");
   finishRestore(lab.paths);

@@ -2,6 +2,8 @@
 //
 // Owns:  each object's versions, in the order of revisions, and who wrote them.
 // L1. `list` and `get` show the present; `versions` show the past of one object, its deletion as a change without `after`.
+
+import { getOrInsert } from "@lenj/base";
 import type { KubeObject } from "@lenj/client";
 
 /** A leader works for ten seconds without renewing its lead, and on news that is ten seconds late. */
@@ -105,20 +107,14 @@ export class Ledger {
     if (object === undefined) this.#byKey.delete(key);
     else this.#byKey.set(key, { id, object });
     const change: Change = { revision, atMs, by, id, kind, before: known?.object, after: object };
-    const objects = listAt(this.#objects, kind, () => new Map<string, KubeObject>());
+    const objects = getOrInsert(this.#objects, kind, () => new Map<string, KubeObject>());
     if (object === undefined) objects.delete(id);
     else objects.set(id, object);
-    listAt(this.#versions, id, () => []).push(change);
+    getOrInsert(this.#versions, id, () => []).push(change);
     this.#length += 1;
-    listAt(this.#ofKind, kind, () => []).push(change);
+    getOrInsert(this.#ofKind, kind, () => []).push(change);
     for (const listener of this.#listeners) listener(change);
   }
 
   readonly #byKey = new Map<string, { readonly id: string; readonly object: KubeObject }>();
-}
-
-function listAt<V>(map: Map<string, V>, key: string, make: () => V): V {
-  let found = map.get(key);
-  if (found === undefined) map.set(key, (found = make()));
-  return found;
 }

@@ -7,7 +7,7 @@ import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, watch } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { messageOf, SeededRandom } from "@lenj/base";
+import { messageOf, pollUntil, SeededRandom, SystemClock } from "@lenj/base";
 import { createEtcdClient, type EtcdClient } from "@lenj/etcd-client";
 import { eventually, StoreCluster } from "@lenj/store/testing";
 import { type VolatileVolume, VolumeServer } from "@lenj/volatile-fs";
@@ -26,8 +26,8 @@ export interface Figures {
 }
 
 async function waitUntil(what: string, isMet: () => boolean): Promise<void> {
-  for (const deadlineMs = performance.now() + waitMsMax; !isMet(); await sleep(pollMs))
-    if (performance.now() > deadlineMs) throw new Error(`timed out waiting for ${what}`);
+  if (!(await pollUntil(isMet, { clock: new SystemClock(), intervalMs: pollMs, timeoutMs: waitMsMax })))
+    throw new Error(`timed out waiting for ${what}`);
 }
 
 export class PowerCuts {

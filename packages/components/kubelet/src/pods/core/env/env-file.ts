@@ -1,5 +1,7 @@
 // Values from a file that a container of the pod wrote: NAME='value' lines in a strict part of the shell's syntax.
 // Upstream: pkg/kubelet/util/env.
+
+import { cut } from "@lenj/base";
 import { KubeletCoreError } from "../errors.js";
 
 /**
@@ -25,15 +27,10 @@ export function envFileValue(text: string, key: string): string | undefined {
 /** What is wrong with the first line of `text`, in upstream's words. */
 function describeFault(text: string): string {
   const [line = ""] = text.split("\n", 1);
-  const [name, value] = splitOnce(line.trimStart(), "=");
+  const [name, value] = cut(line.trimStart(), "=");
   if (value === undefined) return "missing '='";
   if (name.trimEnd() === "") return "empty variable name";
   if (/\s/.test(name)) return "whitespace before '=' is not allowed";
   if (!value.startsWith("'")) return "value must be enclosed in single quotes";
   return text.split("'").length === 2 ? "unclosed single quote" : "unexpected content after closing quote";
-}
-
-function splitOnce(text: string, separator: string): [string, string | undefined] {
-  const at = text.indexOf(separator);
-  return at === -1 ? [text, undefined] : [text.slice(0, at), text.slice(at + 1)];
 }

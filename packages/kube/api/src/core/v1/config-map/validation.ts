@@ -1,5 +1,6 @@
 // Source: kubernetes pkg/apis/core/validation (ConfigMap).
-import { type FieldError, FieldPath, forbidden, invalid, isConfigMapKey, semanticEqual, tooLong, utf8Length } from "@lenj/apimachinery";
+import { type FieldError, FieldPath, forbidden, invalid, isConfigMapKey, semanticEqual, tooLong } from "@lenj/apimachinery";
+import { utf8Length } from "@lenj/base/bytes";
 import type { corev1 } from "@lenj/proto/k8s";
 
 /** Of a ConfigMap's or Secret's values together. */

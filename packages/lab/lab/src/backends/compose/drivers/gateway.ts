@@ -16,7 +16,7 @@ import { SupervisedProcess } from "../../namespaces/drivers/supervised-process.j
 import { Gateway } from "../../namespaces/network/drivers/gateway.js";
 import { IngressOnDemand, ingressArgs, ingressProcess } from "../../namespaces/network/drivers/ingress.js";
 import { publishedAddress } from "../../namespaces/network/drivers/published-services.js";
-import { relay } from "../../namespaces/network/drivers/relay.js";
+import { relayConnections } from "../../namespaces/network/drivers/relay.js";
 import { gatewayPorts } from "../status.js";
 import { secretHeader, tunnelSecretOf } from "./tunnel.js";
 
@@ -42,11 +42,11 @@ export async function serveGateway({ config, paths }: Lab, nodePorts: readonly n
   const ingressProxy = new Gateway(supervise("ingress", ingressArgs(paths, config)), ingressProcess);
   const ingress = new IngressOnDemand(ingressProxy, { client, clock, random: new SystemRandom(), logger });
   ingress.watch();
-  relay(createServer().listen(gatewayPorts.http, address), (connection) => ingress.locate(80, connection));
-  relay(createServer().listen(gatewayPorts.https, address), (connection) => ingress.locate(443, connection));
-  for (const port of nodePorts) relay(createServer().listen(port, address), () => publishedAddress(client, { nodePort: port }));
+  relayConnections(createServer().listen(gatewayPorts.http, address), (connection) => ingress.locate(80, connection));
+  relayConnections(createServer().listen(gatewayPorts.https, address), (connection) => ingress.locate(443, connection));
+  for (const port of nodePorts) relayConnections(createServer().listen(port, address), () => publishedAddress(client, { nodePort: port }));
   for (const [position, { target }] of (config.published ?? []).entries())
-    relay(createServer().listen(gatewayPorts.firstPublished + position, address), () => publishedAddress(client, target));
+    relayConnections(createServer().listen(gatewayPorts.firstPublished + position, address), () => publishedAddress(client, target));
 
   const tunnels = new Set<Socket>();
   createHTTPServer((_, response) => response.writeHead(405).end())

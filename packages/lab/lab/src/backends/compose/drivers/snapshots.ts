@@ -106,7 +106,7 @@ export async function rewindContainers(lab: Lab, name: string): Promise<void> {
       ...["--entrypoint=deploy/rewind.sh", image, String(revision), members.join()],
     );
     // The nodes have lost their images, and pull those of the snapshot.
-    copyImages(`${snapshotDirectory(paths, name)}/registry`, `${paths.state}/registry`);
+    await copyImages(`${snapshotDirectory(paths, name)}/registry`, `${paths.state}/registry`);
   } finally {
     await engine.docker("start", ...ids);
   }

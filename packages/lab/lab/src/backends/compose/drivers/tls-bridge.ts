@@ -1,9 +1,7 @@
-// The lab API of a Compose lab with TLS, for the SDKs' fixtures. The lab's server itself listens only on a Unix socket.
-import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { type AddressInfo, connect } from "node:net";
-import { pipeline } from "node:stream/promises";
+import { connect } from "node:net";
 import { createServer, type TLSSocket } from "node:tls";
+import { listen, relay } from "@lenj/base";
 import { isListening } from "../../../api/drivers/connect.js";
 import { socketAddress } from "../../../api/drivers/socket-address.js";
 import type { Lab } from "../../../state/drivers/lab-state.js";
@@ -14,15 +12,14 @@ import { startComposeServer } from "./start-server.js";
 export async function bridgeLabApi(lab: Lab): Promise<number> {
   const [ca, cert, key] = ["ca.crt", "lab-api.crt", "lab-api.key"].map((file) => readFileSync(`${lab.paths.pki}/${file}`));
   const path = apiSocketOf(lab.paths);
-  const relay = async (client: TLSSocket): Promise<void> => {
+  const admit = async (client: TLSSocket): Promise<void> => {
     if (![client.unref().getPeerCertificate().subject.O].flat().includes("system:masters")) throw new Error("Not an administrator");
     await startComposeServer(lab, () => isListening(path));
-    await pipeline(client, connect(socketAddress(path)).unref(), client);
+    await relay(client, connect(socketAddress(path)).unref());
   };
   const server = createServer({ ca, cert, key, requestCert: true, ALPNProtocols: ["h2"], noDelay: true }, (client) => {
     client.on("error", () => client.destroy());
-    relay(client).catch(() => client.destroy());
+    admit(client).catch(() => client.destroy());
   });
-  await once(server.listen(0, "127.0.0.1").unref(), "listening");
-  return (server.address() as AddressInfo).port;
+  return listen(server.unref());
 }

@@ -8,6 +8,7 @@ import { once } from "node:events";
 import { closeSync, openSync, rmSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { dirname } from "node:path";
+import { pollUntil, SystemClock } from "@lenj/base";
 import { programFile } from "@lenj/base/programs";
 import { nodeArgs } from "../../../host/drivers/own-programs.js";
 import { descendantsOf, threadStatesOf } from "../../../host/drivers/process-tree.js";
@@ -84,18 +85,17 @@ const exitMsMax = 10_000;
 
 /** Ends what is left of the lab outside its state directory. Safe to call at any time, again and again. */
 export async function removeNamespaces(lab: Lab): Promise<void> {
-  const pid = readLabPid(lab);
+  const [pid, clock] = [readLabPid(lab), new SystemClock()];
   if (pid !== undefined) {
     const processes = descendantsOf(pid);
     process.kill(pid, "SIGKILL");
     // The others die a little later, and hold the lab's ports and file locks until then.
-    const deadlineMs = performance.now() + exitMsMax;
+
     const isLeft = (): boolean => processes.some((one) => threadStatesOf(one.pid).some((state) => state !== "Z"));
-    while (readLabPid(lab) !== undefined || (isLeft() && performance.now() < deadlineMs))
-      await new Promise((resolve) => setTimeout(resolve, 10));
+    await pollUntil(() => !isLeft(), { clock, intervalMs: 10, timeoutMs: exitMsMax });
+    await pollUntil(() => readLabPid(lab) === undefined, { clock, intervalMs: 10 });
   }
-  for (let attempt = 0; attempt < 250 && !removeCgroups(lab.config.id, recordedHierarchies(lab.paths.hosts)); attempt++)
-    await new Promise((resolve) => setTimeout(resolve, 20));
+  await pollUntil(() => removeCgroups(lab.config.id, recordedHierarchies(lab.paths.hosts)), { clock, intervalMs: 20, timeoutMs: 5_000 });
   rmSync(lab.paths.sockets, { recursive: true, force: true });
   rmSync(`${lab.paths.state}/world.pid`, { force: true });
   if (isRoot()) await Promise.all([removeGuardRoutes(), detachLoopDevices(lab.paths.state)]);

@@ -2,6 +2,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
+import { eventually } from "@lenj/base/testing";
 import { childrenOf, enterCommand, observeProcess } from "../nodes/drivers/node-sandbox.js";
 import { SupervisedProcess } from "./supervised-process.js";
 
@@ -143,14 +144,4 @@ function running(supervised: SupervisedProcess): Promise<number> {
     if (supervised.phase === "paused") supervised.resume();
     return supervised.phase === "running" ? supervised.pid() : undefined;
   });
-}
-
-async function eventually<T>(what: string, probe: () => T | undefined): Promise<T> {
-  const deadlineMs = performance.now() + waitMs;
-  for (;;) {
-    const found = probe();
-    if (found !== undefined) return found;
-    if (performance.now() > deadlineMs) throw new Error(`Waited ${waitMs} ms for ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
 }

@@ -7,7 +7,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, mkdirSync, openSync, statSync } from "node:fs";
 import { constants } from "node:os";
 import { dirname } from "node:path";
-import { attempt, readFilePart } from "@lenj/base";
+import { attempt, pollUntil, readFilePart, SystemClock } from "@lenj/base";
 import { bystanderMessage } from "@lenj/component-base";
 import { exitEvent, type ProcessEvent, startEvent } from "../../../events/status-changes.js";
 import { areStopped } from "../../../host/drivers/process-tree.js";
@@ -243,9 +243,8 @@ export class SupervisedProcess {
 
   /** The program's pid, once it has one; undefined when the process does not run. */
   async #appeared(): Promise<number | undefined> {
-    const deadlineMs = performance.now() + appearMsMax;
-    while (this.#isAlive() && this.pid() === undefined && performance.now() < deadlineMs)
-      await new Promise((resolve) => setTimeout(resolve, appearPollMs));
+    const isDecided = (): boolean => !this.#isAlive() || this.pid() !== undefined;
+    await pollUntil(isDecided, { clock: new SystemClock(), intervalMs: appearPollMs, timeoutMs: appearMsMax });
     return this.pid();
   }
 

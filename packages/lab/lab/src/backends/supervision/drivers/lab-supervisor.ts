@@ -17,7 +17,7 @@ import { withSkew } from "../../faults/nodes-and-components/skewed-clock.js";
 import { StoreReplacement } from "../../namespaces/drivers/store-replacement.js";
 import type { ProcessOptions } from "../../namespaces/drivers/supervised-process.js";
 import { SupervisedProcess, sizeOf } from "../../namespaces/drivers/supervised-process.js";
-import { relay } from "../../namespaces/network/drivers/relay.js";
+import { relayConnections } from "../../namespaces/network/drivers/relay.js";
 import type { HostFlow } from "../../namespaces/network/host-flows.js";
 import { ComponentRuns } from "../component-runs.js";
 import type { LabNetwork } from "../lab-network.js";
@@ -149,7 +149,7 @@ export abstract class LabSupervisor {
     const isStore = name.startsWith("store-");
     const address = isStore ? this.host(name).address : clusterAddress(this.config);
     const port = isStore ? storePorts.client : name === "grpc" ? apiserverPorts.grpc : apiserverPorts.rest;
-    this.#closers.push(relay(server, () => ({ address, port })));
+    this.#closers.push(relayConnections(server, () => ({ address, port })));
   }
 
   addCloser(close: () => void | Promise<void>): void {

@@ -5,9 +5,9 @@
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import { setTimeout } from "node:timers/promises";
+import { relay, reset } from "@lenj/base";
 import { aborts, actsOnResponse } from "@lenj/faults";
 import { matchesRequest } from "@lenj/faults/effects/http";
-import { relay, reset } from "../../../../host/drivers/connections.js";
 import type { ProxyPorts } from "../redirect-rules.js";
 import { HTTP1Connection } from "./http1-proxy.js";
 import { serveHTTP2 } from "./http2-proxy.js";

@@ -3,7 +3,7 @@
 // D1. Bytes that arrived together leave together, because simple servers read a request with one call.
 // D2. From the first bytes that are not HTTP/1, everything passes unread.
 import type { Socket } from "node:net";
-import { receive, send } from "../../../../host/drivers/connections.js";
+import { receive, send } from "@lenj/base";
 import { type BodyLength, type Head, type Kind, parseHead } from "../http1-heads.js";
 
 const lineBytesMax = 2 ** 16;

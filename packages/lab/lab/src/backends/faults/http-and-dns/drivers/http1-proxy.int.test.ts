@@ -2,8 +2,8 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
+import { receive, send } from "@lenj/base";
 import type { HTTPFaultParameters } from "@lenj/faults";
-import { receive, send } from "../../../../host/drivers/connections.js";
 import { serveHTTP } from "./http-proxy.js";
 import type { Counted } from "./message-faults.js";
 import { ProxySockets } from "./sockets.js";

@@ -4,9 +4,9 @@
 // P2. An abort or any failure resets the client's connection; the proxy invents no final response.
 // P3. If the server closes its idle connection while a fault delays a request, that request gets a new connection.
 import type { Socket } from "node:net";
+import { reset } from "@lenj/base";
 import { actsOnResponse } from "@lenj/faults";
 import { type Message, matchesResponse, withoutHeaders } from "@lenj/faults/effects/http";
-import { reset } from "../../../../host/drivers/connections.js";
 import { type BodyLength, bodyLengthOf, formatHead, type Head, mayHaveBody, valuesOf } from "../http1-heads.js";
 import { Direction } from "./http1-direction.js";
 import { applyFaults, type Faults, headersToDrop, selectFaults } from "./message-faults.js";

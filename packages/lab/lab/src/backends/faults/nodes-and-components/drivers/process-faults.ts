@@ -5,7 +5,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
-import { attempt, coded, getOrInsert } from "@lenj/base";
+import { attempt, coded, getOrInsert, pollUntil, SystemClock } from "@lenj/base";
 import { findProgram, programFile } from "@lenj/base/programs";
 import type { FaultParameters } from "@lenj/faults";
 import { type ProcessOptions, SupervisedProcess } from "../../../namespaces/drivers/supervised-process.js";
@@ -89,10 +89,7 @@ export class Hardships {
   async onStarted(name: string): Promise<void> {
     const disk = this.#disks.get(name);
     if (disk === undefined) return;
-    const deadlineMs = performance.now() + appearMsMax;
-    while (this.ports.pidOf(name) === undefined && performance.now() < deadlineMs)
-      await new Promise((resolve) => setTimeout(resolve, pollMs));
-    const pid = this.ports.pidOf(name);
+    const pid = await pollUntil(() => this.ports.pidOf(name), { clock: new SystemClock(), intervalMs: pollMs, timeoutMs: appearMsMax });
     if (pid === undefined || this.#disks.get(name) !== disk) return;
     await endOf(disk.tracer);
     const tracer = spawn("strace", planDiskFault(pid, disk.quality), { stdio: ["ignore", "ignore", "pipe"] });

@@ -2,8 +2,7 @@
 //
 // Owns:  these objects. The store keeps them through a crash and in snapshots, so each start of a lab calls `clear`.
 
-import { setTimeout as sleep } from "node:timers/promises";
-import { ignoring } from "@lenj/base";
+import { ignoring, pollUntil, SystemClock } from "@lenj/base";
 import { type ApiClient, type GroupVersionResource, isNotFound, type KubeObject } from "@lenj/client";
 import { PartialChangeError } from "../../../backend.js";
 import { subjectsOf } from "../throttled-users.js";
@@ -32,13 +31,14 @@ export class Throttles {
 
   /** Retries until the api-server responds. It cannot wait for the lab to be ready: with a throttled kubelet, that never happens. */
   async clear(signal: AbortSignal): Promise<void> {
-    for (;;) {
-      try {
-        return await this.#removeAll(signal);
-      } catch {
-        await sleep(retryMs, undefined, { signal });
-      }
-    }
+    await pollUntil(
+      () =>
+        this.#removeAll(signal).then(
+          () => true,
+          () => false,
+        ),
+      { clock: new SystemClock(), signal, intervalMs: retryMs },
+    );
   }
 
   async #removeAll(signal: AbortSignal): Promise<void> {

@@ -1,8 +1,7 @@
 // The processes of containers, as the supervisor sees them in /proc. Any of them may exit at any time.
 
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
-import { setTimeout } from "node:timers/promises";
-import { attempt } from "@lenj/base";
+import { attempt, pollUntil, SystemClock } from "@lenj/base";
 import { areStopped } from "../../../../host/drivers/process-tree.js";
 import type { Undo } from "./undo.js";
 
@@ -11,8 +10,8 @@ const pollMs = 5;
 
 /** Waits for a fault to take effect. */
 export async function confirm(what: string, isDone: () => boolean | Promise<boolean>): Promise<void> {
-  for (const deadlineMs = performance.now() + confirmMsMax; !(await isDone()); await setTimeout(pollMs))
-    if (performance.now() > deadlineMs) throw new Error(`timed out waiting for ${what}`);
+  if (!(await pollUntil(isDone, { clock: new SystemClock(), intervalMs: pollMs, timeoutMs: confirmMsMax })))
+    throw new Error(`timed out waiting for ${what}`);
 }
 
 export const threadsOf = (pid: number): number[] => (attempt(() => readdirSync(`/proc/${pid}/task`)) ?? []).map(Number);

@@ -2,6 +2,7 @@
 //
 // Owns:  the proxy's process. It runs only while somebody needs it.
 
+import { pollUntil, SystemClock } from "@lenj/base";
 import { readPage } from "../../../../status/drivers/read-page.js";
 import { addressPlan } from "../../../../topology/addresses.js";
 import type { LabConfig, LabPaths } from "../../../../topology/config.js";
@@ -44,15 +45,10 @@ export class Gateway {
     // A proxy that is stopping may still report ready, but would leave its rules outdated.
     await this.#stopped;
     this.#process.start();
-    const deadlineMs = performance.now() + this.#readyMsMax;
-    while (!(await this.#isReady())) {
-      if (performance.now() > deadlineMs) {
-        await this.release();
-        const { name } = this.#process.options.spec;
-        throw new Error(`The lab's Services cannot be reached yet: \`lenj status\` says what is not well, \`lenj logs ${name}\` why`);
-      }
-      await new Promise((resolve) => setTimeout(resolve, pollMs));
-    }
+    if (await pollUntil(() => this.#isReady(), { clock: new SystemClock(), intervalMs: pollMs, timeoutMs: this.#readyMsMax })) return;
+    await this.release();
+    const { name } = this.#process.options.spec;
+    throw new Error(`The lab's Services cannot be reached yet: \`lenj status\` says what is not well, \`lenj logs ${name}\` why`);
   }
 
   async release(): Promise<void> {

@@ -8,15 +8,14 @@ import { spawn } from "node:child_process";
 import { createSocket, type Socket as UDPSocket } from "node:dgram";
 import { once } from "node:events";
 import { connect, createServer, type LookupFunction, Server, type Socket } from "node:net";
-import { attempt } from "@lenj/base";
+import { attempt, parseServerName, relay } from "@lenj/base";
 import { readSystemFile } from "../../../../host/drivers/user-namespace.js";
 import { stateOfKindCluster } from "../../../../state/drivers/known-labs.js";
 import { findLab, type Lab, readLabPid } from "../../../../state/drivers/lab-state.js";
 import { type HostRelay, hostRelaysOf, kindClustersAddress } from "../../../../topology/host-access.js";
 import { insideNetwork } from "../../drivers/lab-namespaces.js";
 import { parseNameServers } from "../outside.js";
-import { hasFirstRecord, parseServerName } from "../server-name.js";
-import { join, type RelayTarget } from "./relay.js";
+import type { RelayTarget } from "./relay.js";
 import { relayUDP } from "./udp-relay.js";
 
 const dnsPort = 53;
@@ -73,12 +72,7 @@ function relayTCP(inside: Socket, { port, nameServer }: HostRelay): void {
     nameServer === undefined
       ? { host: "localhost", port, lookup: lookUpLoopback, autoSelectFamily: true }
       : { host: nameServerAt(nameServer), port: dnsPort };
-  const outside = connect({ ...target, noDelay: true, allowHalfOpen: true });
-  // A client may stop sending and still wait for the response.
-  inside.allowHalfOpen = true;
-  inside.setNoDelay(true).pipe(outside).pipe(inside);
-  inside.on("error", () => outside.destroy());
-  outside.on("error", () => inside.resetAndDestroy());
+  void relay(inside, connect(target));
 }
 
 /** R1 */
@@ -86,12 +80,13 @@ function relayToCluster(inside: Socket): void {
   let hello = Buffer.alloc(0);
   const onData = (chunk: Buffer): void => {
     hello = Buffer.concat([hello, chunk]);
-    if (!hasFirstRecord(hello)) return;
-    const name = /^(.+)-control-plane$/.exec(parseServerName(hello) ?? "")?.[1];
+    const serverName = parseServerName(hello);
+    if (serverName === undefined) return;
+    const name = /^(.+)-control-plane$/.exec(serverName)?.[1];
     const lab = name === undefined ? undefined : attempt(() => findLab(stateOfKindCluster(name)));
     if (lab?.config.kind === undefined || readLabPid(lab) === undefined) return void inside.resetAndDestroy();
     inside.off("data", onData).pause().unshift(hello);
-    join(inside, connect({ host: "127.0.0.1", port: lab.config.ports.apiserver, noDelay: true }));
+    void relay(inside, connect({ host: "127.0.0.1", port: lab.config.ports.apiserver }));
   };
   inside.setNoDelay(true).on("data", onData);
   inside.on("error", () => inside.destroy());

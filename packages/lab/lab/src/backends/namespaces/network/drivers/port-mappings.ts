@@ -5,7 +5,7 @@ import { createServer, isIP, Server } from "node:net";
 import { nodeAddress } from "../../../../topology/addresses.js";
 import type { PortMapping } from "../../../../topology/config.js";
 import { rejectUntilServed } from "../../../supervision/drivers/hand-over.js";
-import { relay } from "./relay.js";
+import { relayConnections } from "./relay.js";
 import { relayUDP } from "./udp-relay.js";
 
 /** Rejects with an Error whose cause has the system's code. */
@@ -25,7 +25,7 @@ export async function openMapping({ listenAddress, hostPort, protocol }: PortMap
 /** Returns a function that closes the socket and its connections. */
 export function relayMapping(socket: Server | UDPSocket, { node, nodePort }: PortMapping): () => void {
   const target = { address: nodeAddress(node), port: nodePort };
-  if (socket instanceof Server) return relay(socket, () => target);
+  if (socket instanceof Server) return relayConnections(socket, () => target);
   relayUDP(socket, () => target);
   return () => void socket.close();
 }

@@ -1,10 +1,10 @@
 // Listens on 127.0.0.1 for the lab's Services of type LoadBalancer, on the machine's side, and leads connections into the lab.
 import type { AddressInfo, Server, Socket } from "node:net";
+import { relay } from "@lenj/base";
 import { type LabChannel, supervisorMethods } from "../../../../api/drivers/lab-channel.js";
 import { connectInside } from "../../../../api/drivers/tunnels.js";
 import { tunnelSocketOf } from "../../../../topology/config.js";
 import { listenLocally } from "../../drivers/lab-namespaces.js";
-import { join } from "./relay.js";
 
 const connectMsMax = 10_000;
 
@@ -27,7 +27,7 @@ export async function listenForServices(channel: LabChannel): Promise<void> {
       socket.allowHalfOpen = true;
       socket.on("error", () => socket.destroy());
       connectInside({ socketPath: tunnelSocketOf(channel.paths) }, target.to, AbortSignal.timeout(connectMsMax)).then(
-        (inside) => join(socket, inside),
+        (inside) => relay(socket, inside),
         () => socket.destroy(),
       );
     });

@@ -1,6 +1,6 @@
 // Queries the DNS Service as a pod does: from a network namespace behind the node, through its forwarding and its proxy's rules, and back.
 import { once } from "node:events";
-import { formatIP, messageOf, parseIPRange } from "@lenj/base";
+import { attempt, formatIP, messageOf, parseIPRange } from "@lenj/base";
 import { assembleUDPQuery } from "@lenj/syscalls";
 import { architecture, spawnProgram } from "@lenj/syscalls/spawn";
 import packet from "dns-packet";
@@ -58,9 +58,5 @@ export async function probeDNSService(
 }
 
 function hasAddress(response: Buffer): boolean {
-  try {
-    return packet.decode(response).answers?.some(({ type }) => type === "A") === true;
-  } catch {
-    return false;
-  }
+  return attempt(() => packet.decode(response))?.answers?.some(({ type }) => type === "A") === true;
 }

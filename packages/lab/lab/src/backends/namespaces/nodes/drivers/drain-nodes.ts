@@ -1,5 +1,5 @@
 // Empties nodes, as `kubectl drain` does. A drain that does not finish leaves its nodes as schedulable as they were.
-import { type Clock, coded, delay, messageOf } from "@lenj/base";
+import { type Clock, coded, delay, ignoring, messageOf } from "@lenj/base";
 import { type ApiClient, isApiError, isNotFound, type KubeObject, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { NewEvent } from "../../../../api/lab-client.js";
@@ -21,7 +21,7 @@ export interface DrainOptions {
 export async function drainNodes(names: readonly string[], options: DrainOptions): Promise<void> {
   const { client, report, signal } = options;
   const cordon = (name: string, unschedulable: boolean): Promise<unknown> =>
-    client.patch(resources.nodes, { name }, { type: "merge", body: { spec: { unschedulable } } }).catch(unlessGone);
+    client.patch(resources.nodes, { name }, { type: "merge", body: { spec: { unschedulable } } }).catch(ignoring(isNotFound));
   const cordoned: string[] = [];
   try {
     // All first, so that no pod moves to a node that is drained next.
@@ -39,7 +39,7 @@ export async function drainNodes(names: readonly string[], options: DrainOptions
 }
 
 async function isSchedulable(client: ApiClient, name: string): Promise<boolean> {
-  const node = await client.get<corev1.Node>(resources.nodes, { name }).catch(unlessGone);
+  const node = await client.get<corev1.Node>(resources.nodes, { name }).catch(ignoring(isNotFound));
   return node !== undefined && node.spec?.unschedulable !== true;
 }
 
@@ -80,15 +80,11 @@ async function evict(client: ApiClient, pod: corev1.Pod): Promise<string[]> {
   const [namespace, name] = [pod.metadata?.namespace ?? "", pod.metadata?.name ?? ""];
   const eviction: KubeObject = { apiVersion: "policy/v1", kind: "Eviction", metadata: { namespace, name } };
   try {
-    await client.create(resources.pods, eviction, { namespace, name, subresource: "eviction" }).catch(unlessGone);
+    await client.create(resources.pods, eviction, { namespace, name, subresource: "eviction" }).catch(ignoring(isNotFound));
     return [];
   } catch (error) {
     // A budget that allows none now may do so in a moment.
     if (!isApiError(error) || error.code !== 429) throw error;
     return [`the pod ${keyOf(pod)} cannot be evicted: ${error.status.details?.causes?.[0]?.message ?? messageOf(error)}`];
   }
-}
-
-export function unlessGone(error: unknown): undefined {
-  if (!isNotFound(error)) throw error;
 }

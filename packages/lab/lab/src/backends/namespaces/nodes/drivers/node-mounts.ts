@@ -6,6 +6,7 @@
 
 import { existsSync, lstatSync, readdirSync, readlinkSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
+import { parseMountInfo } from "@lenj/base";
 import { isRootless, readSystemFile } from "../../../../host/drivers/user-namespace.js";
 import { quoteForShell } from "../../../../text/shell.js";
 import { type LabConfig, type NodeMount, resolvConfOf } from "../../../../topology/config.js";
@@ -122,8 +123,8 @@ function planEtc(isIsolated: boolean): string[] {
 }
 
 function mountsBelow(path: string): string[] {
-  const points = [...readSystemFile("/proc/self/mounts").matchAll(/^\S+ (\S+)/gm)]
-    .map(([, point = ""]) => point.replace(/\\([0-7]{3})/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 8))))
+  const points = parseMountInfo(readSystemFile("/proc/self/mountinfo"))
+    .map(({ point }) => point)
     .filter((point) => point.startsWith(`${path}/`) && existsSync(point));
   return [...new Set(points)].sort();
 }

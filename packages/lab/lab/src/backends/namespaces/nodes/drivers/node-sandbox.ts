@@ -7,6 +7,7 @@
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, readFileSync, rmSync } from "node:fs";
+import { attempt, pollUntil, readProcessStat, SystemClock } from "@lenj/base";
 import { lenjPath } from "@lenj/base/installation";
 import type { Host } from "../../../../topology/spec.js";
 import { type CgroupLayout, createNodeCgroup, initFileOf, type NodeLimits, nameOf, removeCgroups } from "./cgroups.js";
@@ -88,9 +89,11 @@ export class NodeSandbox {
     await this.#ended;
     // The kernel empties the groups moments after the init is gone.
     const { labID, cgroups, host } = this.options;
-    for (let attempt = 0; attempt < 100 && !removeCgroups(labID, cgroups?.hierarchies, host.name); attempt++) {
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    }
+    await pollUntil(() => removeCgroups(labID, cgroups?.hierarchies, host.name), {
+      clock: new SystemClock(),
+      intervalMs: 20,
+      timeoutMs: 2_000,
+    });
   }
 
   /** The first process inside the pid namespace: the only child of unshare. */
@@ -101,17 +104,14 @@ export class NodeSandbox {
   }
 
   async #waitReady(readyFile: string): Promise<void> {
-    const deadlineMs = performance.now() + readyTimeoutMs;
-    while (!existsSync(readyFile)) {
-      if (this.#init.exitCode !== null || this.#init.signalCode !== null || performance.now() > deadlineMs) {
-        this.#init.kill("SIGKILL");
-        throw new Error(
-          `Cannot power on ${this.options.host.name}: its init ${this.#init.exitCode === null ? "did not get ready" : `ended with code ${this.#init.exitCode}`}. ` +
-            `See supervisor.log. If the node's system files were changed, reset them by moving ${this.options.directory}/system away.`,
-        );
-      }
-      await new Promise((resolve) => setTimeout(resolve, 15));
-    }
+    const isDecided = (): boolean => existsSync(readyFile) || this.#init.exitCode !== null || this.#init.signalCode !== null;
+    await pollUntil(isDecided, { clock: new SystemClock(), intervalMs: 15, timeoutMs: readyTimeoutMs });
+    if (existsSync(readyFile)) return;
+    this.#init.kill("SIGKILL");
+    throw new Error(
+      `Cannot power on ${this.options.host.name}: its init ${this.#init.exitCode === null ? "did not get ready" : `ended with code ${this.#init.exitCode}`}. ` +
+        `See supervisor.log. If the node's system files were changed, reset them by moving ${this.options.directory}/system away.`,
+    );
   }
 }
 
@@ -145,22 +145,12 @@ const waitScript = 'exec 3>&2 2>/dev/null; (exec "$@" 2>&3 3>&-); exit $?';
 
 /** Pids of the direct children of a process, as seen from this pid namespace. */
 export function childrenOf(pid: number): number[] {
-  try {
-    return readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").trim().split(" ").filter(Boolean).map(Number);
-  } catch {
-    return [];
-  }
+  return attempt(() => readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").match(/\d+/g)?.map(Number)) ?? [];
 }
 
 /** Whether a process runs, was stopped by a signal, or is gone (also while its parent has not noticed). */
 export function observeProcess(pid: number): "runs" | "stopped" | "gone" {
-  try {
-    const text = readFileSync(`/proc/${pid}/stat`, "utf8");
-    // The name before it may hold anything, parentheses too.
-    const state = text.slice(text.lastIndexOf(")") + 2)[0] ?? "X";
-    // "t" is one whom a debugger, or a fault of the disk, holds for a moment.
-    return state === "T" ? "stopped" : state === "Z" || state === "X" ? "gone" : "runs";
-  } catch {
-    return "gone";
-  }
+  const [state = "X"] = readProcessStat(pid);
+  // "t" is one whom a debugger, or a fault of the disk, holds for a moment.
+  return state === "T" ? "stopped" : state === "Z" || state === "X" ? "gone" : "runs";
 }

@@ -1,7 +1,7 @@
 // More or fewer nodes for a lab that runs. Those that go are emptied first, as `kubectl drain` does.
 
-import { type Clock, delay, plural } from "@lenj/base";
-import { type ApiClient, resources } from "@lenj/client";
+import { type Clock, delay, ignoring, plural } from "@lenj/base";
+import { type ApiClient, isNotFound, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { LabStatus } from "../../../../api/control.js";
 import type { LabOperations } from "../../../../api/lab-client.js";
@@ -13,7 +13,7 @@ import { nodeAddress, ordinals, podCIDROf } from "../../../../topology/addresses
 import { nodeName, nodesMax } from "../../../../topology/nodes.js";
 import { markNodes } from "../../../drivers/mark-nodes.js";
 import type { LabSupervisor } from "../../../supervision/drivers/lab-supervisor.js";
-import { drainNodes, unlessGone } from "./drain-nodes.js";
+import { drainNodes } from "./drain-nodes.js";
 import { checkMountSource } from "./node-mounts.js";
 
 const readyPollMs = 500;
@@ -57,7 +57,7 @@ async function scaleNodes({ supervisor, client, clock, status }: ScaleOptions, c
     await drainNodes(running.reverse(), { client, clock, report: (event) => supervisor.events.add(event), signal });
     await supervisor.setNodes({ nodes: count });
     updateLab(paths, { nodes: count });
-    for (const n of changed) await client.delete(resources.nodes, { name: nameOf(n) }).catch(unlessGone);
+    for (const n of changed) await client.delete(resources.nodes, { name: nameOf(n) }).catch(ignoring(isNotFound));
   } else {
     for (const mount of config.mounts ?? []) checkMountSource(mount);
     await ensureCredentials(next, paths, clock.wallMs());

@@ -1,6 +1,6 @@
 import { Duplex } from "node:stream";
 import { connect } from "node:tls";
-import { hasFirstRecord, parseServerName } from "./server-name.js";
+import { parseServerName } from "./client-hello.js";
 
 const helloOf = (servername: string): Promise<Buffer> =>
   new Promise((resolve) => {
@@ -10,15 +10,11 @@ const helloOf = (servername: string): Promise<Buffer> =>
 
 it("reads the name in OpenSSL's ClientHello, once that is complete", async () => {
   const hello = await helloOf("a-control-plane");
-  expect([hasFirstRecord(hello.subarray(0, 3)), hasFirstRecord(hello.subarray(0, -1)), hasFirstRecord(hello)]).toEqual([
-    false,
-    false,
-    true,
-  ]);
+  expect([parseServerName(hello.subarray(0, 3)), parseServerName(hello.subarray(0, -1))]).toEqual([undefined, undefined]);
   expect(parseServerName(hello)).toBe("a-control-plane");
 });
 
 it("finds none in other bytes", async () => {
-  for (const bytes of [await helloOf(""), Buffer.from("GET / HTTP/1.1\r\n"), Buffer.of(22, 3, 1, 0, 1, 1)])
-    expect(parseServerName(bytes)).toBeUndefined();
+  for (const bytes of [await helloOf(""), Buffer.from("GET / HTTP/1.1\r\n"), Buffer.of(22, 3, 1, 0, 4, 1, 0, 0, 0)])
+    expect(parseServerName(bytes)).toBe("");
 });

@@ -1,5 +1,6 @@
-// Reads the server name from the first bytes of a TLS connection, so that the certificate is chosen before the handshake starts. Pure.
+// Reads the server name from the first bytes of a TLS connection, before the handshake starts. Pure.
 // Source: RFC 8446 sections 4.1.2 and 5.1; RFC 6066 section 3.
+import { attempt } from "../errors.js";
 
 const handshakeRecord = 22;
 const recordHeaderBytes = 5;
@@ -24,12 +25,8 @@ export function parseServerName(bytes: Buffer): string | undefined {
   const message = Buffer.concat(fragments);
   if (message.length < messageHeaderBytes || message.length < messageHeaderBytes + message.readUIntBE(1, 3))
     return bytes.length > helloBytesMax ? "" : undefined;
-  try {
-    return serverNameOf(message.subarray(messageHeaderBytes, messageHeaderBytes + message.readUIntBE(1, 3)));
-  } catch {
-    // A length points past the end of the message.
-    return "";
-  }
+  // A length may point past the end of the message.
+  return attempt(() => serverNameOf(message.subarray(messageHeaderBytes, messageHeaderBytes + message.readUIntBE(1, 3)))) ?? "";
 }
 
 function serverNameOf(hello: Buffer): string {
