@@ -39,8 +39,8 @@ export async function startProcess(given: KubeletOptions, context: ComponentCont
     tasks.run("client certificate", (signal) => keepIdentity(options, { client, clock, random, logger, metrics, onRequest }, signal));
   const host = await startKubelet(config, { client, clock, random, logger, metrics });
   context.health.register("syncloop", () => {
-    const problems = host.kubelet.health.problems().filter((problem) => problem.startsWith("PLEG"));
-    if (problems.length > 0) throw new Error(problems.join(", "));
+    const problem = host.kubelet.health.observerProblem();
+    if (problem !== undefined) throw new Error(problem);
   });
   const server = await startServer(options, { host, client, context });
   if (options.rotateServerCertificates && options.tlsCertFile === "") {

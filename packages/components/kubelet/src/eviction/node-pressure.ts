@@ -60,13 +60,6 @@ const evictionSignals: Readonly<Record<Shortage["resource"], string>> = {
   pids: "pid.available",
 };
 
-const limitSignalOf = (message: string): string =>
-  message.startsWith("Pod ")
-    ? "ephemeralpodfs.limit"
-    : message.startsWith("Container ")
-      ? "ephemeralcontainerfs.limit"
-      : "emptydirfs.limit";
-
 const busyIntervalMs = 10_000;
 /** Hard thresholds leave no time. Upstream: immediateEvictionGracePeriodSeconds. */
 const hardGraceSeconds = 1;
@@ -127,9 +120,10 @@ export class NodePressure {
     const uses = await this.options.meter.pods();
     for (const worker of limited) {
       const used = uses.get(podUID(worker.pod));
-      const message = used === undefined ? undefined : brokenStorageLimit(worker.pod, used);
-      if (message === undefined) continue;
-      this.options.onEvicted?.(limitSignalOf(message));
+      const broken = used && brokenStorageLimit(worker.pod, used);
+      if (broken === undefined) continue;
+      const [evictionSignal, message] = broken;
+      this.options.onEvicted?.(evictionSignal);
       await this.#end(worker, { reason: "Evicted", message }, signal);
       return true;
     }

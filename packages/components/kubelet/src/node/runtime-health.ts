@@ -90,17 +90,16 @@ export class RuntimeHealth {
 
   /** Why the node is not ready; empty when it is. */
   problems(): string[] {
-    const { clock, observer } = this.options;
-    const problems = [this.#runtimeProblem, this.#cgroupProblem, this.#networkProblem].filter(
-      (problem): problem is string => problem !== undefined,
+    return [this.#runtimeProblem, this.#cgroupProblem, this.#networkProblem, this.observerProblem()].filter(
+      (problem) => problem !== undefined,
     );
-    const listedMs = observer.lastListMs;
-    if (listedMs !== undefined && clock.monotonicMs() - listedMs > listHealthyWithinMs) {
-      problems.push(
-        `PLEG is not healthy: pleg was last seen active ${Math.round((clock.monotonicMs() - listedMs) / 1000)}s ago; threshold is ${listHealthyWithinMs / 1000}s`,
-      );
-    }
-    return problems;
+  }
+
+  observerProblem(): string | undefined {
+    const { clock, observer } = this.options;
+    const ageMs = observer.lastListMs === undefined ? 0 : clock.monotonicMs() - observer.lastListMs;
+    if (ageMs <= listHealthyWithinMs) return undefined;
+    return `PLEG is not healthy: pleg was last seen active ${Math.round(ageMs / 1000)}s ago; threshold is ${listHealthyWithinMs / 1000}s`;
   }
 
   start(tasks: TaskGroup): void {

@@ -19,9 +19,9 @@ export function createPodProbes(options: PodProbesOptions): ProbeSet {
     subject: (uid, name, kind) =>
       probeSubject({ pod: worker(uid)?.pod, stage: worker(uid)?.stage, runtime: observer.get(uid), probes, uid, name, kind }),
     podIP: (uid) => (worker(uid)?.pod.spec?.hostNetwork === true ? nodeIP : observer.get(uid)?.sandboxes[0]?.ips[0]) ?? "",
-    onUnhealthy: (uid, name, message) => {
+    onUnhealthy: (uid, name, reason, message) => {
       const pod = worker(uid)?.pod;
-      if (pod !== undefined) warn(pod, message.includes(" probe warning: ") ? "ProbeWarning" : "Unhealthy", message, name);
+      if (pod !== undefined) warn(pod, reason, message, name);
     },
   });
   return probes;

@@ -21,7 +21,7 @@ export interface ProbeSetOptions {
   readonly subject: (uid: string, containerName: string, kind: ProbeKind) => ProbeSubject | undefined;
   readonly podIP: (uid: string) => string;
   readonly onChange: (uid: string) => void;
-  readonly onUnhealthy: (uid: string, containerName: string, message: string) => void;
+  readonly onUnhealthy: (uid: string, containerName: string, reason: string, message: string) => void;
 }
 
 interface Running {
@@ -148,7 +148,12 @@ export class ProbeSet implements PodProbes {
     if (outcome.result !== "success") {
       const name = `${worker.kind.charAt(0).toUpperCase()}${worker.kind.slice(1)}`;
       const verb = { warning: "warning", failure: "failed", error: "errored" }[outcome.result];
-      this.options.onUnhealthy(uid, container.name, `${name} probe ${verb}: ${outcome.output}`);
+      this.options.onUnhealthy(
+        uid,
+        container.name,
+        outcome.result === "warning" ? "ProbeWarning" : "Unhealthy",
+        `${name} probe ${verb}: ${outcome.output}`,
+      );
     }
     // Upstream treats a probe that could not be made as no outcome at all.
     if (outcome.result === "error") return;

@@ -160,7 +160,7 @@ function test(document: JSONValue, operation: Operation): void {
   const actual = operation.path === "" ? document : place === undefined ? undefined : child(place.container, place.key);
   // A test for null passes where nothing is: there is no other way to test for absence.
   const equal = actual === undefined ? operation.value === null : strictEqual(actual, operation.value);
-  if (!equal) throw inapplicable(`testing value ${operation.path} failed: test failed`);
+  if (!equal) throw new PatchError("TEST_FAILED", `testing value ${operation.path} failed: test failed`);
 }
 
 function strictEqual(a: JSONValue, b: JSONValue): boolean {

@@ -2,10 +2,11 @@ import { newBadRequest, newGenericServerResponse, type StatusError } from "../er
 
 /**
  * MALFORMED:    the patch document itself is wrong (400).
- * INAPPLICABLE: it does not fit the object, such as a failed test or a missing path (422).
+ * INAPPLICABLE: it does not fit the object, such as a missing path (422).
+ * TEST_FAILED:  one of its tests failed (422).
  * TOO_LARGE:    more operations than allowed (413).
  */
-export type PatchErrorCode = "MALFORMED" | "INAPPLICABLE" | "TOO_LARGE";
+export type PatchErrorCode = "MALFORMED" | "INAPPLICABLE" | "TEST_FAILED" | "TOO_LARGE";
 
 export class PatchError extends Error {
   override readonly name = "PatchError";

@@ -19,7 +19,7 @@ export function patchObject(object: KubeObject, patch: Value): KubeObject {
   try {
     return applyJSONPatch(cloneJSON(object) as JSONValue, toData(patch) as JSONValue) as unknown as KubeObject;
   } catch (error) {
-    if (error instanceof PatchError && /test/i.test(error.message)) return object;
+    if (error instanceof PatchError && error.code === "TEST_FAILED") return object;
     throw new Error(`JSON Patch: ${(error as Error).message}`);
   }
 }

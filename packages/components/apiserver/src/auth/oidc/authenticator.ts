@@ -35,11 +35,12 @@ class Issuer {
 
   async authenticate(token: string): Promise<AuthenticationResult> {
     try {
-      const claims = await this.#verifier.verify(token);
+      const claims = await this.#verifier.verify(token).catch((cause: Error) => {
+        throw new Error(`oidc: verify token: ${cause.message}`, { cause });
+      });
       return { outcome: "authenticated", user: this.#userOf((await this.#groups?.expand(claims)) ?? claims) };
     } catch (error) {
-      const { message } = error as Error;
-      return { outcome: "invalid", message: message.startsWith("oidc:") ? message : `oidc: verify token: ${message}` };
+      return { outcome: "invalid", message: (error as Error).message };
     }
   }
 }

@@ -32,7 +32,7 @@ describe("brokenStorageLimit", () => {
       "Pod ephemeral local storage usage exceeds the total limit of containers 2Mi. ",
     ],
     ["no limit", pod({ containers: [container("a")] }), using({ a: 2 ** 40 }), undefined],
-  ])("%s", (_, given, used, message) => expect(brokenStorageLimit(given, used)).toBe(message));
+  ])("%s", (_, given, used, message) => expect(brokenStorageLimit(given, used)?.[1]).toBe(message));
 
   it("asks for measuring only where there is a limit", () => {
     expect(hasStorageLimit(pod({ containers: [container("a")], volumes: [{ name: "v", emptyDir: {} }] }))).toBe(false);

@@ -15,19 +15,22 @@ export function hasStorageLimit(pod: corev1.Pod): boolean {
   return limitedVolumes(pod).length > 0 || (pod.spec?.containers ?? []).some((container) => limitOf(container) > 0);
 }
 
-/** What the pod uses too much of, in the words of its eviction; undefined: nothing. */
-export function brokenStorageLimit(pod: corev1.Pod, used: PodUse): string | undefined {
+/** What the pod uses too much of, as upstream's eviction signal and in the words of its eviction; undefined: nothing. */
+export function brokenStorageLimit(pod: corev1.Pod, used: PodUse): [signal: string, message: string] | undefined {
   for (const { name, emptyDir } of limitedVolumes(pod))
     if ((used.volumes.get(name) ?? 0) > wholeUnits(emptyDir?.sizeLimit))
-      return `Usage of EmptyDir volume ${JSON.stringify(name)} exceeds the limit ${JSON.stringify(emptyDir?.sizeLimit)}. `;
+      return [
+        "emptydirfs.limit",
+        `Usage of EmptyDir volume ${JSON.stringify(name)} exceeds the limit ${JSON.stringify(emptyDir?.sizeLimit)}. `,
+      ];
   const containers = pod.spec?.containers ?? [];
   const total = containers.reduce((sum, container) => sum + limitOf(container), 0);
   if (total > 0 && used.storageBytes > total)
-    return `Pod ephemeral local storage usage exceeds the total limit of containers ${formatBinary(total)}. `;
+    return ["ephemeralpodfs.limit", `Pod ephemeral local storage usage exceeds the total limit of containers ${formatBinary(total)}. `];
   const greedy = containers.find(
     (container) => limitOf(container) > 0 && (used.containers.get(container.name)?.storageBytes ?? 0) > limitOf(container),
   );
   if (greedy === undefined) return undefined;
   const limit = JSON.stringify(greedy.resources?.limits?.[resource]);
-  return `Container ${greedy.name} exceeded its local ephemeral storage limit ${limit}. `;
+  return ["ephemeralcontainerfs.limit", `Container ${greedy.name} exceeded its local ephemeral storage limit ${limit}. `];
 }
