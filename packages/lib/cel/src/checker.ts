@@ -146,7 +146,8 @@ class Checker {
         if (target.fields === undefined) return dynType;
         // Words that the language keeps for itself are fine behind a dot.
         const field = target.fields?.get(expr.field) ?? target.fields?.get(`__${expr.field}__`);
-        if (field === undefined) this.#say(expr.offset, `undefined field '${expr.field}'`);
+        if (field === undefined)
+          this.mistakes.push({ offset: expr.offset, message: `undefined field '${expr.field}'`, undefinedField: expr.field });
         return field ?? errorType;
       }
       case "param":

@@ -11,8 +11,16 @@ export class CelCostError extends CelError {
   }
 }
 
-export function noSuchOverload(): CelError {
-  return new CelError("no such overload");
+export class CelOverloadError extends CelError {}
+
+export class CelKeyError extends CelError {
+  constructor(readonly key: string) {
+    super(`no such key: ${key}`);
+  }
+}
+
+export function noSuchOverload(call?: string): CelError {
+  return new CelOverloadError(`no such overload${call === undefined ? "" : `: ${call}`}`);
 }
 
 /** Whether `parse` returns without a CelError. Other errors are rethrown. */

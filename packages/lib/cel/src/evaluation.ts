@@ -1,6 +1,6 @@
 // How planned expressions run: steps into data, calls, and what they are charged.
 import type { CostOf } from "./costs/actual.js";
-import { CelCostError, CelError } from "./errors.js";
+import { CelCostError, CelError, CelKeyError } from "./errors.js";
 import { UInt } from "./numbers.js";
 import type { Apply } from "./overload.js";
 import type { Expr } from "./syntax/ast.js";
@@ -134,7 +134,8 @@ function lookUp(target: Value, key: Value, isOptional: boolean): Value | undefin
     return isOptional ? undefined : fail(`index out of bounds: ${describeValue(key)}`);
   }
   const value = target instanceof MapValue ? target.get(key) : undefined;
-  return value === undefined && !isOptional ? fail(`no such key: ${describeValue(key)}`) : value;
+  if (value === undefined && !isOptional) throw new CelKeyError(describeValue(key));
+  return value;
 }
 
 function indexOf(key: Value): number {

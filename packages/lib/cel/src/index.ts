@@ -8,7 +8,7 @@ export { equalJSON } from "@lenj/base";
 export type { CallEstimate } from "./costs/call-estimates.js";
 export type { Range } from "./costs/range.js";
 export { createEnvironment, createLibrary, type Environment, type EnvironmentOptions, type Library } from "./environment.js";
-export { CelCostError, CelError, succeeds } from "./errors.js";
+export { CelCostError, CelError, CelKeyError, CelOverloadError, succeeds } from "./errors.js";
 export { escapeName, unescapeName } from "./field-names.js";
 export { LazyObject, toValue } from "./json-data.js";
 export { FormatValue } from "./library/format-value.js";

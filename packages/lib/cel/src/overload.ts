@@ -1,5 +1,5 @@
 // Functions as tables declare them: a name, an id that costs are counted by, a signature, and what it does.
-import { CelError } from "./errors.js";
+import { noSuchOverload } from "./errors.js";
 import { UInt } from "./numbers.js";
 import { type CelType, parseType, splitTypes } from "./types.js";
 import { ListValue, MapValue, typeOf, type Value } from "./values.js";
@@ -76,7 +76,7 @@ export function dispatch(name: string, candidates: readonly Overload[]): Apply {
   const fail = (args: readonly Value[]): never => {
     const types = args.map((arg) => typeOf(arg).name);
     const target = only?.isMember === true ? `${types.shift()}.` : "";
-    throw new CelError(`no such overload: ${target}${name}(${types.join(", ")})`);
+    throw noSuchOverload(`${target}${name}(${types.join(", ")})`);
   };
   const [first, second] = only?.args ?? [];
   const apply = only?.apply;

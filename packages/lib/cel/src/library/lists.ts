@@ -1,5 +1,5 @@
 // Functions of lists and sets.
-import { CelError } from "../errors.js";
+import { CelError, noSuchOverload } from "../errors.js";
 import { UInt } from "../numbers.js";
 import { global, member, type Overload } from "../overload.js";
 import {
@@ -49,7 +49,7 @@ function flatten(list: ListValue, depth = 1n): ListValue {
 }
 
 function flattenAny(value: Value): ListValue {
-  if (!(value instanceof ListValue)) throw new CelError(`no such overload: ${typeOf(value).name}.flatten()`);
+  if (!(value instanceof ListValue)) throw noSuchOverload(`${typeOf(value).name}.flatten()`);
   return flatten(value);
 }
 

@@ -35,7 +35,7 @@ const orderings: readonly (readonly [string, string, (order: number) => boolean]
 function comparisons(): Overload[] {
   return orderings.flatMap(([name, verb, holds]) => {
     const apply = (a: Value, b: Value): boolean => {
-      if (!isComparable(a)) throw new CelError(`no such overload: ${name}`);
+      if (!isComparable(a)) throw noSuchOverload(name);
       return holds(compareValues(a, b));
     };
     const same = ["bool", "int", "uint", "double", "string", "bytes", "timestamp", "duration"];
@@ -108,7 +108,7 @@ function equals(a: Value, b: Value): boolean {
 
 function lacks(name: string, value: Value, ...types: string[]): CelError {
   const hasOperators = ["string", "time", ...types].includes(kindOf(value));
-  return hasOperators ? noSuchOverload() : new CelError(`no such overload: ${name}`);
+  return hasOperators ? noSuchOverload() : noSuchOverload(name);
 }
 
 function kindOf(value: Value): string {

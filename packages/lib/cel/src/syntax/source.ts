@@ -3,6 +3,14 @@
 /** What the compiler says of an expression: every mistake with its place. */
 export class CelCompileError extends Error {
   override readonly name: string = "CelCompileError";
+
+  constructor(
+    message: string,
+    /** The first field that the expression reads and its type lacks. */
+    readonly undefinedField?: string,
+  ) {
+    super(message);
+  }
 }
 
 /** The expression is right, but no program can be made of it. */
@@ -13,6 +21,7 @@ export class CelProgramError extends CelCompileError {
 export interface Mistake {
   readonly offset: number;
   readonly message: string;
+  readonly undefinedField?: string;
 }
 
 const mistakesMax = 100;
@@ -22,7 +31,7 @@ export function compileError(source: string, mistakes: readonly Mistake[]): CelC
   const shown = [...mistakes].sort((a, b) => a.offset - b.offset).slice(0, mistakesMax);
   const texts = shown.map((mistake) => display(source, mistake));
   if (mistakes.length > mistakesMax) texts.push(`${mistakes.length - mistakesMax} more errors were truncated`);
-  return new CelCompileError(texts.join("\n"));
+  return new CelCompileError(texts.join("\n"), shown.find((one) => one.undefinedField !== undefined)?.undefinedField);
 }
 
 /** Offsets below zero are mistakes of the whole text. */

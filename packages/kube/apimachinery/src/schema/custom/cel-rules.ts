@@ -10,6 +10,7 @@ import {
   CelCompileError,
   CelCostError,
   type CelError,
+  CelOverloadError,
   CelProgramError,
   type CelType,
   callCostMax,
@@ -243,7 +244,7 @@ class RuleRun implements RuleFindings {
 }
 
 function describeFailure(error: CelError, rule: string): string {
-  if (!error.message.startsWith("no such overload")) return `${error.message} evaluating rule: ${rule}`;
+  if (!(error instanceof CelOverloadError)) return `${error.message} evaluating rule: ${rule}`;
   return `'${error.message}': call arguments did not match a supported operator, function or macro signature for rule: ${rule}`;
 }
 
