@@ -20,7 +20,7 @@ export interface FaultDescriptor<T extends FaultType = FaultType> {
   /** The fault terminates the processes of its target. */
   readonly terminates?: true;
   /** What the fault did, to follow the name of its target. */
-  readonly describe: (fault: Fault<T>) => string;
+  readonly describe: (fault: Fault<T>, until: (verb: string) => string) => string;
   /** What clearing it did, to follow the name of its target. */
   readonly describeCleared: (fault: Fault<T>) => string;
 }
@@ -81,13 +81,13 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
       truncateBytes: { name: "truncate", unit: "bytes", ...podOption, help: "cut this much data from the end of that file instead" },
       seed: { name: "seed", unit: "count", ...podOption, help: "make the damage repeatable" },
     },
-    describe: ({ target, signal = "SIGKILL", hold, deletePod, ...rest }) => {
+    describe: ({ target, signal = "SIGKILL", hold, deletePod, ...rest }, until) => {
       if (deletePod)
         return `deleted with no grace period; any running container was ${signal === "SIGKILL" ? "killed with" : "sent"} ${signal}`;
       const proviso = signal === "SIGKILL" ? "" : " if it exits";
       const restart = parsePodTarget(target) === undefined ? `it is started again${proviso}` : `its restartPolicy applies${proviso}`;
       const verb = signal === "SIGKILL" || scopeOf(target) === "lab" ? "killed with" : "was sent";
-      return `${verb} ${signal}${containerNote(rest)}; ${hold ? `it stays down${proviso} until \`lenj start ${target}\`` : restart}`;
+      return `${verb} ${signal}${containerNote(rest)}; ${hold ? `it stays down${proviso}${until("start")}` : restart}`;
     },
     describeCleared: ({ target }) => (parsePodTarget(target) === undefined ? "started by the lab" : "is no longer held down"),
   },
@@ -99,7 +99,7 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
       hold: { name: "hold", unit: "flag", scope: "lab", help: "do not restart the process if it exits while it is paused" },
       container,
     },
-    describe: (fault) => `paused until \`lenj resume ${fault.target}\`${containerNote(fault)}`,
+    describe: (fault, until) => `paused${until("resume")}${containerNote(fault)}`,
     describeCleared: () => "resumed",
   },
   restart: {
@@ -316,18 +316,22 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
 
 export const faultTypes = Object.keys(faultDescriptors) as readonly FaultType[];
 
-export const describeFault = <T extends FaultType>(fault: Fault<T>): string => faultDescriptors[fault.type].describe(fault);
+const untilCommand =
+  ({ target }: Fault) =>
+  (verb: string): string =>
+    ` until \`lenj ${verb} ${target}\``;
 
-/** Removes from a description the command that ends the fault, for a fault that ends by itself. */
-export const withoutRemedy = (description: string): string => description.replace(/ until `lenj [^`]*`/, "");
+/** `until` names the command that ends the fault. */
+export const describeFault = <T extends FaultType>(fault: Fault<T>, until = untilCommand(fault as Fault)): string =>
+  faultDescriptors[fault.type].describe(fault, until);
+
 /** A fault that ends by itself, or has ended, needs no command to end it. */
 export function describeInjected(injected: { fault: Fault; durationMs?: number; endedAtMs?: number; wasDown?: boolean }): string {
   const { fault, durationMs, endedAtMs, wasDown } = injected;
-  const text =
-    wasDown && fault.type === "kill"
-      ? `was already down${containerNote(fault)}${fault.hold ? `; it stays down until \`lenj start ${fault.target}\`` : ""}`
-      : describeFault(fault);
-  return (durationMs ?? endedAtMs) === undefined ? text : withoutRemedy(text);
+  const until = (durationMs ?? endedAtMs) === undefined ? untilCommand(fault) : () => "";
+  return wasDown && fault.type === "kill"
+    ? `was already down${containerNote(fault)}${fault.hold ? `; it stays down${until("start")}` : ""}`
+    : describeFault(fault, until);
 }
 
 export const describeCleared = <T extends FaultType>(fault: Fault<T>): string => faultDescriptors[fault.type].describeCleared(fault);

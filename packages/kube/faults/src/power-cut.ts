@@ -7,6 +7,8 @@ export interface VolumeCut {
   readonly volume: string;
   /** Why it kept its unsynced writes. Absent if it was cut. */
   readonly spared?: string | undefined;
+  /** It was spared because the cut failed, so it may be in any state. */
+  readonly hasFailed?: boolean | undefined;
   /** "all", "data" or "torn". Empty if it was spared. */
   readonly mode: string;
   readonly lostBytes: number;
@@ -26,8 +28,6 @@ export interface PowerCut {
   readonly volumes: readonly VolumeCut[];
 }
 
-/** How `spared` begins if the volume may be in any state. */
-export const failedCut = "the cut failed: ";
 export const listedMax = 100;
 const namedMax = 3;
 /** Many stores sync once a second, so an earlier writeback hides nothing of their loss. */

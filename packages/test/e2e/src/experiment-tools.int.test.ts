@@ -93,7 +93,6 @@ expect: { abort: true }`;
       [`http: "${url}/-/ready", body: Busy`]: "does not match Busy",
       [`${metric}, max: 0`]: "above 0",
       [`url: "${url}", promql: missing, min: 1`]: "missing has no sample",
-      [`run: "echo ${"a".repeat(80)}!", output: '^(a+)+$'`]: "does not match",
       'run: "echo sorry >&2; exit 3"': "exit code 3: sorry",
       [`grpc: "${address}"`]: "",
     };
@@ -115,6 +114,16 @@ expect: { abort: true }`;
       await stop(prometheus);
     }
   }, 180_000);
+
+  it("gives up on a pattern that backtracks without end, and still evaluates a lookahead", async () => {
+    const probes = [
+      `{ name: endless, run: "echo ${"a".repeat(80)}!", output: '^(a+)+$', phases: during, every: 100ms }`,
+      "{ name: lookahead, run: echo ERROR, output: '^(?!.*ERROR)', phases: during }",
+    ];
+    const { stdout } = await runText("patterns", `duration: 2s\nprobes: [${probes.join()}]`);
+    expect(stdout).toMatch(/UNPROVEN: the pattern \^\(a\+\)\+\$ took over 1 s .* \[slow-pattern\]/);
+    expect(stdout).toContain('the output \\"ERROR\\" does not match');
+  }, 60_000);
 
   it("is inconclusive if the command of a probe cannot start", async () => {
     const probes = '[{ name: a, run: [./lenj-missing], phases: during }, { name: b, run: "lenj-missing --all", phases: after }]';
@@ -149,8 +158,8 @@ steps:
     );
   }, 180_000);
 
-  it("judges a run of format 1, and neither reads nor overwrites another file", async () => {
-    const { stdout } = await experiment("judge", `${repository}packages/tools/experiments/testdata/format-1.lenj-run`);
+  it("judges a run of an earlier release, and neither reads nor overwrites another file", async () => {
+    const { stdout } = await experiment("judge", `${repository}packages/tools/experiments/testdata/0.1.0.lenj-run`);
     expect(stdout).toMatch(/\nwrites: [1-9].*BROKEN: client forgetful: 1 lost write/s);
     writeFileSync(`${cwd}/mine.run`, "notes");
     expect((await runText("mine", "duration: 1s\nload: { writes: {} }")).stderr).toContain("mine.run is not a saved run");

@@ -134,7 +134,7 @@ describeLab("experiments", () => {
   it("fail, with the fault that did it, when something did not hold", async () => {
     const outcome = await run(
       "broken",
-      "name: The api-server pauses\nload: { writes: { clients: 1 } }\nduration: 4s\nfaults: [{ at: 0s, slow: store/follower, loss: 10%, rate: 10mbit }, { at: 1s, pause: apiserver-1, for: 2s }]\nexpect: { writeGap: 1s, healedWithin: 120s }\n",
+      "name: The api-server pauses\nload: { writes: { clients: 1 } }\nduration: 4s\nfaults: [{ at: 0s, loss: store/follower, percent: 10%, seed: 1 }, { at: 0s, bandwidth: store/follower, rate: 10mbit, seed: 1 }, { at: 1s, pause: apiserver-1, for: 2s }]\nexpect: { writeGap: 1s, healedWithin: 120s }\n",
     );
     expect(outcome.code).toBe(1);
     expect(outcome.stdout).toMatch(
@@ -169,7 +169,7 @@ describeLab("experiments", () => {
       const overrides = '--overrides={"spec":{"nodeName":"node-3"}}';
       await lab.must(["-n", namespace, "run", "once", "--image=lenj.local/web:1", "--restart=Never", overrides]);
       await lab.must(["-n", namespace, "wait", "--for=condition=Ready", "pod/once", "--timeout=100s"]);
-      const faults = "[{ at: 0, powerOff: node-3, for: 1s }]";
+      const faults = "[{ at: 0, power-off: node-3, for: 1s }]";
       const { code, stdout } = await run(
         "fragile",
         `name: x\nduration: 1s\nload: { writes: {} }\nfaults: ${faults}\nexpect: { healedWithin: 5s }`,
@@ -189,7 +189,7 @@ describeLab("experiments", () => {
       await lab.must(["-n", namespace, "run", "web", "--image=lenj.local/web:1", overrides]);
       await lab.must(["-n", namespace, "expose", "pod", "web", "--port=80", "--target-port=8080"]);
       const load = "{ requests: [{ service: isolated/web, perSecond: 5, timeout: 1s }] }";
-      const faults = "[{ at: 0, cut: node-2, for: 3s }]";
+      const faults = "[{ at: 0, partition: node-2, for: 3s }]";
       const { stdout } = await run("cut", `name: x\nduration: 1s\nload: ${load}\nfaults: ${faults}\nexpect: { failedRequests: 0 }`);
       expect(stdout).toMatch(/^healthy .*BROKEN: \d+ of \d+ requests to isolated\/web failed/ms);
     } finally {
@@ -391,7 +391,7 @@ describeLab("experiments", () => {
 
   it("have their faults undone by the lab after SIGKILL, even if the api-server is down at first", async () => {
     const text =
-      "name: Killed\nduration: 10m\nload: { writes: {} }\nfaults: [{ at: 0, cut: node-2, from: node-3, for: 5m }, { at: 0, refuse: scheduler-1 }]";
+      "name: Killed\nduration: 10m\nload: { writes: {} }\nfaults: [{ at: 0, partition: node-2, from: node-3, for: 5m }, { at: 0, throttle: scheduler-1 }]";
     const command = spawn(process.execPath, [lenjProgram, "--state", lab.state, ...argsOf("killed", text)], { stdio: "ignore" });
     try {
       await eventually("both faults", async () => (await activeFaults()) === 2, 120_000);

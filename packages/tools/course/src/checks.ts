@@ -16,24 +16,22 @@ const concurrencyMax = 6;
 
 export interface CheckResult {
   readonly message: string;
-  readonly isPassed: boolean;
-  /** It was not tried, because an earlier check has failed. */
-  readonly isSkipped?: boolean;
+  /** SKIP: it was not tried, because an earlier check has failed. */
+  readonly code: "PASS" | "FAIL" | "SKIP";
   /** What was found instead. May be empty. */
   readonly detail: string;
 }
 
-export const allPassed = (results: readonly CheckResult[]): boolean => results.every(({ isPassed }) => isPassed);
+export const allPassed = (results: readonly CheckResult[]): boolean => results.every(({ code }) => code === "PASS");
 
 export function formatResults(results: readonly CheckResult[]): string {
-  const verdictOf = ({ isPassed, isSkipped }: CheckResult): string => (isPassed ? "PASS" : isSkipped ? "SKIP" : "FAIL");
-  return results.map((result) => `  ${verdictOf(result)}  ${result.message}\n${result.detail && `        ${result.detail}\n`}`).join("");
+  return results.map((result) => `  ${result.code}  ${result.message}\n${result.detail && `        ${result.detail}\n`}`).join("");
 }
 
 const evaluate = (runner: Runner, check: Check): Promise<CheckResult> =>
   verify(runner, check).then(
-    () => ({ message: check.message, isPassed: true, detail: "" }),
-    (error: unknown) => ({ message: check.message, isPassed: false, detail: shorten((error as Error).message, detailLengthMax) }),
+    () => ({ message: check.message, code: "PASS", detail: "" }),
+    (error: unknown) => ({ message: check.message, code: "FAIL", detail: shorten((error as Error).message, detailLengthMax) }),
   );
 
 /** Runs the checks that change nothing. */
@@ -60,7 +58,7 @@ export async function runScripts(
     if (allPassed(results)) {
       onStart?.(check.message);
       results.push(await evaluate(runner, check));
-    } else results.push({ message: check.message, isPassed: false, isSkipped: true, detail: "" });
+    } else results.push({ message: check.message, code: "SKIP", detail: "" });
     runner.signal.throwIfAborted();
   }
   return results;

@@ -139,8 +139,8 @@ async function test(context: Context): Promise<void> {
   const { name } = parseUnit(file, seed);
   stdout(`Testing ${name} with seed ${seed} ...\n`);
   let skipped = 0;
-  const report = (line: string): void => {
-    if (line.startsWith("SKIP")) skipped++;
+  const report = (line: string, code: string): void => {
+    if (code === "SKIP") skipped++;
     stdout(`${line}\n`);
   };
   await testUnit(host, file, { seed, signal, settleMs: testSettleMs, report });

@@ -16,7 +16,7 @@ export interface TestOptions {
   readonly settleMs: number;
   /** The student's shell. Default: the restricted shell of setups, which skips the blocks marked "host". */
   readonly terminal?: Terminal;
-  readonly report?: (line: string) => void;
+  readonly report?: (line: string, code: CheckResult["code"]) => void;
 }
 
 /** Throws Error at the first failure, and then leaves the unit started for inspection. */
@@ -101,7 +101,7 @@ class Walk {
   async #expectFailure(at: Block, checks: readonly Check[], durationMs: number, when: string): Promise<void> {
     const results = await this.#check(checks, durationMs);
     if (allPassed(results)) throw new UnitError(this.runner.unit, at.line, `the check passes ${when}`);
-    const { message, detail } = results.find(({ isPassed }) => !isPassed) ?? {};
+    const { message, detail } = results.find(({ code }) => code !== "PASS") ?? {};
     this.#report("PASS", at, `the check fails ${when} (${message}: ${detail})`);
   }
 
@@ -112,7 +112,7 @@ class Walk {
     this.#report("PASS", task, `the check passes ${when}`);
   }
 
-  #report(verdict: string, { line }: Block, text: string): void {
-    this.options.report?.(`${verdict}  ${this.runner.unit.path}:${line}: ${text}`);
+  #report(code: CheckResult["code"], { line }: Block, text: string): void {
+    this.options.report?.(`${code}  ${this.runner.unit.path}:${line}: ${text}`, code);
   }
 }

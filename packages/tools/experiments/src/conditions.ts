@@ -1,8 +1,21 @@
 // Evaluates CEL conditions on objects. Pure.
 import type { GroupVersionKind } from "@lenj/apimachinery";
-import { type CelType, compile, createEnvironment, dynType, formatType, listType, type Program } from "@lenj/apimachinery/cel";
+import {
+  CelCompileError,
+  CelKeyError,
+  CelOverloadError,
+  type CelType,
+  compile,
+  createEnvironment,
+  dynType,
+  formatType,
+  listType,
+  type Program,
+} from "@lenj/apimachinery/cel";
 import { suggest } from "@lenj/lab";
 
+/** The expression was evaluated, and is not true. */
+export class UnmetError extends Error {}
 /** The expression does not fit the object: it mixes types, seems to misspell a key, or expects a zero that is omitted. */
 export class MismatchError extends Error {}
 /** It might hold if the omitted field read as zero or empty. */
@@ -11,9 +24,10 @@ export class OmissionError extends MismatchError {}
 const keysOf = (value: unknown): string[] =>
   typeof value === "object" && value !== null ? Object.entries(value).flatMap(([key, one]) => [key, ...keysOf(one)]) : [];
 
-function errorOf(message: string, input: unknown, expression: string): Error {
+function errorOf(error: Error, input: unknown, expression: string): Error {
+  const { message } = error;
   // A field that is 0 or empty is absent, as `availableReplicas` may be beside `unavailableReplicas`.
-  const key = /no such key: ([a-z]+)$/i.exec(message)?.[1];
+  const key = error instanceof CelKeyError && /^[a-z]+$/i.test(error.key) ? error.key : undefined;
   const hint =
     key === undefined
       ? ""
@@ -21,7 +35,7 @@ function errorOf(message: string, input: unknown, expression: string): Error {
           key,
           keysOf(input).filter((other) => /^\w+$/.test(other) && Math.abs(other.length - key.length) <= 1),
         );
-  if (hint || /no such overload/.test(message)) return new MismatchError(`${message}.${hint}`);
+  if (hint || error instanceof CelOverloadError) return new MismatchError(`${message}.${hint}`);
   if (key === undefined) return new Error(message);
   const omission = "the API omits many fields that are 0, false or empty; test those with has()";
   const acceptsZero = new RegExp(
@@ -57,7 +71,7 @@ export async function findUnknownField(
     return undefined;
   } catch (error) {
     // Other mistakes need not be any: times are strings in the objects, and timestamps in the schema.
-    return /undefined field '(.+?)'/.exec((error as Error).message)?.[1];
+    return error instanceof CelCompileError ? error.undefinedField : undefined;
   }
 }
 
@@ -68,7 +82,7 @@ export function compileCondition(expression: string, variable: "object" | "objec
   if (type !== "bool" && type !== "dyn") throw new Error(`it must evaluate to bool, not ${type}`);
   return (input) => {
     const { value, error } = program.evaluate({ [variable]: input });
-    if (value !== true) throw error ? errorOf(error.message, input, expression) : new Error(`${expression} is not true`);
+    if (value !== true) throw error ? errorOf(error, input, expression) : new UnmetError(`${expression} is not true`);
   };
 }
 

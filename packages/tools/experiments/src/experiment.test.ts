@@ -1,4 +1,3 @@
-import { readdirSync, readFileSync } from "node:fs";
 import { SeededRandom } from "@lenj/base";
 import { faultTypes } from "@lenj/faults";
 import { LabError, type LabStatus } from "@lenj/lab";
@@ -24,7 +23,7 @@ load:
 faults:
   - at: 10s
     kill: store/leader
-  - { at: 5s, slow: node-1, loss: 5%, rate: 1mbit, for: 3s }
+  - { at: 5s, loss: node-1, percent: 5%, for: 3s }
 random:
   every: 10s
   choose: [{ pause: store/random, for: 1s }]
@@ -37,23 +36,24 @@ describe("an experiment's file", () => {
     expect(experiment.requests).toEqual([{ namespace: "shop", service: "web", port: 80, path: "/", perSecond: 5, timeoutMs: 2_000 }]);
     expect(experiment.faults[1]).toEqual({
       atMs: 5_000,
-      key: "slow",
+      key: "loss",
       target: "node-1",
       forMs: 3_000,
-      faults: [
-        { type: "loss", target: "node-1", lossPercent: 5 },
-        { type: "bandwidth", target: "node-1", rateBits: 1e6 },
-      ],
+      faults: [{ type: "loss", target: "node-1", lossPercent: 5 }],
     });
     expect(experiment.expect).toEqual({ failedRequestsPercentMax: 1, writeGapMsMax: 5_000, healedWithinMs: 60_000 });
   });
 
-  test("keeps the meaning of the deprecated keys", () => {
+  test("gives each fault its parameters", () => {
     const { faults } = parse(
       withFaults(
-        ...["disk: store-1, delay: 200ms, error: full", "press: node-1, cpu: 2, memory: 1Gi", "skew: scheduler-1, by: -5m"],
-        ...["refuse: scheduler-1", "kill: store-1", "kill: store-1, for: 1s"],
-        ...["cut: a, from: b, oneWay: true", "powerOff: a, cut: , loss: ", "slow: a, delay: 1s, loss: 5 %"],
+        ...[
+          "io-fault: store-1, latency: 200ms, error: full",
+          "stress: node-1, cpu: 2, memory: 1Gi",
+          "clock-skew: scheduler-1, offset: -5m",
+        ],
+        ...["throttle: scheduler-1", "kill: store-1", "kill: store-1, for: 1s"],
+        ...["partition: a, from: b, oneWay: true", "power-off: a, partition: , loss: ", "delay: a, latency: 1s", "loss: a, percent: 5 %"],
       ),
     );
     expect(faults.flatMap((step) => step.faults)).toEqual([
@@ -70,26 +70,6 @@ describe("an experiment's file", () => {
     ]);
   });
 
-  test("of the previous release has the faults of today's example", () => {
-    const read = (path: string): Experiment => parse(readFileSync(new URL(path, import.meta.url), "utf8"));
-    const meaning = ({ faults, random, ...rest }: Experiment): unknown => [
-      rest,
-      [...faults, ...(random?.choices ?? [])].map(({ key: _, ...step }) => step),
-    ];
-    const names = readdirSync(new URL("../testdata/released", import.meta.url));
-    expect(names).toHaveLength(7);
-    for (const name of names.filter((one) => one !== "slow-network.yaml"))
-      expect(meaning(read(`../testdata/released/${name}`))).toEqual(meaning(read(`../../../../examples/experiments/${name}`)));
-    // Only `slow` can give one randomly chosen host two faults.
-    expect(read("../testdata/released/slow-network.yaml").faults.flatMap(({ faults }) => faults)).toEqual([
-      { type: "loss", target: "store/follower", lossPercent: 20 },
-      { type: "bandwidth", target: "store/follower", rateBits: 1e6 },
-      { type: "delay", target: "store/leader", delayMs: 30 },
-      { type: "loss", target: "store/leader", lossPercent: 10 },
-    ]);
-    expect(read("../../../../examples/experiments/slow-network.yaml").faults).toHaveLength(4);
-  });
-
   test("takes Kubernetes' durations and quantities, and keys whose entries are commented out", () => {
     const experiment = parse(`
 name: x
@@ -100,8 +80,8 @@ load:
   requests: [{ service: web, status: [200, 404], port: "81" }]
   writes:
 faults:
-  - { at: 0, press: node-1, memory: 1.5Gi, storage: 500M, for: 1.5m }
-  - { at: 0s, slow: node-1, rate: 1.5mbit }
+  - { at: 0, stress: node-1, memory: 1.5Gi, storage: 500M, for: 1.5m }
+  - { at: 0s, bandwidth: node-1, rate: 1.5mbit }
 random:
 expect:
 `);
@@ -140,16 +120,17 @@ expect: { writeGap: 1ms, failedRequests: 0 }`;
     ["", "x.yaml:1: the file must be a mapping, is empty"],
     ["name: x\nduration: 3s", "has neither load nor faults"],
     ["name: x\nduration: 9s\nfaults: [{ at: 10s, kill: a }]", "faults[0].at must lie within the run's duration"],
-    [withFaults("disk: store-1, error: odd"), 'faults[0].error must be one of full, broken, is "odd"'],
+    [withFaults("io-fault: store-1, error: odd"), 'faults[0].error must be one of full, broken, is "odd"'],
+    [withFaults("cut: a"), "faults[0].cut is unknown"],
     [withFaults("delay: a"), "faults[0].latency is required"],
     [withFaults("kill: a, delay: b"), "has 2"],
     [withFaults("restart: a, for: 1s"), "a restart ends by itself"],
     [withFaults("partition: a, from: a"), "from must not be a itself"],
-    [withFaults("disk: store-1"), "faults[0] needs at least one of delay, error"],
+    [withFaults("io-fault: store-1"), "faults[0] needs at least one of latency, error"],
     [withFaults("pause: a, for: 0s"), "faults[0].for must be a duration from 1ms"],
-    [withFaults("slow: a, loss: 0%"), "faults[0].loss must be a percentage above 0"],
-    [withFaults("skew: a, by: 0s"), "faults[0].by must be a duration other than 0"],
-    [withFaults("press: a, memory: 512"), "faults[0].memory must be a size from 1M"],
+    [withFaults("loss: a, percent: 0%"), "faults[0].percent must be a percentage above 0"],
+    [withFaults("clock-skew: a, offset: 0s"), "faults[0].offset must be a duration other than 0"],
+    [withFaults("stress: a, memory: 512"), "faults[0].memory must be a size from 1M"],
     ["name: x\nduration: 1000h", "duration must be a duration from 1ms to 24h"],
     ["name: x\nduration: 1s\nload: { writes: { clients: 1000000 } }", "clients must be an integer from 1 to 100"],
     [
@@ -204,19 +185,25 @@ describe("targets", () => {
   });
 
   test("are accepted by name and by role", () => {
-    const faults = ["kill: store/leader", "kill: node/random/kubelet", "pause: node-1", "powerOff: node/random", "refuse: kubelet/random"];
-    expect(() => check(withFaults(...faults, "cut: store/random, from: node-1"))).not.toThrow();
+    const faults = [
+      "kill: store/leader",
+      "kill: node/random/kubelet",
+      "pause: node-1",
+      "power-off: node/random",
+      "throttle: kubelet/random",
+    ];
+    expect(() => check(withFaults(...faults, "partition: store/random, from: node-1"))).not.toThrow();
   });
 
   test.each([
     ["kill: stor-1", 'x.yaml:4: unknown target "stor-1". Did you mean "store-1"?'],
-    ["powerOff: node-9", 'unknown target "node-9". Did you mean "node-1"?'],
+    ["power-off: node-9", 'unknown target "node-9". Did you mean "node-1"?'],
     ["kill: store/leeder", 'Did you mean "store/leader"?'],
     ["kill: store/follower", 'unknown target "store/follower".'],
-    ["powerOff: store-1", 'powerOff does not apply to "store-1". Choose from node-1, node/random.'],
-    ["skew: store/leader, by: 1s", 'skew does not apply to "store/leader".'],
-    ["cut: node-1, from: stor-1", 'unknown host "stor-1". Did you mean "store-1"?'],
-    ["slow: node-1, loss: 1%", "the namespaces backend does not support the loss fault. It supports kill, pause,"],
+    ["power-off: store-1", 'power-off does not apply to "store-1". Choose from node-1, node/random.'],
+    ["clock-skew: store/leader, offset: 1s", 'clock-skew does not apply to "store/leader".'],
+    ["partition: node-1, from: stor-1", 'unknown host "stor-1". Did you mean "store-1"?'],
+    ["loss: node-1, percent: 1%", "the namespaces backend does not support the loss fault. It supports kill, pause,"],
   ])("%s is refused", (fault, problem) => {
     expect(() => check(withFaults(fault))).toThrow(problem);
   });

@@ -88,7 +88,7 @@ export interface FaultEntry {
   readonly key: string;
   /** "store-1", "node-2/kubelet", or by role: "store/leader", "store/follower", "node/random". */
   readonly target: string;
-  /** Each has this `target`. Only the deprecated key `slow` means more than one. */
+  /** One, with this `target`, unless the entry has `chaos`. */
   readonly faults: readonly Fault[];
   /** Cleared after this long. Absent: at the end of the run, unless the fault ends by itself. */
   readonly forMs?: number;

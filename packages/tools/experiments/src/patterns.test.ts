@@ -16,6 +16,6 @@ it.each([
   ["C:\\\\App", "C:\\App", "yes"],
 ])("matches %j with %j: %s", (pattern, text, result) => expect(matchText(pattern, text)).toBe(result));
 
-it.each(["\\Aok\\z", "[[:digit:]]+", "^(?!.*\\x{45}RROR)"])("refuses %s", (pattern) =>
+it.each(["\\Aok\\z", "[[:digit:]]+", "^(?!.*\\x{45}RROR)", "\\pL", "[:word:]"])("refuses %s", (pattern) =>
   expect(() => compilePattern(pattern)).toThrow("regular expression"),
 );

@@ -2,11 +2,7 @@
 import { parseRegExp } from "@lenj/base";
 
 /** Throws for an invalid pattern, and for the syntax of other dialects. */
-export function compilePattern(pattern: string): RegExp {
-  const unicode = parseRegExp(pattern, "gm");
-  // V8 bounds backtracking only outside Unicode mode, so that mode is kept for the patterns that need it.
-  return /\\[pP]\{|\\u\{|[\ud800-\udfff]/.test(pattern) ? unicode : new RegExp(unicode.source, "gm");
-}
+export const compilePattern = (pattern: string): RegExp => parseRegExp(pattern, "gm");
 
 /** "weak": a pattern that excludes something, such as `^$` or `^(?!.*ERROR)`, holds for one line and not for another. */
 export function matchText(pattern: string, text: string): "yes" | "weak" | "no" {

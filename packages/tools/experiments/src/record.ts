@@ -1,9 +1,13 @@
 // What was seen during an experiment. Times are milliseconds since the load began.
+//
+// R1. Texts are only for the report. A verdict depends on the codes, flags and numbers beside them.
 
 import type { Model } from "@lenj/consistency";
 import type { Fault, PowerCut } from "@lenj/faults";
+import type { EventCode } from "@lenj/lab";
 import type { Allowance } from "./experiment.js";
 import type { FieldPath } from "./file/file-problems.js";
+import type { Problem } from "./problems.js";
 
 /** One request to a Service, result of a probe, or operation of a client. */
 export interface RequestRecord {
@@ -12,6 +16,10 @@ export interface RequestRecord {
   /** Absent: it succeeded. */
   readonly error?: string;
   readonly isTimeout?: boolean;
+  /** Of a client's operation that may have taken effect, as after a timeout or a reset. */
+  readonly isUnknown?: boolean;
+  /** It was not made, because too many were in flight. */
+  readonly isUnsent?: boolean;
   /** Its command could not be run in a pod, or was held up on its way, so it says nothing about the service. */
   readonly isUnobserved?: boolean;
   /** Of a client that reads only after the run, and then all at once. Its duration is no latency of the load. */
@@ -22,7 +30,7 @@ export interface RequestRecord {
 
 export interface Series {
   readonly name: string;
-  /** The interval of its schedule. Absent for a client, and in the runs of earlier releases. */
+  /** The interval of its schedule. Absent for a client, or if it is unknown. */
   readonly everyMs?: number;
   /** Its calls go through `kubectl exec`. */
   readonly isInPod?: boolean;
@@ -65,7 +73,9 @@ export interface ObservedFault {
 }
 
 export interface FaultRecord extends Span {
-  /** Absent in the runs of earlier releases. */
+  /** As they are named in the timeline. */
+  readonly targets?: readonly string[];
+  /** Absent if it is unknown. */
   readonly observed?: readonly ObservedFault[];
   /** Why it did not last as planned. */
   readonly earlyEnd?: string;
@@ -160,6 +170,7 @@ export interface TimelineEntry {
   /** The process or host that it is about. */
   readonly subject: string;
   readonly text: string;
+  readonly code?: EventCode | "container-crashed";
   readonly isFault: boolean;
   /** The start of one of the user's steps. */
   readonly isStep?: boolean;
@@ -202,7 +213,7 @@ export interface ExperimentRecord {
   readonly controls?: readonly RequestRecord[];
   /** Those of any other load, of which only the failures count. */
   readonly lightControls?: readonly RequestRecord[];
-  /** In order. Absent in a simulation, and in the runs of earlier releases. */
+  /** In order. Absent if they were not measured, as in a simulation. */
   readonly stalls?: readonly Stall[];
   /** What the backend cannot check. */
   readonly limits?: readonly string[];
@@ -212,7 +223,7 @@ export interface ExperimentRecord {
   readonly healedMs: number | undefined;
   readonly recoveryWaitMs?: number;
   /** What was unhealthy at the end. */
-  readonly problems: readonly string[];
+  readonly problems: readonly Problem[];
 }
 
 /** What a run has seen until `endedMs`. An ExperimentRecord is one, too. */

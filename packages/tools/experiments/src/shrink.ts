@@ -5,7 +5,7 @@ import type { ExperimentFile } from "./file/file-problems.js";
 import { readDocument } from "./file/parse-experiment.js";
 import type { FaultRecord } from "./record.js";
 
-type Mapping = Readonly<Record<string | number, unknown>>;
+export type Mapping = Readonly<Record<string | number, unknown>>;
 
 /**
  * Delta debugging (Zeller and Hildebrandt, 2002). `items` must fail. In the result, no single item can be left out. Each subset is
@@ -53,9 +53,14 @@ export function withFaults(file: ExperimentFile, faults: readonly FaultRecord[],
     };
   });
   const duration = `${Math.max(durationMs, ...faults.map(({ atMs }) => atMs)) / 1_000}s`;
+  return formatDocument({ ...document, duration, random: undefined, faults: entries });
+}
+
+/** The inverse of `readDocument`, without the comments. */
+export function formatDocument(document: Mapping): string {
   // YAML 1.1, as Kubernetes reads it: "yes" and "off" need quotes.
   return stringify(
-    { ...document, duration, random: undefined, faults: entries },
+    document,
     function (this: object, key: string, value: unknown) {
       return ["number", "boolean"].includes(typeof value) ? new TypedScalar(typedTextOf(this, key)) : value;
     },

@@ -1,4 +1,5 @@
 import type { corev1 } from "@lenj/proto/k8s";
+import { describeProblem } from "./problems.js";
 import {
   hasCrashedSince,
   isHealthy,
@@ -8,6 +9,8 @@ import {
   withoutDeadContainers,
   workloadProblems,
 } from "./workloads.js";
+
+const describeProblems = (before: Workload[], now: Workload[]): string[] => workloadProblems(before, now).map(describeProblem);
 
 const pod = (name: string, isReady: boolean, ownerKind?: string, namespace = "shop"): corev1.Pod => ({
   metadata: {
@@ -45,19 +48,19 @@ describe("workloads", () => {
   test("that an operator has replaced are judged by their successors", () => {
     const of = (name: string, ready: number, desired: number, uid = "rollout") =>
       ({ name: `replicaset shop/${name}`, uid: name, ready, desired, hasSpec: true, owner: { uid } }) as Workload;
-    const problemsOf = (...now: Workload[]) => workloadProblems([of("old", 0, 0), of("a", 2, 2)], now);
+    const problemsOf = (...now: Workload[]) => describeProblems([of("old", 0, 0), of("a", 2, 2)], now);
     expect(problemsOf(of("b", 2, 2))).toEqual([]);
     expect(problemsOf(of("a", 0, 0), of("b", 1, 2))).toEqual(["replicaset shop/b has 1 of 2 pods Ready"]);
     expect(problemsOf(of("b", 2, 2, "other"))).toEqual(["replicaset shop/a is gone"]);
   });
 
   test("a bare pod is not gone when a controller has adopted it", () => {
-    const problemsIf = (isReady: boolean) => workloadProblems(before.slice(2), observe(0, pod("bare", isReady, "Cluster")));
+    const problemsIf = (isReady: boolean) => describeProblems(before.slice(2), observe(0, pod("bare", isReady, "Cluster")));
     expect([problemsIf(true), problemsIf(false)]).toEqual([[], ["pod shop/bare has 0 of 1 pods Ready"]]);
   });
 
   test("have recovered when other pods have taken their place", () => {
-    expect(workloadProblems(before, observe(1, pod("web-b", true, "ReplicaSet"), pod("db-2", true, "Cluster"), pod("bare", true)))).toEqual(
+    expect(describeProblems(before, observe(1, pod("web-b", true, "ReplicaSet"), pod("db-2", true, "Cluster"), pod("bare", true)))).toEqual(
       [],
     );
   });
@@ -71,8 +74,8 @@ describe("workloads", () => {
       }));
     };
     const first = observe(0, ...podsOf("first"));
-    expect(workloadProblems(first, observe(0, ...podsOf("second")))).toEqual([]);
-    expect(workloadProblems(first, observe(0))).toEqual(["pod shop/bare is gone", "cache shop/c has no pods left"]);
+    expect(describeProblems(first, observe(0, ...podsOf("second")))).toEqual([]);
+    expect(describeProblems(first, observe(0))).toEqual(["pod shop/bare is gone", "cache shop/c has no pods left"]);
   });
 
   test("have not recovered from a power loss while their status names the old containers", () => {
@@ -91,7 +94,7 @@ describe("workloads", () => {
   });
 
   test("have not recovered while pods are missing, whatever their status says", () => {
-    expect(workloadProblems(before, observe(2, pod("web-a", true, "ReplicaSet"), pod("db-1", false, "Cluster")))).toEqual([
+    expect(describeProblems(before, observe(2, pod("web-a", true, "ReplicaSet"), pod("db-1", false, "Cluster")))).toEqual([
       "deployment shop/web has 1 of 2 pods Ready",
       "cluster shop/db has 0 of 1 pods Ready",
       "pod shop/bare is gone",

@@ -2,6 +2,7 @@
 import { compileLabelSelector } from "@lenj/apimachinery";
 import { type KubeObject, objectName } from "@lenj/client";
 import type { appsv1, corev1, metav1 } from "@lenj/proto/k8s";
+import { type Problem, unhealthy } from "./problems.js";
 
 export interface WorkloadObjects {
   readonly deployments: readonly appsv1.Deployment[];
@@ -201,29 +202,30 @@ export const successorsOf = ({ name, owner, hasSpec }: Workload, before: readonl
       !before.find(({ uid }) => uid === other.uid)?.desired,
   );
 
-const describeUnready = ({ name, ready, desired, refusal }: Workload): string[] =>
-  ready >= desired ? [] : [`${name} has ${ready} of ${desired} pods Ready${refusal ? ` (${refusal})` : ""}`];
+const findUnready = ({ name, ready, desired, refusal }: Workload): Problem[] =>
+  ready >= desired ? [] : [unhealthy(`${name} has ${ready} of ${desired} pods Ready${refusal ? ` (${refusal})` : ""}`)];
 
-/** One sentence for each workload of `before` that has not recovered. `explain` rewrites those that may be an operator's intention. */
+/** One problem for each workload of `before` that has not recovered. `explain` rewrites those that may be an operator's intention. */
 export function workloadProblems(
   before: readonly Workload[],
   now: readonly Workload[],
-  explain = (_earlier: Workload, _podsLeft: number, text: string): string[] => [text],
-): string[] {
+  explain = (_earlier: Workload, _podsLeft: number, problem: Problem): Problem[] => [problem],
+): Problem[] {
   const byUID = new Map(now.map((workload) => [workload.uid, workload]));
   return before.flatMap((earlier) => {
     const { name, uid, desired, hasSpec, owner } = earlier;
     // An operator or a step may have created it again.
     const current = byUID.get(uid) ?? now.find((other) => other.name === name);
     const adopted = current ? undefined : now.flatMap(({ pods = [] }) => pods).find(({ metadata }) => metadata?.uid === uid);
-    if (adopted !== undefined) return isReady(adopted) ? [] : [`${name} has 0 of 1 pods Ready`];
+    if (adopted !== undefined) return isReady(adopted) ? [] : [unhealthy(`${name} has 0 of 1 pods Ready`)];
     if (owner !== undefined && desired === 0 && !current?.desired) return [];
     const successors = current?.desired ? [] : successorsOf(earlier, before, now);
-    if (successors.length > 0) return successors.flatMap(describeUnready);
-    if (current === undefined) return explain(earlier, 0, `${name} ${hasSpec || name.startsWith("pod ") ? "is gone" : "has no pods left"}`);
+    if (successors.length > 0) return successors.flatMap(findUnready);
+    if (current === undefined)
+      return explain(earlier, 0, hasSpec || owner === undefined ? { code: "workload-gone", name } : unhealthy(`${name} has no pods left`));
     // An autoscaler may have changed a spec meanwhile.
-    const problems = describeUnready(hasSpec ? current : { ...current, desired });
-    return isHealthy(current) ? problems.flatMap((text) => explain(earlier, current.ready, text)) : problems;
+    const problems = findUnready(hasSpec ? current : { ...current, desired });
+    return isHealthy(current) ? problems.flatMap((problem) => explain(earlier, current.ready, problem)) : problems;
   });
 }
 

@@ -39,7 +39,10 @@ export interface PlanSummary {
 }
 
 export interface Symptom {
+  /** Also the code of its message. */
   readonly oracle: Oracle;
+  /** "unevaluable": the invariant gave an error. "protected": the finalizer is one with which Kubernetes protects an object in use. */
+  readonly cause?: "unevaluable" | "protected";
   /** "StatefulSet/default/web", an invariant's name, a step's title, or "operator". */
   readonly subject: string;
   /** A whole statement: "StatefulSet/default/web was deleted 2 times, but 1 time without the fault". */

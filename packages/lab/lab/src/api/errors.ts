@@ -4,6 +4,7 @@ export type LabErrorCode =
   | "NOT_FOUND"
   | "UNIMPLEMENTED"
   | "FAILED_PRECONDITION"
+  | "ABORTED"
   | "UNAUTHENTICATED"
   | "PERMISSION_DENIED"
   | "UNAVAILABLE";

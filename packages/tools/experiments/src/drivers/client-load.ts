@@ -9,7 +9,7 @@ import { connectionsOf } from "../judge/connections.js";
 import type { ClientRecord } from "../record.js";
 import type { ClientCalls, RunningClient } from "../run/ports.js";
 import { startMsMax } from "../run/recovery.js";
-import { PermanentError, retry, withTimeout } from "../run/waiting.js";
+import { type OnWait, PermanentError, retry, TimeoutError, withTimeout } from "../run/waiting.js";
 import type { ClusterNetwork } from "./cluster-network.js";
 import type { Commands, Started } from "./commands.js";
 import { programOfClient } from "./store-load.js";
@@ -45,7 +45,7 @@ export class HistoryClient implements RunningClient {
       this.#timesMs.push(performance.now());
     });
     void started.ended.then((failure) => {
-      if (failure !== undefined) this.#failure ??= `failed: ${failure}`;
+      if (failure !== undefined) this.#failure ??= `failed: ${failure.message}`;
       else if (!this.#isFinishing) this.#failure ??= "exited before the end of the run; it must run until its standard input is closed";
     });
   }
@@ -57,7 +57,7 @@ export class HistoryClient implements RunningClient {
     commands: Commands,
     network: ClusterNetwork,
     signal: AbortSignal,
-    onWait?: (reason: string) => void,
+    onWait?: OnWait,
   ): Promise<HistoryClient> {
     const { argv, variables } = await programOfClient(load, api, signal);
     for (const [name, address] of Object.entries(load.forward)) variables[name] = await network.forward(address, load.namespace);
@@ -69,7 +69,7 @@ export class HistoryClient implements RunningClient {
       if (operations.some(({ outcome }) => outcome === "ok")) return;
       const failed = client.#lines.findLast((line) => line.includes('"error"'));
       const last = failed === undefined ? `line: ${client.#lines.at(-1) ?? "none (does it flush?)"}` : `error: ${failed}`;
-      throw new Error(`Client ${load.name} completed no operation before any fault. Its last ${last}`);
+      throw new TimeoutError(`Client ${load.name} completed no operation before any fault. Its last ${last}`);
     };
     await retry(clock, startMsMax, signal, check, onWait);
     return client;

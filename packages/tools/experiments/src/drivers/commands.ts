@@ -7,6 +7,7 @@ import { delimiter, dirname } from "node:path";
 import type { LabClient } from "@lenj/lab";
 import type { Command } from "../experiment.js";
 import { execArguments } from "../run/exec.js";
+import { CommandError } from "../run/ports.js";
 import { guardSession } from "./command-guard.js";
 
 const outputLengthMax = 64 * 2 ** 20;
@@ -28,7 +29,7 @@ export interface Tools {
 export interface Started {
   readonly child: ChildProcessWithoutNullStreams;
   /** Resolves with why it failed, or undefined. */
-  readonly ended: Promise<string | undefined>;
+  readonly ended: Promise<CommandError | undefined>;
   /** The end of its standard error. */
   readonly log: () => string;
 }
@@ -95,14 +96,15 @@ export class Commands {
       log = (log + text).slice(-errorLengthMax);
     });
     child.stdin.on("error", () => {}); // It exited without reading.
-    const ended = new Promise<string | undefined>((resolve) => {
+    const ended = new Promise<CommandError | undefined>((resolve) => {
       child.once("error", (error: NodeJS.ErrnoException) =>
-        resolve(`cannot run ${program}: ${error.code === "ENOENT" ? "not found" : error.message}`),
+        resolve(new CommandError("not-started", `cannot run ${program}: ${error.code === "ENOENT" ? "not found" : error.message}`)),
       );
       child.once("close", (code, name) => {
         const all = log.trim().replace(/\p{Cc}+/gu, " ");
         const words = all.length > lengthMax ? `${all.slice(0, lengthMax / 2)} ... ${all.slice(-lengthMax / 2)}` : all;
-        resolve(code === 0 && !signal.aborted ? undefined : `${name ?? `exit code ${code}`}${words && `: ${words}`}`);
+        const message = `${name ?? `exit code ${code}`}${words && `: ${words}`}`;
+        resolve(code === 0 && !signal.aborted ? undefined : new CommandError(code ?? "killed", message));
       });
     });
     return { child, ended: ended.finally(() => signal.removeEventListener("abort", kill)), log: () => log };
@@ -116,6 +118,6 @@ async function outputOf({ child, ended }: Started): Promise<string> {
     if (output.length < outputLengthMax) output += text;
   });
   const failure = await ended;
-  if (failure !== undefined) throw Object.assign(new Error(failure), { output });
+  if (failure !== undefined) throw Object.assign(failure, { output });
   return output;
 }

@@ -9,6 +9,7 @@ import { HistoryClient } from "./client-load.js";
 import { ClusterNetwork } from "./cluster-network.js";
 import { Commands } from "./commands.js";
 import type { Environment } from "./environment.js";
+import { runWithin } from "./run-within.js";
 
 /** Paths are relative to `directory`, and commands run in it. */
 export function createHostPorts(environment: Environment, directory: string): RunPorts {
@@ -24,6 +25,7 @@ export function createHostPorts(environment: Environment, directory: string): Ru
     network,
     readCPUTimes,
     readPath,
+    runWithin,
     discover: async () => discoverResources(await loadKubeconfig(await environment.kubeconfig())),
     kubectl: (args, signal) => commands.kubectl(args, signal),
     run: (command, signal) => commands.run(command, signal),

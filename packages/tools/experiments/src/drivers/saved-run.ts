@@ -6,12 +6,13 @@ import { makeDirectory, publishFile } from "@lenj/base/durable";
 import { isSavedRun, namesIn } from "@lenj/lab/drivers";
 import type { Expectations } from "../experiment.js";
 import { judge } from "../judge/judge.js";
+import { migrateRun } from "../migration.js";
 import type { ExperimentRecord, History } from "../record.js";
 import type { Outcome } from "../report/report.js";
 import type { LoadedExperiment } from "./experiment-file.js";
 
 const kind = "LenjRun";
-const format = 1;
+const format = 2;
 /** A lab keeps its newest runs. */
 const keptMax = 20;
 const jsonBytesMax = 500 * 2 ** 20;
@@ -46,7 +47,7 @@ export function checkRunFile(path: string): void {
 
 export function writeRun(path: string, run: SavedRun): void {
   checkRunFile(path);
-  const text = JSON.stringify({ kind, format, ...run }, (_, value: unknown) => (value instanceof Map ? [...value] : value));
+  const text = JSON.stringify({ ...run, kind, format }, (_, value: unknown) => (value instanceof Map ? [...value] : value));
   // The manifests may hold Secrets.
   // biome-ignore lint/plugin: keepRun publishes its own, and the user's path may be a pipe
   writeFileSync(path, gzipSync(text), { mode: 0o600 });
@@ -81,7 +82,8 @@ export function readRun(path: string): SavedRun {
   }
   if (run?.kind !== kind)
     throw new Error(`${path} is not a saved run, or it is damaged. \`lenj experiment run\` prints where it saves one.`);
-  if (run.format !== format) throw new Error(`${path} has format ${run.format}, which needs a newer Lenj`);
+  if (run.format === 1) run = { ...run, ...migrateRun(run) };
+  else if (run.format !== format) throw new Error(`${path} has format ${run.format}, which needs a newer Lenj`);
   const { history } = run.record;
   return { ...run, record: { ...run.record, ...(history && { history: withMaps(history) }) } };
 }

@@ -1,23 +1,24 @@
 // One entry of `faults` or `random.choose`. Its keys come from the descriptors of @lenj/faults. Pure.
 import { capitalize } from "@lenj/base";
 import {
-  spellings as commandSpellings,
-  deprecatedSpellings as deprecatedCommandSpellings,
   expectationOf,
+  type FaultType,
+  type FieldParameter,
   faultDescriptors,
-  faultsOf,
+  faultTypes,
   httpFaultProblem,
   InvalidFaultError,
   isLasting,
   type Parameter,
   type ParameterValue,
   type PodSelection,
+  parametersOf,
   podTarget,
   qualifyTarget,
-  type Spelling,
   scopeOf,
   scopesOf,
   type TargetScope,
+  toFault,
   type Unit,
   withDuration,
 } from "@lenj/faults";
@@ -56,9 +57,7 @@ const ranges: Readonly<Record<string, [min: number, max: number]>> = {
   setCode: [200, 999],
 };
 /** In a file, `seed` belongs to the entry, and decides everything about it. */
-const withoutSeed = (one: Spelling): Spelling => ({ ...one, parameters: one.parameters.filter(({ name }) => name !== "seed") });
-const [spellings, deprecatedSpellings] = [commandSpellings.map(withoutSeed), deprecatedCommandSpellings.map(withoutSeed)];
-const allSpellings = [...spellings, ...deprecatedSpellings];
+const fileParametersOf = (type: FaultType): FieldParameter[] => parametersOf(type).filter(({ name }) => name !== "seed");
 
 const asText = (parameter: Parameter): ValueType<ParameterValue> =>
   new ValueType({ type: ["string", "number", "array"] }, expectationOf(parameter), (value) => {
@@ -90,11 +89,8 @@ function fieldOf(parameter: Parameter): Field<ParameterValue | undefined> {
 
 const sentence = (phrase: string): string => `${capitalize(phrase)}.`;
 
-const takes = ({ parameters }: Spelling, key: string): boolean => parameters.some(({ name }) => name === key);
-const keysOf = (some: readonly Spelling[]): string[] =>
-  some.flatMap(({ name, parameters }) => [name, ...parameters.map((one) => one.name)]);
-const currentKeys = keysOf(spellings);
-const allKeys = [...new Set(keysOf(allSpellings))];
+const takes = (type: FaultType, key: string): boolean => fileParametersOf(type).some(({ name }) => name === key);
+const parameterKeys = [...new Set(faultTypes.flatMap(fileParametersOf).map(({ name }) => name))];
 
 const targetForms: Readonly<Record<TargetScope, string>> = {
   lab: "a process or node of the lab",
@@ -105,17 +101,16 @@ const targetForms: Readonly<Record<TargetScope, string>> = {
 /** Stands for the selected pods until they are known. */
 const anyPod = ({ namespace = "default" }: PodSelection, name: string): string => podTarget(namespace, name);
 
-function targetField({ types, needsParameter }: Spelling): Field<unknown> {
-  const scopes = [...new Set(types.flatMap(scopesOf))];
-  const help =
-    sentence(types.map((type) => faultDescriptors[type].summary).join()) + (needsParameter ? " It needs a key that says how." : "");
-  const lab = `a ${[...new Set(types.map((type) => faultDescriptors[type].target))].join(" or ")} of the lab`;
+function targetField(type: FaultType): Field<unknown> {
+  const [scopes, { summary, target, needsParameter }] = [scopesOf(type), faultDescriptors[type]];
+  const help = sentence(summary) + (needsParameter ? " It needs a key that says how." : "");
+  const lab = `a ${target} of the lab`;
   const field = { ...text.optional(help), expected: scopes.map((scope) => (scope === "lab" ? lab : targetForms[scope])).join(", or ") };
   return scopes.includes("pod") ? orMappingOf(field, selection) : field;
 }
 
-const declarationOf = (spelling: Spelling): Declaration => ({
-  fields: { [spelling.name]: targetField(spelling), ...Object.fromEntries(spelling.parameters.map((one) => [one.name, fieldOf(one)])) },
+const declarationOf = (type: FaultType): Declaration => ({
+  fields: { [type]: targetField(type), ...Object.fromEntries(fileParametersOf(type).map((one) => [one.name, fieldOf(one)])) },
 });
 
 const fields = {
@@ -134,12 +129,11 @@ export interface FaultContext {
   readonly file: ExperimentFile;
 }
 
-/** Deprecated spellings are read too, but are not declared. */
 export const fault: Shape<FaultEntry, FaultContext> = {
   title: "Fault",
   fields,
   oneOf: {
-    ...Object.fromEntries(spellings.map((spelling) => [spelling.name, declarationOf(spelling)])),
+    ...Object.fromEntries(faultTypes.map((type) => [type, declarationOf(type)])),
     chaos: { fields: { chaos: chaosField } },
   },
   read: readFault,
@@ -151,35 +145,34 @@ function readFault(reader: FieldReader, { namespace, file }: FaultContext): Faul
   const until = readUntil(namespace);
   if (reader.has("until") && !reader.has("for")) reader.report(["until"], "needs `for`, the longest time to wait for it");
   if (reader.has("chaos")) return { ...readChaosEntry(reader, namespace, file, forMs), ...defined({ forMs, until, allow }) };
-  reader.allow([...currentKeys, "chaos"], allKeys);
-  const present = allSpellings.filter(({ name }) => reader.has(name));
-  // Beside `slow`, the key `delay` is a parameter.
-  const [spelling, ...others] = present.filter(({ name }) => !present.some((other) => takes(other, name)));
-  if (spelling === undefined || others.length > 0) {
-    reader.report([], `must have one of ${spellings.map(({ name }) => name).join(", ")}, chaos, has ${spelling ? others.length + 1 : 0}`);
+  reader.allow([...faultTypes, ...parameterKeys, "chaos"]);
+  const present = faultTypes.filter((type) => reader.has(type));
+  const [key] = present;
+  if (key === undefined || present.length > 1) {
+    reader.report([], `must have one of ${faultTypes.join(", ")}, chaos, has ${present.length}`);
     return { key: "", target: "", faults: [] };
   }
-  const key = spelling.name;
   const [pods, peers] = [key, "from"].map((name) =>
     reader.isMapping(name) ? mappingOf(selection, "").read(reader, name)(namespace) : undefined,
   );
   const target = pods === undefined ? qualifyTarget(text.read(reader, key) ?? "", namespace) : anyPod(pods, "selected");
   if (peers !== undefined && scopeOf(target) !== "pod") reader.report(["from"], "can select pods only if the target is a pod");
-  const scopes = spelling.types.flatMap(scopesOf);
+  const scopes = scopesOf(key);
   if (target !== "" && !scopes.includes(scopeOf(target)))
-    reader.report([key], `must name ${[...new Set(scopes)].map((scope) => targetForms[scope]).join(", or ")}`);
+    reader.report([key], `must name ${scopes.map((scope) => targetForms[scope]).join(", or ")}`);
   const entry = defined({ key, target, faults: [], forMs, until, allow, pods, peers });
-  const values = readParameters(reader, spelling);
+  const values = readParameters(reader, key);
   const { from } = values;
   if (typeof from === "string") values["from"] = from.replace(/[^, ]+/g, (peer) => qualifyTarget(peer, namespace));
   if (peers !== undefined) values["from"] = anyPod(peers, "peer");
   if (reader.problems.length > problemsBefore) return entry;
   try {
-    const faults = faultsOf(spelling, target, values).map((fault) => (forMs === undefined ? fault : withDuration(fault)));
-    if (forMs !== undefined && !faults.every(isLasting)) reader.report(["for"], `does not apply: a ${key} ends by itself`);
-    for (const problem of faults.flatMap((one) => (one.type === "http-fault" && httpFaultProblem(one)) || []))
-      reader.report([], `is refused. Invalid http-fault: ${problem}`);
-    return { ...entry, faults };
+    const given = toFault({ ...values, type: key, target });
+    const fault = forMs === undefined ? given : withDuration(given);
+    if (forMs !== undefined && !isLasting(fault)) reader.report(["for"], `does not apply: a ${key} ends by itself`);
+    const problem = fault.type === "http-fault" && httpFaultProblem(fault);
+    if (problem) reader.report([], `is refused. Invalid http-fault: ${problem}`);
+    return { ...entry, faults: [fault] };
   } catch (error) {
     if (!(error instanceof InvalidFaultError)) throw error;
     reader.report([], `is refused. ${error.message}`);
@@ -188,14 +181,12 @@ function readFault(reader: FieldReader, { namespace, file }: FaultContext): Faul
 }
 
 /** By their field in a `Fault`. */
-function readParameters(reader: FieldReader, spelling: Spelling): Record<string, ParameterValue | undefined> {
-  const { parameters } = spelling;
-  for (const key of allKeys.filter((one) => reader.has(one) && one !== spelling.name && !takes(spelling, one))) {
-    const owners = [spellings, deprecatedSpellings].map((some) => some.filter((one) => takes(one, key))).find((some) => some.length > 0);
-    reader.report([key], `belongs to ${owners?.map(({ name }) => name).join(" or ")}, not to ${spelling.name}`);
-  }
+function readParameters(reader: FieldReader, type: FaultType): Record<string, ParameterValue | undefined> {
+  const parameters = fileParametersOf(type);
+  for (const key of parameterKeys.filter((one) => reader.has(one) && !takes(type, one)))
+    reader.report([key], `belongs to ${faultTypes.filter((one) => takes(one, key)).join(" or ")}, not to ${type}`);
   const effects = parameters.filter(({ isModifier }) => !isModifier).map(({ name }) => name);
-  if (spelling.needsParameter && !effects.some((name) => reader.has(name)))
+  if (faultDescriptors[type].needsParameter && !effects.some((name) => reader.has(name)))
     reader.report([], `needs at least one of ${effects.join(", ")}`);
   for (const { name, isRequired } of parameters) if (isRequired) reader.required(name, undefined);
   return Object.fromEntries(parameters.map((parameter) => [parameter.field, fieldOf(parameter).read(reader, parameter.name)]));

@@ -28,10 +28,10 @@ export function readDocument({ name, text }: ExperimentFile): unknown {
     throw new ExperimentError(`${name}: ${(error as Error).message}`, { cause: error });
   }
   const formats = documents.flatMap(({ value }) => foreignFormatOf(value) ?? []);
-  const format = formats.find((one) => !one.startsWith("a Kubernetes")) ?? formats[0];
+  const format = formats.find(({ tool }) => tool !== "Kubernetes") ?? formats[0];
   if (format !== undefined)
     throw new ExperimentError(
-      `${name} is ${format}, not a Lenj experiment. ${format.includes("Chaos Mesh") ? "An experiment can name it as a fault with `chaos: FILE`. " : ""}docs/how-to/experiments.md describes the format, and \`lenj examples\` writes samples.`,
+      `${name} is a ${format.tool} ${format.what}, not a Lenj experiment. ${format.tool === "Chaos Mesh" ? "An experiment can name it as a fault with `chaos: FILE`. " : ""}docs/how-to/experiments.md describes the format, and \`lenj examples\` writes samples.`,
     );
   const [first, second] = documents;
   if (second !== undefined) throw new ExperimentError(`${name}:${second.line}: a second document begins here; a file holds one experiment`);
@@ -39,13 +39,13 @@ export function readDocument({ name, text }: ExperimentFile): unknown {
   return first?.value;
 }
 
-function foreignFormatOf(value: unknown): string | undefined {
+function foreignFormatOf(value: unknown): { tool: string; what: string } | undefined {
   if (!isJSONObject(value)) return undefined;
   const { apiVersion, kind, title, method } = value;
-  if (title !== undefined && method !== undefined) return "a Chaos Toolkit experiment";
+  if (title !== undefined && method !== undefined) return { tool: "Chaos Toolkit", what: "experiment" };
   if (typeof apiVersion !== "string" || typeof kind !== "string") return undefined;
   const tool = apiVersion.includes("chaos-mesh.org/") ? "Chaos Mesh" : apiVersion.includes("litmuschaos.io/") ? "Litmus" : "Kubernetes";
-  return `a ${tool} manifest (kind ${kind})`;
+  return { tool, what: `manifest (kind ${kind})` };
 }
 
 export const hasLoadOrSteps = ({ requests, writes, clients, probes, steps }: Experiment): boolean =>

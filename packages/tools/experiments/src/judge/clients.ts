@@ -5,10 +5,10 @@ import { type Anomaly, checkConsistency, formatOperation, formatValue, type Mode
 import type { Bounds } from "../experiment.js";
 import type { ClientRecord, RequestRecord, Series } from "../record.js";
 import { judgeConnections } from "./connections.js";
-import { abridge, contextCount, type Finding, type Findings, type OperationRow, seconds } from "./findings.js";
+import { abridge, contextCount, type Finding, type Findings, type Measure, type OperationRow, seconds } from "./findings.js";
 import { judgeKeys } from "./keys.js";
 import { doubtLapses, silenceOf } from "./lapses.js";
-import { doubtLatency, namesTimeout } from "./latency.js";
+import { doubtLatency } from "./latency.js";
 import { hangMsMin, isFailure, longestLingering, longestOf, longestStall } from "./outages.js";
 import { doubtSwaps } from "./refused-swaps.js";
 import { type Disturbances, doubtIntermittence, doubtRecovery, judgeAvailability, judgeSeries, type RequestFigures } from "./series.js";
@@ -62,17 +62,23 @@ export function judgeClient(
   found.inconclusive.push(...silenceOf(name, callsOf(client, operations), bounds, disturbances));
   if (isPartial) found.notChecked.push(`whether adds above 1 are atomic (client ${name})`);
   const figures = judgeSeries(seriesOf(client, operations, disturbances), "client", bounds, found, disturbances);
+  const doubtsOfWhole = found.inconclusive.length;
   const kinds = kindsOf(client, operations).flatMap((kind) => judgeKind(name, kind, bounds, found, disturbances));
+  const subjects = [`client ${name}`, ...kinds.map((kind) => `client ${name} (${kind.name})`)];
+  const isViolated = (measure: Measure): boolean => subjects.some((subject) => found.isViolated(subject, measure));
   const keyed = callsOf(client, operations).map((call, at) => {
     const { key, f, process, completed } = operations[at] as Operation;
     return { ...call, key, f, process, isOpen: completed > client.timesMs.length };
   });
-  judgeKeys(name, keyed, bounds, found, disturbances);
+  judgeKeys(name, keyed, bounds, found, disturbances, {
+    hasOutage: isViolated("longest outage"),
+    isDoubted: found.inconclusive.length > doubtsOfWhole,
+  });
   doubtLapses(name, keyed, bounds, found, disturbances);
   judgeConnections(client, bounds, found, disturbances);
   doubtSwaps(name, operations, keyed, disturbances, found, bounds.recoveryMsMax);
   const longestOutageMs = Math.max(...[figures, ...kinds].map((one) => one.longestOutageMs));
-  doubtAvailability(name, longestOutageMs, bounds, found, disturbances);
+  if (!isViolated("availability")) doubtAvailability(name, longestOutageMs, bounds, found, disturbances);
   return {
     ...figures,
     longestOutageMs,
@@ -92,7 +98,6 @@ function doubtAvailability(client: string, outageMs: number, bounds: Bounds, fou
   const { availabilityPercentMin = 0, recoveryMsMax } = bounds;
   const percent = Math.min(100, (100 * outageMs) / (countedUntilMs ?? Number.POSITIVE_INFINITY));
   if (outageMs <= hangMsMin || percent <= 100 - availabilityPercentMin) return;
-  if (found.violations.some(({ check }) => check.startsWith(`client ${client}`) && check.endsWith(": availability"))) return;
   if (recoveryMsMax !== undefined)
     found.notChecked.push(
       `the availability of client ${client} by time (the bound counts operations, but its outage took ${Math.ceil(percent)}% of the run)`,
@@ -195,6 +200,9 @@ function findingOf(
 
 const timeOf = (line: number, { timesMs }: Pick<ClientRecord, "timesMs">): number => timesMs[line - 1] ?? timesMs.at(-1) ?? 0;
 
+/** The history format has no code for a timeout, so only the words of a client's driver can tell one from a reset. */
+const namesTimeout = (error = ""): boolean => /no response|timed? ?out|deadline/i.test(error);
+
 /** A compare-and-swap that fails without an error is a response like any other. */
 export const callsOf = (client: Pick<ClientRecord, "timesMs">, operations: readonly Operation[]): RequestRecord[] =>
   operations.map(({ f, outcome, error, invoked, completed }) => {
@@ -203,7 +211,7 @@ export const callsOf = (client: Pick<ClientRecord, "timesMs">, operations: reado
     return {
       atMs,
       tookMs: timeOf(completed, client) - atMs,
-      ...(!isServed && { error: error ?? outcome, isTimeout: outcome === "unknown" || namesTimeout(error) }),
+      ...(!isServed && { error: error ?? outcome, isTimeout: namesTimeout(error), isUnknown: outcome === "unknown" }),
     };
   });
 

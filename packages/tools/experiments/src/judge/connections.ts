@@ -22,7 +22,7 @@ export const connectionsOf = ({ lines, timesMs }: Pick<ClientRecord, "lines" | "
 export function judgeConnections(client: ClientRecord, bounds: Bounds, found: Findings, { spans, firstMs, stalls }: Disturbances): void {
   const calls = withoutStalls(connectionsOf(client), stalls, false);
   const subject = `client ${client.name}`;
-  if (!calls.some(isFailure) || found.violations.some(({ check }) => check === `${subject}: longest outage`)) return;
+  if (!calls.some(isFailure) || found.isViolated(subject, "longest outage")) return;
   const { recoveryMsMax } = bounds;
   const { atMs, tookMs, error } = longestLingering(calls, spans, firstMs);
   const text = `some new connections of ${subject} kept failing for ${seconds(tookMs)} while no fault or step was in effect, first with ${JSON.stringify(error)}`;

@@ -1,7 +1,7 @@
 // What a run could not observe makes it INCONCLUSIVE, and never FAILED.
+import { type Problem, unhealthy } from "../problems.js";
 import type { ExperimentRecord, FaultRecord } from "../record.js";
 import { judge } from "./judge.js";
-import { silence, unhealthyBefore, unreachable } from "./outages.js";
 
 const healthy = {
   endedMs: 10_000,
@@ -14,12 +14,19 @@ const healthy = {
   workloadsSkipped: [],
 } as unknown as ExperimentRecord;
 
-it.each([
-  [["pod a/b has 0 of 1 pods Ready"], 3_000, "FAILED"],
-  [["pod a/b has 0 of 1 pods Ready"], 60_000, "INCONCLUSIVE"],
-  [[`client c ${silence}`, `probe p ${unreachable}`], 3_000, "INCONCLUSIVE"],
-  [[`pod a/b has 0 of 1 pods Ready, ${unhealthyBefore}`], 3_000, "INCONCLUSIVE"],
-  [[`probe p ${unreachable}`, "pod a/b has 0 of 1 pods Ready"], 3_000, "FAILED"],
+it.each<[Problem[], number, string]>([
+  [[unhealthy("pod a/b has 0 of 1 pods Ready")], 3_000, "FAILED"],
+  [[unhealthy("pod a/b has 0 of 1 pods Ready")], 60_000, "INCONCLUSIVE"],
+  [
+    [
+      { code: "client-silent", name: "c" },
+      { code: "probe-unreachable", name: "p" },
+    ],
+    3_000,
+    "INCONCLUSIVE",
+  ],
+  [[{ code: "unhealthy-before", text: "pod a/b has 0 of 1 pods Ready" }], 3_000, "INCONCLUSIVE"],
+  [[{ code: "probe-unreachable", name: "p" }, unhealthy("pod a/b has 0 of 1 pods Ready")], 3_000, "FAILED"],
 ])("judges the problems %j after 3 s, with %d ms allowed, as %s", (problems, healedWithinMs, result) => {
   expect(judge({ ...healthy, healedMs: undefined, problems }, { healedWithinMs }).result).toBe(result);
 });
@@ -68,8 +75,15 @@ it.each([
   [100, "store-1", "FAILED"],
 ])("judges an API that stays down, with CPUs %d%% busy and a kill of %s, as %s", (hostBusyPercent, target, result) => {
   const faults = [{ name: "f", path: [], fromMs: 0, untilMs: 1, observed: [{ fault: { type: "kill", target } }] }] as never;
-  const timeline = [{ atMs: 1_000, subject: "api", text: "stopped responding", isFault: false }];
-  const record = { ...healthy, healedMs: undefined, problems: ["the api-server is not responding"], hostBusyPercent, faults, timeline };
+  const timeline = [{ atMs: 1_000, subject: "api", text: "stopped responding", code: "api-down" as const, isFault: false }];
+  const record = {
+    ...healthy,
+    healedMs: undefined,
+    problems: [unhealthy("the api-server is not responding")],
+    hostBusyPercent,
+    faults,
+    timeline,
+  };
   expect(judge(record, { healedWithinMs: 3_000 }).result).toBe(result);
 });
 
@@ -88,7 +102,10 @@ it.each([
 
 it("names every fault as a possible cause of a failure to recover", () => {
   const timeline = [2_000, 6_000].map((atMs) => ({ atMs, subject: "pod/a", text: "paused", isFault: true }));
-  const { violations } = judge({ ...healthy, timeline, healedMs: undefined, problems: ["pod a is gone"] }, { healedWithinMs: 3_000 });
+  const { violations } = judge(
+    { ...healthy, timeline, healedMs: undefined, problems: [unhealthy("pod a is not Ready")] },
+    { healedWithinMs: 3_000 },
+  );
   expect(violations.map(({ causes }) => causes)).toEqual([timeline]);
 });
 
@@ -105,10 +122,10 @@ it.each([
   expect(judge(record, { healedWithinMs: 3_000, failedRequestsMax: 0 }).result).toBe(result);
 });
 
-it.each([
-  ["9 of 30 requests have failed since the end", 10, "INCONCLUSIVE"],
-  ["9 of 30 requests have failed since the end", 2, "FAILED"],
-  ["pod a/b is gone", 10, "FAILED"],
+it.each<[Problem, number, string]>([
+  [{ code: "intermittent", name: "requests", failed: 9, calls: 30 }, 10, "INCONCLUSIVE"],
+  [{ code: "intermittent", name: "requests", failed: 9, calls: 30 }, 2, "FAILED"],
+  [{ code: "workload-gone", name: "pod a/b" }, 10, "FAILED"],
 ])("judges %j beside %d short stalls as %s", (problem, length, result) => {
   const stalls = Array.from({ length }, (_, at) => ({ fromMs: 10_000 + 200 * at, untilMs: 10_050 + 200 * at }));
   expect(judge({ ...healthy, healedMs: undefined, problems: [problem], stalls }, { healedWithinMs: 3_000 }).result).toBe(result);

@@ -217,6 +217,8 @@ it.each([
   ["the cut failed: ENOSPC", 1],
   ["node-2 uses it too", 0],
 ])("is inconclusive only if a cut has failed: %s", (spared, count) => {
-  const observed = [{ fault: { type: "power-off", target: "node-1" }, cuts: [{ seed: 1, volumes: [{ volume: "pvc/a/b", spared }] }] }];
+  const observed = [
+    { fault: { type: "power-off", target: "node-1" }, cuts: [{ seed: 1, volumes: [{ volume: "pvc/a/b", spared, hasFailed: count > 0 }] }] },
+  ];
   expect(findingsOf([draw(undefined, { observed } as never)]).inconclusive).toHaveLength(count);
 });

@@ -1,6 +1,6 @@
 // Judges whether an experiment's faults happened, from what the lab observed. Pure.
 import { groupBy } from "@lenj/base";
-import { describeSpared, explainMiss, type Fault, failedCut, gapOf, hitUnitOf, scopeOf } from "@lenj/faults";
+import { describeSpared, explainMiss, type Fault, gapOf, hitUnitOf, scopeOf } from "@lenj/faults";
 import type { ExperimentRecord, FaultRecord, ObservedFault, Series } from "../record.js";
 import { abridge, type Findings, seconds } from "./findings.js";
 import { denseMsMax, remedies } from "./series.js";
@@ -32,14 +32,12 @@ export function judgeFaults(run: ExperimentRecord, found: Findings): void {
     ),
   );
   const observed = faults.flatMap((record) => record.observed ?? []);
-  for (const { volume, spared } of observed.flatMap(({ cuts = [] }) => cuts.flatMap(({ volumes }) => volumes)))
-    if (spared?.startsWith(failedCut)) found.inconclusive.push(`${volume} may not be as a power failure leaves it, because ${spared}`);
+  for (const { volume, spared, hasFailed } of observed.flatMap(({ cuts = [] }) => cuts.flatMap(({ volumes }) => volumes)))
+    if (hasFailed) found.inconclusive.push(`${volume} may not be as a power failure leaves it, because ${spared}`);
   found.inconclusive.push(...describeCachedClients(faults));
   const uncounted = new Set(observed.flatMap(({ fault, hits }) => (hits === undefined && hitUnitOf(fault.type) ? [fault.type] : [])));
-  const earlier = faults.filter((record) => record.observed === undefined);
   const gaps = [
     ...observed.flatMap(({ fault, cuts }) => cuts?.flatMap(describeSpared) ?? gapOf(fault)),
-    ...earlier.map(({ key }) => (/^power-?off$/i.test(key) ? gapOf({ type: "power-off", target: "" }) : undefined)),
     ...abridge(faults.flatMap(describeMissedTargets)),
     ...describeUnreadDrops(faults),
     ...describeSparedClients(faults),
@@ -57,7 +55,6 @@ export function judgeFaults(run: ExperimentRecord, found: Findings): void {
       run,
     ),
     ...(uncounted.size > 0 ? [`whether ${[...uncounted].join(", ")} hit anything (this lab does not count that)`] : []),
-    ...(earlier.length > 0 ? ["whether the faults hit anything and lasted (the run is from an earlier release)"] : []),
   ];
   found.notChecked.push(...new Set(gaps.filter((gap) => gap !== undefined)));
 }
@@ -113,12 +110,12 @@ const describeMissedTargets = ({ key, fromMs, missedTargets, allow }: FaultRecor
 
 /** A fault without a count of hits has missed if another kept its target from running all the while. */
 function withShadow(record: FaultRecord, all: readonly FaultRecord[]): FaultRecord {
-  const { observed = [], fromMs, untilMs } = record;
+  const { observed = [], targets = [], fromMs, untilMs } = record;
   const covers = (other: FaultRecord): boolean =>
     other.fromMs <= fromMs + shadowSlackMs &&
     other.untilMs >= untilMs - shadowSlackMs &&
     observed.every((one) => other.observed?.some(({ fault }) => stopsTargetOf(fault, one.fault)));
-  const shadow = observed.length > 0 && untilMs - fromMs > 2 * shadowSlackMs && !record.name.includes(", ") && all.find(covers);
+  const shadow = observed.length > 0 && untilMs - fromMs > 2 * shadowSlackMs && targets.length < 2 && all.find(covers);
   return shadow ? { ...record, miss: `its target did not run meanwhile, because of the fault "${shadow.name}"` } : record;
 }
 
@@ -131,9 +128,9 @@ function stopsTargetOf(one: Fault, other: Fault): boolean {
   return isStopping && needsRunning && `${other.target}/`.startsWith(`${one.target}/`);
 }
 
-function labelOf([first, ...others]: readonly FaultRecord[]): string {
+function labelOf([first, ...others]: readonly FaultRecord[], end = ","): string {
   const label = `the fault "${first?.name}" at ${seconds(first?.fromMs ?? 0)}`;
-  return others.length === 0 ? label : `${label}, like the ${others.length} later of its kind,`;
+  return others.length === 0 ? label : `${label}, like the ${others.length} later of its kind${end}`;
 }
 
 function takersOf({ type, target }: Fault): string[] {
@@ -211,5 +208,5 @@ function unseenBy({ calls, everyMs = 0 }: Series, draws: readonly FaultRecord[],
   const isSeen = ({ fromMs, untilMs }: FaultRecord): boolean =>
     untilMs - fromMs < denseMsMax || calls.some(({ atMs, tookMs }) => atMs <= untilMs && atMs + tookMs >= fromMs);
   if (everyMs <= denseMsMax || draws[0]?.allow?.includes("no-hits") || draws.some(isSeen)) return [];
-  return [`no ${call} ran during ${labelOf(draws).replace(/,$/, "")}. ${remedy}`];
+  return [`no ${call} ran during ${labelOf(draws, "")}. ${remedy}`];
 }

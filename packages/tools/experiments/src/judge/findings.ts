@@ -1,15 +1,30 @@
 // Collects what the parts of the judge measure and find. Pure.
+import type { Percentile } from "../experiment.js";
 import type { RequestRecord } from "../record.js";
+
+/** What a bound can limit. */
+export type Measure =
+  | "availability"
+  | `longest outage${"" | " of a key" | " after a fault"}`
+  | `${Percentile} latency`
+  | "longest gap"
+  | "consistency"
+  | "consistency violations"
+  | "before the run"
+  | "after the run"
+  | "healthy after the end";
 
 /** A row of "expected against measured". A figure without a bound has neither `expected` nor `isMet`. */
 export interface Measurement {
   readonly subject: string;
-  readonly name: string;
+  readonly name: Measure;
   readonly measured: string;
   readonly expected?: string;
   readonly isMet?: boolean;
 }
 
+export const checkOf = (subject: string, name: Measure): string => `${subject}: ${name}`;
+export const isConsistency = ({ name }: Measurement): boolean => name === "consistency" || name === "consistency violations";
 export const withoutBound = ({ subject, name, measured }: Measurement): Measurement => ({ subject, name, measured });
 
 /** Operations that are shown on each side of a violation. */
@@ -49,18 +64,22 @@ export class Findings {
   readonly inconclusive: string[] = [];
   readonly notChecked: string[] = [];
 
-  measure(subject: string, name: string, measured: string, bound: Bound | false = false): void {
+  measure(subject: string, name: Measure, measured: string, bound: Bound | false = false): void {
     this.measurements.push({ subject, name, measured, ...(bound && { expected: bound.expected, isMet: bound.isMet }) });
     if (bound && !bound.isMet)
-      for (const finding of bound.findings ?? []) this.violations.push({ check: `${subject}: ${name}`, ...finding });
+      for (const finding of bound.findings ?? []) this.violations.push({ check: checkOf(subject, name), ...finding });
+  }
+
+  isViolated(subject: string, name: Measure): boolean {
+    return this.violations.some(({ check }) => check === checkOf(subject, name));
   }
 
   /** Turns violated bounds into doubts, because of a failure of the run itself. That excuses no inconsistency. False if there are none. */
   withdraw(reason: string, isDoubted: (measurement: Measurement) => boolean = () => true): boolean {
     const checks = new Set<string>();
     for (const [at, one] of this.measurements.entries()) {
-      if (one.isMet !== false || one.name.startsWith("consistency") || !isDoubted(one)) continue;
-      checks.add(`${one.subject}: ${one.name}`);
+      if (one.isMet !== false || isConsistency(one) || !isDoubted(one)) continue;
+      checks.add(checkOf(one.subject, one.name));
       this.measurements[at] = withoutBound(one);
     }
     const doubted = this.violations.filter(({ check }) => checks.has(check));

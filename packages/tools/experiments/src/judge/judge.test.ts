@@ -215,7 +215,10 @@ describe("the verdict", () => {
       { text: "recovery took 2.0 s; at most 1.0 s are allowed" },
     ]);
     const { final: _, ...unfinished } = history([...calls, read(15_000, 1)], 2);
-    expect(judge(record({ healedMs: undefined, problems: ["store-1 is down"], history: unfinished }), bounds).violations).toMatchObject([
+    expect(
+      judge(record({ healedMs: undefined, problems: [{ code: "unhealthy", text: "store-1 is down" }], history: unfinished }), bounds)
+        .violations,
+    ).toMatchObject([
       { text: "a: a stale read returned 1 after the write of 2 had completed" },
       { text: "not healthy 1.0 s after the end: store-1 is down" },
     ]);

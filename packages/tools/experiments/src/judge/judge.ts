@@ -2,14 +2,15 @@
 
 import { defined } from "@lenj/base";
 import type { Bounds, Expectations } from "../experiment.js";
+import { describeProblem, isUndecided, type Problem } from "../problems.js";
 import type { CounterWrite, ExperimentRecord, FaultRecord, History, Span, Stall, TimelineEntry, WriteOutcome } from "../record.js";
 import { checkHistory } from "./check-history.js";
 import { type ClientFigures, judgeClient } from "./clients.js";
 import { withHeldUpChecks, withoutBlurredBounds } from "./exec-path.js";
 import { doubtOverruns, judgeFaults } from "./faults.js";
-import { abridge, type Finding, Findings, type Measurement, seconds } from "./findings.js";
+import { abridge, checkOf, type Finding, Findings, type Measurement, seconds } from "./findings.js";
 import { doubtHost } from "./host.js";
-import { calmMs, cleanedUp, isFailure, ownerChanged, silence, unhealthyBefore, unreachable } from "./outages.js";
+import { calmMs, isFailure } from "./outages.js";
 import { doubtOverload, judgeAtRate } from "./rate.js";
 import { judgeProbe, judgeSeries, type RequestFigures } from "./series.js";
 import { doubtStalls } from "./stalls.js";
@@ -86,7 +87,7 @@ export function judge(record: ExperimentRecord, given: Expectations, isTimeUp: (
       const endMs = finding.operations?.find(({ role }) => role === "violation")?.endMs ?? finding.atMs;
       const causes = withConcurrent(causesOf(finding.atMs, record.timeline, untilMs), finding.atMs, record);
       // Any fault may have done lasting damage.
-      const sinceMs = finding.check.startsWith("cluster: ") ? Number.NEGATIVE_INFINITY : finding.atMs;
+      const sinceMs = finding.check === checkOf("cluster", "healthy after the end") ? Number.NEGATIVE_INFINITY : finding.atMs;
       const met = record.timeline.filter(({ atMs, isFault, isStep }) => (isFault || isStep) && atMs > sinceMs && atMs <= endMs);
       return { ...finding, causes: [...new Set([...causes, ...met.slice(0, causesMax)])].sort((a, b) => a.atMs - b.atMs) };
     });
@@ -103,7 +104,10 @@ export function judge(record: ExperimentRecord, given: Expectations, isTimeUp: (
       fromMs,
       untilMs,
       ...defined({
-        hits: observed?.every(({ hits }) => hits !== undefined) ? observed.reduce((sum, { hits = 0 }) => sum + hits, 0) : undefined,
+        hits:
+          observed?.length && observed.every(({ hits }) => hits !== undefined)
+            ? observed.reduce((sum, { hits = 0 }) => sum + hits, 0)
+            : undefined,
         earlyEnd,
         detail,
       }),
@@ -202,8 +206,10 @@ function judgeWrites(history: History, { writeGapMsMax }: Expectations, found: F
 function judgeRecovery(record: ExperimentRecord, { healedWithinMs }: Expectations, found: Findings): number | undefined {
   const { healedMs, endedMs, problems, probesBefore = [], probesAfter = [] } = record;
   for (const name of probesBefore) found.measure(`probe ${name}`, "before the run", "passes", { expected: "passes", isMet: true });
-  for (const name of probesAfter.filter((one) => !problems.includes(`probe ${one} ${unreachable}`))) {
-    const isMet = !problems.some((text) => text.startsWith(`probe ${name} fails: `));
+  const has = (code: Problem["code"], name: string): boolean =>
+    problems.some((one) => one.code === code && "name" in one && one.name === name);
+  for (const name of probesAfter.filter((one) => !has("probe-unreachable", one))) {
+    const isMet = !has("probe-fails", name);
     found.measure(`probe ${name}`, "after the run", isMet ? "passes" : "fails", { expected: "passes", isMet });
   }
   const doubts = healedMs === undefined ? doubtsAboutRecovery(record, healedWithinMs) : [];
@@ -212,7 +218,7 @@ function judgeRecovery(record: ExperimentRecord, { healedWithinMs }: Expectation
   const tookMs = healedMs === undefined ? undefined : healedMs - endedMs;
   const text =
     tookMs === undefined
-      ? `not healthy ${seconds(record.recoveryWaitMs ?? healedWithinMs)} after the end: ${problems.join("; ")}`
+      ? `not healthy ${seconds(record.recoveryWaitMs ?? healedWithinMs)} after the end: ${problems.map(describeProblem).join("; ")}`
       : `recovery took ${seconds(tookMs)}; at most ${seconds(healedWithinMs)} are allowed`;
   found.measure("cluster", "healthy after the end", tookMs === undefined ? "no" : seconds(tookMs), {
     expected: `within ${seconds(healedWithinMs)}`,
@@ -227,13 +233,11 @@ function doubtsAboutRecovery({ problems, recoveryWaitMs }: ExperimentRecord, hea
   // Possible when a saved run is judged by another file.
   if (recoveryWaitMs !== undefined && recoveryWaitMs < healedWithinMs)
     return [
-      `the run waited only ${seconds(recoveryWaitMs)} of the ${seconds(healedWithinMs)} allowed for recovery: ${problems.join("; ")}`,
+      `the run waited only ${seconds(recoveryWaitMs)} of the ${seconds(healedWithinMs)} allowed for recovery: ${problems.map(describeProblem).join("; ")}`,
     ];
-  if (!problems.every((text) => [silence, cleanedUp, ownerChanged, unreachable, unhealthyBefore].some((doubt) => text.endsWith(doubt))))
-    return [];
-  return [...new Set(problems)].map(
-    (text) => `${text}, so recovery is unproven.${text.endsWith(silence) ? " Keep it working until its standard input closes." : ""}`,
-  );
+  if (!problems.every(isUndecided)) return [];
+  const remedyOf = ({ code }: Problem): string => (code === "client-silent" ? " Keep it working until its standard input closes." : "");
+  return [...new Set(problems.map((one) => `${describeProblem(one)}, so recovery is unproven.${remedyOf(one)}`))];
 }
 
 const hasRequestBound = (expect: Expectations): boolean =>
@@ -321,7 +325,7 @@ function withConcurrent(
   const earlier = timeline.slice(0, timeline.indexOf(first)).filter(({ isFault }) => isFault);
   const active = faults
     .filter(({ fromMs, untilMs }) => fromMs < first.atMs && untilMs >= atMs)
-    .map(({ name, fromMs }) => earlier.findLast((entry) => entry.atMs <= fromMs && name.split(/,? /).includes(entry.subject)));
+    .map(({ targets, fromMs }) => earlier.findLast((entry) => entry.atMs <= fromMs && targets?.includes(entry.subject)));
   const concurrent = earlier.filter((entry) => first.atMs - entry.atMs < simultaneousMsMax || active.includes(entry));
   const running = steps
     .filter(({ fromMs, untilMs }) => fromMs <= atMs && untilMs >= atMs)

@@ -37,8 +37,15 @@ function longestQuietOutage(calls: readonly KeyedCall[], quietSince: (atMs: numb
 
 const hasHung = ({ isOpen, tookMs }: KeyedCall): boolean => isOpen && tookMs > calmMs;
 
-/** `calls` are in the order of their start. */
-export function judgeKeys(client: string, calls: readonly KeyedCall[], bounds: Bounds, found: Findings, disturbances: Disturbances): void {
+/** `calls` are in the order of their start. `whole` is what the kinds of operation have shown, which is not reported again for a key. */
+export function judgeKeys(
+  client: string,
+  calls: readonly KeyedCall[],
+  bounds: Bounds,
+  found: Findings,
+  disturbances: Disturbances,
+  whole: { readonly hasOutage?: boolean; readonly isDoubted?: boolean } = {},
+): void {
   const { spans, firstMs } = disturbances;
   const subject = `client ${client}`;
   const hung = calls.filter(hasHung);
@@ -81,7 +88,7 @@ export function judgeKeys(client: string, calls: readonly KeyedCall[], bounds: B
     .sort((one, other) => other.outage.tookMs - one.outage.tookMs);
   const [worst] = parts;
   const { recoveryMsMax = Number.POSITIVE_INFINITY } = bounds;
-  if (found.violations.some(({ check }) => check.startsWith(subject) && check.endsWith("longest outage"))) return;
+  if (whole.hasOutage) return;
   if (worst !== undefined && worst.outage.tookMs > recoveryMsMax) {
     const { atMs, tookMs, error } = worst.outage;
     const text = `${worst.about} failed for ${seconds(tookMs)}, first with ${JSON.stringify(error)}; recovery may take ${seconds(recoveryMsMax)}`;
@@ -89,7 +96,7 @@ export function judgeKeys(client: string, calls: readonly KeyedCall[], bounds: B
     found.measure(subject, "longest outage of a key", seconds(tookMs), { expected, isMet: false, findings: [{ atMs, text }] });
     return;
   }
-  if (!found.inconclusive.some((text) => text.includes(`${subject} kept failing`)))
+  if (!whole.isDoubted)
     for (const { about, some } of parts) {
       const own = new Findings();
       doubtIntermittence(about, some, bounds, own, disturbances);

@@ -59,11 +59,11 @@ it.each([
 });
 
 it.each([
-  [3, "no response within 0.2 s", 1],
-  [1, "no response within 0.2 s", 0],
-  [3, "connection reset", 0],
-])("doubts a p99 above the time of %d calls with %j: %d", (count, error, doubts) => {
-  const calls = Array.from({ length: 200 }, (_, at) => ({ atMs: 10 * at, tookMs: 200, ...(at < count && { error, isTimeout: true }) }));
+  [3, { error: "no response within 0.2 s", isTimeout: true }, 1],
+  [1, { error: "no response within 0.2 s", isTimeout: true }, 0],
+  [3, { error: "connection reset", isUnknown: true }, 0],
+])("doubts a p99 above the time of %d calls with %j: %d", (count, failure, doubts) => {
+  const calls = Array.from({ length: 200 }, (_, at) => ({ atMs: 10 * at, tookMs: 200, ...(at < count && failure) }));
   const found = new Findings();
   judgeSeries({ name: "c", calls }, "client", { latencyMsMax: { p99: 500 } }, found, { spans: [], firstMs: 0 });
   expect(found.inconclusive.filter((text) => text.includes("timed out before 500 ms"))).toHaveLength(doubts);

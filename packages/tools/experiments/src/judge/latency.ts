@@ -8,19 +8,15 @@ const lastCallsMin = 3;
 const [slowdownFactorMin, slowdownMsMin] = [5, 250];
 
 /** Timeouts count with the time that they waited, or a stall would improve the figures. Other failures are left out. */
-const isTimed = (call: RequestRecord): boolean => (isFailure(call) ? call.isTimeout === true : !call.isFinal);
-
-/** A client also reports a reset as an unknown outcome. */
-export const namesTimeout = (error = ""): boolean => /no response|timed? ?out|deadline/i.test(error);
+const isTimed = (call: RequestRecord): boolean => (isFailure(call) ? Boolean(call.isTimeout || call.isUnknown) : !call.isFinal);
 
 /** Whether a percentile would exceed the limit if the calls that timed out before it had waited longer. */
 function isCensored(calls: readonly RequestRecord[], name: Percentile, limitMs: number): boolean {
-  const quick = calls.filter(({ tookMs, error }) => tookMs <= limitMs && !namesTimeout(error)).length;
+  const quick = calls.filter(({ tookMs, isTimeout }) => tookMs <= limitMs && !isTimeout).length;
   return calls.length > 0 && quick <= Math.floor((calls.length * Number(name.slice(1))) / 100);
 }
 
-const isViolated = (subject: string, { violations }: Findings): boolean =>
-  violations.some(({ check }) => check.startsWith(`${subject}: `) && check.endsWith(" latency"));
+const isViolated = (subject: string, found: Findings): boolean => percentiles.some((name) => found.isViolated(subject, `${name} latency`));
 
 /** With a bound, each percentile is the worse of that of all calls, and that of the `counted` ones. */
 export function judgeLatency(

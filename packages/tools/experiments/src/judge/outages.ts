@@ -1,4 +1,5 @@
-// Finds the outages in a series of calls, which are in the order of their start. An outage has the form of a failed call. Pure.
+// Finds the outages in a series of calls, which are in the order of their start. Pure.
+// An outage has the form of a call, which has no error if responses were only late.
 import { countBefore } from "@lenj/base";
 import type { RequestRecord, Span } from "../record.js";
 
@@ -7,17 +8,6 @@ const [lingeringGapMsMax, lingeringFailuresMin] = [2_000, 3];
 
 /** After a run, everything must stay healthy for this long to count as recovered. */
 export const calmMs = 2_000;
-
-/** Follows the name of a client that says nothing about its store's recovery. */
-export const silence = "has tried no operation since the end";
-/** Likewise for a probe. */
-export const unreachable = "could not run after the end";
-/** Likewise for a workload. */
-export const unhealthyBefore = "but was not healthy before the run either";
-export const ownerChanged = "but the spec of its custom resource has changed, and no `cel` probe checks that";
-export const cleanedUp = "and an overlapping run has deleted one of that name";
-/** Follows the counts of a load that has not stopped failing. */
-export const failsAtTimes = "have failed since the end";
 
 export const isFailure = ({ error }: RequestRecord): boolean => error !== undefined;
 /** The best case for the calls that could not be made. */
@@ -64,7 +54,7 @@ export function longestStall(calls: readonly RequestRecord[]): RequestRecord {
     const endMs = Math.min(call.atMs + call.tookMs, successesMs[successes] ?? Number.POSITIVE_INFINITY);
     if (failing?.successes !== successes) failing = isFailure(call) ? { first: call, successes, endMs } : undefined;
     if (failing !== undefined && isFailure(call)) failing.endMs = Math.max(failing.endMs, endMs);
-    const start = failing?.first ?? { ...call, error: "no response" };
+    const start = failing?.first ?? call;
     const tookMs = endMs - start.atMs - Math.max(0, call.atMs - (failing?.endMs ?? call.atMs));
     if (tookMs > longest.tookMs) longest = { ...start, tookMs };
   }

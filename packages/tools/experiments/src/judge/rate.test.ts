@@ -4,7 +4,11 @@ import { doubtOverload, judgeAtRate } from "./rate.js";
 import { judgeSeries } from "./series.js";
 
 type Part = [count: number, call: Partial<RequestRecord>];
-const [ok, failed, unsent] = [{}, { error: "status 500" }, { error: "not sent: 500 earlier requests have no response yet" }];
+const [ok, failed, unsent] = [
+  {},
+  { error: "status 500" },
+  { error: "not sent: 500 earlier requests have no response yet", isUnsent: true },
+];
 
 it.each<[string, Part[], string]>([
   ["a full load", [[1_000, ok]], "met"],

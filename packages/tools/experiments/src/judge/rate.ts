@@ -1,12 +1,10 @@
 // A verdict on a load or probe must not depend on the scheduled calls that were never made. Pure.
 import { countBefore } from "@lenj/base";
 import type { RequestRecord, Series } from "../record.js";
-import { Findings, withoutBound } from "./findings.js";
+import { checkOf, Findings, withoutBound } from "./findings.js";
 import { isFailure } from "./outages.js";
 import type { Disturbances, RequestFigures } from "./series.js";
 
-/** Begins the error of a call that was not made, because too many were in flight. */
-export const notSent = "not sent: ";
 /** Of skipped requests, and of slow controls. So few that they may be one short stall are accepted in any case. */
 const affectedShareMax = 0.1;
 const [skippedMax, slowControlsMax] = [50, 2];
@@ -19,7 +17,7 @@ function withoutUnsent(calls: readonly RequestRecord[]): RequestRecord[] {
   let [isServing, pending] = [false, 0];
   const sent = calls.flatMap((call) => {
     const skipped = pending + (call.skipped ?? 0);
-    const isSent = call.isUnobserved === true || !call.error?.startsWith(notSent);
+    const isSent = call.isUnobserved === true || !call.isUnsent;
     if (isSent) isServing = !isFailure(call);
     pending = isSent || !isServing ? 0 : skipped + 1;
     return pending > 0 ? [] : { ...call, skipped };
@@ -69,7 +67,7 @@ export function judgeAtRate(
   const shortfall = kind === "requests" ? findShortfall(series, disturbances) : undefined;
   const doubted = seen.measurements.filter(({ isMet }, at) => isMet !== steady.measurements[at]?.isMet || (isMet && shortfall));
   found.measurements.push(...seen.measurements.map((one) => (doubted.includes(one) ? withoutBound(one) : one)));
-  found.violations.push(...seen.violations.filter(({ check }) => !doubted.some(({ subject, name }) => check === `${subject}: ${name}`)));
+  found.violations.push(...seen.violations.filter(({ check }) => !doubted.some(({ subject, name }) => check === checkOf(subject, name))));
   found.inconclusive.push(...seen.inconclusive);
   found.notChecked.push(...seen.notChecked);
   const [about, remedy] = kind === "requests" ? ["requests to", "Lower `perSecond`."] : ["checks of probe", "Raise `every`."];

@@ -189,7 +189,7 @@ describe("one dead endpoint of three since a step at 40 s", () => {
 it("counts a client's blocked calls as an outage, but not its own pauses", () => {
   expect(longestStall(callsOf(".xxt.")).tookMs).toBe(2_910);
   expect(longestStall([...callsOf(".x"), { atMs: 60_000, tookMs: 5 }]).tookMs).toBe(15);
-  expect(longestStall([{ atMs: 0, tookMs: 7_000 }])).toMatchObject({ tookMs: 7_000, error: "no response" });
+  expect(longestStall([{ atMs: 0, tookMs: 7_000 }])).toEqual({ atMs: 0, tookMs: 7_000 });
   expect(longestStall([{ atMs: 0, tookMs: 7_000 }, ...callsOf("........")]).tookMs).toBe(10);
 });
 

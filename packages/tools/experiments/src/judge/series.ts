@@ -1,7 +1,7 @@
 // Judges availability, latency and outages of a series of requests, probe results or operations. Pure.
 import type { Bounds, Expectations } from "../experiment.js";
 import type { RequestRecord, Series, Span, Stall } from "../record.js";
-import { abridge, callsAround, type Finding, Findings, seconds } from "./findings.js";
+import { abridge, callsAround, type Finding, Findings, type Measure, seconds } from "./findings.js";
 import { doubtSilence, findSilences } from "./hangs.js";
 import { doubtLatency, judgeLatency, noteSlowTime } from "./latency.js";
 import {
@@ -224,8 +224,8 @@ export function judgeAvailability(availability: Availability, bounds: SeriesBoun
   const counted = calls.filter(isFailure).length > (bounds.failedRequestsMax ?? Infinity) ? calls : countedOf(calls, countedUntilMs);
   const total = counted.length;
   const uncounted = total < calls.length ? ` (those after ${seconds(counted.at(-1)?.atMs ?? 0)} do not count)` : "";
-  const report = (name: string, atMs: number, text: string): Omit<Finding, "check">[] =>
-    found.violations.some(({ check }) => check === `${whole}: ${name}`) ? [] : [{ atMs, text, operations: callsAround(calls, atMs) }];
+  const report = (name: Measure, atMs: number, text: string): Omit<Finding, "check">[] =>
+    whole !== undefined && found.isViolated(whole, name) ? [] : [{ atMs, text, operations: callsAround(calls, atMs) }];
   const failures = counted.filter(isFailure);
   const failed = failures.length;
   const { atMs = 0, error } = failures[0] ?? {};
@@ -248,7 +248,7 @@ export function judgeAvailability(availability: Availability, bounds: SeriesBoun
   );
   const { recoveryMsMax } = bounds;
   const summary =
-    outage.error === "no response"
+    outage.error === undefined
       ? `${about} had no response for ${seconds(outage.tookMs)}`
       : `${about} failed for ${seconds(outage.tookMs)}, first with ${JSON.stringify(outage.error)}`;
   found.measure(

@@ -3,7 +3,7 @@ import { countBefore, defined } from "@lenj/base";
 import type { Bounds, Expectations } from "../experiment.js";
 import type { ExperimentRecord, RequestRecord, Stall } from "../record.js";
 import { type Findings, seconds } from "./findings.js";
-import { failsAtTimes, isFailure } from "./outages.js";
+import { isFailure } from "./outages.js";
 
 /** Shorter stalls are common on a busy host, and break no client's timeout. */
 const notableMsMin = 200;
@@ -97,7 +97,7 @@ export function doubtStalls(
   // The run has counted the timeouts of that time against the recovery.
   const isRecoveryBlurred = stalledMsOf(notable, endedMs, endedMs + recoveryWaitMs) > stalledShareMax * recoveryWaitMs;
   const starvedShare = stalledMsOf(stalls, endedMs, endedMs + recoveryWaitMs) / recoveryWaitMs;
-  if (healedMs === undefined && starvedShare > starvedShareMax && record.problems.every((text) => text.endsWith(failsAtTimes)))
+  if (healedMs === undefined && starvedShare > starvedShareMax && record.problems.every(({ code }) => code === "intermittent"))
     found.withdraw(
       `Lenj itself did not run for ${Math.round(100 * starvedShare)}% of the time to recover, most likely on a busy host. Repeat the run.`,
       ({ subject }) => subject === "cluster",

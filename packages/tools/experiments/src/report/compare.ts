@@ -1,4 +1,5 @@
 // Two runs side by side. Pure.
+import { describeFault } from "@lenj/faults";
 import { type Measurement, seconds } from "../judge/findings.js";
 import type { Outcome } from "./report.js";
 
@@ -14,18 +15,22 @@ export function compareRuns(outcomes: readonly Outcome[]): string[][] {
   );
   const events = outcomes.map(({ record: { faults = [], steps = [] } }) => [
     ...faults.map(({ atMs, name }) => [`fault at ${seconds(atMs)}`, name.replace(generatedSuffix, "-*")] as const),
-    ...faults.map(
-      ({ atMs, detail = "" }) => [`effect at ${seconds(atMs)}`, detail.replace(/; .*/, "").replace(generatedSuffix, "-*")] as const,
-    ),
     ...steps.map(({ name, fromMs, untilMs }) => [`step ${name}`, `took ${seconds(untilMs - fromMs)}`] as const),
   ]);
+  const effects = outcomes.map(({ record: { faults = [] } }) =>
+    faults.flatMap(({ atMs, observed = [] }) =>
+      observed.map(({ fault }) => [`effect at ${seconds(atMs)}`, describeFault(fault, () => "").replace(generatedSuffix, "-*")] as const),
+    ),
+  );
+  const differs = ([, ...cells]: readonly string[]): boolean => new Set(cells).size > 1;
   return [
     ["experiment", ...outcomes.map(({ experiment }) => experiment.name)],
     ["seed", ...outcomes.map(({ record }) => String(record.seed))],
     ["verdict", ...outcomes.map(({ verdict }) => verdict.result)],
     ...align(measurements),
     ["faults injected", ...outcomes.map(({ record }) => String(record.faultsInjected))],
-    ...align(events).filter(([label, ...cells]) => new Set(cells).size > 1 && !(label?.startsWith("effect") && cells.includes("-"))),
+    ...align(events).filter(differs),
+    ...align(effects).filter((row) => differs(row) && !row.includes("-")),
   ];
 }
 

@@ -82,7 +82,7 @@ function laneOf({ name, calls }: Series, lengthMs: number): Lane {
   const latency = (share: number): Column =>
     intervals.map((some) => {
       const times = some
-        .flatMap(({ tookMs, error, isTimeout }) => (error === undefined || isTimeout ? [tookMs] : []))
+        .flatMap(({ tookMs, error, isTimeout, isUnknown }) => (error === undefined || isTimeout || isUnknown ? [tookMs] : []))
         .sort((a, b) => a - b);
       return times.length === 0 ? null : round(Math.max(latencyMsMin, times[Math.round((times.length - 1) * share)] ?? 0));
     });

@@ -1,5 +1,6 @@
 import { Checks } from "./checks.js";
 import { UnobservedError } from "./pod-checks.js";
+import { CommandError } from "./ports.js";
 
 const { signal } = new AbortController();
 
@@ -25,8 +26,8 @@ it.each([
   ["web", "exit code 1: command terminated with exit code 1", 0],
   ["web", "exit code 1: the server is down", 1],
 ])("a command in %s that was missing, and then gave %j, leaves %d blind checks", async (place, later, count) => {
-  const errors = ["exit code 127", later];
-  const { checks } = checksWith({ run: () => Promise.reject(new Error(errors.shift())) });
+  const errors = [new CommandError(127, "exit code 127"), new CommandError(1, later)];
+  const { checks } = checksWith({ run: () => Promise.reject(errors.shift()) });
   const check = { type: "run", argv: ["x"], in: place, timeoutMs: 1 };
   while (errors.length > 0) await expect(checks.perform(check as never, signal)).rejects.toThrow("exit code");
   expect(checks.describeBlindChecks()).toHaveLength(count);

@@ -1,5 +1,5 @@
 // Performs the checks of probes and conditions.
-import { delay } from "@lenj/base";
+import { coded, delay, getOrInsert } from "@lenj/base";
 import type { KubeObject, ServedResource } from "@lenj/client";
 import { suggest } from "@lenj/lab";
 import {
@@ -11,18 +11,22 @@ import {
   OmissionError,
   withZeroCounters,
 } from "../conditions.js";
-import type { Check } from "../experiment.js";
+import type { Check, Probe } from "../experiment.js";
 import { compileSeriesSelector, UnreadableError, valuesOfQuery } from "../metrics.js";
 import { matchText } from "../patterns.js";
 import { hasExited, isStartFailure, runInPod, UnobservedError } from "./pod-checks.js";
 import type { RunPorts } from "./ports.js";
 import { addressOfCheck, addressOfURL, type HTTPRequest, isLoopback, methodOf } from "./requests.js";
 import { Statuses } from "./statuses.js";
-import { TimeoutError, withTimeout } from "./waiting.js";
+import { findCause, TimeoutError, withTimeout } from "./waiting.js";
 
 const quotedLengthMax = 100;
 /** Of a metrics page. The load runs between two slices. */
 const sliceLength = 64 * 1_024;
+/** The load stands still while a pattern is matched. */
+const matchMsMax = 1_000;
+
+export class SlowPatternError extends UnobservedError {}
 
 export class Checks {
   /** Why an address may never respond to the run, although its service is sound. */
@@ -43,6 +47,10 @@ export class Checks {
   readonly #unreadable = new Map<Check, string>();
   /** By pattern. */
   readonly #weakMatches = new Map<string, string>();
+  /** By pattern. They are not tried again. */
+  readonly #slowPatterns = new Map<string, string>();
+  /** The UIDs of the Jobs that each expression was evaluated on. */
+  readonly #seenJobs = new Map<Check, Set<string | undefined>>();
 
   constructor(readonly ports: RunPorts) {}
 
@@ -79,13 +87,18 @@ export class Checks {
       if (this.obstacle === undefined || isLoopback(address) || this.#hasResponded.get(address)) throw error;
       if (!(error instanceof TimeoutError)) throw error;
       this.#hasResponded.set(address, false);
-      throw new UnobservedError(error.message);
+      throw new UnobservedError(error.message, { cause: error });
     }
   }
 
   /** Adds the obstacle to the text of a failure that it may have caused. */
-  explain(text: string): string {
-    return this.obstacle !== undefined && /no response|no operation|timed? ?out/i.test(text) ? `${text}. ${this.obstacle}` : text;
+  explain(text: string, cause: unknown): string {
+    return this.obstacle !== undefined && findCause(cause, TimeoutError) ? `${text}. ${this.obstacle}` : text;
+  }
+
+  /** The UIDs of the Jobs that these probes have judged themselves. */
+  probedJobs(probes: readonly Probe[]): Set<string | undefined> {
+    return new Set(probes.flatMap(({ check }) => [...(this.#seenJobs.get(check) ?? [])]));
   }
 
   /** Of the checks whose command could not start, whose expression does not fit, whose address may be blocked, or whose list was empty. */
@@ -98,14 +111,12 @@ export class Checks {
       .map((check) => `a check saw no ${describeSelection(check)}: \`${check.expression}\``);
     const silent = [...this.#hasResponded].flatMap(([address, has]) => (has ? [] : `${address} never responded. ${this.obstacle}`));
     const mismatched = [...this.#mismatches].flatMap(([{ expression }, reason]) =>
-      reason
-        ? `the expression \`${expression}\` could not be evaluated: ${reason}${reason.includes("has()") ? "" : " If a field may be absent, test it with has()."}`
-        : [],
+      reason ? `the expression \`${expression}\` could not be evaluated: ${reason}` : [],
     );
     const absent = [...this.#hasSeenSamples].flatMap(([check, has]) =>
       has ? [] : `${check.type === "metric" ? check.series : check.query} never had a sample. Check its name and labels.`,
     );
-    return [...unstarted, ...absent, ...this.#unreadable.values(), ...mismatched, ...empty, ...silent];
+    return [...unstarted, ...absent, ...this.#unreadable.values(), ...this.#slowPatterns.values(), ...mismatched, ...empty, ...silent];
   }
 
   /** Of the checks that ask for an empty list and never saw another, as with a wrong selector, or that accepted an empty one or a weak match. */
@@ -135,7 +146,13 @@ export class Checks {
 
   #checkText(what: string, text: string, pattern: string | undefined): void {
     if (pattern === undefined) return;
-    const [match, quoted] = [matchText(pattern, text), `the ${what} ${JSON.stringify(text.trim().slice(0, quotedLengthMax))}`];
+    const { runWithin = (_, work) => work() } = this.ports;
+    const quoted = `the ${what} ${JSON.stringify(text.trim().slice(0, quotedLengthMax))}`;
+    const match = this.#slowPatterns.has(pattern) ? undefined : runWithin(matchMsMax, () => matchText(pattern, text));
+    if (match === undefined) {
+      const message = `the pattern ${pattern} took over ${matchMsMax / 1_000} s on ${quoted}. Remove nested repetitions from it.`;
+      throw new SlowPatternError(getOrInsert(this.#slowPatterns, pattern, () => coded("slow-pattern", message)));
+    }
     if (match === "no") throw new Error(`${quoted} does not match ${pattern}`);
     if (match === "weak") this.#weakMatches.set(pattern, `the lines of ${quoted} that do not match ${pattern} (one line is enough)`);
   }
@@ -150,12 +167,12 @@ export class Checks {
       this.#startFailures.set(check, undefined);
       return output;
     } catch (error) {
-      const { message } = error as Error;
+      if (!(error instanceof Error)) throw error;
       const hasStarted = this.#startFailures.has(check) && this.#startFailures.get(check) === undefined;
-      if (!hasStarted && hasExited(message, check.in)) this.#startFailures.set(check, undefined);
-      if (hasStarted || !isStartFailure(message)) throw error;
-      this.#startFailures.set(check, message);
-      throw new UnobservedError(message);
+      if (!hasStarted && hasExited(error, check.in)) this.#startFailures.set(check, undefined);
+      if (hasStarted || !isStartFailure(error)) throw error;
+      this.#startFailures.set(check, error.message);
+      throw new UnobservedError(error.message, { cause: error });
     }
   }
 
@@ -206,7 +223,10 @@ export class Checks {
     const { client } = this.ports;
     const resource = await this.#findResource(kind.toLowerCase());
     const scope = resource.namespaced ? { namespace } : {};
-    const filled = (object: KubeObject): object => withZeroCounters(object, resource, check.expression);
+    const filled = (object: KubeObject): object => {
+      if (resource.kind === "Job") getOrInsert(this.#seenJobs, check, () => new Set()).add(object.metadata?.uid);
+      return withZeroCounters(object, resource, check.expression);
+    };
     if (name !== undefined) return this.#test(check, "object", filled(await client.get(resource, { ...scope, name }, { signal })));
     const { items } = await client.list(resource, { ...scope, labelSelector: selector, signal });
     const hasVanished = items.length === 0 && this.#hasSeenObjects.get(check) === true;
@@ -228,7 +248,8 @@ export class Checks {
     } catch (error) {
       const hasHeld = this.#mismatches.has(check) && this.#mismatches.get(check) === undefined;
       if (!(error instanceof (hasHeld ? OmissionError : MismatchError))) throw error;
-      if (!hasHeld) this.#mismatches.set(check, error.message);
+      const hint = error instanceof OmissionError ? "" : " If a field may be absent, test it with has().";
+      if (!hasHeld) this.#mismatches.set(check, error.message + hint);
       throw new UnobservedError(error.message);
     }
   }

@@ -2,7 +2,7 @@
 import { type KubeObject, objectName } from "@lenj/client";
 import { type Fault, parsePodTarget } from "@lenj/faults";
 import type { Experiment } from "../experiment.js";
-import { cleanedUp, unhealthyBefore } from "../judge/outages.js";
+import type { Problem } from "../problems.js";
 import { isHealthy, observeWorkloads, type WorkloadObjects } from "../workloads.js";
 import { temporaryAnnotation } from "./manifests.js";
 import type { RunPorts } from "./ports.js";
@@ -43,28 +43,31 @@ export class Coverage {
   }
 
   /** A target that was unhealthy before the run must have as many Ready pods again, and at least one. */
-  findUnrecoveredTargets(now: WorkloadObjects): string[] {
+  findUnrecoveredTargets(now: WorkloadObjects): Problem[] {
     const pods = [...this.before.pods, ...now.pods].filter((pod) => this.targets.has(objectName(pod)));
     const hit = observeWorkloads({ ...this.before, pods });
     const names = new Set(hit.flatMap(({ name, pods }) => (pods?.length === 0 ? [] : name)));
     const current = observeWorkloads(now);
     return observeWorkloads(this.before)
       .filter((workload) => !isHealthy(workload) && names.has(workload.name))
-      .flatMap((earlier) => {
+      .flatMap((earlier): Problem[] => {
         const { ready = 0, desired = earlier.desired } = current.find(({ name }) => name === earlier.name) ?? {};
         const isBack = ready >= Math.min(desired, Math.max(1, earlier.ready));
-        return isBack ? [] : `${earlier.name}, the target of a fault, has ${ready} of ${desired} pods Ready, ${unhealthyBefore}`;
+        return isBack
+          ? []
+          : [{ code: "unhealthy-before", text: `${earlier.name}, the target of a fault, has ${ready} of ${desired} pods Ready` }];
       });
   }
 
   /** Marks the workloads that are gone because the run that created them has ended. The objects in `applied` cannot be. */
-  async explainLosses(problems: readonly string[], applied: ReadonlySet<string>, sinceMs: number): Promise<string[]> {
-    const lost = observeWorkloads(this.before).filter(({ name, uid }) => !applied.has(uid) && problems.includes(`${name} is gone`));
+  async explainLosses(problems: readonly Problem[], applied: ReadonlySet<string>, sinceMs: number): Promise<Problem[]> {
+    const gone = problems.flatMap((one) => (one.code === "workload-gone" ? one.name : []));
+    const lost = observeWorkloads(this.before).filter(({ name, uid }) => !applied.has(uid) && gone.includes(name));
     const cleaned = new Set<string>();
     if (lost.length > 0)
       for await (const event of this.ports.lab.events({ sinceMs }))
-        for (const { name, uid } of lost) if (event.code === "object-cleaned-up" && event.uid === uid) cleaned.add(`${name} is gone`);
-    return problems.map((text) => (cleaned.has(text) ? `${text}, ${cleanedUp}` : text));
+        for (const { name, uid } of lost) if (event.code === "object-cleaned-up" && event.uid === uid) cleaned.add(name);
+    return problems.map((one) => (one.code === "workload-gone" && cleaned.has(one.name) ? { ...one, code: "workload-cleaned-up" } : one));
   }
 
   #select(objects: WorkloadObjects): WorkloadObjects {

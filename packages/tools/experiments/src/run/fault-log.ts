@@ -10,7 +10,6 @@ import {
   faultDescriptors,
   formatHits,
   scopeOf,
-  withoutRemedy,
 } from "@lenj/faults";
 import { type ActiveFault, LabDownError } from "@lenj/lab";
 import { abridge, seconds } from "../judge/findings.js";
@@ -89,6 +88,7 @@ export class FaultLog {
           atMs: times.endedAtMs ?? 0,
           subject: fault.target,
           text: `lost its ${fault.type.replace(/-fault$/, "")} fault early: ${endMessage}`,
+          code: "fault-interrupted",
           isFault: false,
         });
     }
@@ -209,7 +209,7 @@ const isEarly = ({ endReason }: ActiveFault, logged: LoggedFault | undefined): b
 
 /** Without the command that would end them. Each target may have other peers. */
 function describeEffects(faults: readonly Pick<ActiveFault, "fault" | "wasDown">[]): string {
-  const texts = faults.map((one) => withoutRemedy(describeInjected(one)));
+  const texts = faults.map((one) => describeInjected({ ...one, endedAtMs: 0 }));
   const each = faults.map(({ fault }, at) => `${fault.target} ${texts[at]}`);
   return new Set(texts).size === 1 ? String(texts[0]) : abridge(each, 3).join(", ");
 }

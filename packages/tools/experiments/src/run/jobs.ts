@@ -39,8 +39,12 @@ export class JobWatch {
     await withDeadline(this.ports.clock, listTimeoutMs, (signal) => Promise.all([jobs.whenSynced(signal), pods.whenSynced(signal)]));
   }
 
-  /** The Jobs that have not completed. Unless the file may check them itself, targets and failed `applied` ones are `unproven`. */
-  async observe(coverage: Coverage, applied: ReadonlySet<string>): Promise<{ unproven: string[]; notChecked: string[] }> {
+  /** The Jobs that have not completed. Targets and failed `applied` ones are `unproven`, unless the file checks them itself. */
+  async observe(
+    coverage: Coverage,
+    applied: ReadonlySet<string>,
+    probed: ReadonlySet<string | undefined>,
+  ): Promise<{ unproven: string[]; notChecked: string[] }> {
     const { client, clock } = this.ports;
     // The watch may lag after an outage of the API. A Job with its own selector does not label its pods.
     const live = await withDeadline(clock, listTimeoutMs, (signal) => client.list<batchv1.Job>(resources.jobs, { signal })).then(
@@ -49,14 +53,12 @@ export class JobWatch {
     );
     for (const pod of coverage.before.pods) this.#onPod(pod);
     const { probes, steps } = coverage.experiment;
-    const subjects = [...probes.map(({ check }) => check), ...steps].flatMap((one) =>
-      one.type === "cel" ? one.resource : one.type === "run" ? one.argv.join(" ").replace(/\bcreate\s+job\b/g, "") : [],
-    );
+    const mayCheckJobs = [...probes.map(({ check }) => check), ...steps].some(({ type }) => type === "cel" || type === "run");
     const targets = new Set([...coverage.targets].map((pod) => this.#owners.get(pod)));
     const isRequired = (job: batchv1.Job): boolean =>
       failureOf(job) === undefined
-        ? subjects.length === 0 && targets.has(uidOf(job))
-        : !subjects.some((text) => /\bjobs?\b/i.test(text)) && (targets.has(uidOf(job)) || applied.has(uidOf(job)));
+        ? !mayCheckJobs && targets.has(uidOf(job))
+        : !probed.has(uidOf(job)) && (targets.has(uidOf(job)) || applied.has(uidOf(job)));
     const open = [...this.#jobs].map(([uid, job]) => live.get(uid) ?? job).filter((job) => coverage.covers(job) && !hasCompleted(job));
     const stateOf = (job: batchv1.Job): string => {
       const reason = failureOf(job)?.reason;

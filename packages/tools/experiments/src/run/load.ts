@@ -12,20 +12,18 @@ import {
   asIfPassed,
   calmMs,
   countRareFailures,
-  failsAtTimes,
   findRelapse,
   hasSettled,
   heldUntilMs,
   isFailure,
-  silence,
   successesMin,
-  unreachable,
   wasSound,
 } from "../judge/outages.js";
 import { denseMsMax, isBeyondBounds } from "../judge/series.js";
+import { type Problem, unhealthy } from "../problems.js";
 import type { ExperimentRecord, Progress, RequestRecord, Series } from "../record.js";
 import { describeGaps } from "../stores/store.js";
-import type { Checks } from "./checks.js";
+import { type Checks, SlowPatternError } from "./checks.js";
 import { isStartFailure, UnobservedError } from "./pod-checks.js";
 import type { RunningClient } from "./ports.js";
 import { isSilent, stalledKinds, startMsMax } from "./recovery.js";
@@ -34,7 +32,7 @@ import { isSafe } from "./requests.js";
 import { Sampler, type SamplerOptions } from "./sampler.js";
 import { undoWithSession } from "./session-changes.js";
 import { StallWatch } from "./stall-watch.js";
-import { PermanentError, retry, withTimeout } from "./waiting.js";
+import { type OnWait, PermanentError, retry, withTimeout } from "./waiting.js";
 import { Writers } from "./write-load.js";
 
 const openCommandsMax = 20;
@@ -50,7 +48,7 @@ export interface LoadOptions {
   /** Owns the writers' namespace. */
   readonly session: LabSession;
   readonly seed: number;
-  readonly onWait: (reason: string) => void;
+  readonly onWait: OnWait;
   readonly signal: AbortSignal;
 }
 
@@ -166,7 +164,7 @@ export class Load {
   }
 
   /** What has not recovered since `endedMs`. A load that never succeeded is left to the judge. `disturbedMs` is when the first fault began. */
-  async observeProblems(endedMs: number, disturbedMs: number, isClusterHealthy: boolean): Promise<string[]> {
+  async observeProblems(endedMs: number, disturbedMs: number, isClusterHealthy: boolean): Promise<Problem[]> {
     const { signal } = this.options;
     const isStalled = (succeededMs: number | undefined): boolean => succeededMs !== undefined && succeededMs < endedMs;
     await this.#catchUp(endedMs);
@@ -190,28 +188,28 @@ export class Load {
     ]
       .map((series) => ({ ...series, calls: asIfPassed(series.calls) }))
       .filter(({ calls }) => wasSound(calls, disturbedMs));
-    const intermittent = this.#watched.flatMap(({ name, calls }) => {
+    const intermittent = this.#watched.flatMap(({ name, calls }): Problem[] => {
       const late = calls.filter(({ atMs }) => atMs >= endedMs);
       const [failed, before] = [late.filter(isFailure).length, this.#lateFailures.get(name) ?? 0];
       this.#lateFailures.set(name, failed);
       const isUnstable = failed > before && failed < late.length && countRareFailures(late) === 0;
-      return isUnstable ? [`${failed} of ${late.length} ${name} ${failsAtTimes}`] : [];
+      return isUnstable ? [{ code: "intermittent", name, failed, calls: late.length }] : [];
     });
     const problems = [
-      ...(isStalled(this.#writers?.acknowledgedMs) ? ["no write has been acknowledged since the end"] : []),
-      ...stalled.map((what) => `no ${what} has succeeded since the end`),
-      ...silent.map(({ name }) => `client ${name} ${silence}`),
-      ...stalledProbes.filter(isUnreachable).map(({ options }) => `probe ${options.name} ${unreachable}`),
+      ...(isStalled(this.#writers?.acknowledgedMs) ? [unhealthy("no write has been acknowledged since the end")] : []),
+      ...stalled.map((what) => unhealthy(`no ${what} has succeeded since the end`)),
+      ...silent.map(({ name }): Problem => ({ code: "client-silent", name })),
+      ...stalledProbes.filter(isUnreachable).map(({ options: { name } }): Problem => ({ code: "probe-unreachable", name })),
       ...intermittent,
     ];
     // A slow check would delay the next observation of the other problems, and so add to the time to recover.
     const isLast = this.nowMs() + denseMsMax > endedMs + this.options.experiment.expect.healedWithinMs;
     if (isLast || (isClusterHealthy && problems.length === 0)) problems.push(...(await this.#checkAfter(endedMs)));
-    const confirm = async (sampler: Sampler): Promise<string[]> => {
+    const confirm = async (sampler: Sampler): Promise<Problem[]> => {
       const failure = wasSound(sampler.observe().calls, disturbedMs) ? await sampler.findFailure(signal) : undefined;
       return failure === undefined
         ? []
-        : [`${this.#requests.includes(sampler) ? "requests to" : "probe"} ${sampler.options.name}: ${failure}`];
+        : [unhealthy(`${this.#requests.includes(sampler) ? "requests to" : "probe"} ${sampler.options.name}: ${failure}`)];
     };
     if (isClusterHealthy && problems.length === 0 && !this.#wasHealthy)
       problems.push(...(await Promise.all([...this.#requests, ...recovering, ...this.#lateProbes].map(confirm))).flat());
@@ -329,23 +327,26 @@ export class Load {
     const sinceMs = this.nowMs();
     const attempt = (): Promise<void> =>
       checks.perform(check, signal).catch((cause: Error) => {
-        const isMissing = cause instanceof UnobservedError && isStartFailure(cause.message) && this.nowMs() - sinceMs > installMsMax;
-        throw isMissing ? new PermanentError(cause.message, { cause }) : cause;
+        const isMissing = cause instanceof UnobservedError && isStartFailure(cause) && this.nowMs() - sinceMs > installMsMax;
+        throw isMissing || cause instanceof SlowPatternError ? new PermanentError(cause.message, { cause }) : cause;
       });
-    await retry(this.#clock, startMsMax, signal, attempt, (reason) => onWait(`probe ${name} fails: ${reason}`)).catch((cause: Error) => {
-      throw new Error(`Probe ${name} fails before any fault: ${cause.message}`, { cause });
-    });
+    await retry(this.#clock, startMsMax, signal, attempt, (reason, cause) => onWait(`probe ${name} fails: ${reason}`, cause)).catch(
+      (cause: Error) => {
+        throw new Error(`Probe ${name} fails before any fault: ${cause.message}`, { cause });
+      },
+    );
   }
 
   /** The failures of the probes with the phase `after`. */
-  async #checkAfter(endedMs: number): Promise<string[]> {
-    const failing = this.#probesOf("after").map(async ({ name }) => {
+  async #checkAfter(endedMs: number): Promise<Problem[]> {
+    const failing = this.#probesOf("after").map(async ({ name }): Promise<Problem[]> => {
       const sampler = [...this.#probes, ...this.#lateProbes].find(({ options }) => options.name === name) as Sampler;
       const call = await sampler.observeLatest(endedMs, this.options.signal);
       const earlier = getOrInsert(this.#checksAfter, name, () => []);
       if (earlier.at(-1) !== call) earlier.push(call);
       const relapse = earlier.every(isFailure) ? "" : " (it had passed after the end, but must pass each time that it is repeated)";
-      return call.isUnobserved ? `probe ${name} ${unreachable}` : isFailure(call) ? `probe ${name} fails: ${call.error}${relapse}` : [];
+      if (call.isUnobserved) return [{ code: "probe-unreachable", name }];
+      return isFailure(call) ? [{ code: "probe-fails", name, error: call.error + relapse }] : [];
     });
     return (await Promise.all(failing)).flat();
   }

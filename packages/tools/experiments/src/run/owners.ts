@@ -2,7 +2,7 @@
 import { parseAPIVersion } from "@lenj/apimachinery";
 import type { KubeObject } from "@lenj/client";
 import type { Experiment } from "../experiment.js";
-import { ownerChanged } from "../judge/outages.js";
+import { describeProblem, type Problem } from "../problems.js";
 import type { Workload } from "../workloads.js";
 import type { RunPorts } from "./ports.js";
 import { listTimeoutMs } from "./recovery.js";
@@ -60,15 +60,17 @@ export class Owners {
   }
 
   /** For `workloadProblems`. */
-  readonly explain = ({ owner }: Workload, podsLeft: number, text: string): string[] => {
+  readonly explain = ({ owner }: Workload, podsLeft: number, problem: Problem): Problem[] => {
     const name = this.#changed.get(owner?.uid);
-    if (name === undefined) return [text];
+    if (name === undefined) return [problem];
     const { steps, probes } = this.experiment;
-    return scalesOf(name, steps).at(-1) === podsLeft || isProbed(name, probes) ? [] : [`${text}, ${ownerChanged}`];
+    return scalesOf(name, steps).at(-1) === podsLeft || isProbed(name, probes)
+      ? []
+      : [{ code: "owner-changed", text: describeProblem(problem) }];
   };
 
-  /** One sentence for each custom resource that has fewer Ready pods than its last `scale` step asked for. It may never have had any. */
-  findShortfalls(now: readonly Workload[]): string[] {
+  /** One problem for each custom resource that has fewer Ready pods than its last `scale` step asked for. It may never have had any. */
+  findShortfalls(now: readonly Workload[]): Problem[] {
     const { steps, probes } = this.experiment;
     const texts = steps.flatMap((step) => {
       if (step.type !== "scale" || builtIn.test(step.workload)) return [];
@@ -77,9 +79,9 @@ export class Owners {
       const owned = now.filter((one) => one.owner?.name === own && one.name.includes(` ${step.namespace}/`));
       const ready = owned.reduce((sum, one) => sum + one.ready, 0);
       const replicas = scalesOf(name, steps).at(-1) ?? 0;
-      return ready >= replicas || isProbed(name, probes) ? [] : `${name} has ${ready} of ${replicas} pods Ready, ${ownerChanged}`;
+      return ready >= replicas || isProbed(name, probes) ? [] : `${name} has ${ready} of ${replicas} pods Ready`;
     });
-    return [...new Set(texts)];
+    return Array.from(new Set(texts), (text) => ({ code: "owner-changed", text }));
   }
 
   describeUnchecked(): string[] {

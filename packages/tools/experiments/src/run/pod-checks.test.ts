@@ -1,4 +1,5 @@
 import { isUnobserved } from "./pod-checks.js";
+import { CommandError } from "./ports.js";
 
 it.each([
   ["exit code 3: down command terminated with exit code 3", false, false],
@@ -7,5 +8,6 @@ it.each([
   ["exit code 1: Error from server (ServiceUnavailable): connect ECONNREFUSED 10.200.1.2:10250", true, true],
   ['exit code 1: error: exec: "psql": executable file not found in $PATH', false, false],
 ])("takes %j for a check that did not run: %s in a named pod, %s in a workload", (message, inPod, inWorkload) => {
-  expect([isUnobserved(message, "pod/db-0"), isUnobserved(message, "deployment/db")]).toEqual([inPod, inWorkload]);
+  const error = new CommandError(1, message);
+  expect([isUnobserved(error, "pod/db-0"), isUnobserved(error, "deployment/db")]).toEqual([inPod, inWorkload]);
 });

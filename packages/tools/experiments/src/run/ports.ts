@@ -5,6 +5,17 @@ import type { LabClient } from "@lenj/lab";
 import type { Check, ClientLoad, Command } from "../experiment.js";
 import type { ClientRecord, Series } from "../record.js";
 import type { HTTPRequest, HTTPResponse } from "./requests.js";
+import type { OnWait } from "./waiting.js";
+
+export class CommandError extends Error {
+  /** `end` is the exit code, or why there is none. */
+  constructor(
+    readonly end: number | "not-started" | "killed",
+    message: string,
+  ) {
+    super(message);
+  }
+}
 
 export interface RunPorts {
   readonly lab: LabClient;
@@ -14,12 +25,14 @@ export interface RunPorts {
   readonly limits: readonly string[];
   /** The CPU time of the host so far, in any unit. */
   readonly readCPUTimes?: () => { readonly idle: number; readonly total: number };
+  /** Stops synchronous work that takes too long, and then returns undefined. Absent in a browser. */
+  readonly runWithin?: (<T>(timeoutMs: number, work: () => T) => T | undefined) | undefined;
   /** The run closes it. */
   readonly network: Network;
   discover(): Promise<readonly ServedResource[]>;
   /** The body of a GET request to the API server. */
   readonly readPath: (path: string, signal: AbortSignal) => Promise<string>;
-  /** These two return standard output, and reject with the end of standard error. */
+  /** These two return standard output, and reject with a CommandError that has the end of standard error. */
   kubectl(args: readonly string[], signal: AbortSignal): Promise<string>;
   run(command: Command & { readonly namespace: string }, signal: AbortSignal): Promise<string>;
   /** The value of kubectl's --filename for a file that the experiment names. */
@@ -27,7 +40,7 @@ export interface RunPorts {
   /** For a cluster that ends with the run: applies files to the default namespace without kubectl, and returns their objects' UIDs. */
   readonly applyDirectly?: ((files: readonly string[]) => Promise<ReadonlySet<string>>) | undefined;
   /** Resolves after the client's first successful operation. The client is killed when `signal` aborts. */
-  startClient(load: ClientLoad, signal: AbortSignal, onWait?: (reason: string) => void): Promise<RunningClient>;
+  startClient(load: ClientLoad, signal: AbortSignal, onWait?: OnWait): Promise<RunningClient>;
 }
 
 /** An address is HOST:PORT, as a pod in `namespace` would write it. */

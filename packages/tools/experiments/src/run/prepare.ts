@@ -61,7 +61,7 @@ export async function prepareRun(
     const text = cause.message.replace(/You must pass '--namespace=.*/, "Remove `namespace` from the experiment, or from that object.");
     throw new Error(`Cannot apply the experiment's manifests: ${text}`, { cause });
   });
-  const load = own(new Load({ experiment, checks, session, seed, onWait: (text) => onWait(checks.explain(text)), signal }));
+  const load = own(new Load({ experiment, checks, session, seed, onWait: (text, cause) => onWait(checks.explain(text, cause)), signal }));
   const [, late] = await Promise.all([load.prepareNetwork(), awaitWorkloads(ports, ({ uid }) => applied.has(uid), signal, onWait)]);
   for (const action of experiment.setup)
     await actions.perform(action, signal, onWait).catch((cause: Error) => {
@@ -79,7 +79,7 @@ export async function prepareRun(
   checks.obstacle = await describePolicies(experiment, ports);
   await load.prepare().catch(async (cause: Error) => {
     const details = signal.aborted ? "" : await explainStartFailure(where.namespace, sinceWallMs, ports).catch(() => "");
-    throw new Error(checks.explain(cause.message) + details, { cause });
+    throw new Error(checks.explain(cause.message, cause) + details, { cause });
   });
   const sticky = await stickyServices(experiment, ports);
   const all = await listWorkloads(ports);

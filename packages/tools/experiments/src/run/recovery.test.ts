@@ -1,4 +1,5 @@
 import { delay, ManualClock } from "@lenj/base";
+import { type Problem, unhealthy } from "../problems.js";
 import { awaitRecovery } from "./recovery.js";
 import { Sampler } from "./sampler.js";
 
@@ -10,9 +11,9 @@ async function recover(ending: () => Promise<void>) {
   const attempt = () => (++count % 3 === 0 ? delay(clock, 10_000).then(ending) : Promise.resolve());
   const sampler = new Sampler({ name: "a", everyMs: 50, openMax: 1_000, attempt }, { clock, nowMs });
   sampler.start();
-  let result: { healedMs: number | undefined; problems: string[] } | undefined;
+  let result: { healedMs: number | undefined; problems: Problem[] } | undefined;
   void awaitRecovery({
-    observeProblems: async () => [...new Set(sampler.observe().calls.flatMap(({ error }) => error ?? []))],
+    observeProblems: async () => [...new Set(sampler.observe().calls.flatMap(({ error }) => error ?? []))].map(unhealthy),
     isWaiting: (fromMs, untilMs) => sampler.isWaiting(fromMs, untilMs),
     clock,
     deadlineMs: 5_000,
@@ -27,7 +28,7 @@ async function recover(ending: () => Promise<void>) {
 }
 
 it("does not take an endpoint that hangs for recovered, although its first timeout comes late", async () => {
-  expect(await recover(() => Promise.reject(new Error("timeout")))).toEqual({ healedMs: undefined, problems: ["timeout"] });
+  expect(await recover(() => Promise.reject(new Error("timeout")))).toEqual({ healedMs: undefined, problems: [unhealthy("timeout")] });
 });
 
 it("does not count the wait for slow responses as time to recover", async () => {
@@ -38,7 +39,7 @@ it.each([8_100, 40_100, 59_600])("asks less often in a long wait, yet dates a re
   const [clock, { signal }] = [new ManualClock(), new AbortController()];
   const nowMs = () => clock.monotonicMs();
   let [rounds, healedMs] = [0, 0];
-  const observeProblems = async () => (nowMs() < trueMs ? [`round ${++rounds}`] : []);
+  const observeProblems = async () => (nowMs() < trueMs ? [unhealthy(`round ${++rounds}`)] : []);
   void awaitRecovery({ observeProblems, clock, deadlineMs: 60_000, nowMs, signal }).then((one) => (healedMs = one.healedMs ?? Infinity));
   while (healedMs === 0) {
     await new Promise(setImmediate);

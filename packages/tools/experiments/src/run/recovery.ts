@@ -3,6 +3,7 @@
 import { type Clock, delay } from "@lenj/base";
 import { type KubeObject, resources, type TypedResource } from "@lenj/client";
 import { calmMs, isFailure } from "../judge/outages.js";
+import { type Problem, unhealthy } from "../problems.js";
 import type { RequestRecord } from "../record.js";
 import { isHealthy, observeWorkloads, type Workload, type WorkloadObjects } from "../workloads.js";
 import type { ClientCalls, RunPorts } from "./ports.js";
@@ -105,7 +106,7 @@ export function stalledKinds(kinds: readonly ClientCalls[], endedMs: number, now
 
 export interface RecoveryOptions {
   /** What is unhealthy now. A rejection counts as a problem. */
-  readonly observeProblems: () => Promise<string[]>;
+  readonly observeProblems: () => Promise<Problem[]>;
   /** False asks for a longer calm. */
   readonly hasSettled?: () => boolean;
   /** Whether evidence about that time is still to come. An endpoint that hangs shows only when its calls time out. */
@@ -117,7 +118,7 @@ export interface RecoveryOptions {
 }
 
 /** `healedMs` is when everything became healthy and stayed so; undefined if problems remain after the deadline. */
-export async function awaitRecovery(options: RecoveryOptions): Promise<{ healedMs: number | undefined; problems: string[] }> {
+export async function awaitRecovery(options: RecoveryOptions): Promise<{ healedMs: number | undefined; problems: Problem[] }> {
   const { observeProblems, clock, deadlineMs, nowMs, signal } = options;
   const sinceMs = nowMs();
   let healedMs: number | undefined;
@@ -125,7 +126,7 @@ export async function awaitRecovery(options: RecoveryOptions): Promise<{ healedM
     const atMs = nowMs();
     const isWaiting = (): boolean => healedMs !== undefined && options.isWaiting?.(healedMs, healedMs + calmMs) === true;
     const wasWaiting = isWaiting();
-    const problems = await observeProblems().catch((error: Error) => [`cannot check health: ${error.message}`]);
+    const problems = await observeProblems().catch((error: Error) => [unhealthy(`cannot check health: ${error.message}`)]);
     healedMs = problems.length > 0 ? undefined : (healedMs ?? atMs);
     const neededMs = options.hasSettled?.() === false ? settleMsMax : calmMs;
     if (healedMs === undefined ? nowMs() > deadlineMs : atMs - healedMs >= neededMs && !wasWaiting && !isWaiting())

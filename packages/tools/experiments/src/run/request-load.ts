@@ -5,7 +5,7 @@ import type { RequestLoad } from "../experiment.js";
 import type { Checks } from "./checks.js";
 import { startMsMax } from "./recovery.js";
 import type { SamplerOptions } from "./sampler.js";
-import { retry, withTimeout } from "./waiting.js";
+import { type OnWait, retry, withTimeout } from "./waiting.js";
 
 export const openRequestsMax = 500;
 const ownGroups = /(^|\.)(k8s\.io|lenj\.dev|chaos-mesh\.org)$/;
@@ -27,7 +27,7 @@ export async function prepareRequests(
   seriesName: string,
   checks: Checks,
   signal: AbortSignal,
-  onWait: (reason: string) => void,
+  onWait: OnWait,
 ): Promise<SamplerOptions> {
   const { client, clock, network } = checks.ports;
   const { namespace, service, statuses } = load;
@@ -55,7 +55,7 @@ export async function prepareRequests(
     startMsMax,
     signal,
     () => request(500),
-    (reason) => onWait(`requests to ${name} fail: ${reason}`),
+    (reason, cause) => onWait(`requests to ${name} fail: ${reason}`, cause),
   ).catch((cause: Error) => {
     throw new Error(`Service ${name} does not respond before any fault: ${cause.message}`, { cause });
   });

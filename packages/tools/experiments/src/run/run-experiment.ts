@@ -10,6 +10,7 @@ import type { Experiment } from "../experiment.js";
 import { type ExperimentFile, refuseProblems } from "../file/file-problems.js";
 import { abridge, seconds } from "../judge/findings.js";
 import { firstDisturbanceMs } from "../judge/judge.js";
+import { type Problem, unhealthy } from "../problems.js";
 import type { ExperimentRecord, Progress, TimelineEntry } from "../record.js";
 import { type PlannedFault, planFaults } from "../schedule.js";
 import {
@@ -165,10 +166,10 @@ class Run {
     const kubelets = new KubeletReports(ports, status, before, startedAt.getTime() + calmSinceMs);
     const terminating = new TerminatingPods(before.pods, nowMs);
     const hasLoad = experiment.requests.length + experiment.probes.length + experiment.clients.length > 0;
-    const observeProblems = async (): Promise<string[]> => {
+    const observeProblems = async (): Promise<Problem[]> => {
       const uncordoned = await actions.close().then(
         () => [],
-        (error: Error) => [`cannot uncordon: ${error.message}`],
+        (error: Error) => [unhealthy(`cannot uncordon: ${error.message}`)],
       );
       const ofCluster = await this.#observeCluster(coverage, schedule, kubelets, prepared);
       if (hasLoad) terminating.onListed(this.#lastSeen?.pods ?? []);
@@ -204,11 +205,12 @@ class Run {
       inNamespace(one, experiment.namespace),
     );
     // The others follow from what the console has already shown.
-    for (const entry of restarts)
-      if (/OOMKilled|exited with code (?!(0|137|143|255 \(Unknown)\b)/.test(entry.text)) this.options.onEntry(entry);
+    for (const entry of restarts) if (entry.code === "container-crashed") this.options.onEntry(entry);
     const after = this.#lastSeen ?? before;
     if (recovery.problems.length > 0) for (const entry of await readLastOutputs(after.pods, ports, nowMs())) this.#note(entry);
-    const jobs = signal.aborted ? { unproven: [], notChecked: [] } : await prepared.jobs.observe(coverage, actions.applied);
+    const jobs = signal.aborted
+      ? { unproven: [], notChecked: [] }
+      : await prepared.jobs.observe(coverage, actions.applied, prepared.checks.probedJobs(experiment.probes));
     const shrunk = judgeShrunkWorkloads(workloads, observeWorkloads(after), experiment, actions.applied);
     const services = injected.some(hasPeers) && !signal.aborted ? await listServices(ports).catch(() => undefined) : [];
     const hidden = judgeHiddenPeers(schedule.faults, { pods: [...all.pods, ...after.pods], services });
@@ -339,7 +341,7 @@ class Run {
     { killed, signalled }: ScheduleRunner,
     kubelets: KubeletReports,
     { owners }: Prepared,
-  ): Promise<string[]> {
+  ): Promise<Problem[]> {
     const { ports } = this.options;
     const { before } = coverage;
     const ofLab = await ports.lab.status().then(problemsOf, (error: Error) => [`cannot check health: ${error.message}`]);
@@ -358,10 +360,10 @@ class Run {
           ...coverage.findUnrecoveredTargets(alive),
         ];
       },
-      (error: Error) => [`cannot list the workloads: ${error.message}`],
+      (error: Error) => [unhealthy(`cannot list the workloads: ${error.message}`)],
     );
     // This run's objects are not being deleted yet, so such a retry is another run's.
-    return [...ofLab.filter((text) => !text.startsWith('cannot undo "experiment ')), ...ofWorkloads];
+    return [...ofLab.filter((text) => !text.startsWith('cannot undo "experiment ')).map(unhealthy), ...ofWorkloads];
   }
 
   #own<T extends { close(): Promise<void> }>(resource: T): T {

@@ -3,10 +3,10 @@
 // S1. More attempts than the file asks for could break a sound service. Only a slower series gets extra ones after the run, up to one a second.
 import { type Clock, delay, type Timer } from "@lenj/base";
 import { isFailure, successesMin } from "../judge/outages.js";
-import { notSent } from "../judge/rate.js";
 import { denseMsMax } from "../judge/series.js";
 import type { RequestRecord, Series } from "../record.js";
 import { UnobservedError } from "./pod-checks.js";
+import { StatusError } from "./statuses.js";
 import { TimeoutError } from "./waiting.js";
 
 export interface SamplerOptions {
@@ -146,31 +146,33 @@ export class Sampler {
     const [isBehind, isFirst] = [(this.succeededMs ?? -1) < sinceMs, !this.#hasCaughtUp];
     this.#hasCaughtUp = true;
     this.extras++;
-    this.#send((call) => {
-      this.#isLimited ||= call.error === "status 429";
+    this.#send((call, error) => {
+      this.#isLimited ||= error instanceof StatusError && error.status === 429;
       return isBehind && !this.#isLimited && (isFirst || !isFailure(call));
     });
   }
 
-  #send(isKept: (call: RequestRecord) => boolean, skipped = 0): void {
+  #send(isKept: (call: RequestRecord, error?: Error) => boolean, skipped = 0): void {
     const { openMax, attempt, isInPod } = this.options;
     const { nowMs } = this.time;
     const atMs = nowMs();
     const entry: Entry = { atMs };
     this.#entries.push(entry);
+    const isUnsent = this.#open.size >= openMax;
     const record = (error?: Error & { readonly code?: string }): RequestRecord => {
       const failure = error && {
         error: error.message || String(error.code),
         ...(error instanceof TimeoutError && { isTimeout: true }),
         ...(error instanceof UnobservedError && { isUnobserved: true }),
+        ...(isUnsent && { isUnsent }),
       };
       entry.call = { atMs, tookMs: nowMs() - atMs, ...failure, ...(skipped > 0 && { skipped }) };
       if (error === undefined) this.succeededMs = nowMs();
-      if (!isKept(entry.call)) this.#entries.splice(this.#entries.lastIndexOf(entry), 1);
+      if (!isKept(entry.call, error)) this.#entries.splice(this.#entries.lastIndexOf(entry), 1);
       return entry.call;
     };
-    if (this.#open.size >= openMax) {
-      record(new (isInPod ? UnobservedError : Error)(`${notSent}${openMax} earlier requests have no response yet`));
+    if (isUnsent) {
+      record(new (isInPod ? UnobservedError : Error)(`not sent: ${openMax} earlier requests have no response yet`));
       return;
     }
     const ended = attempt()

@@ -1,7 +1,7 @@
 // Starts an experiment's faults and steps at their times or on their conditions. The lab times, observes and undoes the faults.
 import { messageOf, pause, singleFlight } from "@lenj/base";
-import { contradictionOf, type Fault, faultDescriptors, isLasting } from "@lenj/faults";
-import type { LabSession } from "@lenj/lab";
+import { contradictionOf, type Fault, faultDescriptors, isLasting, settingOf } from "@lenj/faults";
+import { LabError, type LabSession } from "@lenj/lab";
 import type { Check, Experiment, Step, Trigger } from "../experiment.js";
 import { abridge, seconds } from "../judge/findings.js";
 import type { Progress, Span, TimelineEntry } from "../record.js";
@@ -17,7 +17,7 @@ import { chosenTarget, resolveFaults } from "./resolve-faults.js";
 import { watchSelectionGaps } from "./selection-gaps.js";
 import { type Kills, watchExits } from "./signalled.js";
 import { findSparedStores } from "./spared-stores.js";
-import { PermanentError, repeat, retry, withTimeout } from "./waiting.js";
+import { findCause, PermanentError, repeat, retry, withTimeout } from "./waiting.js";
 
 /** How long a fault waits for its target, which may be restarting or in an election. */
 const targetWaitMsMax = 10_000;
@@ -26,7 +26,7 @@ const lateMsMin = 500;
 const updateEveryMs = 1_000;
 
 /** Another attempt might kill another pod. */
-const hasKilled = (error: unknown): boolean => /but (its deletion|the damage) failed/.test(messageOf(error));
+const hasKilled = (error: unknown): boolean => findCause(error, LabError)?.code === "ABORTED";
 
 /** What was set up or asked before a fault, which may remove the pods that it hits. */
 interface Before {
@@ -207,11 +207,19 @@ export class ScheduleRunner {
     const { key, path, atMs, seed, forMs, until, allow } = planned;
     const faults = injections.map(({ fault }) => fault);
     const targets = [...new Set(faults.map(({ target }) => target))];
-    const name = `${planned.chaos?.kind ?? key} ${abridge(targets, 3).join(", ")}`.replaceAll(
-      `pod/${experiment.namespace ?? "default"}/`,
-      "pod/",
-    );
-    const logged: LoggedFault = { name, key, path, atMs, seed, injections, ...(allow && { allow }), ...chosenTarget(planned, targets) };
+    const shown = targets.map((target) => target.replace(`pod/${experiment.namespace ?? "default"}/`, "pod/"));
+    const name = `${planned.chaos?.kind ?? key} ${abridge(shown, 3).join(", ")}`;
+    const logged: LoggedFault = {
+      name,
+      targets: shown,
+      key,
+      path,
+      atMs,
+      seed,
+      injections,
+      ...(allow && { allow }),
+      ...chosenTarget(planned, targets),
+    };
     this.faults.add(logged);
     const miss = allow?.includes("no-hits") ? undefined : findMiss?.();
     const ids = injections.flatMap(({ id }) => id ?? []);
@@ -265,11 +273,11 @@ export class ScheduleRunner {
         };
       }
       if (faults.length === 0) throw new Error("it selects no target");
-      const results = await Promise.allSettled(faults.filter((fault) => !injections.some((one) => one.fault === fault)).map(inject));
-      for (const result of results)
+      const open = faults.filter((fault) => !injections.some((one) => one.fault === fault));
+      for (const [at, result] of (await Promise.allSettled(open.map(inject))).entries())
         if (result.status === "rejected")
-          throw hasKilled(result.reason) || this.#isContradiction(planned, result.reason)
-            ? new PermanentError(messageOf(result.reason))
+          throw hasKilled(result.reason) || (await this.#isContradicted(planned, open[at] as Fault))
+            ? new PermanentError(messageOf(result.reason), { cause: result.reason })
             : result.reason;
     };
     const isConditional = planned.when !== undefined || planned.until !== undefined;
@@ -291,13 +299,16 @@ export class ScheduleRunner {
   }
 
   /** Waiting helps only if the other fault is late, or if chance has drawn the two together. */
-  #isContradiction({ atMs, faults, path }: PlannedFault, error: unknown): boolean {
+  async #isContradicted({ atMs, faults, path }: PlannedFault, refused: Fault): Promise<boolean> {
+    const contradicts = (one: Fault, other: Fault): boolean => one.type === other.type && contradictionOf(one, other) !== undefined;
     const overlaps = (other: PlannedFault): boolean =>
       other.path[0] === "faults" &&
       other.atMs <= atMs &&
       other.atMs + (other.forMs ?? Number.POSITIVE_INFINITY) > atMs &&
-      other.faults.some((one) => faults.some((own) => own.type === one.type && contradictionOf(own, one) !== undefined));
-    return path[0] === "faults" && messageOf(error).includes(" contradicts fault ") && this.#planned.some(overlaps);
+      other.faults.some((one) => faults.some((own) => contradicts(own, one)));
+    if (path[0] !== "faults" || !this.#planned.some(overlaps)) return false;
+    const active = await this.options.ports.lab.faults().catch(() => []);
+    return active.some(({ fault }) => settingOf(fault) === settingOf(refused) && contradicts(refused, fault));
   }
 
   async #clearWhen(until: Check, withinMs: number, logged: LoggedFault, ids: readonly string[]): Promise<void> {

@@ -7,13 +7,19 @@ const keptCount = 30;
 /** "22332" */
 const classesOf = (statuses: readonly number[]): string => statuses.map((status) => Math.floor(status / 100)).join("");
 
+export class StatusError extends Error {
+  constructor(readonly status: number) {
+    super(`status ${status}`);
+  }
+}
+
 export class Statuses {
   /** By load or URL, of those without a list of statuses. */
   readonly #seen = new Map<string, { readonly first: number[]; last: number[] }>();
 
   /** Throws unless the status is expected. */
   check(subject: string, status: number, expected: readonly number[] | undefined): void {
-    if (!isExpectedStatus(status, expected)) throw new Error(`status ${status}`);
+    if (!isExpectedStatus(status, expected)) throw new StatusError(status);
     if (expected !== undefined) return;
     const seen = getOrInsert(this.#seen, subject, () => ({ first: [] as number[], last: [] }));
     if (seen.first.length < keptCount) seen.first.push(status);

@@ -1,7 +1,7 @@
 // What the lab itself did during a run, for the timeline, and what the pods logged.
 
 import { plural } from "@lenj/base";
-import { podTarget, withoutRemedy } from "@lenj/faults";
+import { podTarget } from "@lenj/faults";
 import { isClusterObject, isReaction, type LabClient, watchAPI } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { TimelineEntry } from "../record.js";
@@ -17,29 +17,21 @@ const [quotedContainersMax, quotedLengthMax, searchedLines] = [5, 300, 2_000];
 /** Success, SIGKILL and SIGTERM. */
 const unremarkableCodes = [0, 137, 143];
 
-/** Leaves out the experiment's own namespace, and how to end a fault by hand. */
+/** Leaves out the experiment's own namespace. */
 export function inNamespace(entry: TimelineEntry, namespace = "default"): TimelineEntry {
-  const shorten = (text: string): string => withoutRemedy(text.replaceAll(`pod/${namespace}/`, "pod/"));
+  const shorten = (text: string): string => text.replaceAll(`pod/${namespace}/`, "pod/");
   return { ...entry, subject: shorten(entry.subject), text: shorten(entry.text) };
 }
 
 /** Reports changes of the API's health, the store's leader and the nodes' readiness, until `signal` aborts. */
 export async function watchLab(
   { lab, client, clock }: RunPorts,
-  onChange: (change: Pick<TimelineEntry, "subject" | "text">, agoMs: number) => void,
+  onChange: (change: Pick<TimelineEntry, "code" | "subject" | "text">, agoMs: number) => void,
   signal: AbortSignal,
 ): Promise<void> {
   const readLinks = async (): Promise<{ host: string; delayMs: number }[]> =>
     (await lab.faults()).flatMap(({ fault }) => (fault.type === "delay" ? { host: fault.target, delayMs: fault.delayMs } : []));
-  void watchAPI({
-    client,
-    clock,
-    pauseMs: apiPauseMs,
-    slowMs: apiSlowMs,
-    readLinks,
-    onChange: ({ subject, text }, agoMs) => onChange({ subject, text }, agoMs),
-    signal,
-  });
+  void watchAPI({ client, clock, pauseMs: apiPauseMs, slowMs: apiSlowMs, readLinks, onChange, signal });
   try {
     for await (const event of lab.events({ sinceMs: clock.wallMs(), follow: true, signal }))
       if (isReaction(event)) onChange({ subject: event.subject, text: event.text }, Math.max(0, clock.wallMs() - event.timeMs));
@@ -56,11 +48,7 @@ export async function labEntries(
   namespace?: string,
 ): Promise<TimelineEntry[]> {
   const entries: TimelineEntry[] = [];
-  const faults = new Set(
-    known
-      .filter(({ isFault, text }) => isFault || text.startsWith("lost its "))
-      .map(({ subject, text }) => `${subject} ${text.replace(/; in effect from .*/, "")}`),
-  );
+  const faults = known.filter(({ isFault, code }) => isFault || code === "fault-interrupted");
   const isElsewhere = (subject: string, own: string | undefined): boolean =>
     namespace !== undefined && (own ?? /^(?:pod|serviceaccount)\/([^/]+)\//.exec(subject)?.[1] ?? namespace) !== namespace;
   try {
@@ -70,7 +58,7 @@ export async function labEntries(
   } catch {
     // The lab has stopped, which the verdict reports.
   }
-  return entries.filter(({ subject, text }) => !faults.has(`${subject} ${text}`));
+  return entries.filter(({ subject, text }) => !faults.some((one) => one.subject === subject && one.text.startsWith(text)));
 }
 
 /** The last exit of each container that has been restarted since `before`. The API rounds its time down to seconds. */
@@ -88,7 +76,9 @@ export function restartEntries(before: readonly corev1.Pod[], now: readonly core
     const { finishedAt, reason, exitCode = 0 } = state?.terminated ?? lastState?.terminated ?? {};
     const [restarts, atMs] = [restartCount - (earlier.get(key) ?? 0), Date.parse(String(finishedAt)) + 999 - sinceMs];
     const text = `container ${name} exited with code ${exitCode} (${reason}); ${plural(restarts, "restart")} by the end of the run`;
-    return (restarts > 0 || (state?.terminated && exitCode !== 0)) && atMs >= 0 ? { atMs, subject, text, isFault: false } : [];
+    const hasCrashed = reason === "OOMKilled" || !(unremarkableCodes.includes(exitCode) || (exitCode === 255 && reason === "Unknown"));
+    const entry: TimelineEntry = { atMs, subject, text, isFault: false, ...(hasCrashed && { code: "container-crashed" }) };
+    return (restarts > 0 || (state?.terminated && exitCode !== 0)) && atMs >= 0 ? entry : [];
   });
 }
 

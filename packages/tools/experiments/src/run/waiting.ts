@@ -35,13 +35,19 @@ export async function withTimeout<T>(
   }
 }
 
+export type OnWait = (reason: string, cause?: unknown) => void;
+
+/** The error of that class which is, or has caused, `error`. */
+export const findCause = <T>(error: unknown, type: new (...args: never[]) => T): T | undefined =>
+  error instanceof type ? error : error instanceof Error ? findCause(error.cause, type) : undefined;
+
 /** Tries at least once, and rejects with the last failure. On a busy host it waits as long as an attempt took, up to a second. */
 export async function retry<T>(
   clock: Clock,
   withinMs: number,
   signal: AbortSignal,
   attempt: () => Promise<T>,
-  onWait?: (reason: string) => void,
+  onWait?: OnWait,
 ): Promise<T> {
   const deadlineMs = clock.monotonicMs() + withinMs;
   let reportAtMs = clock.monotonicMs() + reportEveryMs;
@@ -54,7 +60,7 @@ export async function retry<T>(
       if (error instanceof PermanentError || clock.monotonicMs() + pauseMs >= deadlineMs) throw error;
       if (clock.monotonicMs() > reportAtMs) {
         reportAtMs = clock.monotonicMs() + reportEveryMs;
-        onWait?.((error as Error).message);
+        onWait?.((error as Error).message, error);
       }
       await delay(clock, pauseMs, signal);
     }

@@ -9,7 +9,7 @@ import { MemoryFiles, resolvePath } from "@lenj/shell/files";
 import { inputOf } from "@lenj/shell/process";
 import type { ExperimentRecord } from "../record.js";
 import { execArguments } from "../run/exec.js";
-import type { Network, RunPorts } from "../run/ports.js";
+import { CommandError, type Network, type RunPorts } from "../run/ports.js";
 import type { ExampleFiles, ReadSubmission } from "./submission.js";
 
 export interface RunArchive {
@@ -19,7 +19,7 @@ export interface RunArchive {
   report(path: string): string;
 }
 
-export interface SubmissionAccess {
+export interface SubmissionAccess extends Pick<RunPorts, "runWithin"> {
   readonly client: ApiClient;
   readonly transport: RawTransport;
   readonly lab: LabClient;
@@ -36,7 +36,7 @@ const outputLengthMax = 16 * 2 ** 20;
 const quotedLengthMax = 500;
 
 export function createSubmissionPorts(access: SubmissionAccess, cwd: string): RunPorts {
-  const { client, transport, lab, clock, examples, limits = [] } = access;
+  const { client, transport, lab, clock, examples, runWithin, limits = [] } = access;
   const files = new MemoryFiles(Object.fromEntries(Object.entries(examples).map(([path, text]) => [`/${path}`, text])));
   const command = createKubectl({ transport });
   const kubectl: RunPorts["kubectl"] = async (args, signal) => {
@@ -48,7 +48,7 @@ export function createSubmissionPorts(access: SubmissionAccess, cwd: string): Ru
       errors = (errors + text).slice(-quotedLengthMax);
     };
     const code = await command({ args, env: {}, cwd, files, stdin: inputOf(""), stdout, stderr, clock, signal, commands: {} });
-    if (code !== 0) throw Object.assign(new Error(`exit code ${code}: ${errors.trim()}`), { output });
+    if (code !== 0) throw Object.assign(new CommandError(code, `exit code ${code}: ${errors.trim()}`), { output });
     return output;
   };
   return {
@@ -57,6 +57,7 @@ export function createSubmissionPorts(access: SubmissionAccess, cwd: string): Ru
     clock,
     limits,
     kubectl,
+    runWithin,
     readPath: async (path, signal) => readBody(await getRaw(transport, { path, signal })),
     network: access.openNetwork(),
     discover: async () => (await readDiscovery(transport, new AbortController().signal)).resources,

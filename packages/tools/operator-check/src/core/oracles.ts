@@ -50,8 +50,10 @@ const times = (count: number): string => ["never", "once", "twice"][count] ?? `$
 const compareCounts = (verb: string, ...counts: [actual: number, expected: number]): string =>
   `${counts.map((count) => (count === 0 ? `never ${verb}` : `${verb} ${times(count)}`)).join(", but ")} without the fault`;
 const isTerminating = (entry: Entry | undefined): boolean => entry?.fields["metadata.deletionTimestamp"] !== undefined;
-const stuck = (subject: string, finalizers: string): Symptom =>
-  symptomOf("stuck-finalizer", subject, `is still terminating, held by the finalizer ${finalizers}`);
+export const stuck = (subject: string, finalizers: string): Symptom => ({
+  ...symptomOf("stuck-finalizer", subject, `is still terminating, held by the finalizer ${finalizers}`),
+  ...(finalizers.split(", ").some((name) => name.startsWith("kubernetes.io/")) && { cause: "protected" }),
+});
 
 function compareExistence(subject: string, expected: Entry | undefined, actual: Entry | undefined): Symptom | undefined {
   const surplus = (actual?.count ?? 0) - (expected?.count ?? 0);

@@ -1,6 +1,6 @@
 // Follows the cluster's objects during one run, checks the invariants after every write, and keeps the story.
 import type { KubeObject } from "@lenj/client";
-import { compileCondition } from "@lenj/experiments/conditions";
+import { compileCondition, UnmetError } from "@lenj/experiments/conditions";
 import type { Check } from "../check.js";
 import type { StoryEntry, Symptom } from "../result.js";
 import type { Change } from "../testbed.js";
@@ -14,7 +14,6 @@ import type { Snapshot, Update, Write } from "./trace.js";
 /** Beyond this, the oldest log line makes way for each new entry. */
 const storyLengthMax = 5_000;
 const lineLengthMax = 500;
-export const unevaluable = "Cannot evaluate the invariant";
 
 export class Recorder {
   readonly story: StoryEntry[] = [];
@@ -176,12 +175,12 @@ export class Recorder {
         assert(this.objects);
       } catch (error) {
         const reason = (error as Error).message;
-        const isFalse = reason.startsWith(expression);
+        const isFalse = error instanceof UnmetError;
         const message = isFalse
           ? `The invariant "${name}" is violated after ${cause}${name === expression ? "" : `: ${reason}`}`
-          : `${unevaluable} "${name}" after ${cause}: ${reason}`;
+          : `Cannot evaluate the invariant "${name}" after ${cause}: ${reason}`;
         if (!isFalse) this.invariantError ??= message;
-        this.report({ oracle: "invariant", subject: name, message, fields: [] });
+        this.report({ oracle: "invariant", subject: name, message, fields: [], ...(!isFalse && { cause: "unevaluable" }) });
       }
     }
   }

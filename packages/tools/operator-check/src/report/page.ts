@@ -1,9 +1,9 @@
 // A report as one HTML file that loads nothing and has no scripts. Pure.
-import { plural } from "@lenj/base";
+import { coded, plural } from "@lenj/base";
 import { escapeXML } from "@lenj/experiments/report/report";
 import type { Symptom } from "../result.js";
 import { describeCoverage, describeStep, describeVerdict, listsOf, type Report, type ReportedFinding } from "./report.js";
-import { withoutColors } from "./text.js";
+import { codedTitle, withoutColors } from "./text.js";
 
 export const pageStart = `<!doctype html>\n<html lang="en">\n<meta charset="utf-8">\n<meta name="generator" content="lenj check-operator">\n`;
 
@@ -48,12 +48,13 @@ ${furtherResults.map((result) => `<h3>Further result with ${escapeXML(result.pla
 <pre>${escapeXML(replay)}</pre>`;
 }
 
-function formatSymptom({ message, fields }: Symptom): string {
+function formatSymptom({ oracle, message, fields }: Symptom): string {
   const rows = fields.map(({ path, expected = "not set", actual = "not set" }) => row("", path, expected, actual));
-  return `<p class="failed">${escapeXML(message)}</p>${rows.length === 0 ? "" : table(["Field", "Expected", "Actual"], rows)}`;
+  return `<p class="failed">${escapeXML(coded(oracle, message))}</p>${rows.length === 0 ? "" : table(["Field", "Expected", "Actual"], rows)}`;
 }
 
-const titleOf = ({ title, known }: ReportedFinding): string => `${escapeXML(title)}${known ? " (in the baseline)" : ""}`;
+const titleOf = (finding: ReportedFinding): string =>
+  `${escapeXML(codedTitle(finding, finding.title))}${finding.known ? " (in the baseline)" : ""}`;
 const each = (tag: string, texts: readonly string[]): string => texts.map((text) => `<${tag}>${escapeXML(text)}</${tag}>`).join("");
 const list = (items: readonly string[]): string => `<ul>${each("li", items)}</ul>`;
 const row = (style: string, ...cells: readonly string[]): string => `<tr class="${style}">${each("td", cells)}</tr>`;

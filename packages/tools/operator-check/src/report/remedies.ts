@@ -1,5 +1,4 @@
 // The usual remedy for a finding, from its fault and its first symptom. Pure.
-import { unevaluable } from "../core/recorder.js";
 import type { FaultKind, Finding, Oracle } from "../result.js";
 
 const resume =
@@ -40,9 +39,9 @@ const byOracle: Readonly<Partial<Record<Oracle, string>>> = {
 const keptHistory = "If the difference is only a record of the missed state, such as its old Job, add the finding to a baseline.";
 
 export function remedyOf({ plan, symptoms: [symptom] }: Finding): string {
-  if (symptom?.message.startsWith(unevaluable)) return "Make the invariant handle this state, which only a fault brings about.";
+  if (symptom?.cause === "unevaluable") return "Make the invariant handle this state, which only a fault brings about.";
   // Kubernetes' own finalizer protects an object that is in use, so the mistake is the deletion.
-  const isProtected = symptom?.oracle === "stuck-finalizer" && symptom.message.includes(" kubernetes.io/");
+  const isProtected = symptom?.cause === "protected";
   const missesState = /^[\w-]+:\d+-\d+$/.test(plan.id) && /^(end-state|status)$/.test(symptom?.oracle ?? "");
   return [symptom && byOracle[isProtected ? "extra-deletion" : symptom.oracle], byFault[plan.kind], missesState && keptHistory]
     .filter(Boolean)

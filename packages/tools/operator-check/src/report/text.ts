@@ -1,5 +1,5 @@
 // A report for the terminal. Pure.
-import { plural } from "@lenj/base";
+import { coded, plural } from "@lenj/base";
 import type { StoryEntry, Symptom } from "../result.js";
 import { describeCoverage, describeStep, describeVerdict, listsOf, type Report, type ReportedFinding, tally } from "./report.js";
 
@@ -12,7 +12,7 @@ export function formatText(report: Report, isWhole: boolean = false): string {
   const findings = report.findings.map((finding, index) =>
     finding.known
       ? printable([`In the baseline: ${finding.title} (${finding.fingerprint})`])
-      : `${printable([`Finding ${index + 1}: ${cut(finding.title)}`])}\n${formatFinding(report, finding)}`,
+      : `${printable([`Finding ${index + 1}: ${codedTitle(finding, cut(finding.title))}`])}\n${formatFinding(report, finding)}`,
   );
   return `${[
     printable([`Lenj operator check of ${report.file}`]),
@@ -55,8 +55,10 @@ function formatStory(story: readonly StoryEntry[]): string[] {
     .filter((line, index, lines) => line !== "..." || lines[index - 1] !== line);
 }
 
-const formatSymptom = ({ message, fields }: Symptom): string[] => [
-  message,
+export const codedTitle = ({ symptoms: [first] }: ReportedFinding, title: string): string => (first ? coded(first.oracle, title) : title);
+
+const formatSymptom = ({ oracle, message, fields }: Symptom): string[] => [
+  coded(oracle, message),
   ...firstOf(fields, ({ path, expected = "not set", actual = "not set" }) => [`${path}: ${cut(actual)} (expected: ${cut(expected)})`]).map(
     indent,
   ),

@@ -14,7 +14,7 @@ import { createServer, type IncomingMessage, type Server } from "node:http";
 import { json } from "node:stream/consumers";
 import { KeyedLock, messageOf, pollUntil, SystemClock } from "@lenj/base";
 import { type VolumeMessage, type VolumeResponse, type VolumeUse, volumeSocket } from "@lenj/component-base";
-import { allVolumesOf, type Fault, failedCut, listedMax, type PowerCut, type VolumeCut } from "@lenj/faults";
+import { allVolumesOf, type Fault, listedMax, type PowerCut, type VolumeCut } from "@lenj/faults";
 import { type Loss, type VolatileVolume, VolumeServer } from "@lenj/volatile-fs";
 import type { VolumePower } from "../supervision/drivers/fault-handlers.js";
 import { findLinkedElsewhere, LabFiles } from "./lab-files.js";
@@ -293,7 +293,7 @@ export class NodeVolumes implements VolumePower {
       const loss = await this.#release(uses, (last) => last.cut(seed, node.cut?.lose));
       return loss === undefined ? [] : [summarize(name, loss)];
     } catch (error) {
-      return spare(failedCut + messageOf(error));
+      return spare(`the cut failed: ${messageOf(error)}`).map((cut) => ({ ...cut, hasFailed: true }));
     }
   }
 }

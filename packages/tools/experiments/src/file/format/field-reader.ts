@@ -8,7 +8,6 @@ const quotedLengthMax = 60;
 
 export class FieldReader {
   readonly #seen = new Set<string>();
-  readonly #tolerated = new Set<string>();
   readonly #fields: Readonly<Record<string, unknown>>;
 
   constructor(
@@ -44,7 +43,7 @@ export class FieldReader {
     if (present.length === 1) return present[0];
     const hint = present.length === 0 ? Object.keys(this.#fields).map((key) => suggest(key, keys)) : [];
     this.report([], `must have one of ${keys.join(", ")}, has ${present.length}.${hint.find((text) => text !== "") ?? ""}`);
-    this.allow([], Object.keys(this.#fields));
+    this.allow(Object.keys(this.#fields));
     return undefined;
   }
 
@@ -71,16 +70,15 @@ export class FieldReader {
     return value;
   }
 
-  /** Accepts keys that the caller checks itself. Only those of `suggested` appear in messages. */
-  allow(suggested: readonly string[], others: readonly string[]): void {
-    for (const name of suggested) this.#seen.add(name);
-    for (const name of others) this.#tolerated.add(name);
+  /** Accepts keys that the caller checks itself. */
+  allow(names: readonly string[]): void {
+    for (const name of names) this.#seen.add(name);
   }
 
   /** Reports the keys that nothing has read, so that a misspelled key is never ignored. */
   finish(): void {
     const known = [...this.#seen].sort();
-    for (const name of Object.keys(this.#fields).filter((key) => !this.#seen.has(key) && !this.#tolerated.has(key)))
+    for (const name of Object.keys(this.#fields).filter((key) => !this.#seen.has(key)))
       this.report([name], `is unknown.${suggest(name, known) || ` The fields here are ${known.join(", ")}.`}`);
   }
 

@@ -63,7 +63,7 @@ export const mappingOf = <T, Context>(nested: Shape<T, Context>, help: string): 
   help,
   shape: nested,
   read: (reader, name) => {
-    reader.allow([name], []);
+    reader.allow([name]);
     return (context) => reader.mapping(name, (inner) => nested.read(inner, context));
   },
 });
@@ -74,7 +74,7 @@ export const listOf = <T, Context>(item: Shape<T, Context>, lengthMax: number, h
   shape: item,
   isList: true,
   read: (reader, name) => {
-    reader.allow([name], []);
+    reader.allow([name]);
     return (context) => reader.mappings(name, lengthMax, (inner) => item.read(inner, context));
   },
 });

@@ -1,6 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { groupFailures } from "../../core/findings.js";
+import { stuck } from "../../core/oracles.js";
 import type { CampaignResult, Finding, PlanSummary } from "../../result.js";
 import { prepareReports, publishReports } from "./report-files.js";
 
@@ -70,7 +71,7 @@ it.each([
   ["example.com/settings", "Remove the finalizer"],
   ["kubernetes.io/pvc-protection", "before a deletion"],
 ])("has a remedy for an object that %s holds", (finalizer, remedy) => {
-  const symptom = { oracle: "stuck-finalizer" as const, subject: "", message: `held by the finalizer ${finalizer}`, fields: [] };
+  const symptom = stuck("PersistentVolumeClaim/default/data", `example.com/first, ${finalizer}`);
   expect(publishReports({ ...failed, findings: [{ ...finding, symptoms: [symptom] }] }, {}).text).toContain(remedy);
 });
 
@@ -119,7 +120,7 @@ it("fails for a new symptom of a finding in the baseline, also in another of its
   const worse = { ...failed, findings: groupFailures(failures) };
   const { text, exitCode } = publishReports(worse, { baseline, report: [page] });
   expect([exitCode, text]).toEqual([1, expect.stringContaining("has new symptoms: end-state Deployment/web image.")]);
-  expect(text.replace(/\s+/g, " ")).toContain("Further With conflict:2: web differs image");
+  expect(text.replace(/\s+/g, " ")).toContain("Further With conflict:2: web differs [end-state] image");
   expect(readFileSync(page, "utf8")).toContain("web differs");
   publishReports(worse, { baseline, updateBaseline: true });
   expect([worse, failed].map((result) => publishReports(result, { baseline }).exitCode)).toEqual([0, 0]);

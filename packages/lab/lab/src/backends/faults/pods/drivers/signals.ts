@@ -5,6 +5,7 @@ import { mkdirSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { attempt, ignoring, messageOf } from "@lenj/base";
 import { type DeleteOptions, isConflict, isNotFound, resources } from "@lenj/client";
 import { holdDirectoryOf, killsDirectoryOf } from "@lenj/kubelet/holds";
+import { LabError } from "../../../../api/errors.js";
 import { areStopped } from "../../../../host/drivers/process-tree.js";
 import { checkDamage, prepareDamage } from "./damage.js";
 import { followContainers } from "./follow-containers.js";
@@ -45,11 +46,11 @@ export const kill: PodInjector<"kill"> = {
     if (signal === "SIGKILL") await confirm("its containers to exit after SIGKILL", () => haveExited(containers));
     if (damage !== undefined)
       undo.caveats.damage = await damage().catch((cause: unknown) => {
-        throw new Error(`its containers were killed, but the damage failed: ${messageOf(cause)}`, { cause });
+        throw new LabError("ABORTED", `The containers of ${fault.target} were killed, but the damage failed: ${messageOf(cause)}`);
       });
     if (deletePod)
       await forceDelete(pod).catch((cause: unknown) => {
-        throw new Error(`its containers got ${signal}, but its deletion failed: ${messageOf(cause)}`, { cause });
+        throw new LabError("ABORTED", `The containers of ${fault.target} got ${signal}, but its deletion failed: ${messageOf(cause)}`);
       });
     if (hold && containers.length < pod.specsOf(container).length) {
       // The kubelet may have been starting one of the others.
