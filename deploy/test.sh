@@ -204,10 +204,10 @@ load:
 duration: 8s
 faults:
   # On a busy host, the kill can come late and end the other faults of its container.
-  - { at: 1s, slow: store/follower, loss: 10%, for: 4s, allow: early-end }
+  - { at: 1s, loss: store/follower, percent: 10%, for: 4s, allow: early-end }
   - { at: 2s, kill: store/leader }
   - { at: 3s, pause: scheduler-1, for: 12s }
-  - { at: 4s, cut: apiserver-1, from: controller-manager-1, for: 4s }
+  - { at: 4s, partition: apiserver-1, from: controller-manager-1, for: 4s }
   - { at: 4s, kill: node-1/kubelet }
 expect: { failedRequests: 0, healedWithin: 120s }
 EOF

@@ -134,7 +134,7 @@ describeLab("experiments", () => {
   it("fail, with the fault that did it, when something did not hold", async () => {
     const outcome = await run(
       "broken",
-      "name: The api-server pauses\nload: { writes: { clients: 1 } }\nduration: 4s\nfaults: [{ at: 0s, loss: store/follower, percent: 10%, seed: 1 }, { at: 0s, bandwidth: store/follower, rate: 10mbit, seed: 1 }, { at: 1s, pause: apiserver-1, for: 2s }]\nexpect: { writeGap: 1s, healedWithin: 120s }\n",
+      "name: The api-server pauses\nload: { writes: { clients: 1 } }\nduration: 4s\nfaults: [{ at: 0s, loss: store-1, percent: 10% }, { at: 0s, bandwidth: store-1, rate: 10mbit }, { at: 1s, pause: apiserver-1, for: 2s }]\nexpect: { writeGap: 1s, healedWithin: 120s }\n",
     );
     expect(outcome.code).toBe(1);
     expect(outcome.stdout).toMatch(
