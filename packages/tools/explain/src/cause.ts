@@ -3,7 +3,29 @@ import { type KubeObject, objectName } from "@lenj/client";
 import type { Decider } from "./log-line.js";
 import type { ClusterView } from "./view.js";
 
+/**
+ * "state" only says how an object is, and "lab" what the lab knows of a fault or process. "unreconciled": a controller has not acted yet.
+ * "unfit": a pod does not fit a node. "more" stands for causes that were left out.
+ */
+export type CauseCode =
+  | "state"
+  | "missing"
+  | "blocked"
+  | "waiting"
+  | "exited"
+  | "not-ready"
+  | "unreconciled"
+  | "unfit"
+  | "placement"
+  | "condition"
+  | "warning"
+  | "lab"
+  | "fake"
+  | "unchecked"
+  | "more";
+
 export interface Cause {
+  readonly code: CauseCode;
   readonly text: string;
   /** When it began to be so: a time of the API. */
   readonly since?: string;
@@ -81,7 +103,7 @@ export function warningCauses(
     .slice(0, max)
     .map(({ reason = "", message = "", count = 1, lastTimestamp, eventTime }) => {
       const times = [count > 1 ? `${count} times` : "", lastTimestamp ?? eventTime ?? ""].filter((part) => part !== "").join(", last ");
-      return { text: `${reason}: ${message}${times === "" ? "" : ` (${times})`}` };
+      return { code: "warning", text: `${reason}: ${message}${times === "" ? "" : ` (${times})`}` };
     });
 }
 
@@ -98,5 +120,9 @@ export function conditionCauses(conditions: readonly Condition[] = [], bad: Read
 }
 
 export function conditionCause({ type, status, message = "", lastTransitionTime }: Condition): Cause {
-  return { text: `${type} is ${status}: ${message}`, ...(lastTransitionTime !== undefined && { since: lastTransitionTime }) };
+  return {
+    code: "condition",
+    text: `${type} is ${status}: ${message}`,
+    ...(lastTransitionTime !== undefined && { since: lastTransitionTime }),
+  };
 }

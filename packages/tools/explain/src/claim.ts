@@ -11,27 +11,33 @@ export function whyClaim(claim: corev1.PersistentVolumeClaim, view: ClusterView,
   const about = `claim ${metadata?.name ?? ""}`;
   if (status?.phase === "Bound") {
     const isMissing = view.get(resources.persistentVolumes, undefined, spec?.volumeName ?? "") === undefined;
-    const causes = [
-      ...(isMissing ? [{ text: "that PersistentVolume does not exist" }] : []),
+    const causes: Cause[] = [
+      ...(isMissing ? [{ code: "missing" as const, text: "that PersistentVolume does not exist" }] : []),
       ...(metadata?.deletionTimestamp === undefined
         ? []
-        : [{ text: `it is being deleted, and waits for ${metadata.finalizers?.join(", ")}` }]),
+        : [{ code: "blocked" as const, text: `it is being deleted, and waits for ${metadata.finalizers?.join(", ")}` }]),
       ...(status.conditions ?? []).map(conditionCause),
     ];
-    return { text: `${about} is bound to ${spec?.volumeName ?? ""}`, causes, notChecked: "whether the volume can be mounted" };
+    return {
+      code: "state",
+      text: `${about} is bound to ${spec?.volumeName ?? ""}`,
+      causes,
+      notChecked: "whether the volume can be mounted",
+    };
   }
   const className = spec?.storageClassName ?? "";
   const storageClass = view.get<storagev1.StorageClass>(resources.storageClasses, undefined, className);
   const node = metadata?.annotations?.[selectedNode];
   const text = `${about} is ${status?.phase ?? "Pending"}`;
-  const link = {
+  const link: Cause = {
+    code: "state",
     text,
     ...sinceCreation(claim),
     decidedBy: byController("PersistentVolumeClaim", claim, ["claims", "volume_folder_claims"]),
   };
   const because = (cause: string, causes: readonly Cause[] = []): Cause => ({
     ...link,
-    causes: [{ text: cause, causes }, ...warningCauses(claim, view)],
+    causes: [{ code: "blocked", text: cause, causes }, ...warningCauses(claim, view)],
   });
   if (spec?.volumeName) {
     const isThere = view.get(resources.persistentVolumes, undefined, spec.volumeName) !== undefined;

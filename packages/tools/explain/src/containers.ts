@@ -23,7 +23,12 @@ export function pullCauses({ metadata, status }: corev1.Pod, view: ClusterView):
       events.findLast(({ reason, involvedObject }) => reason === wanted && involvedObject?.fieldPath?.endsWith(`{${name}}`))?.lastTimestamp;
     const since = timeOf("Pulling");
     if (since === undefined || (timeOf("Pulled") ?? "") >= since) return [];
-    return { text: `container ${name} waits for the pull of ${image}`, since, remedies: ["the lab's logs/images.log shows the progress"] };
+    return {
+      code: "waiting",
+      text: `container ${name} waits for the pull of ${image}`,
+      since,
+      remedies: ["the lab's logs/images.log shows the progress"],
+    };
   });
 }
 
@@ -35,6 +40,7 @@ export function readinessGateCauses({ metadata, spec, status }: corev1.Pod): Cau
       condition === undefined ? "no controller has set that condition" : `the condition is ${condition.status} ${condition.message ?? ""}`;
     const patch = JSON.stringify({ status: { conditions: [{ type: conditionType, status: "True" }] } });
     return {
+      code: "blocked",
       text: `the readiness gate ${conditionType} is closed: ${state.trimEnd()}`,
       remedies: [
         `run its controller, or: kubectl -n ${metadata?.namespace} patch pod ${metadata?.name} --subresource=status -p '${patch}'`,
@@ -60,6 +66,7 @@ function containerCause(kind: string, container: corev1.Container, status: corev
   const { reason = "", message = "" } = state?.waiting ?? {};
   if (state?.waiting !== undefined && reason !== "PodInitializing" && reason !== "ContainerCreating")
     return {
+      code: "waiting",
       text: `${about} waits: ${reason} ${message}`.trimEnd() + exit,
       ...details,
       ...(reason === "ErrImageNeverPull" && {
@@ -69,14 +76,18 @@ function containerCause(kind: string, container: corev1.Container, status: corev
       }),
     };
   if (state?.terminated !== undefined)
-    return state.terminated.exitCode === 0 ? undefined : { text: `${about} has terminated${exit}`, ...details };
+    return state.terminated.exitCode === 0 ? undefined : { code: "exited", text: `${about} has terminated${exit}`, ...details };
   if (state?.running === undefined) return undefined;
   const runs = `${about} runs${restartCount > 0 ? ` (started ${restartCount + 1} times)` : ""}`;
-  if (ready === true) return ended === undefined ? undefined : { text: `${runs}${exit}`, ...details };
+  if (ready === true) return ended === undefined ? undefined : { code: "exited", text: `${runs}${exit}`, ...details };
   if (kind === "init container" && container.restartPolicy !== "Always")
-    return { text: `${runs} and has not completed${exit}`, ...details };
+    return { code: "waiting", text: `${runs} and has not completed${exit}`, ...details };
   const probe = container.startupProbe !== undefined && started !== true ? "startup" : container.readinessProbe && "readiness";
-  return { text: `${runs} but ${probe === undefined ? "is not ready yet" : `its ${probe} probe has not succeeded`}${exit}`, ...details };
+  return {
+    code: "not-ready",
+    text: `${runs} but ${probe === undefined ? "is not ready yet" : `its ${probe} probe has not succeeded`}${exit}`,
+    ...details,
+  };
 }
 
 function describeExit({ exitCode, reason, finishedAt, message }: corev1.ContainerStateTerminated, container: corev1.Container): string {

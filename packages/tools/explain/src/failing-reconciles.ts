@@ -20,7 +20,7 @@ export function withFailingReconciles(root: Cause, kind: string, object: KubeObj
       subjects.some(([kind, name]) => kind.toLowerCase() === failure.kind.toLowerCase() && ["", name].includes(failure.object)),
     );
     for (const failure of own) remaining.delete(failure);
-    const all = [...own.map((failure) => ({ text: describeFailingReconcile(failure) })), ...causes];
+    const all: Cause[] = [...own.map((failure) => ({ code: "unreconciled" as const, text: describeFailingReconcile(failure) })), ...causes];
     return all.length === 0 ? cause : { ...cause, causes: all };
   };
   const { namespace } = object.metadata ?? {};

@@ -57,6 +57,7 @@ const kinds: readonly Kind[] = [
 /** For a kind that has no rules here: its warnings, to which `explain` adds its failing reconciles. */
 function otherKind(resource: GroupVersionResource, name: string, shortName: string): Kind {
   const why = (object: KubeObject, view: ClusterView): Cause => ({
+    code: "state",
     text: `${name} ${objectName(object)} exists`,
     causes: warningCauses(object, view),
     notChecked: "anything but its warning events and failing reconciles",
@@ -99,21 +100,32 @@ function whyDeployment(deployment: appsv1.Deployment, view: ClusterView): Cause 
   const isDone = isSeen && replicas === wanted && updatedReplicas === wanted && availableReplicas >= wanted;
   const old = replicas > updatedReplicas ? `, ${replicas - updatedReplicas} old` : "";
   const text = `deployment ${metadata?.name ?? ""}: ${updatedReplicas} of ${wanted} pods are up to date${old}, ${availableReplicas} available`;
-  const paused = spec?.paused === true ? [{ text: "it is paused: continue with kubectl rollout resume" }] : [];
+  const paused: Cause[] = spec?.paused === true ? [{ code: "blocked", text: "it is paused: continue with kubectl rollout resume" }] : [];
   if (isDone) {
     // The status is stale while the controller-manager is down, so the pods are checked too.
     const pods = sets.flatMap((set) => view.ownedBy<corev1.Pod>(resources.pods, set)).filter(isActive);
-    const missing = pods.length < wanted ? [{ text: `that status is outdated: it has only ${pods.length} pods` }] : [];
-    return { text, causes: [...paused, ...missing, ...podCauses(pods, view)] };
+    const missing: Cause[] =
+      pods.length < wanted ? [{ code: "unreconciled", text: `that status is outdated: it has only ${pods.length} pods` }] : [];
+    return { code: "state", text, causes: [...paused, ...missing, ...podCauses(pods, view)] };
   }
   return {
+    code: "state",
     text,
     decidedBy: byController("Deployment", deployment),
     causes: [
-      ...(isSeen ? [] : [{ text: "the controller-manager has not reconciled its last change: `lenj status` shows whether it runs" }]),
+      ...(isSeen
+        ? []
+        : [
+            {
+              code: "unreconciled" as const,
+              text: "the controller-manager has not reconciled its last change: `lenj status` shows whether it runs",
+            },
+          ]),
       ...paused,
       ...conditionCauses(status?.conditions, { ReplicaFailure: "True", Progressing: "False", Available: "False" }),
-      ...(newest === undefined ? [{ text: "it has no ReplicaSet yet" }] : [whyOwner("ReplicaSet")(newest, view)]),
+      ...(newest === undefined
+        ? [{ code: "unreconciled" as const, text: "it has no ReplicaSet yet" }]
+        : [whyOwner("ReplicaSet")(newest, view)]),
     ],
   };
 }
@@ -130,8 +142,8 @@ function whyOwner(kind: string): (owner: Owner, view: ClusterView) => Cause {
     const stuck = kind === "StatefulSet" ? stuckPodCauses(owner as appsv1.StatefulSet, pods) : [];
     const causes = [...(fit?.causes ?? []), ...stuck, ...podCauses(pods, view)];
     // Old warnings and log lines would only mislead about a workload that is healthy now.
-    if (ready === desired && pods.length === desired) return { text, causes };
-    return { text, decidedBy: byController(kind, owner), causes: [...warningCauses(owner, view), ...causes] };
+    if (ready === desired && pods.length === desired) return { code: "state", text, causes };
+    return { code: "state", text, decidedBy: byController(kind, owner), causes: [...warningCauses(owner, view), ...causes] };
   };
 }
 
@@ -141,6 +153,7 @@ function whyJob(job: batchv1.Job, view: ClusterView): Cause {
   const { status, spec, metadata } = job;
   const text = `job ${metadata?.name ?? ""}: ${status?.succeeded ?? 0} of ${spec?.completions ?? 1} completions, ${status?.failed ?? 0} pods failed`;
   return {
+    code: "state",
     text,
     ...(status?.completionTime === undefined && { decidedBy: byController("Job", job) }),
     causes: [
@@ -164,13 +177,16 @@ function whyAutoscaler(autoscaler: autoscalingv2.HorizontalPodAutoscaler, view: 
   const target = known && view.get(known.resource, metadata?.namespace, name);
   const about = `${kind.toLowerCase()} ${name}`;
   return {
+    code: "state",
     text,
     decidedBy: byController("HorizontalPodAutoscaler", autoscaler),
     causes: [
       ...metricCauses(autoscaler),
       ...(spec?.metrics?.some(({ type }) => type.endsWith("Resource")) ? unmeasuredCauses(view) : []),
       ...(status?.conditions ?? []).map(conditionCause),
-      ...(known !== undefined && target === undefined ? [{ text: `it scales ${about}, which does not exist` }] : []),
+      ...(known !== undefined && target === undefined
+        ? [{ code: "missing" as const, text: `it scales ${about}, which does not exist` }]
+        : []),
       ...(known !== undefined && target !== undefined ? [known.why(target as never, view)] : []),
       ...warningCauses(autoscaler, view),
     ],
@@ -199,6 +215,6 @@ function metricCauses({ spec, status }: autoscalingv2.HorizontalPodAutoscaler): 
     const target = (metric.resource ?? metric.containerResource ?? metric.pods ?? metric.object ?? metric.external)?.target;
     return current === undefined || target === undefined
       ? []
-      : { text: `${nameOf(metric)} is ${format(current)}; its target is ${format(target)}` };
+      : { code: "state", text: `${nameOf(metric)} is ${format(current)}; its target is ${format(target)}` };
   });
 }

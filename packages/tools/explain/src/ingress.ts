@@ -14,6 +14,7 @@ export function whyIngress(ingress: networkingv1.Ingress, view: ClusterView): Ca
   const { metadata, status } = ingress;
   const addresses = (status?.loadBalancer?.ingress ?? []).map(({ ip, hostname }) => ip ?? hostname ?? "");
   return {
+    code: "state",
     text: `ingress ${metadata?.name ?? ""} has ${addresses.length === 0 ? "no address" : `the address ${addresses.join(", ")}`}`,
     causes: [
       ...(addresses.length === 0 ? [classCause(ingress, view)] : []),
@@ -36,6 +37,7 @@ function classCause({ metadata, spec }: networkingv1.Ingress, view: ClusterView)
   if (found === undefined) {
     const names = classes.map((one) => one.metadata?.name ?? "");
     return {
+      code: "missing",
       text: name === undefined ? "it names no class, and there is no default IngressClass" : `there is no IngressClass ${name}`,
       remedies: [
         `install the controller for its class${names.length === 0 ? "" : `, or set spec.ingressClassName to one of ${names.join(", ")}`}`,
@@ -44,6 +46,7 @@ function classCause({ metadata, spec }: networkingv1.Ingress, view: ClusterView)
   }
   const controller = found.spec?.controller ?? "";
   return {
+    code: "unreconciled",
     text: `the controller ${controller} of its class ${found.metadata?.name ?? ""} has not published an address`,
     remedies: [
       controller === "lenj.dev/ingress" ? "it starts with the first Ingress; see `lenj logs ingress`" : "check that this controller runs",
@@ -54,9 +57,9 @@ function classCause({ metadata, spec }: networkingv1.Ingress, view: ClusterView)
 function secretCauses({ metadata, spec }: networkingv1.Ingress, view: ClusterView): Cause[] {
   return [...new Set((spec?.tls ?? []).flatMap(({ secretName }) => secretName || []))].flatMap((name) => {
     const secret = view.get<corev1.Secret>(resources.secrets, metadata?.namespace, name);
-    if (secret === undefined) return { text: `its TLS Secret ${name} does not exist` };
+    if (secret === undefined) return { code: "missing", text: `its TLS Secret ${name} does not exist` };
     const missing = ["tls.crt", "tls.key"].filter((key) => !secret.data?.[key]);
-    return missing.length === 0 ? [] : { text: `its TLS Secret ${name} has no ${missing.join(" and no ")}` };
+    return missing.length === 0 ? [] : { code: "missing", text: `its TLS Secret ${name} has no ${missing.join(" and no ")}` };
   });
 }
 
@@ -64,7 +67,8 @@ function backendCauses({ metadata, spec }: networkingv1.Ingress, view: ClusterVi
   const backends = [spec?.defaultBackend, ...(spec?.rules ?? []).flatMap(({ http }) => http?.paths ?? []).map(({ backend }) => backend)];
   return distinctBackends(
     backends.flatMap((backend) => {
-      if (backend?.service === undefined) return backend === undefined ? [] : [{ text: "a resource backend was not checked" }];
+      if (backend?.service === undefined)
+        return backend === undefined ? [] : [{ code: "unchecked", text: "a resource backend was not checked" }];
       const { name, port } = backend.service;
       return [backendCause(metadata?.namespace, name, port?.name || port?.number, view)];
     }),
@@ -72,17 +76,19 @@ function backendCauses({ metadata, spec }: networkingv1.Ingress, view: ClusterVi
 }
 
 export const distinctBackends = (causes: readonly Cause[]): Cause[] =>
-  causes.length === 0 ? [{ text: "it has no backend" }] : [...new Map(causes.map((cause) => [cause.text, cause])).values()];
+  causes.length === 0
+    ? [{ code: "missing", text: "it has no backend" }]
+    : [...new Map(causes.map((cause) => [cause.text, cause])).values()];
 
 /** `port` is the name or the number of a port of the Service. */
 export function backendCause(namespace: string | undefined, name: string, port: string | number | undefined, view: ClusterView): Cause {
   const services = view.list<corev1.Service>(resources.services, namespace);
   const service = services.find((one) => one.metadata?.name === name);
   const names = services.map((one) => one.metadata?.name ?? "");
-  if (service === undefined) return { text: `its backend Service ${name} does not exist.${suggest(name, names)}` };
+  if (service === undefined) return { code: "missing", text: `its backend Service ${name} does not exist.${suggest(name, names)}` };
   const ports = service.spec?.ports ?? [];
   if (service.spec?.type === "ExternalName" || ports.some((one) => (typeof port === "string" ? one.name : one.port) === port))
     return whyService(service, view);
   const known = ports.map((one) => (one.name ? `${one.port} (${one.name})` : one.port)).join(", ");
-  return { text: `its backend Service ${name} has no port ${port}; it has ${known || "none"}` };
+  return { code: "missing", text: `its backend Service ${name} has no port ${port}; it has ${known || "none"}` };
 }

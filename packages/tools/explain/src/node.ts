@@ -21,19 +21,23 @@ export function whyNode(node: corev1.Node, view: ClusterView): Cause {
     PIDPressure: "True",
     NetworkUnavailable: "True",
   });
-  const taints = (node.spec?.taints ?? []).map(({ key, value, effect }) => ({
+  const taints: Cause[] = (node.spec?.taints ?? []).map(({ key, value, effect }) => ({
+    code: "blocked",
     text: `it has the taint ${key}${value ? `=${value}` : ""}:${effect}`,
   }));
   return {
+    code: "state",
     text: `node ${name} is reported ${ready?.status === "True" ? "Ready" : "not Ready"}, with ${pods.length} of at most ${node.status?.allocatable?.["pods"] ?? 0} pods`,
     ...(ready?.lastTransitionTime !== undefined && { since: ready.lastTransitionTime }),
     causes: [
-      ...(isFake(node) ? [{ text: "it is a fake node: its pods run no containers" }] : []),
-      ...(ready === undefined ? [{ text: "its kubelet has never reported a status" }] : []),
+      ...(isFake(node) ? [{ code: "fake" as const, text: "it is a fake node: its pods run no containers" }] : []),
+      ...(ready === undefined ? [{ code: "not-ready" as const, text: "its kubelet has never reported a status" }] : []),
       ...conditionCauses(ready && [ready], ready?.status === "True" ? {} : { Ready: ready?.status ?? "" }),
       ...labCauses(name, view),
       ...pressure,
-      ...(node.spec?.unschedulable === true ? [{ text: "it is cordoned", remedies: [`kubectl uncordon ${name}`] }] : []),
+      ...(node.spec?.unschedulable === true
+        ? [{ code: "blocked" as const, text: "it is cordoned", remedies: [`kubectl uncordon ${name}`] }]
+        : []),
       ...taints,
       ...warningCauses(node, view),
     ],
@@ -47,18 +51,22 @@ export function unmeasuredCauses(view: ClusterView): Cause[] {
     .filter(({ status }) => status?.conditions?.some(({ type, status }) => type === "ResourceLimitsAvailable" && status === "False"))
     .map(({ metadata }) => metadata?.name);
   const text = `the CPU and memory usage of pods cannot be measured on ${names.join(", ")}, where no cgroup is writable`;
-  return names.length === 0 ? [] : [{ text, remedies: ["`lenj doctor` shows how to get cgroups"] }];
+  return names.length === 0 ? [] : [{ code: "unchecked", text, remedies: ["`lenj doctor` shows how to get cgroups"] }];
 }
 
 /** What about a pod's node makes the pod's own status untrustworthy. */
 export function nodeCauses(name: string, view: ClusterView): Cause[] {
   const node = view.get<corev1.Node>(resources.nodes, undefined, name);
-  if (node === undefined) return [{ text: `its node ${name} does not exist any more` }];
+  if (node === undefined) return [{ code: "missing", text: `its node ${name} does not exist any more` }];
   const ready = readyOf(node);
   const causes = labCauses(name, view);
   if (ready === undefined || ready.status === "True") return causes;
   return [
-    { text: `its node ${name} is not ready since ${ready.lastTransitionTime ?? "?"}: ${ready.message ?? ready.reason ?? ""}`, causes },
+    {
+      code: "not-ready",
+      text: `its node ${name} is not ready since ${ready.lastTransitionTime ?? "?"}: ${ready.message ?? ready.reason ?? ""}`,
+      causes,
+    },
   ];
 }
 
@@ -74,5 +82,5 @@ export function labCauses(name: string, { lab }: ClusterView): Cause[] {
     ),
     ...(peers.length > 0 ? [`${name} is partitioned from ${peers.join(", ")} (an injected fault)`] : []),
     ...(lab.hardships ?? []).flatMap(([subject, text]) => (isOwn(subject) ? [`${subject} ${text} (an injected fault)`] : [])),
-  ].map((text) => ({ text }));
+  ].map((text) => ({ code: "lab", text }));
 }

@@ -35,10 +35,13 @@ function unplacedCauses(view: ClusterView): Cause[] {
     .list<corev1.Pod>(resources.pods)
     .filter((pod) => isLive(pod) && pod.spec?.nodeName && !nodes.has(pod.spec.nodeName));
   return [
-    ...stranded.map((pod) => ({ text: `pod ${objectName(pod)} names the node ${pod.spec?.nodeName ?? ""}, which is in no file` })),
+    ...stranded.map((pod) => ({
+      code: "missing" as const,
+      text: `pod ${objectName(pod)} names the node ${pod.spec?.nodeName ?? ""}, which is in no file`,
+    })),
     ...view.list<appsv1.DaemonSet>(resources.daemonSets).flatMap((set) => {
       const { desired, causes } = daemonSetFit(set, view);
-      return desired === 0 ? [{ text: `daemonset ${objectName(set)} fits no node`, causes }] : [];
+      return desired === 0 ? [{ code: "unfit" as const, text: `daemonset ${objectName(set)} fits no node`, causes }] : [];
     }),
   ];
 }
@@ -79,7 +82,7 @@ class Placing {
     const decision = schedulePod(placed, this.#snapshot, defaultPlugins, { random: this.random, startOffset: 0 });
     if (decision.outcome === "placed") {
       this.#bind(pod, decision.node);
-      return { text: `${about} is scheduled on ${decision.node} (feasible nodes: ${decision.feasible})` };
+      return { code: "placement", text: `${about} is scheduled on ${decision.node} (feasible nodes: ${decision.feasible})` };
     }
     const budgets = this.view.list<policyv1.PodDisruptionBudget>(resources.podDisruptionBudgets);
     const mayPreempt = preemptionObstacle(pod, false) === undefined;
@@ -87,7 +90,7 @@ class Placing {
     if (plan === undefined) return whyUnscheduled(pod, this.view, this.#snapshot);
     const causes = plan.victims.map((victim) => this.#evict(victim, plan.node, "by preemption"));
     this.#bind(pod, plan.node);
-    return { text: `${about} is scheduled on ${plan.node} after preemption`, causes };
+    return { code: "placement", text: `${about} is scheduled on ${plan.node} after preemption`, causes };
   }
 
   /** PL1. */
@@ -112,7 +115,10 @@ class Placing {
       this.#waiting.push({ metadata, spec });
       this.#waiting.sort(importantFirst);
     }
-    return { text: `pod ${objectName(pod)} is evicted from ${node} ${why}${isMadeAgain ? "" : ", and is not recreated on another node"}` };
+    return {
+      code: "placement",
+      text: `pod ${objectName(pod)} is evicted from ${node} ${why}${isMadeAgain ? "" : ", and is not recreated on another node"}`,
+    };
   }
 
   #changePods(nodeName: string, change: (pods: NodeInfo["pods"]) => NodeInfo["pods"]): void {

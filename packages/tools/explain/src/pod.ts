@@ -42,9 +42,15 @@ export function podCauses(pods: readonly corev1.Pod[], view: ClusterView): Cause
   return [
     ...(fake === 0
       ? []
-      : [{ text: `${fake} of its ${pods.length} pods are on fake nodes, where no container really runs`, remedies: [avoidFake] }]),
+      : [
+          {
+            code: "fake" as const,
+            text: `${fake} of its ${pods.length} pods are on fake nodes, where no container really runs`,
+            remedies: [avoidFake],
+          },
+        ]),
     ...waiting.slice(0, PODS_MAX).map((pod) => whyPod(pod, view)),
-    ...(waiting.length > PODS_MAX ? [{ text: `and ${waiting.length - PODS_MAX} more pods` }] : []),
+    ...(waiting.length > PODS_MAX ? [{ code: "more" as const, text: `and ${waiting.length - PODS_MAX} more pods` }] : []),
   ];
 }
 
@@ -57,6 +63,7 @@ export function whyPod(pod: corev1.Pod, view: ClusterView): Cause {
   const decidedBy = byProcess(`${pod.spec.nodeName}/kubelet`, pod);
   if (pod.metadata?.deletionTimestamp !== undefined)
     return {
+      code: "state",
       text: `${about} is being deleted since ${pod.metadata.deletionTimestamp}`,
       decidedBy,
       causes: deletionCauses(pod, node),
@@ -64,15 +71,23 @@ export function whyPod(pod: corev1.Pod, view: ClusterView): Cause {
         ? [`if ${pod.spec.nodeName} is off and stays so: kubectl taint node ${pod.spec.nodeName} ${outOfService}=nodeshutdown:NoExecute`]
         : [],
     };
-  const fake = isFake(node)
-    ? [{ text: `${pod.spec.nodeName} is a fake node: its status is simulated, and no container really runs`, remedies: [avoidFake] }]
+  const fake: Cause[] = isFake(node)
+    ? [
+        {
+          code: "fake",
+          text: `${pod.spec.nodeName} is a fake node: its status is simulated, and no container really runs`,
+          remedies: [avoidFake],
+        },
+      ]
     : [];
-  if (pod.status?.phase === "Succeeded") return { text: `${about} has completed`, causes: fake };
+  if (pod.status?.phase === "Succeeded") return { code: "state", text: `${about} has completed`, causes: fake };
   const doubts = [...fake, ...nodeCauses(pod.spec.nodeName, view)];
   if (isReady(pod)) {
     const unprobed = pod.spec.containers.filter(({ readinessProbe }) => readinessProbe === undefined).map(({ name }) => name);
-    if (doubts.length > 0) return { text: `${about} is reported ready on ${pod.spec.nodeName}`, ...sinceOf(pod, "Ready"), causes: doubts };
+    if (doubts.length > 0)
+      return { code: "state", text: `${about} is reported ready on ${pod.spec.nodeName}`, ...sinceOf(pod, "Ready"), causes: doubts };
     return {
+      code: "state",
       text: `${about} runs on ${pod.spec.nodeName} and is ready`,
       ...sinceOf(pod, "Ready"),
       causes: [...containerCauses(pod), placementCause(pod, view)],
@@ -93,7 +108,7 @@ export function whyPod(pod: corev1.Pod, view: ClusterView): Cause {
     phase === "Failed"
       ? `${about} has failed on ${pod.spec.nodeName}${reason === undefined ? "" : `: ${reason}${message === "" ? "" : `, ${message}`}`}`
       : `${about} is on ${pod.spec.nodeName}, ${phase}, and not ready`;
-  return { text, ...sinceOf(pod, "Ready"), decidedBy: { ...decidedBy, ...(since !== "" && { since }) }, causes };
+  return { code: "not-ready", text, ...sinceOf(pod, "Ready"), decidedBy: { ...decidedBy, ...(since !== "" && { since }) }, causes };
 }
 
 /** The earliest start among its current and previous containers. Empty unless all have started. */
@@ -121,10 +136,16 @@ function isWaitingFor(node: corev1.Node | undefined, { status }: corev1.Pod): bo
 function deletionCauses(pod: corev1.Pod, node: corev1.Node | undefined): Cause[] {
   return [
     ...(pod.metadata?.finalizers ?? []).map((finalizer) => ({
+      code: "blocked" as const,
       text: `the finalizer ${finalizer} blocks the deletion until it is removed`,
     })),
     ...(isWaitingFor(node, pod)
-      ? [{ text: `its node ${node?.metadata?.name ?? ""} is unreachable, so it is unknown whether its containers have stopped` }]
+      ? [
+          {
+            code: "not-ready" as const,
+            text: `its node ${node?.metadata?.name ?? ""} is unreachable, so it is unknown whether its containers have stopped`,
+          },
+        ]
       : []),
   ];
 }
@@ -133,9 +154,12 @@ function deletionCauses(pod: corev1.Pod, node: corev1.Node | undefined): Cause[]
 export function whyHeldBack(pod: corev1.Pod): Cause | undefined {
   const about = `pod ${objectName(pod)} has no node`;
   const own = pod.spec?.schedulerName ?? "default-scheduler";
-  if (own !== "default-scheduler") return { text: `${about}: it waits for the scheduler ${own}`, ...sinceCreation(pod) };
-  const causes = (pod.spec?.schedulingGates ?? []).map(({ name }) => ({ text: `the scheduling gate ${name} is closed` }));
-  return causes.length === 0 ? undefined : { text: `${about}: the scheduler ignores it`, ...sinceCreation(pod), causes };
+  if (own !== "default-scheduler") return { code: "waiting", text: `${about}: it waits for the scheduler ${own}`, ...sinceCreation(pod) };
+  const causes: Cause[] = (pod.spec?.schedulingGates ?? []).map(({ name }) => ({
+    code: "blocked",
+    text: `the scheduling gate ${name} is closed`,
+  }));
+  return causes.length === 0 ? undefined : { code: "blocked", text: `${about}: the scheduler ignores it`, ...sinceCreation(pod), causes };
 }
 
 export function whyUnscheduled(pod: corev1.Pod, view: ClusterView, snapshot: NodeSnapshot): Cause {
@@ -143,15 +167,17 @@ export function whyUnscheduled(pod: corev1.Pod, view: ClusterView, snapshot: Nod
   const budgets = view.list<policyv1.PodDisruptionBudget>(resources.podDisruptionBudgets);
   const { verdicts, candidates, preemption, remedies } = explainPlacement(pod, snapshot, defaultPlugins, budgets);
   const free = verdicts.filter(({ rejections }) => rejections.length === 0);
-  if (verdicts.length === 0) return { text: `${about} has no node: there are none`, causes: [] };
+  if (verdicts.length === 0) return { code: "unfit", text: `${about} has no node: there are none`, causes: [] };
   const link = { ...sinceOf(pod, "PodScheduled"), decidedBy: byProcess("scheduler-1", pod) };
   if (free.length > 0)
     return {
+      code: "unreconciled",
       text: `${about} has no node yet, though ${free.length}/${verdicts.length} nodes fit: the scheduler has not bound it`,
       ...link,
       causes: verdictCauses(verdicts),
     };
   return {
+    code: "unfit",
     text: `${about} has no node: 0/${verdicts.length} nodes fit`,
     ...link,
     causes: [
@@ -167,10 +193,11 @@ export function whyUnscheduled(pod: corev1.Pod, view: ClusterView, snapshot: Nod
 /** How a pod that has its node came there, and what would be said of each node if it were new. */
 function placementCause(pod: corev1.Pod, view: ClusterView): Cause {
   return {
+    code: "placement",
     text: `it has ${pod.spec?.nodeName ?? ""}`,
     ...sinceOf(pod, "PodScheduled"),
     decidedBy: byProcess("scheduler-1", pod),
-    causes: [{ text: "if it were placed now", causes: verdictCauses(verdictsNow(pod, view)) }],
+    causes: [{ code: "placement", text: "if it were placed now", causes: verdictCauses(verdictsNow(pod, view)) }],
   };
 }
 
@@ -180,20 +207,22 @@ function preemptionCauses(pod: corev1.Pod, candidates: readonly PreemptionPlan[]
     chosen === undefined
       ? `it could preempt lower-priority pods, but its preemptionPolicy is ${pod.spec?.preemptionPolicy ?? ""}`
       : `it can preempt lower-priority pods, with the least disruption on ${chosen.node}`;
-  const causes = candidates.map(({ node, victims, violations }) => ({
+  const causes: Cause[] = candidates.map(({ node, victims, violations }) => ({
+    code: "placement",
     text: `${node}: ${victims.map((victim) => `${objectName(victim)} (priority ${priorityOf(victim)})`).join(", ")}${violations === 0 ? "" : `; ${violations} in violation of a PodDisruptionBudget`}`,
   }));
-  return [{ text, causes }];
+  return [{ code: "placement", text, causes }];
 }
 
 /** The best node first, those that refuse last. What would meet the pod anywhere is said once. */
 function verdictCauses(verdicts: readonly NodeVerdict[]): Cause[] {
   const everywhere = verdicts[0]?.rejections.find(({ isPodWide }) => isPodWide === true);
-  if (everywhere !== undefined) return [{ text: `${everywhere.reasons.join(", ")} (${everywhere.plugin})` }];
+  if (everywhere !== undefined) return [{ code: "unfit", text: `${everywhere.reasons.join(", ")} (${everywhere.plugin})` }];
   const rankOf = ({ rejections, total }: NodeVerdict): number => (rejections.length === 0 ? total : -1);
   return [...verdicts]
     .sort((a, b) => rankOf(b) - rankOf(a))
     .map((verdict) => ({
+      code: "placement",
       text:
         verdict.rejections.length === 0
           ? `${verdict.node} scores ${formatScores(verdict)}`

@@ -42,15 +42,18 @@ export function whyRoute(route: Route, view: ClusterView): Cause {
   const backends = rules.flatMap(({ backendRefs = [], filters = [] }, index): Cause[] => {
     const isRedirect = filters.some(({ type }) => type === "RequestRedirect");
     if (backendRefs.length === 0)
-      return [{ text: `rule ${index + 1} ${isRedirect ? "redirects" : "has no backendRefs, so its requests fail"}` }];
+      return [{ code: "state", text: `rule ${index + 1} ${isRedirect ? "redirects" : "has no backendRefs, so its requests fail"}` }];
     return backendRefs.map(({ kind = "Service", namespace = metadata?.namespace, name, port }) =>
-      kind === "Service" ? backendCause(namespace, name, port, view) : { text: `its backend ${kind} ${name} was not checked` },
+      kind === "Service"
+        ? backendCause(namespace, name, port, view)
+        : { code: "unchecked", text: `its backend ${kind} ${name} was not checked` },
     );
   });
   return {
+    code: "state",
     text: `route ${metadata?.name ?? ""} is accepted by ${parents.filter(({ isAccepted }) => isAccepted).length} of ${parents.length} parents`,
     causes: [
-      ...(parents.length === 0 ? [{ text: "it has no parentRefs, so no Gateway serves it" }] : parents),
+      ...(parents.length === 0 ? [{ code: "missing" as const, text: "it has no parentRefs, so no Gateway serves it" }] : parents),
       ...distinctBackends(backends),
     ],
     notChecked,
@@ -64,7 +67,7 @@ function parentOf({ metadata, status }: Route, reference: Reference, view: Clust
   const gateway = kind === "Gateway" ? view.get<Gateway>(gatewayResources.gateways, namespace, name) : undefined;
   if (kind === "Gateway" && gateway === undefined) {
     const names = view.list(gatewayResources.gateways, namespace).map((one) => one.metadata?.name ?? "");
-    return { text: `its Gateway ${name} does not exist in namespace ${namespace}.${suggest(name, names)}` };
+    return { code: "missing", text: `its Gateway ${name} does not exist in namespace ${namespace}.${suggest(name, names)}` };
   }
   const reported = status?.parents?.find(({ parentRef }) => keyOf(parentRef) === keyOf(reference));
   const accepted = reported?.conditions?.find(({ type }) => type === "Accepted");
@@ -72,6 +75,7 @@ function parentOf({ metadata, status }: Route, reference: Reference, view: Clust
   const isAccepted = isCurrent && accepted.status === "True";
   return {
     isAccepted,
+    code: "state",
     text: `${kind} ${name} ${isAccepted ? "accepts it" : isCurrent ? "rejects it" : "has not reported on its current spec"}`,
     causes: [...problemsOf(reported), ...(gateway === undefined ? [] : [whyGateway(gateway, view)])],
   };
@@ -81,12 +85,21 @@ export function whyGateway({ metadata, spec, status }: Gateway, view: ClusterVie
   const addresses = (status?.addresses ?? []).map(({ value }) => value);
   const className = spec?.gatewayClassName ?? "";
   const classes = view.list(gatewayResources.classes).map((one) => one.metadata?.name ?? "");
-  const listeners = (status?.listeners ?? []).map((listener) => ({ text: `listener ${listener.name}`, causes: problemsOf(listener) }));
+  const listeners = (status?.listeners ?? []).map((listener) => ({
+    code: "state" as const,
+    text: `listener ${listener.name}`,
+    causes: problemsOf(listener),
+  }));
   return {
+    code: "state",
     text: `gateway ${metadata?.name ?? ""} has ${addresses.length === 0 ? "no address" : `the address ${addresses.join(", ")}`}`,
     causes: [
-      ...(classes.includes(className) ? [] : [{ text: `there is no GatewayClass ${className}.${suggest(className, classes)}` }]),
-      ...(status?.conditions === undefined ? [{ text: `no controller of the class ${className} has reconciled it` }] : problemsOf(status)),
+      ...(classes.includes(className)
+        ? []
+        : [{ code: "missing" as const, text: `there is no GatewayClass ${className}.${suggest(className, classes)}` }]),
+      ...(status?.conditions === undefined
+        ? [{ code: "unreconciled" as const, text: `no controller of the class ${className} has reconciled it` }]
+        : problemsOf(status)),
       ...listeners.filter(({ causes }) => causes.length > 0),
     ],
     notChecked,

@@ -28,11 +28,13 @@ export function portCauses({ spec }: corev1.Service, pods: readonly corev1.Pod[]
       [...new Set(lacking.flatMap(portsOf).map((own) => `${format(own)}/${own.protocol ?? "TCP"}`))].join(", ");
     if (typeof targetPort === "number")
       return {
+        code: "missing",
         text: `port ${port} has targetPort ${targetPort}/${protocol}, which is not among the ports that ${lacking.length} of them declare: ${known((own) => own.containerPort)}`,
         remedies: [`unless the containers listen on ${targetPort} without declaring it, set targetPort to one of those`],
       };
     const names = known((own) => own.name ?? own.containerPort);
     return {
+      code: "missing",
       text: `port ${port} does not route to ${lacking.length} of them: they have no ${protocol} port named ${targetPort}`,
       remedies: [`make its targetPort a number${names === "" ? "" : `, or one of the ports that they have: ${names}`}`],
     };
@@ -57,7 +59,7 @@ export function policyCauses({ metadata, spec }: corev1.Service, pods: readonly 
       counts.set(text, (counts.get(text) ?? 0) + 1);
     }
   }
-  return [...counts].map(([text, count]) => ({ text: `${text} of ${count} of them` }));
+  return [...counts].map(([text, count]) => ({ code: "blocked" as const, text: `${text} of ${count} of them` }));
 }
 
 function opens({ ports = [] }: networkingv1.NetworkPolicyIngressRule, pod: corev1.Pod, number: number, protocol: string): boolean {

@@ -11,7 +11,11 @@ export function whyService(service: corev1.Service, view: ClusterView): Cause {
   const { metadata, spec } = service;
   const about = `service ${metadata?.name ?? ""}`;
   if (spec?.type === "ExternalName")
-    return { text: `${about} is an alias for ${spec.externalName ?? ""}: it has no endpoints`, notChecked: "whether that name resolves" };
+    return {
+      code: "state",
+      text: `${about} is an alias for ${spec.externalName ?? ""}: it has no endpoints`,
+      notChecked: "whether that name resolves",
+    };
   const slices = view
     .list<discoveryv1.EndpointSlice>(resources.endpointSlices, metadata?.namespace)
     .filter((slice) => slice.metadata?.labels?.["kubernetes.io/service-name"] === metadata?.name);
@@ -19,6 +23,7 @@ export function whyService(service: corev1.Service, view: ClusterView): Cause {
   const selector = Object.entries(spec?.selector ?? {});
   if (selector.length === 0)
     return {
+      code: "state",
       text: `${about} selects no pods: its endpoints are managed manually, and ${serving.length} are ready`,
       notChecked: "whether they accept connections",
     };
@@ -29,12 +34,14 @@ export function whyService(service: corev1.Service, view: ClusterView): Cause {
   if (pods.length === 0) {
     const near = all.find((pod) => selector.some(([key, value]) => pod.metadata?.labels?.[key] === value));
     return {
+      code: "missing",
       text: `${about} has no endpoints: no pod has the labels ${labels}`,
       causes:
         near === undefined
           ? []
           : [
               {
+                code: "state",
                 text: `pod ${near.metadata?.name ?? ""} has part of them: ${JSON.stringify(near.metadata?.labels)}`,
                 ...sinceCreation(near),
               },
@@ -45,14 +52,17 @@ export function whyService(service: corev1.Service, view: ClusterView): Cause {
   const isPending = spec?.type === "LoadBalancer" && (service.status?.loadBalancer?.ingress ?? []).length === 0;
   const isUnlisted = ready.length > 0 && serving.length === 0;
   return {
+    code: "state",
     text: `${about}: ${ready.length} of ${pods.length} pods with ${labels} are ready`,
     ...((isPending || serving.length !== ready.length) && { decidedBy: byController("Service", service) }),
     notChecked: "whether the pods accept connections (none was made), clients' egress rules, and ClusterNetworkPolicies",
     causes: [
       ...portCauses(service, pods),
       ...policyCauses(service, pods, view),
-      ...(isPending ? [{ text: "its load balancer has no address" }] : []),
-      ...(isUnlisted ? [{ text: "no EndpointSlice lists them as ready: the controller-manager has not written that yet" }] : []),
+      ...(isPending ? [{ code: "waiting" as const, text: "its load balancer has no address" }] : []),
+      ...(isUnlisted
+        ? [{ code: "unreconciled" as const, text: "no EndpointSlice lists them as ready: the controller-manager has not written that yet" }]
+        : []),
       ...warningCauses(service, view),
       ...podCauses(pods, view),
     ],

@@ -22,6 +22,7 @@ export function stuckPodCauses({ metadata, spec, status }: appsv1.StatefulSet, p
   const rule = isOnDelete ? "the update strategy OnDelete replaces no pod" : "the controller replaces no pod until all are ready";
   return [
     {
+      code: "blocked",
       text: `${subject} not ready and not of the current template, and ${rule}`,
       remedies: [`delete ${names.length === 1 ? "it" : "them"}: \`kubectl delete pod ${shown.join(" ")} -n ${metadata?.namespace}\``],
     },

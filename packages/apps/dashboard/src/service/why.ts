@@ -18,7 +18,7 @@ export async function explainObject(access: ReadAccess, kinds: Kinds, ref: Objec
   const { cause, outputs } = canExplain(about)
     ? await explainLive(cluster, about, ref.namespace ?? "default", signal)
     : { cause: await reportedCauses(access, kinds, ref, signal) };
-  const convert = ({ output, causes = [], decidedBy: _, ...rest }: Cause): Explanation => ({
+  const convert = ({ output, causes = [], decidedBy: _, code: __, ...rest }: Cause): Explanation => ({
     ...rest,
     logLines: (output && outputs?.get(output)) ?? [],
     causes: causes.map(convert),
@@ -37,7 +37,9 @@ async function reportedCauses({ client }: ReadAccess, kinds: Kinds, ref: ObjectR
   const { items } = await client.list(resources.events, { fieldSelector: `involvedObject.uid=${uid}`, signal });
   const causes = [
     ...(deletionTimestamp
-      ? finalizers.map((name) => ({ text: `its deletion waits for the finalizer ${name}`, since: deletionTimestamp }))
+      ? finalizers.map(
+          (name): Cause => ({ code: "blocked", text: `its deletion waits for the finalizer ${name}`, since: deletionTimestamp }),
+        )
       : []),
     ...conditionsOf(object)
       .filter(({ tone }) => tone !== "good")
@@ -45,6 +47,7 @@ async function reportedCauses({ client }: ReadAccess, kinds: Kinds, ref: ObjectR
     ...warningCauses(object, new ClusterView(new Map([[qualifiedResource(resources.events), items]]))),
   ];
   return {
+    code: "state",
     text: `${ref.kind} ${ref.name} reports${causes.length === 0 ? " no problem" : ":"}`,
     causes,
     notChecked: "anything but its conditions, warning events and finalizers",
