@@ -149,6 +149,7 @@ describe("the verdict", () => {
     const entry = (atMs: number, subject: string) => ({ atMs, subject, text: "paused", isFault: true });
     const span = (name: string, fromMs: number, untilMs: number) => ({
       name: `pause ${name}`,
+      targets: [name],
       fromMs,
       untilMs,
       path: [name],
@@ -174,17 +175,18 @@ describe("the verdict", () => {
   });
 
   test("is compared with another by its faults, whatever names their pods were given", () => {
-    const outcomeOf = (name: string, detail = ""): Outcome => {
-      const one = record({ faults: [{ name, detail, fromMs: 1_000, untilMs: 2_000, path: ["a"], key: "kill", atMs: 1_000, seed: 1 }] });
+    const outcomeOf = (name: string, delayMs = 1): Outcome => {
+      const observed = [{ fault: { type: "delay", target: "node-1", delayMs } as const, hits: delayMs }];
+      const one = record({ faults: [{ name, observed, fromMs: 1_000, untilMs: 2_000, path: ["a"], key: "kill", atMs: 1_000, seed: 1 }] });
       return { experiment, record: one, verdict: judge(one, bounds) };
     };
     const differences = (...names: string[]) =>
       compareRuns(names.map((name) => outcomeOf(name))).filter(([label]) => label?.startsWith("fault at"));
     expect(differences("kill pod/web-8g46l", "kill pod/web-x4dks")).toEqual([]);
-    expect(compareRuns([outcomeOf("delay", "10 ms; hit 3"), outcomeOf("delay", "400 ms; hit 4")]).at(-1)).toEqual([
+    expect(compareRuns([outcomeOf("delay", 10), outcomeOf("delay", 400)]).at(-1)).toEqual([
       "effect at 1.0 s",
-      "10 ms",
-      "400 ms",
+      expect.stringContaining("10 ms"),
+      expect.stringContaining("400 ms"),
     ]);
     expect(differences("kill pod/db-0", "kill pod/db-1")).toEqual([["fault at 1.0 s", "kill pod/db-0", "kill pod/db-1"]]);
   });

@@ -100,7 +100,7 @@ it("gives the same verdict however a record's messages are worded", () => {
         ...generateRun(new SeededRandom(seed), new SeededRandom(3 * seed + wording)),
       );
       results.add(result);
-      return { seed, result, measurements, violations: violations.map(({ check }) => check), doubts: inconclusive.length };
+      return { seed, result, measurements, violations: violations.map(({ check }) => check), isDoubted: inconclusive.length > 0 };
     });
     expect(others).toEqual([first, first]);
   }

@@ -344,7 +344,11 @@ class Run {
   ): Promise<Problem[]> {
     const { ports } = this.options;
     const { before } = coverage;
-    const ofLab = await ports.lab.status().then(problemsOf, (error: Error) => [`cannot check health: ${error.message}`]);
+    const ofLab = await ports.lab.status().then(
+      // This run's objects are not being deleted yet, so a retry that is not about a fault is another run's.
+      (status) => problemsOf(status.faults?.some(({ clearError }) => clearError) ? status : { ...status, failedUndos: [] }),
+      (error: Error) => [`cannot check health: ${error.message}`],
+    );
     const healthy = observeWorkloads(before).filter(isHealthy);
     const ofWorkloads = await coverage.list().then(
       async (listed) => {
@@ -362,8 +366,7 @@ class Run {
       },
       (error: Error) => [unhealthy(`cannot list the workloads: ${error.message}`)],
     );
-    // This run's objects are not being deleted yet, so such a retry is another run's.
-    return [...ofLab.filter((text) => !text.startsWith('cannot undo "experiment ')).map(unhealthy), ...ofWorkloads];
+    return [...ofLab.map(unhealthy), ...ofWorkloads];
   }
 
   #own<T extends { close(): Promise<void> }>(resource: T): T {

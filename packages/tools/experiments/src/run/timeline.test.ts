@@ -4,7 +4,8 @@ import { labEntries, readLastOutputs, restartEntries } from "./timeline.js";
 
 it("leaves out what happened to the pods of other namespaces", async () => {
   const events = async function* () {
-    for (const subject of ["pod/shop/web", "pod/other/web", "store-1"]) yield { timeMs: 1, subject, text: "started" };
+    for (const subject of ["pod/shop/web", "pod/other/web", "store-1"])
+      yield { timeMs: 1, subject, code: "process-started", text: "started" };
   };
   const subjectsIn = async (namespace?: string) =>
     (await labEntries({ events } as unknown as LabClient, 0, [], namespace)).map(({ subject }) => subject);
@@ -23,6 +24,7 @@ it("notes the last exit of each container that was restarted during the run", ()
       atMs: 3_999,
       subject: "pod/shop/db",
       text: "container c1 exited with code 137 (OOMKilled); 2 restarts by the end of the run",
+      code: "container-crashed",
       isFault: false,
     },
   ]);

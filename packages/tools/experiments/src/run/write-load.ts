@@ -3,7 +3,7 @@
 // Each writer alternates between a counter of its own and a counter that all share; each counter is a ConfigMap. A round reads the
 // counter, updates it and reads it again. The update of the shared counter is sent twice at once, with identical bodies: at most one may win.
 
-import { type Clock, delay } from "@lenj/base";
+import { type Clock, delay, pollUntil } from "@lenj/base";
 import { allowListeners } from "@lenj/base/listeners";
 import { type ApiClient, ApiError, isExpired, isNotFound, type ListResult, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -77,18 +77,12 @@ export class Writers {
     const stoppedMs = this.options.nowMs();
     this.#stop.abort();
     await this.#writers;
-    const retry = async (isDone: () => Promise<boolean>): Promise<void> => {
-      const deadlineMs = clock.monotonicMs() + (isHealthy ? settleMs : 0);
-      while (!(await isDone()) && clock.monotonicMs() < deadlineMs) await delay(clock, retryMs);
-    };
+    const polling = { clock, intervalMs: retryMs, timeoutMs: isHealthy ? settleMs : 0 };
     const atMs = this.options.nowMs();
-    let counters: corev1.ConfigMap[] | undefined;
-    await retry(async () => {
-      counters = (await this.#list(undefined, isHealthy ? settleMs : this.options.load.timeoutMs))?.items;
-      return counters !== undefined;
-    });
+    const list = await pollUntil(() => this.#list(undefined, isHealthy ? settleMs : this.options.load.timeoutMs), polling);
+    const counters = list?.items;
     const lastVersion = Math.max(0, ...(counters ?? []).map((counter) => stateOf(counter).resourceVersion));
-    await retry(() => Promise.resolve(this.#currentWatch.untilVersion >= lastVersion));
+    await pollUntil(() => this.#currentWatch.untilVersion >= lastVersion, polling);
     await this.close();
     if (isHealthy) this.#currentWatch.untilVersion = Math.max(this.#currentWatch.untilVersion, lastVersion);
     const values = counters && new Map(counters.map((counter) => [nameOf(counter), stateOf(counter).value]));
