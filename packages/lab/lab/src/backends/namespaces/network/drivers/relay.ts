@@ -17,10 +17,9 @@ export function relayConnections(server: Server, locate: (connection: Socket) =>
   const close = closerOf(server);
   server.on("connection", (inside: Socket) => {
     inside.on("error", () => {}).allowHalfOpen = true;
-    Promise.resolve(locate(inside)).then(
-      ({ address, port }) => relay(inside, connect({ host: address, port })),
-      () => reset(inside),
-    );
+    Promise.resolve(locate(inside))
+      .then(({ address, port }) => relay(inside, connect({ host: address, port })))
+      .catch(() => reset(inside));
   });
   return () => void close();
 }
