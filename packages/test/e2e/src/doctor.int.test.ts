@@ -73,7 +73,7 @@ describeNeeding(["root", "userNamespaces", "script", ...labNeeds], "the host che
 
   it.each([
     ["{}", 0o600, /^missing +Docker's registry credentials: cannot read .*EACCES.*\n.*\n.*chown/m],
-    ["{ secret", 0o644, /^missing +Docker's registry credentials: cannot read \S+ it is not a JSON object$/m],
+    ["{ secret", 0o644, /^missing +Docker's registry credentials: cannot read \S+ it is not a JSON object \[host-docker-credentials\]$/m],
     ['{"credsStore":"absent"}', 0o644, /names docker-credential-absent, which does not run/],
     ["", 0o644, /^ok +Docker's registry credentials$/m],
   ])(

@@ -1,4 +1,6 @@
-// What "lab is ready" means, what `lenj up` and `lenj status` say when it is not, and the logs of a healthy lab.
+// What "lab is ready" means, what `lenj up`, `lenj status` and `lenj doctor` say when it is not, and the logs of a healthy lab.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { findProgram } from "@lenj/base/programs";
@@ -30,6 +32,25 @@ async function expectQuietLogs(lab: Lab, processes: number): Promise<void> {
   expect(logs.flatMap(({ name, text }) => errorsOf(text).map((line) => `${name}: ${line}`))).toEqual([]);
 }
 
+/** The lines of `lenj doctor` about the lab. It must leave no pod behind. */
+async function diagnose(lab: Lab, ...flags: string[]): Promise<string> {
+  const { code, stdout } = await lab.lenj("doctor", ...flags);
+  expect([stdout, code]).toEqual([expect.stringContaining("The lab in "), /^failed /m.test(stdout) ? 1 : 0]);
+  expect(await lab.must(["get", "pods", "-o", "name"])).not.toContain("lenj-doctor");
+  return stdout.slice(stdout.indexOf("The lab in "));
+}
+
+const admission = "admissionregistration.k8s.io/v1";
+const rulesOf = (operation: string, ...resources: string[]) => [
+  { operations: [operation], apiGroups: ["*"], apiVersions: ["v1"], resources },
+];
+
+function webhookOf(rules: object[], more: object = {}): object {
+  const clientConfig = { service: { namespace: "default", name: "absent" } };
+  const webhooks = [{ name: "dead.example.test", rules, clientConfig, sideEffects: "None", admissionReviewVersions: ["v1"], ...more }];
+  return { apiVersion: admission, kind: "ValidatingWebhookConfiguration", metadata: { name: "dead" }, webhooks };
+}
+
 describeLab("a new default lab", () => {
   it("runs a first pod, logs no error, and stays ready without one store member and one node", async () => {
     const lab = await Lab.own();
@@ -37,21 +58,19 @@ describeLab("a new default lab", () => {
       expect(await runFirstPod(lab)).toBe("HTTP 200");
       await expectQuietLogs(lab, 16);
       await lab.mustLenj("partition", "dns-1");
-      expect(await lab.lenj("status")).toMatchObject({ code: 1, stdout: expect.stringContaining("cannot reach the DNS servers") });
+      expect(await lab.lenj("status")).toMatchObject({ code: 1, stdout: expect.stringContaining("[dns-not-answering]") });
       await lab.mustLenj("heal");
       for (const host of ["dns-1", "node-1", "store-1", "scheduler-1", "apiserver-1"]) {
         await lab.mustLenj("delay", host, "600ms");
         // The store may first elect another leader, and the API server choose another member.
         await eventually(`the lab to be ready with a slow ${host}`, async () => {
           const { code, stdout } = await lab.lenj("status");
-          return code === 0 && !stdout.includes("not responding");
+          return code === 0 && !stdout.includes("not respond");
         });
         await lab.mustLenj("clear", "--all");
       }
       await lab.mustLenj("partition", "scheduler-1", "apiserver-1");
-      await eventually("the Lease to expire", async () =>
-        (await lab.status()).includes("has let the Lease kube-system/kube-scheduler expire"),
-      );
+      await eventually("the Lease to expire", async () => (await lab.status()).includes("scheduler-1 is not ready: it fails"));
       expect((await lab.lenj("status")).code).toBe(1);
       await lab.mustLenj("heal");
       await lab.up();
@@ -60,10 +79,7 @@ describeLab("a new default lab", () => {
       expect(await lab.mustLenj("up")).toMatch(/lab works, but not all of it:\n +store-1 is down.*\n( .*\n)* +node-3 is powered off/);
       expect(await lab.mustLenj("status")).toContain("Unhealthy:");
       await lab.must(["cordon", "node-1", "node-2"]);
-      expect(await lab.lenj("status")).toMatchObject({
-        code: 1,
-        stdout: expect.stringContaining("node-1 is cordoned, node-2 is cordoned"),
-      });
+      expect(await diagnose(lab)).toMatch(/were unschedulable.*\[pod-not-scheduled\]/);
       await lab.must(["run", "waiting", "--image=lenj.local/pause:1", '--overrides={"spec":{"nodeSelector":{"absent":"yes"}}}']);
       expect((await lab.lenj("why", "pod/waiting")).stdout).toContain("`lenj power on node-3`");
       await lab.must(["uncordon", "node-1", "node-2"]);
@@ -127,7 +143,7 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
   it("runs a first pod", async () => {
     expect(await runFirstPod(lab)).toBe("HTTP 200");
     expect(await lab.must(["get", "leases", "-n", "kube-system", "-o", "name"])).not.toContain("kube-");
-    expect(JSON.parse(await lab.mustLenj("status", "-o", "json"))).toMatchObject({ isReady: true, problems: [] });
+    expect(JSON.parse(await lab.mustLenj("status", "-o", "json"))).toMatchObject({ isReady: true, problems: [], problemDetails: [] });
   });
 
   it("logs no error", () => expectQuietLogs(lab, 8));
@@ -167,14 +183,51 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     await eventually("IP forwarding", async () => (await lab.mustLenj("shell", "node-1", "cat", forwarding)) === "1\n");
   });
 
-  it("is not ready while the node's firewall drops what pods send", async () => {
+  it("has a doctor that runs a restricted pod, and deletes it also after an interruption", async () => {
+    await lab.must(["label", "namespace", "default", "pod-security.kubernetes.io/enforce=restricted"]);
+    expect(await diagnose(lab)).toMatch(/^The lab in .*\n(ok .*\n){5}ok +it reaches the kubernetes Service\n$/);
+    await lab.must(["label", "namespace", "default", "pod-security.kubernetes.io/enforce-"]);
+    await lab.mustLenj("pause", "scheduler-1");
+    const [program = "", ...args] = [...lab.prefix, process.execPath, lenjProgram, "--state", lab.state, "doctor"];
+    const doctor = spawn(program, args, { stdio: "ignore" });
+    const hasPod = async () => (await lab.must(["get", "pods", "-o", "name"])).includes("lenj-doctor");
+    await eventually("the pod", hasPod);
+    const { problemDetails } = JSON.parse((await lab.lenj("status", "-o", "json")).stdout);
+    doctor.kill("SIGINT");
+    await once(doctor, "exit");
+    await lab.mustLenj("resume", "scheduler-1");
+    expect(await hasPod()).toBe(false);
+    const paused = { code: "process-paused", subject: "scheduler-1", remedy: "`lenj resume scheduler-1`", isBlocking: true };
+    expect(problemDetails).toContainEqual(expect.objectContaining(paused));
+    await lab.up();
+  });
+
+  it("has a doctor that notices a firewall that drops what pods send", async () => {
     const nft = (script: string) => lab.mustLenj("shell", "node-1", "nft", script);
     await nft("add table ip firewall; add chain ip firewall forward { type filter hook forward priority 0; policy drop; }");
-    await eventually("the status to fail", async () => (await lab.lenj("status")).code === 1);
-    expect(await lab.status()).toContain("the node's firewall was edited");
+    expect(await diagnose(lab)).toMatch(/EAI_AGAIN.*\[pod-no-dns\]\n.*firewall/);
+    await nft("flush chain ip firewall forward; add chain ip firewall forward { policy accept; }");
+    await nft("add rule ip firewall forward tcp dport 6443 drop");
+    expect(await diagnose(lab)).toContain("no response from 10.96.0.1:443 [pod-no-service]");
     await nft("delete table ip firewall");
+  });
+
+  it("sends no request to a webhook from `lenj status` or `lenj up`", async () => {
+    const script = 'net.createServer((socket) => (console.log("request"), socket.destroy())).listen(8443, () => console.log("listening"))';
+    await lab.must(["run", "sink", "--image=lenj.local/web:1", "--command", "--", "node", "-e", script]);
+    await lab.must(["wait", "--for=condition=Ready", "pod/sink", "--timeout=120s"]);
+    await eventually("the server", async () => (await lab.must(["logs", "sink"])).includes("listening"));
+    const url = `https://${await lab.must(["get", "pod/sink", "-o", "jsonpath={.status.podIP}"])}:8443`;
+    const rules = rulesOf("*", "pods", "pods/binding", "pods/status", "endpointslices");
+    await lab.apply(JSON.stringify(webhookOf(rules, { clientConfig: { url }, failurePolicy: "Ignore" })));
+    const count = async () => (await lab.must(["logs", "sink"])).split("request").length - 1;
+    const call = () => lab.must(["run", "p", "--image=lenj.local/pause:1", "--dry-run=server"]);
+    await eventually("the webhook to be called", async () => (await call().then(count)) > 0);
+    const before = await count();
     await lab.mustLenj("status");
-    await eventually("the probe's link to go", async () => !(await lab.mustLenj("shell", "node-1", "ip", "link")).includes("lenj"));
+    await lab.mustLenj("up");
+    expect(await count()).toBe(before);
+    await lab.must(["delete", "validatingwebhookconfiguration/dead", "pod/sink", "--now"]);
   });
 
   it("is not ready while its only node is frozen, even if that node's processes are resumed", async () => {
@@ -209,7 +262,8 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
   it("is not ready while its proxy's syncs fail, and quotes nft", async () => {
     writeFileSync(`${directory}/refused`, "lenj-proxy\n");
     await lab.must(["create", "service", "clusterip", "late", "--tcp=80"]);
-    const problem = /node-1\/proxy has not synced its rules \(last error of node-1\/proxy: Sync failed: .*Could not process rule/;
+    const problem =
+      /node-1\/proxy is not ready: it fails its readiness check \(last error of node-1\/proxy: Sync failed: .*Could not process rule/;
     await eventually("the status to fail", async () => problem.test(await lab.status()));
     expect((await lab.lenj("status")).code).toBe(1);
     const up = await lab.lenj("up", "--timeout=1s");
@@ -219,66 +273,73 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     expect(await lab.mustLenj("up")).toContain("lab is ready");
   });
 
-  it("is not ready while no pod can be created, placed or bound, or DNS is unreachable", async () => {
-    const expectProblem = async (problem: string, change: string[], undo: string[]) => {
+  it("has a doctor that finds why no pod can be created, placed, bound or started, or DNS is unreachable", async () => {
+    const expectFinding = async (finding: RegExp, change: string[], undo: string[], ...flags: string[]) => {
       await lab.must(change);
-      await eventually(problem, async () => (await lab.status()).includes(problem));
-      const { code } = await lab.lenj("status");
+      const found = await diagnose(lab, ...flags);
       await lab.must(undo);
-      await eventually(`the end of "${problem}"`, async () => !(await lab.status()).includes(problem));
-      return code;
+      expect(found).toMatch(finding);
     };
     const replace = (object: string, path: string, value: unknown) => [
       ...["patch", object, "-n", "kube-system", "--type=json"],
       `--patch=${JSON.stringify([{ op: "replace", path, value }])}`,
     ];
+    // The scheduler then cannot write its reason to the pod either.
     const subject = (name: string) => replace("clusterrolebinding/system:kube-scheduler", "/subjects/0/name", name);
-    expect(await expectProblem("may not bind pods", subject("nobody"), subject("system:kube-scheduler"))).toBe(1);
-    const account = (name: string) => replace("clusterrolebinding/system:controller:endpointslice-controller", "/subjects/0/name", name);
-    expect(await expectProblem("may not create EndpointSlices", account("nobody"), account("endpointslice-controller"))).toBe(1);
-    const dns = (name: string) => replace("clusterrolebinding/system:coredns", "/subjects/0/name", name);
-    expect(await expectProblem("coredns may not watch Services", dns("nobody"), dns("coredns"))).toBe(1);
+    await expectFinding(
+      /\[pod-not-scheduled\]\n.*lenj logs scheduler-1/,
+      subject("nobody"),
+      subject("system:kube-scheduler"),
+      "--timeout=3s",
+    );
+    await lab.up();
     const port = (number: number) => replace("service/kube-dns", "/spec/ports/0/port", number);
-    expect(await expectProblem("does not forward to the DNS Service", port(54), port(53))).toBe(1);
-    expect(await expectProblem("node-1 is cordoned", ["cordon", "node-1"], ["uncordon", "node-1"])).toBe(1);
+    await expectFinding(/\[pod-no-dns\]/, port(54), port(53));
+    await expectFinding(/were unschedulable.*\[pod-not-scheduled\]/, ["cordon", "node-1"], ["uncordon", "node-1"]);
     const taint = (suffix: string) => ["taint", "node", "node-1", `gpu:NoSchedule${suffix}`];
-    expect(await expectProblem("node-1 has the taint gpu", taint(""), taint("-"))).toBe(0);
-    const [apiVersion, file] = ["admissionregistration.k8s.io/v1", `${directory}/admission.json`];
-    const expectRefusal = (problem: string, ...items: object[]) => {
+    await expectFinding(/untolerated taint.*\[pod-not-scheduled\]/, taint(""), taint("-"));
+    const file = `${directory}/admission.json`;
+    const expectRefusal = (finding: RegExp, items: object[], ...flags: string[]) => {
       writeFileSync(file, JSON.stringify({ apiVersion: "v1", kind: "List", items }));
-      return expectProblem(problem, ["create", "-f", file], ["delete", "-f", file]);
+      return expectFinding(finding, ["create", "-f", file], ["delete", "-f", file], ...flags);
     };
-    const rulesOf = (operation: string, resource: string) => [
-      { operations: [operation], apiGroups: ["*"], apiVersions: ["v1"], resources: [resource] },
-    ];
-    const gates = JSON.stringify({ spec: { schedulingGates: [{ name: "example.test/gate" }] } });
-    await lab.must(["run", "gated", "--image=lenj.local/pause:1", `--overrides=${gates}`]);
-    for (const [operation, resource, effect] of [
-      ["CREATE", "pods", "no pod can be created in the namespace default"],
-      ["CREATE", "pods/binding", "no pod can be bound to a node"],
-      ["CREATE", "serviceaccounts/token", "no pod can get its service account token"],
-      ["UPDATE", "pods/status", "kubelets cannot update the status of pods"],
-      ["CREATE", "endpointslices", "Services cannot get endpoints"],
-      ["UPDATE", "endpointslices", "the endpoints of Services cannot change"],
-    ] as const) {
-      const [rules, clientConfig] = [rulesOf(operation, resource), { service: { namespace: "default", name: "absent" } }];
-      const webhooks = [{ name: "dead.example.test", rules, clientConfig, sideEffects: "None", admissionReviewVersions: ["v1"] }];
-      const dead = { apiVersion, kind: "ValidatingWebhookConfiguration", metadata: { name: "dead" }, webhooks };
-      expect(await expectRefusal(`${effect}: Internal error occurred: failed calling webhook "dead.example.test"`, dead)).toBe(1);
-    }
+    const dead = (operation: string, resource: string) => [webhookOf(rulesOf(operation, resource))];
+    await expectRefusal(/webhook "dead.example.test".*\[pod-refused\]/, dead("CREATE", "pods"));
+    await expectRefusal(/webhook "dead.example.test".*\[pod-not-scheduled\]/, dead("CREATE", "pods/binding"));
+    await expectRefusal(/webhook "dead.example.test".*\[pod-not-started\]/, dead("CREATE", "serviceaccounts/token"), "--timeout=10s");
+    await expectRefusal(/\[pod-not-started\]\n.*lenj logs NODE\/kubelet/, dead("UPDATE", "pods/status"), "--timeout=5s");
     const metadata = { name: "no-binding" };
-    const matchConstraints = { resourceRules: rulesOf("CREATE", "pods/binding") };
-    const policy = [
-      { apiVersion, kind: "ValidatingAdmissionPolicy", metadata, spec: { matchConstraints, validations: [{ expression: "false" }] } },
-      { apiVersion, kind: "ValidatingAdmissionPolicyBinding", metadata, spec: { policyName: metadata.name, validationActions: ["Deny"] } },
-    ];
-    expect(await expectRefusal("a dry run was denied, so possibly no pod can be bound", ...policy)).toBe(0);
-    await lab.must(["create", "-f", file]);
-    await eventually("the policy", async () => (await lab.status()).includes("a dry run was denied"));
-    expect(
-      await expectProblem("the scheduler cannot bind pods", ["run", "denied", "--image=lenj.local/pause:1"], ["delete", "-f", file]),
-    ).toBe(1);
-    await lab.must(["delete", "pod", "gated", "denied", "--now"]);
+    const spec = { matchConstraints: { resourceRules: rulesOf("CREATE", "pods/binding") }, validations: [{ expression: "false" }] };
+    const binding = { policyName: metadata.name, validationActions: ["Deny"] };
+    await expectRefusal(/no-binding.* denied .*\[pod-not-scheduled\]/, [
+      { apiVersion: admission, kind: "ValidatingAdmissionPolicy", metadata, spec },
+      { apiVersion: admission, kind: "ValidatingAdmissionPolicyBinding", metadata, spec: binding },
+    ]);
+  });
+
+  it("lists a controller whose role was edited", async () => {
+    const patch = (name: string) => JSON.stringify([{ op: "replace", path: "/subjects/0/name", value: name }]);
+    const bind = (name: string) =>
+      lab.must(["patch", "clusterrolebinding/system:controller:endpointslice-controller", "--type=json", "-p", patch(name)]);
+    await bind("nobody");
+    await lab.must(["create", "service", "clusterip", "unserved", "--tcp=80"]);
+    await eventually("the failing reconcile", async () => (await lab.status()).includes("[controller-failing]"));
+    expect(await diagnose(lab)).toMatch(/Failing reconciles:\n.*endpointslice.*forbidden/);
+    await bind("endpointslice-controller");
+    await lab.must(["delete", "service", "unserved"]);
+  });
+
+  it("starts with a broken webhook for pods, and leaves its API reachable with one for Leases", async () => {
+    await lab.apply(JSON.stringify(webhookOf(rulesOf("CREATE", "pods"))));
+    await lab.mustLenj("down");
+    await lab.up();
+    await lab.apply(JSON.stringify(webhookOf(rulesOf("*", "leases"))));
+    await lab.mustLenj("down");
+    const cause = /controller-manager-1 is not ready.*webhook "dead.example.test".*`lenj doctor`.*\[process-not-ready\]/;
+    expect((await lab.lenj("up", "--timeout=5s")).code).toBe(1);
+    await eventually("the cause", async () => cause.test(await lab.status()));
+    await lab.must(["delete", "validatingwebhookconfiguration", "dead"]);
+    expect(await lab.mustLenj("up")).toContain("lab is ready");
   });
 
   it("says that a running lab does not get a changed variable about pulls", async () => {
@@ -300,15 +361,14 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     }
   });
 
-  it("does not wait for a node that only the user can uncordon, and stores no pod", async () => {
+  it("starts with a cordoned node and a quota of no pods, which the doctor reports", async () => {
     await lab.must(["cordon", "node-1"]);
-    await lab.mustLenj("down");
-    const { code, stderr } = await lab.lenj("up");
-    expect([code, stderr]).toEqual([1, expect.stringMatching(/^lenj: The lab is not ready: no node accepts .*`kubectl uncordon NODE`/)]);
-    await lab.must(["uncordon", "node-1"]);
     await lab.must(["create", "quota", "none", "--hard=pods=0"]);
+    await lab.mustLenj("down");
     expect(await lab.mustLenj("up")).toContain("lab is ready");
-    expect(await lab.must(["get", "pods", "-o", "name"])).not.toContain("lenj-readiness");
+    await lab.must(["uncordon", "node-1"]);
+    expect(await diagnose(lab)).toMatch(/exceeded quota: none.*\[pod-refused\]/);
+    await lab.must(["delete", "quota", "none"]);
   });
 
   it("names the fields of a kubelet's file that have no effect, and the settings that a rewind restores", async () => {
@@ -317,12 +377,12 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     const facts = `${lab.state}/snapshots/plain/snapshot.json`;
     writeFileSync(facts, readFileSync(facts, "utf8").replace('"pullThrough":false', '"pullThrough":true'));
     await lab.mustLenj("down");
-    const fields = { maxpods: 5, registryBurst: 3, clusterDNS: ["192.0.2.1"] };
+    const fields = { maxpods: 5, registryBurst: 3, clusterDNS: ["127.0.0.9"] };
     const file = `${directory}/kubelet.yaml`;
     writeFileSync(file, JSON.stringify({ apiVersion: "kubelet.config.k8s.io/v1beta1", kind: "KubeletConfiguration", ...fields }));
-    const { stdout, stderr } = await lab.lenj("up", `--component-arg=kubelet:--config=${file}`, "--timeout=60s");
+    const { stderr } = await lab.lenj("up", `--component-arg=kubelet:--config=${file}`, "--timeout=60s");
     expect(stderr).toContain(`Warning: the kubelet ignores these settings in ${file}:\n  unknown field "maxpods"\n  registryBurst`);
-    expect(stdout).toContain("node-1/kubelet has clusterDNS: 192.0.2.1");
+    expect(await diagnose(lab)).toContain("[pod-no-dns]");
     await lab.mustLenj("snapshot", "save", "configured");
     rmSync(file);
     expect((await lab.lenj("rewind", "configured")).stderr).toContain(`the file of --config does not exist: ${file}`);
@@ -331,7 +391,7 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     expect(JSON.parse(readFileSync(`${lab.state}/lab.json`, "utf8")).pullThrough).toBe(false);
   });
 
-  it("is not ready without the key of a Secret, and keeps that Secret's dependents", async () => {
+  it("has a doctor that notices the missing key of a Secret, and keeps that Secret's dependents", async () => {
     const providers = [{ aescbc: { keys: [{ name: "first", secret: Buffer.alloc(32, 1).toString("base64") }] } }, { identity: {} }];
     const [file, apiVersion] = [`${directory}/encryption.yaml`, "apiserver.config.k8s.io/v1"];
     writeFileSync(
@@ -344,23 +404,11 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     const uid = await lab.must(["create", "secret", "generic", "owner", "-o", "jsonpath={.metadata.uid}"]);
     const ownerReferences = [{ apiVersion: "v1", kind: "Secret", name: "owner", uid }];
     await lab.apply(JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata: { name: "child", ownerReferences } }));
-    expect(await restart("")).toMatchObject({
-      code: 1,
-      stderr: expect.stringContaining("/registry/secrets/default/owner: it is encrypted"),
-    });
-    expect((await lab.mustLenj("events")).split(/ lab +starts/).at(-1)).not.toMatch(/ lab +is ready/);
+    await restart("");
+    expect(await diagnose(lab)).toMatch(/\/registry\/secrets\/default\/owner: it is encrypted.*\[objects-unreadable\]/);
     await eventually("the garbage collector to fail", async () => /garbage.collector.*default\/child/.test(await lab.status()));
     expect((await restart(file)).code).toBe(0);
     await lab.must(["get", "secret/owner", "configmap/child"]);
-
-    await lab.mustLenj("down");
-    for (const server of ["apiserver-1", "apiserver-2"]) {
-      const keys = [`apiserver-1:--encryption-provider-config=${file}`, `apiserver-2:--encryption-provider-config=${file}`];
-      const settings = keys.map((key) => `--component-arg=${key.startsWith(server) ? key.replace(file, "") : key}`);
-      expect(await lab.mustLenj("up", "--apiservers=2", ...settings)).toContain(`only through ${server}: the api-server cannot read`);
-      await lab.mustLenj("down");
-    }
-    await lab.up("--apiservers=1");
   });
 
   it("removes the nodes that it no longer has", async () => {
@@ -380,7 +428,6 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
 
   it("gives pods new addresses when their node registers again, and routes to them", async () => {
     const read = (object: string, path: string) => lab.must(["get", object, "-o", `jsonpath={${path}}`]);
-    await lab.must(["delete", "quota", "none"]);
     await lab.must(["run", "moved", "--image=lenj.local/web:1"]);
     await lab.must(["wait", "--for=condition=Ready", "pod/moved", "--timeout=120s"]);
     const before = await read("pod/moved", ".status.podIP");
@@ -492,9 +539,8 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
 
   it("warns of a flag that replaces the lab's registry", async () => {
     await lab.mustLenj("down");
-    const { stdout, stderr } = await lab.lenj("up", "--component-arg=runtime:--registry-mirror=http://127.0.0.1:1");
+    const { stderr } = await lab.lenj("up", "--component-arg=runtime:--registry-mirror=http://127.0.0.1:1");
     expect(stderr).toContain("Warning: --registry-mirror of runtime replaces the lab's own");
-    expect(stdout).toMatch(/lab works, but not all of it:\n.* gets no built-in, loaded or pushed image/);
     await lab.mustLenj("down");
     await lab.up("--component-arg=runtime:--registry-mirror=http://10.200.0.1:5000");
   });

@@ -68,7 +68,7 @@ describeLab("a rootless lab", () => {
   }, 120_000);
 
   it("reports only what the host lacks", async () => {
-    expect(started).toMatch(/This host lacks the nftables bridge family \([^)]*\)\.\n.*Fix: /);
+    expect(started).toMatch(/This host lacks the nftables bridge family \([^)]*\) \[host-bridge-family\]\n.*Fix: /);
     const missing = (await lab.mustLenj("doctor")).match(/(?<=^missing +)\w[^:]+/gm);
     // Some hosts open the device only to root.
     const egress = statSync("/dev/net/tun").mode & 0o002 ? [] : ["slirp4netns with /dev/net/tun"];

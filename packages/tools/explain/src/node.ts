@@ -1,6 +1,6 @@
 // Why a node is not Ready or takes no pods. Pure.
 import { resources } from "@lenj/client";
-import { problemsOf } from "@lenj/lab";
+import { findProblems, formatProblem } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import { type Cause, conditionCauses, warningCauses } from "./cause.js";
 import type { ClusterView } from "./view.js";
@@ -76,10 +76,9 @@ export function labCauses(name: string, { lab }: ClusterView): Cause[] {
   const isOwn = (subject: string): boolean => subject === name || subject.startsWith(`${name}/`);
   const peers = lab.cuts.flatMap(([a, b]) => (a === name ? [b] : b === name ? [a] : []));
   return [
-    ...problemsOf(lab).filter(
-      (problem) =>
-        isOwn(problem.split(" ")[0] ?? "") && !["is not Ready", "is partitioned"].some((text) => problem.startsWith(`${name} ${text}`)),
-    ),
+    ...findProblems(lab)
+      .filter(({ subject, code }) => isOwn(subject) && code !== "node-not-ready" && code !== "process-partitioned")
+      .map(formatProblem),
     ...(peers.length > 0 ? [`${name} is partitioned from ${peers.join(", ")} (an injected fault)`] : []),
     ...(lab.hardships ?? []).flatMap(([subject, text]) => (isOwn(subject) ? [`${subject} ${text} (an injected fault)`] : [])),
   ].map((text) => ({ code: "lab", text }));

@@ -1,15 +1,5 @@
 // `lenj status`: what runs, who leads, which nodes are Ready.
-import {
-  describeLink,
-  dryRunPendingText,
-  findAlarms,
-  findProblems,
-  formatFailingReconciles,
-  hasLostQuorum,
-  isReady,
-  type LabStatus,
-  type ProcessStatus,
-} from "@lenj/lab";
+import { describeLink, findProblems, formatFailingReconciles, formatProblem, isReady, type LabStatus, type ProcessStatus } from "@lenj/lab";
 import type { LabContext } from "./context.js";
 import { formatTable } from "./table.js";
 
@@ -22,9 +12,7 @@ export interface StatusOptions {
 
 export async function showStatus(context: LabContext, read: () => Promise<LabStatus>, options: StatusOptions): Promise<void> {
   const format = async (): Promise<string> => {
-    let found = await read();
-    // Each read waits for the dry run, which has a timeout.
-    while (!options.watch && found.conditions?.some(({ message }) => message === dryRunPendingText)) found = await read();
+    const found = await read();
     if (!options.watch && !isReady(found)) context.fail();
     return options.output === "json" ? `${JSON.stringify(found, null, 2)}\n` : formatStatus(found);
   };
@@ -72,7 +60,7 @@ function formatStatus(found: LabStatus): string {
   const links = found.links.map(({ host, ...quality }) => [host, describeLink(quality)]);
   const hardships = (found.hardships ?? []).map((hardship) => [...hardship]);
   const problems = findProblems(found);
-  const isStuck = hasLostQuorum(found) || findAlarms(found).length > 0;
+  const isStuck = problems.some(({ code }) => ["store-quorum-lost", "store-no-space", "store-alarm"].includes(code));
   const verdict = found.phase === "starting" && !isStuck ? "The lab is still starting.\n" : "The lab is not ready.\n";
   return [
     formatTable(["PROCESS", "STATE", "PID", "RESTARTS", "ROLE", "LAST EXIT"], processes),
@@ -82,7 +70,7 @@ function formatStatus(found: LabStatus): string {
     ...(links.length === 0 ? [] : [formatTable(["HOST", "LINK"], links)]),
     ...(hardships.length === 0 ? [] : [formatTable(["TARGET", "FAULT"], hardships)]),
     ...formatFailingReconciles(found),
-    ...(problems.length === 0 ? [] : [`Unhealthy:\n${problems.map(({ text }) => `  ${text}\n`).join("")}`]),
+    ...(problems.length === 0 ? [] : [`Unhealthy:\n${problems.map((problem) => `  ${formatProblem(problem)}\n`).join("")}`]),
     ...(isReady(found) ? [] : [verdict]),
   ].join("\n");
 }

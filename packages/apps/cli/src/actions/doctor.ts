@@ -1,10 +1,39 @@
-// `lenj doctor`: what this host supports, and how to add what it lacks.
+// `lenj doctor`: what this host supports, how to add what it lacks, and whether a pod works in the running lab.
+import { randomBytes } from "node:crypto";
 import { resolve } from "node:path";
-import { type Check, diagnose, diagnoseDocker, isBlocking } from "@lenj/lab";
-import { probeDocker, probeDockerConfig, probeEgress, probeHost, probeRootlessLimits } from "@lenj/lab/drivers";
+import { coded, SystemClock } from "@lenj/base";
+import { createApiClient, loadKubeconfig } from "@lenj/client";
+import {
+  type Check,
+  diagnose,
+  diagnoseDocker,
+  type Finding,
+  formatFailingReconciles,
+  isBlocking,
+  problemsOf,
+  readStatusWithReconciles,
+  trialStages,
+} from "@lenj/lab";
+import {
+  findLab,
+  isUp,
+  type Lab,
+  probeDocker,
+  probeDockerConfig,
+  probeEgress,
+  probeHost,
+  probeRootlessLimits,
+  runTrialPod,
+  withLab,
+} from "@lenj/lab/drivers";
+import { onInterruption } from "./interruptions.js";
+
+const say = (...lines: string[]): void => void process.stdout.write(lines.map((line) => `${line}\n`).join(""));
 
 /** Resolves with the exit code. */
-export async function doctor({ state }: { readonly state: string }): Promise<number> {
+export async function doctor({ state, timeoutMs }: { readonly state: string; readonly timeoutMs: number }): Promise<number> {
+  // The pod is deleted even if nobody reads the output.
+  process.stdout.on("error", () => {});
   const [host, dockerError, dockerConfig] = await Promise.all([probeHost(resolve(state)), probeDocker(), probeDockerConfig()]);
   const limits = probeRootlessLimits(host);
   const checks: Check[] = [
@@ -16,13 +45,53 @@ export async function doctor({ state }: { readonly state: string }): Promise<num
     diagnoseDocker(host, dockerError),
     dockerConfig,
   ];
-  const lines = checks.flatMap((check) => {
+  for (const check of checks) {
     const { feature, problem } = check;
-    if (problem === undefined) return `ok       ${feature}`;
     const label = limits.includes(check) ? "limited" : "missing";
-    return [`${label}  ${feature}: ${problem.cause}`, `         Effect: ${problem.effect}`, `         Fix: ${problem.fix}`];
-  });
+    if (problem === undefined) say(`ok       ${feature}`);
+    else
+      say(
+        coded(problem.code, `${label}  ${feature}: ${problem.cause}`),
+        `         Effect: ${problem.effect}`,
+        `         Fix: ${problem.fix}`,
+      );
+  }
   const backends = [...(checks.some(isBlocking) ? [] : ["namespaces"]), ...(dockerError === undefined ? ["compose"] : [])];
-  process.stdout.write(`${lines.join("\n")}\n\nUsable backends: ${[...backends, "process (fake nodes only)"].join(", ")}\n`);
-  return backends.length === 0 ? 1 : 0;
+  say("", `Usable backends: ${[...backends, "process (fake nodes only)"].join(", ")}`);
+  const lab = findLab(state);
+  const mayRun = lab !== undefined && (lab.config.containers === undefined ? await isUp(lab) : dockerError === undefined);
+  const isHealthy = !mayRun || (await diagnoseLab(lab, timeoutMs, host.errors.subordinateIDs !== undefined));
+  return backends.length > 0 && isHealthy ? 0 : 1;
+}
+
+/** Resolves with false if a stage failed. */
+async function diagnoseLab(lab: Lab, timeoutMs: number, lacksIDs: boolean): Promise<boolean> {
+  const { config, paths } = lab;
+  const status = await withLab(lab, readStatusWithReconciles);
+  // The containers of a Compose lab may all be stopped, and a joined node may not create pods.
+  if (status.processes.every(({ state }) => state !== "running") || config.member !== undefined) return true;
+  say("", `The lab in ${paths.state}:`, ...problemsOf(status).map((text) => `problem  ${text}`), ...formatFailingReconciles(status));
+  if (!status.apiAnswers) return false;
+  let isHealthy = true;
+  const report = ({ code, result, message }: Finding): void => {
+    const line = `${result.padEnd(8)} ${trialStages[code].title}${message && `: ${message}`}`;
+    isHealthy &&= result !== "failed";
+    if (result === "failed") say(coded(code, line), `         Fix: ${trialStages[code].remedy}`);
+    else say(line);
+  };
+  const [clock, interrupted] = [new SystemClock(), new AbortController()];
+  const client = await createApiClient(await loadKubeconfig(`${paths.state}/kubeconfig`), { clock });
+  const stopListening = onInterruption(() => interrupted.abort(new Error("Interrupted")));
+  const trial = {
+    name: `lenj-doctor-${randomBytes(3).toString("hex")}`,
+    hasRealNodes: config.backend !== "process" && status.nodes.length > 0,
+    hasOneUser: lacksIDs && config.containers === undefined,
+  };
+  try {
+    await runTrialPod(client, { ...trial, clock, timeoutMs, signal: interrupted.signal }, report);
+    return isHealthy;
+  } finally {
+    stopListening();
+    await client.close();
+  }
 }

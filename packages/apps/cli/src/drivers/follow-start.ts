@@ -5,12 +5,11 @@ import { messageOf } from "@lenj/base";
 import {
   describeWait,
   findProblems,
+  formatProblem,
   isReady,
   type LabStatus,
-  needsCommand,
-  problemsOf,
+  needsUser,
   readStatusWithReconciles,
-  reconcileProblems,
   StartWatch,
 } from "@lenj/lab";
 import { createLabClient, type Lab, type LabChannel, openChannel, supervisorMethods } from "@lenj/lab/drivers";
@@ -64,10 +63,13 @@ export async function followStart(lab: Lab, say: Progress, { wasUp = false, dead
         await steps;
         if (readyMs === undefined && (status.faults ?? []).length > 0) say("injected faults are in effect: see `lenj faults`");
         readyMs ??= nowMs;
-        const warnings = problemsOf(status);
-        const mayPass = findProblems(status).some(({ condition }) => condition?.type !== "Settings");
-        if (!mayPass || isLate || warnings.some(needsCommand) || nowMs - readyMs > settlingMsMax)
-          return say(describeReady([...warnings, ...(wasUp ? await readReconcileProblems(channel, status) : [])]));
+        const warnings = findProblems(status);
+        const isLasting = warnings.some((warning) => needsUser(warning) || warning.code === "store-member-failing");
+        if (warnings.length === 0 || isLasting || isLate || nowMs - readyMs > settlingMsMax) {
+          // In a lab that has just started, no reconcile has failed for long enough.
+          const whole = wasUp ? await readStatusWithReconciles({ ...createLabClient(channel), status: async () => status }) : status;
+          return say(describeReady(findProblems(whole).map(formatProblem)));
+        }
       } else {
         const reason = watch.onStatus(status, nowMs) ?? (isLate ? `--timeout has passed: ${describeWait(status)}` : undefined);
         if (reason !== undefined) throw new Error(`${reason}\nThe lab keeps trying until \`lenj down\`.`);
@@ -88,12 +90,6 @@ export async function followStart(lab: Lab, say: Progress, { wasUp = false, dead
 
 const describeReady = (warnings: readonly string[]): string =>
   warnings.length === 0 ? "lab is ready" : `lab works, but not all of it:${warnings.map((text) => `\n          ${text}`).join("")}`;
-
-/** In a lab that has just started, no reconcile has failed for long enough. */
-async function readReconcileProblems(channel: LabChannel, status: LabStatus): Promise<string[]> {
-  const { failingReconciles } = await readStatusWithReconciles({ ...createLabClient(channel), status: async () => status });
-  return reconcileProblems(failingReconciles).map((text) => `${text}: see \`lenj status\``);
-}
 
 const pause = (durationMs: number, { signal }: AbortController): Promise<void> =>
   setTimeout(durationMs, undefined, { signal }).catch(() => {});

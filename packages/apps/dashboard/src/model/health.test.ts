@@ -69,12 +69,12 @@ describe("the health summary", () => {
       { ...node, name: "a", pressures: ["DiskPressure"] },
       { ...node, name: "b", isReady: false },
     ];
-    expect(findingsOf({ ...look, problems: ["dns-1 is down"] }, nodes, []).map(({ text }) => text)).toEqual([
+    expect(findingsOf({ ...look, problems: [{ text: "dns-1 is down", subject: "dns-1" }] }, nodes, []).map(({ text }) => text)).toEqual([
       "dns-1 is down",
       "b is not Ready",
       "a has DiskPressure",
     ]);
-    const targets = findingsOf({ ...look, problems: ["a/kubelet is down", "a is powered off"] }, nodes, []).map(
+    const targets = findingsOf({ ...look, problems: ["a/kubelet", "a"].map((subject) => ({ text: "fails", subject })) }, nodes, []).map(
       ({ target }) => target?.name,
     );
     expect(targets).toEqual([undefined, "a", "b", "a"]);

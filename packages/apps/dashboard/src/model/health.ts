@@ -23,8 +23,8 @@ export function findingsOf(
 ): Finding[] {
   const inProblems = new Set(status?.nodes.filter(({ ready, power }) => !ready || power === "off").map(({ name }) => name));
   const findings: Finding[] = [
-    ...problems.map((text) => {
-      const node = nodes.find(({ name }) => text.startsWith(`${name} `));
+    ...problems.map(({ text, subject }) => {
+      const node = nodes.find(({ name }) => name === subject);
       return { tone: "bad" as const, text, ...(node && { target: nodeRef(node.name) }) };
     }),
     ...nodes.filter(({ name }) => !inProblems.has(name)).flatMap(ofNode),

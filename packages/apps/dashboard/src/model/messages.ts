@@ -18,7 +18,7 @@ export interface Look {
   /** Of the nodes and pods that have been sent. */
   readonly objects: Freshness;
   /** In words, with the command that helps. */
-  readonly problems: readonly string[];
+  readonly problems: readonly { readonly text: string; readonly subject: string }[];
   /** The IDs of the active faults that `problems` describes. */
   readonly describedFaults?: readonly string[];
   readonly rates: readonly HostRate[];

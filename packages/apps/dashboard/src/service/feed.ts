@@ -4,7 +4,7 @@
 import { Quantity } from "@lenj/apimachinery";
 import { messageOf, pause, startDeadline, whenAborted } from "@lenj/base";
 import { type GroupVersionResource, type KubeObject, resources } from "@lenj/client";
-import { findProblems, type HostFlow, LabError, type LabStatus } from "@lenj/lab";
+import { findProblems, formatProblem, type HostFlow, LabError, type LabStatus } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import { type Freshness, failed, live, loading, worstOf } from "../model/freshness.js";
 import type { DashboardMessage, HostRate, NodeView, PodView } from "../model/messages.js";
@@ -172,13 +172,14 @@ export class DashboardFeed {
       this.#rates = this.#ratesOf(flows);
       this.#flush();
       const found = findProblems(status);
-      const [problems, describedFaults] = [found.map(({ text }) => text), found.flatMap(({ faultIds = [] }) => faultIds)];
+      const problems = found.map((problem) => ({ text: formatProblem(problem), subject: problem.subject }));
+      const describedFaults = found.flatMap(({ faultIds = [] }) => faultIds);
       const objects = this.#observeObjects(status);
       this.#tell({ type: "look", atMs: clock.wallMs(), status, objects, problems, describedFaults, rates: this.#rates });
     } catch (error) {
       const reason = messageOf(error);
       const objects: Freshness = { state: "stale", reason, sinceMs: this.#respondedMs };
-      this.#tell({ type: "look", atMs: clock.wallMs(), objects, problems: [reason], rates: [] });
+      this.#tell({ type: "look", atMs: clock.wallMs(), objects, problems: [{ text: reason, subject: "lab" }], rates: [] });
     } finally {
       deadline.cancel();
     }

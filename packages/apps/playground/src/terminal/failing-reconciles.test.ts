@@ -51,7 +51,7 @@ it("a controller that can write nothing makes the lab unhealthy, and explains wh
   expect(during.why).toMatch(
     /\n {4}- the replicaset controller has failed to reconcile replicaset shop\/web-.*serviceaccount "default" not found/,
   );
-  expect(during.problems).toEqual(["the serviceaccount controller keeps failing"]);
+  expect(during.problems).toEqual(["the serviceaccount controller keeps failing [controller-failing]"]);
   await advance(200_000);
   expect(await inspect("shop")).toEqual({ shown: "", problems: [], why: "deployment web: 1 of 1 pods are up to date, 1 available\n" });
   expect(logged("Reconcile keeps failing")).toEqual(["error serviceaccount", "warn replicaset"]);

@@ -28,6 +28,11 @@ export class LeadersClient extends InterceptedClient {
     this.#lead.untilMs = untilMs;
   };
 
+  /** A readiness check: throws Error while writes are rejected. */
+  readonly checkLeading = (): void => {
+    if (this.clock.monotonicMs() >= this.#lead.untilMs) throw new Error("This process does not hold its Lease");
+  };
+
   /** Wraps another client of the same leader, which may write exactly as long as this one. */
   alongside(client: ApiClient): LeadersClient {
     const other = new LeadersClient(client, this.clock);

@@ -2,6 +2,7 @@
 import type { FailingReconcile } from "@lenj/base/journal";
 import type { Fault, FaultCaveats, LinkQuality, PowerCut } from "@lenj/faults";
 import type { ProcessPhase } from "../backends/namespaces/process-state.js";
+import type { ProblemCode } from "../status/problem-codes.js";
 import type { StoreStatus } from "../status/store-status.js";
 
 export type BackendName = "namespaces" | "process" | "compose" | "in-process" | "virtual";
@@ -18,6 +19,8 @@ export interface ProcessStatus {
   /** Store replicas that answer. `lag`: entries that another one knows to be committed and this one has not applied. */
   readonly store?: StoreStatus & { readonly lag: number };
   readonly lastExit?: string;
+  /** How many times in a row it has exited by itself soon after its start. */
+  readonly quickExits?: number;
 }
 
 export interface NodeStatus {
@@ -29,14 +32,13 @@ export interface NodeStatus {
   readonly zone?: string;
 }
 
-/** Something that a pod needs in order to run and reach a Service. */
+/** One observation that readiness depends on. */
 export interface Condition {
-  /**
-   * "Scheduler", "Controllers", "ServiceAccount", "RootCA", "Node", "Proxy", "DNS", "DNSService", "Admission", "Permission",
-   * "Schedulable", "Settings", "APIServer", "Egress" or "Started".
-   */
+  /** "APIServer", "Scheduler", "Controllers", "ServiceAccount", "Node", "Proxy", "DNS", "DNSService", "SystemPods", "Egress" or "Started". */
   readonly type: string;
-  /** The process or node that has to meet it, or "NODE/pods" for a node that accepts no ordinary pod. */
+  /** Of the problem that the lab has if it is not met. */
+  readonly code: ProblemCode;
+  /** The process or node that has to meet it. */
   readonly subject: string;
   readonly isMet: boolean;
   /** Why it is not met. */
@@ -45,6 +47,19 @@ export interface Condition {
   readonly isOptional?: boolean;
   /** Of the process that is at fault, since it was last started. `time` is in the format of its log. */
   readonly lastError?: { readonly process: string; readonly text: string; readonly time: string };
+}
+
+export interface Problem {
+  readonly code: ProblemCode;
+  /** A process, a node, "kube-dns" or "lab". */
+  readonly subject: string;
+  readonly message: string;
+  /** What the user can do. It may be empty. */
+  readonly remedy: string;
+  /** Whether it keeps the lab from being ready. Otherwise it is a warning. */
+  readonly isBlocking: boolean;
+  /** The active faults that it describes. */
+  readonly faultIds?: readonly string[];
 }
 
 /** A fault that is or was in effect, as the lab has observed it. */
@@ -98,10 +113,12 @@ export interface LabStatus {
   readonly failedUndos?: readonly string[];
   /** Absent while the api-server does not respond, and where the backend does not observe them. */
   readonly conditions?: readonly Condition[];
-  /** Whether a pod could run and reach a Service now. */
+  /** Whether the start has finished and no problem is blocking. */
   readonly isReady?: boolean;
   /** One sentence for each thing that is wrong. In a lab that is ready, they are warnings. */
   readonly problems?: readonly string[];
+  /** The same problems as values. */
+  readonly problemDetails?: readonly Problem[];
   /** From the controller manager's journal. `lenj status` adds it; `LabClient.status()` does not. */
   readonly failingReconciles?: readonly FailingReconcile[];
   /** Why that journal could not be read. */

@@ -22,7 +22,7 @@ import {
 } from "@lenj/faults";
 import type { LabBackend, ObjectFaultHandler, ObjectFaultHandlers } from "../backends/backend.js";
 import type { EventFeed } from "../events/event-feed.js";
-import { isReady, problemsOf } from "../status/problems.js";
+import { findProblems, formatProblem, isReady } from "../status/problems.js";
 import type { ActiveFault, LabStatus } from "./control.js";
 import { LabError, unknownName } from "./errors.js";
 import { FaultKeeper } from "./fault-keeper.js";
@@ -92,7 +92,8 @@ export class LabService implements LabClient {
       failedUndos,
       ...(ended.length > 0 && { endedFaults: ended.slice(-endedFaultsShown) }),
     };
-    return { ...found, isReady: isReady(found), problems: problemsOf(found) };
+    const problemDetails = findProblems(found);
+    return { ...found, isReady: isReady(found), problems: problemDetails.map(formatProblem), problemDetails };
   }
 
   async capabilities(): Promise<Capabilities> {

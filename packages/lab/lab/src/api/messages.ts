@@ -48,6 +48,7 @@ export function encodeStatus(status: LabStatus): wire.LabStatus {
     failedUndos: [...(status.failedUndos ?? [])],
     conditions: (status.conditions ?? []).map((condition) => ({ ...condition, lastError: condition.lastError })),
     problems: [...(status.problems ?? [])],
+    problemDetails: (status.problemDetails ?? []).map((problem) => ({ ...problem, faultIds: [...(problem.faultIds ?? [])] })),
   };
 }
 

@@ -24,7 +24,10 @@ export interface LabBackend {
 }
 
 /** The rest of the status is derived from the active faults. */
-export type BackendStatus = Omit<LabStatus, "backend" | "faults" | "endedFaults" | "hardships" | "failedUndos" | "isReady" | "problems">;
+export type BackendStatus = Omit<
+  LabStatus,
+  "backend" | "faults" | "endedFaults" | "hardships" | "failedUndos" | "isReady" | "problems" | "problemDetails"
+>;
 
 export type FaultHandlers = { readonly [T in FaultType]?: FaultHandler<T> };
 

@@ -61,3 +61,4 @@ export {
   unfinishedFork,
 } from "../state/drivers/state-directory.js";
 export { recordStoreFiles } from "../state/drivers/store-files.js";
+export { runTrialPod } from "../status/drivers/trial-pod.js";

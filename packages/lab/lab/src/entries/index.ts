@@ -38,14 +38,13 @@ export {
   describeFailingReconcile,
   formatFailingReconciles,
   readStatusWithReconciles,
-  reconcileProblems,
 } from "../status/failing-reconciles.js";
 export { lastingProblems } from "../status/lasting-problems.js";
 export { errorsIn } from "../status/log-errors.js";
-export { dryRunPendingText } from "../status/pod-obstacles.js";
-export { findAlarms, findProblems, hasLostQuorum, isReady, needsCommand, problemsOf } from "../status/problems.js";
+export { findProblems, formatProblem, hasLostQuorum, isReady, needsUser, problemsOf } from "../status/problems.js";
 export { describeWait, StartWatch } from "../status/start-problems.js";
 export type { StoreStatus } from "../status/store-status.js";
+export { type Finding, trialStages } from "../status/trial-pod.js";
 export { quoteForShell, quoteIfNeeded } from "../text/shell.js";
 export { suggest } from "../text/suggest.js";
 export { readBitsPerSecond, readBytes, readCPUs, readDurationMs } from "../text/units.js";

@@ -6,22 +6,12 @@ const component = (kind: string, ...args: string[]): Component => ({
   kind,
   args,
   address: "10.200.0.31",
-  isUpstream: false,
   startedAtMs,
 });
 
-it("finds the Lease by flags and configuration file", () => {
+it("finds the Lease by flags", () => {
   expect(leaseOf(component("controller-manager"))).toEqual({ namespace: "kube-system", name: "kube-controller-manager" });
-  expect(leaseOf(component("scheduler", "--leader-elect-resource-namespace=a"), { resourceName: "b" })).toEqual({
-    namespace: "a",
-    name: "b",
-  });
-  expect(leaseOf(component("scheduler", "--leader-elect=false"))).toBeUndefined();
-  const both = component("scheduler", "--leader-elect");
-  expect([both, { ...both, isUpstream: true }].map((one) => leaseOf(one, { leaderElect: false })?.name)).toEqual([
-    undefined,
-    "kube-scheduler",
-  ]);
+  expect(leaseOf(component("scheduler", "--leader-elect-resource-namespace=a"))).toEqual({ namespace: "a", name: "kube-scheduler" });
 });
 
 it.each([

@@ -9,7 +9,6 @@ export interface Component {
   readonly args: readonly string[];
   /** On the lab's network. */
   readonly address: string;
-  readonly isUpstream: boolean;
   /** By the host's clock. Undefined while it is not running, or is paused. */
   readonly startedAtMs: number | undefined;
 }
@@ -19,21 +18,6 @@ export interface Endpoint {
   readonly port: number;
 }
 
-/** The fields of `leaderElection` in a KubeSchedulerConfiguration. */
-export interface Election {
-  readonly leaderElect?: boolean;
-  readonly resourceName?: string;
-  readonly resourceNamespace?: string;
-}
-
-/** The fields of a scheduler's or kubelet's --config file that readiness depends on. */
-export interface ConfigFile {
-  readonly leaderElection?: Election;
-  readonly profiles?: readonly ({ readonly schedulerName?: string } | null)[];
-  readonly clusterDNS?: readonly string[];
-  readonly clusterDomain?: string;
-}
-
 /** Every value of a flag, in order. A flag without a value is "true". */
 function valuesOf({ args }: Pick<Component, "args">, flag: string): string[] {
   return args.flatMap((arg) => (arg === `--${flag}` ? "true" : arg.startsWith(`--${flag}=`) ? arg.slice(flag.length + 3) : []));
@@ -41,19 +25,11 @@ function valuesOf({ args }: Pick<Component, "args">, flag: string): string[] {
 
 export const flagValue = (component: Pick<Component, "args">, flag: string): string | undefined => valuesOf(component, flag).at(-1);
 
-/** The Lease that the component holds while it works. Undefined without leader election. */
-export function leaseOf(component: Component, file: Election = {}): { namespace: string; name: string } | undefined {
-  // Upstream's flags override its configuration file; Lenj's file overrides its flags.
-  const setting = (suffix: string, inFile: boolean | string | undefined): string | undefined => {
-    const [flag, field] = [flagValue(component, `leader-elect${suffix}`), inFile?.toString()];
-    return component.isUpstream ? (flag ?? field) : (field ?? flag);
-  };
-  if (/^(f|false|0)$/i.test(setting("", file.leaderElect) ?? "")) return undefined;
-  return {
-    namespace: setting("-resource-namespace", file.resourceNamespace) ?? "kube-system",
-    name: setting("-resource-name", file.resourceName) ?? `kube-${component.kind}`,
-  };
-}
+/** The Lease that a scheduler or controller manager holds while it works. */
+export const leaseOf = (component: Component): { namespace: string; name: string } => ({
+  namespace: flagValue(component, "leader-elect-resource-namespace") ?? "kube-system",
+  name: flagValue(component, "leader-elect-resource-name") ?? `kube-${component.kind}`,
+});
 
 /** Undefined if the component serves no health checks on the lab's network. */
 export function healthEndpointOf(component: Component): Endpoint | undefined {
@@ -77,14 +53,9 @@ export function isControllerEnabled(manager: Pick<Component, "args">, names: rea
 
 /** Whether the component wrote this time after it was last started. Its clock may be fast or skewed. */
 export function isSinceStart(component: Component, time: string | null | undefined): boolean {
-  return component.startedAtMs !== undefined && isWrittenSince(component, time, component.startedAtMs);
-}
-
-/** Whether the component wrote this time after `hostMs` by the host's clock. */
-export function isWrittenSince(component: Pick<Component, "args">, time: string | null | undefined, hostMs: number): boolean {
-  if (!time) return false;
+  if (!time || component.startedAtMs === undefined) return false;
   const { rate = 1, sinceMs = 0, skewMs = 0 } = parseClockSpeed(flagValue(component, "clock-speed") ?? "") ?? {};
-  const startMs = sinceMs + (hostMs - sinceMs) * rate + skewMs;
+  const startMs = sinceMs + (component.startedAtMs - sinceMs) * rate + skewMs;
   // Times in conditions have whole seconds.
   return Date.parse(time) >= (time.includes(".") ? startMs : Math.floor(startMs / 1_000) * 1_000);
 }

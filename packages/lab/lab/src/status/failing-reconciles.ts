@@ -35,9 +35,3 @@ export function formatFailingReconciles({ failingReconciles = [], failingReconci
   if (sorted.length > linesMax) lines.push(`and ${sorted.length - linesMax} more: see \`lenj status -o json\``);
   return lines.length === 0 ? [] : [`Failing reconciles:\n${lines.map((line) => `  ${line}\n`).join("")}`];
 }
-
-/** One sentence for each controller that fails through no fault of the objects. */
-export function reconcileProblems(failingReconciles: readonly FailingReconcile[] = []): string[] {
-  const controllers = new Set(failingReconciles.filter(({ isClusterFault }) => isClusterFault).map(({ controller }) => controller));
-  return [...controllers].map((controller) => `the ${controller} controller keeps failing`);
-}

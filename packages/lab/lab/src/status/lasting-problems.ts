@@ -1,20 +1,20 @@
-import { type Clock, delay } from "@lenj/base";
+import { type Clock, pollUntil } from "@lenj/base";
+import type { Problem } from "../api/control.js";
 import type { LabClient } from "../api/lab-client.js";
-import { needsCommand, problemsOf } from "./problems.js";
+import { findProblems, formatProblem, needsUser } from "./problems.js";
 
-const lookMs = 250;
-
-/** What is not well with a lab after what passes by itself had `patienceMs` to pass. Rejects when `signal` aborts. */
+/** A lab's problems, after those that pass by themselves had `timeoutMs` to do so. Rejects when `signal` aborts. */
 export async function lastingProblems(
-  control: Pick<LabClient, "status">,
+  lab: Pick<LabClient, "status">,
   clock: Clock,
-  patienceMs: number,
+  timeoutMs: number,
   signal?: AbortSignal,
 ): Promise<string[]> {
-  const deadlineMs = clock.monotonicMs() + patienceMs;
-  for (;;) {
-    const problems = problemsOf(await control.status());
-    if (problems.length === 0 || problems.some(needsCommand) || clock.monotonicMs() > deadlineMs) return problems;
-    await delay(clock, lookMs, signal);
-  }
+  let problems: Problem[] = [];
+  const isSettled = async (): Promise<boolean> => {
+    problems = findProblems(await lab.status());
+    return problems.length === 0 || problems.some(needsUser);
+  };
+  await pollUntil(isSettled, { clock, signal, timeoutMs, intervalMs: 250 });
+  return problems.map(formatProblem);
 }

@@ -39,13 +39,4 @@ describe("lastError()", () => {
     const at = (second: number) => lastError(log, Date.UTC(2026, 0, 1, 0, 0, second))?.text;
     expect([at(0), at(2)]).toEqual(["No pod CIDR", undefined]);
   });
-
-  it("passes over an outage of the api-server that has ended", () => {
-    const outage = [
-      '{"level":"warn","message":"No runtime","error":"ENOENT"}',
-      '{"level":"error","message":"Cannot reach the api-server"}',
-    ];
-    const logs = [outage, [...outage, '{"level":"info","message":"The api-server is reachable again"}']];
-    expect(logs.map((log) => lastError(log.join("\n"))?.text)).toEqual(["Cannot reach the api-server", "No runtime: ENOENT"]);
-  });
 });

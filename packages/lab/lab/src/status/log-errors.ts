@@ -2,9 +2,9 @@
 
 const lengthMax = 400;
 
-export interface LogError {
+interface LogError {
   readonly text: string;
-  /** As the log gives it. It tells a repeated error from one that was logged once. */
+  /** As the log gives it. */
   readonly time: string;
 }
 
@@ -21,14 +21,10 @@ export const errorsIn = (log: string): string[] => linesOf(log).filter((line) =>
 
 /** The last thing that failed in a process that keeps running. `sinceMs` leaves out earlier lines, if their time has a year. */
 export function lastError(log: string, sinceMs = 0): LogError | undefined {
-  let isReachable = false;
   for (const line of linesOf(log).reverse()) {
     const { severity = "other", text = "", time = "" } = parseLine(line) ?? {};
     if (/^\d{4}-/.test(time) && Date.parse(time) < sinceMs) return undefined;
-    isReachable ||= text.startsWith("The api-server is reachable again");
-    // Requests that failed while the api-server was away explain nothing now.
-    const isOver = isReachable && /^Cannot reach the api-server|^Failed to watch|dial tcp/.test(text);
-    if (severity !== "other" && !isOver) return { text: shorten(text), time };
+    if (severity !== "other") return { text: shorten(text), time };
   }
   return undefined;
 }

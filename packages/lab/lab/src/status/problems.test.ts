@@ -1,5 +1,5 @@
 import type { LabStatus, ProcessStatus } from "../api/control.js";
-import { findProblems, isReady, needsCommand, problemsOf } from "./problems.js";
+import { findProblems, isReady, needsUser, problemsOf } from "./problems.js";
 
 const process = (name: string, rest: Partial<ProcessStatus> = {}): ProcessStatus => ({
   name,
@@ -30,21 +30,21 @@ describe("problemsOf()", () => {
     expect(
       problemsOf(
         status([
-          process("store-1", { state: "backoff", pid: null, lastExit: lost }),
+          process("store-1", { state: "backoff", pid: null, lastExit: lost, quickExits: 2 }),
           process("store-2", { store: { ...store, hasLeader: false } }),
           process("store-3", { state: "held", pid: null, lastExit: "SIGKILL" }),
         ]),
       ),
     ).toEqual([
-      `store-1 cannot rejoin as the same member (${lost}): \`lenj replace store-1\` replaces it with a new one`,
-      "store-2 has no leader",
-      "store-3 is down (SIGKILL): `lenj start store-3`",
+      `store-1 keeps exiting (${lost}): if its data is lost or damaged, \`lenj replace store-1\` replaces it with a new one [store-member-failing]`,
+      "store-2 has no leader [store-no-leader]",
+      "store-3 is down (SIGKILL): `lenj start store-3` [process-stopped]",
     ]);
   });
 
-  it.each(["its raft log is damaged", "it has no peers to recover from"])("does not advise replacing the only member if %s", (lastExit) => {
-    const [problem] = problemsOf(status([process("store-1", { state: "backoff", pid: null, lastExit })]));
-    expect(problem).toMatch(/^store-1 has lost its data .*`lenj rewind SNAPSHOT`/);
+  it("does not advise replacing the only member", () => {
+    const [problem] = problemsOf(status([process("store-1", { state: "backoff", pid: null, lastExit: "damaged", quickExits: 2 })]));
+    expect(problem).toMatch(/^store-1 keeps exiting .*`lenj rewind SNAPSHOT`.* \[store-quorum-lost\]$/);
   });
 
   it("warns about an API server that the load balancer cannot reach", () => {
@@ -78,30 +78,21 @@ describe("problemsOf()", () => {
     expect(findProblems(found).map(({ faultIds }) => faultIds)).toEqual([["cut"]]);
   });
 
-  it("does not count a cordoned node as one that works", () => {
-    const conditions = [{ type: "Schedulable", subject: "node-2/pods", isMet: false, isOptional: true, message: "node-2 is cordoned" }];
-    const judge = (...nodes: Parameters<typeof status>[1] & {}) => {
-      const found = { ...status([], [{ name: "node-2" }, ...nodes]), conditions };
-      return [isReady(found), problemsOf(found).length];
-    };
-    expect(judge({})).toEqual([true, 0]);
-    expect(judge({ power: "off" })).toEqual([false, 2]);
-    expect(judge({ power: "off" }, { name: "node-3" })).toEqual([true, 1]);
-  });
-
   it("says of a node without power only that", () => {
     const off = process("node-1/kubelet", { state: "stopped", pid: null });
-    expect(problemsOf(status([off], [{ power: "off", ready: false }]))).toEqual(["node-1 is powered off: `lenj power on node-1`"]);
+    expect(problemsOf(status([off], [{ power: "off", ready: false }]))).toEqual([
+      "node-1 is powered off: `lenj power on node-1` [node-powered-off]",
+    ]);
   });
 
   it("tells what passes by itself from what waits for somebody", () => {
-    const problems = problemsOf(
+    const problems = findProblems(
       status([
         process("store-1", { state: "backoff", pid: null, lastExit: "SIGKILL" }),
         process("store-2", { store: { ...store, hasLeader: false } }),
         process("scheduler-1", { state: "paused" }),
       ]),
     );
-    expect(problems.map(needsCommand)).toEqual([false, false, true]);
+    expect(problems.map(needsUser)).toEqual([false, false, true]);
   });
 });

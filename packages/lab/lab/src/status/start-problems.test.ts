@@ -1,6 +1,6 @@
 import type { Condition, LabStatus, ProcessStatus } from "../api/control.js";
 import { isReady } from "./problems.js";
-import { bystanderExit, StartWatch, stallMsOf } from "./start-problems.js";
+import { StartWatch, stallMsOf } from "./start-problems.js";
 
 const names = ["store-1", "store-2", "store-3", "apiserver-1", "controller-manager-1", "scheduler-1", "dns-1", "dns-2", "chaos-mesh"];
 const nodes = ["node-1", "node-2"];
@@ -23,7 +23,7 @@ function lab(
   });
   const conditions = [...nodes, ...nodes.map((node) => `${node}/proxy`), "scheduler-1"].map((subject): Condition => {
     const change = unmet.find((one) => one.subject === subject);
-    return { type: "Any", subject, isMet: change === undefined, message: `${subject} fails`, ...change };
+    return { type: "Any", code: "process-not-ready", subject, isMet: change === undefined, message: `${subject} fails`, ...change };
   });
   return {
     id: "x",
@@ -50,9 +50,10 @@ it.each<[string, boolean, LabStatus]>([
   ["a node powered off", true, lab({}, [], { nodes: [on, off("node-2")] })],
   ["a kubelet held", true, lab({ "node-2/kubelet": held }, [{ subject: "node-2" }])],
   ["a node partitioned", true, lab({}, [{ subject: "node-2" }], { cuts: [["node-2", "apiserver-1"]] })],
-  ["an optional condition unmet", true, lab({}, [{ subject: "scheduler-1", isOptional: true }])],
+  ["a warning", true, lab({}, [{ subject: "scheduler-1", code: "default-account-disabled" }])],
+  ["an autoscaled node that fails", true, lab({}, [{ subject: "node-2", isOptional: true }])],
   ["its start unfinished", false, lab({}, [], { phase: "starting" })],
-  ["no store leader", false, lab({ "store-1": { role: "follower", store: { hasLeader: false } as never } })],
+  ["no store quorum", false, lab({ "store-1": { store: { hasLeader: false } as never }, "store-2": held })],
   ["no API", false, lab({}, [], { apiAnswers: false })],
   ["the scheduler down", false, lab({ "scheduler-1": held })],
   ["a scheduler that does not lead", false, lab({}, [{ subject: "scheduler-1" }])],
@@ -74,12 +75,16 @@ const starting = (changes: Record<string, Partial<ProcessStatus>> = {}): LabStat
 it("gives up on a process that keeps exiting, with its last words", () => {
   expect(verdictOf([starting(), starting({ "apiserver-1": { restarts: 2 } })])).toBeUndefined();
   expect(verdictOf([lab({ "apiserver-1": { restarts: 30 } }), lab({ "apiserver-1": { restarts: 31 } })])).toBeUndefined();
-  expect(verdictOf([starting(), starting({ "apiserver-1": { restarts: 6 } })])).toBe("apiserver-1 keeps exiting (exit code 1: no key)");
+  expect(verdictOf([starting(), starting({ "apiserver-1": { restarts: 6 } })])).toBe(
+    "apiserver-1 keeps exiting (exit code 1: no key) [process-keeps-exiting]",
+  );
 });
 
 it("blames the component that ends a combined process", () => {
-  const bystander = { restarts: 6, lastExit: bystanderExit("exit code 1", "scheduler-1") };
-  expect(verdictOf([starting(), starting({ "controller-manager-1": bystander, "scheduler-1": { restarts: 6 } })])).toMatch(/^scheduler-1 /);
+  const bystander = { restarts: 6, quickExits: 0 };
+  expect(verdictOf([starting(), starting({ "controller-manager-1": bystander, "scheduler-1": { restarts: 6, quickExits: 6 } })])).toMatch(
+    /^scheduler-1 /,
+  );
 });
 
 it("waits while the store has a quorum", () => {
@@ -93,19 +98,10 @@ it("gives up at once on a full disk, and on a process that only the user can sta
   expect(verdictOf([lab({ "store-1": { ...held, role: "unknown" } })])).toBeUndefined();
 });
 
-it("gives up on an error that repeats, unless it is of a kind that passes", () => {
-  const failing = (text: string, times: string) =>
-    [...times].map((time) => lab({}, [{ subject: "node-1/proxy", lastError: { process: "node-1/proxy", text, time } }]));
-  expect(verdictOf(failing("no such rule", "123456"))).toBe("node-1/proxy fails (last error of node-1/proxy: no such rule)");
-  expect(verdictOf(failing("no such rule", "111111"))).toBeUndefined();
-  expect(verdictOf(failing("request timed out", "123456"))).toBeUndefined();
-});
-
-it("names a store alarm before the errors that it causes", () => {
-  const full = { "store-1": { store: { hasLeader: true, alarms: ["NOSPACE"] } as never } };
-  const lastError = (time: string) => ({ process: "node-1/kubelet", text: "database space exceeded", time });
-  const statuses = [..."123456"].map((time) => lab(full, [{ subject: "node-1", lastError: lastError(time) }]));
-  expect(verdictOf(statuses)).toMatch(/^the store has raised the alarm NOSPACE: restart .*\n {2}node-1 fails/);
+it("gives up on a store that stays out of space", () => {
+  const full = lab({ "store-1": { store: { hasLeader: true, alarms: ["NOSPACE"] } as never } }, [{ subject: "node-1" }]);
+  expect(verdictOf([full, full])).toBeUndefined();
+  expect(verdictOf([full, full], 20_000)).toMatch(/^the store has raised the alarm NOSPACE: restart .*\[store-no-space\]$/);
 });
 
 it("gives up without progress, and a condition that flaps is no progress", () => {
@@ -116,5 +112,7 @@ it("gives up without progress, and a condition that flaps is no progress", () =>
     );
   const stepMs = stallMsOf(lab()) / 2;
   expect(verdictOf([stuck("node-2"), stuck(), stuck()], stepMs)).toBeUndefined();
-  expect(verdictOf([stuck(), stuck("node-2"), stuck()], stepMs)).toBe("no progress for 146 s: node-1 fails");
+  expect(verdictOf([stuck(), stuck("node-2"), stuck()], stepMs)).toBe(
+    "no progress for 146 s: node-1 fails: `lenj doctor` may find the cause [process-not-ready]",
+  );
 });

@@ -17,6 +17,7 @@ export function observeStatus(servers: APIServers, mirror: Mirror): BackendStatu
       state: isPaused ? "paused" : record.phase,
       pid: null,
       restarts: record.restarts,
+      ...(record.phase === "backoff" && { quickExits: record.quickDeaths }),
       ...(kind === "store" && { role: store?.role ?? "unknown" }),
       ...(store && { store: { ...store, lag: Math.max(0, commit - store.applied) } }),
       ...(record.lastExit !== undefined && { lastExit: record.lastExit }),

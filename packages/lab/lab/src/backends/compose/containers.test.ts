@@ -30,9 +30,9 @@ it("shows containers as the processes and nodes of a lab", () => {
     "node-2,off,false",
   ]);
   expect(problemsOf(status)).toEqual([
-    "apiserver-1 is paused: `lenj resume apiserver-1`",
-    "store-2 is down (exit code 137): `lenj start store-2`",
-    "node-2 is powered off: `lenj power on node-2`",
+    "apiserver-1 is paused: `lenj resume apiserver-1` [process-paused]",
+    "store-2 is down (exit code 137): `lenj start store-2` [process-stopped]",
+    "node-2 is powered off: `lenj power on node-2` [node-powered-off]",
   ]);
 });
 
@@ -83,5 +83,8 @@ it("does not take a node whose container keeps exiting for one that is powered o
     cuts: [],
     links: [],
   };
-  expect(problemsOf(statusOfContainers("x", seen))).toEqual(["node-1 is down (exit code 0); it is restarting", "node-1 is not Ready"]);
+  expect(problemsOf(statusOfContainers("x", seen))).toEqual([
+    "node-1 is down (exit code 0); it is restarting [process-restarting]",
+    "node-1 is not Ready: `lenj doctor` may find the cause [node-not-ready]",
+  ]);
 });

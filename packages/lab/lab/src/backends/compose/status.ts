@@ -88,6 +88,7 @@ export function statusOfContainers(id: string, { containers, stores, readyNodes,
         state,
         pid: State.Pid === 0 ? null : State.Pid,
         restarts: RestartCount,
+        ...(state === "backoff" && { quickExits: RestartCount }),
         ...(store !== undefined && { role: store.role, store: { ...store, lag: Math.max(0, lead - store.applied) } }),
         ...(state !== "running" && state !== "paused" && { lastExit: `exit code ${State.ExitCode}` }),
       };
@@ -108,7 +109,7 @@ export function componentsOfContainers(containers: readonly Container[], faults:
     const component = (name: string, kind: string, args: readonly string[]): Component => {
       const [skewMs] = faults.flatMap((fault) => (fault.type === "clock-skew" && fault.target === name ? fault.skewMs : []));
       const startedAtMs = State.Status === "running" ? Date.parse(State.StartedAt ?? "") : undefined;
-      return { name, kind, args: withSkew(args, skewMs), address: addressOf(container), isUpstream: false, startedAtMs };
+      return { name, kind, args: withSkew(args, skewMs), address: addressOf(container), startedAtMs };
     };
     if (!isNode(container)) return [component(host, host.replace(/-\d+$/, ""), Config.Cmd ?? [])];
     return ["running", "paused"].includes(State.Status) ? ["kubelet", "proxy"].map((kind) => component(`${host}/${kind}`, kind, [])) : [];

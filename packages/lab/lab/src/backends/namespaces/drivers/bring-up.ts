@@ -6,10 +6,11 @@ import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
 import type { Condition } from "../../../api/control.js";
 import { ownedObjectsIn } from "../../../state/drivers/owned-objects.js";
 import { recordRevision } from "../../../state/drivers/store-revision.js";
-import { type Component, isSinceStart } from "../../../status/component-flags.js";
+import { type Component, isSinceStart, leaseOf } from "../../../status/component-flags.js";
 import { readPage } from "../../../status/drivers/read-page.js";
 import { isNodeReady } from "../../../status/node-ready.js";
-import { requirementsOf } from "../../../status/problems.js";
+import { subjectOf } from "../../../status/problems.js";
+import { findRequired } from "../../../status/quorum.js";
 import { chaosMeshAddress, chaosMeshPorts, dnsReplicasOf, ordinals } from "../../../topology/addresses.js";
 import { clusterObjects } from "../../../topology/cluster-objects.js";
 import type { LabConfig } from "../../../topology/config.js";
@@ -104,11 +105,9 @@ export async function holdsFor(
   const conditions = await observer.observeConditions(isWanted);
   if (conditions.length === 0) return undefined;
   const unmet = conditions.filter(({ isMet, isOptional }) => !isMet && !isOptional);
-  if (unmet.length === 0) return conditions;
   // The user may have taken a node out during the start.
-  const ready = new Set(conditions.filter(({ type, isMet }) => type === "Node" && isMet).map(({ subject }) => subject));
-  const isRequired = requirementsOf({ ...supervisor.status(progress.phase, new Map(), ready), conditions });
-  return unmet.every(({ subject }) => isRequired.node(subject.split("/")[0] ?? "") === false) ? conditions : undefined;
+  const status = { ...supervisor.status(progress.phase, new Map(), undefined), conditions };
+  return findRequired(status, unmet.map(subjectOf)).length === 0 ? conditions : undefined;
 }
 
 /** A controller that keeps crashing must not keep the lab down: the remedy may need the cluster. */
@@ -168,7 +167,7 @@ async function ensureClusterObjects(options: BringUpOptions): Promise<void> {
   await Promise.all(writes.map((write) => until(options, () => succeeds(options, "create the lab's objects", write))));
 }
 
-/** An interrupted experiment's cordon would keep the lab from being ready. The cleanup after the start retries what fails here. */
+/** An interrupted experiment's cordon would keep the first pods from being scheduled. The cleanup after the start retries what fails here. */
 async function undoCordons({ client, supervisor }: BringUpOptions): Promise<void> {
   const owned = ownedObjectsIn(supervisor.paths.state).read();
   await Promise.allSettled(owned.filter(({ undoPatch }) => undoPatch !== undefined).map((object) => deleteObject(client, object)));
@@ -218,11 +217,10 @@ async function routePodNetworks({ client, config, supervisor, signal }: BringUpO
 }
 
 /** The holder of a Lease from before a crash is gone, and its successor need not wait for the Lease to expire. */
-async function releaseStaleLeases({ client, supervisor, observer, signal }: BringUpOptions): Promise<void> {
+async function releaseStaleLeases({ client, supervisor, signal }: BringUpOptions): Promise<void> {
   const release = async (component: Component): Promise<void> => {
-    const name = await observer.conditions.leaseOf(component);
-    if (name === undefined || component.startedAtMs === undefined) return;
-    const lease = await client.get<coordinationv1.Lease>(resources.leases, name, { signal });
+    if (component.startedAtMs === undefined) return;
+    const lease = await client.get<coordinationv1.Lease>(resources.leases, leaseOf(component), { signal });
     if (lease.spec?.holderIdentity && !isSinceStart(component, lease.spec.renewTime))
       await client.update(resources.leases, { ...lease, spec: { ...lease.spec, holderIdentity: "" } }, { signal });
   };

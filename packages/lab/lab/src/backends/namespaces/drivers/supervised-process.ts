@@ -12,10 +12,9 @@ import { bystanderMessage } from "@lenj/component-base";
 import { exitEvent, type ProcessEvent, startEvent } from "../../../events/status-changes.js";
 import { areStopped } from "../../../host/drivers/process-tree.js";
 import { lastWords } from "../../../status/log-errors.js";
-import { bystanderExit } from "../../../status/start-problems.js";
 import type { ProcessSpec } from "../../../topology/spec.js";
 import { childrenOf, observeProcess } from "../nodes/drivers/node-sandbox.js";
-import { applyExit, applyStart, isKilledByUser, newRecord, type ProcessPhase, type ProcessRecord } from "../process-state.js";
+import { applyExit, applyStart, isKilledByUser, newRecord, type ProcessPhase, type ProcessRecord, quickDeathMs } from "../process-state.js";
 
 /** As much of a log's end is searched for the reason of a death. */
 const lastWordsBytesMax = 256 * 1024;
@@ -81,7 +80,14 @@ export class SupervisedProcess {
   /** `record.lastExit` for one of its components. */
   lastExitOf(name: string): string | undefined {
     const failure = this.#failure;
-    return failure === undefined || failure.culprit === name ? this.#record.lastExit : bystanderExit(failure.exit, failure.culprit);
+    return failure === undefined || failure.culprit === name ? this.#record.lastExit : `${failure.exit}, because ${failure.culprit} failed`;
+  }
+
+  /** `record.quickDeaths` for the component that caused them, until the process has run for long enough. */
+  quickExitsOf(name: string): number {
+    const { phase, startedAtMs, quickDeaths } = this.#record;
+    const isRecent = phase === "backoff" || performance.now() - startedAtMs < quickDeathMs;
+    return isRecent && (this.#failure?.culprit ?? name) === name ? quickDeaths : 0;
   }
 
   get record(): ProcessRecord {

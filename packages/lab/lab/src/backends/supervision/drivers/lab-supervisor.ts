@@ -112,12 +112,12 @@ export abstract class LabSupervisor {
     return this.specs.filter(({ name, host }) => this.isWanted(name) && !isOff(this.host(host))).map((spec) => this.componentOf(spec));
   }
 
-  componentOf({ name, kind, args, host: hostName, program, health }: ProcessSpec): Component {
+  componentOf({ name, kind, args, host: hostName, health }: ProcessSpec): Component {
     const [host, { phase, startedAtWallMs }] = [this.host(hostName), this.process(name)];
     // A component that a compact lab moves to another host keeps its address.
     const address = host.aliases?.find((alias) => health.startsWith(`${alias}:`)) ?? host.address;
     const startedAtMs = phase === "running" ? startedAtWallMs : undefined;
-    return { name, kind, address, startedAtMs, args: withSkew(args, this.skewsMs.get(name)), isUpstream: program !== undefined };
+    return { name, kind, address, startedAtMs, args: withSkew(args, this.skewsMs.get(name)) };
   }
 
   hostOfProcess(name: string): string {
@@ -289,6 +289,7 @@ export abstract class LabSupervisor {
           state: process.phase,
           pid: process.pid() ?? null,
           restarts: process.record.restarts,
+          quickExits: process.quickExitsOf(spec.name),
           ...(spec.kind === "store" ? storeFields(stores.get(spec.name), commit) : {}),
           ...(lastExit === undefined ? {} : { lastExit }),
         };

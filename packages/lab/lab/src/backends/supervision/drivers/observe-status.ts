@@ -1,12 +1,10 @@
 // The status of a supervisor's lab, as observed now.
-import { existsSync, readdirSync } from "node:fs";
 import { type ApiClient, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Condition, LabStatus } from "../../../api/control.js";
 import type { ReadLinks } from "../../../events/api-watch.js";
 import type { ReadStores } from "../../../events/drivers/record-reactions.js";
 import { readAdminCredentials } from "../../../state/drivers/admin-credentials.js";
-import { type Component, flagValue } from "../../../status/component-flags.js";
 import { allowanceMsOf } from "../../../status/delay-allowance.js";
 import { ConditionObserver } from "../../../status/drivers/conditions.js";
 import { connectDirectly, probeMsMax } from "../../../status/drivers/probes.js";
@@ -23,7 +21,7 @@ import type { LabSupervisor } from "./lab-supervisor.js";
 import type { Progress } from "./progress.js";
 
 export class StatusObserver {
-  readonly conditions: ConditionObserver;
+  readonly #conditions: ConditionObserver;
   /** By node. They are kept while the API server does not respond. */
   readonly #zones = new NodeZones();
 
@@ -33,7 +31,7 @@ export class StatusObserver {
     private readonly progress: Progress,
     private readonly onStatus: (status: LabStatus) => void,
   ) {
-    this.conditions = new ConditionObserver(client, () => probeMsMax + this.#allowanceMs);
+    this.#conditions = new ConditionObserver(client, () => probeMsMax + this.#allowanceMs);
   }
 
   readonly readLinks: ReadLinks = async () => this.supervisor.hosts.map(({ name }) => ({ ...this.supervisor.linkOf(name), host: name }));
@@ -56,74 +54,46 @@ export class StatusObserver {
   readonly status = async (): Promise<LabStatus> => {
     const nodes = this.#readNodes();
     const [summary, conditions] = await Promise.all([this.summary(nodes), this.observeConditions(undefined, nodes)]);
-    const { waitingFor } = this.progress;
-    const start = waitingFor === undefined ? [] : [{ type: "Started", subject: "lab", isMet: false, message: waitingFor }];
-    const message = observeEgress(this.supervisor.config, "self");
-    // Pods run and reach Services without it.
-    const egress = message === undefined ? [] : [{ type: "Egress", subject: "lab", isMet: false, isOptional: true, message }];
-    const status = { ...summary, conditions: [...conditions, ...start, ...egress, ...this.#findStopped()] };
+    const status = { ...summary, conditions: [...conditions, ...this.#observeLab()] };
     this.onStatus(status);
     return status;
   };
 
-  #hasNoDNS(components: readonly Component[]): boolean {
-    return this.supervisor.config.hasSystemPods === true && components.every(({ kind }) => kind !== "dns");
-  }
-
-  /** What the user has stopped by removing its system pods. */
-  #findStopped(): Condition[] {
-    const { supervisor } = this;
-    const proxies = supervisor.specs.filter(({ name, kind }) => kind === "proxy" && !supervisor.isWanted(name));
+  /** The unmet conditions that only the supervisor knows of. */
+  #observeLab(): Condition[] {
+    const { supervisor, progress } = this;
+    const unmet = (type: string, code: Condition["code"], message: string | false | undefined): Condition[] =>
+      message ? [{ type, code, subject: "lab", isMet: false, message, ...(type !== "Started" && { isOptional: true }) }] : [];
+    const wanted = supervisor.specs.filter(({ name }) => supervisor.isWanted(name));
+    const hasNoDNS = supervisor.config.hasSystemPods === true && wanted.every(({ kind }) => kind !== "dns");
     return [
-      ...(this.#hasNoDNS(supervisor.components)
-        ? [
-            "cluster DNS is stopped: coredns has no pod on a node. If it is scaled down, run `kubectl scale -n kube-system deployment/coredns --replicas=2`",
-          ]
-        : []),
-      ...proxies.map(({ name }) => `${name} is stopped: the DaemonSet kube-system/kube-proxy has no pod on its node`),
-    ].map((message) => ({ type: "SystemPods", subject: "lab", isMet: false, isOptional: true, message }));
+      ...unmet("Started", "start-unfinished", progress.waitingFor),
+      ...unmet("Egress", "egress-failing", observeEgress(supervisor.config, "self")),
+      ...unmet("SystemPods", "dns-pod-missing", hasNoDNS && "cluster DNS is stopped, because coredns has no pod on a node"),
+      ...supervisor.specs
+        .filter(({ name, kind }) => kind === "proxy" && !supervisor.isWanted(name))
+        .flatMap(({ name }) =>
+          unmet("SystemPods", "proxy-pod-missing", `${name} is stopped: the DaemonSet kube-system/kube-proxy has no pod on its node`),
+        ),
+    ];
   }
 
-  /** `isWanted` selects components by name. Without it, the lab as a whole is observed too. */
-  observeConditions(isWanted?: (name: string) => boolean, nodes = this.#readNodes()): Promise<Condition[]> {
+  /** `isWanted` selects components by name. */
+  observeConditions(isWanted: (name: string) => boolean = () => true, nodes = this.#readNodes()): Promise<Condition[]> {
     const { supervisor, progress } = this;
     const groupNodes = nodesOf(supervisor.config).flatMap(({ name, group }) => (group === undefined ? [] : name));
-    // Each reading looks at every process.
-    const { components } = supervisor;
-    return this.conditions.observe({
-      components: components.filter(({ name }) => isWanted?.(name) ?? true),
-      isComponentsOnly: isWanted !== undefined,
+    return this.#conditions.observe({
+      components: supervisor.components.filter(({ name }) => isWanted(name)),
       nodes,
-      hasOtherNodes: (supervisor.config.fakeNodes ?? 0) > 0 || (supervisor.config.nodeGroups ?? []).length > 0,
       // Once the lab has started, the autoscaler adds and removes them.
       optionalNodes: progress.phase === "ready" ? groupNodes : [],
       // A status does not wait for what is known to time out.
       connect: (to, signal) => (supervisor.isIsolated(to.address) ? Promise.reject(new Error("partitioned")) : connectDirectly(to, signal)),
       readCredentials: () => readAdminCredentials(supervisor.paths),
       readLog: (name) => supervisor.process(name).readLog(name),
-      probeDNSService: async (node, name) =>
-        this.#hasNoDNS(components)
-          ? undefined
-          : probeDNSService(node, name, this.#podRangeOf(node, components, await nodes), this.#allowanceMs),
-      dnsFaultsOf: (node) => this.#describeDNSFaults(node, components),
+      probeDNSService: (node, name) => probeDNSService(node, name, this.#allowanceMs),
+      networkKey: JSON.stringify(supervisor.partitions.cuts),
     });
-  }
-
-  /** Undefined where CNI plugins may connect pods in another way than the built-in network does. */
-  #podRangeOf(node: string, components: readonly Component[], nodes: readonly corev1.Node[] = []): string | undefined {
-    const runtime = components.find(({ name }) => name === `${node}/runtime`);
-    const plugins = `${this.supervisor.paths.state}/cni`;
-    if (runtime === undefined || flagValue(runtime, "cni-conf-dir") !== plugins) return undefined;
-    if (existsSync(plugins) && readdirSync(plugins).length > 0) return undefined;
-    return nodes.find(({ metadata }) => metadata?.name === node)?.spec?.podCIDRs?.find((range) => !range.includes(":"));
-  }
-
-  #describeDNSFaults(node: string, components: readonly Component[]): string {
-    const { supervisor } = this;
-    const servers = components.filter(({ kind }) => kind === "dns").map(({ name }) => supervisor.hostOfProcess(name));
-    const cuts = supervisor.partitions.cuts.filter((cut) => cut.includes(node) && servers.some((server) => cut.includes(server)));
-    const faults = [...cuts, ...[node, ...servers].flatMap((host) => supervisor.linkOf(host) ?? [])];
-    return faults.length === 0 ? "" : JSON.stringify(faults);
   }
 
   /** Fake nodes are left out, because there may be a thousand. Undefined if the api-server does not respond. */
