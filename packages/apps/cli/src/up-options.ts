@@ -1,6 +1,6 @@
 // Turns the options of `lenj up` and the configuration of the previous start into a lab's configuration. Pure.
 
-import { kubernetesRelease, plural } from "@lenj/base";
+import { coded, kubernetesRelease, plural } from "@lenj/base";
 import {
   type ClockOptions,
   type Components,
@@ -164,8 +164,11 @@ export function checkUnchanged(flags: UpFlags, running: LabConfig): void {
   checkFixed(different, running);
   const scale = names === "nodes" ? `\`lenj scale nodes ${flags.nodes}\`, or ` : "";
   throw new Error(
-    `The lab is up with ${Object.values(different).join(" and ")}, which \`lenj up\` cannot change while it runs. ` +
-      `Run ${scale}\`lenj down\` and then this command again. The cluster's data is kept.`,
+    coded(
+      "option-needs-restart",
+      `The lab is up with ${Object.values(different).join(" and ")}, which \`lenj up\` cannot change while it runs. ` +
+        `Run ${scale}\`lenj down\` and then this command again. The cluster's data is kept.`,
+    ),
   );
 }
 

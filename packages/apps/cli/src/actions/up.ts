@@ -2,7 +2,7 @@
 import { access, constants } from "node:fs/promises";
 import { availableParallelism, totalmem } from "node:os";
 import { isDeepStrictEqual } from "node:util";
-import { SystemClock } from "@lenj/base";
+import { coded, SystemClock } from "@lenj/base";
 import { findProgram } from "@lenj/base/programs";
 import { grpcDriverVariable } from "@lenj/grpc/driver-choice";
 import { type Components, type LabConfig, type ProcessSpec, planTopology, quoteIfNeeded, realGroupsOf } from "@lenj/lab";
@@ -114,8 +114,11 @@ async function start(options: UpOptions, existing: Lab | undefined, say: Progres
   if ("backend" in found) return startOn(found.backend, options, undefined, say);
   if (!isSetUp())
     throw new Error(
-      `Cannot start a lab that runs containers.\n${found.problem}\n` +
-        "For a control plane with fake nodes, whose pods run nothing, add --backend process.",
+      coded(
+        "no-container-backend",
+        `Cannot start a lab that runs containers.\n${found.problem}\n` +
+          "For a control plane with fake nodes, whose pods run nothing, add --backend process.",
+      ),
     );
   for (const line of found.problem.split("\n")) say(line);
   return startOn("process", { ...options, runsOnlyExamples: true }, undefined, say);

@@ -1,6 +1,6 @@
 // How `lenj up` and `lenj down` start and stop the labs of one backend, and the steps that launchers share.
 import type { AddressInfo } from "node:net";
-import { SystemClock } from "@lenj/base";
+import { coded, SystemClock } from "@lenj/base";
 import { type LabConfig, mappingListener, ordinals, publishedListener } from "@lenj/lab";
 import { listenLocally, type NamedListener, openMapping } from "@lenj/lab/backends";
 import {
@@ -88,7 +88,7 @@ export async function openListeners({ config, flags, existing, say }: StartReque
     if (opened !== undefined) return (opened.server.address() as AddressInfo).port;
     const server = await listenLocally(preferred).catch((error: Error) => {
       if (flag === undefined) return listenLocally(0);
-      throw new Error(`Cannot start the lab: ${error.message}. Choose another port with ${flag}.`, { cause: error });
+      throw new Error(coded("port-in-use", `Cannot start the lab: ${error.message}. Choose another port with ${flag}.`), { cause: error });
     });
     listeners.push({ name, server });
     const { port } = server.address() as AddressInfo;

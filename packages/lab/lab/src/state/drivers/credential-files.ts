@@ -4,7 +4,7 @@
 
 import { createPrivateKey, createPublicKey, type KeyObject, X509Certificate } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
-import { attempt } from "@lenj/base";
+import { attempt, coded } from "@lenj/base";
 import { type DurableFile, writeAllDurably } from "@lenj/base/durable";
 import type { KeyedCertificate } from "@lenj/component-base/pki";
 
@@ -22,9 +22,12 @@ export class CredentialFiles {
     if (bad.length === 0) return;
     const toDelete = [...(bad.length > (hasBadKey ? 1 : 0) ? ["ca.crt", "ca.key"] : []), ...(hasBadKey ? ["sa.key"] : [])];
     throw new Error(
-      `Cannot start the lab: ${bad.join(", ")} ${bad.length === 1 ? "is" : "are"} damaged or missing. Restore from a backup, or delete ` +
-        `${toDelete.join(", ")} in that directory and run \`lenj up\` again. That keeps the lab's data and creates new keys, so ` +
-        "copies of its kubeconfig, earlier tokens and nodes on other hosts may stop working. Pods get the new CA within two minutes.",
+      coded(
+        "lab-file-damaged",
+        `Cannot start the lab: ${bad.join(", ")} ${bad.length === 1 ? "is" : "are"} damaged or missing. Restore from a backup, or delete ` +
+          `${toDelete.join(", ")} in that directory and run \`lenj up\` again. That keeps the lab's data and creates new keys, so ` +
+          "copies of its kubeconfig, earlier tokens and nodes on other hosts may stop working. Pods get the new CA within two minutes.",
+      ),
     );
   }
 

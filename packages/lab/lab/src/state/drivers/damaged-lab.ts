@@ -1,5 +1,7 @@
 // A lab whose lab.json is damaged or missing. Without a copy, its other files show the settings that its data depends on.
+
 import { existsSync } from "node:fs";
+import { coded } from "@lenj/base";
 import { quoteIfNeeded } from "../../text/shell.js";
 import type { LabConfig, LabPaths } from "../../topology/config.js";
 import { knownIdOf } from "./known-labs.js";
@@ -19,7 +21,12 @@ export class DamagedLabError extends Error {
         `had egress:\n${JSON.stringify(lab.config)}`
       : "restore Lenj's copy of the file, and change settings only with the options of `lenj up`:\n" +
         `cp ${quoteIfNeeded(`${state}/${labFileCopy}`)} ${quoteIfNeeded(`${state}/lab.json`)}`;
-    super(`${state}/lab.json ${problem}. To keep the lab's data, ${repair}\nTo delete the lab, run \`lenj down --purge\`.`);
+    super(
+      coded(
+        "lab-file-damaged",
+        `${state}/lab.json ${problem}. To keep the lab's data, ${repair}\nTo delete the lab, run \`lenj down --purge\`.`,
+      ),
+    );
   }
 }
 
