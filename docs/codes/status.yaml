@@ -135,3 +135,11 @@ codes:
     remedy: >-
       Correct the cause. As in upstream Kubernetes, the delay between attempts doubles up to 1,000 seconds, and the entry remains until the next one.
       A change to the object, such as a new annotation, starts that attempt at once.
+  egress-failing:
+    example: "egress is down: slirp4netns has exited and is restarting (see logs/egress.log)"
+    meaning: Pods cannot reach the host or anything outside the lab, because a helper process or its link is gone. This is a warning.
+    remedy: If it lasts, run `lenj down` and `lenj up`.
+  cleanup-failing:
+    example: "cannot undo \"node-1 is cordoned\" yet, retrying: the api-server is not responding"
+    meaning: The lab has failed to remove a fault, or an object that it created. It retries every second. This is a warning.
+    remedy: Resolve the quoted error.
