@@ -13,8 +13,12 @@ codes:
       On Debian and Ubuntu, run `sudo apt-get install iproute2 nftables conntrack uidmap slirp4netns`. On Fedora and RHEL, run
       `sudo dnf install iproute iproute-tc nftables conntrack-tools shadow-utils slirp4netns`. On a terminal, `lenj up` offers to do that.
   host-namespaces:
+    example: "missing  namespaces: unshare: unshare failed: Operation not permitted"
+    meaning: Root lacks CAP_SYS_ADMIN, as in most containers, so the namespaces backend cannot run.
+    remedy: Start the dev or CI container with `--privileged`.
+  host-user-namespaces:
     example: "missing  user namespaces: unshare: mount /proc failed: Operation not permitted"
-    meaning: The kernel or a container forbids new namespaces, so the namespaces backend cannot run.
+    meaning: The kernel or a container forbids user namespaces, so the namespaces backend cannot run.
     remedy: >-
       On Ubuntu 24.04, run `sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0`. This allows user namespaces for all programs until the next
       boot. Start a dev or CI container with `--privileged`.
@@ -45,11 +49,13 @@ codes:
     meaning: A rootless lab cannot publish lower ports on the host, as kind's `extraPortMappings` often do.
     remedy: Use higher ports, or run `sudo sysctl -w net.ipv4.ip_unprivileged_port_start=80`.
   host-cgroups:
-    example: "missing  cgroup delegation: no writable cgroup has the cpu controller"
-    meaning: >-
-      Without the `cpu` controller, CPU limits have no effect. Without `memory` too, there are no usage metrics, and memory limits are enforced by sampling.
-      A rootless lab gets both from cgroup v2 under systemd. With co-mounted cgroup v1 controllers, CPU limits need root.
+    example: "missing  cgroup delegation: no writable cgroup has the cpu or memory controller"
+    meaning: CPU limits have no effect, there are no usage metrics, and memory limits are enforced by sampling. A rootless lab gets cgroups from cgroup v2 under systemd.
     remedy: Apply the fix that `lenj doctor` prints, and restart the lab. On WSL2, set `systemd=true` in `/etc/wsl.conf`.
+  host-cpu-cgroup:
+    example: "missing  cgroup delegation: no writable cgroup has the cpu controller"
+    meaning: CPU limits have no effect. systemd may not delegate this controller to users. With co-mounted cgroup v1 controllers, CPU limits need root.
+    remedy: Apply the fix that `lenj doctor` prints, and restart the lab.
   host-bridge-family:
     example: "missing  the nftables bridge family: Could not process rule: Operation not supported"
     meaning: The lab has no traffic counters between hosts, and no faults on remote hosts. WSL2's kernel lacks this feature.

@@ -3,4 +3,3 @@ export * from "./elf.js";
 export * from "./kernel-constants.js";
 export * from "./program.js";
 export * from "./syscall-table.js";
-export * from "./udp-query.js";

@@ -27,7 +27,7 @@ export interface HostFacts extends Installer {
 
 export interface Check {
   readonly feature: string;
-  readonly problem?: { readonly code: string; readonly cause: string; readonly effect: string; readonly fix: string };
+  readonly problem?: { readonly code: HostCode; readonly cause: string; readonly effect: string; readonly fix: string };
 }
 
 /** Images use IDs up to 65534, which is `nobody`. */
@@ -35,14 +35,38 @@ export const usualIDCount = 65_536;
 /** OpenShift assigns IDs from 1,000,000,000, and charts copy them. */
 export const largeIDCount = 1_100_000_000;
 
-const blockingCodes = ["host-not-linux", "host-commands", "host-namespaces", "host-links", "host-nftables", "host-overlay"];
-const blocks = "the namespaces backend cannot run";
 const useCompose = "install Docker and run `lenj up --backend compose`";
 
-export const isBlocking = ({ problem }: Check): boolean => problem !== undefined && blockingCodes.includes(problem.code);
+/** By the code of its absence: a feature, and what follows without it. The namespaces backend needs those that have no effect here. */
+const features = {
+  "host-not-linux": ["Linux namespaces"],
+  "host-commands": ["system commands"],
+  "host-namespaces": ["namespaces"],
+  "host-user-namespaces": ["user namespaces"],
+  "host-links": ["bridge and veth interfaces"],
+  "host-nftables": ["nftables with NAT"],
+  "host-overlay": ["overlay mounts"],
+  "host-subordinate-ids": ["subordinate IDs", "runAsUser and images such as nginx fail"],
+  "host-high-ids": ["high user IDs", "a pod with a higher runAsUser, runAsGroup or fsGroup, such as OpenShift's 1000650000, cannot start"],
+  "host-low-ports": ["ports 80 and 443", "a lab cannot publish lower ports on the host, as with kind's extraPortMappings"],
+  "host-cgroups": ["cgroup delegation", "no CPU limits or usage metrics, and memory limits only by sampling"],
+  "host-cpu-cgroup": ["cgroup delegation", "no CPU limits"],
+  "host-bridge-family": ["the nftables bridge family", "no traffic counters between hosts, and no partitions of remote hosts"],
+  "host-writable-layers": ["disk storage for writable layers", "what containers write outside volumes is kept in memory"],
+  "host-egress": ["slirp4netns with /dev/net/tun", "pods cannot reach anything outside the lab"],
+  "host-docker": ["Docker with Compose", "the compose backend cannot run"],
+  "host-docker-credentials": ["Docker's registry credentials", "pulls cannot use the logins of `docker login`"],
+} as const;
 
-const check = (code: string, feature: string, cause: string | undefined | false, effect: string, fix: string): Check =>
-  cause === undefined || cause === false ? { feature } : { feature, problem: { code, cause, effect, fix } };
+type HostCode = keyof typeof features;
+
+export const isBlocking = ({ problem }: Check): boolean => problem !== undefined && features[problem.code].length === 1;
+
+function check(code: HostCode, cause: string | undefined | false, fix: string): Check {
+  const [feature, effect = "the namespaces backend cannot run"] = features[code];
+  return cause === undefined || cause === false ? { feature } : { feature, problem: { code, cause, effect, fix } };
+}
+
 const install = (host: Installer, commands: readonly string[]): string =>
   installCommand(host, commands) ?? `install ${commands.join(", ")}`;
 const repair = (host: Installer, command: string): string => `remove the broken ${command} from the PATH, then ${install(host, [command])}`;
@@ -53,65 +77,31 @@ export function diagnose(host: HostFacts): Check[] {
   const { platform, errors, missingCommands, unfitFileSystem } = host;
   if (platform !== "linux") {
     const name = { darwin: "macOS", win32: "Windows" }[platform] ?? platform;
-    return [
-      check(
-        "host-not-linux",
-        "Linux namespaces",
-        `it runs ${name}`,
-        blocks,
-        platform === "win32" ? `use WSL2, or ${useCompose}` : useCompose,
-      ),
-    ];
+    return [check("host-not-linux", `it runs ${name}`, platform === "win32" ? `use WSL2, or ${useCompose}` : useCompose)];
   }
   const missing = missingCommands.filter((name) => requiredCommands.includes(name));
-  const commands = check(
-    "host-commands",
-    "system commands",
-    missing.length > 0 && `${missing.join(", ")} not found`,
-    blocks,
-    install(host, missingCommands),
-  );
+  const commands = check("host-commands", missing.length > 0 && `${missing.join(", ")} not found`, install(host, missingCommands));
   if (isBlocking(commands)) return [commands];
   const [broken, error] = host.brokenCommands?.[0] ?? [];
-  if (broken !== undefined)
-    return [check("host-commands", "system commands", `${broken} does not run: ${error}`, blocks, repair(host, broken))];
-  const namespaces = check(
-    "host-namespaces",
-    host.isRoot ? "namespaces" : "user namespaces",
-    errors.namespaces,
-    blocks,
-    namespacesFix(host),
-  );
+  if (broken !== undefined) return [check("host-commands", `${broken} does not run: ${error}`, repair(host, broken))];
+  const namespaces = check(host.isRoot ? "host-namespaces" : "host-user-namespaces", errors.namespaces, namespacesFix(host));
   if (isBlocking(namespaces)) return [commands, namespaces];
+  const unfit = unfitFileSystem !== undefined && `the state directory is on ${unfitFileSystem}`;
   const lacking = ["cpu", "memory"].filter((name) => !host.controllers.includes(name));
   return [
     commands,
     namespaces,
-    check("host-links", "bridge and veth interfaces", errors.links, blocks, sudo(host, "modprobe -a bridge veth")),
-    check("host-nftables", "nftables with NAT", errors.nftables, blocks, sudo(host, "modprobe -a nf_tables nft_chain_nat nft_masq")),
-    check("host-overlay", "overlay mounts", errors.overlay, blocks, `${sudo(host, "modprobe overlay")} (rootless labs need Linux 5.11)`),
+    check("host-links", errors.links, sudo(host, "modprobe -a bridge veth")),
+    check("host-nftables", errors.nftables, sudo(host, "modprobe -a nf_tables nft_chain_nat nft_masq")),
+    check("host-overlay", errors.overlay, `${sudo(host, "modprobe overlay")} (rootless labs need Linux 5.11)`),
     ...(host.isRoot ? [] : [diagnoseIDs(host)]),
     check(
-      "host-cgroups",
-      "cgroup delegation",
+      lacking.includes("memory") ? "host-cgroups" : "host-cpu-cgroup",
       lacking.length > 0 && `no writable cgroup has the ${lacking.join(" or ")} controller`,
-      lacking.includes("memory") ? "no CPU limits or usage metrics, and memory limits only by sampling" : "no CPU limits",
       cgroupsFix(host),
     ),
-    check(
-      "host-bridge-family",
-      "the nftables bridge family",
-      errors.bridgeFamily,
-      "no traffic counters between hosts, and no partitions of remote hosts",
-      "use a kernel with CONFIG_NF_TABLES_BRIDGE",
-    ),
-    check(
-      "host-writable-layers",
-      "disk storage for writable layers",
-      unfitFileSystem !== undefined && `the state directory is on ${unfitFileSystem}`,
-      "what containers write outside volumes is kept in memory",
-      "choose a directory on ext4, XFS or Btrfs with --state",
-    ),
+    check("host-bridge-family", errors.bridgeFamily, "use a kernel with CONFIG_NF_TABLES_BRIDGE"),
+    check("host-writable-layers", unfit, "choose a directory on ext4, XFS or Btrfs with --state"),
   ];
 }
 
@@ -126,29 +116,17 @@ const addIDs = (range: string): string => `sudo usermod --add-subuids ${range} -
 function diagnoseIDs(host: HostFacts): Check {
   const { ids, errors } = host;
   const tooFew = ids !== undefined && Math.min(ids.users, ids.groups) < usualIDCount && `only ${formatIDs(ids)} work`;
-  return check(
-    "host-subordinate-ids",
-    "subordinate IDs",
-    errors.subordinateIDs ?? tooFew,
-    "runAsUser and images such as nginx fail",
-    idsFix(host),
-  );
+  return check("host-subordinate-ids", errors.subordinateIDs ?? tooFew, idsFix(host));
 }
 
 /** The usual limits of an ordinary user, which few labs meet. `firstPort` is net.ipv4.ip_unprivileged_port_start. */
 export function diagnoseRootlessLimits({ ids, isRoot, platform }: HostFacts, firstPort: number): Check[] {
   if (isRoot || platform !== "linux") return [];
-  const ports = check(
-    "host-low-ports",
-    "ports 80 and 443",
-    firstPort > 80 && `only root can listen below port ${firstPort}`,
-    "a lab cannot publish lower ports on the host, as with kind's extraPortMappings",
-    "sudo sysctl -w net.ipv4.ip_unprivileged_port_start=80",
-  );
+  const closed = firstPort > 80 && `only root can listen below port ${firstPort}`;
+  const ports = check("host-low-ports", closed, "sudo sysctl -w net.ipv4.ip_unprivileged_port_start=80");
   if (ids === undefined) return [ports];
   const cause = Math.min(ids.users, ids.groups) < largeIDCount && `only ${formatIDs(ids)} work`;
-  const effect = "a pod with a higher runAsUser, runAsGroup or fsGroup, such as OpenShift's 1000650000, cannot start";
-  return [check("host-high-ids", "high user IDs", cause, effect, `${addIDs(ids.largeRange)}, then restart the lab`), ports];
+  return [check("host-high-ids", cause, `${addIDs(ids.largeRange)}, then restart the lab`), ports];
 }
 
 export type DockerConfigProblem =
@@ -156,20 +134,14 @@ export type DockerConfigProblem =
   | { readonly code: "helper"; readonly file: string; readonly helper: string };
 
 export function diagnoseDockerConfig(problem: DockerConfigProblem | undefined): Check {
-  const [feature, effect] = ["Docker's registry credentials", "pulls cannot use the logins of `docker login`"];
-  if (problem === undefined) return { feature };
+  const code = "host-docker-credentials";
+  if (problem === undefined) return check(code, undefined, "");
   const { file } = problem;
   if (problem.code === "helper")
-    return check(
-      "host-docker-credentials",
-      feature,
-      `${file} names ${problem.helper}, which does not run`,
-      effect,
-      `install it, or remove it from ${file}`,
-    );
+    return check(code, `${file} names ${problem.helper}, which does not run`, `install it, or remove it from ${file}`);
   const fix =
     problem.code === "unreadable" ? `sudo chown -R "$(id -un)" "$(dirname ${file})"` : "delete the file, and run `docker login` again";
-  return check("host-docker-credentials", feature, `cannot read ${file}: ${problem.error}`, effect, fix);
+  return check(code, `cannot read ${file}: ${problem.error}`, fix);
 }
 
 function idsFix(host: HostFacts): string {
@@ -193,14 +165,12 @@ function cgroupsFix({ isRoot, hasCgroup2, hasSystemd, isWSL, controllers }: Host
 
 /** `tunError`: why /dev/net/tun cannot be opened. `runError`: why slirp4netns failed. */
 export function diagnoseEgress(host: Installer & Pick<HostFacts, "missingCommands">, tunError?: string, runError?: string): Check {
-  const [feature, effect] = ["slirp4netns with /dev/net/tun", "pods cannot reach anything outside the lab"];
-  if (host.missingCommands.includes("slirp4netns"))
-    return check("host-egress", feature, "slirp4netns not found", effect, install(host, ["slirp4netns"]));
-  if (runError !== undefined)
-    return check("host-egress", feature, `slirp4netns does not run: ${runError}`, effect, repair(host, "slirp4netns"));
+  const code = "host-egress";
+  if (host.missingCommands.includes("slirp4netns")) return check(code, "slirp4netns not found", install(host, ["slirp4netns"]));
+  if (runError !== undefined) return check(code, `slirp4netns does not run: ${runError}`, repair(host, "slirp4netns"));
   const fix =
     tunError === "EACCES" ? sudo(host, "chmod 666 /dev/net/tun") : `${sudo(host, "modprobe tun")} (in a container: --device /dev/net/tun)`;
-  return check("host-egress", feature, tunError !== undefined && `cannot open /dev/net/tun (${tunError})`, effect, fix);
+  return check(code, tunError !== undefined && `cannot open /dev/net/tun (${tunError})`, fix);
 }
 
 export function diagnoseDocker({ platform }: HostFacts, error: string | undefined): Check {
@@ -209,13 +179,7 @@ export function diagnoseDocker({ platform }: HostFacts, error: string | undefine
     : /daemon/i.test(error ?? "")
       ? "sudo systemctl start docker"
       : "install Docker Engine and its Compose plugin";
-  return check(
-    "host-docker",
-    "Docker with Compose",
-    error,
-    "the compose backend cannot run",
-    platform === "linux" ? onLinux : "install and start Docker Desktop",
-  );
+  return check("host-docker", error, platform === "linux" ? onLinux : "install and start Docker Desktop");
 }
 
 /** Two lines, or none if nothing is missing: what the host lacks, and the fix for the most important part. */

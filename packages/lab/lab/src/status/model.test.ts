@@ -47,7 +47,11 @@ const observations: readonly Change[] = [
   ofProcess(() => ({ state: "backoff", lastExit: "exit code 1", restarts: 9, quickExits: 9, store: undefined as never })),
   ofProcess(() => ({ state: "backoff", lastExit: "SIGKILL" })),
   ofProcess(({ store }) => (store ? { store: { ...store, hasLeader: false } } : {})),
-  ofProcess(({ store }) => (store ? { store: { ...store, alarms: ["NOSPACE"] } } : {})),
+  // An alarm is replicated, so every member reports it.
+  (lab) => ({
+    ...lab,
+    processes: lab.processes.map((one) => (one.store ? { ...one, store: { ...one.store, alarms: ["NOSPACE"] } } : one)),
+  }),
   (lab, random) => ({ ...lab, conditions: changeOne(lab.conditions ?? [], random, () => ({ isMet: false, message: "fails" })) }),
   (lab, random) => ({ ...lab, nodes: changeOne(lab.nodes, random, () => ({ ready: false })) }),
   (lab, random) => ({ ...lab, apiAnswers: lab.apiAnswers && random.below(4) > 0 }),

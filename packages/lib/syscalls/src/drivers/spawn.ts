@@ -13,8 +13,6 @@ export interface SpawnOptions {
   /** A command that becomes the program, such as nsenter with its arguments. */
   readonly through?: readonly string[];
   readonly env?: NodeJS.ProcessEnv;
-  /** The standard error of `through` is a pipe. */
-  readonly hasErrorOutput?: boolean;
   readonly timeoutMs?: number;
   /** Its standard input is a pipe, too. */
   readonly hasInput?: boolean;
@@ -34,13 +32,13 @@ export function architecture(): Architecture {
 
 /** Its standard output is a pipe. */
 export function spawnProgram(program: AssembledProgram, options: SpawnOptions = {}): ChildProcess {
-  const { through = [], env, timeoutMs, hasErrorOutput = false, hasInput = false, hasChannel = false, file } = options;
+  const { through = [], env, timeoutMs, hasInput = false, hasChannel = false, file } = options;
   const files = openNameless([encodeLauncher(architecture()), program.image]);
   const [command = "", ...args] = [...through, "/proc/self/fd/3", "/proc/self/fd/4"];
   const channel = hasChannel ? "ipc" : (file ?? "ignore");
   try {
     return spawn(command, args, {
-      stdio: [hasInput ? "pipe" : "ignore", "pipe", hasErrorOutput ? "pipe" : "ignore", ...files, channel],
+      stdio: [hasInput ? "pipe" : "ignore", "pipe", "ignore", ...files, channel],
       env,
       timeout: timeoutMs,
     });

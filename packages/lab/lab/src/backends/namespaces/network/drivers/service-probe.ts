@@ -1,31 +1,24 @@
 // Queries the DNS Service from a node, through its proxy's rules.
-import { once } from "node:events";
-import { assembleUDPQuery } from "@lenj/syscalls";
-import { architecture, spawnProgram } from "@lenj/syscalls/spawn";
-import packet from "dns-packet";
-import { systemPath } from "../../../../host/drivers/run.js";
+import { tryRun } from "../../../../host/drivers/run.js";
 import { addressPlan } from "../../../../topology/addresses.js";
 
-const attemptsMs = [100, 200, 400, 1_200];
+const attemptsMs = [100, 200, 400];
+const lastAttemptMs = 1_200;
+
+/** Each attempt has its own resolver, and so its own source port, because conntrack remembers where an earlier query went. */
+const script = `
+const [server, name, ...timeouts] = process.argv.slice(1);
+(async () => {
+  for (const timeout of timeouts.map(Number)) {
+    const resolver = new dns.Resolver({ timeout: 60000, tries: 1 });
+    resolver.setServers([server]);
+    resolver.resolve4(name, (error) => error || process.exit(0));
+    await require("node:timers/promises").setTimeout(timeout);
+  }
+  process.exit(1);
+})();`;
 
 export async function probeDNSService(node: string, name: string, allowanceMs: number): Promise<boolean> {
-  const query = packet.encode({ type: "query", id: 1, flags: packet.RECURSION_DESIRED, questions: [{ type: "A", name }] });
-  const timeoutsMs = attemptsMs.map((ms, n) => (n < attemptsMs.length - 1 ? ms : ms + allowanceMs));
-  const program = assembleUDPQuery(architecture(), { address: addressPlan.dnsServiceIP, port: 53, query, timeoutsMs });
-  const child = spawnProgram(program, { through: ["nsenter", `--net=/run/netns/${node}`, "--"], env: { PATH: systemPath() } });
-  let isResolved = false;
-  child.stdout?.on("data", (response: Buffer) => {
-    isResolved ||= hasAddress(response);
-    if (isResolved) child.kill("SIGKILL");
-  });
-  await once(child, "close").catch(() => {});
-  return isResolved;
-}
-
-function hasAddress(response: Buffer): boolean {
-  try {
-    return packet.decode(response).answers?.some(({ type }) => type === "A") === true;
-  } catch {
-    return false;
-  }
+  const args = [addressPlan.dnsServiceIP, name, ...attemptsMs, lastAttemptMs + allowanceMs].map(String);
+  return (await tryRun("nsenter", [`--net=/run/netns/${node}`, "--", process.execPath, "-e", script, ...args])).code === 0;
 }
