@@ -90,7 +90,6 @@ export const AF_INET = 2;
 export const AF_INET6 = 10;
 export const AF_NETLINK = 16;
 export const SOCK_STREAM = 1;
-export const SOCK_DGRAM = 2;
 export const SOCK_RAW = 3;
 export const SOCK_SEQPACKET = 5;
 export const SOL_SOCKET = 1;
@@ -100,7 +99,6 @@ export const SOCK_CLOEXEC = O_CLOEXEC;
 export const NETLINK_ROUTE = 0;
 export const NETLINK_NETFILTER = 12;
 export const SHUT_WR = 1;
-export const MSG_DONTWAIT = 0x40;
 export const MSG_WAITALL = 0x100;
 
 /** errno names by number, for messages; the texts are those of the C library. */
