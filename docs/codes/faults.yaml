@@ -24,3 +24,17 @@ codes:
     example: "Cannot inject kill into pod/default/db-0: no file with data other than zeros matches /data/*.wal. Its PVCs and emptyDirs have /data/db.log."
     meaning: Nothing was killed. `--damage` needs a file that has data, in a writable PVC or `emptyDir`. The pattern has no braces, and symbolic links are not followed.
     remedy: Use a pattern that matches one of the listed paths, or wait until the store has written to the file.
+  stress-needs-cgroups:
+    example: "Cannot inject stress into pod/default/web-0: this lab has no cgroups. See `lenj doctor`."
+    meaning: "`stress` on a pod runs in the container's cgroup, so that it counts against the container's limits."
+    remedy: Run `lenj doctor`, which says how to give the lab cgroups on this host.
+  clock-skew-needs-x86-64:
+    example: clock-skew on a pod needs an x86-64 host, not arm64
+    meaning: Lenj shifts a pod's clock by changing machine code in its processes, which it can do only on x86-64.
+    remedy: Run the test on an x86-64 host. The `clock-skew` of a component has no such requirement.
+  faults-contradict:
+    example: "The code of this api-error contradicts fault 1: serviceaccount/shop/operator has a fault that fails API requests with 409. Clear that first."
+    meaning: >-
+      An active fault gives the same calls another error, DNS answer or replacement. In an experiment, the run is INCONCLUSIVE. Faults whose selections only overlap
+      are accepted: the older `io-fault` then decides, and the newer `dns-fault` or `http-fault`.
+    remedy: End the first fault before the second begins, or let them select different calls.

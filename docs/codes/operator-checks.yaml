@@ -49,3 +49,10 @@ codes:
     example: "Step 2 (run ./check.sh) failed: exit code 1"
     meaning: A step of the check file fails after a fault, or the condition of a `wait` step never holds.
     remedy: Run the finding's replay command with more logging in the operator, and find the work that it does not resume after the fault.
+  operator-in-real-time:
+    example: The operator's clock ran in real time, because it uses a timerfd or a POSIX timer.
+    meaning: >-
+      Lenj can skip time only on Linux x86-64 with ptrace, without `--lab`, and if `command` starts the operator itself, which `docker run` does not. In real time,
+      a step is done after `quiet`, and the confirmation of a finding waits for all of `recovery`.
+    remedy: >-
+      Set `quiet` above the operator's longest delay without faults. If ptrace was refused, as on Ubuntu, allow user namespaces or run `sysctl kernel.yama.ptrace_scope=0`.

@@ -6,7 +6,7 @@
 // F3. Each fault begins and ends by itself: its target has the sum of all active faults. A contradiction is refused.
 // F4. Changes of one setting run one at a time, and nothing concludes from a setting that is being changed.
 // F5. A fault's hits and its end come from the backend. One that something else has ended is recorded as interrupted.
-import { type Clock, KeyedLock, messageOf, type Timer } from "@lenj/base";
+import { type Clock, coded, KeyedLock, messageOf, type Timer } from "@lenj/base";
 import {
   combineCaveats,
   contradictionOf,
@@ -205,7 +205,7 @@ export class FaultKeeper {
       const active = `${other.target} ${describeFault(other)}`;
       throw new LabError(
         "FAILED_PRECONDITION",
-        `The ${parameter} of this ${fault.type} contradicts fault ${id}: ${active}. Clear that first.`,
+        coded("faults-contradict", `The ${parameter} of this ${fault.type} contradicts fault ${id}: ${active}. Clear that first.`),
       );
     }
   }

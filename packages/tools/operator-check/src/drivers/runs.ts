@@ -2,6 +2,7 @@
 //
 // L1. Every run without a fault is a sample for the reference, so the reference only ever allows more.
 import { debuglog } from "node:util";
+import { coded } from "@lenj/base";
 import { type Check, CheckError } from "../check.js";
 import { isCronJob } from "../core/masks.js";
 import { type Names, noNames } from "../core/names.js";
@@ -179,7 +180,8 @@ export class Runs {
     for (const access of accesses) this.accesses.set(JSON.stringify(access), access);
     if (blockedStep !== undefined)
       this.notes.add(`Step ${blockedStep + 1} needs the operator's work, so some faults that were to last longer ended there.`);
-    if (clockProblem !== undefined) this.notes.add(`The operator's clock ran in real time, because ${clockProblem}.`);
+    if (clockProblem !== undefined)
+      this.notes.add(coded("operator-in-real-time", `The operator's clock ran in real time, because ${clockProblem}.`));
     return reply;
   }
 }

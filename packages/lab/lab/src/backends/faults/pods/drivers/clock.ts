@@ -6,7 +6,7 @@
 
 import { readFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
-import { attempt, getOrInsert, KeyedLock } from "@lenj/base";
+import { attempt, coded, getOrInsert, KeyedLock } from "@lenj/base";
 import type { Fault } from "@lenj/faults";
 import { type Patch, planClockPatches } from "@lenj/syscalls/faults";
 import { readMemory, writeMemory } from "@lenj/syscalls/memory";
@@ -51,7 +51,11 @@ function clocksOf({ clocks = "CLOCK_REALTIME" }: Fault<"clock-skew">): number[] 
 
 export const clockSkew: PodInjector<"clock-skew"> = {
   check(fault) {
-    if (process.arch !== "x64") throw new LabError("UNIMPLEMENTED", `clock-skew on a pod needs an x86-64 host, not ${process.arch}`);
+    if (process.arch !== "x64")
+      throw new LabError(
+        "UNIMPLEMENTED",
+        coded("clock-skew-needs-x86-64", `clock-skew on a pod needs an x86-64 host, not ${process.arch}`),
+      );
     clocksOf(fault);
   },
   async start(fault, pod, undo) {

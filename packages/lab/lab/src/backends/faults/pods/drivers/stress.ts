@@ -1,6 +1,7 @@
 // Uses CPU time, memory and the disk in a container's cgroups, so that they count against its limits and show in its metrics.
 import { randomUUID } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
+import { coded } from "@lenj/base";
 import type { Fault } from "@lenj/faults";
 import { assembleStressor, stressorReports, type Workload } from "@lenj/syscalls/faults";
 import { architecture, spawnProgram } from "@lenj/syscalls/spawn";
@@ -58,7 +59,7 @@ async function startWorker(pod: RunningPod, { id, name, main }: RunningContainer
   const cgroupFiles = [...readFileSync(`${main.directory}/cgroup`, "utf8").matchAll(/^\d+:([^:]*):(.*)$/gm)]
     .map(([, hierarchy, path]) => `/sys/fs/cgroup/${hierarchy}${path}/cgroup.procs`)
     .filter((file) => file.includes(id) && existsSync(file));
-  if (cgroupFiles.length === 0) throw new Error("this lab has no cgroups. See `lenj doctor`.");
+  if (cgroupFiles.length === 0) throw new Error(coded("stress-needs-cgroups", "this lab has no cgroups. See `lenj doctor`."));
   const place = { cgroupFiles, pidNamespace: `${pod.node}/ns/pid`, containerPid: main.pids()[0] ?? 0 };
   const child = spawnProgram(assembleStressor(architecture(), place, workload), { hasInput: true });
   undo.watch(child, () => child.stdin?.end());
