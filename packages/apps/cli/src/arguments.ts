@@ -7,7 +7,6 @@ import {
   nodesMax,
   type PublishedPort,
   publishedPortOf,
-  readBitsPerSecond,
   readBytes,
   readCPUs,
   readDurationMs,
@@ -118,26 +117,6 @@ export const forCommander =
 
 export const parseLifetime = forCommander(shared.parseLifetime);
 export const parseMilliseconds = forCommander(shared.parseMilliseconds);
-
-/** In milliseconds; `-5m` is behind. */
-export function parseSkew(text: string): number {
-  const skewMs = readDurationMs(text);
-  if (skewMs === undefined) throw new InvalidArgumentError("Must be a duration, such as 30s or -5m.");
-  return Math.round(skewMs);
-}
-
-export function parsePercent(text: string): number {
-  const match = /^(\d+(?:\.\d+)?)%?$/.exec(text);
-  if (match === null || Number(match[1]) > 100) throw new InvalidArgumentError("Must be a percentage, such as 5%.");
-  return Number(match[1]);
-}
-
-/** In bits per second. */
-export function parseBits(text: string): number {
-  const bits = readBitsPerSecond(text);
-  if (bits === undefined) throw new InvalidArgumentError("Must be a rate, such as 500kbit or 1.5mbit.");
-  return bits;
-}
 
 /** "8080:30080" or "8080:shop/web:80", collected from a repeated flag; "none" clears the list. */
 export function parsePublished(text: string, previous: readonly PublishedPort[] = []): PublishedPort[] {

@@ -109,6 +109,12 @@ describe("the configuration of a lab", () => {
     expect(keys.filter((key) => reset.includes(key))).toEqual([]);
   });
 
+  it("keeps the names of the lab's fake nodes, also from node groups", () => {
+    const last = { ...labOf({ fakeNodes: 2 }), fakeNodePrefix: "old-" };
+    expect(planConfig({ fakeNodes: 3 }, last, host)).toMatchObject({ fakeNodes: 3, fakeNodePrefix: "old-" });
+    expect(() => planConfig({ nodeGroup: ["old,max=2"] }, last, host)).toThrow("fake nodes are named old-N");
+  });
+
   it("drops the real nodes that no longer fit their group", () => {
     const groupNodes = [1, 2].map((n) => ({ name: `work-${n}`, group: "work", address: `10.200.4.${n}` }));
     const last = { ...labOf({ nodeGroup: ["work,kind=real,max=2"] }), groupNodes };

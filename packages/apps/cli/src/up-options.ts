@@ -190,6 +190,8 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
   const isCompact = flags.compact ?? last?.isCompact;
   const nodeGroups = flags.nodeGroup ?? last?.nodeGroups ?? [];
   const realGroups = realGroupsOf(nodeGroups);
+  if (nodeGroups.some((group) => `${group.split(",")[0]}-` === last?.fakeNodePrefix))
+    throw new Error(`--node-group: this lab's fake nodes are named ${last?.fakeNodePrefix}N. Choose another name for the group.`);
   const backend = last === undefined ? flags.backend : backendOf(last);
   const hostPorts = flags.allowHostPort ?? last?.allowedHostPorts ?? [];
   const logins = flags.registryLogin ?? last?.registryLogins ?? [];

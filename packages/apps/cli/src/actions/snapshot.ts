@@ -134,8 +134,8 @@ async function rewindStopping(name: string, state: string): Promise<void> {
 
 async function checkSettings({ paths }: Lab, name: string): Promise<void> {
   await checkSettingFiles(readFacts(paths, name).config, paths.state).catch((cause: Error) => {
-    // The advice at the end is about the current settings.
-    const problem = cause.message.replace(/\. (Settings are remembered|Change it in --mount).*/s, "");
+    // The error adds advice to its own cause, and that advice is about the current settings.
+    const problem = cause.cause instanceof Error ? cause.cause.message : cause.message;
     throw new Error(`Cannot use snapshot ${name}, whose settings name files outside it. Restore them first. ${problem}`, { cause });
   });
 }

@@ -3,7 +3,7 @@ import { randomInt } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { isIPv4 } from "node:net";
 import { networkInterfaces } from "node:os";
-import { delay, SystemClock } from "@lenj/base";
+import { pollUntil, SystemClock } from "@lenj/base";
 import { type ApiClient, createApiClient, isNotFound, loadKubeconfig, resources } from "@lenj/client";
 import { kubeletVersion } from "@lenj/kubelet/identity";
 import type { LabConfig } from "@lenj/lab";
@@ -23,7 +23,6 @@ import { type Lab, readOwnLab, readStatus, refuseContainers, writeLab } from "@l
 import type { corev1 } from "@lenj/proto/k8s";
 
 const signedMsMax = 30_000;
-const pollMs = 100;
 
 export interface TokenOptions {
   readonly state: string;
@@ -49,12 +48,9 @@ export async function createToken({ state, address, ttlMs }: TokenOptions): Prom
     await publish(client, clusterInfo({ server: `https://${host}:${port}`, ca, version: kubeletVersion }));
     const token = { id: randomText(6), secret: randomText(16) };
     await client.create(resources.secrets, tokenSecret(token, clock.wallMs() + ttlMs));
-    const deadlineMs = clock.monotonicMs() + signedMsMax;
-    while (!isSigned(await client.get<corev1.ConfigMap>(resources.configMaps, clusterInfoKey), token)) {
-      if (clock.monotonicMs() > deadlineMs)
-        throw new Error("Timed out waiting for the controller-manager to sign the token. See `lenj status`.");
-      await delay(clock, pollMs);
-    }
+    const read = async (): Promise<boolean> => isSigned(await client.get<corev1.ConfigMap>(resources.configMaps, clusterInfoKey), token);
+    if (!(await pollUntil(read, { clock, timeoutMs: signedMsMax })))
+      throw new Error("Timed out waiting for the controller-manager to sign the token. See `lenj status`.");
     process.stdout.write(`lenj join ${host}:${port} --token ${formatToken(token)} --discovery-token-ca-cert-hash ${hashOfAuthority(ca)}\n`);
   } finally {
     await client.close();

@@ -5,8 +5,7 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout } from "node:timers/promises";
-import { kubernetesRelease } from "@lenj/base";
+import { kubernetesRelease, pollUntil, SystemClock } from "@lenj/base";
 import { lenjPath } from "@lenj/base/installation";
 import { dockerHubMirrors } from "@lenj/images/pull";
 import { isStartedByCompose, lasting, projectOf } from "@lenj/lab";
@@ -19,7 +18,6 @@ import { type Launcher, openListeners, type StartRequest, saveLab } from "./laun
 
 const startMsMax = 600_000;
 const gatewayMsMax = 120_000;
-const pollMs = 500;
 
 const supportedFlags = [
   "backend",
@@ -68,9 +66,9 @@ export const launcher: Launcher = {
   waitUntilReady: async (lab, say, options) => {
     // Published ports and Ingresses go through the gateway, which pods do not need.
     const [engine, gateway] = [new ContainerEngine(lab), "label=com.docker.compose.service=gateway"];
-    const deadlineMs = Math.min(performance.now() + gatewayMsMax, options.deadlineMs ?? Number.POSITIVE_INFINITY);
-    while ((await engine.ids(gateway, "status=running", "health=starting")).length > 0 && performance.now() < deadlineMs)
-      await setTimeout(pollMs);
+    const timeoutMs = Math.min(gatewayMsMax, (options.deadlineMs ?? Number.POSITIVE_INFINITY) - performance.now());
+    const hasStarted = async (): Promise<boolean> => (await engine.ids(gateway, "status=running", "health=starting")).length === 0;
+    await pollUntil(hasStarted, { clock: new SystemClock(), intervalMs: 500, timeoutMs });
     await followStart(lab, say, options);
   },
   stop,

@@ -1,12 +1,11 @@
 // What `lenj up` says about egress and the host's ports, for a lab of the namespaces backend.
-import { setTimeout } from "node:timers/promises";
+import { pollUntil, SystemClock } from "@lenj/base";
 import { formatHostPort, hostName } from "@lenj/lab";
 import { observeEgress } from "@lenj/lab/backends";
 import { type Lab, probeEgress, readLabPid } from "@lenj/lab/drivers";
 import type { Progress } from "../drivers/follow-start.js";
 
 const waitMsMax = 30_000;
-const pollMs = 25;
 
 /** Why slirp4netns cannot run here, and the fix. */
 export function slirpProblem(): string | undefined {
@@ -21,15 +20,13 @@ export async function reportEgress(lab: Lab, say: Progress): Promise<void> {
     const reason = process.env["LENJ_EGRESS"] === "off" ? "LENJ_EGRESS is off" : slirpProblem();
     say(`egress is off in this start: ${reason ?? "it was off before. `lenj down` and `lenj up` turn it on"}`);
   }
-  const deadlineMs = performance.now() + waitMsMax;
-  for (;;) {
-    const pid = readLabPid(lab);
-    if (pid === undefined) return;
-    const problem = observeEgress(lab.config, pid);
-    if (problem === undefined) break;
-    if (performance.now() > deadlineMs) return say(problem);
-    await setTimeout(pollMs);
-  }
+  const pid = readLabPid(lab);
+  if (pid === undefined) return;
+  const isSettled = (): boolean => readLabPid(lab) === undefined || observeEgress(lab.config, pid) === undefined;
+  await pollUntil(isSettled, { clock: new SystemClock(), intervalMs: 25, timeoutMs: waitMsMax });
+  if (readLabPid(lab) === undefined) return;
+  const problem = observeEgress(lab.config, pid);
+  if (problem !== undefined) return say(problem);
   if (hasEgress) say(`egress: pods reach the host's networks through ${usesSlirp ? "slirp4netns" : "NAT"} (--no-egress turns this off)`);
   if (allowedHostPorts.length > 0) say(`${hostName}: pods reach the host's loopback at ${allowedHostPorts.map(formatHostPort).join(", ")}`);
 }

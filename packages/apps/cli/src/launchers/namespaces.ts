@@ -1,5 +1,4 @@
 // Starts and stops a lab of the namespaces backend.
-import { setTimeout } from "node:timers/promises";
 import { ensureBuiltInImages } from "@lenj/images/build";
 import { ImageStore } from "@lenj/images/store";
 import { groupByProcess, planTopology } from "@lenj/lab";
@@ -14,14 +13,11 @@ import {
   unfitFileSystemAt,
   writeResolvConf,
 } from "@lenj/lab/backends";
-import { isUp, type Lab, readLabPid, refuseContainers, requestStop } from "@lenj/lab/drivers";
+import { isUp, type Lab, refuseContainers, stopInOrder } from "@lenj/lab/drivers";
 import { checkHost } from "../drivers/check-host.js";
 import { followStart, type Progress } from "../drivers/follow-start.js";
 import { reportEgress } from "./egress.js";
 import { type Launcher, openListeners, type StartRequest, saveLab } from "./launcher.js";
-
-/** After this time, whatever still runs is killed. */
-const orderlyStopMs = 20_000;
 
 export const launcher: Launcher = { checkHost, isUp, start, complete, waitUntilReady: followStart, stop };
 
@@ -60,11 +56,7 @@ async function complete(lab: Lab, say: Progress): Promise<void> {
 
 async function stop(lab: Lab): Promise<void> {
   refuseContainers(lab, "docker compose down");
-  if (await isUp(lab)) {
-    requestStop(lab).catch(() => {}); // A supervisor that hangs never responds.
-    const deadlineMs = performance.now() + orderlyStopMs;
-    while (readLabPid(lab) !== undefined && performance.now() < deadlineMs) await setTimeout(50);
-  }
+  if (await isUp(lab)) await stopInOrder(lab);
   await removeNamespaces(lab);
   await closeOutside(lab);
 }

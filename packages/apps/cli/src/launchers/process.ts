@@ -2,16 +2,13 @@
 
 import { spawn } from "node:child_process";
 import { closeSync, openSync, rmSync } from "node:fs";
-import { setTimeout } from "node:timers/promises";
 import { programFile } from "@lenj/base/programs";
 import { absentKinds, groupByProcess, kindOfComponent, planProcessTopology, realGroupsOf } from "@lenj/lab";
 import { handOver } from "@lenj/lab/backends";
-import { isUp, type Lab, labMark, nodeArgs, readLabPid, requestStop, writeLabPid } from "@lenj/lab/drivers";
+import { isUp, type Lab, labMark, nodeArgs, readLabPid, stopInOrder, untilExited, writeLabPid } from "@lenj/lab/drivers";
 import { followStart } from "../drivers/follow-start.js";
 import { type Launcher, openListeners, type StartRequest, saveLab } from "./launcher.js";
 
-/** After this time, whatever still runs is killed. */
-const orderlyStopMs = 20_000;
 const killMsMax = 5_000;
 
 export const launcher: Launcher = { checkHost: async () => {}, isUp, start, waitUntilReady: followStart, stop };
@@ -71,11 +68,7 @@ async function start(request: StartRequest): Promise<Lab> {
 
 async function stop(lab: Lab): Promise<void> {
   const isServing = await isUp(lab);
-  if (isServing) {
-    // A supervisor that hangs never responds.
-    requestStop(lab).catch(() => {});
-    await untilExited(lab, orderlyStopMs);
-  }
+  if (isServing) await stopInOrder(lab);
   const pid = readLabPid(lab);
   // On Windows, only the lab's socket proves that the PID was not reused.
   if (pid !== undefined && (isServing || process.platform !== "win32")) {
@@ -84,9 +77,4 @@ async function stop(lab: Lab): Promise<void> {
   }
   rmSync(lab.paths.sockets, { recursive: true, force: true });
   rmSync(`${lab.paths.state}/world.pid`, { force: true });
-}
-
-async function untilExited(lab: Lab, timeoutMs: number): Promise<void> {
-  const deadlineMs = performance.now() + timeoutMs;
-  while (readLabPid(lab) !== undefined && performance.now() < deadlineMs) await setTimeout(50);
 }

@@ -40,7 +40,8 @@ function refuseMount({ hostPath, nodePath, node }: NodeMount, reason: string): n
   const advice = node
     ? `Correct that, or change the extraMounts of ${node} and create the cluster again`
     : "Change it in --mount or the lab's file, or remove all mounts with --mount none";
-  throw new Error(`Cannot mount ${hostPath} at ${resolve(nodePath)}: ${reason}. ${advice}.`);
+  const cause = new Error(`Cannot mount ${hostPath} at ${resolve(nodePath)}: ${reason}`);
+  throw new Error(`${cause.message}. ${advice}.`, { cause });
 }
 
 /** Throws Error. The source may be removed while the lab runs, so it is checked for each node that starts. */
