@@ -164,12 +164,13 @@ describe("the backend contract", () => {
   ];
   /** The contract does not drive virtual time, so each call does. */
   const driven = new Proxy({} as LabClient, {
-    get:
-      (_, method: "status") =>
-      async (...args: []) => {
-        await advance(lab, 50);
-        return await lab.finish(lab.user.lab[method](...args));
-      },
+    get: (_, method: "status" | "events") =>
+      method === "events"
+        ? lab.user.lab.events.bind(lab.user.lab)
+        : async (...args: []) => {
+            await advance(lab, 50);
+            return await lab.finish(lab.user.lab[method](...args));
+          },
   });
 
   it.each([...contract])("$name", ({ run }) => run({ lab: driven, process: "dns-1", node: "node-3", probes }));
