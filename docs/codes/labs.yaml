@@ -21,3 +21,7 @@ codes:
       earlier releases lack. `lenj rewind` and `lenj fork` also verify the checksums of the store's data and of all other files, except sparse files above 64 MiB.
       The lab keeps running unchanged.
     remedy: Use another snapshot, or do what the message says to use the rest of this one. You can always remove a damaged snapshot.
+  egress-through-nat:
+    example: "egress: pods reach the host's networks through NAT (--no-egress turns this off)"
+    meaning: Root passed `--egress` on a host without slirp4netns. Until `lenj down`, the lab turns on IP forwarding and adds an nftables table on the host.
+    remedy: To leave the host's network settings unchanged, install slirp4netns and restart the lab, or pass `--no-egress`.

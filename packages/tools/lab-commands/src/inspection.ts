@@ -28,11 +28,13 @@ export const logsSyntax: CommandSyntax = {
 export const whySyntax: CommandSyntax = {
   name: "why",
   summary: "explain the state of an object, such as a pod that is not Ready",
-  description: "Explain the state of an object as a chain of causes, down to the responsible process and its log line.",
+  description:
+    "Explain the state of an object as a chain of causes, down to the responsible process and its log line. " +
+    "Nodes are filtered and scored now, with the default scheduler profile and no extenders.",
   arguments: [
     {
       usage: "<object>",
-      help: "KIND/NAME, such as pod/web-0, deployment/web, pvc/data, service/web, ingress/web, httproute/web or node/node-1",
+      help: "KIND/NAME, such as pod/web-0, of a pod, workload, pvc, service, ingress, httproute, grpcroute, gateway, hpa, node or namespace; a cronjob, rc, pdb, quota, serviceaccount, configmap or pv shows only its warnings and failing reconciles",
     },
     { usage: "[name]", help: "the name, if the first argument is only the kind" },
   ],

@@ -1,5 +1,5 @@
 // What `lenj up` says about egress and the host's ports, for a lab of the namespaces backend.
-import { pollUntil, SystemClock } from "@lenj/base";
+import { coded, pollUntil, SystemClock } from "@lenj/base";
 import { formatHostPort, hostName } from "@lenj/lab";
 import { observeEgress } from "@lenj/lab/backends";
 import { type Lab, probeEgress, readLabPid } from "@lenj/lab/drivers";
@@ -27,6 +27,7 @@ export async function reportEgress(lab: Lab, say: Progress): Promise<void> {
   if (readLabPid(lab) === undefined) return;
   const problem = observeEgress(lab.config, pid);
   if (problem !== undefined) return say(problem);
-  if (hasEgress) say(`egress: pods reach the host's networks through ${usesSlirp ? "slirp4netns" : "NAT"} (--no-egress turns this off)`);
+  const route = `egress: pods reach the host's networks through ${usesSlirp ? "slirp4netns" : "NAT"} (--no-egress turns this off)`;
+  if (hasEgress) say(usesSlirp ? route : coded("egress-through-nat", route));
   if (allowedHostPorts.length > 0) say(`${hostName}: pods reach the host's loopback at ${allowedHostPorts.map(formatHostPort).join(", ")}`);
 }

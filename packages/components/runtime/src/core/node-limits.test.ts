@@ -26,6 +26,6 @@ it("names each limit of an ordinary user", () => {
 
 it("names the capabilities that a container around the node withholds", () => {
   expect(describeLimits({ ...root, capabilities: root.capabilities & ~(3n << 24n) }, true)).toMatchObject([
-    { type: "CapabilitiesAvailable", message: "not even privileged containers get SYS_RESOURCE, SYS_TIME" },
+    { type: "CapabilitiesAvailable", message: "not even privileged containers get SYS_RESOURCE, SYS_TIME [node-feature-missing]" },
   ]);
 });

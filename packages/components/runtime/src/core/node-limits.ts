@@ -1,4 +1,5 @@
 // Runtime conditions for the features that containers lack when the runtime is not root on its own host. Pure.
+import { coded } from "@lenj/base";
 import type { RuntimeCondition } from "@lenj/proto/cri";
 import { capabilityNames } from "./capabilities.js";
 import type { NodePrivileges } from "./process-plan.js";
@@ -30,5 +31,7 @@ export function describeLimits(privileges: NodePrivileges, hasCgroups: boolean):
     ["UserNamespacesAvailable", privileges.shiftsOwners, "NoIDMappedMounts", "pods with hostUsers: false need root and Linux 6.3 or newer"],
     ["CapabilitiesAvailable", lacking.length === 0, "CapabilitiesWithheld", `not even privileged containers get ${lacking.join(", ")}`],
   ];
-  return abilities.flatMap(([type, isThere, reason, message]) => (isThere ? [] : [{ type, status: false, reason, message }]));
+  return abilities.flatMap(([type, isThere, reason, message]) =>
+    isThere ? [] : [{ type, status: false, reason, message: coded("node-feature-missing", message) }],
+  );
 }

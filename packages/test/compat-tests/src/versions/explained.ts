@@ -1,4 +1,4 @@
-// How Lenj's discovery and OpenAPI differ from upstream's. docs/reference/kubernetes-api.md lists the same for users.
+// How Lenj's discovery and OpenAPI differ from upstream's. docs/reference/feature-gates-and-apis.md lists the same for users.
 // A difference is a line of facts.ts after "lenj " or "upstream ", whichever server alone has it.
 
 /** The releases in which the difference exists, and its pattern. */
