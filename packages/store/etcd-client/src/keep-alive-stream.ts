@@ -3,7 +3,7 @@
 // K1. Answers carry the lease's ID; several renewals of one lease in flight are answered in order.
 // K2. A broken stream fails all waiting renewals as UNAVAILABLE: renewing again is always safe.
 
-import { getOrInsert } from "@lenj/base";
+import { abortable, getOrInsert } from "@lenj/base";
 import { etcdserverpb } from "@lenj/proto/etcd";
 import { etcdErrorFromService } from "./call-once.js";
 import type { DuplexCall } from "./channel.js";
@@ -30,24 +30,11 @@ export class KeepAliveStream {
   constructor(private readonly pool: ConnectionPool) {}
 
   renew(id: bigint, signal: AbortSignal): Promise<etcdserverpb.LeaseKeepAliveResponse> {
-    return new Promise((resolve, reject) => {
-      signal.throwIfAborted();
-      const waiter: Waiter = {
-        resolve: (response) => {
-          signal.removeEventListener("abort", onAbort);
-          resolve(response);
-        },
-        reject: (error) => {
-          signal.removeEventListener("abort", onAbort);
-          reject(error as Error);
-        },
-      };
-      // The slot stays queued after an abort, so that later answers still meet their own waiter.
-      const onAbort = (): void => reject(signal.reason as Error);
-      signal.addEventListener("abort", onAbort, { once: true });
+    // The slot stays queued after an abort, so that later answers still meet their own waiter.
+    return abortable(signal, (resolve, reject) => {
       const { call, endpoint, onLost } = (this.#stream ??= this.#connect());
       endpoint.wait(onLost);
-      getOrInsert(this.#waiting, id, () => []).push(waiter);
+      getOrInsert(this.#waiting, id, () => []).push({ resolve, reject });
       call.write({ ID: id });
     });
   }

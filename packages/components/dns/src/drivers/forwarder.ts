@@ -7,6 +7,7 @@
 import { randomInt } from "node:crypto";
 import { createSocket } from "node:dgram";
 import { connect } from "node:net";
+import { abortable } from "@lenj/base";
 import packet, { type DecodedPacket } from "dns-packet";
 import type { AnswerCache } from "../core/answer-cache.js";
 import type { Upstream } from "../core/corefile/forward.js";
@@ -108,23 +109,14 @@ function isServerTrouble(reply: Buffer): boolean {
 function exchangeOnce(query: Buffer, upstream: Upstream, transport: Transport, stop: AbortSignal): Promise<Buffer> {
   const sent = Buffer.from(query);
   sent.writeUInt16BE(randomInt(0x10000), 0);
-  return new Promise((resolve, reject) => {
-    let close = (): void => {};
-    const settle = (outcome: () => void): void => {
-      clearTimeout(timer);
-      stop.removeEventListener("abort", onStop);
-      close();
-      outcome();
-    };
-    const onStop = (): void => settle(() => reject(stop.reason as Error));
-    const fail = (error: Error): void => settle(() => reject(error));
-    const timer = setTimeout(() => fail(new Error(`no response within ${attemptTimeoutMs} ms`)), attemptTimeoutMs);
-    const onReply = (reply: Buffer): void => {
-      if (isAnswerTo(sent, reply)) settle(() => resolve(reply));
-    };
-    stop.addEventListener("abort", onStop);
-    if (stop.aborted) return onStop();
-    close = (transport === "udp" ? exchangeUDP : exchangeTCP)(sent, upstream, onReply, fail);
+  let close: (() => void) | undefined;
+  let timer: NodeJS.Timeout | undefined;
+  return abortable<Buffer>(stop, (resolve, reject) => {
+    timer = setTimeout(() => reject(new Error(`no response within ${attemptTimeoutMs} ms`)), attemptTimeoutMs);
+    close = (transport === "udp" ? exchangeUDP : exchangeTCP)(sent, upstream, (reply) => isAnswerTo(sent, reply) && resolve(reply), reject);
+  }).finally(() => {
+    clearTimeout(timer);
+    close?.();
   });
 }
 

@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { isAlreadyExists, isApiError } from "@lenj/client";
 import { inParallel } from "../store/load.js";
+import { until } from "../until.js";
 
 const inFlight = 32;
 const triesMax = 10;
@@ -26,11 +27,12 @@ async function retried<T>(item: T, act: (item: T) => Promise<unknown>): Promise<
   }
 }
 
-/** Asks until the answer is yes; less often where asking is work, which both sides would pay for. */
-export async function until(what: string, limitMs: number, isSo: () => Promise<boolean>): Promise<void> {
-  const deadlineMs = performance.now() + limitMs;
-  for (let askedMs = performance.now(); !(await isSo().catch(() => false)); askedMs = performance.now()) {
-    if (performance.now() > deadlineMs) throw new Error(`timed out after ${limitMs / 1_000} s waiting until ${what}`);
-    await sleep(Math.min(2_000, Math.max(100, 5 * (performance.now() - askedMs))));
-  }
+/** Asks less often when the responses are slow. A request that fails counts as "not yet". */
+export function untilBusy(what: string, timeoutMs: number, isSo: () => Promise<boolean>): Promise<void> {
+  let askedMs = 0;
+  const intervalMs = (): number => Math.min(2_000, Math.max(100, 5 * (performance.now() - askedMs)));
+  return until(what, { timeoutMs, intervalMs }, () => {
+    askedMs = performance.now();
+    return isSo().catch(() => false);
+  });
 }

@@ -3,7 +3,7 @@ import { type ApiClient, isNotFound, type KubeObject, resources } from "@lenj/cl
 import type { appsv1 } from "@lenj/proto/k8s";
 import { freePort } from "@lenj/store/testing";
 import { ownProgram } from "../own-programs.js";
-import { each, until } from "./busy.js";
+import { each, untilBusy } from "./busy.js";
 import type { ControlPlane, Program } from "./control-plane.js";
 import { namespace } from "./workloads.js";
 
@@ -51,7 +51,11 @@ export async function startNodes(plane: ControlPlane, sizes: RolloutSizes): Prom
     ...[`--port=${await freePort()}`, `--healthz-port=${await freePort()}`, `--client-ca-file=${folder}/ca.crt`],
     ...[`--tls-cert-file=${folder}/server.crt`, `--tls-private-key-file=${folder}/server.key`],
   ]);
-  await until("the fake nodes have registered", stepMsMax, async () => (await plane.client.list(resources.nodes)).items.length === count);
+  await untilBusy(
+    "the fake nodes have registered",
+    stepMsMax,
+    async () => (await plane.client.list(resources.nodes)).items.length === count,
+  );
   // The controller that gives nodes their addresses is not among those that are measured.
   await each((await plane.client.list(resources.nodes)).items, ({ metadata }) => {
     const podCIDR = `10.${128 + Math.floor(next / 256)}.${next++ % 256}.0/24`;
@@ -81,7 +85,7 @@ export class ManagerMeter {
     const { plane } = this;
     const [startMs, revision, cpuSeconds] = [performance.now(), await revisionOf(plane.client), plane.usage("manager").cpuSeconds];
     await act();
-    await until(name, stepMsMax, isDone);
+    await untilBusy(name, stepMsMax, isDone);
     const { cpuSeconds: now, residentBytes } = plane.usage("manager");
     const seconds = (performance.now() - startMs) / 1_000;
     this.onStep({ name, seconds, writes: (await revisionOf(plane.client)) - revision, cpuSeconds: now - cpuSeconds, residentBytes });
@@ -121,7 +125,7 @@ export async function measureCollection(meter: ManagerMeter, sizes: RolloutSizes
   const owned = Array.from({ length: sizes.objects }, (_, n) => ({ metadata: { name: `owned-${n}`, namespace, ownerReferences } }));
   await plane.fill("ConfigMap", owned);
   const isSeen = async (): Promise<boolean> => (await client.list(configMaps, { namespace })).items.length > sizes.objects;
-  await until("the api-server has seen all objects", stepMsMax, isSeen);
+  await untilBusy("the api-server has seen all objects", stepMsMax, isSeen);
   // The last of them has no owner: it goes when the collector has read them all.
   const stray = { name: "stray", namespace };
   await client.create(configMaps, {

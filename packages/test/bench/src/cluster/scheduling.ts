@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { SystemClock, SystemRandom } from "@lenj/base";
 import { type ApiClient, InformerFactory, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
-import { until } from "./busy.js";
+import { untilBusy } from "./busy.js";
 import type { ControlPlane, Program } from "./control-plane.js";
 import { namespace, node, type Workload } from "./workloads.js";
 
@@ -33,7 +33,7 @@ export async function measureScheduling(plane: ControlPlane, program: Program, w
   const { client } = plane;
   const pods = [...workload.placed, ...workload.waiting];
   await plane.fill("Pod", pods);
-  await until("the api-server has seen all pods", waitMsMax, async () => (await countPods(client)) === pods.length);
+  await untilBusy("the api-server has seen all pods", waitMsMax, async () => (await countPods(client)) === pods.length);
   const watch = await BindingWatch.start(client, new Set(workload.waiting.map(({ metadata }) => metadata?.name ?? "")), plane);
   plane.run("scheduler", program.path, [`--kubeconfig=${plane.kubeconfig}`, "--leader-elect=false", "--secure-port=0", ...program.args]);
   try {
@@ -42,7 +42,7 @@ export async function measureScheduling(plane: ControlPlane, program: Program, w
     await watch.close();
     await plane.stop("scheduler");
     await plane.removePods(namespace);
-    await until("all pods are gone", waitMsMax, async () => (await countPods(client)) === 0);
+    await untilBusy("all pods are gone", waitMsMax, async () => (await countPods(client)) === 0);
   }
 }
 

@@ -1,12 +1,12 @@
 // The two sides of the images benchmark: a lab, and one containerd for each of its nodes.
 import { execFile } from "node:child_process";
 import { once } from "node:events";
-import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { createApiClient, type KubeObject, loadKubeconfig, resources } from "@lenj/client";
 import { PullImageRequest } from "@lenj/proto/cri";
 import type { appsv1 } from "@lenj/proto/k8s";
 import { call, connectCRI, startContainerdWith } from "@lenj/runtime/testing";
+import { until } from "../until.js";
 
 export interface Side {
   /** Resolves when every node has the image. */
@@ -48,7 +48,7 @@ export async function startLab(cli: string, { directory, nodes, signal, onClose 
     if (exists) await client.patch(resources.daemonSets, key, { type: "merge", body: { spec } });
     else await client.create(resources.daemonSets, { apiVersion: "apps/v1", kind: "DaemonSet", metadata: key, spec } as KubeObject, key);
     exists = true;
-    await waitFor(`the rollout of ${image}`, signal, async () => {
+    await until(`${image} is rolled out`, { signal, timeoutMs: waitMsMax }, async () => {
       const { metadata, status } = await client.get<appsv1.DaemonSet>(resources.daemonSets, key);
       return (
         status?.observedGeneration === metadata?.generation && status?.updatedNumberScheduled === nodes && status.numberReady === nodes
@@ -74,7 +74,7 @@ export async function startContainerds({ directory, nodes, signal, onClose }: Si
     });
     return client.images;
   });
-  await waitFor("the start of containerd", signal, async () => {
+  await until("containerd has started", { signal, timeoutMs: waitMsMax }, async () => {
     const results = await Promise.allSettled(clients.map((images) => call(images, images.listImages, { filter: undefined })));
     return results.every(({ status }) => status === "fulfilled");
   });
@@ -84,9 +84,4 @@ export async function startContainerds({ directory, nodes, signal, onClose }: Si
     },
     unpacked: roots.map((root) => `${root}/containerd/root/io.containerd.snapshotter.v1.overlayfs`),
   };
-}
-
-async function waitFor(what: string, signal: AbortSignal, isDone: () => Promise<boolean>): Promise<void> {
-  for (const startedMs = performance.now(); !(await isDone()); await sleep(50, undefined, { signal }))
-    if (performance.now() - startedMs > waitMsMax) throw new Error(`${what} did not finish in ${waitMsMax / 1_000} s`);
 }

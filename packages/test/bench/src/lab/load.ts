@@ -1,14 +1,14 @@
 // What a test suite does to a cluster: it fills namespaces, reads them back, and deletes them.
 import { get } from "node:https";
 import { buffer } from "node:stream/consumers";
-import { setTimeout as sleep } from "node:timers/promises";
 import { ignoring } from "@lenj/base";
 import { type ApiClient, type ClientConfig, createApiClient, isNotFound, loadKubeconfig, resources } from "@lenj/client";
 import type { appsv1 } from "@lenj/proto/k8s";
+import { until } from "../until.js";
 
 const [namespacesPerRound, configMaps, pods] = [3, 400, 8];
 const definitions = { group: "apiextensions.k8s.io", version: "v1", resource: "customresourcedefinitions" };
-const waitMsMax = 180_000;
+const patience = { timeoutMs: 180_000, intervalMs: 200 };
 
 /** Three namespaces at once, each with 400 ConfigMaps of 3 KB, 8 pods, a Service and a CRD. Resolves when they are gone. */
 export async function runLoadRound(kubeconfig: string, round: number): Promise<void> {
@@ -40,7 +40,7 @@ async function useNamespace(client: ApiClient, config: ClientConfig, namespace: 
   for (let n = 0; n < configMaps; n += 1)
     await client.create(resources.configMaps, { metadata: { name: `map-${n}` }, data: { text: "x".repeat(3_000) } }, { namespace });
   await client.create(definitions, { apiVersion: `${definitions.group}/v1`, kind: "CustomResourceDefinition", ...definition });
-  await until(`the pods of ${namespace}`, async () => {
+  await until(`the pods of ${namespace} are available`, patience, async () => {
     const { status } = await client.get<appsv1.Deployment>(resources.deployments, { ...metadata, namespace });
     return status?.availableReplicas === pods;
   });
@@ -48,7 +48,8 @@ async function useNamespace(client: ApiClient, config: ClientConfig, namespace: 
   await client.delete(resources.namespaces, { name: namespace });
   await client.delete(definitions, definition.metadata);
   await until(
-    `the deletion of ${namespace}`,
+    `${namespace} is deleted`,
+    patience,
     async () => (await client.get(resources.namespaces, { name: namespace }).catch(ignoring(isNotFound))) === undefined,
   );
 }
@@ -59,9 +60,4 @@ function download({ server, caData: ca, clientCertificateData: cert, clientKeyDa
       response.statusCode === 200 ? resolve(buffer(response)) : reject(new Error(`GET ${path}: status ${response.statusCode}`)),
     ).on("error", reject);
   });
-}
-
-async function until(what: string, isDone: () => Promise<boolean>): Promise<void> {
-  for (const deadlineMs = performance.now() + waitMsMax; !(await isDone()); await sleep(200))
-    if (performance.now() > deadlineMs) throw new Error(`Waited ${waitMsMax / 1_000} s for ${what}`);
 }

@@ -1,14 +1,14 @@
 // All processes of a lab, and what they hold.
 
 import { readdirSync, readFileSync } from "node:fs";
-import { attempt } from "@lenj/base";
+import { attempt, getOrInsert, readProcessStat } from "@lenj/base";
 
 /** The process itself, and all below it. */
 export function familyOf(root: number): number[] {
   const children = new Map<number, number[]>();
   for (const name of readdirSync("/proc")) {
-    const parent = /^\d+$/.test(name) ? parentOf(Number(name)) : undefined;
-    if (parent !== undefined) children.set(parent, [...(children.get(parent) ?? []), Number(name)]);
+    const parent = /^\d+$/.test(name) ? readProcessStat(name)[1] : undefined;
+    if (parent !== undefined) getOrInsert(children, Number(parent), () => []).push(Number(name));
   }
   const family = [root];
   for (const pid of family) family.push(...(children.get(pid) ?? []));
@@ -25,11 +25,6 @@ export function startedWith(text: string): number[] {
 /** Each page of memory counted once, however many share it: proportional set size. */
 export function memoryOf(pids: readonly number[]): number {
   return pids.reduce((total, pid) => total + Number(/^Pss:\s+(\d+)/m.exec(textOf(pid, "smaps_rollup"))?.[1] ?? 0) * 1_024, 0);
-}
-
-function parentOf(pid: number): number | undefined {
-  const stat = textOf(pid, "stat");
-  return stat === "" ? undefined : Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[1]);
 }
 
 /** Empty when the process is gone. */

@@ -14,6 +14,7 @@ import type { appsv1 } from "@lenj/proto/k8s";
 import { etcdFlag, missing, namesFlag, readFlags } from "../read-flags.js";
 import { median } from "../store/load.js";
 import { usageOf } from "../store/usage.js";
+import { until } from "../until.js";
 import { BenchLab, run } from "./bench-lab.js";
 import { measureAfterLoad, measureSoak } from "./memory.js";
 import { memoryOf } from "./processes.js";
@@ -159,10 +160,9 @@ async function deploy(kubeconfig: string): Promise<number> {
   try {
     const startedMs = performance.now();
     await client.create(resources.deployments, parseYAML(readFileSync(manifest, "utf8")).value as KubeObject, { namespace: "default" });
-    while (((await client.get<appsv1.Deployment>(resources.deployments, about)).status?.availableReplicas ?? 0) < 3) {
-      if (performance.now() - startedMs > availableMsMax) throw new Error(`${manifest} is not available after ${availableMsMax / 1_000} s`);
-      await sleep(20);
-    }
+    const isAvailable = async (): Promise<boolean> =>
+      ((await client.get<appsv1.Deployment>(resources.deployments, about)).status?.availableReplicas ?? 0) >= 3;
+    await until(`${manifest} is available`, { timeoutMs: availableMsMax, intervalMs: 20 }, isAvailable);
     const seconds = (performance.now() - startedMs) / 1_000;
     await client.delete(resources.deployments, about, { propagationPolicy: "Foreground" });
     // Its pods go first.

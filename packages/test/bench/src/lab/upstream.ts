@@ -1,6 +1,6 @@
 // Upstream's control plane without nodes: the peer of a lab's start, and of an idle lab.
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { setTimeout as sleep } from "node:timers/promises";
+import { pollUntil, SystemClock } from "@lenj/base";
 import { freeMemberAddress, memberFlags } from "@lenj/base/testing";
 import { freePort } from "@lenj/store/testing";
 import { ask } from "../api/ask.js";
@@ -43,11 +43,10 @@ export async function withUpstream<T>(
     sessions.start(name, [`${upstream}/${name}`, ...flags], `${folder}/log`);
   const startedMs = performance.now();
   const until = async (path: string): Promise<void> => {
-    while ((await ask({ port, options: { credentials } }, path).catch(() => undefined))?.code !== 200) {
-      if (performance.now() - startedMs > startMsMax)
-        throw new Error(`Upstream does not serve ${path}:\n${readFileSync(`${folder}/log`, "utf8").slice(-2_000)}`);
-      await sleep(50);
-    }
+    const isServed = async (): Promise<boolean> =>
+      (await ask({ port, options: { credentials } }, path).catch(() => undefined))?.code === 200;
+    if (!(await pollUntil(isServed, { clock: new SystemClock(), timeoutMs: startedMs + startMsMax - performance.now() })))
+      throw new Error(`Upstream does not serve ${path}:\n${readFileSync(`${folder}/log`, "utf8").slice(-2_000)}`);
   };
   try {
     sessions.start("etcd", [etcd, ...memberFlags(member, `${folder}/etcd`)], `${folder}/log`);

@@ -1,6 +1,7 @@
 // The large requests. Each runs once and without a warm-up, because the first one is the most expensive.
 import { setTimeout as sleep } from "node:timers/promises";
 import { formatYAML } from "@lenj/apimachinery/yaml";
+import { eventually } from "@lenj/base/testing";
 import { pod } from "../api/objects.js";
 import type { Client, Request } from "./client.js";
 import { definition, definitionName, definitionsPath, groupOf, instance, usualSizeBytes } from "./objects.js";
@@ -26,14 +27,7 @@ const patch = (id: number, type: string, body: string): Request => ({
 });
 
 async function untilServed(client: Client, id: number): Promise<void> {
-  for (let attempt = 1; ; attempt += 1) {
-    try {
-      return await client.send(get(instancesPath(id)));
-    } catch (error) {
-      if (attempt === 600) throw error;
-      await sleep(100);
-    }
-  }
+  await eventually(`the instances of definition ${id}`, () => client.send(get(instancesPath(id))).then(() => true));
 }
 
 async function openapi({ client, scale, measure }: Run): Promise<void> {

@@ -2,9 +2,9 @@
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { cpus } from "node:os";
-import { setTimeout as sleep } from "node:timers/promises";
 import type { ControlPlane } from "../cluster/control-plane.js";
 import { ownProgram } from "../own-programs.js";
+import { until } from "../until.js";
 import type { NetworkSettings } from "./messages.js";
 import type { Side } from "./proxy.js";
 
@@ -35,10 +35,7 @@ export async function measureAnswers(
   };
   const knowsAll = (text: string): boolean => /NOERROR \d+ \(100\.00%\)/.test(text);
   // Until it has read the cluster, and once unmeasured.
-  for (let tries = 0; !knowsAll(ask(1)); tries += 1) {
-    if (tries === 30) throw new Error(`${name} does not resolve the Services`);
-    await sleep(500);
-  }
+  await until(`${name} resolves the Services`, { timeoutMs: 45_000, intervalMs: 500 }, () => knowsAll(ask(1)));
   const answers = Number(/Queries per second:\s+([\d.]+)/.exec(ask(seconds))?.[1]);
   await plane.stop("dns");
   return answers;

@@ -9,6 +9,7 @@ import type { discoveryv1 } from "@lenj/proto/k8s";
 import type { ControlPlane } from "../cluster/control-plane.js";
 import { ownProgram } from "../own-programs.js";
 import { median } from "../store/load.js";
+import { until } from "../until.js";
 import type { NetworkSettings } from "./messages.js";
 
 export interface Side {
@@ -72,7 +73,7 @@ export async function measureProxy(
   const startedMs = performance.now();
   plane.run("proxy", program, args);
   for (const address of [addresses.at(-1), addresses[0]] as string[])
-    await until(`${name} serves ${address}`, firstMsMax, async () => (await ask(address)) !== "");
+    await until(`${name} serves ${address}`, { timeoutMs: firstMsMax, intervalMs: 1 }, async () => (await ask(address)) !== "");
   const firstMs = performance.now() - startedMs;
   await sleep(2_000);
   const times: number[] = [];
@@ -89,7 +90,7 @@ async function changeEndpoint({ client }: ControlPlane, position: number, addres
   const key = { namespace: "default", name: `s${position}` };
   await client.patch(slices, key, { type: "merge", body: { endpoints: endpointSlice(position, wanted).endpoints } });
   const changedMs = performance.now();
-  await until(`${address} leads to ${wanted}`, changeMsMax, async () => (await ask(address)) === wanted);
+  await until(`${address} leads to ${wanted}`, { timeoutMs: changeMsMax, intervalMs: 1 }, async () => (await ask(address)) === wanted);
   const tookMs = performance.now() - changedMs;
   // Both proxies take changes that follow one another together.
   await sleep(300);
@@ -106,12 +107,4 @@ function ask(host: string): Promise<string> {
     socket.on("error", () => {}); // "close" follows.
     socket.on("close", () => resolve(text));
   });
-}
-
-async function until(what: string, limitMs: number, isSo: () => Promise<boolean>): Promise<void> {
-  const deadlineMs = performance.now() + limitMs;
-  while (!(await isSo())) {
-    if (performance.now() > deadlineMs) throw new Error(`timed out after ${limitMs / 1_000} s waiting until ${what}`);
-    await sleep(1);
-  }
 }

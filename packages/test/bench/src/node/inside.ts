@@ -3,17 +3,17 @@
 //
 // Arguments: a folder for everything; "lenj" or "containerd"; JSON of NodeSettings.
 import { readdirSync, readFileSync } from "node:fs";
-import { setTimeout as sleep } from "node:timers/promises";
 import { attempt, SystemClock, SystemRandom, silentLogger } from "@lenj/base";
 import { InformerFactory, resources } from "@lenj/client";
 import { startContainerd } from "@lenj/kubelet/testing";
 import type { corev1 } from "@lenj/proto/k8s";
 import { TestRegistry } from "@lenj/runtime/testing";
-import { each, until } from "../cluster/busy.js";
+import { each, untilBusy } from "../cluster/busy.js";
 import { ControlPlane } from "../cluster/control-plane.js";
 import { familyOf, memoryOf } from "../lab/processes.js";
 import { ownProgram, usePrograms } from "../own-programs.js";
 import { usageOf } from "../store/usage.js";
+import { until } from "../until.js";
 import { tinyImage } from "./tiny-image.js";
 
 export interface NodeSettings {
@@ -78,13 +78,13 @@ async function startRuntime(): Promise<string> {
 /** What controllers do for nodes and namespaces. */
 async function prepareCluster(): Promise<void> {
   const podCIDR = "10.244.0.0/22";
-  await until("the node has registered", waitMsMax, async () => {
+  await untilBusy("the node has registered", waitMsMax, async () => {
     await client.patch(resources.nodes, { name: "n1" }, { type: "merge", body: { spec: { podCIDR, podCIDRs: [podCIDR] } } });
     return true;
   });
   await client.create(resources.serviceAccounts, { metadata: { name: "default", namespace } });
   await client.create(resources.configMaps, { metadata: { name: "kube-root-ca.crt", namespace }, data: { "ca.crt": "none" } });
-  await until("the node is ready", waitMsMax, async () => {
+  await untilBusy("the node is ready", waitMsMax, async () => {
     const node = await client.get<corev1.Node>(resources.nodes, { name: "n1" });
     return node.status?.conditions?.find(({ type }) => type === "Ready")?.status === "True";
   });
@@ -134,13 +134,8 @@ async function measure(count: number): Promise<NodeResult> {
   return { readySeconds, goneSeconds, runtimeMs: perPod("runtime"), kubeletMs: perPod("kubelet"), otherMs: perPod("other"), podBytes };
 }
 
-async function reached(isSo: () => boolean): Promise<void> {
-  const deadlineMs = performance.now() + waitMsMax;
-  while (!isSo()) {
-    if (performance.now() > deadlineMs)
-      throw new Error(`the ${side} node timed out after ${waitMsMax / 1_000} s; its logs are in ${folder}`);
-    await sleep(10);
-  }
+function reached(isSo: () => boolean): Promise<void> {
+  return until(`the ${side} node is done; its logs are in ${folder}`, { timeoutMs: waitMsMax, intervalMs: 10 }, isSo);
 }
 
 /** Of the whole capsule, of whose first process this is a child or itself. What no other part owns is the runtime's. */

@@ -8,15 +8,15 @@ import { freeMemberAddress, type MemberAddress, memberFlags } from "@lenj/base/t
 import { createEtcdClient, type EtcdClient } from "@lenj/etcd-client";
 import { storeArgs } from "../own-programs.js";
 import { Sessions } from "../sessions.js";
+import { until } from "../until.js";
 import { type Certificates, certificateFlags } from "./certificates.js";
 import { type Usage, usageOf } from "./usage.js";
 
 const memberCount = 3;
-const untilMsMax = 180_000;
+const patience = { timeoutMs: 180_000, intervalMs: 10 };
 /** A cluster that uses less than this share of one core is taken to have finished what it had begun. */
 const quietShare = 0.15;
 const quietMsMax = 60_000;
-const pollMs = 10;
 
 export type ClusterName = "lenj" | "etcd";
 
@@ -122,15 +122,18 @@ export class BenchCluster {
 
   async untilWritable(): Promise<void> {
     const client = this.client();
-    await until(`${this.name} accepts a write`, () =>
-      client.put({ key: Buffer.from("ready"), value: Buffer.from("yes") }).then(() => true),
+    await until(`${this.name} accepts a write`, patience, () =>
+      client.put({ key: Buffer.from("ready"), value: Buffer.from("yes") }).then(
+        () => true,
+        () => false,
+      ),
     );
     await client.close();
   }
 
   /** Waits until a member says under `/health` that it is well: it can then read what is newest. */
   untilHealthy(n: number): Promise<void> {
-    return until(`member ${n} of ${this.name} is healthy`, () => this.#isHealthy(n));
+    return until(`member ${n} of ${this.name} is healthy`, patience, () => this.#isHealthy(n).catch(() => false));
   }
 
   /** Waits until it does next to nothing, so that what an earlier step left to do is not counted against the next. */
@@ -154,19 +157,4 @@ export class BenchCluster {
     const { text } = await fetchText((certificates === undefined ? request : requestSecure)(`${this.endpoints[n]}/health`, options), 4_096);
     return /"health":\s*"true"/.test(text);
   }
-}
-
-/** Asks until the answer is yes; an error is a no. */
-async function until(what: string, isSo: () => Promise<boolean>): Promise<void> {
-  const deadlineMs = performance.now() + untilMsMax;
-  let cause: unknown;
-  while (performance.now() < deadlineMs) {
-    try {
-      if (await isSo()) return;
-    } catch (error) {
-      cause = error;
-    }
-    await sleep(pollMs);
-  }
-  throw new Error(`Timed out after ${untilMsMax} ms waiting until ${what}`, { cause });
 }

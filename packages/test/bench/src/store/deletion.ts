@@ -1,5 +1,6 @@
 // One request that deletes very many keys, and how long others wait meanwhile.
 import { setTimeout as sleep } from "node:timers/promises";
+import { pollUntil, SystemClock } from "@lenj/base";
 import type { EtcdClient } from "@lenj/etcd-client";
 import type { BenchCluster } from "./cluster.js";
 import type { Figure } from "./figures.js";
@@ -85,14 +86,10 @@ class Asked {
 
 /** One that is refused is asked again. */
 async function isDoneInTime(ask: () => Promise<unknown>): Promise<boolean> {
-  const deadlineMs = performance.now() + waitMsMax;
-  while (performance.now() < deadlineMs) {
-    try {
-      await ask();
-      return true;
-    } catch {
-      await sleep(askEveryMs);
-    }
-  }
-  return false;
+  const isDone = (): Promise<boolean> =>
+    ask().then(
+      () => true,
+      () => false,
+    );
+  return (await pollUntil(isDone, { clock: new SystemClock(), intervalMs: askEveryMs, timeoutMs: waitMsMax })) ?? false;
 }

@@ -1,6 +1,7 @@
 // What processes have used, as Linux counts it.
 import type { ChildProcess } from "node:child_process";
 import { readFileSync } from "node:fs";
+import { readProcessStat } from "@lenj/base";
 
 const clockTicksPerSecond = 100;
 
@@ -33,8 +34,7 @@ export function pidsUnder(child: ChildProcess): number[] {
 }
 
 function cpuSecondsOf(pid: number): number {
-  const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
-  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  const fields = readProcessStat(pid);
   return fields.slice(11, 15).reduce((sum, ticks) => sum + Number(ticks), 0) / clockTicksPerSecond;
 }
 

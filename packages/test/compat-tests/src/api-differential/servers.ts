@@ -7,7 +7,7 @@ import { Agent, request } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { setTimeout as sleep } from "node:timers/promises";
+import { pollUntil, SystemClock } from "@lenj/base";
 import { programOf } from "@lenj/base/programs";
 import { freeMemberAddress, memberFlags, spawnLogged, stop } from "@lenj/base/testing";
 import { writeTestCredentials } from "@lenj/component-base/testing";
@@ -59,10 +59,14 @@ export class Servers {
     const port = await freePort();
     const child = await this.#spawn(name, [...command, ...flags, `--secure-port=${port}`, `--etcd-prefix=/${name}`]);
     const send = connect(port, agent);
-    for (const deadlineMs = Date.now() + startMsMax; child.exitCode === null && Date.now() < deadlineMs; await sleep(250)) {
-      const response = await send({ method: "GET", url: "/readyz", contentType: "", body: "" }).catch(() => undefined);
-      if (response?.code === 200) return send;
-    }
+    const isReady = async (): Promise<boolean> =>
+      (await send({ method: "GET", url: "/readyz", contentType: "", body: "" }).catch(() => undefined))?.code === 200;
+    const isDecided = await pollUntil(() => child.exitCode !== null || isReady(), {
+      clock: new SystemClock(),
+      intervalMs: 250,
+      timeoutMs: startMsMax,
+    });
+    if (isDecided && child.exitCode === null) return send;
     throw new Error(
       `${name} did not become ready. The end of its log:\n${readFileSync(join(this.#directory, `${name}.log`), "utf8").slice(-2_000)}`,
     );

@@ -3,9 +3,9 @@
 // Owns:  the lab's Service proxy, from its first use, and the forwarded ports.
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
-import { type AddressInfo, connect, createServer } from "node:net";
+import { connect, createServer } from "node:net";
 import type { Duplex } from "node:stream";
-import { parseIP, relay } from "@lenj/base";
+import { listen, parseIP, relay } from "@lenj/base";
 import type { ServiceProxy } from "@lenj/lab";
 import { connectStreamInside, streamOf } from "@lenj/lab/drivers";
 import type { Check } from "../experiment.js";
@@ -85,8 +85,7 @@ export class ClusterNetwork implements Network {
       this.connect(address, namespace, closed.signal).then((inside) => relay(outside, inside), close);
     });
     this.#closers.add(() => server.close());
-    await once(server.listen(0, "127.0.0.1"), "listening");
-    return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+    return `127.0.0.1:${await listen(server)}`;
   }
 
   async close(): Promise<void> {

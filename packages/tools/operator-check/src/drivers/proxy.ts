@@ -17,10 +17,10 @@ import {
   type IncomingHttpHeaders,
 } from "node:http2";
 import { request as httpsRequest } from "node:https";
-import type { AddressInfo } from "node:net";
 import type { Duplex, Readable } from "node:stream";
 import { createSecureContext, type SecureContext } from "node:tls";
 import { parseRequestInfo, type RequestInfo } from "@lenj/apiserver/core";
+import { listen, relay } from "@lenj/base";
 import type { KubeObject } from "@lenj/client";
 import { createAuthority, issueCertificate } from "@lenj/component-base/pki";
 import type { WatchEvent } from "../core/trace.js";
@@ -113,8 +113,7 @@ export class FaultProxy {
     server.on("request", (request, response) => void this.#serve(request, response).catch(() => reset(response)));
     server.on("upgrade", (request, socket, head) => void this.#tunnel(request, socket, head).catch(() => socket.destroy()));
     server.on("connection", (socket) => this.#own(socket));
-    await once(server.listen(0, address), "listening");
-    this.port = (server.address() as AddressInfo).port;
+    this.port = await listen(server, 0, address);
     const name = "lenj-check";
     const cluster = { server: `https://${address}:${this.port}`, "certificate-authority-data": btoa(ca) };
     return JSON.stringify({
@@ -246,7 +245,7 @@ export class FaultProxy {
     socket.write(`HTTP/1.1 101 Switching Protocols\r\n${lines.join("")}\r\n`);
     socket.write(peerHead ?? "");
     peer.write(head);
-    socket.pipe(peer).pipe(socket);
+    void relay(socket, peer);
     peer.on("data", () => this.activity++);
   }
 }

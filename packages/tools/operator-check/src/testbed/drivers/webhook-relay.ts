@@ -3,10 +3,10 @@
 // Owns:  the listener and its connections; close() ends them.
 import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
-import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
+import { connect, createServer, type Socket } from "node:net";
 import { dirname, join } from "node:path";
-import { pipeline } from "node:stream";
 import { connect as connectTLS } from "node:tls";
+import { listen, relay } from "@lenj/base";
 import { createAuthority, issueCertificate } from "@lenj/component-base/pki";
 import { CheckError, type Webhooks } from "../../check.js";
 import type { ReplicaSetup } from "../../testbed.js";
@@ -39,15 +39,15 @@ export async function startWebhookRelay(webhooks: Webhooks | undefined, director
     if (port === undefined) return void client.destroy();
     const onRefused = (): void => forward(client, older);
     const replica = connect({ port, host: loopback, noDelay: true }).once("error", onRefused);
-    replica.once("connect", () => pipeline(client, replica.off("error", onRefused), client, () => replica.destroy()));
+    replica.once("connect", () => void relay(client, replica.off("error", onRefused)));
   };
-  const server = createServer({ noDelay: true }, (client) => {
+  const server = createServer({ allowHalfOpen: true }, (client) => {
     sockets.add(client);
     client.on("error", () => client.destroy()).once("close", () => sockets.delete(client));
     forward(client, ports);
   });
   return {
-    endpoint: { host, port: await listen(server, host) },
+    endpoint: { host, port: await listen(server, 0, host) },
     directory: dirname(certificates),
     ca,
     addReplica: async () => {
@@ -87,11 +87,6 @@ async function writeCertificate(directory: string, webhooks: Webhooks | undefine
   return issued.files["ca.crt"];
 }
 
-async function listen(server: Server, host: string, port = 0): Promise<number> {
-  await once(server.listen(port, host), "listening");
-  return (server.address() as AddressInfo).port;
-}
-
 /** Webhook calls must never go to another program. */
 async function refuseUsedPort(port: number): Promise<void> {
   await findFreePort(port).catch((cause: Error) => {
@@ -104,7 +99,7 @@ async function refuseUsedPort(port: number): Promise<void> {
 
 async function findFreePort(wanted = 0): Promise<number> {
   const server = createServer();
-  const port = await listen(server, loopback, wanted);
+  const port = await listen(server, wanted);
   await once(server.close(), "close");
   return port;
 }
