@@ -1,9 +1,8 @@
 // lenj.api.v1.PodService: logs, exec, attach and port-forward, on the handlers that REST uses too.
 
 import { PassThrough, type Readable, Writable } from "node:stream";
-import { text as readText } from "node:stream/consumers";
 import { newBadRequest, newInternalError, newServiceUnavailable } from "@lenj/apimachinery";
-import { whenAborted } from "@lenj/base";
+import { readStart, whenAborted } from "@lenj/base";
 import type { DuplexHandler, RpcDuplexStream, ServerStreamHandler } from "@lenj/grpc";
 import type {
   CommandRequest,
@@ -94,7 +93,7 @@ export function createPodService(context: HandlerContext, pipeline: Pipeline): P
             const session = new SPDYSession(socket, { role: "client", head });
             const error = await session.open({ streamtype: "error", port, requestid: "0" });
             const data = await session.open({ streamtype: "data", port, requestid: "0" });
-            const problem = readText(error);
+            const problem = readStart(error, Number.POSITIVE_INFINITY).then(String);
             if (greeting.length > 0) data.write(greeting);
             inputs.carryTo(data, (message) => message.data);
             for await (const bytes of data as AsyncIterable<Buffer>) await writeMessage(stream, { data: bytes }, call.signal);

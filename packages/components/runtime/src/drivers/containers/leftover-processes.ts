@@ -1,7 +1,6 @@
 // Kills what remains of a container that shares its PID namespace, on a node without cgroups.
 import { readdirSync, readFileSync } from "node:fs";
-import { setTimeout as sleep } from "node:timers/promises";
-import { attempt } from "@lenj/base";
+import { attempt, pollUntil, SystemClock } from "@lenj/base";
 import { isShim } from "../launcher/shim-processes.js";
 
 const [pollMs, killMsMax] = [5, 5_000];
@@ -14,11 +13,13 @@ export function containerOfProcess(pid: number): string | undefined {
 
 /** The shim of an exec stays, because it reports the exit of its command. */
 export async function killLeftovers(containerID: string): Promise<void> {
-  for (const deadlineMs = performance.now() + killMsMax; performance.now() < deadlineMs; await sleep(pollMs)) {
+  const isEmpty = (): boolean => {
     const pids = readdirSync("/proc")
       .map(Number)
       .filter((pid) => pid > 0 && containerOfProcess(pid) === containerID && !isShim(pid));
-    if (pids.length === 0) return;
+
     for (const pid of pids) attempt(() => process.kill(pid, "SIGKILL")); // It has just ended.
-  }
+    return pids.length === 0;
+  };
+  await pollUntil(isEmpty, { clock: new SystemClock(), intervalMs: pollMs, timeoutMs: killMsMax });
 }

@@ -1,6 +1,6 @@
 // From started processes to a lab that is ready: waits for each part, and writes what the lab itself adds to the cluster.
 
-import { type Clock, delay, ignoring, type Logger, messageOf, plural } from "@lenj/base";
+import { type Clock, delay, ignoring, type Logger, messageOf, plural, pollUntil } from "@lenj/base";
 import { type ApiClient, isNotFound, resources } from "@lenj/client";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
 import type { Condition } from "../../../api/control.js";
@@ -134,12 +134,8 @@ export async function until<T>(
   probe: () => Promise<T | undefined>,
   pauseMsMin = pollMsMin,
 ): Promise<T> {
-  for (const startedMs = clock.monotonicMs(); ; ) {
-    signal.throwIfAborted();
-    const found = await probe();
-    if (found !== undefined) return found;
-    await delay(clock, Math.min(pollMsMax, Math.max(pauseMsMin, (clock.monotonicMs() - startedMs) / 30)), signal);
-  }
+  const intervalMs = (waitedMs: number): number => Math.min(pollMsMax, Math.max(pauseMsMin, waitedMs / 30));
+  return (await pollUntil(probe, { clock, signal, intervalMs })) as T;
 }
 
 async function succeeds({ progress }: BringUpOptions, what: string, call: () => Promise<unknown>): Promise<true | undefined> {
