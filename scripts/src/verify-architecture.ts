@@ -18,8 +18,8 @@ interface Package {
 
 /** Packages that only some others may use. */
 const reservedFor: Readonly<Record<string, readonly string[]>> = {
-  "@lenj/raft": ["@lenj/store", "@lenj/virtual-world", "@lenj/simulator", "@lenj/bench"],
-  "@lenj/mvcc": ["@lenj/store", "@lenj/virtual-world", "@lenj/simulator", "@lenj/bench"],
+  "@lenj/raft": ["@lenj/store", "@lenj/virtual-world", "@lenj/simulator"],
+  "@lenj/mvcc": ["@lenj/store", "@lenj/virtual-world", "@lenj/simulator"],
 };
 
 /** Only these files may do I/O, so that everything else runs in virtual time from a seed. `page/` runs in a browser. */

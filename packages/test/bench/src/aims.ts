@@ -1,7 +1,6 @@
 // What is aimed at, and what came out: the table at the end of `npm run bench`.
 //
 // Owns:  what the parts of this run have measured.
-import { median } from "./store/load.js";
 
 /** Ours, and that of the peer where there is one. */
 export interface Outcome {
@@ -26,7 +25,6 @@ const aims: readonly Aim[] = [
   { row: /^Go client: put, 1,000 clients(, cold)?$/, of: "ratio", atLeast: 2 },
   { row: /^Go client: update txn, 64 clients(, cold)?$/, of: "ratio", atLeast: 1.5 },
   { row: /^Go client: linearizable range, 64 clients(, cold)?$/, of: "ratio", atLeast: 1.8 },
-  { row: /^list of 1,000 keys of 1 KB, 8 clients$/, of: "ratio", atLeast: 3 },
   { row: /^a write to the last of \d+ watchers, p50$/, of: "ratio", atMost: 0.5 },
   { row: /^memory of three members after the Go client, resident$/, of: "ratio", atMost: 1.3 },
   { row: /^memory of three members at \d{7,} keys, resident$/, of: "ratio", atMost: 1 },
@@ -39,7 +37,6 @@ const aims: readonly Aim[] = [
   { row: /^list \d+ pods under writes, no gzip or decoding, (cold|warm)$/, of: "ratio", atLeast: 4 },
   { row: /^last of \d+ watchers has a write, (cold|warm)$/, of: "ratio", atMost: 0.7 },
   { row: /^memory of the api-server after that$/, of: "ratio", atMost: 0.6 },
-  { row: /^list of \d+ pods, .*: longest pause/, of: "figure", atMost: 20 },
   { row: /^pods a second, /, of: "ratio", atLeast: 2 },
   { row: /^\d+ Deployments .*: (time|writes)$/, of: "ratio", atMost: 1 },
   { row: /^\d+ objects: (time|memory after the first step)$/, of: "ratio", atMost: 1 },
@@ -82,12 +79,6 @@ export async function measureAside(run: () => Promise<void>): Promise<ReadonlyMa
   }
 }
 
-/** Of figures that were taken in turns. */
-export function noteRounds(name: string, unit: string, rounds: readonly { readonly ours: number; readonly theirs: number }[]): void {
-  const of = (read: (round: { readonly ours: number; readonly theirs: number }) => number): number => median(rounds.map(read));
-  note(name, { ours: of(({ ours }) => ours), theirs: of(({ theirs }) => theirs), ratio: of(({ ours, theirs }) => ours / theirs), unit });
-}
-
 /** Every row with an aim that was measured, in the order of the aims. */
 export function describeAims(measured: ReadonlyMap<string, Outcome> = outcomes): string[] {
   const lines = [line("work", "lenj", "peer", "ratio", "aim", "")];
@@ -110,7 +101,7 @@ function lineOf(name: string, { ours, theirs, ratio = ours / (theirs ?? Number.N
   );
 }
 
-const short = (value: number): string => (value >= 100 ? value.toFixed(0) : value.toPrecision(3));
+export const short = (value: number): string => (value >= 100 ? value.toFixed(0) : value.toPrecision(3));
 
 function line(work: string, ...cells: readonly string[]): string {
   return `${work.padEnd(78)}${cells.map((cell) => cell.padStart(14)).join("")}`.trimEnd();

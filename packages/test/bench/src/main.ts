@@ -1,8 +1,6 @@
 #!/usr/bin/env node
 // Benchmarks as ratios against upstream in the same run. Prints tables; judges nothing.
-//   floor   what disk, network and Node.js cost alone
 //   rpc     the lean gRPC driver and grpc-js
-//   codec   our protobuf codecs, protobufjs and ts-proto
 //   store   three members of our store and of etcd
 //   slow    the same with slow disks and a slow network
 //   api     our api-server and kube-apiserver
@@ -19,8 +17,6 @@ import { boolFlag, intFlag, stringFlag } from "@lenj/component-base";
 import { describeAims } from "./aims.js";
 import { benchAPI } from "./api/table.js";
 import { benchCluster } from "./cluster/table.js";
-import { benchCodec } from "./codec/table.js";
-import { benchFloor } from "./floor/table.js";
 import { benchImages } from "./images/table.js";
 import { benchLab } from "./lab/table.js";
 import { benchLarge } from "./large/table.js";
@@ -36,9 +32,7 @@ import { benchStore } from "./store/table.js";
 process.env["LENJ_EGRESS"] = "off";
 
 const parts: Readonly<Record<string, (argv: readonly string[]) => Promise<void>>> = {
-  floor: benchFloor,
   rpc: benchRpc,
-  codec: benchCodec,
   store: benchStore,
   slow: benchSlow,
   lab: benchLab,
@@ -53,7 +47,6 @@ const parts: Readonly<Record<string, (argv: readonly string[]) => Promise<void>>
 
 /** The parts of `--quick`, with their flags. */
 const quickParts: Readonly<Record<string, readonly string[]>> = {
-  floor: [],
   store: ["--quick"],
   lab: ["--only=install,lab"],
   api: ["--quick"],
@@ -90,7 +83,7 @@ async function benchAll(argv: readonly string[]): Promise<void> {
     const sizes = values.quick ? quickParts[name] : [];
     if (sizes === undefined) continue;
     console.log(`\n== ${name}\n`);
-    const hasRounds = rounds > 0 && !["floor", "scale", "large"].includes(name);
+    const hasRounds = rounds > 0 && !["scale", "large"].includes(name);
     await run([...(options[name] ?? []), ...sizes, ...(hasRounds ? [`--rounds=${rounds}`] : [])]).catch((error: Error) =>
       giveUp(name, error),
     );

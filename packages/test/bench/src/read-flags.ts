@@ -39,4 +39,3 @@ export const missing = (flag: string, path: string): string[] =>
   path === "" || existsSync(path) ? [] : [`--${flag}: ${path} does not exist`];
 
 export const etcdFlag = stringFlag("Path or name of the etcd binary", "etcd");
-export const programsFlag = stringFlag("Directory with another build of Lenj to measure, such as dist/programs of another checkout");

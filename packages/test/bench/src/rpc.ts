@@ -9,6 +9,7 @@ import { type GrpcDriverName, grpcDriverVariable } from "@lenj/grpc";
 import { configMap } from "./api/objects.js";
 import { ControlPlane } from "./cluster/control-plane.js";
 import { readFlags } from "./read-flags.js";
+import { printColumns } from "./rows.js";
 import { inScratchFolder } from "./scratch.js";
 import { BenchCluster } from "./store/cluster.js";
 import { inParallel, median } from "./store/load.js";
@@ -50,13 +51,17 @@ export async function benchRpc(argv: readonly string[]): Promise<void> {
     const leanServers = await startServers("lean", directory);
     const lean = await workloads("lean", leanServers, leanServers, clients);
     const grpcJs = await workloads("grpc-js", await startServers("grpc-js", directory), leanServers, clients);
-    printRow("CPU µs per operation", ["lean", "grpc-js", "ratio"]);
+    printColumns("CPU µs per operation", ["lean", "grpc-js", "ratio"]);
     for (const [name, workload] of Object.entries(lean)) {
       const pairs: [number, number][] = [];
       for (let round = 0; round <= rounds; round++) pairs.push([await microsOf(workload), await microsOf(grpcJs[name] as Workload)]);
       // Round 0 is the warm-up.
       const of = (read: (pair: [number, number]) => number): number => median(pairs.slice(1).map(read));
-      printRow(name, [of(([own]) => own).toFixed(0), of(([, other]) => other).toFixed(0), of(([own, other]) => other / own).toFixed(2)]);
+      printColumns(name, [
+        of(([own]) => own).toFixed(0),
+        of(([, other]) => other).toFixed(0),
+        of(([own, other]) => other / own).toFixed(2),
+      ]);
     }
   }).finally(() => void Promise.all(clients.map((client) => client.close())));
 }
@@ -116,8 +121,4 @@ async function workloads(
     "api-server (server and etcd client): create, 3 KB": { run: toServers.create, cpuSeconds: apiServer },
     "API client: get, 3 KB": { run: asClient.get, cpuSeconds: self },
   };
-}
-
-function printRow(name: string, cells: readonly string[]): void {
-  console.log(name.padEnd(52) + cells.map((cell) => cell.padStart(10)).join(""));
 }

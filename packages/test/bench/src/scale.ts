@@ -2,7 +2,10 @@ import { measureAside, note } from "./aims.js";
 import { benchCluster } from "./cluster/table.js";
 import { benchNetwork } from "./network/table.js";
 import { etcdFlag, namesFlag, readFlags } from "./read-flags.js";
+import { printColumns } from "./rows.js";
 import { benchStore } from "./store/table.js";
+
+type Row = readonly [name: string, cells: readonly string[]];
 
 interface Series {
   readonly usual: number;
@@ -51,12 +54,12 @@ const flags = {
 
 export async function benchScale(argv: readonly string[]): Promise<void> {
   const values = readFlags("scale", flags, argv);
-  const lines: string[] = [];
-  for (const name of values.only) lines.push("", ...(await measureSeries(name, values.etcd)));
-  console.log(lines.join("\n"));
+  const rows: Row[] = [];
+  for (const name of values.only) rows.push(["", []], ...(await measureSeries(name, values.etcd)));
+  for (const [name, cells] of rows) printColumns(name, cells);
 }
 
-async function measureSeries(name: string, etcd: string): Promise<string[]> {
+async function measureSeries(name: string, etcd: string): Promise<Row[]> {
   const { usual, run, rows } = series[name] as Series;
   const sizes = [usual, 10 * usual, 100 * usual];
   const table = new Map(rows.map((row) => [row, [] as string[]]));
@@ -75,7 +78,5 @@ async function measureSeries(name: string, etcd: string): Promise<string[]> {
       if (outcome !== undefined && name === "keys") note(measured, outcome);
     }
   }
-  return [[`N ${name}`, sizes.map(String)] as const, ...table].map(
-    ([row, cells]) => row.padEnd(56) + cells.map((cell) => cell.padStart(14)).join(""),
-  );
+  return [[`N ${name}`, sizes.map(String)], ...table];
 }

@@ -17,9 +17,9 @@ export class Sessions {
   }
 
   /** Without `logFile` its output is dropped. */
-  start(name: string, command: readonly string[], logFile?: string, hasChannel = false): ChildProcess {
+  start(name: string, command: readonly string[], logFile?: string): ChildProcess {
     const log = logFile === undefined ? "ignore" : openSync(logFile, "a");
-    const child = spawn("setsid", ["--wait", ...command], { stdio: ["ignore", log, log, hasChannel ? "ipc" : "ignore"], detached: true });
+    const child = spawn("setsid", ["--wait", ...command], { stdio: ["ignore", log, log], detached: true });
     this.#children.set(name, child);
     return child;
   }

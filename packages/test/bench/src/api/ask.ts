@@ -1,10 +1,9 @@
 // Single requests of the benchmark itself.
-import { type Agent, request } from "node:https";
+import { request } from "node:https";
 import type { Credentials } from "./credentials.js";
 
 export interface Answer {
   readonly code: number;
-  readonly sizeBytes: number;
 }
 
 interface Server {
@@ -12,14 +11,9 @@ interface Server {
   readonly options: { readonly credentials: Credentials };
 }
 
-/** A GET, or a POST of `body`, on a connection of its own unless `agent` has one. What comes back is counted, not kept. */
-export function ask(
-  { port, options }: Server,
-  path: string,
-  more: { readonly accept?: string; readonly body?: string; readonly agent?: Agent } = {},
-): Promise<Answer> {
+/** A GET, or a POST of `body`, on a connection of its own. The response's body is discarded. */
+export function ask({ port, options }: Server, path: string, body?: string): Promise<Answer> {
   const { authority, token } = options.credentials;
-  const { accept = "application/json", body, agent = false } = more;
   return new Promise((resolve, reject) => {
     const sent = request(
       {
@@ -27,14 +21,17 @@ export function ask(
         port,
         path,
         ca: authority,
-        agent,
+        agent: false,
         method: body === undefined ? "GET" : "POST",
-        headers: { accept, authorization: `Bearer ${token}`, ...(body !== undefined && { "content-type": "application/json" }) },
+        headers: {
+          accept: "application/json",
+          authorization: `Bearer ${token}`,
+          ...(body !== undefined && { "content-type": "application/json" }),
+        },
       },
       (response) => {
-        let sizeBytes = 0;
-        response.on("data", (chunk: Buffer) => (sizeBytes += chunk.length));
-        response.on("end", () => resolve({ code: response.statusCode ?? 0, sizeBytes }));
+        response.resume();
+        response.on("end", () => resolve({ code: response.statusCode ?? 0 }));
         response.on("error", reject);
       },
     );

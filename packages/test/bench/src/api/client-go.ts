@@ -1,6 +1,5 @@
 // The rows that client-go drives (generators/client-go), as a user whom RBAC authorizes.
 import { execFile } from "node:child_process";
-import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { type Load, measure, type Times } from "../store/load.js";
 import { ask } from "./ask.js";
@@ -47,14 +46,6 @@ export function clientRows(requests: number, watchers: number): Row[] {
   ];
 }
 
-/** Returns the path of the binary, which is in `directory`. */
-export async function buildClientGo(directory: string): Promise<string> {
-  const binary = `${directory}/client-go`;
-  const cwd = fileURLToPath(new URL("../../generators/client-go", import.meta.url));
-  await execute("go", ["build", "-buildvcs=false", "-o", binary, "."], { cwd });
-  return binary;
-}
-
 /** Creates a namespace in which a Role grants the user what the rows need. */
 export async function createNamespace(side: Side, name: string): Promise<void> {
   const rbac = `/apis/rbac.authorization.k8s.io/v1/namespaces/${name}`;
@@ -65,7 +56,7 @@ export async function createNamespace(side: Side, name: string): Promise<void> {
     [`${rbac}/rolebindings`]: { roleRef: { kind: "Role", name }, subjects: [{ kind: "User", name: userName }] },
   };
   for (const [path, object] of Object.entries(objects)) {
-    const { code } = await ask(side, path, { body: JSON.stringify({ metadata: { name }, ...object }) });
+    const { code } = await ask(side, path, JSON.stringify({ metadata: { name }, ...object }));
     if (code !== 201) throw new Error(`${side.name} responded to POST ${path} with ${code}`);
   }
 }
@@ -94,7 +85,7 @@ export async function runOnSides(
 }
 
 /** The CPU time is that of the api-server and its store. */
-export function runJob(binary: string, side: Side, namespace: string, job: Job): Promise<Load> {
+function runJob(binary: string, side: Side, namespace: string, job: Job): Promise<Load> {
   const { authorityFile: caFile, userToken: token } = side.options.credentials;
   return measure({ usage: () => side.usageWithStore() }, async () => {
     const { stdout } = await execute(binary, [JSON.stringify({ ...job, server: side.url, caFile, token, namespace })], {

@@ -1,25 +1,19 @@
 // One side of the comparison: an api-server on a store of its own. Both sides get the same flags.
 
-import type { ChildProcess } from "node:child_process";
-import { once } from "node:events";
 import { mkdirSync } from "node:fs";
-import { setTimeout as sleep } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
+import { pollUntil, SystemClock } from "@lenj/base";
 import { freeMemberAddress, memberFlags } from "@lenj/base/testing";
 import { freePort } from "@lenj/store/testing";
-import { ownProgram, storeArgs } from "../own-programs.js";
+import { ownProgram, storeArgs } from "../programs.js";
 import { Sessions } from "../sessions.js";
 import { type Usage, usageOf } from "../store/usage.js";
 import { ask } from "./ask.js";
 import type { Credentials } from "./credentials.js";
 
-const pauseMeter = new URL("pause-meter.js", import.meta.url).href;
-const storeOnlyServer = fileURLToPath(new URL("../floor/store-only-server.js", import.meta.url));
 const startMsMax = 120_000;
 
 export interface SideOptions {
-  /** "floor" has our store, and a server that does nothing but use it. */
-  readonly name: "lenj" | "upstream" | "floor";
+  readonly name: "lenj" | "upstream";
   /** kube-apiserver; undefined: our own. */
   readonly program: string | undefined;
   readonly folder: string;
@@ -30,7 +24,6 @@ export interface SideOptions {
 
 export class Side {
   readonly #sessions = new Sessions();
-  #server!: ChildProcess;
 
   private constructor(
     readonly options: SideOptions,
@@ -53,23 +46,11 @@ export class Side {
 
   /** Of the api-server alone. */
   usage(): Usage {
-    return usageOf(this.pids());
+    return usageOf(this.#sessions.pids("apiserver"));
   }
 
   usageWithStore(): Usage {
     return usageOf(this.#sessions.pids());
-  }
-
-  pids(): number[] {
-    return this.#sessions.pids("apiserver");
-  }
-
-  /** How long the event loop stood still at most since the last call, of which the first starts the meter; undefined for a server that has none. */
-  async longestPauseMs(): Promise<number | undefined> {
-    if (this.options.program !== undefined) return undefined;
-    const answer = once(this.#server, "message");
-    this.#server.send("tell");
-    return ((await answer) as [{ longestPauseMs: number }])[0].longestPauseMs;
   }
 
   async close(): Promise<void> {
@@ -93,14 +74,11 @@ export class Side {
       // No controller makes accounts for the pods of the benchmark.
       "--disable-admission-plugins=ServiceAccount",
     ];
-    const own = this.name === "floor" ? storeOnlyServer : ownProgram("apiserver");
-    const server = program === undefined ? [process.execPath, `--import=${pauseMeter}`, own] : [program];
-    this.#server = this.#sessions.start("apiserver", [...server, ...flags], `${folder}/log`, program === undefined);
-    const deadlineMs = performance.now() + startMsMax;
-    while ((await ask(this, "/readyz").catch(() => undefined))?.code !== 200) {
-      if (performance.now() > deadlineMs || this.#server.exitCode !== null)
-        throw new Error(`the api-server of ${this.name} does not start; its log is ${folder}/log`);
-      await sleep(100);
-    }
+    const command = program === undefined ? [process.execPath, ownProgram("apiserver")] : [program];
+    const server = this.#sessions.start("apiserver", [...command, ...flags], `${folder}/log`);
+    const isSettled = async (): Promise<boolean> =>
+      server.exitCode !== null || (await ask(this, "/readyz").catch(() => undefined))?.code === 200;
+    if (!(await pollUntil(isSettled, { clock: new SystemClock(), intervalMs: 100, timeoutMs: startMsMax })) || server.exitCode !== null)
+      throw new Error(`the api-server of ${this.name} does not start; its log is ${folder}/log`);
   }
 }

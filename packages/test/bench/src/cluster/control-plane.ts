@@ -8,7 +8,7 @@ import { type ApiClient, createApiClient, formatKubeconfig, type KubeObject, loa
 import { writeTestCredentials } from "@lenj/component-base/testing";
 import { createEtcdClient, type EtcdClient } from "@lenj/etcd-client";
 import { freePort } from "@lenj/store/testing";
-import { ownProgram } from "../own-programs.js";
+import { ownProgram } from "../programs.js";
 import { Sessions } from "../sessions.js";
 import { type Usage, usageOf } from "../store/usage.js";
 

@@ -2,7 +2,7 @@
 import { type ApiClient, isNotFound, type KubeObject, resources } from "@lenj/client";
 import type { appsv1 } from "@lenj/proto/k8s";
 import { freePort } from "@lenj/store/testing";
-import { ownProgram } from "../own-programs.js";
+import { ownProgram } from "../programs.js";
 import { each, untilBusy } from "./busy.js";
 import type { ControlPlane, Program } from "./control-plane.js";
 import { namespace } from "./workloads.js";

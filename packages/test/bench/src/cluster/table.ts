@@ -1,15 +1,15 @@
 // `npm run bench:cluster`: our scheduler and controller-manager beside upstream's, on the same store and api-server of ours.
 
-import { resolve } from "node:path";
 import { intFlag, stringFlag } from "@lenj/component-base";
-import { note, noteRounds } from "../aims.js";
-import { ownProgram, usePrograms } from "../own-programs.js";
-import { missing, namesFlag, programsFlag, readFlags } from "../read-flags.js";
+import { note } from "../aims.js";
+import { ownProgram } from "../programs.js";
+import { missing, namesFlag, readFlags } from "../read-flags.js";
+import { compare, printColumns } from "../rows.js";
 import { inScratchFolder } from "../scratch.js";
 import { closeAllSessions } from "../sessions.js";
 import { ControlPlane, type Program } from "./control-plane.js";
 import { ManagerMeter, measureCollection, measureRollouts, rolloutControllers, type Step, startNodes } from "./rollouts.js";
-import { createNodes, measureScheduling, type SchedulingResult } from "./scheduling.js";
+import { createNodes, measureScheduling } from "./scheduling.js";
 import { workloads } from "./workloads.js";
 
 /** What controller-managers do; the rest is for schedulers. */
@@ -18,7 +18,6 @@ const parts = [...Object.keys(workloads), ...managerParts];
 const flags = {
   upstream: stringFlag("Directory with kube-scheduler and kube-controller-manager; without it only Lenj is measured"),
   "upstream-qps": intFlag("QPS and burst limit of the upstream components; 0 keeps their defaults", 5_000),
-  programs: programsFlag,
   only: namesFlag("Parts to run", parts),
   sides: namesFlag("Implementations to run (default: both if --upstream is set)", ["lenj", "upstream"], []),
   nodes: intFlag("Nodes that pods are scheduled on", 1_000),
@@ -35,7 +34,6 @@ export async function benchCluster(argv: readonly string[]): Promise<void> {
     return [...binaries].flatMap((binary) => missing("upstream", `${upstream}/${binary}`));
   });
   const wanted = values.only;
-  if (values.programs !== "") usePrograms(resolve(values.programs));
   await inScratchFolder(async (folder) => {
     const [scheduler = "", manager = ""] =
       values.upstream === "" ? [] : ["kube-scheduler", "kube-controller-manager"].map((name) => `${values.upstream}/${name}`);
@@ -82,8 +80,7 @@ async function benchScheduling(
   ].filter(isWanted(wanted));
   await createNodes(plane, nodes);
   console.log(`${nodes} nodes, ${pods} pods, ${rounds} alternating rounds; CPU time is per pod`);
-  const columns = ["pods/s", "scheduler ms", "api-server ms", "store ms", "scheduler MB", "left"];
-  console.log(["".padEnd(24), ...columns.map((column) => column.padStart(14))].join(""));
+  printColumns("", ["pods/s", "scheduler ms", "api-server ms", "store ms", "scheduler MB", "left"]);
   for (const name of names) {
     const rates = new Map(["lenj", "upstream"].map((side) => [side, [] as number[]]));
     for (let round = 0; round < rounds; round++)
@@ -91,21 +88,20 @@ async function benchScheduling(
       for (const side of round % 2 === 0 ? sides : [...sides].reverse()) {
         const workload = workloads[name]?.(nodes, pods);
         if (workload === undefined) continue;
-        const result = await measureScheduling(plane, side, workload);
-        rates.get(side.name)?.push(result.podsPerSecond);
-        printScheduling(`${name}, ${side.name}`, result);
+        const { podsPerSecond, left, cpuMs, schedulerBytes } = await measureScheduling(plane, side, workload);
+        rates.get(side.name)?.push(podsPerSecond);
+        printColumns(`${name}, ${side.name}`, [
+          podsPerSecond,
+          cpuMs.scheduler,
+          cpuMs.apiserver,
+          cpuMs.store,
+          schedulerBytes / 1e6,
+          `${left}`,
+        ]);
       }
-    noteRounds(
-      `pods a second, ${name}`,
-      "/s",
-      (rates.get("lenj") ?? []).map((ours, round) => ({ ours, theirs: rates.get("upstream")?.[round] ?? Number.NaN })),
-    );
+    const pairs = (rates.get("lenj") ?? []).map((ours, round) => [ours, rates.get("upstream")?.[round] ?? Number.NaN]);
+    note(`pods a second, ${name}`, { ...compare(pairs), unit: "/s" });
   }
-}
-
-function printScheduling(name: string, { podsPerSecond, left, cpuMs, schedulerBytes }: SchedulingResult): void {
-  const figures = [podsPerSecond, cpuMs.scheduler, cpuMs.apiserver, cpuMs.store, schedulerBytes / 1e6, left];
-  console.log([name.padEnd(24), ...figures.map((figure) => figure.toPrecision(3).padStart(14))].join(""));
 }
 
 async function benchManager(
@@ -124,12 +120,11 @@ async function benchManager(
   const work = isRollouts ? `${values.deployments} Deployments of 5 pods on fake nodes` : `${values.objects} objects`;
   console.log(`\n${work}; writes include all clients`);
   const steps = new Map(sides.map(({ name }) => [name, [] as Step[]]));
-  const columns = ["seconds", "writes", "manager CPU s", "manager MB"];
-  console.log(["".padEnd(44), ...columns.map((column) => column.padStart(14))].join(""));
+  printColumns("", ["seconds", "writes", "manager CPU s", "manager MB"]);
   for (const side of sides) {
     const plane = await ControlPlane.start(`${folder}/${part}-${side.name}`);
     const meter = new ManagerMeter(plane, side, (step) => {
-      printStep(side.name, step);
+      printColumns(`${step.name}, ${side.name}`, [step.seconds, `${step.writes}`, step.cpuSeconds, step.residentBytes / 1e6]);
       steps.get(side.name)?.push(step);
     });
     if (isRollouts) await startNodes(plane, values);
@@ -147,9 +142,4 @@ function noteSteps(work: string, bySide: ReadonlyMap<string, readonly Step[]>): 
   noteSum("time", "s", ({ seconds }) => seconds);
   noteSum("writes", "", ({ writes }) => writes);
   noteSum("memory after the first step", "MB", ({ residentBytes }, position) => (position === 0 ? residentBytes / 1e6 : 0));
-}
-
-function printStep(side: string, { name, seconds, writes, cpuSeconds, residentBytes }: Step): void {
-  const figures = [seconds.toPrecision(3), String(writes), cpuSeconds.toPrecision(3), (residentBytes / 1e6).toFixed(0)];
-  console.log([`${name}, ${side}`.padEnd(44), ...figures.map((figure) => figure.padStart(14))].join(""));
 }

@@ -2,17 +2,15 @@
 
 import { mkdtempSync } from "node:fs";
 import { cpus, tmpdir } from "node:os";
-import { lenjPath } from "@lenj/base/installation";
 import { findProgram } from "@lenj/base/programs";
-import { boolFlag, type FlagValues, intFlag, stringFlag } from "@lenj/component-base";
-import { note } from "../aims.js";
-import { missing, readFlags } from "../read-flags.js";
+import { boolFlag, type FlagValues, intFlag } from "@lenj/component-base";
+import { ownProgram } from "../programs.js";
+import { readFlags } from "../read-flags.js";
+import { print } from "../rows.js";
 import { onInterrupt } from "../scratch.js";
-import { median } from "../store/load.js";
 import { entrypointLayer, LargeImage, pushImage } from "./large-image.js";
 import { run, type Side, type SideOptions, startContainerds, startLab } from "./sides.js";
 
-const ownCLI = lenjPath("dist/programs/cli.js");
 const flags = {
   megabytes: intFlag("Size of the unpacked image, in MB", 1_000),
   scale: intFlag("Factor for the size of the image", 1),
@@ -20,7 +18,6 @@ const flags = {
   rounds: intFlag("Number of rebuilds", 3),
   quick: boolFlag("Measure only one rebuild"),
   alone: boolFlag("Measure only Lenj"),
-  cli: stringFlag("Another build of Lenj to measure: dist/programs/cli.js of another checkout"),
 } as const;
 const changedLayerBytes = 1e6;
 
@@ -30,7 +27,7 @@ interface Cost {
 }
 
 export async function benchImages(argv: readonly string[]): Promise<void> {
-  const values = readFlags("images", flags, argv, ({ cli }) => missing("cli", cli));
+  const values = readFlags("images", flags, argv);
   if (process.arch !== "x64") throw new Error("the image's entrypoint needs an x86-64 host");
   const directory = mkdtempSync(`${tmpdir()}/lenj-bench-`);
   const closers: (() => Promise<unknown>)[] = [() => run("rm", ["-rf", "--one-file-system", directory])];
@@ -47,7 +44,7 @@ export async function benchImages(argv: readonly string[]): Promise<void> {
 async function measure(values: FlagValues<typeof flags>, options: SideOptions): Promise<void> {
   const megabytes = values.megabytes * values.scale;
   const hasPeer = !values.alone && process.getuid?.() === 0 && findProgram("containerd") !== undefined;
-  const lab = await startLab(values.cli || ownCLI, options);
+  const lab = await startLab(ownProgram("cli"), options);
   const sides = hasPeer ? [lab, await startContainerds(options)] : [lab];
   const image = new LargeImage();
   const base = [await entrypointLayer(), ...(await image.baseLayers(megabytes * 1e6))];
@@ -56,8 +53,8 @@ async function measure(values: FlagValues<typeof flags>, options: SideOptions): 
     `${base.length + 1} layers, ${files} files, ${Math.round(compressed / 1e6)} MB compressed; ${cpus().length} CPUs (${cpus()[0]?.model}).`,
   );
   console.log("Lenj: from the push until the pods are Ready. Its nodes share unpacked layers.");
-  console.log("containerd (needs root): only the pulls. Each instance also keeps the compressed layers, which are not counted.\n");
-  console.log(`${"".padEnd(78)}${"lenj".padStart(12)}${"containerd".padStart(12)}`);
+  console.log("containerd (needs root): only the pulls. Each instance also keeps the compressed layers, which are not counted.");
+  console.log("Each row is Lenj/containerd=ratio.\n");
   const rebuilds: Cost[][] = [];
   const relative: number[][] = [];
   for (let version = 0; version <= (values.quick ? 1 : values.rounds); version++) {
@@ -89,14 +86,6 @@ function printCosts(name: string, rounds: readonly (readonly Cost[])[]): void {
   const of = (key: keyof Cost): number[][] => rounds.map((costs) => costs.map((cost) => cost[key]));
   print(`${name}: time`, "s", of("seconds"));
   print(`${name}: unpacked`, "MB", of("megabytes"));
-}
-
-/** Each round has one figure for each side. */
-function print(name: string, unit: string, rounds: readonly (readonly number[])[]): void {
-  const figures = (rounds[0] ?? []).map((_, side) => median(rounds.map((round) => round[side] as number)));
-  const [ours = Number.NaN, theirs = Number.NaN] = figures;
-  note(name, { ours, theirs, unit });
-  console.log(`${name.padEnd(78)}${figures.map((figure) => figure.toFixed(2).padStart(12)).join("")} ${unit}`);
 }
 
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);

@@ -1,15 +1,12 @@
-// How much memory a lab keeps after a load, and whether it stays level under a long one.
+// Whether a lab's memory stays level under a long load.
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "@lenj/base/testing";
+import { print } from "../rows.js";
 import { median } from "../store/load.js";
 import type { BenchLab } from "./bench-lab.js";
 import { runLoadRound } from "./load.js";
 import { memoryOf } from "./processes.js";
-import { print } from "./rows.js";
 
-const settleMs = 60_000;
-const loadRounds = 6;
-const idleMs = 300_000;
 /** A killed API server is back within it. */
 const restartMs = 15_000;
 
@@ -20,25 +17,6 @@ function megabytesOf(lab: BenchLab): Promise<number> {
     lab.lenj("status");
     return bytes / 1e6;
   });
-}
-
-export async function measureAfterLoad(lab: BenchLab, rounds: number): Promise<void> {
-  const samples: { before: number; loaded: number; after: number }[] = [];
-  while (samples.length < rounds)
-    await lab.use(async () => {
-      await sleep(settleMs);
-      const before = await megabytesOf(lab);
-      for (let round = 0; round < loadRounds; round += 1) await runLoadRound(lab.kubeconfig, round);
-      const loaded = await megabytesOf(lab);
-      await sleep(idleMs);
-      samples.push({ before, loaded, after: await megabytesOf(lab) });
-    });
-  for (const [when, key] of [
-    ["before a load", "before"],
-    ["right after it", "loaded"],
-    ["five idle minutes later", "after"],
-  ] as const)
-    print(`memory ${when} (PSS)`, median(samples.map((sample) => sample[key])), "MB");
 }
 
 /** One round of load each `periodMs`. In the second half, the API server is also killed after each round. */
@@ -56,7 +34,7 @@ export async function measureSoak(lab: BenchLab, rounds: number, periodMs: numbe
       console.log(`${name}, MB by round: ${samples.map(Math.round).join(" ")}`);
       // In the first third, the store's history and V8's compiled code still grow.
       const third = (n: number): number => median(samples.slice((n * samples.length) / 3, ((n + 1) * samples.length) / 3));
-      print(`${name}: memory in its last third, relative to the second`, third(2) / third(1), "times");
+      print(`${name}: memory in its last third, relative to the second`, "times", [[third(2) / third(1)]]);
     }
   });
 }

@@ -12,16 +12,15 @@ import { createApiClient, type KubeObject, loadKubeconfig, resources } from "@le
 import { type FlagValues, floatFlag, intFlag, stringFlag } from "@lenj/component-base";
 import type { appsv1 } from "@lenj/proto/k8s";
 import { etcdFlag, missing, namesFlag, readFlags } from "../read-flags.js";
-import { median } from "../store/load.js";
+import { print } from "../rows.js";
 import { usageOf } from "../store/usage.js";
 import { until } from "../until.js";
 import { BenchLab, run } from "./bench-lab.js";
-import { measureAfterLoad, measureSoak } from "./memory.js";
+import { measureSoak } from "./memory.js";
 import { memoryOf } from "./processes.js";
-import { print, printBeside } from "./rows.js";
 import { withUpstream } from "./upstream.js";
 
-const usualParts = ["install", "start", "idle", "many-nodes", "compact", "one-process", "after-load"];
+const usualParts = ["install", "start", "idle", "many-nodes", "compact", "one-process"];
 const root = lenjPath();
 const program = `${root}/dist/programs/cli.js`;
 const manifest = `${root}/examples/deployment.yaml`;
@@ -49,9 +48,8 @@ export async function benchLab(argv: readonly string[]): Promise<void> {
   const folder = mkdtempSync(`${tmpdir()}/lenj-bench-`);
   const lab = new BenchLab(resolve(values.lenj || program), `${folder}/lab`);
   const size = `--nodes=${nodes}`;
-  console.log(
-    `A lab of ${nodes} nodes on ${cpus().length} CPUs (${cpus()[0]?.model}), Node.js ${process.version}; medians of ${rounds}.\n`,
-  );
+  console.log(`A lab of ${nodes} nodes on ${cpus().length} CPUs (${cpus()[0]?.model}), Node.js ${process.version}; medians of ${rounds}.`);
+  console.log("Rows with a peer are Lenj/upstream=ratio. Upstream's control plane has no nodes.\n");
   try {
     if (only.includes("install")) measureInstall(`${folder}/clone`);
     if (only.includes("start") || only.includes("lab")) await measureStarts(lab, values, "", [size]);
@@ -60,7 +58,6 @@ export async function benchLab(argv: readonly string[]): Promise<void> {
     if (only.includes("compact"))
       for (const measure of [measureStarts, measureIdle]) await measure(lab, values, ", compact", [size, "--compact"]);
     if (only.includes("one-process")) await measureOneProcess(nodes);
-    if (only.includes("after-load")) await measureAfterLoad(lab, rounds);
     if (only.includes("soak")) await measureSoak(lab, Math.round(values.soakMinutes * values.soakSpeed), 60_000 / values.soakSpeed);
   } finally {
     rmSync(folder, { recursive: true, force: true });
@@ -71,11 +68,7 @@ function measureInstall(clone: string): void {
   run("git", ["clone", "--quiet", root, clone]);
   const environment = { LENJ_STATE: `${clone}/.lenj` };
   try {
-    print(
-      "npm start, from a fresh clone to a Ready lab",
-      secondsOf(() => run("npm", ["--prefix", clone, "start"], environment)),
-      "s",
-    );
+    print("npm start, from a fresh clone to a Ready lab", "s", [[secondsOf(() => run("npm", ["--prefix", clone, "start"], environment))]]);
   } finally {
     run(process.execPath, [program, "down", "--purge"], environment);
   }
@@ -84,19 +77,23 @@ function measureInstall(clone: string): void {
 /** Each round has a new lab, and then a new control plane of upstream's. */
 async function measureStarts(lab: BenchLab, values: Values, label: string, flags: readonly string[]): Promise<void> {
   const up = (): number => secondsOf(() => lab.lenj("up", ...flags));
-  const [first, again, theirs]: [number[], number[], number[]] = [[], [], []];
+  const [first, again]: [number[][], number[][]] = [[], []];
   for (let round = 0; round < values.rounds; round += 1) {
+    let firstSeconds: number;
+    let againSeconds: number;
     try {
-      first.push(up());
+      firstSeconds = up();
       lab.lenj("down");
-      again.push(up());
+      againSeconds = up();
     } finally {
       lab.lenj("down", "--purge");
     }
-    if (label === "") theirs.push(...(await withUpstream(`${lab.state}-upstream`, values, async (_, seconds) => seconds)));
+    const theirs = label === "" ? await withUpstream(`${lab.state}-upstream`, values, async (_, seconds) => seconds) : [];
+    first.push([firstSeconds, ...theirs]);
+    again.push([againSeconds, ...theirs]);
   }
-  printBeside(`lenj up, the first time${label}`, "s", first, theirs);
-  printBeside(`lenj up, with state${label}`, "s", again, theirs);
+  print(`lenj up, the first time${label}`, "s", first);
+  print(`lenj up, with state${label}`, "s", again);
 }
 
 /** Both sides idle at the same time. */
@@ -117,21 +114,14 @@ async function measureIdle(lab: BenchLab, values: Values, label: string, flags: 
       observe(lab.pids()),
       label === "" ? withUpstream(`${lab.state}-upstream`, values, observe) : [],
     ]);
-    for (const [name, unit, key] of [
-      ["share of one CPU", "%", "percent"],
-      ["memory (PSS)", "MB", "megabytes"],
-    ] as const)
-      printBeside(
-        `idle: ${name}${label}`,
-        unit,
-        ours.map((round) => round[key]),
-        theirs.map((round) => round[key]),
-      );
+    const of = (key: "percent" | "megabytes"): number[][] => ours.map((round, n) => [round[key], theirs[n]?.[key] ?? Number.NaN]);
+    print(`idle: share of one CPU${label}`, "%", of("percent"));
+    print(`idle: memory (PSS)${label}`, "MB", of("megabytes"));
     const available = "examples/deployment.yaml created until its 3 replicas are available";
-    print(`${available}, with pulls${label}`, await deploy(lab.kubeconfig), "s");
-    const deployed: number[] = [];
-    while (deployed.length < values.rounds) deployed.push(await deploy(lab.kubeconfig));
-    print(available + label, median(deployed), "s");
+    print(`${available}, with pulls${label}`, "s", [[await deploy(lab.kubeconfig)]]);
+    const deployed: number[][] = [];
+    while (deployed.length < values.rounds) deployed.push([await deploy(lab.kubeconfig)]);
+    print(available + label, "s", deployed);
   } finally {
     lab.lenj("down", "--purge");
   }
@@ -148,7 +138,7 @@ async function measureOneProcess(nodes: number): Promise<void> {
   const ended = once(child, "exit");
   await sleep(settleMs);
   if (child.pid === undefined || child.exitCode !== null) throw new Error("the in-process cluster has exited");
-  print("idle: memory of an in-process cluster (PSS)", memoryOf([child.pid]) / 1e6, "MB");
+  print("idle: memory of an in-process cluster (PSS)", "MB", [[memoryOf([child.pid]) / 1e6]]);
   child.stdin.end();
   await ended;
 }

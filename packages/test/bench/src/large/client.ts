@@ -1,5 +1,6 @@
 // One HTTP/2 connection to an API server, with client-go's flow control windows.
 import { type ClientHttp2Session, connect } from "node:http2";
+import { inParallel } from "../store/load.js";
 
 export interface Target {
   readonly url: string;
@@ -45,12 +46,8 @@ export class Client {
   }
 
   /** Sends `count` requests, `concurrency` at a time. */
-  async repeat(count: number, concurrency: number, requestOf: (n: number) => Request): Promise<void> {
-    let next = 0;
-    const work = async (): Promise<void> => {
-      while (next < count) await this.send(requestOf(next++));
-    };
-    await Promise.all(Array.from({ length: concurrency }, work));
+  repeat(count: number, concurrency: number, requestOf: (n: number) => Request): Promise<void> {
+    return inParallel(count, concurrency, (n) => this.send(requestOf(n)));
   }
 
   close(): void {

@@ -6,8 +6,8 @@ import { boolFlag, floatFlag, stringFlag } from "@lenj/component-base";
 import { note } from "../aims.js";
 import { createCredentials } from "../api/credentials.js";
 import { Side } from "../api/side.js";
-import { usePrograms } from "../own-programs.js";
-import { etcdFlag, missing, namesFlag, programsFlag, readFlags } from "../read-flags.js";
+import { etcdFlag, missing, namesFlag, readFlags } from "../read-flags.js";
+import { printColumns } from "../rows.js";
 import { inScratchFolder } from "../scratch.js";
 import { Client } from "./client.js";
 import { type Run, works } from "./works.js";
@@ -16,7 +16,6 @@ const flags = {
   only: namesFlag("Parts to run", Object.keys(works)),
   "kube-apiserver": stringFlag("Path of kube-apiserver; without it only Lenj is measured"),
   etcd: etcdFlag,
-  programs: programsFlag,
   quick: boolFlag("Measure only Lenj, because the aim is not a ratio"),
   scale: floatFlag("Factor for the number of objects, such as 10 or 0.1", 1),
 } as const;
@@ -25,11 +24,10 @@ const flags = {
 const aftermathMs = 200;
 
 export async function benchLarge(argv: readonly string[]): Promise<void> {
-  const { only, kubeApiserver, etcd, programs, quick, scale } = readFlags("large", flags, argv, (values) => [
+  const { only, kubeApiserver, etcd, quick, scale } = readFlags("large", flags, argv, (values) => [
     ...missing("kube-apiserver", values.kubeApiserver),
     ...(values.scale > 0 ? [] : ["--scale must be a positive number"]),
   ]);
-  if (programs !== "") usePrograms(programs);
   await inScratchFolder(async (folder) => {
     const credentials = await createCredentials(folder);
     const run = async (name: Side["options"]["name"], program?: string): Promise<ReadonlyMap<string, number>> =>
@@ -60,14 +58,13 @@ async function measureSide(side: Side, only: readonly string[], scale: number): 
       prober.postMessage("stop");
       return durationMs;
     };
-    await side.longestPauseMs();
     const [[waitMs], durationMs] = await Promise.all([once(prober, "message") as Promise<[number]>, timed()]);
     waits.set(name, waitMs);
-    printRow(name, waitMs.toFixed(0), durationMs.toFixed(0), (await side.longestPauseMs())?.toFixed(0) ?? "");
+    printColumns(name, [waitMs, durationMs]);
   };
   try {
     await once(prober, "message");
-    printRow(`${side.name}, in ms`, "longest wait", "own duration", "event loop pause");
+    printColumns(`${side.name}, in ms`, ["longest wait", "own duration"]);
     await measure("no large request", () => sleep(1_000));
     for (const name of only) await works[name]?.({ client, scale, measure });
     return waits;
@@ -76,8 +73,4 @@ async function measureSide(side: Side, only: readonly string[], scale: number): 
     client.close();
     await side.close();
   }
-}
-
-function printRow(name: string, ...cells: readonly string[]): void {
-  console.log(`${name.padEnd(58)}${cells.map((cell) => cell.padStart(18)).join("")}`);
 }

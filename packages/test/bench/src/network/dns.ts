@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import type { ControlPlane } from "../cluster/control-plane.js";
-import { ownProgram } from "../own-programs.js";
+import { ownProgram } from "../programs.js";
 import { until } from "../until.js";
 import type { NetworkSettings } from "./messages.js";
 import type { Side } from "./proxy.js";

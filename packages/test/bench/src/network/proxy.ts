@@ -7,7 +7,7 @@ import { connect, createServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { discoveryv1 } from "@lenj/proto/k8s";
 import type { ControlPlane } from "../cluster/control-plane.js";
-import { ownProgram } from "../own-programs.js";
+import { ownProgram } from "../programs.js";
 import { median } from "../store/load.js";
 import { until } from "../until.js";
 import type { NetworkSettings } from "./messages.js";

@@ -1,5 +1,5 @@
 // `npm run bench -- network`: our proxy beside kube-proxy (nftables mode), our DNS server beside CoreDNS, for one cluster in turn.
-import { spawn, spawnSync } from "node:child_process";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { cpus, tmpdir } from "node:os";
@@ -7,6 +7,7 @@ import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { intFlag, stringFlag } from "@lenj/component-base";
 import { note } from "../aims.js";
+import { requirePrograms } from "../programs.js";
 import { missing, readFlags } from "../read-flags.js";
 import { onInterrupt } from "../scratch.js";
 import type { NetworkRow, NetworkSettings } from "./messages.js";
@@ -17,7 +18,6 @@ const flags = {
   services: intFlag("Services with an endpoint each", 5_000),
   rounds: intFlag("Number of measurements of each row", 3),
 } as const;
-const needed = { nft: "nftables", dnsperf: "dnsperf", taskset: "util-linux", ip: "iproute2" } as const;
 
 export async function benchNetwork(argv: readonly string[]): Promise<void> {
   const { kubeProxy, coredns, services, rounds } = readFlags("network", flags, argv, (values) => [
@@ -25,9 +25,7 @@ export async function benchNetwork(argv: readonly string[]): Promise<void> {
     ...missing("coredns", values.coredns),
   ]);
   if (process.getuid?.() !== 0) throw new Error("nftables rules need root");
-  for (const [program, debianPackage] of Object.entries(needed))
-    if (spawnSync("sh", ["-c", `command -v ${program}`]).status !== 0)
-      throw new Error(`${program} is not installed (Debian package ${debianPackage})`);
+  requirePrograms({ nft: "nftables", dnsperf: "dnsperf", taskset: "util-linux", ip: "iproute2" });
   console.log(`${services} Services, ${cpus().length} CPUs (${cpus()[0]?.model}); ${rounds} alternating runs of each row.`);
   console.log("The DNS server and its clients have one CPU each.\n");
   const folder = mkdtempSync(`${tmpdir()}/lenj-bench-`);

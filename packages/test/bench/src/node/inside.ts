@@ -11,14 +11,12 @@ import { TestRegistry } from "@lenj/runtime/testing";
 import { each, untilBusy } from "../cluster/busy.js";
 import { ControlPlane } from "../cluster/control-plane.js";
 import { familyOf, memoryOf } from "../lab/processes.js";
-import { ownProgram, usePrograms } from "../own-programs.js";
+import { ownProgram } from "../programs.js";
 import { usageOf } from "../store/usage.js";
 import { until } from "../until.js";
 import { tinyImage } from "./tiny-image.js";
 
 export interface NodeSettings {
-  /** Folder of the programs; empty: those of this checkout. */
-  readonly programs: string;
   readonly pods: number;
   /** Of each pod. */
   readonly containers: number;
@@ -39,12 +37,11 @@ export interface NodeResult {
 }
 
 const [folder = "", side = "", settings = "{}"] = process.argv.slice(2);
-const { programs, pods, containers, rounds } = JSON.parse(settings) as NodeSettings;
+const { pods, containers, rounds } = JSON.parse(settings) as NodeSettings;
 const namespace = "default";
 const image = "test/wait:1";
 const waitMsMax = 180_000;
 
-if (programs !== "") usePrograms(programs);
 const registry = new TestRegistry();
 await registry.listen();
 await registry.add(tinyImage(image));

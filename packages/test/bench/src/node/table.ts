@@ -3,13 +3,13 @@ import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { cpus, tmpdir } from "node:os";
-import { resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { intFlag } from "@lenj/component-base";
 import { nodeSandboxScript, removeNodeSandboxCgroups } from "@lenj/kubelet/testing";
 import { note } from "../aims.js";
-import { missing, namesFlag, programsFlag, readFlags } from "../read-flags.js";
+import { namesFlag, readFlags } from "../read-flags.js";
+import { printColumns } from "../rows.js";
 import { onInterrupt } from "../scratch.js";
 import { median } from "../store/load.js";
 import type { NodeResult, NodeSettings } from "./inside.js";
@@ -17,30 +17,22 @@ import type { NodeResult, NodeSettings } from "./inside.js";
 const sides = ["lenj", "containerd"];
 const flags = {
   sides: namesFlag("Container runtimes (default: all that are installed)", sides, []),
-  programs: programsFlag,
   pods: intFlag("Number of pods that are created and deleted at once", 100),
   containers: intFlag("Containers per pod; Lenj's runtime is also measured with one more", 1),
   rounds: intFlag("Number of measurements", 3),
 } as const;
 
 export async function benchNode(argv: readonly string[]): Promise<void> {
-  const values = readFlags("node", flags, argv, ({ programs }) => missing("programs", programs));
+  const values = readFlags("node", flags, argv);
   if (process.getuid?.() !== 0) throw new Error("pods need root");
   const here = spawnSync("containerd", ["--version"]).status === 0 ? sides : ["lenj"];
-  const settings = {
-    programs: values.programs === "" ? "" : resolve(values.programs),
-    pods: values.pods,
-    containers: values.containers,
-    rounds: values.rounds,
-  };
   console.log(`${values.pods} pods of a tiny image on one node, ${cpus().length} CPUs (${cpus()[0]?.model}); medians of ${values.rounds}.`);
   console.log("CPU time (ms) and memory (KB) are per pod. The api-server, the store and this benchmark run on the same host.\n");
-  const columns = ["Ready s", "gone s", "runtime ms", "kubelet ms", "other ms", "memory KB"];
-  console.log(["".padEnd(12), ...columns.map((column) => column.padStart(12))].join(""));
+  printColumns("", ["Ready s", "gone s", "runtime ms", "kubelet ms", "other ms", "memory KB"]);
   for (const side of values.sides.length > 0 ? values.sides : here) {
-    const results = await measureSide(side, settings);
+    const results = await measureSide(side, values);
     printSide(side, values.pods, results);
-    if (side === "lenj") printOneMore(results, await measureSide(side, { ...settings, containers: settings.containers + 1 }));
+    if (side === "lenj") printOneMore(results, await measureSide(side, { ...values, containers: values.containers + 1 }));
   }
 }
 
@@ -56,7 +48,7 @@ function printOneMore(fewer: readonly NodeResult[], more: readonly NodeResult[])
 
 function printRow(name: string, of: (key: keyof NodeResult) => number): void {
   const figures = [of("readySeconds"), of("goneSeconds"), of("runtimeMs"), of("kubeletMs"), of("otherMs"), of("podBytes") / 1_024];
-  console.log([name.padEnd(12), ...figures.map((figure) => figure.toPrecision(3).padStart(12))].join(""));
+  printColumns(name, figures);
 }
 
 function printSide(side: string, pods: number, results: readonly NodeResult[]): void {

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fetchText, silentLogger } from "@lenj/base";
 import { freeMemberAddress, type MemberAddress, memberFlags } from "@lenj/base/testing";
 import { createEtcdClient, type EtcdClient } from "@lenj/etcd-client";
-import { storeArgs } from "../own-programs.js";
+import { storeArgs } from "../programs.js";
 import { Sessions } from "../sessions.js";
 import { until } from "../until.js";
 import { type Certificates, certificateFlags } from "./certificates.js";

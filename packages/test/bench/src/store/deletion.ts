@@ -27,7 +27,7 @@ export async function deletionFigures(cluster: BenchCluster, keys: number): Prom
       tookMs = performance.now() - startedMs;
       await sleep(afterMs);
     });
-    const figure = (name: string, value: number): Figure => ({ name, unit: "ms", value, better: "less" });
+    const figure = (name: string, value: number): Figure => ({ name, unit: "ms", value });
     const what = `one deletion of ${keys} keys`;
     return [
       figure(`${what}: latency`, tookMs),

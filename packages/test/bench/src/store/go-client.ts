@@ -1,12 +1,11 @@
 // The headline rows: load from etcd's Go client (generators/etcd-client), which shares the host's CPUs with the members.
 import { execFile } from "node:child_process";
-import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { buildGenerator } from "../programs.js";
+import type { Work } from "./figures.js";
 import { measure, type Times } from "./load.js";
-import type { Work } from "./works.js";
 
 const run = promisify(execFile);
-const source = fileURLToPath(new URL("../../generators/etcd-client", import.meta.url));
 const keys = 10_000;
 
 /** The first row creates every key. */
@@ -20,8 +19,7 @@ const rows = [
 
 /** Builds the generator into `directory`. `scale` multiplies the keys and the requests. */
 export async function goClientWorks(directory: string, scale: number, signal: AbortSignal): Promise<Work[]> {
-  const binary = `${directory}/etcd-client`;
-  await run("go", ["build", "-buildvcs=false", "-o", binary, "."], { cwd: source, signal });
+  const binary = await buildGenerator("etcd-client", `${directory}/etcd-client`);
   return rows.map(({ name, workload, clients, requests }) => ({
     name: `Go client: ${name}`,
     operations: requests * scale,

@@ -75,19 +75,9 @@ async function grownFigures(
   const after = cluster.usage();
   const thousands = (keys - smallestKeys) / 1_000;
   figures.push(
-    { name: `keys loaded in a second, ${putsOfTxn} a txn, to ${keys}`, unit: "/s", value: (keys - smallestKeys) / seconds, better: "more" },
-    {
-      name: "server CPU of 1,000 keys loaded",
-      unit: "ms",
-      value: ((after.cpuSeconds - before.cpuSeconds) * 1e3) / thousands,
-      better: "less",
-    },
-    {
-      name: "written for 1,000 keys loaded",
-      unit: "KB",
-      value: (after.writtenBytes - before.writtenBytes) / 1e3 / thousands,
-      better: "less",
-    },
+    { name: `keys loaded in a second, ${putsOfTxn} a txn, to ${keys}`, unit: "/s", value: (keys - smallestKeys) / seconds },
+    { name: "server CPU of 1,000 keys loaded", unit: "ms", value: ((after.cpuSeconds - before.cpuSeconds) * 1e3) / thousands },
+    { name: "written for 1,000 keys loaded", unit: "KB", value: (after.writtenBytes - before.writtenBytes) / 1e3 / thousands },
   );
   await cluster.untilQuiet();
   const atLast = await probeAll(cluster, clients, keys);
@@ -96,8 +86,8 @@ async function grownFigures(
     const [first, last] = [atFirst[n], atLast[n]] as [Load, Load];
     const growth = (read: (load: Load) => number): number => read(last) / read(first);
     const what = `${name}: ${keys} keys to ${smallestKeys}`;
-    figures.push({ name: `${what}, p50`, unit: "times", value: growth(({ p50Ms }) => p50Ms), better: "less" });
-    figures.push({ name: `${what}, server CPU`, unit: "times", value: growth(({ cpuMicros }) => cpuMicros), better: "less" });
+    figures.push({ name: `${what}, p50`, unit: "times", value: growth(({ p50Ms }) => p50Ms) });
+    figures.push({ name: `${what}, server CPU`, unit: "times", value: growth(({ cpuMicros }) => cpuMicros) });
   }
   return figures;
 }
@@ -129,8 +119,8 @@ function latencies(loads: readonly Load[], keys: number): Figure[] {
     const { p50Ms, cpuMicros } = loads[n] as Load;
     const what = `${name} at ${keys} keys, ${probeWidth} clients`;
     return [
-      { name: `${what}, p50`, unit: "ms", value: p50Ms, better: "less" },
-      { name: `${what}, server CPU`, unit: "us", value: cpuMicros, better: "less" },
+      { name: `${what}, p50`, unit: "ms", value: p50Ms },
+      { name: `${what}, server CPU`, unit: "us", value: cpuMicros },
     ] as const;
   });
 }
@@ -139,8 +129,8 @@ export function memoryFigures(cluster: BenchCluster, when: string): Figure[] {
   const { residentBytes, anonymousBytes } = cluster.usage();
   const what = `memory of three members ${when}`;
   return [
-    { name: `${what}, resident`, unit: "MB", value: residentBytes / 1e6, better: "less" },
-    { name: `${what}, not mapped from files`, unit: "MB", value: anonymousBytes / 1e6, better: "less" },
+    { name: `${what}, resident`, unit: "MB", value: residentBytes / 1e6 },
+    { name: `${what}, not mapped from files`, unit: "MB", value: anonymousBytes / 1e6 },
   ];
 }
 
@@ -158,12 +148,7 @@ async function restart(cluster: BenchCluster, keys: number): Promise<Figure[]> {
   const read = since(untilRead(client));
   const times = { first: await Promise.race(healthy), all: Math.max(...(await Promise.all(healthy))), read: await read };
   await client.close();
-  const figure = (until: string, value: number): Figure => ({
-    name: `restart with ${keys} keys: ${until}`,
-    unit: "ms",
-    value,
-    better: "less",
-  });
+  const figure = (until: string, value: number): Figure => ({ name: `restart with ${keys} keys: ${until}`, unit: "ms", value });
   return [
     figure("/health is true at one member", times.first),
     figure("/health is true at all", times.all),

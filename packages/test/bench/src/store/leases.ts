@@ -1,8 +1,8 @@
 // 1,000 leases at once: granted, kept alive over ten clients' streams, revoked.
 import type { EtcdClient } from "@lenj/etcd-client";
 import type { BenchCluster } from "./cluster.js";
+import type { Work } from "./figures.js";
 import { measure, timed } from "./load.js";
-import type { Work } from "./works.js";
 
 const leaseCount = 1_000;
 const clientCount = 10;

@@ -1,4 +1,4 @@
-// What a load comes to, and load from this process where h2load cannot make it: requests that differ, streams.
+// What a load comes to, and load from this process.
 import type { Usage } from "./usage.js";
 
 export interface Load {

@@ -1,20 +1,17 @@
 // What `npm run bench:store` can measure, in the order in which it does.
-import { checkLoads, checkPerf } from "./check-perf.js";
+import { note } from "../aims.js";
+import { type Comparison, cell, compare, print, printColumns } from "../rows.js";
 import type { BenchCluster } from "./cluster.js";
 import { deletionFigures } from "./deletion.js";
-import type { Figure } from "./figures.js";
+import type { Figure, Work } from "./figures.js";
 import { goClientWorks } from "./go-client.js";
 import { growthFigures, memoryFigures } from "./growth.js";
 import { leaseWorks } from "./leases.js";
 import type { Load } from "./load.js";
-import { type Pair, printCosts, printFigure, printPairs } from "./print.js";
 import { handOverFigures, killFigures } from "./recovery.js";
 import { Watched } from "./watchers.js";
-import { laterRangeWorks, leaseGrantWorks, listWorks, mixedWorks, putWorks, rangeWorks, txnWorks, type Work } from "./works.js";
 
 export interface Settings {
-  /** Of a row with 64 clients. */
-  readonly requests: number;
   /** Least operations of a row before it is measured. */
   readonly warmUp: number;
   /** Times that each row is measured, in turn. */
@@ -30,7 +27,7 @@ export interface Settings {
   readonly scale: number;
 }
 
-export interface Contest {
+interface Contest {
   readonly lenj: BenchCluster;
   readonly etcd: BenchCluster;
   readonly settings: Settings;
@@ -39,44 +36,33 @@ export interface Contest {
   readonly signal: AbortSignal;
 }
 
-export interface Part {
-  /** Runs only when asked for by name. */
-  readonly isExtra?: boolean;
-  /** On clusters of its own, without what others left there. */
-  readonly isAlone?: boolean;
-  readonly run: (contest: Contest) => Promise<void>;
-}
-
-const rows =
-  (works: (requests: number) => readonly Work[]): Part["run"] =>
-  async (contest) => {
-    for (const work of works(contest.settings.requests)) await compareWork(contest, work);
-  };
+type Part = (contest: Contest) => Promise<void>;
 
 const figures =
-  (observe: (cluster: BenchCluster, settings: Settings) => Promise<Figure[]>): Part["run"] =>
-  ({ lenj, etcd, settings }) =>
-    printBoth(
-      () => observe(lenj, settings),
-      () => observe(etcd, settings),
-    );
+  (observe: (cluster: BenchCluster, settings: Settings) => Promise<Figure[]>): Part =>
+  async ({ lenj, etcd, settings }) => {
+    const [ours, theirs] = [await observe(lenj, settings), await observe(etcd, settings)];
+    for (const [n, { name, unit, value }] of ours.entries()) print(name, unit, [[value, theirs[n]?.value ?? Number.NaN]]);
+  };
+
+/** The columns of a row of work. */
+export const loadColumns = {
+  "per second": "perSecond",
+  "p50 ms": "p50Ms",
+  "p99 ms": "p99Ms",
+  "server CPU us each": "cpuMicros",
+  "bytes written each": "writtenBytesEach",
+} as const;
+export const loadColumnWidth = 23;
 
 export const parts = {
-  "go-client": { isAlone: true, run: runGoClient },
-  range: { run: rows(rangeWorks) },
-  list: { run: rows(listWorks) },
-  put: { run: rows(putWorks) },
-  txn: { run: rows(txnWorks) },
-  mixed: { run: rows(mixedWorks) },
-  "range-after": { run: rows(laterRangeWorks) },
-  lease: { run: rows((requests) => [...leaseGrantWorks(requests), ...leaseWorks()]) },
-  watch: { run: runWatchers },
-  memory: { run: figures((cluster) => Promise.resolve(memoryFigures(cluster, "after that work"))) },
-  kill: { run: figures((cluster, { kills }) => killFigures(cluster, kills)) },
-  "hand-over": { run: figures((cluster, { kills }) => handOverFigures(cluster, kills)) },
-  growth: { isAlone: true, run: figures((cluster, { keys }) => growthFigures(cluster, keys)) },
-  deletion: { isAlone: true, run: figures((cluster, { deletedKeys }) => deletionFigures(cluster, deletedKeys)) },
-  "check-perf": { isExtra: true, isAlone: true, run: printChecks },
+  "go-client": runGoClient,
+  lease: runLeases,
+  watch: runWatchers,
+  kill: figures((cluster, { kills }) => killFigures(cluster, kills)),
+  "hand-over": figures((cluster, { kills }) => handOverFigures(cluster, kills)),
+  growth: figures((cluster, { keys }) => growthFigures(cluster, keys)),
+  deletion: figures((cluster, { deletedKeys }) => deletionFigures(cluster, deletedKeys)),
 } as const satisfies Readonly<Record<string, Part>>;
 
 export type PartName = keyof typeof parts;
@@ -99,19 +85,18 @@ async function compareWork(contest: Contest, work: Work): Promise<void> {
 
 /** Ours first and last in turn: whatever the machine does meanwhile meets both. */
 async function compareRounds({ lenj, etcd }: Contest, work: Work, rounds: number): Promise<void> {
-  const pairs: Pair[] = [];
+  const pairs: Load[][] = [];
   const measure = (cluster: BenchCluster): Promise<Load> => work.measure(cluster, work.operations);
-  for (let round = 0; round < rounds; round += 1) {
-    if (round % 2 === 0) {
-      const ours = await measure(lenj);
-      pairs.push({ ours, theirs: await measure(etcd) });
-    } else {
-      const theirs = await measure(etcd);
-      pairs.push({ ours: await measure(lenj), theirs });
-    }
-  }
-  printPairs(work.name, pairs);
-  if (work.hasCosts === true) printCosts(work.name, pairs);
+  for (let round = 0; round < rounds; round += 1)
+    pairs.push(round % 2 === 0 ? [await measure(lenj), await measure(etcd)] : [await measure(etcd), await measure(lenj)].reverse());
+  const of = (key: keyof Load): Comparison => compare(pairs.map((pair) => pair.map((load) => load[key])));
+  note(work.name, { ...of("perSecond"), unit: "/s" });
+  note(`${work.name}, p50`, { ...of("p50Ms"), unit: "ms" });
+  printColumns(work.name, Object.values(loadColumns).map(of).map(cell), loadColumnWidth);
+}
+
+async function runLeases(contest: Contest): Promise<void> {
+  for (const work of leaseWorks()) await compareWork(contest, work);
 }
 
 async function runWatchers(contest: Contest): Promise<void> {
@@ -121,15 +106,4 @@ async function runWatchers(contest: Contest): Promise<void> {
   } finally {
     await watched.close();
   }
-}
-
-async function printBoth(ours: () => Promise<Figure[]>, theirs: () => Promise<Figure[]>): Promise<void> {
-  const found = { ours: await ours(), theirs: await theirs() };
-  for (const [n, figure] of found.ours.entries()) printFigure(figure, found.theirs[n]?.value ?? Number.NaN);
-}
-
-async function printChecks({ lenj, etcd }: Contest): Promise<void> {
-  for (const load of checkLoads)
-    for (const cluster of [lenj, etcd])
-      for (const line of await checkPerf(cluster, load)) console.log(`check perf --load=${load} at ${cluster.name.padEnd(4)}: ${line}`);
 }

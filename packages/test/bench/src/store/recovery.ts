@@ -73,7 +73,7 @@ export async function handOverFigures(cluster: BenchCluster, times: number): Pro
     ...spread("leadership transfer: the call", calls),
     ...spread("leadership transfer: from the call to the next write", firsts),
     ...spread("leadership transfer: longest gap between writes", gaps),
-    { name: `leadership transfer: failed writes, in ${times}`, unit: "", value: failures, better: "less" },
+    { name: `leadership transfer: failed writes, in ${times}`, unit: "", value: failures },
   ];
 }
 

@@ -6,8 +6,9 @@ import { Notifier, SystemClock } from "@lenj/base";
 import { Reader, tag, wireType } from "@lenj/base/wire";
 import { etcdserverpb } from "@lenj/proto/etcd";
 import type { BenchCluster } from "./cluster.js";
-import { framed, grpcHeaderBytes } from "./framing.js";
 
+/** gRPC's frame of a message: one byte for "compressed", four for the length. */
+const grpcHeaderBytes = 5;
 const windowBytes = 16 * 1024 * 1024;
 const connectionCount = 10;
 const arrivalMsMax = 60_000;
@@ -108,5 +109,8 @@ export class WatchCrowd {
 
 function createRequest(key: Uint8Array): Buffer {
   const value = etcdserverpb.WatchCreateRequest.fromPartial({ key: Buffer.from(key) });
-  return framed(etcdserverpb.WatchRequest.encode({ requestUnion: { $case: "createRequest", value } }).finish());
+  const message = etcdserverpb.WatchRequest.encode({ requestUnion: { $case: "createRequest", value } }).finish();
+  const frame = Buffer.concat([Buffer.alloc(grpcHeaderBytes), message]);
+  frame.writeUInt32BE(message.length, 1);
+  return frame;
 }

@@ -1,9 +1,9 @@
 // One write to many watchers, until the last of them has it; and as many writes as they take.
 import type { EtcdClient } from "@lenj/etcd-client";
 import type { BenchCluster } from "./cluster.js";
+import type { Work } from "./figures.js";
 import { measure, timed } from "./load.js";
 import { WatchCrowd } from "./watch-crowd.js";
-import type { Work } from "./works.js";
 
 const watchedKey = Buffer.from("watched");
 const value = Buffer.alloc(256, 0x78);
