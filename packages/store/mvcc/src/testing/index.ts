@@ -1,2 +1,1 @@
-export { runBackendContract } from "./backend-contract.js";
 export { MemoryBackend } from "./memory-backend.js";
