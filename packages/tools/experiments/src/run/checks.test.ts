@@ -105,3 +105,11 @@ it.each([
   ).rejects.toThrow("has no sample");
   expect(checks.describeBlindChecks()).toHaveLength(count);
 });
+
+it("knows the Jobs that a probe has evaluated, and not those of a condition", async () => {
+  const client = { get: async (_: unknown, { name }: { name: string }) => ({ metadata: { uid: name } }) };
+  const { checks } = checksWith({ client, discover: async () => [{ kind: "Job" }] });
+  const [probed, awaited] = ["backup", "other"].map((name) => ({ type: "cel", resource: "job", name, expression: "true", timeoutMs: 1 }));
+  for (const check of [probed, awaited]) await checks.perform(check as never, signal);
+  expect([...checks.probedJobs([{ check: probed }] as never)]).toEqual(["backup"]);
+});
