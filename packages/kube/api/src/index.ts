@@ -180,15 +180,6 @@ export const builtinResources: readonly ResourceDeclaration<KubernetesObject>[] 
   }),
 );
 
-const byPlural = new Map(
-  builtinResources.map((declaration) => [`${declaration.gvk.group}/${declaration.gvk.version}/${declaration.plural}`, declaration]),
-);
-
-/** The declaration of a served resource, by its plural. */
-export function findResource(group: string, version: string, plural: string): ResourceDeclaration | undefined {
-  return byPlural.get(`${group}/${version}/${plural}`);
-}
-
 const byKind = new Map(
   builtinResources.map((declaration) => [`${declaration.gvk.group}/${declaration.gvk.version}/${declaration.gvk.kind}`, declaration]),
 );

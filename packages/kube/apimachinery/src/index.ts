@@ -10,7 +10,6 @@ export { generateName, generateUID } from "./meta/generate-name.js";
 export {
   type IntOrString,
   percentOf,
-  scaleIntOrPercent,
   validateNotOver100Percent,
   validatePositiveIntOrPercent,
 } from "./meta/int-or-string.js";
@@ -54,7 +53,6 @@ export {
   type DeleteOptions,
   type DeleteOutcome,
   isReadyForRemoval,
-  type PropagationPolicy,
   validateDeleteOptions,
 } from "./resource/delete.js";
 export { beforeUpdate, beforeUpdateInSteps } from "./resource/update.js";
@@ -65,7 +63,6 @@ export { isTime, parseDurationNs } from "./schema/scalar-text.js";
 export {
   escapeFieldValue,
   type FieldRequirement,
-  formatFieldSelector,
   matchesFieldSelector,
   parseFieldSelector,
 } from "./selector/field-selector.js";
@@ -92,7 +89,6 @@ export {
   defineTable,
   formatAge,
   name,
-  nameAndAgeTable,
   nameColumn,
   type TableCellSource,
 } from "./table/columns.js";

@@ -1,7 +1,7 @@
 import "reflect-metadata";
 import { createPrivateKey, webcrypto, X509Certificate } from "node:crypto";
 import * as x509 from "@peculiar/x509";
-import { createAuthority, issueCertificate, readSigningRequest, signSigningRequest, withKeyKind } from "./pki.js";
+import { createAuthority, issueCertificate, readSigningRequest, withKeyKind } from "./pki.js";
 
 const nowMs = Date.now();
 
@@ -25,9 +25,8 @@ describe("issueCertificate()", () => {
   });
 });
 
-describe("signSigningRequest()", () => {
-  it("signs the key of the request under the subject it was given", async () => {
-    const authority = await createAuthority({ commonName: "kubernetes", validDays: 10, nowMs });
+describe("readSigningRequest()", () => {
+  it("reads the subject", async () => {
     const keys = await webcrypto.subtle.generateKey({ name: "ECDSA", namedCurve: "P-256" }, true, ["sign", "verify"]);
     const csr = await x509.Pkcs10CertificateRequestGenerator.create({
       name: "O=developers, CN=jane",
@@ -36,8 +35,6 @@ describe("signSigningRequest()", () => {
     });
     const request = await readSigningRequest(csr.toString("pem"));
     expect(request).toMatchObject({ commonName: "jane", organizations: ["developers"] });
-    const pem = await signSigningRequest(authority, csr.toString("pem"), { ...request, usages: ["client"], validDays: 1, nowMs });
-    expect(new X509Certificate(pem).subject).toBe("O=developers\nCN=jane");
   });
 });
 

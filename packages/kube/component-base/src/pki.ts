@@ -94,12 +94,6 @@ export async function readSigningRequest(pem: string): Promise<Omit<CertificateR
   return { commonName, organizations, dnsNames, ipAddresses };
 }
 
-/** Signs the key of a certificate signing request, with the subject and names of `request`. Returns PEM. */
-export function signSigningRequest(authority: KeyedCertificate, csrPEM: string, request: CertificateRequest): Promise<string> {
-  const csr = new x509.Pkcs10CertificateRequest(csrPEM);
-  return csr.publicKey.export(webcrypto).then((publicKey) => signPublicKey(authority, publicKey, request));
-}
-
 /** A key pair for signing service-account tokens, as PEM texts: of an elliptic curve, for an RSA signature costs ten times as long a pod. */
 export function createServiceAccountKey(): { privateKey: string; publicKey: string } {
   const pair: { privateKey: KeyObject; publicKey: KeyObject } = generateKeyPairSync("ec", { namedCurve: "P-256" });

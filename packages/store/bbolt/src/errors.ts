@@ -17,6 +17,3 @@ export class BoltError extends Error {
     super(message);
   }
 }
-
-export const isBoltError = (error: unknown, code?: BoltErrorCode): error is BoltError =>
-  error instanceof BoltError && (code === undefined || error.code === code);

@@ -1,4 +1,4 @@
-export { BoltError, type BoltErrorCode, isBoltError } from "./errors.js";
+export { BoltError, type BoltErrorCode } from "./errors.js";
 export { checkBoltFile } from "./integrity.js";
 export { type BoltFile, defaultPageSizeBytes } from "./layout.js";
 export type { BoltMeta } from "./meta.js";

@@ -8,8 +8,6 @@
  */
 export type Table = "key" | "lease" | "meta" | "members" | "alarm" | "auth";
 
-export const tables: readonly Table[] = ["key", "lease", "meta", "members", "alarm", "auth"];
-
 /**
  * Synchronous storage. Writes are visible to `get` at once; when they become durable is the implementation's affair, but what was
  * written between two of its group boundaries becomes durable together or not at all.

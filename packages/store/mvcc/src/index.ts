@@ -1,7 +1,7 @@
-export { type Backend, type Table, tables } from "./backend.js";
+export type { Backend, Table } from "./backend.js";
 export { isMvccError, MvccError, type MvccErrorCode } from "./errors.js";
 export { crc32c, DataHash } from "./hash.js";
-export { endOfKeys, isEmptyRange, isInRange, type Key, type KeyRange, keyFromBytes, keyRangeFromWire, keyToBytes } from "./key-range.js";
+export { endOfKeys, isInRange, type Key, type KeyRange, keyFromBytes, keyRangeFromWire, keyToBytes } from "./key-range.js";
 export {
   type KeyEvent,
   KeySpace,

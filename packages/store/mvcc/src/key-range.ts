@@ -35,8 +35,3 @@ export function keyRangeFromWire(key: Uint8Array, rangeEnd: Uint8Array): KeyRang
 export function isInRange(range: KeyRange, key: Key): boolean {
   return range.end === undefined ? key === range.start : key >= range.start && key < range.end;
 }
-
-/** True when no key can be in the range. */
-export function isEmptyRange(range: KeyRange): boolean {
-  return range.end !== undefined && range.end <= range.start;
-}

@@ -64,9 +64,6 @@ export async function runScripts(
   return results;
 }
 
-export const runChecks = async (runner: Runner, checks: readonly Check[]): Promise<CheckResult[]> =>
-  runScripts(runner, checks, await observe(runner, checks));
-
 function shorten(text: string, lengthMax: number): string {
   const line = text.replace(/\n.*/s, "");
   return line.length > lengthMax ? `${line.slice(0, lengthMax)}…` : line;

@@ -9,10 +9,6 @@ export class AdmissionChain {
     this.#plugins = plugins;
   }
 
-  handles(operation: AdmissionOperation): boolean {
-    return this.#plugins.some((plugin) => plugin.handles(operation));
-  }
-
   /** Lets plugins change the object in place. Throws StatusError for a rejection. */
   admit(attributes: MutatingAttributes): Promise<void> {
     return this.#run(attributes.operation, (plugin) => plugin.admit?.(attributes));

@@ -46,7 +46,6 @@ export function customVersions(definition: Definition, tools: CustomTools & Cust
       type: (name) => tools.schemas.type(name),
       kind: (gvk) => (isOwn(gvk) ? schemas.get(gvk.version)?.() : tools.schemas.kind(gvk)),
       kinds: () => [...schemas.values()].map((make) => make()).values(),
-      addKind: () => () => {},
     },
     storageMediaType: "application/json",
     defaultsOf: () => undefined,

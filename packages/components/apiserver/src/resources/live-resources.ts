@@ -49,12 +49,6 @@ export class LiveResources {
     return (this.#current ??= this.#snapshot());
   }
 
-  get watcherCount(): number {
-    let count = 0;
-    for (const { store } of this.current.all) count += store?.cache.watcherCount ?? 0;
-    return count;
-  }
-
   /** The resources that are there whatever the store says. Declarations with one storage prefix share their objects. */
   addBuiltins(declarations: readonly ResourceDeclaration[], codec: ObjectCodec): void {
     const kept = new Map<string, ResourceDeclaration[]>();

@@ -83,11 +83,6 @@ export class MemoryStorage implements ObjectStorage {
     this.#compacted = revision;
   }
 
-  /** Ends all running watches as a store does that compacted past them. */
-  breakWatches(): void {
-    for (const { queue } of this.#watches) queue.fail(new StorageError("COMPACTED", "required revision has been compacted"));
-  }
-
   #at(key: string, revision: number): StoredRecord | undefined {
     const last = this.#keys.get(key)?.findLast((change) => change.revision <= revision);
     return last === undefined || last.type === "delete" ? undefined : { key, value: last.value, revision: last.revision };

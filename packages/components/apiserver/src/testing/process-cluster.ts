@@ -86,11 +86,6 @@ export class ProcessCluster implements AsyncDisposable {
     return this.#flagsOf(this.#members[0] as MemberAddress).filter((flag) => !/^--(listen|advertise)-/.test(flag));
   }
 
-  /** What all processes have logged so far. */
-  get log(): string {
-    return this.#logs.join("");
-  }
-
   startStore(): void {
     this.members = this.#members.map((member) => this.#spawn(...this.kind.command(this.#flagsOf(member))));
     this.store = this.members[0] as ChildProcess;

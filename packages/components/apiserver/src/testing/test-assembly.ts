@@ -14,7 +14,6 @@ import { reviewHandlers } from "../auth/reviews/handlers.js";
 import { Warnings } from "../core/warnings.js";
 import type { WebhookCaller } from "../core/webhook.js";
 import type { Call } from "../handlers/call.js";
-import type { ResourceExtension } from "../handlers/extension.js";
 import { endpointOf, findSubresource, type ServedResource } from "../resources/served-resources.js";
 import type { APIServerSettings } from "../settings.js";
 import { testDeclarations } from "./declarations.js";
@@ -41,8 +40,6 @@ export interface TestAssembly extends AsyncDisposable, Pick<APIServer, "handlerC
   readonly schemas: SchemaRegistry;
   readonly storage: MemoryStorage;
   readonly clock: ManualClock;
-  /** What some resources do beside writing, by `<group>/<resource>`. */
-  extend(extensions: ReadonlyMap<string, ResourceExtension>): void;
   call(resource: string, about?: { namespace?: string; name?: string; subresource?: string; signal?: AbortSignal }): Call;
   /** Resolves once the caches have everything that was written. */
   caughtUp(): Promise<void>;
@@ -86,7 +83,6 @@ export async function startTestAssembly(options: TestAssemblyOptions = {}): Prom
     storage,
     clock,
     caughtUp,
-    extend: (extensions) => live.extend(extensions),
     call: (resource, about = {}) => {
       const served = live.current.all.find(({ declaration }) => declaration.plural === resource) as ServedResource;
       const { declaration } = served;

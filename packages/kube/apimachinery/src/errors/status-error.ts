@@ -18,10 +18,6 @@ export class StatusError extends Error {
   get code(): StatusReason {
     return this.status.reason ?? "";
   }
-
-  get httpCode(): number {
-    return this.status.code;
-  }
 }
 
 export function isStatusError(error: unknown, reason?: StatusReason): error is StatusError {
@@ -158,15 +154,6 @@ export function newMethodNotSupported(resource: GroupResource, verb: string): St
   });
 }
 
-export function newServerTimeout(resource: GroupResource, operation: string, retryAfterSeconds: number): StatusError {
-  return failure({
-    code: 500,
-    reason: "ServerTimeout",
-    message: `The ${operation} operation against ${formatGroupResource(resource)} could not be completed at this time, please try again.`,
-    details: { group: resource.group, kind: resource.resource, name: operation, retryAfterSeconds },
-  });
-}
-
 /** `cause` stays in this process; only its message goes out, as upstream does. */
 export function newInternalError(error: unknown): StatusError {
   const text = messageOf(error);
@@ -211,10 +198,6 @@ export function newExpired(message: string, continueToken?: string): StatusError
   const error = failure({ code: 410, reason: "Expired", message });
   if (continueToken !== undefined) error.status.metadata.continue = continueToken;
   return error;
-}
-
-export function newGone(message: string): StatusError {
-  return failure({ code: 410, reason: "Gone", message });
 }
 
 export function newNotAcceptable(accepted: readonly string[]): StatusError {

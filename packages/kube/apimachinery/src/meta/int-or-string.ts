@@ -10,15 +10,6 @@ export function percentOf(value: IntOrString | undefined): number | undefined {
   return typeof value === "string" && /^[0-9]+%$/.test(value) ? Number(value.slice(0, -1)) : undefined;
 }
 
-/** A count as it is, a percentage of `total` rounded to a whole number. Throws RangeError for other strings. */
-export function scaleIntOrPercent(value: IntOrString, total: number, options: { roundUp: boolean }): number {
-  if (typeof value === "number") return value;
-  const percent = percentOf(value);
-  if (percent === undefined) throw new RangeError(`invalid value for IntOrString: invalid type: string is not a percentage`);
-  const scaled = (percent * total) / 100;
-  return options.roundUp ? Math.ceil(scaled) : Math.floor(scaled);
-}
-
 export function validatePositiveIntOrPercent(value: IntOrString, path: FieldPath): FieldError[] {
   if (typeof value === "string") return isPercent(value).map((message) => invalid(path, value, message));
   return value < 0 ? [invalid(path, value, "must be greater than or equal to 0")] : [];

@@ -45,10 +45,9 @@ export const namePath = (kind: string): Parameter => path("name", `Name of the $
 export const namespacePath: Parameter = path("namespace", "Namespace of the object, which is also the scope of authorization.");
 export const restPath: Parameter = path("path", "The rest of the path, which is forwarded unchanged.");
 
-export const createParameters: readonly Parameter[] = [dryRun, fieldManager, fieldValidation];
-export const updateParameters: readonly Parameter[] = createParameters;
+export const writeParameters: readonly Parameter[] = [dryRun, fieldManager, fieldValidation];
 export const patchParameters: readonly Parameter[] = [
-  ...createParameters,
+  ...writeParameters,
   query("force", "boolean", "Takes ownership of conflicting fields from other field managers. Only for apply patches."),
 ];
 export const deleteParameters: readonly Parameter[] = [

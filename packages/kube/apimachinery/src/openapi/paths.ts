@@ -4,7 +4,6 @@
 import { capitalize } from "@lenj/base";
 import { formatAPIVersion, type GroupVersionKind } from "../meta/object.js";
 import {
-  createParameters,
   deleteCollectionParameters,
   deleteParameters,
   listParameters,
@@ -15,7 +14,7 @@ import {
   patchParameters,
   pretty,
   restPath,
-  updateParameters,
+  writeParameters,
 } from "./parameters.js";
 import { patchType } from "./schemas.js";
 
@@ -185,7 +184,7 @@ class OperationBuilder {
           verb: "replace",
           action: "put",
           description: `Replaces ${what}.`,
-          parameters: updateParameters,
+          parameters: writeParameters,
           body: { ...anyBody(own), required: true },
           answers: { 200: own, 201: own },
         }),
@@ -212,7 +211,7 @@ class OperationBuilder {
       gvk,
       action: "post",
       description: `Creates ${what}.`,
-      parameters: createParameters,
+      parameters: writeParameters,
       body: { ...anyBody(own), required: true },
       answers: { 200: own, 201: own, 202: own },
     });

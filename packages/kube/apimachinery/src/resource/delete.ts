@@ -8,8 +8,6 @@ import { type KubernetesObject, metadataOf, type ObjectMeta } from "../meta/obje
 import { formatTime, type RequestContext } from "./context.js";
 import type { ResourceDeclaration } from "./declaration.js";
 
-export type PropagationPolicy = "Background" | "Foreground" | "Orphan";
-
 export interface DeleteOptions {
   gracePeriodSeconds?: number | null | undefined;
   preconditions?: { uid?: string | undefined; resourceVersion?: string | undefined } | null | undefined;

@@ -10,11 +10,9 @@ export { celTypeOf } from "./custom/cel-types.js";
 export {
   type DefinitionSchemaOptions,
   unrecognizedFormats,
-  validateDefinitionSchema,
   validateDefinitionSchemaInSteps,
 } from "./custom/definition-schema.js";
 export { findField } from "./custom/field-path.js";
-export { validateStructural } from "./custom/invariants.js";
 export type { JSONSchemaProps, ValidationRule } from "./custom/props.js";
 export {
   type CustomResourceRules,
@@ -28,7 +26,7 @@ export { decodeJSON, duplicateFieldErrors } from "./decode-json.js";
 export { isSchemaError, SchemaError, type SchemaErrorCode } from "./errors.js";
 export { parseExactJSON, stringifyExactJSON, withoutBigints } from "./exact-json.js";
 export { findDuplicateKeys, type JSONPath, parseJSON } from "./json-text.js";
-export { fieldAtPath, patchSchemaOf } from "./lookup.js";
+export { patchSchemaOf } from "./lookup.js";
 export { decode } from "./normal-form.js";
 export { createSchemaRegistry } from "./registry.js";
 export { settle } from "./settle.js";

@@ -2,7 +2,7 @@
 
 import { getOrInsert } from "@lenj/base";
 import type { PatchField, PatchSchema } from "../patch/strategic-merge-patch.js";
-import type { FieldSchema, Schema, StructSchema } from "./types.js";
+import type { Schema, StructSchema } from "./types.js";
 
 const patchSchemas = new WeakMap<StructSchema, PatchSchema>();
 
@@ -43,22 +43,4 @@ function structWithin(schema: Schema): StructSchema | undefined {
     default:
       return undefined;
   }
-}
-
-/** The field at a path of names; list positions and map keys are skipped over. Undefined when a name is not declared. */
-export function fieldAtPath(schema: StructSchema, path: readonly string[]): FieldSchema | undefined {
-  let current: Schema = schema;
-  let found: FieldSchema | undefined;
-  for (const name of path) {
-    while (current.type === "list") current = current.items;
-    if (current.type === "map") {
-      current = current.values;
-      continue;
-    }
-    if (current.type !== "struct") return undefined;
-    found = current.byName.get(name);
-    if (found === undefined) return undefined;
-    current = found.schema;
-  }
-  return found;
 }

@@ -34,7 +34,6 @@ class TableRegistry implements SchemaRegistry {
   readonly #types: Map<string, Schema>;
   /** Name of the table's type by "group/version, Kind". */
   readonly #builtin = new Map<string, string>();
-  readonly #added = new Map<string, StructSchema>();
   /** Types such as DeleteOptions and Status travel under whatever group and version the request is about. */
   readonly #anyGroup = new Map<string, string>();
 
@@ -55,24 +54,12 @@ class TableRegistry implements SchemaRegistry {
   }
 
   kind(gvk: GroupVersionKind): StructSchema | undefined {
-    const key = kindKey(gvk);
-    const added = this.#added.get(key);
-    if (added !== undefined) return added;
-    const name = this.#builtin.get(key) ?? this.#anyGroup.get(gvk.kind);
+    const name = this.#builtin.get(kindKey(gvk)) ?? this.#anyGroup.get(gvk.kind);
     return name === undefined ? undefined : this.#struct(name);
   }
 
   *kinds(): IterableIterator<StructSchema> {
-    for (const [key, name] of this.#builtin) if (!this.#added.has(key)) yield this.#struct(name);
-    yield* this.#added.values();
-  }
-
-  addKind(gvk: GroupVersionKind, schema: StructSchema): () => void {
-    const key = kindKey(gvk);
-    this.#added.set(key, schema);
-    return () => {
-      if (this.#added.get(key) === schema) this.#added.delete(key);
-    };
+    for (const name of this.#builtin.values()) yield this.#struct(name);
   }
 
   #struct(name: string): StructSchema {

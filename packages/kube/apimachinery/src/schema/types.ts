@@ -114,6 +114,4 @@ export interface SchemaRegistry {
   kind(gvk: GroupVersionKind): StructSchema | undefined;
   /** Kinds in declaration order. */
   kinds(): IterableIterator<StructSchema>;
-  /** Adds or replaces a kind at run time (custom resources); returns the function that takes it away. */
-  addKind(gvk: GroupVersionKind, schema: StructSchema): () => void;
 }

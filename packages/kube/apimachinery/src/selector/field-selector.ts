@@ -19,10 +19,6 @@ export function matchesFieldSelector(requirements: readonly FieldRequirement[], 
   return requirements.every(({ field, operator, value }) => (valueOf(field) === value) === (operator === "="));
 }
 
-export function formatFieldSelector(requirements: readonly FieldRequirement[]): string {
-  return requirements.map(({ field, operator, value }) => `${field}${operator}${escapeFieldValue(value)}`).join(",");
-}
-
 export function escapeFieldValue(value: string): string {
   return value.replace(/[\\,=]/g, "\\$&");
 }

@@ -64,6 +64,3 @@ export const defaultTable: TableDefinition = {
   ],
   row: (object: KubernetesObject) => [object.metadata?.name ?? "", object.metadata?.creationTimestamp ?? ""],
 };
-
-/** Name and age: custom resources and small kinds. */
-export const nameAndAgeTable: TableDefinition = defineTable([name, age]);

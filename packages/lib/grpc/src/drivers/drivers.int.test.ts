@@ -1,4 +1,4 @@
-import { runRpcServerContract } from "../testing/index.js";
+import { runRpcServerContract } from "../testing/driver-contract.js";
 import { createGrpcJsDriver } from "./grpc-js/grpc-js-driver.js";
 import { createLeanDriver } from "./lean/lean-driver.js";
 

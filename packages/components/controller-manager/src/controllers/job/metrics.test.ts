@@ -1,7 +1,7 @@
 import { resources } from "@lenj/client";
 import type { batchv1, corev1 } from "@lenj/proto/k8s";
 import { Registry } from "prom-client";
-import { startTestCluster } from "../../testing/index.js";
+import { startTestCluster } from "../../testing/test-cluster.js";
 import { createJobController } from "./controller.js";
 
 it("jobs and their pods are counted once, by how they ended", async () => {

@@ -1,6 +1,6 @@
 import { resources } from "@lenj/client";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
-import { startTestCluster } from "../../testing/index.js";
+import { startTestCluster } from "../../testing/test-cluster.js";
 import { createResourceClaimController } from "./controller.js";
 import { resourceClaims } from "./plan.js";
 

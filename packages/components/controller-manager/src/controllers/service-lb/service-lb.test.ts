@@ -1,6 +1,6 @@
 import { resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
-import { startTestCluster } from "../../testing/index.js";
+import { startTestCluster } from "../../testing/test-cluster.js";
 import { createServiceLBController } from "./controller.js";
 
 const start = (range = "10.200.64.0/29") =>

@@ -192,10 +192,6 @@ export class CRIClient implements ContainerRuntime, ImageService, RuntimeControl
     return (await this.#call(runtimeMethods.portForward, { podSandboxId, port: [...port] }, limits)).url;
   }
 
-  async listContainerStats(limits?: CallLimits): Promise<wire.ContainerStats[]> {
-    return (await this.#call(runtimeMethods.listContainerStats, wire.ListContainerStatsRequest.fromPartial({}), limits)).stats;
-  }
-
   async listPodSandboxStats(limits?: CallLimits): Promise<wire.PodSandboxStats[]> {
     return (await this.#call(runtimeMethods.listPodSandboxStats, wire.ListPodSandboxStatsRequest.fromPartial({}), limits)).stats;
   }
@@ -252,10 +248,6 @@ export class CRIClient implements ContainerRuntime, ImageService, RuntimeControl
 
   async removeImage(image: string, limits?: CallLimits): Promise<void> {
     await this.#call(imageMethods.removeImage, wire.RemoveImageRequest.fromPartial({ image: { image } }), limits);
-  }
-
-  imageFsInfo(limits?: CallLimits): Promise<wire.ImageFsInfoResponse> {
-    return this.#call(imageMethods.imageFsInfo, {}, limits);
   }
 
   async #call<Q, R>(method: Method<Q, R>, request: Q, { timeoutMs = defaultTimeoutMs, signal }: CallLimits = {}): Promise<R> {

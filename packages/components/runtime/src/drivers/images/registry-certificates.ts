@@ -31,8 +31,3 @@ export function readRegistryCertificates(host: string, certificatesDirectory: st
     throw new RuntimeError("UNKNOWN", `failed to read the certificates of registry ${host}: ${message}`, { cause: error });
   }
 }
-
-/** The CA certificates of a registry, PEM; undefined if it has none of its own. */
-export function registryCA(host: string, certificatesDirectory: string | undefined): string | undefined {
-  return readRegistryCertificates(host, certificatesDirectory).ca;
-}

@@ -28,7 +28,6 @@ import { shareWork } from "./shared-work.js";
 
 export { RegistryError } from "../../core/registry-responses.js";
 export { compressionOf, decompress } from "./decompress.js";
-export { registryCA } from "./registry-certificates.js";
 export type { RegistryCredentials, RegistryHost };
 
 export interface FetchedManifest {

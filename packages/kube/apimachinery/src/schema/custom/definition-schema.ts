@@ -3,7 +3,7 @@
 // D1. Rules are compiled only when the schema itself is right: their mistakes would be its echo.
 // Source: k8s.io/apiextensions-apiserver pkg/apis/apiextensions/validation.
 
-import { finishSteps, type Steps } from "@lenj/base";
+import type { Steps } from "@lenj/base";
 import { escapeName } from "@lenj/cel";
 import { type FieldError, forbidden, invalid } from "../../field/field-error.js";
 import type { FieldPath } from "../../field/path.js";
@@ -32,10 +32,6 @@ const rootNames =
   "Description Type Format Title Maximum ExclusiveMaximum Minimum ExclusiveMinimum MaxLength MinLength Pattern MaxItems MinItems UniqueItems MultipleOf Required Items Properties ExternalDocs Example XPreserveUnknownFields XValidations";
 
 /** `path` is that of the schema: `spec.versions[0].schema.openAPIV3Schema`. */
-export function validateDefinitionSchema(props: JSONSchemaProps, path: FieldPath, options: DefinitionSchemaOptions): FieldError[] {
-  return finishSteps(validateDefinitionSchemaInSteps(props, path, options));
-}
-
 export function* validateDefinitionSchemaInSteps(
   props: JSONSchemaProps,
   path: FieldPath,

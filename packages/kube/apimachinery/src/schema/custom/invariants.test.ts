@@ -1,11 +1,13 @@
+import { finishSteps } from "@lenj/base";
 import { formatFieldError } from "../../field/field-error.js";
 import { FieldPath } from "../../field/path.js";
-import { validateStructural } from "./invariants.js";
+import { validateStructuralInSteps } from "./invariants.js";
 import type { JSONSchemaProps } from "./props.js";
 
-const check = (props: JSONSchemaProps): string[] => validateStructural(props, FieldPath.of("schema")).map(formatFieldError);
+const check = (props: JSONSchemaProps): string[] =>
+  finishSteps(validateStructuralInSteps(props, FieldPath.of("schema"))).map(formatFieldError);
 
-describe("validateStructural()", () => {
+describe("validateStructuralInSteps()", () => {
   it("accepts what gives every value one shape", () => {
     const props: JSONSchemaProps = {
       type: "object",

@@ -1,17 +1,13 @@
 // Whether a schema is structural: every value has one known shape, and junctors (allOf, anyOf, oneOf, not) only judge values.
 // Source: k8s.io/apiextensions-apiserver pkg/apiserver/schema/{validation,complete}.go.
 
-import { finishSteps, type Steps } from "@lenj/base";
+import type { Steps } from "@lenj/base";
 import { patternError } from "@lenj/cel/pattern";
 import { type FieldError, forbidden, formatFieldError, invalid, required } from "../../field/field-error.js";
 import type { FieldPath } from "../../field/path.js";
 import { additionalOf, itemsOf, type JSONSchemaProps, propertyOf } from "./props.js";
 
 /** All breaches, sorted by their text. `props` must be free of what definitions may never use ($ref, list forms of items…). */
-export function validateStructural(props: JSONSchemaProps, path: FieldPath): FieldError[] {
-  return finishSteps(validateStructuralInSteps(props, path));
-}
-
 export function* validateStructuralInSteps(props: JSONSchemaProps, path: FieldPath): Steps<FieldError[]> {
   const errors = [...(yield* checkNode(props, "root", path)), ...checkComplete(props, props, { shape: path, value: path })];
   return errors.sort((a, b) => (formatFieldError(a) < formatFieldError(b) ? -1 : 1));

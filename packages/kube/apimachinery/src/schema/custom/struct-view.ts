@@ -9,7 +9,7 @@ export interface StructuralOptions {
   readonly objectMeta: Schema;
 }
 
-/** `props` is the version's openAPIV3Schema; undefined stands for "anything goes". Hand the result to SchemaRegistry.addKind. */
+/** `props` is the version's openAPIV3Schema; undefined stands for "anything goes". */
 export function structuralSchema(props: JSONSchemaProps | undefined, options: StructuralOptions): StructSchema {
   const name = `${options.gvk.group}.${options.gvk.version}.${options.gvk.kind}`;
   const root: JSONSchemaProps = props ?? { type: "object", "x-kubernetes-preserve-unknown-fields": true };

@@ -30,10 +30,6 @@ export class Output {
     return this.#partBytes + this.#at - this.#start + this.socket.writableLength;
   }
 
-  get isEmpty(): boolean {
-    return this.#at === this.#start && this.#partBytes === 0;
-  }
-
   /** A frame header (RFC 9113, section 4.1); its payload must follow. */
   frame(length: number, type: number, flags: number, streamID: number): void {
     this.#reserve(9);

@@ -1,1 +1,0 @@
-export { startTestCluster, type TestCluster, type TestClusterOptions } from "./test-cluster.js";

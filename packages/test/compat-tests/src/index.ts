@@ -1,1 +1,0 @@
-export { type DifferentialOptions, type DifferentialReport, runDifferential } from "./etcd-differential/run.js";
