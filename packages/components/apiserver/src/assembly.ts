@@ -65,7 +65,7 @@ export { parseIPRange } from "./core/ip-range.js";
 export { parsePortRange } from "./core/port-bitmap.js";
 export type { WebhookCaller, WebhookTarget } from "./core/webhook.js";
 export type { Relay, RelayOptions, RelayTarget } from "./proxy/relay.js";
-export type { InterceptedRequest, InterceptedWatch, Interceptor } from "./request/interception.js";
+export type { InterceptedRequest, Interceptor } from "./request/interception.js";
 export type { APIServerSettings, ServerContext } from "./settings.js";
 
 /** An api-server that answers whoever calls its pipeline; nothing listens. */

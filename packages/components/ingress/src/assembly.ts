@@ -1,2 +1,2 @@
 // The proxy without a process around it, for tests and for whoever puts a cluster together.
-export { type Detour, Proxy, type ProxyOptions } from "./drivers/proxy.js";
+export { Proxy, type ProxyOptions } from "./drivers/proxy.js";

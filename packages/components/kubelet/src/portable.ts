@@ -21,7 +21,6 @@ export { formatMetrics } from "./stats/core/exposition.js";
 export { resourceMetrics } from "./stats/core/resource-metrics.js";
 export { summary } from "./stats/core/summary.js";
 export type { ContainerUsage, CPUUsage, MemoryUsage, NodeUsage, PodUsage } from "./stats/core/usage.js";
-export { kubeletVersion } from "./version.js";
 export { claimPlugin } from "./volumes/claim.js";
 export { volumePayload } from "./volumes/core/payload.js";
 export { volumePlugin } from "./volumes/core/plan.js";

@@ -1,3 +1,3 @@
-export type { ContainerBehaviour, ContainerExit, PodBehaviour, ProbeTrouble, Usage } from "./behaviour.js";
-export { FakeNode, type FakeNodeOptions, type FakeNodePorts } from "./fake-node.js";
+export type { PodBehaviour } from "./behaviour.js";
+export { FakeNode, type FakeNodePorts } from "./fake-node.js";
 export { NodeWatch } from "./node-watch.js";

@@ -1,2 +1,2 @@
-export { Autoscaler, type AutoscalerOptions, type NodeProvider } from "./autoscaler.js";
+export { Autoscaler } from "./autoscaler.js";
 export { labelsOf, type NodeGroup, parseNodeGroup } from "./core/node-group.js";

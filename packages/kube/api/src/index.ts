@@ -191,7 +191,7 @@ export function findKind(group: string, version: string, kind: string): Resource
 
 // For the kubelet, whose static pods no api-server defaults and validates.
 export { setPodDefaults } from "./core/v1/pod/defaults.js";
-export { podQOSClass, type QOSClass } from "./core/v1/pod/qos.js";
+export { podQOSClass } from "./core/v1/pod/qos.js";
 export { validatePodAsStored } from "./core/v1/pod/validation.js";
 export { adoptAppArmorAnnotations } from "./core/v1/pod-spec/apparmor-annotations.js";
 // For admission plugins.

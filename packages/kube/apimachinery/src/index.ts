@@ -1,48 +1,43 @@
 export { compilePattern, patternError } from "@lenj/cel/pattern";
-export type { Status, StatusCause, StatusDetails, StatusReason } from "./errors/status.js";
+export type { Status, StatusReason } from "./errors/status.js";
 export * from "./errors/status-error.js";
 export * as field from "./field/field-error.js";
 export * from "./field/field-error.js";
 export { FieldPath } from "./field/path.js";
 export { compileJSONPath, JSONPathError, type JSONPathQuery } from "./json-path/json-path.js";
 export { semanticEqual } from "./meta/equality.js";
-export { generateName, generateUID } from "./meta/generate-name.js";
+export { generateUID } from "./meta/generate-name.js";
 export {
-  type IntOrString,
   percentOf,
   validateNotOver100Percent,
   validatePositiveIntOrPercent,
 } from "./meta/int-or-string.js";
-export { cloneJSON, isJSONObject, type JSONObject, type JSONValue, ownValue, withoutNulls } from "./meta/json.js";
+export { cloneJSON, isJSONObject, type JSONObject, type JSONValue, ownValue } from "./meta/json.js";
 export { compareKubeVersions } from "./meta/kube-version.js";
 export {
   formatAPIVersion,
-  formatGroupResource,
   type GroupResource,
   type GroupVersionKind,
   type KubernetesObject,
   type ManagedFieldsEntry,
   metadataOf,
-  type ObjectMeta,
   type OwnerReference,
   parseAPIVersion,
 } from "./meta/object.js";
-export { applyJSONPatch, jsonPatchOperationsMax } from "./patch/json-patch.js";
+export { applyJSONPatch } from "./patch/json-patch.js";
 export { applyMergePatch } from "./patch/merge-patch.js";
-export { PatchError, type PatchErrorCode, patchErrorToStatus } from "./patch/patch-error.js";
+export { PatchError, patchErrorToStatus } from "./patch/patch-error.js";
 export { applyStrategicMergePatch, type PatchField, type PatchSchema } from "./patch/strategic-merge-patch.js";
-export { canonicalQuantity, Quantity, QuantityError, type QuantityErrorCode, type QuantityFormat } from "./quantity/quantity.js";
+export { canonicalQuantity, Quantity } from "./quantity/quantity.js";
 export { queryBoolean } from "./query/query-boolean.js";
-export { formatMicroTime, formatTime, type RequestContext, type RequestUser } from "./resource/context.js";
+export { formatMicroTime, formatTime, type RequestContext } from "./resource/context.js";
 export { beforeCreate, beforeCreateInSteps, ensureNamespace, initializeNewObject, wipeSystemMetadata } from "./resource/create.js";
 export type * from "./resource/declaration.js";
 export {
   actionSubresource,
-  allVerbs,
   coreUnknownFieldLabel,
   defineResource,
   objectSubresource,
-  type ResourceSpec,
   scaleSubresource,
   specChanges,
   statusSubresource,
@@ -72,7 +67,6 @@ export {
   formatLabelSelector,
   formatLabels,
   type LabelSelector,
-  type LabelSelectorRequirement,
   type Labels,
   newRequirement,
   type Requirement,
@@ -83,7 +77,6 @@ export {
 export { parseLabelSelector } from "./selector/parse-label-selector.js";
 export {
   age,
-  ageColumn,
   column,
   defaultTable,
   defineTable,

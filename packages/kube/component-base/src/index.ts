@@ -12,12 +12,10 @@ export {
 } from "./drivers/component.js";
 export {
   answerHealth,
-  type HealthServer,
-  type HealthServerOptions,
   serveHealth,
 } from "./drivers/health.js";
-export { createLogger, type LogFormat, type LoggingChoice, type LoggingOptions, type LogLevel } from "./drivers/logging.js";
-export { createMetrics, registerBuildInfo } from "./drivers/metrics.js";
+export { createLogger, type LoggingChoice, type LogLevel } from "./drivers/logging.js";
+export { registerBuildInfo } from "./drivers/metrics.js";
 export { NftTables } from "./drivers/nft-tables.js";
 export { removeFile, removeTree } from "./drivers/remove-files.js";
 export { requestURL } from "./drivers/request-url.js";
@@ -25,7 +23,6 @@ export {
   createTLSFilesCheck,
   readTLSFiles,
   serverIdentity,
-  type TLSFiles,
   type TLSMaterial,
   validateTLSFiles,
   watchTLSFiles,

@@ -6,7 +6,6 @@ export {
   type FlagSpecs,
   type FlagValues,
   floatFlag,
-  formatDuration,
   formatUsage,
   intFlag,
   listFlag,
@@ -17,5 +16,5 @@ export {
   parseFlags,
   stringFlag,
 } from "./flags.js";
-export { type HealthCheck, HealthChecks, type HealthEndpoint, type HealthReport } from "./health-checks.js";
+export { HealthChecks, type HealthEndpoint } from "./health-checks.js";
 export { nftElementsMax } from "./nft-stages.js";

@@ -1,6 +1,6 @@
 export { sampleFaults } from "./core/experiment.js";
-export { formatProblem, type Problem } from "./core/fields.js";
+export { formatProblem } from "./core/fields.js";
 export { apiVersion as chaosAPIVersion, pauseAnnotation } from "./core/kinds.js";
-export { type Chaos, type ReadResult, readChaos, type Schedule } from "./core/read.js";
+export { type Chaos, readChaos, type Schedule } from "./core/read.js";
 export { scheduleOffsets } from "./core/schedule-times.js";
 export { listMatchingPods, type ResolveOptions, resolveChaos } from "./resolve.js";

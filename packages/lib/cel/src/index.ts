@@ -5,17 +5,15 @@
 //   const { value, error, cost } = program.evaluate({ object });
 
 export { equalJSON } from "@lenj/base";
-export type { CallEstimate } from "./costs/call-estimates.js";
-export type { Range } from "./costs/range.js";
 export { createEnvironment, createLibrary, type Environment, type EnvironmentOptions, type Library } from "./environment.js";
 export { CelCostError, CelError, CelKeyError, CelOverloadError, succeeds } from "./errors.js";
-export { escapeName, unescapeName } from "./field-names.js";
+export { escapeName } from "./field-names.js";
 export { LazyObject, toValue } from "./json-data.js";
 export { FormatValue } from "./library/format-value.js";
 export { parseRequestURL } from "./library/request-url.js";
 export { isInt64 } from "./numbers.js";
 export { global, member, type Overload } from "./overload.js";
-export { callCostMax, compile, type Outcome, type Program } from "./program.js";
+export { callCostMax, compile, type Program } from "./program.js";
 export { CelCompileError, CelProgramError } from "./syntax/source.js";
 export { toData } from "./to-data.js";
 export {
@@ -37,4 +35,4 @@ export {
   structType,
   timestampType,
 } from "./types.js";
-export { ArrayList, CelObject, isEqual, ListValue, MapValue, OptionalValue, StructValue, type Value } from "./values.js";
+export { ArrayList, CelObject, ListValue, MapValue, OptionalValue, StructValue, type Value } from "./values.js";

@@ -7,7 +7,7 @@ import { checkRegister } from "./register/register.js";
 import type { SearchLimits } from "./register/search.js";
 import { checkSet } from "./set.js";
 
-export type { Anomaly, AnomalyKind } from "./finding.js";
+export type { Anomaly } from "./finding.js";
 export {
   createHistoryReader,
   formatOperation,
@@ -59,5 +59,3 @@ function hasEvidence(operations: readonly Operation[]): boolean {
 }
 
 const isAcknowledgedWrite = ({ f, outcome }: Operation): boolean => f !== "read" && outcome === "ok";
-
-export { groupBy } from "@lenj/base";

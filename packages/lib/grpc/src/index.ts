@@ -1,13 +1,9 @@
-export { chosenGrpcDriver, type GrpcDriverName, grpcDriverVariable, isGrpcDriverName } from "./drivers/driver-choice.js";
+export { chosenGrpcDriver, type GrpcDriverName, grpcDriverVariable } from "./drivers/driver-choice.js";
 export { createServerDriver, createUnaryClient, openClientStream } from "./drivers/factories.js";
-export { channelCredentials, channelOptions } from "./drivers/grpc-js/channel.js";
-export { createGrpcJsDriver } from "./drivers/grpc-js/grpc-js-driver.js";
-export { ClientStream } from "./drivers/lean/client/client-stream.js";
-export { UnaryClient, type UnaryClientOptions } from "./drivers/lean/client/unary-client.js";
-export { createLeanDriver, type LeanDriverOptions } from "./drivers/lean/lean-driver.js";
+export { UnaryClient } from "./drivers/lean/client/unary-client.js";
 export { unsentBytesMax } from "./drivers/lean/limits.js";
-export { createWebDriver, type WebDriver, type WebDriverOptions } from "./drivers/lean/web/web-driver.js";
+export { createWebDriver, type WebDriver } from "./drivers/lean/web/web-driver.js";
 export type { WebStream } from "./drivers/lean/web/web-stream.js";
-export { idlePageTimeoutMs, Listener, type ListenerOptions, type ListenerTLS, type ListenerTLSLimits } from "./drivers/listener.js";
+export { idlePageTimeoutMs, Listener, type ListenerTLS, type ListenerTLSLimits } from "./drivers/listener.js";
 export { TLSServer } from "./drivers/tls-server.js";
 export * from "./portable.js";

@@ -1,11 +1,11 @@
 export { carryCommand, commandProtocol, passOn } from "./command/open.js";
 export { type CommandStatus, exitStatus, failureStatus, parseStatus } from "./command/status.js";
-export { readTerminalSizes, type TerminalSize } from "./command/terminal-size.js";
+export { readTerminalSizes } from "./command/terminal-size.js";
 export { acceptCommand, type CommandStreams, type WantedStreams } from "./drivers/accept-command.js";
-export { type ConnectPort, portForwardProtocol, servePortForward, tunnelProtocol } from "./drivers/accept-port-forward.js";
+export { portForwardProtocol, servePortForward, tunnelProtocol } from "./drivers/accept-port-forward.js";
 export { relaySession } from "./drivers/connections.js";
 export { connectSPDY, relayUpgrade, requestUpgrade, type SwitchedConnection } from "./drivers/dial.js";
-export { isWebSocketUpgrade, negotiate, offeredProtocols, refuseUpgrade, type Upgrade } from "./drivers/upgrade.js";
-export { SPDYSession, type SPDYSessionOptions, SPDYStream } from "./spdy/session.js";
+export { isWebSocketUpgrade, offeredProtocols, refuseUpgrade, type Upgrade } from "./drivers/upgrade.js";
+export { SPDYSession } from "./spdy/session.js";
 export { Substream } from "./substream.js";
 export { acceptWebSocket } from "./web-socket/handshake.js";

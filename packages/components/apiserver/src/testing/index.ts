@@ -1,11 +1,6 @@
 export { controllerRoles } from "../auth/rbac/bootstrap-policy/controller-roles.js";
 export { GuardedWriter } from "../drivers/store/guarded-write.js";
-export { type TestWrite, testWrite, type WriteFacts } from "./admission-write.js";
-export { testDeclarations } from "./declarations.js";
-export { MemoryReader } from "./memory-reader.js";
 export { MemoryStorage } from "./memory-storage.js";
-export { randomObject } from "./random-object.js";
-export { openAuth, openSettings } from "./settings.js";
-export { startTestAssembly, type TestAssembly, type TestAssemblyOptions } from "./test-assembly.js";
-export { type TestAnswer, TestFront, type TestRequest, type TestWatch } from "./test-front.js";
-export { TestServer, type TestServerOptions } from "./test-server.js";
+export { startTestAssembly, type TestAssembly } from "./test-assembly.js";
+export { TestFront } from "./test-front.js";
+export { TestServer } from "./test-server.js";

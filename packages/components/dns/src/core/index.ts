@@ -1,3 +1,3 @@
-export { type Answer, answerQuestion } from "./answers.js";
+export { answerQuestion } from "./answers.js";
 export type { ClusterView } from "./cluster-names.js";
 export type { DNSRecord } from "./records.js";

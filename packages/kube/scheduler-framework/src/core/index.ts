@@ -1,6 +1,6 @@
-export { chooseNode, type Decision, schedulePod, scoreNodes } from "./cycle.js";
+export { chooseNode, schedulePod } from "./cycle.js";
 export { type CycleReport, type PluginScores, reportCycle } from "./cycle-report.js";
-export { explainPlacement, type NodeVerdict, type Placement } from "./explain.js";
+export { explainPlacement, type NodeVerdict } from "./explain.js";
 export { FilterCache } from "./filter-cache.js";
 export { type Filtered, filterNodes, prepareFilters, rejectionBesideNominated } from "./filtering.js";
 export { formatFitMessage, formatPreemptionMessage } from "./fit-message.js";

@@ -4,7 +4,7 @@ export { createLabClient } from "../api/drivers/grpc-lab-client.js";
 export { LabChannel, supervisorMethods } from "../api/drivers/lab-channel.js";
 export { serveLab } from "../api/drivers/lab-server.js";
 export { requestStop, stopInOrder, untilExited } from "../api/drivers/stop-lab.js";
-export { connectInside, connectStreamInside, openTunnel, streamOf } from "../api/drivers/tunnels.js";
+export { connectStreamInside, openTunnel, streamOf } from "../api/drivers/tunnels.js";
 export { bridgeLabApi } from "../backends/compose/drivers/tls-bridge.js";
 export { eventFileOf } from "../events/drivers/event-log.js";
 export { decodeEventLine } from "../events/event-line.js";

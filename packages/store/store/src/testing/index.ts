@@ -3,5 +3,5 @@ export { EtcdProcess } from "./etcd-process.js";
 export { leaderName } from "./leader.js";
 export { LoopDisk, mebibytes } from "./loop-disk.js";
 export * from "./portable.js";
-export { type ClusterOptions, eventually, StoreCluster } from "./store-process.js";
+export { eventually, StoreCluster } from "./store-process.js";
 export { expectAllEverywhere, Writer } from "./writer.js";

@@ -14,7 +14,6 @@ export {
   type StorageEngine,
   type WriteOperation,
 } from "../drivers/level/level-database.js";
-export type { LevelLog } from "../drivers/level/level-log.js";
 export { type DataFolder, type OpenedData, openData } from "../drivers/level/open-data.js";
 export type { PartialStates } from "../drivers/peer/incoming-state.js";
 export { PeerCounts } from "../drivers/peer/peer-counts.js";
@@ -29,7 +28,6 @@ export { Recovery } from "../recovery.js";
 export type { ReplicaConfig } from "../replica/parts.js";
 export type { PeerAddress, PeerTransport } from "../replica/ports.js";
 export { Replica } from "../replica/replica.js";
-export { RequestTimes } from "../replica/request-times.js";
 export { Access } from "../services/access.js";
 export type { ServiceContext } from "../services/context.js";
 export { checkCall, clientServices } from "../services/index.js";
