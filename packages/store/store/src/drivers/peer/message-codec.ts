@@ -1,16 +1,26 @@
-// The seldom messages of the core in the form of the wire (lenj.raft.v1), and back: votes, snapshots, hand-overs. All others: plain-messages.ts.
+// The messages of the core in the form of the wire (lenj.raft.v1), and back. Their fields have the same names in both.
 
-import { allocBytes } from "@lenj/base/bytes";
-import { MessageType, Message as WireMessage, type SnapshotMetadata as WireSnapshot } from "@lenj/proto/raft";
-import type { Message, SnapshotMetadata } from "@lenj/raft";
+import { allocBytes, asBytes } from "@lenj/base/bytes";
+import {
+  EntryType,
+  MessageType,
+  type Entry as WireEntry,
+  Message as WireMessage,
+  type SnapshotMetadata as WireSnapshot,
+} from "@lenj/proto/raft";
+import type { Entry, Message, SnapshotMetadata } from "@lenj/raft";
 import { StoreError } from "../../core/errors.js";
-import type { PlainMessage } from "./plain-messages.js";
-
-export type SeldomMessage = Exclude<Message, PlainMessage>;
 
 const noBytes = allocBytes(0);
 
-const wireType: Readonly<Record<SeldomMessage["type"], MessageType>> = {
+const wireType: Readonly<Record<Message["type"], MessageType>> = {
+  prop: MessageType.MESSAGE_TYPE_PROP,
+  app: MessageType.MESSAGE_TYPE_APP,
+  appResp: MessageType.MESSAGE_TYPE_APP_RESP,
+  heartbeat: MessageType.MESSAGE_TYPE_HEARTBEAT,
+  heartbeatResp: MessageType.MESSAGE_TYPE_HEARTBEAT_RESP,
+  readIndex: MessageType.MESSAGE_TYPE_READ_INDEX,
+  readIndexResp: MessageType.MESSAGE_TYPE_READ_INDEX_RESP,
   vote: MessageType.MESSAGE_TYPE_VOTE,
   preVote: MessageType.MESSAGE_TYPE_PRE_VOTE,
   voteResp: MessageType.MESSAGE_TYPE_VOTE_RESP,
@@ -20,18 +30,36 @@ const wireType: Readonly<Record<SeldomMessage["type"], MessageType>> = {
   transferLeader: MessageType.MESSAGE_TYPE_TRANSFER_LEADER,
 };
 
-export function encodeMessage(message: SeldomMessage): WireMessage {
-  const type = wireType[message.type];
-  if (message.type !== "snap") return WireMessage.fromPartial({ ...message, type });
-  return WireMessage.fromPartial({ ...message, type, snapshot: encodeSnapshotMetadata(message.snapshot.metadata) });
+export function encodeMessage(message: Message): WireMessage {
+  return WireMessage.fromPartial({
+    ...message,
+    type: wireType[message.type],
+    entries: "entries" in message ? message.entries.map(encodeEntry) : [],
+    context: "context" in message ? asBytes(message.context) : noBytes,
+    snapshot: message.type === "snap" ? encodeSnapshotMetadata(message.snapshot.metadata) : undefined,
+  });
 }
 
 /** Throws DATA_DAMAGED for a type this version does not know. */
-export function decodeMessage(wire: WireMessage): SeldomMessage {
-  const { from, to, term, index, logTerm, transfer, reject, commit, commitTerm } = wire;
+export function decodeMessage(wire: WireMessage): Message {
+  const { from, to, term, index, logTerm, transfer, reject, rejectHint, commit, commitTerm, round, context } = wire;
   const envelope = { from, to, term };
   const news = { commit, commitTerm };
   switch (wire.type) {
+    case MessageType.MESSAGE_TYPE_PROP:
+      return { ...envelope, type: "prop", entries: wire.entries.map(decodeEntry) };
+    case MessageType.MESSAGE_TYPE_APP:
+      return { ...envelope, type: "app", index, logTerm, entries: wire.entries.map(decodeEntry), commit };
+    case MessageType.MESSAGE_TYPE_APP_RESP:
+      return { ...envelope, type: "appResp", index, reject, rejectHint, logTerm };
+    case MessageType.MESSAGE_TYPE_HEARTBEAT:
+      return { ...envelope, type: "heartbeat", commit, round };
+    case MessageType.MESSAGE_TYPE_HEARTBEAT_RESP:
+      return { ...envelope, type: "heartbeatResp", round };
+    case MessageType.MESSAGE_TYPE_READ_INDEX:
+      return { ...envelope, type: "readIndex", context };
+    case MessageType.MESSAGE_TYPE_READ_INDEX_RESP:
+      return { ...envelope, type: "readIndexResp", context, index };
     case MessageType.MESSAGE_TYPE_VOTE:
       return { ...envelope, type: "vote", index, logTerm, transfer, ...news };
     case MessageType.MESSAGE_TYPE_PRE_VOTE:
@@ -49,6 +77,14 @@ export function decodeMessage(wire: WireMessage): SeldomMessage {
     default:
       throw new StoreError("DATA_DAMAGED", `Cannot decode peer message: unknown type ${wire.type}`);
   }
+}
+
+function encodeEntry({ type, term, index, data }: Entry): WireEntry {
+  return { type: type === "normal" ? EntryType.ENTRY_TYPE_NORMAL : EntryType.ENTRY_TYPE_CONF_CHANGE_V2, term, index, data: asBytes(data) };
+}
+
+function decodeEntry({ type, term, index, data }: WireEntry): Entry {
+  return { type: type === EntryType.ENTRY_TYPE_NORMAL ? "normal" : "confChange", term, index, data };
 }
 
 export function encodeSnapshotMetadata(metadata: SnapshotMetadata): WireSnapshot {
