@@ -2,7 +2,7 @@
 // decoding and encoding them, and so that hashes over the data equal etcd's.
 
 import { allocUninitialized } from "@lenj/base/bytes";
-import { sizeOfNumber, sizeOfVarint, writeVarint } from "@lenj/base/wire";
+import { sizeOfField, sizeOfNumber, writeField, writeNumber } from "@lenj/base/wire";
 import { type Key, keyFromBytes } from "./key-range.js";
 
 export interface KeyValue {
@@ -132,7 +132,7 @@ export function isTombstone(bytes: EncodedKeyValue): boolean {
 }
 
 function sizeOfBytes(value: Uint8Array): number {
-  return value.length === 0 ? 0 : 1 + sizeOfVarint(value.length) + value.length;
+  return value.length === 0 ? 0 : sizeOfField(value.length);
 }
 
 function sizeOfBig(value: bigint): number {
@@ -142,16 +142,9 @@ function sizeOfBig(value: bigint): number {
   return size;
 }
 
-function writeNumber(bytes: Uint8Array, offset: number, field: Tag, value: number): number {
-  if (value === 0) return offset;
-  bytes[offset] = field;
-  return writeVarint(bytes, offset + 1, value);
-}
-
 function writeBytes(bytes: Uint8Array, offset: number, field: Tag, value: Uint8Array): number {
   if (value.length === 0) return offset;
-  bytes[offset] = field;
-  const start = writeVarint(bytes, offset + 1, value.length);
+  const start = writeField(bytes, offset, field, value.length);
   bytes.set(value, start);
   return start + value.length;
 }

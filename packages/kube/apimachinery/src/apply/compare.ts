@@ -2,7 +2,7 @@
 //
 // C1. What is equal costs one walk and no memory; names of list elements are made only where a list differs.
 // Source: sigs.k8s.io/structured-merge-diff typed/compare.go.
-import { equalJSON, getOrInsert } from "@lenj/base";
+import { equalJSON, groupBy } from "@lenj/base";
 import type { JSONObject, JSONValue } from "../meta/json.js";
 import { type FieldSet, leaf, type MutableFieldSet, union } from "./field-set.js";
 import { everyField } from "./owned-fields.js";
@@ -84,8 +84,8 @@ function compareMaps(shape: MapShape, old: JSONObject, next: JSONObject): Differ
 
 function compareLists(shape: ListShape, old: readonly JSONValue[], next: readonly JSONValue[]): Difference | undefined {
   if (old.length === next.length && old.every((item, i) => equalJSON(item, next[i]))) return undefined;
-  const before = grouped(shape, old);
-  const after = grouped(shape, next);
+  const before = groupBy(old, (item) => elementOf(shape, item));
+  const after = groupBy(next, (item) => elementOf(shape, item));
   const found = new Collector();
   for (const element of new Set([...before.keys(), ...after.keys()])) {
     compareElement(shape, { element, old: before.get(element) ?? [], next: after.get(element) ?? [] }, found);
@@ -115,15 +115,6 @@ function compareElement(
   } else {
     found.changed(element, compareNode(items, before, after));
   }
-}
-
-function grouped(shape: ListShape, list: readonly JSONValue[]): Map<string, JSONValue[]> {
-  const groups = new Map<string, JSONValue[]>();
-  for (const item of list) {
-    const element = elementOf(shape, item);
-    getOrInsert(groups, element, () => []).push(item);
-  }
-  return groups;
 }
 
 /** Gathers the differences below one node. */

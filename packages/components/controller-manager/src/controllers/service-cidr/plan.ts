@@ -2,7 +2,7 @@
 // Source: pkg/controller/servicecidrs/servicecidrs_controller.go, KEP-1880.
 
 import { formatTime } from "@lenj/apimachinery";
-import { parseZonedIP } from "@lenj/base";
+import { type IPRange, parseIPRange, parseZonedIP } from "@lenj/base";
 import type { Plan } from "@lenj/controller-runtime";
 import type { metav1, networkingv1 } from "@lenj/proto/k8s";
 import { changed } from "../../core/changed.js";
@@ -58,35 +58,22 @@ function isNeeded(object: networkingv1.ServiceCIDR, all: readonly networkingv1.S
   const others = all.filter(({ metadata }) => metadata?.name !== object.metadata?.name).flatMap(rangesOf);
   return addresses
     .map(parseRange)
-    .some((address) => own.some((range) => contains(range, address)) && !others.some((range) => contains(range, address)));
+    .some((address) => own.some((range) => overlap(range, address)) && !others.some((range) => overlap(range, address)));
 }
 
 /** Names of the ranges that contain an address, or share addresses with another range. */
 export function rangesAround(texts: readonly string[], all: readonly networkingv1.ServiceCIDR[]): string[] {
   const wanted = texts.map(parseRange);
-  const touches = (a: Range, b: Range): boolean => a.isIPv6 === b.isIPv6 && a.first <= b.last && b.first <= a.last;
   return all
-    .filter((candidate) => rangesOf(candidate).some((range) => wanted.some((other) => touches(range, other))))
+    .filter((candidate) => rangesOf(candidate).some((range) => wanted.some((other) => overlap(range, other))))
     .map(({ metadata }) => metadata?.name ?? "");
 }
 
-interface Range {
-  readonly isIPv6: boolean;
-  readonly first: bigint;
-  readonly last: bigint;
-}
+const rangesOf = ({ spec }: networkingv1.ServiceCIDR): IPRange[] => (spec?.cidrs ?? []).map(parseRange);
 
-const rangesOf = ({ spec }: networkingv1.ServiceCIDR): Range[] => (spec?.cidrs ?? []).map(parseRange);
-
-const contains = (range: Range, address: Range): boolean =>
-  range.isIPv6 === address.isIPv6 && range.first <= address.first && address.last <= range.last;
+const overlap = (a: IPRange, b: IPRange): boolean => a.family === b.family && a.first < b.first + b.size && b.first < a.first + a.size;
 
 /** An address alone is a range of one. */
-function parseRange(text: string): Range {
-  const [address = "", size] = text.split("/");
-  const isIPv6 = address.includes(":");
-  const bits = isIPv6 ? 128n : 32n;
-  const hosts = 1n << (bits - BigInt(size ?? bits));
-  const first = parseZonedIP(address).value & ~(hosts - 1n);
-  return { isIPv6, first, last: first + hosts - 1n };
+function parseRange(text: string): IPRange {
+  return parseIPRange(text.includes("/") ? text : `${text}/${parseZonedIP(text).bits}`);
 }

@@ -9,6 +9,7 @@ import { type FileHandle, open } from "node:fs/promises";
 import { parseTime } from "../../pods/core/parse-time.js";
 import { componentLineParser, type LogOptions, parseLogLine } from "../core/log-line.js";
 import { LogSuccessors } from "./log-successors.js";
+import { splitLines } from "./split-lines.js";
 
 const chunkBytes = 64 * 1024;
 const newline = 10;
@@ -101,16 +102,6 @@ class LineSelection {
     this.#leftBytes -= kept.length;
     return kept;
   }
-}
-
-function splitLines(bytes: Buffer): { lines: Buffer[]; tail: Buffer } {
-  const lines: Buffer[] = [];
-  let start = 0;
-  for (let end = bytes.indexOf(newline); end !== -1; end = bytes.indexOf(newline, start)) {
-    lines.push(bytes.subarray(start, end));
-    start = end + 1;
-  }
-  return { lines, tail: bytes.subarray(start) };
 }
 
 /** Where the last `count` lines of the first `size` bytes begin. */

@@ -1,5 +1,7 @@
 // What tells a container whose definition changed from one that is as it was made. Only name and image can change in a way that
 // needs a new container.
+import { fnv1a } from "@lenj/base";
+import { decodeLatin1, encodeUTF8 } from "@lenj/base/bytes";
 import type { corev1 } from "@lenj/proto/k8s";
 
 type Definition = Pick<corev1.Container, "name" | "image">;
@@ -9,8 +11,8 @@ type Definition = Pick<corev1.Container, "name" | "image">;
  * what runs there. Upstream: HashContainer in pkg/kubelet/container/helpers.go, which hashes the printed bytes of the JSON.
  */
 export function hashContainer(container: Definition): string {
-  const bytes = utf8(goJSON({ image: container.image ?? "", name: container.name }));
-  return fnv1a(utf8(`([]uint8)[${bytes.join(" ")}]`)).toString(16);
+  const bytes = encodeUTF8(goJSON({ image: container.image ?? "", name: container.name }));
+  return fnv1a(`([]uint8)[${bytes.join(" ")}]`).toString(16);
 }
 
 /** Whether `hash` was written for this very definition. Containers without one are taken as they are. */
@@ -20,20 +22,12 @@ export function isMadeFrom(hash: string, container: Definition): boolean {
 
 // As the first versions of this kubelet wrote it: their containers may still run.
 function earlierHash(container: Definition): string {
-  return fnv1a(utf8(JSON.stringify([container.name, container.image ?? ""])))
+  return fnv1a(decodeLatin1(encodeUTF8(JSON.stringify([container.name, container.image ?? ""]))))
     .toString(16)
     .padStart(8, "0");
-}
-
-function fnv1a(bytes: readonly number[]): number {
-  return bytes.reduce((hash, byte) => Math.imul(hash ^ byte, 0x01000193), 0x811c9dc5) >>> 0;
 }
 
 // Go escapes what HTML would read.
 function goJSON(value: unknown): string {
   return JSON.stringify(value).replace(/[<>&]/g, (letter) => `\\u00${letter.charCodeAt(0).toString(16)}`);
-}
-
-function utf8(text: string): number[] {
-  return [...new TextEncoder().encode(text)];
 }
