@@ -20,20 +20,14 @@ export async function callOnce<Request, Response>(
     return method.responseDeserialize(await client.call(method.path, message, sent));
   } catch (error) {
     if (options.signal?.aborted === true) throw options.signal.reason as Error;
-    throw error instanceof CallError ? etcdErrorFromCall(error) : error;
+    throw error instanceof CallError ? etcdErrorFromService(error, error.isUnseen) : error;
   }
 }
 
-function etcdErrorFromCall(error: CallError): EtcdError {
+/** Translates the status of a failed call, telling apart what surely never left this process. */
+export function etcdErrorFromService(error: RpcStatus, isUnseen = false): EtcdError {
   const translated = etcdErrorFromStatus(error.code, error.details, error);
-  if (error.code !== status.UNAVAILABLE || !(error.isUnseen || isSurelyNotSent(error.details))) return translated;
-  return new EtcdError(translated.code, translated.message, { grpcStatus: error.code, surelyNotSent: true, cause: error });
-}
-
-/** Translates what grpc-js reports, telling apart what surely never left this process. */
-export function etcdErrorFromService(error: RpcStatus): EtcdError {
-  const translated = etcdErrorFromStatus(error.code, error.details, error);
-  if (error.code !== status.UNAVAILABLE || !isSurelyNotSent(error.details)) return translated;
+  if (error.code !== status.UNAVAILABLE || !(isUnseen || isSurelyNotSent(error.details))) return translated;
   return new EtcdError(translated.code, translated.message, { grpcStatus: error.code, surelyNotSent: true, cause: error });
 }
 

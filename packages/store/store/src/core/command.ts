@@ -3,8 +3,7 @@
 // Layout: version (1 byte), member (8), request number (6), then an etcdserverpb.InternalRaftRequest. Member and number together are
 // unique per request, so that the member that asked finds who waits for the answer; others only apply.
 
-import { allocUninitialized, type Bytes, writeBigUint64, writeUint48 } from "@lenj/base/bytes";
-import { sizeOfField, writeField } from "@lenj/base/wire";
+import { allocUninitialized, writeBigUint64, writeUint48 } from "@lenj/base/bytes";
 import { readUint64, writeUint64 } from "@lenj/mvcc";
 import { etcdserverpb } from "@lenj/proto/etcd";
 import { StoreError } from "./errors.js";
@@ -46,42 +45,14 @@ const headerBytes = 15;
 export const requestNumberLimit = 2 ** 48;
 
 export function encodeCommand(memberID: bigint, requestNumber: number, command: Command): Uint8Array {
-  const { put } = command;
-  const isPlainPut = put !== undefined && command.header === undefined && isPlain(put);
-  const body = isPlainPut ? undefined : etcdserverpb.InternalRaftRequest.encode({ ID: 0n, ...command }).finish();
-  const bytes = allocUninitialized(headerBytes + (body?.length ?? sizeOfPlainPut(put as etcdserverpb.PutRequest)));
+  const body = etcdserverpb.InternalRaftRequest.encode({ ID: 0n, ...command }).finish();
+  const bytes = allocUninitialized(headerBytes + body.length);
   bytes[0] = layoutVersion;
   writeBigUint64(bytes, memberID, 1);
   writeUint48(bytes, requestNumber, 9);
-  if (body !== undefined) bytes.set(body, headerBytes);
-  else writePlainPut(bytes, put as etcdserverpb.PutRequest);
+  bytes.set(body, headerBytes);
   return bytes;
 }
-
-/** Most of what is written is a key and a value: put down in one go, in the same encoding. */
-function isPlain({ lease, prevKv, ignoreValue, ignoreLease }: etcdserverpb.PutRequest): boolean {
-  return lease === 0n && !prevKv && !ignoreValue && !ignoreLease;
-}
-
-/** Field numbers and wire types, as they stand in proto/etcd. */
-const tag = { put: 0x22, key: 0x0a, value: 0x12 } as const;
-
-function sizeOfPlainPut({ key, value }: etcdserverpb.PutRequest): number {
-  return sizeOfField(sizeOfBytes(key) + sizeOfBytes(value));
-}
-
-function writePlainPut(bytes: Uint8Array, { key, value }: etcdserverpb.PutRequest): void {
-  let at = writeField(bytes, headerBytes, tag.put, sizeOfBytes(key) + sizeOfBytes(value));
-  for (const [field, part] of [[tag.key, key] as const, [tag.value, value] as const]) {
-    if (part.length === 0) continue;
-    at = writeField(bytes, at, field, part.length);
-    bytes.set(part, at);
-    at += part.length;
-  }
-}
-
-/** Empty fields are omitted. */
-const sizeOfBytes = ({ length }: Bytes): number => (length === 0 ? 0 : sizeOfField(length));
 
 export interface CommandHeader {
   readonly memberID: bigint;
