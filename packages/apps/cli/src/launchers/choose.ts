@@ -21,8 +21,8 @@ export async function findContainerBackend(say: Progress): Promise<{ backend: Ba
   const problem = await problemOf("namespaces");
   if (problem === undefined) return { backend: "namespaces" };
   if ((await problemOf("compose")) !== undefined) return { problem };
-  // The fix that the host check suggests may be the one that follows here.
-  for (const line of problem.split("\n")) if (!line.includes("install Docker")) say(line);
-  say("using the compose backend");
+  // The second line is a fix, which may be to use Compose.
+  say(problem.split("\n")[0] ?? "");
+  say("using the compose backend; `lenj doctor` shows what the namespaces backend needs");
   return { backend: "compose" };
 }

@@ -20,7 +20,7 @@ type StageCode = keyof typeof trialStages;
 export interface Finding {
   readonly code: StageCode;
   readonly result: "ok" | "failed" | "skipped";
-  /** Kubernetes' message about a failure, or why the stage was skipped. */
+  /** Kubernetes' message about a failure, the pod's node, or why the stage was skipped. */
   readonly message: string;
 }
 
@@ -78,8 +78,9 @@ export function judgeTrialPod(
   late?: { readonly warning: string | undefined },
 ): Finding[] | undefined {
   const stages: StageCode[] = ["pod-not-scheduled", "pod-not-started", "pod-no-dns", "pod-no-service"];
+  const pass = (code: StageCode): Finding => ({ code, result: "ok", message: code === "pod-not-scheduled" ? `on ${spec?.nodeName}` : "" });
   const failedAt = (code: StageCode, message: string | undefined): Finding[] => [
-    ...stages.slice(0, stages.indexOf(code)).map((passed) => findingOf(passed)),
+    ...stages.slice(0, stages.indexOf(code)).map(pass),
     findingOf(code, message?.trim() || late?.warning || "Kubernetes gives no reason"),
   ];
   if (!spec?.nodeName) {
@@ -87,9 +88,9 @@ export function judgeTrialPod(
     return (refusal ?? late) && failedAt("pod-not-scheduled", refusal?.message);
   }
   const skip = (code: StageCode): Finding => ({ code, result: "skipped", message: "fake nodes run no containers" });
-  if (!hasRealNodes) return [findingOf("pod-not-scheduled"), ...stages.slice(1).map(skip)];
+  if (!hasRealNodes) return [pass("pod-not-scheduled"), ...stages.slice(1).map(skip)];
   const { waiting, running, terminated } = status?.containerStatuses?.[0]?.state ?? {};
-  if (terminated?.exitCode === 0 || status?.phase === "Succeeded") return stages.map((code) => findingOf(code));
+  if (terminated?.exitCode === 0 || status?.phase === "Succeeded") return stages.map(pass);
   if (terminated?.exitCode === exitCodes.dns || (running && late)) return failedAt("pod-no-dns", terminated?.message);
   if (terminated?.exitCode === exitCodes.service) return failedAt("pod-no-service", terminated.message);
   const isStuck = waiting?.reason !== undefined && !["ContainerCreating", "PodInitializing"].includes(waiting.reason);
