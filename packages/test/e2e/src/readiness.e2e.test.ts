@@ -305,16 +305,20 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     };
     const dead = (operation: string, resource: string) => [webhookOf(rulesOf(operation, resource))];
     await expectRefusal(/webhook "dead.example.test".*\[pod-refused\]/, dead("CREATE", "pods"));
-    await expectRefusal(/webhook "dead.example.test".*\[pod-not-scheduled\]/, dead("CREATE", "pods/binding"));
+    await expectRefusal(/webhook "dead.example.test".*\[pod-not-scheduled\]/, dead("CREATE", "pods/binding"), "--timeout=3s");
     await expectRefusal(/webhook "dead.example.test".*\[pod-not-started\]/, dead("CREATE", "serviceaccounts/token"), "--timeout=10s");
     await expectRefusal(/\[pod-not-started\]\n.*lenj logs NODE\/kubelet/, dead("UPDATE", "pods/status"), "--timeout=5s");
     const metadata = { name: "no-binding" };
     const spec = { matchConstraints: { resourceRules: rulesOf("CREATE", "pods/binding") }, validations: [{ expression: "false" }] };
     const binding = { policyName: metadata.name, validationActions: ["Deny"] };
-    await expectRefusal(/no-binding.* denied .*\[pod-not-scheduled\]/, [
-      { apiVersion: admission, kind: "ValidatingAdmissionPolicy", metadata, spec },
-      { apiVersion: admission, kind: "ValidatingAdmissionPolicyBinding", metadata, spec: binding },
-    ]);
+    await expectRefusal(
+      /no-binding.* denied .*\[pod-not-scheduled\]/,
+      [
+        { apiVersion: admission, kind: "ValidatingAdmissionPolicy", metadata, spec },
+        { apiVersion: admission, kind: "ValidatingAdmissionPolicyBinding", metadata, spec: binding },
+      ],
+      "--timeout=3s",
+    );
   });
 
   it("lists a controller whose role was edited", async () => {

@@ -22,6 +22,8 @@ export interface BinderPorts {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly cache: ClusterCache;
+  /** Called when a binding fails for a pod that still needs a node. */
+  readonly onFailure: (pod: corev1.Pod, message: string) => void;
 }
 
 export class Binder {
@@ -70,8 +72,10 @@ export class Binder {
         if (devices !== undefined) cache.devices.giveBack(devices);
       }
       // Gone or already bound: the watch takes it out of the queue.
-      if (!isNotFound(error) && !isConflict(error))
-        logger.warn("Failed to bind pod", { pod: objectName(pod), node, error: (error as Error).message });
+      if (isNotFound(error) || isConflict(error)) return false;
+      const { message } = error as Error;
+      logger.warn("Failed to bind pod", { pod: objectName(pod), node, error: message });
+      if (!stop.aborted) this.#ports.onFailure(pod, message);
       return false;
     }
   }

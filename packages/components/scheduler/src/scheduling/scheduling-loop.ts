@@ -90,7 +90,9 @@ export class SchedulingLoop {
     });
     this.journal = new AttemptJournal(clock);
     this.#extenders = new Extenders(options.extenders ?? [], options.logger);
-    this.#binder = new Binder({ ...options, cache: this.#cache });
+    const onFailure = (pod: corev1.Pod, message: string): void =>
+      options.recorder(this.#profileOf(pod).schedulerName).event(referenceTo(pod, podKind), "Warning", "FailedScheduling", message);
+    this.#binder = new Binder({ ...options, cache: this.#cache, onFailure });
     this.#reporter = new StatusReporter({ ...options, podOf: (key) => this.#cache.pod(key) });
     const onSettled = (key: string): void => this.#touch(() => this.#queue.onPreempted(key));
     const recorder = options.recorder(schedulerName);
