@@ -6,7 +6,8 @@
 //     --yes                   Do not ask before installing.
 //     --after REPORT          Count, and do not repeat, the files that passed without a skip in a quick run's dist/test/quick.json.
 //     --shard 2/3             Run the second of three parts. The first has the quick run's files.
-//     --turn N                Run the quick and the short files, and the part of the slow ones that is due in turn N.
+//     --changed SECONDS       Of the slow files, run those nearest to the change (test/changes.mjs) that fit that time.
+//     --since COMMIT          What the change is compared with. Default: it consists of the last four hours of commits.
 //     --prepare               Only install what the suite needs.
 //     --record-times          Write the files' wall and CPU times to test/times.tsv, which orders later runs.
 import { execFileSync, spawn } from "node:child_process";
@@ -16,10 +17,12 @@ import { availableParallelism, tmpdir } from "node:os";
 import { relative } from "node:path";
 import { parseArgs } from "node:util";
 import { setUp } from "./setup.mjs";
+import { changedPaths, selectByChange } from "./test/changes.mjs";
 import { downloadKubectls } from "./test/kubectl.mjs";
 import { endLeftovers } from "./test/leftovers.mjs";
+import { auditManual } from "./test/manual.mjs";
 import { isQuick as isQuickFile, quickFiles, suiteOf } from "./test/plan.mjs";
-import { recordTimes, shardsOf, turnOf } from "./test/queue.mjs";
+import { isSlow, recordTimes, shardsOf, wallSecondsOf } from "./test/queue.mjs";
 import { stopSharedLab } from "./test/shared-labs.mjs";
 import { formatSummary, formatTimes, resultOf, totalOf } from "./test/summary.mjs";
 import { installSystemPackages } from "./test/system-packages.mjs";
@@ -27,11 +30,16 @@ import { root } from "./workspaces.mjs";
 
 const jest = `${root}node_modules/jest/bin/jest.js`;
 const reports = `${root}dist/test`;
+const firstRun = "scripts/test/first-run.mjs";
 const suiteNames = ["unit", "int", "e2e", "mutation"];
 /** The queue decides how many of them run. Beyond this, tests would mostly compete for ports and memory. */
 const workers = Math.min(2 * availableParallelism() + 1, 9);
 /** The CPU time of what .ci/run does in the first shard, besides tests. */
 const firstShardSeconds = 300;
+/** The time of the files that are not slow. */
+const shortFilesSeconds = 360;
+/** Two files run at once, but a host may be slower than the one that recorded their times. */
+const recordedSecondsPerSecond = 1.4;
 const say = (text) => process.stdout.write(`[test] ${text}\n`);
 
 const { values: options, positionals, shard } = readArguments();
@@ -46,26 +54,26 @@ else setUp();
 if (options.full) await installSystemPackages(options.yes);
 if (options.full) await downloadKubectls();
 if (options.prepare) process.exit();
-const { results, leftOut = [] } = isQuick ? await runQuick() : await runSelection();
+const { results, leftOut, overBudget = [], manual } = isQuick ? await runQuick() : await runSelection();
 const { passed, failed, skipped } = totalOf(results);
 if (options.full && skipped > 0) say("The full suite fails because tests were skipped.");
 for (const command of leftovers) say(`The run fails because a test left this process running, which was killed: ${command}`);
 if (options["record-times"]) recordTimes(results.filter(({ wall }) => wall !== undefined));
 writeFileSync(`${reports}/times.tsv`, formatTimes(results));
-process.stdout.write(formatSummary(results, leftOut));
-process.exitCode = failed + leftovers.length > 0 || passed === 0 || (options.full && skipped > 0) ? 1 : 0;
+process.stdout.write(formatSummary({ results, leftOut, overBudget, manual }));
+process.exitCode = failed + leftovers.length + (manual?.untested.length ?? 0) > 0 || passed === 0 || (options.full && skipped > 0) ? 1 : 0;
 
 function readArguments() {
   try {
     const flag = { type: "boolean" };
     const text = { type: "string" };
     const parsed = parseArgs({
-      options: { full: flag, yes: flag, prepare: flag, "record-times": flag, after: text, shard: text, turn: text },
+      options: { full: flag, yes: flag, prepare: flag, "record-times": flag, after: text, shard: text, changed: text, since: text },
       allowPositionals: true,
     });
     const [, index = 1, count = 1] = /^([1-9]\d?)\/([1-9]\d?)$/.exec(parsed.values.shard ?? "1/1") ?? [undefined, 2];
     if (Number(index) > Number(count)) throw new Error("--shard must be a part and the number of parts, as in 2/3");
-    if (!/^\d+$/.test(parsed.values.turn ?? "0")) throw new Error("--turn must be a whole number");
+    if (!/^\d+$/.test(parsed.values.changed ?? "0")) throw new Error("--changed must be a number of seconds");
     return { ...parsed, shard: { index: Number(index), count: Number(count) } };
   } catch (error) {
     say(`${error.message.split(". ")[0]}. For Jest's own options, run \`npx jest\`.`);
@@ -108,9 +116,8 @@ async function runSelection() {
   const suites = positionals.filter((word) => suiteNames.includes(word));
   const patterns = positionals.filter((word) => !suites.includes(word));
   const matching = listFiles(patterns).filter((path) => suites.length === 0 || suites.includes(suiteOf(path)));
-  const turn = options.turn === undefined ? undefined : turnOf(matching, Number(options.turn), isQuickFile);
-  if (turn !== undefined) say(`turn ${options.turn} has part ${turn.part} of ${turn.count} of the slow files`);
-  const due = turn?.paths ?? matching;
+  const { overBudget, unaffected } = selectSlowFiles(matching);
+  const due = matching.filter((path) => !overBudget.includes(path) && !unaffected.includes(path));
   const selected = shardsOf(due, shard.count, isQuickFile, firstShardSeconds)[shard.index - 1];
   if (selected.length === 0) say(`No test file matches: ${positionals.join(" ")}`);
   const earlier = options.after === undefined ? [] : JSON.parse(readFileSync(options.after, "utf8"));
@@ -118,7 +125,21 @@ async function runSelection() {
   if (results.length > 0) say(`${results.length} files passed in the quick run and are not repeated`);
   const files = selected.filter((file) => !results.some(({ path }) => path === file));
   if (files.length > 0) results.push(...(await runFiles("running", files)));
-  return { results, leftOut: matching.filter((path) => !due.includes(path)) };
+  writeFileSync(`${reports}/results.json`, JSON.stringify(results));
+  if (positionals.length > 0) return { results, leftOut: unaffected, overBudget };
+  // The quick start is typed by test/first-run.mjs, which adds its commands to the quick run's report.
+  const typed = [...results, ...earlier.filter(({ path }) => path === firstRun)];
+  const notRun = [...matching, firstRun].filter((file) => !typed.some(({ path }) => path === file));
+  return { results, leftOut: unaffected, overBudget, manual: auditManual(typed, notRun) };
+}
+
+function selectSlowFiles(paths) {
+  if (options.changed === undefined) return { overBudget: [], unaffected: [] };
+  const changed = changedPaths(options.since);
+  const slow = paths.filter((path) => isSlow(path) && !isQuickFile(path));
+  const selection = selectByChange(slow, changed, wallSecondsOf, (options.changed - shortFilesSeconds) * recordedSecondsPerSecond);
+  say(`${changed.length} changed files select ${selection.selected.length} of the ${slow.length} slow test files`);
+  return selection;
 }
 
 function listFiles(patterns) {
@@ -131,12 +152,13 @@ async function runFiles(title, files, environmentIn = () => ({})) {
   say(`${title}: ${files.length} files`);
   const directory = mkdtempSync(`${tmpdir()}/lenj-test-`);
   const report = `${directory}/report.json`;
-  const times = `${directory}/times.jsonl`;
-  writeFileSync(times, "");
+  const [times, commands] = [`${directory}/times.jsonl`, `${directory}/commands.jsonl`];
+  for (const file of [times, commands]) writeFileSync(file, "");
   const env = {
     ...process.env,
     ...environmentIn(directory),
     LENJ_TEST_TIMES: times,
+    LENJ_TEST_COMMANDS: commands,
     LENJ_TEST_BUILT: "1",
     LENJ_E2E_STATE: directory,
     LENJ_CACHE: directory,
@@ -147,8 +169,11 @@ async function runFiles(title, files, environmentIn = () => ({})) {
     await runJest([...settings, "--json", `--outputFile=${report}`, "--runTestsByPath", ...files], env);
     const reported = existsSync(report) ? JSON.parse(readFileSync(report, "utf8")).testResults : [];
     const missing = { status: "failed", assertionResults: [] };
-    const measured = JSON.parse(`[${readFileSync(times, "utf8").trim().replaceAll("\n", ",")}]`);
+    const [measured, observed] = [times, commands].map((file) =>
+      JSON.parse(`[${readFileSync(file, "utf8").trim().replaceAll("\n", ",")}]`),
+    );
     return files.map((path) => ({
+      ...observed.find((one) => relative(root, one.path) === path),
       ...measured.find((one) => one.path === path),
       ...resultOf(path, reported.find(({ name }) => relative(root, name) === path) ?? missing),
     }));

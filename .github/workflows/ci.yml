@@ -4,25 +4,29 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
 jobs:
   ci:
-    name: .ci/run ${{ matrix.shard }}/3
+    # A change runs the tests that are nearest to it. Every night, and on request, all tests run.
+    name: .ci/run
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
-    strategy:
-      fail-fast: false
-      matrix:
-        shard: [1, 2, 3]
+    timeout-minutes: ${{ contains(fromJSON('["push", "pull_request"]'), github.event_name) && 35 || 150 }}
+    env:
+      LENJ_CI_BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
       - uses: actions/setup-node@v4
         with:
           node-version: "20"
@@ -32,7 +36,7 @@ jobs:
           cache: false
       - name: Allow rootless labs
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
-      - run: sudo env "PATH=$PATH" .ci/run ${{ matrix.shard }}/3
+      - run: sudo env "PATH=$PATH" "LENJ_CI_BASE=$LENJ_CI_BASE" .ci/run ${{ !env.LENJ_CI_BASE && '1/1' || '' }}
 
   current-node:
     name: npm test on the current LTS release of Node.js

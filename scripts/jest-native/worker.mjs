@@ -5,6 +5,7 @@ import { pathToFileURL } from "node:url";
 import { jestExpect as expect } from "@jest/expect";
 import { createEmptyTestResult } from "@jest/test-result";
 import { ModuleMocker } from "jest-mock";
+import { reportCommands } from "./commands.mjs";
 import { mapStack } from "./map-stack.mjs";
 
 const circus = await importCircus();
@@ -56,6 +57,7 @@ async function run({ path, config, globalConfig, env }) {
   const unhandledErrors = strays.map(mapStack);
   process.emit("testFileEnd");
   jest.restoreAllMocks();
+  reportCommands(path);
 
   const tests = testResults.map(describeTest);
   const having = (status) => tests.filter((one) => one.status === status);

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 
 const commandsOf = (page) => [...readFileSync(page, "utf8").matchAll(/^ {4}(\S.*?)(?: +#.*)?$/gm)].map(([, command]) => command);
@@ -44,6 +44,12 @@ for (const command of commands) {
   if (command === "npm start") ingressPort = /http:\/\/127\.0\.0\.1:(\d+) +Ingresses/.exec(output)[1];
 }
 assert.ok(!existsSync(".lenj"), "the lab's state was not deleted");
+// For manual.mjs.
+const report = "dist/test/quick.json";
+writeFileSync(
+  report,
+  JSON.stringify([...JSON.parse(readFileSync(report, "utf8")), { path: "scripts/test/first-run.mjs", failed: 0, commands }]),
+);
 
 /** A command that serves a page is interrupted when the page has loaded. */
 async function type(command) {

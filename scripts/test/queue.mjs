@@ -22,12 +22,13 @@ const weightMin = 0.3;
 const fillerSecondsMax = 40;
 /** An idle lab also takes CPU time, so only these workers have a shared one. */
 const sharedLabWorkers = 2;
-/** The recorded wall time of the slow files in one turn. At 1,300, `.ci/run` took up to 31 minutes on two slow cores. */
-const turnSecondsMax = 1_000;
 
 const [comment, ...lines] = readFileSync(timesFile, "utf8").trim().split("\n");
 const times = new Map(lines.map((line) => line.split("\t")).map(([path, wall, cpu]) => [path, { wall: Number(wall), cpu: Number(cpu) }]));
 const timesOf = (path) => times.get(path) ?? usualTimes[suiteOf(path)];
+
+export const isSlow = (path) => times.has(path);
+export const wallSecondsOf = (path) => timesOf(path).wall;
 
 /** `results` replace the records of their files. */
 export function recordTimes(results) {
@@ -128,15 +129,4 @@ export function shardsOf(paths, count, isFirst, firstSeconds) {
     shard.seconds += timesOf(path).cpu;
   }
   return shards.map((shard) => shard.paths);
-}
-
-/**
- * Of `paths`, all that have no recorded time, and one part of the others. Successive turns take successive parts, whose number grows with
- * the suite. `isAlways` adds files to every turn.
- */
-export function turnOf(paths, turn, isAlways) {
-  const slow = paths.filter((path) => times.has(path) && !isAlways(path));
-  const count = Math.max(1, Math.ceil(slow.reduce((sum, path) => sum + timesOf(path).wall, 0) / turnSecondsMax));
-  const part = new Set(shardsOf(slow, count, () => false, 0)[turn % count]);
-  return { paths: paths.filter((path) => part.has(path) || !slow.includes(path)), part: (turn % count) + 1, count };
 }

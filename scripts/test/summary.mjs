@@ -1,5 +1,5 @@
 // What a run prints at its end. A file's result is { path, passed, failed, failures: [name and message, ...], skipped: [reason, ...],
-// wall, cpu }. The times are in seconds. The CPU time includes every process that the file started, and is known only on Linux.
+// wall, cpu, commands }. The times are in seconds. The CPU time includes every process that the file started, and is known only on Linux.
 import { stripVTControlCharacters } from "node:util";
 import { suiteOf } from "./plan.mjs";
 
@@ -34,8 +34,11 @@ export const formatTimes = (results) =>
     .map(({ path, wall, cpu }) => `${path}\t${wall.toFixed(1)}\t${cpu?.toFixed(1) ?? ""}\n`)
     .join("");
 
-/** `leftOut`: the paths that only the full suite runs. The last line is always "N passed, N failed, N skipped". */
-export function formatSummary(results, leftOut) {
+/**
+ * `leftOut` and `overBudget` are paths that only the full suite runs, and `manual` is the result of manual.mjs. The last line is always
+ * "N passed, N failed, N skipped".
+ */
+export function formatSummary({ results, leftOut, overBudget, manual }) {
   const skips = results.flatMap(({ path, skipped }) => skipped.map((reason) => [reason, shortName(path)]));
   const failures = results.filter(({ failed }) => failed > 0);
   const { passed, failed, skipped } = totalOf(results);
@@ -48,6 +51,10 @@ export function formatSummary(results, leftOut) {
     "Only `npm run test:full` runs:": group(leftOut.map((path) => [suiteOf(path), path.split("/")[2]])).map(
       ([suite, packages]) => `${count(packages.length, `${suite} file`)} in ${[...new Set(packages)].join(", ")}`,
     ),
+    "Affected by the change, but left out for lack of time, nearest first:": overBudget.map(shortName),
+    "Commands of the manual:":
+      manual === undefined ? [] : [`${manual.ran.length} ran, and ${manual.leftOut.length} belong to files that were left out`],
+    "The run fails because no test that passed ran these commands of the manual:": manual?.untested ?? [],
     "Skipped:": group(skips).map(([reason, files]) => `${reason}: ${count(files.length, "test")} in ${[...new Set(files)].join(", ")}`),
     "Failed:": failures.flatMap(({ path, failed, failures = [] }) => [
       `${count(failed, "test")} in ${path}`,

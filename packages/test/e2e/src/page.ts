@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { repository } from "./lab.js";
+import { noteCommand, repository } from "./lab.js";
 
 export interface Page {
   /** A fenced block with a first line like `// web.test.mjs` or `# web.yaml`, by that name. */
@@ -41,6 +41,7 @@ export class PageFolder implements Disposable {
       // Last, a kubectl for machines that have none.
       env: { ...env, PATH: `${this.path}/node_modules/.bin:${process.env["PATH"]}:${repository}dist/envtest` },
     });
+    noteCommand(commands);
     return { code: status, output: `${stdout}${stderr}` };
   }
 

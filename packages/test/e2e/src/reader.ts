@@ -1,10 +1,10 @@
 // A reader of the manual, who types its commands as they stand there: in a folder with the examples, with the lab in `.lenj`.
 //
-// Owns:  the folder, with a home of its own, and the labs that were made there. `walked.int.test.ts` finds each command of the manual among those that tests let a reader type.
+// Owns:  the folder, with a home of its own, and the labs that were made there.
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { asOrdinaryUser, eventually, Lab, repository, run } from "./lab.js";
+import { asOrdinaryUser, eventually, Lab, noteCommand, repository, run } from "./lab.js";
 
 /** What stands in the manual, and what it is here: a name for NAME, a free port for 8080. */
 export type Given = Readonly<Record<string, string | number>>;
@@ -44,6 +44,7 @@ export class Reader {
     const typed = `${fill(command, given)}\n${then}`;
     const { code, stdout, stderr } = await run(...this.#shell(typed), { ...this.#place, timeoutMs: this.timeoutMs });
     if (code !== 0) throw new Error(`${typed} ended with ${code}:\n${stdout}${stderr}`);
+    noteCommand(command);
     if (command.startsWith("export ")) this.#settings.push(typed);
     return stdout + stderr;
   }
@@ -56,6 +57,7 @@ export class Reader {
     const ended = new Promise<void>((resolve) => child.once("close", () => resolve()));
     try {
       await eventually(`${command} to say ${expected}`, async () => expected.test(said), waitMsMax);
+      noteCommand(command);
     } catch (error) {
       throw new Error(`${(error as Error).message}; it said:\n${said}`, { cause: error });
     } finally {
@@ -68,6 +70,7 @@ export class Reader {
   async bringUp(commands: readonly string[], more = "", given: Given = {}): Promise<Lab> {
     const flags = commands.map((command) => fill(command, given).replace(/^lenj up */, ""));
     await this.type(`lenj up ${flags.join(" ")} ${more}`);
+    for (const command of commands) noteCommand(command);
     return this.lab;
   }
 

@@ -3,13 +3,16 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { temporaryDirectory } from "@lenj/base/testing";
 import { repository, run } from "./lab.js";
 
-const { Queue, shardsOf, turnOf } = await import(`${repository}scripts/test/queue.mjs`);
+const { Queue, shardsOf } = await import(`${repository}scripts/test/queue.mjs`);
 
-it("reports every kind of failure, and the CPU time of a process that a test started", async () => {
+it("reports every kind of failure, and the command line and CPU time of a process that a test started", async () => {
   const directory = temporaryDirectory("runner");
   const files = {
     passes: `import { spawnSync } from "node:child_process";
       it("a", () => void spawnSync(process.execPath, ["-e", "while (process.cpuUsage().user < 500000);"]));`,
+    starts: `import { execFile } from "node:child_process";
+      it("a", () => new Promise((resolve) => execFile(process.execPath, ["--version"], () => resolve())));
+      it.skip("b", () => execFile(process.execPath, ["--help"]));`,
     fails: 'it("a", () => expect(1).toBe(2));',
     hook: 'afterAll(() => { throw new Error("a"); }); it("a", () => {});',
     rejects: 'it("a", async () => { Promise.reject(new Error("a")); await new Promise((resolve) => setImmediate(resolve)); });',
@@ -34,6 +37,7 @@ it("reports every kind of failure, and the CPU time of a process that a test sta
     LENJ_TEST_BUILT: "1",
     LENJ_TEST_OVERDUE_MS: "1000",
     LENJ_TEST_TIMES: `${directory}/times`,
+    LENJ_TEST_COMMANDS: `${directory}/commands`,
     LENJ_E2E_STATE: undefined,
   };
   const { code, stdout } = await run(
@@ -42,9 +46,16 @@ it("reports every kind of failure, and the CPU time of a process that a test sta
     { env },
   );
   const results: { name: string; status: string }[] = JSON.parse(stdout).testResults;
-  expect([code, results.length]).toEqual([1, 8]);
+  expect([code, results.length]).toEqual([1, 9]);
   expect(stdout).toContain('stuck in \\"a loop\\"');
-  expect(results.filter(({ status }) => status !== "failed").map(({ name }) => name)).toEqual([`${directory}/passes.test.mjs`]);
+  expect(
+    results
+      .filter(({ status }) => status !== "failed")
+      .map(({ name }) => name)
+      .sort(),
+  ).toEqual([`${directory}/passes.test.mjs`, `${directory}/starts.test.mjs`]);
+  const observed = readFileSync(`${directory}/commands`, "utf8").split("\n");
+  expect(JSON.parse(observed.find((line) => line.includes("starts.test")) ?? "").commands).toEqual([`${process.execPath} --version`]);
   const times = readFileSync(`${directory}/times`, "utf8").split("\n");
   if (process.platform === "linux") expect(JSON.parse(times.find((line) => line.includes("passes")) ?? "").cpu).toBeGreaterThan(0.4);
 }, 120_000);
@@ -76,17 +87,6 @@ it.each([1, 2, 3, 7])("puts each file into one of %i shards", (count) => {
   expect(shards.flat().sort()).toEqual(paths.toSorted());
   expect(shards[0]).toEqual(expect.arrayContaining(paths.filter((path) => path.startsWith("1"))));
   expect(shardsOf(paths.toReversed(), count, (path: string) => path.startsWith("1"), 0)).toEqual(shards);
-});
-
-it("runs each slow file in one of successive turns, and new and quick files in all", () => {
-  const recorded = readFileSync(`${repository}scripts/test/times.tsv`, "utf8").match(/^packages\S+/gm) ?? [];
-  const [quick, ...slow] = recorded;
-  const always = [quick, "new.e2e.test.ts"];
-  const take = (turn: number) => turnOf([...always, ...slow], turn, (path: string) => path === quick);
-  const turns: string[][] = Array.from({ length: take(0).count }, (_, index) => take(1_000 + index).paths);
-  expect(turns.length).toBeGreaterThan(1);
-  expect(turns.map((paths) => paths.slice(0, 2))).toEqual(turns.map(() => always));
-  expect(turns.flatMap((paths) => paths.slice(2)).sort()).toEqual(slow.sort());
 });
 
 it("starts the files that need a quiet host first, and no other lab beside them", () => {
