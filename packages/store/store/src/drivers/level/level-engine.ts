@@ -3,54 +3,26 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { removeDurably, syncAll } from "@lenj/base/durable";
-import { Level } from "level";
+import { type ChainedBatch, Level } from "level";
 import { type LevelDatabaseOptions, operationsPerTurn, type StorageEngine, type WriteOperation, workOf } from "./storage-engine.js";
 
-/** A batch that has grown further is not kept: the engine does not give its memory back before. */
-const keptBatchBytesMax = 1024 * 1024;
-
-/** A batch of the engine, as the library's own chained batch fills it. */
-interface EngineBatch {
-  _put(key: Uint8Array, value: Uint8Array): void;
-  _del(key: Uint8Array): void;
-  _clear(): void;
-  _write(options: { readonly sync: boolean }): Promise<void>;
-  close(): Promise<void>;
-}
-
-/**
- * The library's database with batches handed straight to its engine. Its public batch() clones, re-encodes and announces every operation
- * for sublevels, hooks and events that nobody here has: a fifth of a busy member's processor time. And an array of operations costs the
- * engine three times what operations one by one do: it looks up each property of each by name.
- */
-class PlainLevel extends Level<Uint8Array, Uint8Array> {
-  /** The engine's own method, which public batch() calls in the end. Keys and values are bytes already. */
-  declare private _chainedBatch: () => EngineBatch;
-  /** Used again by the next write: there is one at a time. */
-  #batch: EngineBatch | undefined;
-
-  async writePlain(operations: readonly WriteOperation[], options: { readonly sync: boolean }): Promise<void> {
-    if (this.status !== "open") throw new Error("Database is not open");
-    const batch = this.#batch ?? this._chainedBatch();
-    this.#batch = undefined;
-    let bytes = 0;
-    let work = 0;
-    for (const operation of operations) {
-      if (work >= operationsPerTurn) {
-        work = 0;
-        await nextTurn();
-      }
-      work += workOf(operation);
-      if (operation.type === "put") {
-        batch._put(operation.key, operation.value);
-        bytes += operation.value.length;
-      } else batch._del(operation.key);
+/** A chained batch costs the engine a third of what an array of operations does, and a large one can be filled over several turns. */
+async function write(
+  batch: ChainedBatch<unknown, Uint8Array, Uint8Array>,
+  operations: readonly WriteOperation[],
+  options: { readonly sync: boolean },
+): Promise<void> {
+  let work = 0;
+  for (const operation of operations) {
+    if (work >= operationsPerTurn) {
+      work = 0;
+      await nextTurn();
     }
-    await batch._write(options);
-    if (bytes > keptBatchBytesMax) return batch.close();
-    batch._clear();
-    this.#batch = batch;
+    work += workOf(operation);
+    if (operation.type === "put") batch.put(operation.key, operation.value);
+    else batch.del(operation.key);
   }
+  await batch.write(options);
 }
 
 /**
@@ -65,7 +37,7 @@ function restartCreation(location: string): void {
 
 export async function openLevelEngine(location: string, options: LevelDatabaseOptions): Promise<StorageEngine> {
   restartCreation(location);
-  const db = new PlainLevel(location, {
+  const db = new Level<Uint8Array, Uint8Array>(location, {
     keyEncoding: "buffer",
     valueEncoding: "buffer",
     writeBufferSize: options.writeBufferBytes,
@@ -78,6 +50,8 @@ export async function openLevelEngine(location: string, options: LevelDatabaseOp
     await db.close();
     throw error;
   });
+  const startBatch = db.batch.bind(db);
+  const batch: StorageEngine["batch"] = async (operations, options) => write(startBatch(), operations, options);
   // The library declares what its browser twin has, too; on disk it offers all of this.
-  return Object.assign(db, { batch: db.writePlain.bind(db), nextTurn }) as unknown as StorageEngine;
+  return Object.assign(db, { batch, nextTurn }) as unknown as StorageEngine;
 }
