@@ -13,8 +13,11 @@ say() {
   step=$1
   printf '[%5d s] %s\n' "$(($(date +%s) - started))" "$1"
 }
-lenj() { node "$cli" "$@"; }
-docker() { if [ "$1" = compose ]; then shift; timeout 420 docker-compose "$@"; else command docker "$@"; fi; }
+# Commands are listed at the end, so that the test runner knows which ones of the manual have run.
+ran() { printf 'ran: %s\n' "$*" >> "$work/commands"; }
+typed() { ran "$1"; eval "$1"; }
+lenj() { ran lenj "$@"; node "$cli" "$@"; }
+docker() { ran docker "$@"; if [ "$1" = compose ]; then shift; timeout 420 docker-compose "$@"; else command docker "$@"; fi; }
 failed() {
   exec >&2
   set +e
@@ -60,8 +63,8 @@ chmod -x ./*.sh
 say "image built: $(docker image inspect lenj:local --format '{{.Size}}' | awk '{ printf "%d MB", $1 / 1e6 }')"
 
 export COMPOSE_PROJECT_NAME=lenj LENJ_PORT=16443 LENJ_GRPC_PORT=16444
-export KUBECONFIG=$PWD/state/kubeconfig
-export LENJ_STATE=$PWD/state
+typed 'export KUBECONFIG=$PWD/state/kubeconfig'
+typed 'export LENJ_STATE=$PWD/state'
 # The engine's network namespace has no route out, and its name server is this script's.
 export LENJ_EGRESS=
 # Docker puts these into every container, in upper and lower case. Nothing listens there.
@@ -337,8 +340,8 @@ CMD ["httpd", "-f", "-p", "8080"]
 EOF
 expect "" docker build --tag localhost:9500/mine:1 --tag loaded:1 image
 expect "digest" docker push localhost:9500/mine:1
-docker save loaded:1 > loaded.tar || failed
-docker save loaded:1 | gzip > loaded.tgz
+typed 'docker save loaded:1 > loaded.tar' || failed
+typed 'docker save loaded:1 | gzip > loaded.tgz'
 expect "loaded:1" lenj image load loaded.tar
 expect "loaded:1" lenj image load loaded.tgz
 expect "localhost:9500" kubectl get configmap local-registry-hosting --namespace kube-public -o yaml
@@ -397,4 +400,5 @@ expect "its state is gone" lenj down --purge
 eventually "Docker to be empty" nothing_is_left
 expect "" test ! -e .lenj
 say "purged, nothing left"
+sort -u "$work/commands"
 echo "docker-compose lab: passed"

@@ -9,7 +9,7 @@ const commands = new Set();
 
 if (file !== undefined) {
   subscribe("child_process", ({ process: child }) => child.once("spawn", () => commands.add(child.spawnargs.join(" "))));
-  // What a shell ran for a test: see `noteCommand` in packages/test/e2e/src/lab.ts.
+  // What a shell ran for a test: see `noteCommand` in @lenj/base/testing.
   subscribe("lenj.test.command", (command) => commands.add(command));
 }
 

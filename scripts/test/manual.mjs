@@ -1,10 +1,24 @@
 // Which commands of the manual the tests of a run have run. The evidence is what each test file that passed was seen to start
 // (jest-native/commands.mjs). A test's source is never evidence: it only tells that a file which was left out may cover a command.
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { dirname } from "node:path";
 import { root } from "../workspaces.mjs";
 
 /** Commands that no test can type as they stand, and the command that a test must have run instead. */
-const substitutes = {};
+const substitutes = {
+  "docker compose logs -f apiserver": "docker compose logs apiserver",
+  "docker compose up -d --scale node=3": "docker compose up -d --scale node=1",
+  "docker compose up -d --wait": "docker compose up -d",
+  "docker save web:1 > web.tar": "docker save IMAGE > FILE",
+  "docker save web:1 | gzip > web.tgz": "docker save IMAGE | gzip > FILE",
+  "lenj experiment explore mine.yaml --budget 10m": "lenj experiment explore FILE --budget TIME",
+  "npm install --save-dev ./lenj-cluster-*.tgz": "npm install DIRECTORY/lenj-cluster-VERSION.tgz",
+  "npm install lenj-VERSION.tgz": "npm install DIRECTORY/lenj-VERSION.tgz",
+  "npm run package examples/grpc @lenj/client": "npm run package DIRECTORY @lenj/client",
+  "npm run package examples/grpc @lenj/sdk": "npm run package DIRECTORY @lenj/sdk",
+  "npm run package examples/grpc go": "npm run package DIRECTORY go",
+  "npm run package examples/grpc python": "npm run package DIRECTORY python",
+};
 
 /** The course is not among them, because its runner executes every lesson whole. */
 const manualPages = () => [
@@ -18,7 +32,9 @@ const manualPages = () => [
 export function commandsOf(markdown) {
   const fence = /^```(\w*)[^\n]*\n(.*?)^```$/gms;
   const joined = markdown.replaceAll(/ *\\\n */g, " ");
-  const prompts = [...joined.matchAll(fence)].flatMap(([, language, block]) => block.match(language === "sh" ? /^[^#\s].*/gm : /(?<=^\$ ).*/gm) ?? []);
+  const prompts = [...joined.matchAll(fence)].flatMap(
+    ([, language, block]) => block.match(language === "sh" ? /^[^#\s].*/gm : /(?<=^\$ ).*/gm) ?? [],
+  );
   const text = joined.replaceAll(fence, "");
   const lines = text.match(/(?<=^ {4})\S.*/gm) ?? [];
   const spans = [...text.matchAll(/`([^`\n]+)`/g)].map(([, span]) => span.replaceAll("\\|", "|"));
@@ -62,12 +78,19 @@ export function auditCommands(commands, observed, sourcesLeftOut) {
   return audit;
 }
 
+/** The modules beside a test that it imports, and the scripts in deploy/ that it names. */
+const helpersOf = (path, source) =>
+  [
+    ...[...source.matchAll(/from "\.(\/[\w-]+)\.js"/g)].map(([, name]) => `${dirname(path)}${name}.ts`),
+    ...(source.match(/deploy\/\S+\.sh/g) ?? []),
+  ].filter((helper) => existsSync(`${root}${helper}`));
+
 /** `results` are those of a run, and `pathsLeftOut` the files that it did not include. */
 export function auditManual(results, pathsLeftOut) {
   const read = (path) => readFileSync(`${root}${path}`, "utf8");
   return auditCommands(
     manualPages().flatMap((page) => commandsOf(read(page)).map((command) => ({ page, command }))),
     results.flatMap(({ failed, commands = [] }) => (failed === 0 ? commands : [])),
-    pathsLeftOut.map(read),
+    pathsLeftOut.map((path) => [path, ...helpersOf(path, read(path))].map(read).join("\n")),
   );
 }

@@ -1,5 +1,5 @@
 // Compose labs, in a Docker engine of the test's own. The steps are in deploy/test.sh.
-import { describeNeeding } from "@lenj/base/testing";
+import { describeNeeding, noteCommand } from "@lenj/base/testing";
 import { e2eNeeds, repository, run } from "./lab.js";
 
 describeNeeding(
@@ -12,6 +12,7 @@ describeNeeding(
         timeoutMs: 1_145_000,
       });
       if (code !== 0) throw new Error(`deploy/test.sh exited with ${code}\n${stderr}\n--- steps\n${stdout}`);
+      for (const command of stdout.match(/(?<=^ran: ).*/gm) ?? []) noteCommand(command);
       expect(stdout.trim().split("\n").at(-1)).toBe("docker-compose lab: passed");
     }, 1_150_000);
   },

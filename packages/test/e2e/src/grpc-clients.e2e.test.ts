@@ -1,6 +1,8 @@
 // The same small program in three languages (examples/grpc), on the clients that `npm run package` makes, sees the same rollout.
+
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
+import { noteCommand } from "@lenj/base/testing";
 import { describeLab, Lab, repository, run } from "./lab.js";
 import { readPage } from "./page.js";
 import { sdkSuites } from "./sdk-suites.js";
@@ -15,13 +17,7 @@ describeLab("the gRPC examples", () => {
   beforeAll(async () => {
     directory = mkdtempSync(`${tmpdir()}/lenj-grpc-`);
     cpSync(`${repository}examples/grpc`, directory, { recursive: true });
-    const packed = await run(
-      process.execPath,
-      [`${repository}scripts/dist/package.js`, directory, "@lenj/client", "@lenj/sdk", "go", "python"],
-      {
-        timeoutMs: 8 * minutes,
-      },
-    );
+    const packed = await run("npm", ["run", "package", directory, "@lenj/client", "@lenj/sdk", "go", "python"], { timeoutMs: 8 * minutes });
     if (packed.code !== 0) throw new Error(packed.stderr);
     // What `npm install` and `lenj examples` put into a directory.
     mkdirSync(`${directory}/node_modules`);
@@ -63,6 +59,31 @@ describeLab("the gRPC examples", () => {
       expect(outcome.stdout).toMatch(/^web: 2 of 2 updated, 2 available\nweb has rolled out\n$/m);
     },
     10 * minutes,
+  );
+
+  it(
+    "grpcurl lists the services, reads an object and injects a fault",
+    async () => {
+      const env = {
+        ...process.env,
+        GOBIN: directory,
+        LENJ_STATE: lab.state,
+        PATH: `${directory}:${repository}node_modules/.bin:${process.env["PATH"]}`,
+      };
+      const options = { env, timeoutMs: 5 * minutes };
+      expect(await run("go", ["install", "github.com/fullstorydev/grpcurl/cmd/grpcurl@v1.9.3"], options)).toMatchObject({ code: 0 });
+      const commands =
+        readFileSync(`${repository}docs/how-to/grpc.md`, "utf8")
+          .match(/(?<=^ {4})grpcurl (?:.*\\\n)*.*/gm)
+          ?.join("\n") ?? "";
+      const script = `eval "$(lenj env)"; trap 'lenj clear --all' EXIT\n${commands.replace('"default"', `"${namespace}"`)}\nlenj faults`;
+      expect(await run("bash", ["-ec", script], options)).toMatchObject({
+        code: 0,
+        stdout: expect.stringMatching(/^lenj.apps.v1.Deployments$.*"availableReplicas": 2.* pause +node-2\/proxy/ms),
+      });
+      noteCommand(commands);
+    },
+    6 * minutes,
   );
 
   it(

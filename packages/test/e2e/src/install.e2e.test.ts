@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { describeNeeding, freePort, itNeeding, temporaryDirectory } from "@lenj/base/testing";
+import { describeNeeding, freePort, itNeeding, noteCommand, temporaryDirectory } from "@lenj/base/testing";
 import { e2eNeeds, repository } from "./lab.js";
 
 const test = (imports: string): string => `${imports}
@@ -28,6 +28,7 @@ describeNeeding(["downloads", "git"], "an installed package", () => {
     const { NODE_TEST_CONTEXT: _, JEST_WORKER_ID: __, NODE_ENV: ___, ...env } = process.env;
     const { status, stdout, stderr } = spawnSync(command, args, { cwd: folder, encoding: "utf8", env });
     if (status !== 0) throw new Error(`${command} ${args.join(" ")} ended with ${status}:\n${stdout}${stderr}`);
+    noteCommand([command, ...args].join(" "));
     return stdout + stderr;
   };
 

@@ -1,7 +1,6 @@
 // Drives a lab as a user does: by the `lenj` command and kubectl, and waits for conditions instead of time.
 
 import { type ChildProcess, spawn } from "node:child_process";
-import { channel } from "node:diagnostics_channel";
 import { chmodSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname } from "node:path";
@@ -49,9 +48,6 @@ export function run(program: string, args: readonly string[], options: RunOption
     (error: Error) => ({ code: -1, stdout: "", stderr: error.message }),
   );
 }
-
-/** Reports a command that has run, but that the test runner could not observe as the manual has it: see scripts/test/manual.mjs. */
-export const noteCommand = (command: string): void => channel("lenj.test.command").publish(command);
 
 /** What most end-to-end tests need. */
 export const e2eNeeds: readonly Need[] = ["root", ...labNeeds, "kubectl"];

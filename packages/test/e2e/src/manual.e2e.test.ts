@@ -113,6 +113,8 @@ describeLab("the manual", () => {
     await reader.type("lenj kubeconfig remove");
     expect(merged()).not.toMatch(/lenj-/);
     await reader.type("kubectl apply -f examples/ingress.yaml");
+    expect(await reader.type("kubectl describe ingress web")).toMatch(/web\.localhost.*web:/s);
+    expect(await reader.type("lenj --version")).toMatch(/\d+\.\d+\.\d+/);
     const { ports } = JSON.parse(readFileSync(`${lab.state}/lab.json`, "utf8")) as { ports: { ingress: [number, number] } };
     await eventually("an answer at the Ingress's host", async () =>
       (await reader.type("curl -H 'Host: web.localhost' http://127.0.0.1:9080/", { 9080: ports.ingress[0] })).includes("Hello from web-"),

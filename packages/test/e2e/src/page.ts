@@ -1,8 +1,10 @@
 // The examples of a page of the manual, laid out and run as a reader would.
+
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { noteCommand, repository } from "./lab.js";
+import { noteCommand } from "@lenj/base/testing";
+import { repository } from "./lab.js";
 
 export interface Page {
   /** A fenced block with a first line like `// web.test.mjs` or `# web.yaml`, by that name. */

@@ -1,10 +1,12 @@
 // A reader of the manual, who types its commands as they stand there: in a folder with the examples, with the lab in `.lenj`.
 //
 // Owns:  the folder, with a home of its own, and the labs that were made there.
+
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { asOrdinaryUser, eventually, Lab, noteCommand, repository, run } from "./lab.js";
+import { noteCommand } from "@lenj/base/testing";
+import { asOrdinaryUser, eventually, Lab, repository, run } from "./lab.js";
 
 /** What stands in the manual, and what it is here: a name for NAME, a free port for 8080. */
 export type Given = Readonly<Record<string, string | number>>;

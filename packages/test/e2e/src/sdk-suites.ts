@@ -56,7 +56,7 @@ export function sdkSuites(subject: () => { readonly lab: Lab; readonly directory
     copyFileSync(lab.kubeconfig, tour.kubeconfig);
     await tour.must(["config", "set-context", "--current", "--namespace", await lab.namespace(namespace)]);
     const { JEST_WORKER_ID: _, NODE_OPTIONS: __, ...inherited } = process.env;
-    const PATH = `${repository}node_modules/.bin:${inherited["PATH"]}`;
+    const { stdout: PATH } = await run("bash", ["-c", 'export PATH=$PWD/node_modules/.bin:$PATH\nprintf %s "$PATH"']);
     env = {
       ...inherited,
       PATH,

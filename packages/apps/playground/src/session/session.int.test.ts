@@ -3,6 +3,7 @@
 import { readFileSync } from "node:fs";
 import { stripVTControlCharacters } from "node:util";
 import { lenjPath } from "@lenj/base/installation";
+import { noteCommand } from "@lenj/base/testing";
 import { readContent } from "../drivers/content.js";
 import { Player } from "../replay/player.js";
 import { completeLine } from "../terminal/completion.js";
@@ -44,6 +45,7 @@ it(
     expect(await enter(`(set -e\n${script}); echo code $?`)).toMatch(
       /rolled out.*Hello from web-.*\/registry\/pods\/default\/web-.*leader.*visit 1\ncode 0/s,
     );
+    noteCommand(script);
   },
   timeoutMs,
 );

@@ -5,5 +5,6 @@ export { freePort } from "./free-port.js";
 export { readGoldenCases } from "./golden.js";
 export { writeImageArchive } from "./image-archive.js";
 export { describeNeeding, itNeeding, labNeeds, type Need, unmetNeeds } from "./needs.js";
+export { noteCommand } from "./note-command.js";
 export { freeMemberAddress, type MemberAddress, memberFlags, spawnLogged, stop } from "./processes.js";
 export { temporaryDirectory } from "./temporary-directory.js";
