@@ -26,8 +26,8 @@ export class DecisionLog {
 
   /** A logger that also hears the decisions among the lines that `logger` gets. */
   listen(logger: Logger): Logger {
-    const note = (message: string, fields: LogFields = {}): void => {
-      const decision = decisionOf(message, fields);
+    const note = (fields: LogFields = {}): void => {
+      const decision = decisionOf(fields);
       if (decision === undefined) return;
       if (this.entries.length === decisionsMax) this.entries.shift();
       this.entries.push({ atMs: this.clock.monotonicMs() - this.#startMs, ...decision });
@@ -36,11 +36,11 @@ export class DecisionLog {
       error: (message, fields) => logger.error(message, fields),
       warn: (message, fields) => logger.warn(message, fields),
       info: (message, fields) => {
-        note(message, fields);
+        note(fields);
         logger.info(message, fields);
       },
       debug: (message, fields) => {
-        note(message, fields);
+        note(fields);
         logger.debug(message, fields);
       },
       isDebugEnabled: true,
@@ -51,11 +51,11 @@ export class DecisionLog {
 
 const textOf = (value: unknown): string => (typeof value === "string" ? value : "");
 
-function decisionOf(message: string, fields: LogFields): Omit<Decision, "atMs"> | undefined {
+function decisionOf(fields: LogFields): Omit<Decision, "atMs"> | undefined {
   const pod = textOf(fields["pod"]);
-  if (message === "Bound pod")
+  if (fields["verb"] === "bind")
     return { verb: "bind", resource: "pods", object: pod, because: `${textOf(fields["node"])} has the highest score` };
-  if (message === "Unable to schedule pod") return { verb: "wait", resource: "pods", object: pod, because: textOf(fields["reason"]) };
+  if (fields["verb"] === "wait") return { verb: "wait", resource: "pods", object: pod, because: textOf(fields["reason"]) };
   const because = textOf(fields["because"]);
   if (because === "") return undefined;
   const object = textOf(fields["object"]);

@@ -1,4 +1,5 @@
 // `lenj kind create cluster` and `lenj kind delete`.
+
 import { existsSync, mkdirSync } from "node:fs";
 import type { AddressInfo } from "node:net";
 import { text as readAll } from "node:stream/consumers";
@@ -16,6 +17,7 @@ import { withOwnComponents } from "../kind/own-components.js";
 import { resolveValues } from "../lab-file/components.js";
 import { describeRefused } from "../lab-file/conversion.js";
 import { honoursFlag, takesText } from "../lab-file/drivers/check-components.js";
+import { NotReadyError, PortInUseError } from "../start-errors.js";
 import type { UpFlags } from "../up-options.js";
 import { down } from "./down.js";
 import { startLab } from "./up.js";
@@ -56,7 +58,7 @@ async function startCluster(cluster: ConvertedCluster, options: CreateOptions, a
     // As Docker does.
     for (const { hostPath } of given.mount ?? []) if (!existsSync(hostPath)) attempt(() => mkdirSync(hostPath, { recursive: true }));
     const { components, overridden } = withOwnComponents(given.components, own.components);
-    for (const option of overridden) log(`WARNING: ${option} in $LENJ_KIND_OPTIONS is ignored, because the kind configuration sets it`);
+    for (const option of overridden) log(`${option} in $LENJ_KIND_OPTIONS is ignored, because the kind configuration sets it`, "warning");
     const merged: UpFlags = {
       ...defaults,
       ...given,
@@ -72,8 +74,10 @@ async function startCluster(cluster: ConvertedCluster, options: CreateOptions, a
   } catch (error) {
     const lab = findCluster(name);
     if (options.retain !== true && lab !== undefined) await destroy(lab);
-    const message = messageOf(error).replace("Choose another port with --port.", "Change networking.apiServerPort.");
-    throw new Error(options.retain === true ? message : withoutLeftovers(message), { cause: error });
+    if (error instanceof PortInUseError && error.flag === "--port")
+      throw new PortInUseError(error.flag, error.cause, "Change networking.apiServerPort.");
+    if (!(error instanceof NotReadyError) || options.retain === true) throw error;
+    throw new NotReadyError(error.problem, "Add --retain to keep the cluster and its logs.", { cause: error });
   }
   const explicit = options.kubeconfig ? ` --kubeconfig ${quoteIfNeeded(options.kubeconfig)}` : "";
   log(`You can now use your cluster with:\n\nkubectl cluster-info --context ${contextOf(name)}${explicit}\n`);
@@ -93,18 +97,11 @@ function withoutDecided(own: UpFlags, cluster: UpFlags, hasFile: boolean, log: L
   };
   const entries = Object.entries(own).filter(([key, value]) => {
     if (isDeepStrictEqual(decided[key] ?? value, value)) return true;
-    log(`WARNING: ${key.replace(/[A-Z]/g, "-$&").toLowerCase()} in ${file} is ignored, because this cluster has ${decided[key]}`);
+    log(`${key.replace(/[A-Z]/g, "-$&").toLowerCase()} in ${file} is ignored, because this cluster has ${decided[key]}`, "warning");
     return false;
   });
   return Object.fromEntries(entries);
 }
-
-/** Advice on a lab that was deleted does not apply. */
-const withoutLeftovers = (message: string): string =>
-  message
-    .replace(/\nThe lab keeps trying.*/, "")
-    .replace(/\nLogs: .*/, "\nAdd --retain to keep the cluster and its logs.")
-    .replace(/ If an earlier start set this.*/, "");
 
 const prefixOf = (config: string | undefined): string => (config ? `${config === "-" ? "standard input" : config}: ` : "");
 

@@ -47,7 +47,10 @@ export function addKind(program: Command): void {
     .option("-q, --quiet", "print only warnings and errors");
   program.addCommand(kind);
   const isQuiet = (): boolean => kind.opts()["quiet"] === true;
-  const log: Log = (text) => void ((isQuiet() && !text.startsWith("WARNING:")) || process.stderr.write(`${text}\n`));
+  const log: Log = (text, level) => {
+    if (level === "warning") process.stderr.write(`WARNING: ${text}\n`);
+    else if (!isQuiet()) process.stderr.write(`${text}\n`);
+  };
   const givenName = ({ name }: Flags): string | undefined => name ?? (process.env["KIND_CLUSTER_NAME"] || undefined);
   const nameOf = (flags: Flags): string => givenName(flags) || "kind";
   const failing = (what: string) => (cause: unknown) => Promise.reject(new Error(`${what}: ${messageOf(cause)}`, { cause }));

@@ -13,6 +13,7 @@ import {
   StartWatch,
 } from "@lenj/lab";
 import { createLabClient, type Lab, type LabChannel, openChannel, supervisorMethods } from "@lenj/lab/drivers";
+import { NotReadyError } from "../start-errors.js";
 
 export type Progress = (text: string) => void;
 
@@ -47,6 +48,7 @@ export async function followStart(lab: Lab, say: Progress, { wasUp = false, dead
   // A lab that became ready earlier has only outdated steps to report, and a Compose lab has none.
   let isStarting = lab.config.containers === undefined;
   let saidMs = performance.now();
+  const advice = [`Logs: ${lab.paths.logs}`];
   try {
     if (wasUp) isStarting = (await readStatus(channel, deadlineMs)).phase !== "ready";
     const onStep = (text: string): void => {
@@ -72,7 +74,10 @@ export async function followStart(lab: Lab, say: Progress, { wasUp = false, dead
         }
       } else {
         const reason = watch.onStatus(status, nowMs) ?? (isLate ? `--timeout has passed: ${describeWait(status)}` : undefined);
-        if (reason !== undefined) throw new Error(`${reason}\nThe lab keeps trying until \`lenj down\`.`);
+        if (reason !== undefined) {
+          advice.unshift("The lab keeps trying until `lenj down`.");
+          throw new Error(reason);
+        }
         if (nowMs - saidMs >= reportMs) {
           saidMs = nowMs;
           say(`still waiting: ${describeWait(status).split("\n  ").slice(0, 3).join("; ")}`);
@@ -82,7 +87,7 @@ export async function followStart(lab: Lab, say: Progress, { wasUp = false, dead
     }
   } catch (error) {
     const verdict = isStarting ? "The lab did not start" : "The lab is not ready";
-    throw new Error(`${verdict}: ${messageOf(error)}\nLogs: ${lab.paths.logs}`, { cause: error });
+    throw new NotReadyError(`${verdict}: ${messageOf(error)}`, advice.join("\n"), { cause: error });
   } finally {
     done.abort();
   }

@@ -1,6 +1,7 @@
 // How `lenj up` and `lenj down` start and stop the labs of one backend, and the steps that launchers share.
+
 import type { AddressInfo } from "node:net";
-import { coded, SystemClock } from "@lenj/base";
+import { SystemClock } from "@lenj/base";
 import { type LabConfig, mappingListener, ordinals, publishedListener } from "@lenj/lab";
 import { listenLocally, type NamedListener, openMapping } from "@lenj/lab/backends";
 import {
@@ -15,6 +16,7 @@ import {
 } from "@lenj/lab/drivers";
 import { refreshKubeconfig } from "../actions/kubeconfig.js";
 import type { FollowOptions, Progress } from "../drivers/follow-start.js";
+import { PortInUseError } from "../start-errors.js";
 import type { PlannedConfig, UpFlags } from "../up-options.js";
 
 export interface Launcher {
@@ -88,7 +90,7 @@ export async function openListeners({ config, flags, existing, say }: StartReque
     if (opened !== undefined) return (opened.server.address() as AddressInfo).port;
     const server = await listenLocally(preferred).catch((error: Error) => {
       if (flag === undefined) return listenLocally(0);
-      throw new Error(coded("port-in-use", `Cannot start the lab: ${error.message}. Choose another port with ${flag}.`), { cause: error });
+      throw new PortInUseError(flag, error);
     });
     listeners.push({ name, server });
     const { port } = server.address() as AddressInfo;

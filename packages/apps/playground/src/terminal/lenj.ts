@@ -82,7 +82,7 @@ function backupCommands({ user }: VirtualLab): Subcommand[] {
         try {
           await user.restoreBackup(decodeBase64(readFile(context, file)));
         } catch (error) {
-          throw new Error(`Cannot restore ${file}: ${(error as Error).message.replace("Cannot restore: ", "")}`, { cause: error });
+          throw new Error(`Cannot restore ${file}: ${(error as Error).message}`, { cause: error });
         }
         context.stdout(`Restored ${file}\n`);
       },

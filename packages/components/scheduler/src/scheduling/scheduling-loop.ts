@@ -219,7 +219,7 @@ export class SchedulingLoop {
       const nowMs = clock.monotonicMs();
       this.#queue.done(key);
       this.#metrics.onBound(queued, schedulerName, { seconds: (nowMs - startedMs) / 1_000, nowMs });
-      logger.info("Bound pod", { pod: key, node, attempts });
+      logger.info("Bound pod", { verb: "bind", pod: key, node, attempts });
       recorderOf(schedulerName).event(referenceTo(pod, podKind), "Normal", "Scheduled", `Successfully assigned ${key} to ${node}`);
     } else {
       this.#queue.requeueFailed(key);
@@ -249,7 +249,7 @@ export class SchedulingLoop {
     const message = formatFitMessage(snapshot.nodes.length, rejections, unhelpful, this.#releaseClaim(pod, plugins, snapshot));
     const rejectedBy = new Set([...rejections.values()].map((rejection) => rejection.plugin));
     this.#queue.requeueRejected(queued.key, rejectedBy, plan !== undefined || this.#preemptor.isEvictingFor(queued.key));
-    logger.info("Unable to schedule pod", { pod: queued.key, reason: message });
+    logger.info("Unable to schedule pod", { verb: "wait", pod: queued.key, reason: message });
     recorder.event(referenceTo(pod, podKind), "Warning", "FailedScheduling", message);
     if (plan !== undefined) {
       this.#metrics.onPreemption(plan.victims.length);

@@ -3,7 +3,7 @@ import { nodesOf } from "@lenj/lab";
 import { findLabToStop, kindClusterNames, type Lab, readLabPid, stateOfKindCluster, withLabLock } from "@lenj/lab/drivers";
 
 /** Prints a line to standard error, unless the user has asked for silence and it is no warning. */
-export type Log = (text: string) => void;
+export type Log = (text: string, level?: "warning") => void;
 
 /** An ordinary lab may have such a name too, and `lenj kind` leaves it alone. */
 export function findCluster(name: string): Lab | undefined {
@@ -28,7 +28,7 @@ export async function openCluster(name: string, missing: string, log: Log): Prom
     log(`Starting cluster "${name}", which has stopped ...`);
     const started = await (await import("../../actions/up.js")).startLab({ state: lab.paths.state }, (text) => log(` • ${text}`));
     if (started.config.ports.apiserver !== lab.config.ports.apiserver)
-      log(`WARNING: the API server has a new port. To update your kubeconfig, run: kind export kubeconfig --name ${name}`);
+      log(`the API server has a new port. To update your kubeconfig, run: kind export kubeconfig --name ${name}`, "warning");
     return started;
   });
 }

@@ -66,7 +66,7 @@ export async function exportKubeconfig(name: string, lab: Lab, explicit: string 
   const edit = (text: string): string => {
     const earlier = clusterOf(text, context);
     if (earlier !== undefined && earlier[authorityKey] !== authorityOf(lab))
-      log(`WARNING: replacing the entries named ${context} in ${file}, which were another cluster's`);
+      log(`replacing the entries named ${context} in ${file}, which were another cluster's`, "warning");
     return mergeKubeconfig(unmergeKubeconfig(text, context, ""), formatClusterKubeconfig(name, lab, isInternal), context, true);
   };
   if (file !== "/dev/null") await changeInTurn(file, edit);

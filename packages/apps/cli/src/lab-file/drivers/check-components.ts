@@ -68,8 +68,10 @@ export function checkComponents(components: Components, processes: readonly Proc
       return [name, checkComponent(name, settings, remembered[name]?.args ?? [], matching, processes)];
     } catch (error) {
       const hint =
-        "If an earlier start set this, give the flag another value with `lenj up --component-arg`, or remove all component settings with `lenj up --reset-components`.";
-      throw new Error(`Cannot configure ${name}: ${(error as Error).message}. ${hint}`, { cause: error });
+        name in remembered
+          ? " If an earlier start set this, give the flag another value with `lenj up --component-arg`, or remove all component settings with `lenj up --reset-components`."
+          : "";
+      throw new Error(`Cannot configure ${name}: ${(error as Error).message}.${hint}`, { cause: error });
     }
   };
   return Object.fromEntries(Object.entries(components).map(check));
