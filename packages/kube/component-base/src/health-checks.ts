@@ -35,7 +35,7 @@ export class HealthChecks {
     this.register("ping", () => {});
   }
 
-  /** Adds or replaces a check. Default: it counts for all three endpoints. */
+  /** Adds or replaces a check. Default: it counts for all three endpoints. Any report can `include` it. */
   register(name: string, check: HealthCheck, endpoints: readonly HealthEndpoint[] = ["healthz", "livez", "readyz"]): void {
     this.#checks.set(name, { check, endpoints });
   }
@@ -44,8 +44,12 @@ export class HealthChecks {
     return [...this.#checks].filter(([, entry]) => entry.endpoints.includes(endpoint)).map(([name]) => name);
   }
 
-  async report(endpoint: HealthEndpoint, options: { only?: string; exclude?: readonly string[] } = {}): Promise<HealthReport> {
-    const names = options.only === undefined ? this.names(endpoint) : [options.only];
+  async report(
+    endpoint: HealthEndpoint,
+    options: { only?: string; exclude?: readonly string[]; include?: readonly string[] } = {},
+  ): Promise<HealthReport> {
+    const included = options.include?.filter((name) => this.#checks.has(name)) ?? [];
+    const names = options.only === undefined ? new Set([...this.names(endpoint), ...included]) : [options.only];
     const lines: string[] = [];
     let healthy = true;
     for (const name of names) {

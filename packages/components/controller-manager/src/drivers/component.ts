@@ -58,7 +58,7 @@ async function start(options: ControllerManagerOptions, component: ComponentCont
     const unsynced = manager.unsynced().filter((resource) => ["pods", "nodes", "services", "namespaces"].includes(resource));
     if (unsynced.length > 0) throw new Error(`Not synced: ${unsynced.join(", ")}`);
   }, ["readyz"]);
-  if (options.leaderElect) health.register("leader", leader.checkLeading, ["readyz"]);
+  if (options.leaderElect) health.register("leader", leader.checkLeading, []);
   const server =
     options.securePort === 0
       ? undefined

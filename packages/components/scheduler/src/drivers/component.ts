@@ -58,7 +58,7 @@ async function start(flags: SchedulerOptions, context: ComponentContext): Promis
   health.register("informer-sync", () => {
     if (!scheduler.hasSynced) throw new Error(`Not synced: ${scheduler.unsynced().join(", ")}`);
   }, ["readyz"]);
-  if (options.leaderElect) health.register("leader", leader.checkLeading, ["readyz"]);
+  if (options.leaderElect) health.register("leader", leader.checkLeading, []);
   const server =
     options.securePort === 0
       ? undefined

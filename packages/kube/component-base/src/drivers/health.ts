@@ -11,7 +11,7 @@ import { requestURL } from "./request-url.js";
 const healthPath = /^\/(healthz|livez|readyz)(?:\/(.+))?$/;
 
 /**
- * Answers /healthz, /livez, /readyz (with `?verbose`, `?exclude=name` and `/<check>`), /metrics, /metrics/slis, and what `more` has by path.
+ * Answers /healthz, /livez, /readyz (with `?verbose`, `?exclude=name`, `?include=name` and `/<check>`), /metrics, /metrics/slis, and what `more` has by path.
  * Returns false, having written nothing, for any other path.
  */
 export async function answerHealth(
@@ -34,7 +34,8 @@ export async function answerHealth(
   const endpoint = match[1] as HealthEndpoint;
   const only = match[2];
   if (only !== undefined && !health.names(endpoint).includes(only)) return false;
-  const report = await health.report(endpoint, { ...(only === undefined ? {} : { only }), exclude: url.searchParams.getAll("exclude") });
+  const [exclude, include] = [url.searchParams.getAll("exclude"), url.searchParams.getAll("include")];
+  const report = await health.report(endpoint, { ...(only === undefined ? {} : { only }), exclude, include });
   const text = report.healthy && !url.searchParams.has("verbose") ? "ok" : report.text;
   response
     .writeHead(report.healthy ? 200 : 500, { "content-type": "text/plain; charset=utf-8", "x-content-type-options": "nosniff" })

@@ -83,7 +83,8 @@ export class ConditionObserver {
     const endpoint = kind === "apiserver" ? { address, port: apiserverPorts.rest } : healthEndpointOf(component);
     if (endpoint === undefined) return { ...base, failure: false };
     const tls = (kind === "apiserver" && readCredentials) || kind !== "proxy";
-    let code = await probeHealth(connect, endpoint, "/readyz", tls, this.timeoutMs());
+    // As upstream, a replica that waits for its Lease passes a plain /readyz.
+    let code = await probeHealth(connect, endpoint, "/readyz?include=leader", tls, this.timeoutMs());
     // Upstream's controller manager and kube-proxy have no /readyz.
     if (code !== undefined && code >= 400 && code < 500) code = await probeHealth(connect, endpoint, "/healthz", tls, this.timeoutMs());
     const failure = `${name} is not ready: it ${code === undefined ? "does not respond to" : "fails"} its readiness check`;
