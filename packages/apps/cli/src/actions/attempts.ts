@@ -1,13 +1,13 @@
 // Runs an experiment again and again from the same state, on a fork of the lab. See fork-keeper.ts.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { SystemClock } from "@lenj/base";
-import { createApiClient, loadKubeconfig, resources } from "@lenj/client";
+import { resources } from "@lenj/client";
 import type { LoadedExperiment } from "@lenj/experiments/drivers/experiment-file";
 import { loopbackPortsOf } from "@lenj/experiments/run/loopback-ports";
 import { findForkObstacle } from "@lenj/lab/backends";
 import { forkOriginVariable, type Lab, readOwnLab, readStatus } from "@lenj/lab/drivers";
 import type { corev1 } from "@lenj/proto/k8s";
+import { withApiClient } from "../drivers/api-client.js";
 import { variablesOf } from "./env.js";
 import { interruptibly } from "./experiment.js";
 import { say } from "./experiment-files.js";
@@ -69,13 +69,7 @@ async function findPortObstacle(lab: Lab, used: readonly number[]): Promise<stri
   await readStatus(lab); // It must be running.
   if (used.length === 0) return undefined;
   const { ports, published = [], kind } = lab.config;
-  const client = await createApiClient(await loadKubeconfig(`${lab.paths.state}/kubeconfig`), { clock: new SystemClock() });
-  let services: { readonly items: readonly corev1.Service[] };
-  try {
-    services = await client.list<corev1.Service>(resources.services);
-  } finally {
-    await client.close();
-  }
+  const services = await withApiClient(lab, (client) => client.list<corev1.Service>(resources.services));
   const balanced = services.items.flatMap(({ spec }) => (spec?.type === "LoadBalancer" && spec.ports) || []);
   const own = [
     ...[ports.apiserver, ports.grpc, ports.labApi, ...ports.stores, ...(ports.ingress ?? [])],

@@ -2,7 +2,6 @@
 import { randomBytes } from "node:crypto";
 import { resolve } from "node:path";
 import { coded, SystemClock } from "@lenj/base";
-import { createApiClient, loadKubeconfig } from "@lenj/client";
 import {
   type Check,
   diagnose,
@@ -26,6 +25,7 @@ import {
   runTrialPod,
   withLab,
 } from "@lenj/lab/drivers";
+import { withApiClient } from "../drivers/api-client.js";
 import { onInterruption } from "./interruptions.js";
 
 const say = (...lines: string[]): void => void process.stdout.write(lines.map((line) => `${line}\n`).join(""));
@@ -80,18 +80,13 @@ async function diagnoseLab(lab: Lab, timeoutMs: number, lacksIDs: boolean): Prom
     else say(line);
   };
   const [clock, interrupted] = [new SystemClock(), new AbortController()];
-  const client = await createApiClient(await loadKubeconfig(`${paths.state}/kubeconfig`), { clock });
   const stopListening = onInterruption(() => interrupted.abort(new Error("Interrupted")));
   const trial = {
     name: `lenj-doctor-${randomBytes(3).toString("hex")}`,
     hasRealNodes: config.backend !== "process" && status.nodes.length > 0,
     hasOneUser: lacksIDs && config.containers === undefined,
   };
-  try {
-    await runTrialPod(client, { ...trial, clock, timeoutMs, signal: interrupted.signal }, report);
-    return isHealthy;
-  } finally {
-    stopListening();
-    await client.close();
-  }
+  const options = { ...trial, clock, timeoutMs, signal: interrupted.signal };
+  await withApiClient(lab, (client) => runTrialPod(client, options, report)).finally(stopListening);
+  return isHealthy;
 }

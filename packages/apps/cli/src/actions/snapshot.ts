@@ -2,8 +2,6 @@
 
 import { existsSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
-import { SystemClock } from "@lenj/base";
-import { createApiClient, loadKubeconfig } from "@lenj/client";
 import { withAccessOf } from "@lenj/lab";
 import {
   checkSnapshotFiles,
@@ -31,6 +29,7 @@ import {
 } from "@lenj/lab/drivers";
 import { formatTable } from "@lenj/lab-commands/table";
 import { withPatience } from "../commands/context.js";
+import { withApiClient } from "../drivers/api-client.js";
 import { startProgress } from "../drivers/follow-start.js";
 import { launcherOf } from "../launchers/choose.js";
 import { backendOf, checkUnchanged } from "../up-options.js";
@@ -64,7 +63,6 @@ function noteSharedFiles({ config }: Lab, subject: string): void {
 
 async function saveFromHost(lab: Lab, name: string): Promise<void> {
   const { processes } = await readStatus(lab);
-  const client = await createApiClient(await loadKubeconfig(`${lab.paths.state}/kubeconfig`), { clock: new SystemClock() });
   const saveStore = async (file: string): Promise<void> => {
     say("Saving the store and the volumes; pods are paused meanwhile (some seconds)");
     const [program = "", ...args] = await storeCommand(["snapshot", "save", file], lab.paths.state);
@@ -77,11 +75,7 @@ async function saveFromHost(lab: Lab, name: string): Promise<void> {
     (init === undefined ? [] : descendantsOf(init))
       .filter(({ pid, nestedPids }) => nestedPids.length > 1 || controllers.includes(pid))
       .map(({ pid }) => pid);
-  try {
-    await saveSnapshot(name, { lab, client, saveStore, listWriters });
-  } finally {
-    await client.close();
-  }
+  await withApiClient(lab, (client) => saveSnapshot(name, { lab, client, saveStore, listWriters }));
 }
 
 export async function list({ state }: StateOption): Promise<void> {

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { isIPv4 } from "node:net";
 import { networkInterfaces } from "node:os";
 import { pollUntil, SystemClock } from "@lenj/base";
-import { type ApiClient, createApiClient, isNotFound, loadKubeconfig, resources } from "@lenj/client";
+import { type ApiClient, isNotFound, resources } from "@lenj/client";
 import { kubeletVersion } from "@lenj/kubelet/identity";
 import type { LabConfig } from "@lenj/lab";
 import { ensureObject } from "@lenj/lab";
@@ -21,6 +21,7 @@ import {
 } from "@lenj/lab/backends";
 import { type Lab, readOwnLab, readStatus, refuseContainers, writeLab } from "@lenj/lab/drivers";
 import type { corev1 } from "@lenj/proto/k8s";
+import { withApiClient } from "../drivers/api-client.js";
 
 const signedMsMax = 30_000;
 
@@ -40,8 +41,7 @@ export async function createToken({ state, address, ttlMs }: TokenOptions): Prom
   // Throws if the lab is down.
   await readStatus(lab);
   const clock = new SystemClock();
-  const client = await createApiClient(await loadKubeconfig(`${lab.paths.state}/kubeconfig`), { clock });
-  try {
+  await withApiClient(lab, async (client) => {
     const { address: host, port } = await exposeAPIServer(lab, address);
     const ca = readFileSync(`${lab.paths.pki}/ca.crt`, "utf8");
     for (const entry of joinRules()) await ensureObject(client, entry);
@@ -52,9 +52,7 @@ export async function createToken({ state, address, ttlMs }: TokenOptions): Prom
     if (!(await pollUntil(read, { clock, timeoutMs: signedMsMax })))
       throw new Error("Timed out waiting for the controller-manager to sign the token. See `lenj status`.");
     process.stdout.write(`lenj join ${host}:${port} --token ${formatToken(token)} --discovery-token-ca-cert-hash ${hashOfAuthority(ca)}\n`);
-  } finally {
-    await client.close();
-  }
+  });
 }
 
 /** Exposes the api-server to other hosts, now and on later starts. */

@@ -1,7 +1,7 @@
 // What all commands of `lenj` share: which lab is meant, and how to ask it for a change.
 
 import type { Change, LabClient } from "@lenj/lab";
-import { readLab, stateOfName, withLabLock } from "@lenj/lab/drivers";
+import { readLab, stateOfName, withLab, withLabLock } from "@lenj/lab/drivers";
 import { changeLab, type LabContext } from "@lenj/lab-commands/context";
 import type { Command } from "commander";
 import { defaultState, findParentState } from "../drivers/nearest-lab.js";
@@ -56,7 +56,6 @@ export class ProgramContext implements LabContext {
   }
 
   async withLab<T>(use: (lab: LabClient) => Promise<T>): Promise<T> {
-    const { withLab } = await import("@lenj/lab/drivers");
     return withPatience(withLab(readLab(this.state()), use));
   }
 

@@ -14,7 +14,7 @@ import { type Lab, refuseContainers, requestStop, run, tryRun } from "@lenj/lab/
 import { followStart, type Progress } from "../drivers/follow-start.js";
 import type { UpFlags } from "../up-options.js";
 import { planComposeFile } from "./compose-file.js";
-import { type Launcher, openListeners, type StartRequest, saveLab } from "./launcher.js";
+import { type Launcher, type StartRequest, saveLab, withListeners } from "./launcher.js";
 
 const startMsMax = 600_000;
 const gatewayMsMax = 120_000;
@@ -81,9 +81,8 @@ async function start(request: StartRequest): Promise<Lab> {
   const compose = await findCompose();
   const image = process.env["LENJ_IMAGE"] || (await buildImage(say));
   if (existing !== undefined) await stop(existing, false);
-  const { ports, listeners } = await openListeners(request);
-  for (const { server } of listeners) server.close();
-  const { labApi: _, ...published } = ports;
+  // Docker binds them again.
+  const { labApi: _, ...published } = await withListeners(request, async (ports) => ports);
   // The ID names the volumes. It does not follow from the path, so they stay with a state directory that is moved.
   const config = { ...request.config, id: existing?.config.id ?? randomBytes(5).toString("hex") };
   const lab = await saveLab({ ...request, config }, published);

@@ -43,17 +43,15 @@ export interface StartRequest {
   readonly say: Progress;
 }
 
-const issueCredentials = ({ config, paths }: Lab): Promise<string[]> => ensureCredentials(config, paths, new SystemClock().wallMs());
-
-/** Writes lab.json, then calls `prepare`. If either fails for a new lab, its files are removed. */
-export async function saveLab(request: StartRequest, ports: LabConfig["ports"], prepare = issueCredentials): Promise<Lab> {
+/** Writes lab.json, then the credentials. If either fails for a new lab, its files are removed. */
+export async function saveLab(request: StartRequest, ports: LabConfig["ports"]): Promise<Lab> {
   const { state, config, existing, say } = request;
   let lab: Lab = { config: { id: labIdentity(state), ...config, ports }, paths: labPaths(state) };
   const undo = existing === undefined ? createStateDirectory(lab.paths.state) : undefined;
   try {
     writeLab(lab);
     lab = prepareToStart(lab);
-    for (const repaired of await prepare(lab)) say(repaired);
+    for (const repaired of await ensureCredentials(lab.config, lab.paths, new SystemClock().wallMs())) say(repaired);
   } catch (error) {
     undo?.();
     throw error;
@@ -64,13 +62,11 @@ export async function saveLab(request: StartRequest, ports: LabConfig["ports"], 
   return lab;
 }
 
-export interface Listeners {
-  readonly ports: LabConfig["ports"];
-  readonly listeners: readonly NamedListener[];
-}
-
-/** Binds the lab's ports on 127.0.0.1: the chosen ones, else those of the previous start, else free ones. The caller closes them. */
-export async function openListeners({ config, flags, existing, say }: StartRequest): Promise<Listeners> {
+/** Binds the lab's ports on 127.0.0.1 while `use` runs: the chosen ones, else those of the previous start, else free ones. */
+export async function withListeners<T>(
+  { config, flags, existing, say }: StartRequest,
+  use: (ports: LabConfig["ports"], listeners: readonly NamedListener[]) => Promise<T>,
+): Promise<T> {
   const last = existing?.config.ports;
   const listeners: NamedListener[] = [];
   const named = [
@@ -113,13 +109,12 @@ export async function openListeners({ config, flags, existing, say }: StartReque
     const labApi = await open("lab-api", last?.labApi ?? 0);
     const stores: number[] = [];
     for (const n of ordinals(config.storeReplicas)) stores.push(await open(`store-${n}`, last?.stores[n - 1] ?? 0));
-    if (config.backend === "process") return { ports: { apiserver, grpc, labApi, stores, ...chosen }, listeners };
+    if (config.backend === "process") return await use({ apiserver, grpc, labApi, stores, ...chosen }, listeners);
     const registry = await open("registry", last?.registry ?? 9500);
     const [http = 9080, https = 9443] = last?.ingress ?? [];
     const ingress = [await open("ingress-http", http), await open("ingress-https", https)] as const;
-    return { ports: { apiserver, grpc, labApi, stores, ingress, registry, ...chosen }, listeners };
-  } catch (error) {
+    return await use({ apiserver, grpc, labApi, stores, ingress, registry, ...chosen }, listeners);
+  } finally {
     for (const { server } of listeners) server.close();
-    throw error;
   }
 }

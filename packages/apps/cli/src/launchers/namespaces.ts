@@ -17,7 +17,7 @@ import { isUp, type Lab, refuseContainers, stopInOrder } from "@lenj/lab/drivers
 import { checkHost } from "../drivers/check-host.js";
 import { followStart, type Progress } from "../drivers/follow-start.js";
 import { reportEgress } from "./egress.js";
-import { type Launcher, openListeners, type StartRequest, saveLab } from "./launcher.js";
+import { type Launcher, type StartRequest, saveLab, withListeners } from "./launcher.js";
 
 export const launcher: Launcher = { checkHost, isUp, start, complete, waitUntilReady: followStart, stop };
 
@@ -29,8 +29,7 @@ async function start(request: StartRequest): Promise<Lab> {
     await closeOutside(existing);
   }
   checkMounts(request.config);
-  const { ports, listeners } = await openListeners(request);
-  try {
+  return await withListeners(request, async (ports, listeners) => {
     const lab = await saveLab(request, ports);
     const unfit = unfitFileSystemAt(lab.paths.state);
     if (unfit !== undefined) say(`the state directory is on ${unfit}, so writable layers are kept in memory (choose another with --state)`);
@@ -44,9 +43,7 @@ async function start(request: StartRequest): Promise<Lab> {
     if (lab.config.joinAddress !== undefined)
       await startJoinHelper(lab).catch((error: Error) => say(`nodes on remote hosts cannot connect: ${error.message}`));
     return lab;
-  } finally {
-    for (const { server } of listeners) server.close();
-  }
+  });
 }
 
 async function complete(lab: Lab, say: Progress): Promise<void> {

@@ -7,7 +7,7 @@ import { absentKinds, groupByProcess, kindOfComponent, planProcessTopology, real
 import { handOver } from "@lenj/lab/backends";
 import { isUp, type Lab, labMark, nodeArgs, readLabPid, stopInOrder, untilExited, writeLabPid } from "@lenj/lab/drivers";
 import { followStart } from "../drivers/follow-start.js";
-import { type Launcher, openListeners, type StartRequest, saveLab } from "./launcher.js";
+import { type Launcher, type StartRequest, saveLab, withListeners } from "./launcher.js";
 
 const killMsMax = 5_000;
 
@@ -48,8 +48,7 @@ async function start(request: StartRequest): Promise<Lab> {
   const { existing, say } = request;
   checkOptions(request);
   if (existing !== undefined) await stop(existing);
-  const { ports, listeners } = await openListeners(request);
-  try {
+  return await withListeners(request, async (ports, listeners) => {
     const lab = await saveLab(request, ports);
     const { config, paths } = lab;
     say(`starting ${groupByProcess(planProcessTopology(config, paths).processes).length} processes (a few seconds, longer on a busy host)`);
@@ -61,9 +60,7 @@ async function start(request: StartRequest): Promise<Lab> {
     if (child.pid !== undefined) writeLabPid(lab, child.pid);
     await handOver(child, paths, listeners);
     return lab;
-  } finally {
-    for (const { server } of listeners) server.close();
-  }
+  });
 }
 
 async function stop(lab: Lab): Promise<void> {

@@ -1,3 +1,5 @@
+import { messageOf } from "@lenj/base";
+
 /** The names of the gRPC status codes that the lab API uses. */
 export type LabErrorCode =
   | "INVALID_ARGUMENT"
@@ -24,6 +26,15 @@ export class LabError extends Error {
 /** The lab does not respond: it is stopped, or has crashed. */
 export class LabDownError extends Error {
   override readonly name = "LabDownError";
+}
+
+/** Turns whatever `work` throws into a LabError. */
+export function refusing<T>(code: LabErrorCode, work: () => T): T {
+  try {
+    return work();
+  } catch (error) {
+    throw new LabError(code, messageOf(error));
+  }
 }
 
 /** `kind`: "process", "host", ... */

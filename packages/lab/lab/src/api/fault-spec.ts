@@ -1,5 +1,5 @@
 // Reads a fault that a client names by text, so that the SDKs need no change for a new fault. Pure.
-import { expectationOf, type Fault, type FieldParameter, faultTypes, parametersOf, qualifyTarget } from "@lenj/faults";
+import { expectationOf, type Fault, type FaultType, type FieldParameter, faultTypes, parametersOf, qualifyTarget } from "@lenj/faults";
 import type { FaultSpec } from "@lenj/proto/lab";
 import { LabError, unknownName } from "./errors.js";
 import { readParameter } from "./fault-text.js";
@@ -9,10 +9,15 @@ const duration: FieldParameter = { name: "for", field: "durationMs", unit: "dura
 /** `oneWay`, `one-way` and `one_way` are the same. */
 const normalized = (name: string): string => name.replace(/[-_]/g, "").toLowerCase();
 
+export function readFaultType(name: string): FaultType {
+  const type = faultTypes.find((known) => known === name);
+  if (type === undefined) throw unknownName("fault", name, faultTypes);
+  return type;
+}
+
 /** LabService validates the result. */
 export function readFaultSpec(spec: FaultSpec): { readonly fault: Fault; readonly durationMs?: number } {
-  const type = faultTypes.find((known) => known === spec.type);
-  if (type === undefined) throw unknownName("fault", spec.type, faultTypes);
+  const type = readFaultType(spec.type);
   const parameters = [...parametersOf(type), duration];
   const invalid = (reason: string): Error => new LabError("INVALID_ARGUMENT", `Invalid ${type} fault: ${reason}`);
   const qualify = (target: string): string => qualifyTarget(target, spec.namespace || undefined);

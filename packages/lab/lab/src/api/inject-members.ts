@@ -1,6 +1,5 @@
-import { messageOf } from "@lenj/base";
 import { expandNodeSets, type Fault, hasNodeSet, type LabHosts } from "@lenj/faults";
-import { LabError } from "./errors.js";
+import { refusing } from "./errors.js";
 import type { Injected, InjectOptions, LabClient } from "./lab-client.js";
 
 /** Injects a fault, or concurrently one for each member of its node sets. Nothing is injected unless the lab accepts every member. */
@@ -15,13 +14,7 @@ export async function injectMembers(
   return await Promise.all(members.map((member) => through.inject(member, options)));
 }
 
-function membersOf(fault: Fault, hosts: LabHosts): Fault[] {
-  try {
-    return expandNodeSets(fault, hosts);
-  } catch (error) {
-    throw new LabError("NOT_FOUND", messageOf(error));
-  }
-}
+const membersOf = (fault: Fault, hosts: LabHosts): Fault[] => refusing("NOT_FOUND", () => expandNodeSets(fault, hosts));
 
 /** The response for a set of nodes. */
 export function joinMembers({ target }: Fault, members: readonly Injected[]): Injected {

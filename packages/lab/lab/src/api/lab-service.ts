@@ -1,6 +1,6 @@
 // The lab API on any backend: validates requests, refuses what the backend does not declare, keeps faults and records events.
 
-import { type Clock, messageOf } from "@lenj/base";
+import type { Clock } from "@lenj/base";
 import {
   combineCaveats,
   describeInjected,
@@ -24,7 +24,7 @@ import type { LabBackend, ObjectFaultHandler, ObjectFaultHandlers } from "../bac
 import type { EventFeed } from "../events/event-feed.js";
 import { findProblems, formatProblem, isReady } from "../status/problems.js";
 import type { ActiveFault, LabStatus } from "./control.js";
-import { LabError, unknownName } from "./errors.js";
+import { LabError, refusing, unknownName } from "./errors.js";
 import { FaultKeeper } from "./fault-keeper.js";
 import { injectMembers, joinMembers, splitIDs } from "./inject-members.js";
 import type {
@@ -114,7 +114,7 @@ export class LabService implements LabClient {
 
   async inject(given: Fault, { dryRun, ...lifetime }: InjectOptions & { readonly session?: string } = {}): Promise<Injected> {
     const { durationMs } = lifetime;
-    const fault = validate(given, durationMs);
+    const fault = refusing("INVALID_ARGUMENT", () => validate(given, durationMs));
     if (hasNodeSet(fault)) return joinMembers(fault, await injectMembers(this, fault, { ...lifetime, dryRun: dryRun === true }));
     const handler = this.#handlerOf(fault.type, fault.target);
     await handler.check?.(fault);
@@ -309,17 +309,13 @@ export class LabService implements LabClient {
 }
 
 function validate(given: Fault, durationMs: number | undefined): Fault {
-  try {
-    const checked = toFault(given);
-    const fault = { ...checked, target: qualifyTarget(checked.target) };
-    if (durationMs === undefined) return fault;
-    if (!(durationMs > 0 && durationMs <= durationMsMax)) throw new Error("The duration of a fault must be above 0 and at most 576h");
-    if (!isLasting(withDuration(fault)))
-      throw new Error(`A ${fault.type === "kill" ? "deletion" : fault.type} ends by itself, so it cannot have a duration`);
-    return withDuration(fault);
-  } catch (error) {
-    throw new LabError("INVALID_ARGUMENT", messageOf(error));
-  }
+  const checked = toFault(given);
+  const fault = { ...checked, target: qualifyTarget(checked.target) };
+  if (durationMs === undefined) return fault;
+  if (!(durationMs > 0 && durationMs <= durationMsMax)) throw new Error("The duration of a fault must be above 0 and at most 576h");
+  if (!isLasting(withDuration(fault)))
+    throw new Error(`A ${fault.type === "kill" ? "deletion" : fault.type} ends by itself, so it cannot have a duration`);
+  return withDuration(fault);
 }
 
 function checkTargets(fault: Fault, targets: readonly string[]): void {

@@ -6,12 +6,10 @@ import { allowConcurrentWaits } from "@lenj/base/listeners";
 import type { SupervisorStart } from "../api/control.js";
 import { Throttles } from "../backends/faults/nodes-and-components/drivers/throttle.js";
 import { bringUp } from "../backends/namespaces/drivers/bring-up.js";
-import { endInOrder } from "../backends/namespaces/drivers/shutdown.js";
 import { snapshotOperations } from "../backends/namespaces/drivers/snapshot-operations.js";
 import { scaleOperation } from "../backends/namespaces/nodes/drivers/scale-nodes.js";
 import { ProcessSupervisor } from "../backends/process/drivers/process-supervisor.js";
 import { receiveStart } from "../backends/supervision/drivers/hand-over.js";
-import { StatusObserver } from "../backends/supervision/drivers/observe-status.js";
 import { serveBackend } from "../backends/supervision/drivers/serve-backend.js";
 import { recordAnswers } from "../events/drivers/record-reactions.js";
 import { readLab } from "../state/drivers/lab-state.js";
@@ -33,42 +31,32 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
   killChildrenOnExit();
   allowConcurrentWaits();
   const lab = readLab(start.state);
-  const { config, paths } = lab;
   const supervision = new Supervision(lab);
-  const { clock, events, progress, stop } = supervision;
+  const { clock, events } = supervision;
   const supervisor = new ProcessSupervisor(lab, events);
   await supervisor.startNetwork();
-  const client = await supervision.connectAs("admin-inside");
+  const parts = await supervision.connect(supervisor, "admin-inside");
+  const { client, observer } = parts;
   const throttles = new Throttles(client);
-  const observer = new StatusObserver(supervisor, client, progress, supervision.onStatus);
-  const { status, summary } = observer;
   const closeControl = await serveBackend({
+    ...parts,
     name: "process",
-    supervisor,
     freezer: supervisor,
-    client,
-    clock,
-    progress,
-    status,
-    stop: () => stop.abort(new Error("Asked to stop")),
     throttles,
     operations: {
-      scale: scaleOperation({ supervisor, client, clock, status }),
-      ...snapshotOperations(paths, client, summary),
+      scale: scaleOperation(parts),
+      ...snapshotOperations(lab.paths, client, observer.summary),
     },
     listener: listeners[start.listeners.indexOf("lab-api")],
   });
   for (const [position, name] of start.listeners.entries())
     if (name !== "lab-api") supervisor.addRelay(name, listeners[position] as Server);
-  endInOrder(stop, { supervisor, client, closeControl, events, logger });
+  supervision.endInOrder(parts, closeControl);
   process.send?.({ type: "received" });
 
   await supervision.start("Lab", async () => {
     supervisor.startAll();
-    await Promise.all([
-      bringUp({ supervisor, observer, config, client, clock, logger, progress, signal: stop.signal }),
-      throttles.clear(stop.signal),
-    ]);
+    await Promise.all([bringUp(parts), throttles.clear(parts.signal)]);
     const isOwnNode = (node: string): boolean => nodesOf(supervisor.config).some(({ name }) => name === node);
     supervisor.addCloser(
       recordAnswers({ readStores: observer.readStores, readLinks: observer.readLinks, client, clock, events, isOwnNode }),

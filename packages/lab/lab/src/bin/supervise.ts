@@ -12,7 +12,6 @@ import { serveSupervisor } from "../backends/namespaces/drivers/backend.js";
 import { bringUp } from "../backends/namespaces/drivers/bring-up.js";
 import { groupNodeHandlers, portHandlers, pullHandlers } from "../backends/namespaces/drivers/helper-service.js";
 import { serveRegistries } from "../backends/namespaces/drivers/registries.js";
-import { endInOrder } from "../backends/namespaces/drivers/shutdown.js";
 import { snapshotOperations } from "../backends/namespaces/drivers/snapshot-operations.js";
 import { Supervisor } from "../backends/namespaces/drivers/supervisor.js";
 import { IngressOnDemand } from "../backends/namespaces/network/drivers/ingress.js";
@@ -23,7 +22,6 @@ import { relayConnections } from "../backends/namespaces/network/drivers/relay.j
 import { GroupNodes } from "../backends/namespaces/nodes/drivers/group-nodes.js";
 import { scaleOperation } from "../backends/namespaces/nodes/drivers/scale-nodes.js";
 import { receiveStart } from "../backends/supervision/drivers/hand-over.js";
-import { StatusObserver } from "../backends/supervision/drivers/observe-status.js";
 import { keepPodRoutes } from "../backends/supervision/drivers/pod-routes.js";
 import { recordAnswers } from "../events/drivers/record-reactions.js";
 import { readLab } from "../state/drivers/lab-state.js";
@@ -40,37 +38,31 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
   const { config, paths } = lab;
   if (config.member !== undefined) return superviseMember(lab, onListening);
   const supervision = new Supervision(lab);
-  const { clock, events, progress, stop } = supervision;
+  const { clock, events, progress } = supervision;
   const supervisor = new Supervisor(config, paths, events);
-  const client = await supervision.connectAs("admin-inside");
+  const parts = await supervision.connect(supervisor, "admin-inside");
+  const { client, observer } = parts;
 
   const throttles = new Throttles(client);
-  const observer = new StatusObserver(supervisor, client, progress, supervision.onStatus);
-  const { status, summary } = observer;
   const pullRequests = new PullRequestQueue();
   const ports = new LoadBalancerPorts(supervisor.gateway, { client, clock, random: new SystemRandom() });
   supervisor.addCloser(() => ports.close());
-  const groupNodes = new GroupNodes({ supervisor, client, clock, signal: stop.signal });
-  const scaleNodes = scaleOperation({ supervisor, client, clock, status });
+  const groupNodes = new GroupNodes({ supervisor, client, clock, signal: parts.signal });
+  const scaleNodes = scaleOperation(parts);
   const scale: typeof scaleNodes = async (nodes, options) => {
     if (nodes < 1 || nodes > nodesMax) throw new LabError("INVALID_ARGUMENT", `The number of nodes must be from 1 to ${nodesMax}`);
     if (progress.phase !== "ready") throw new Error("The lab is not ready yet: `lenj status` says what is missing");
     return await scaleNodes(nodes, options);
   };
   const closeControl = await serveSupervisor({
-    supervisor,
-    client,
-    clock,
-    progress,
-    status,
-    stop: () => stop.abort(new Error("Asked to stop")),
+    ...parts,
     throttles,
-    operations: { scale, ...snapshotOperations(paths, client, summary, () => supervisor.volumes.drain()) },
+    operations: { scale, ...snapshotOperations(paths, client, observer.summary, () => supervisor.volumes.drain()) },
     internal: { ...pullHandlers(pullRequests), ...portHandlers(ports, events), ...groupNodeHandlers(groupNodes) },
     listener: listeners[start.listeners.indexOf("lab-api")],
   });
   onListening();
-  endInOrder(stop, { supervisor, client, closeControl, events, logger });
+  supervision.endInOrder(parts, closeControl);
 
   await supervision.start("Lab", async () => {
     await supervisor.buildWorld();
@@ -93,10 +85,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
     });
     progress.step(`created the network and ${plural(nodesOf(config).length, "node")}${supervisor.hasCgroups ? "" : " (without cgroups)"}`);
     supervisor.startAll();
-    await Promise.all([
-      bringUp({ supervisor, observer, config, client, clock, logger, progress, signal: stop.signal }),
-      throttles.clear(stop.signal),
-    ]);
+    await Promise.all([bringUp(parts), throttles.clear(parts.signal)]);
     await supervisor.systemPods?.onLabReady(client);
     if (published.length > 0) {
       await supervisor.gateway.acquire();
@@ -105,7 +94,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
     supervisor.addCloser(
       recordAnswers({ readStores: observer.readStores, readLinks: observer.readLinks, client, clock, events, logs: paths.logs }),
     );
-    if (config.backend !== "process") supervisor.addCloser(keepPodRoutes(supervisor, client, clock, logger));
+    supervisor.addCloser(keepPodRoutes(supervisor, client, clock, logger));
     groupNodes.start();
     ingress.watch();
     ports.watch();

@@ -1,10 +1,10 @@
 // LabClient over lenj.lab.v1.
 
-import { defined, messageOf } from "@lenj/base";
+import { defined } from "@lenj/base";
 import type { JournalPage } from "@lenj/base/journal";
 import { type Fault, toFault } from "@lenj/faults";
 import { LabServiceService as methods } from "@lenj/proto/lab";
-import { LabDownError, LabError } from "../errors.js";
+import { LabDownError, refusing } from "../errors.js";
 import type { Capabilities, Injected, InjectOptions, LabClient, LabEvent, LabSession, SessionOptions } from "../lab-client.js";
 import { decodeActiveFault, decodeStatus, encodeFault } from "../messages.js";
 import { type LabChannel, supervisorMethods } from "./lab-channel.js";
@@ -102,13 +102,7 @@ async function hold<T>(stream: AsyncGenerator<T, void>): Promise<{ first: T; rel
 }
 
 /** Encoding would drop an unknown parameter, or fail on a value of the wrong type. */
-function valid(fault: Fault): Fault {
-  try {
-    return toFault(fault);
-  } catch (error) {
-    throw new LabError("INVALID_ARGUMENT", messageOf(error));
-  }
-}
+const valid = (fault: Fault): Fault => refusing("INVALID_ARGUMENT", () => toFault(fault));
 
 function unlessDown(error: unknown): void {
   if (!(error instanceof LabDownError)) throw error;

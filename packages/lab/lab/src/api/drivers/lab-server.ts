@@ -7,12 +7,11 @@ import { createServer, type Server as Listener } from "node:net";
 import { dirname } from "node:path";
 import { ServerCredentials } from "@grpc/grpc-js";
 import { defined } from "@lenj/base";
-import { type FaultType, faultTypes } from "@lenj/faults";
 import { LabServiceService } from "@lenj/proto/lab";
 import { SupervisorServiceService } from "@lenj/proto/supervisor";
 import { apiSocketOf, type LabPaths } from "../../topology/config.js";
-import { LabError, unknownName } from "../errors.js";
-import { readFaultSpec } from "../fault-spec.js";
+import { LabError } from "../errors.js";
+import { readFaultSpec, readFaultType } from "../fault-spec.js";
 import type { ServiceProxy } from "../lab-client.js";
 import type { LabService } from "../lab-service.js";
 import { decodeFault, encodeActiveFault, encodeStatus } from "../messages.js";
@@ -107,7 +106,11 @@ function handlersOf(lab: LabService): Required<Handlers<LabServiceService>> {
       faults: (await lab.faults({ includeEnded, ...(ids.length > 0 && { ids }) })).map(encodeActiveFault),
     }),
     clearFaults: async ({ ids, types, target, all }) => {
-      const selector = { ...(ids.length > 0 && { ids }), ...(types.length > 0 && { types: types.map(toType) }), ...defined({ target }) };
+      const selector = {
+        ...(ids.length > 0 && { ids }),
+        ...(types.length > 0 && { types: types.map(readFaultType) }),
+        ...defined({ target }),
+      };
       if (!all && Object.keys(selector).length === 0) throw new LabError("INVALID_ARGUMENT", "Set ids, types, target or all");
       return { changes: await lab.clear(selector) };
     },
@@ -135,10 +138,4 @@ function handlersOf(lab: LabService): Required<Handlers<LabServiceService>> {
     listSnapshots: async () => ({ snapshots: await lab.listSnapshots() }),
     deleteSnapshot: ({ name }) => lab.deleteSnapshot(name).then(empty),
   };
-}
-
-function toType(name: string): FaultType {
-  const type = faultTypes.find((known) => known === name);
-  if (type === undefined) throw unknownName("fault", name, faultTypes);
-  return type;
 }

@@ -11,6 +11,7 @@ import { type ApiClient, resources } from "@lenj/client";
 import { copyImages } from "@lenj/images/copy";
 import { findDamagedImageFile, mendImages, repairImages, verifyImages } from "@lenj/images/repair";
 import type { corev1 } from "@lenj/proto/k8s";
+import type { LabOperations } from "../../api/lab-client.js";
 import { run } from "../../host/drivers/run.js";
 import type { Lab } from "../../state/drivers/lab-state.js";
 import { isSnapshot, namesIn, removeOwnTree, unfinishedSnapshot } from "../../state/drivers/state-directory.js";
@@ -133,6 +134,13 @@ export function listSnapshots(paths: LabPaths): { name: string; savedAt: string;
     .map(describe)
     .sort((a, b) => (a.savedAt < b.savedAt ? -1 : 1));
 }
+
+/** The lab API's operations on snapshots, for a backend that saves them with `save`. */
+export const snapshotOperationsOf = (paths: LabPaths, save: (name: string) => Promise<void>): Partial<LabOperations> => ({
+  saveSnapshot: (name) => save(name).then(() => ({ name, savedAt: readFacts(paths, name).savedAt })),
+  listSnapshots: async () => listSnapshots(paths),
+  deleteSnapshot: async (name) => removeSnapshot(paths, name),
+});
 
 export function removeSnapshot(paths: LabPaths, name: string): void {
   checkExists(paths, name);

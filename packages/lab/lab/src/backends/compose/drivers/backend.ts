@@ -211,7 +211,7 @@ export class ComposeBackend implements LabBackend {
       flows: async () => [],
       readJournal: async (target, cursor) => {
         const [{ paths }, containers] = [this.lab, await this.#engine.containers()];
-        const hosts = lasting(containers).map((container) => ({ name: nameOf(container), address: addressOf(container) ?? "" }));
+        const hosts = lasting(containers).map((container) => ({ name: nameOf(container), address: addressOf(container) }));
         return await readJournal({ paths, hosts, tunnel: findTunnel(containers, paths) }, target, cursor);
       },
       openServiceProxy: async () => {

@@ -12,11 +12,9 @@ import type { LabOperations } from "../../../api/lab-client.js";
 import {
   checkSnapshot,
   createSnapshot,
-  listSnapshots,
-  readFacts,
-  removeSnapshot,
   type SavedFacts,
   snapshotDirectory,
+  snapshotOperationsOf,
 } from "../../../snapshots/drivers/snapshots.js";
 import type { Lab } from "../../../state/drivers/lab-state.js";
 import { recordRevision, unseenRevision } from "../../../state/drivers/store-revision.js";
@@ -39,20 +37,15 @@ const volumesOf = (containers: readonly Container[]): Map<string, string> =>
 export function snapshotOperations(engine: ContainerEngine, status: () => Promise<BackendStatus>): Partial<LabOperations> {
   const { paths } = engine.lab;
   let isSaving = false;
-  return {
-    saveSnapshot: async (name) => {
-      if (isSaving) throw new Error("Another snapshot of this lab is being saved. Try again when it is done.");
-      isSaving = true;
-      try {
-        await createSnapshot(paths, name, async (draft) => writeSnapshot(engine, await status(), draft));
-      } finally {
-        isSaving = false;
-      }
-      return { name, savedAt: readFacts(paths, name).savedAt };
-    },
-    listSnapshots: async () => listSnapshots(paths),
-    deleteSnapshot: async (name) => removeSnapshot(paths, name),
-  };
+  return snapshotOperationsOf(paths, async (name) => {
+    if (isSaving) throw new Error("Another snapshot of this lab is being saved. Try again when it is done.");
+    isSaving = true;
+    try {
+      await createSnapshot(paths, name, async (draft) => writeSnapshot(engine, await status(), draft));
+    } finally {
+      isSaving = false;
+    }
+  });
 }
 
 async function writeSnapshot(engine: ContainerEngine, { processes }: BackendStatus, draft: string): Promise<SavedFacts> {

@@ -8,6 +8,7 @@ import type { Change, LabClient, LabOperations, ObjectReference } from "../../..
 import { LabService } from "../../../api/lab-service.js";
 import { recordAnswers } from "../../../events/drivers/record-reactions.js";
 import { EventFeed } from "../../../events/event-feed.js";
+import { isNodeReady } from "../../../status/node-ready.js";
 import type { BackendStatus, FaultHandler, FaultHandlers, LabBackend } from "../../backend.js";
 import { deleteObject } from "../../drivers/delete-object.js";
 import { finalizeObjects } from "../../finalize-objects.js";
@@ -53,10 +54,7 @@ class InProcessBackend implements LabBackend {
   async status(): Promise<BackendStatus> {
     const { client } = this.cluster;
     const listed = await client.list(resources.nodes, { signal: AbortSignal.timeout(statusTimeoutMs) }).catch(() => undefined);
-    const isReady = (name: string): boolean =>
-      listed?.items
-        .find(({ metadata }) => metadata?.name === name)
-        ?.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True") === true;
+    const isReady = (name: string): boolean => listed?.items.some((node) => node.metadata?.name === name && isNodeReady(node)) === true;
     const faults = this.cluster.faults();
     const hosts = this.#targetsOf("partition");
     return {

@@ -4,7 +4,7 @@ import type { LabOperations } from "../../../api/lab-client.js";
 import { ownProgram } from "../../../host/drivers/own-programs.js";
 import { descendantsOf } from "../../../host/drivers/process-tree.js";
 import { run } from "../../../host/drivers/run.js";
-import { listSnapshots, readFacts, removeSnapshot, saveSnapshot } from "../../../snapshots/drivers/snapshots.js";
+import { saveSnapshot, snapshotOperationsOf } from "../../../snapshots/drivers/snapshots.js";
 import { readLab } from "../../../state/drivers/lab-state.js";
 import { storeAddress, storePorts } from "../../../topology/addresses.js";
 import type { LabPaths } from "../../../topology/config.js";
@@ -16,27 +16,22 @@ export function snapshotOperations(
   status: () => Promise<BackendStatus>,
   flushVolumes = async (): Promise<void> => {},
 ): Partial<LabOperations> {
-  return {
-    saveSnapshot: async (name) => {
-      const { processes } = await status();
-      const member = processes.find(({ store }) => store?.hasLeader === true);
-      if (member === undefined) throw new Error("No store replica is responding with a leader. See `lenj status`.");
-      const endpoint = `https://${storeAddress(Number(member.name.slice("store-".length)))}:${storePorts.client}`;
-      const access = [`--cacert=${paths.pki}/etcd/ca.crt`, `--cert=${paths.pki}/etcd/client.crt`, `--key=${paths.pki}/etcd/client.key`];
-      // The controller-manager creates and deletes volumes.
-      const controllers = processes.filter(({ kind }) => kind === "controller-manager").map(({ pid }) => pid);
-      await saveSnapshot(name, {
-        lab: readLab(paths.state),
-        client,
-        flushVolumes,
-        saveStore: async (file) =>
-          void (await run(process.execPath, [ownProgram("store"), "snapshot", "save", file, `--endpoints=${endpoint}`, ...access])),
-        listWriters: () =>
-          descendantsOf(1).flatMap(({ pid, nestedPids }) => (nestedPids.length > 0 || controllers.includes(pid) ? [pid] : [])),
-      });
-      return { name, savedAt: readFacts(paths, name).savedAt };
-    },
-    listSnapshots: async () => listSnapshots(paths),
-    deleteSnapshot: async (name) => removeSnapshot(paths, name),
-  };
+  return snapshotOperationsOf(paths, async (name) => {
+    const { processes } = await status();
+    const member = processes.find(({ store }) => store?.hasLeader === true);
+    if (member === undefined) throw new Error("No store replica is responding with a leader. See `lenj status`.");
+    const endpoint = `https://${storeAddress(Number(member.name.slice("store-".length)))}:${storePorts.client}`;
+    const access = [`--cacert=${paths.pki}/etcd/ca.crt`, `--cert=${paths.pki}/etcd/client.crt`, `--key=${paths.pki}/etcd/client.key`];
+    // The controller-manager creates and deletes volumes.
+    const controllers = processes.filter(({ kind }) => kind === "controller-manager").map(({ pid }) => pid);
+    await saveSnapshot(name, {
+      lab: readLab(paths.state),
+      client,
+      flushVolumes,
+      saveStore: async (file) =>
+        void (await run(process.execPath, [ownProgram("store"), "snapshot", "save", file, `--endpoints=${endpoint}`, ...access])),
+      listWriters: () =>
+        descendantsOf(1).flatMap(({ pid, nestedPids }) => (nestedPids.length > 0 || controllers.includes(pid) ? [pid] : [])),
+    });
+  });
 }

@@ -48,7 +48,7 @@ export class Supervisor extends LabSupervisor {
   readonly systemPods: SystemPodServer | undefined = this.runs && new SystemPodServer(this, this.runs);
   readonly gateway: Gateway;
   readonly ingress: Gateway;
-  #network: BridgeNetwork | undefined;
+  protected network: BridgeNetwork | undefined;
   /** Hosts on other machines, by name. */
   readonly #machines = new Map<string, Host>();
   #onBuilt: () => void = () => {};
@@ -82,10 +82,6 @@ export class Supervisor extends LabSupervisor {
     return [...this.topology.hosts, ...this.#machines.values()];
   }
 
-  protected get network(): BridgeNetwork | undefined {
-    return this.#network;
-  }
-
   isPoweredOn(node: string): boolean {
     return this.#sandboxes.has(node);
   }
@@ -108,7 +104,7 @@ export class Supervisor extends LabSupervisor {
       "-c",
       "echo 1 > /proc/sys/net/ipv4/ip_forward; echo 1 > /proc/sys/net/ipv6/conf/all/forwarding || true; echo 0 > /proc/sys/net/ipv4/conf/all/send_redirects; echo 0 > /proc/sys/net/ipv4/conf/default/send_redirects",
     ]);
-    this.#network = await BridgeNetwork.create(this.topology.hosts, {
+    this.network = await BridgeNetwork.create(this.topology.hosts, {
       partAddress: this.config.member && remoteBridgeAddress(this.config.member.link),
       hasIPv6: this.config.hasIPv6 === true,
       hasEgress: this.config.hasEgress === true,
@@ -123,7 +119,7 @@ export class Supervisor extends LabSupervisor {
   /** Puts a link to another machine, which is in this namespace already, on the lab's network. Waits for that to be there. */
   async adoptMachine(host: Omit<Host, "kind">, link: string): Promise<void> {
     await this.#built;
-    await this.#network?.adopt(host.name, link);
+    await this.network?.adopt(host.name, link);
     this.#machines.set(host.name, { ...host, kind: "machine" });
   }
 
@@ -139,20 +135,20 @@ export class Supervisor extends LabSupervisor {
     const sandbox = this.#sandboxOf(node);
     this.#sandboxes.delete(node);
     // First: the kernel would answer for programs that have ended, which no machine without power does.
-    await this.#network?.unplug(node);
+    await this.network?.unplug(node);
     await this.volumes.onUnplugged(node);
     const stopping = this.processesOf(node).map((process) => process.stop(0));
     await sandbox.kill();
     await Promise.all(stopping);
     this.systemPods?.onPoweredOff(node);
     await this.volumes.onPoweredOff(node);
-    await this.#network?.detach(node);
+    await this.network?.detach(node);
   }
 
   protected async startNode(host: Host): Promise<void> {
     // A power on that failed half-way may have left its network.
-    await this.#network?.detach(host.name);
-    await this.#network?.attach(host);
+    await this.network?.detach(host.name);
+    await this.network?.attach(host);
     await this.#powerOnSandbox(host);
     this.hardships.onPoweredOn(host.name);
   }

@@ -1,6 +1,7 @@
 // The faults that every supervisor can inject.
 import type { Fault, PowerCut } from "@lenj/faults";
 import { LabError } from "../../../api/errors.js";
+import { hostOf } from "../../../status/quorum.js";
 import type { FaultHandlers } from "../../backend.js";
 import type { Throttles } from "../../faults/nodes-and-components/drivers/throttle.js";
 import { canThrottle } from "../../faults/nodes-and-components/throttled-users.js";
@@ -80,7 +81,6 @@ export function commonFaultHandlers(
   const nodes = (): string[] => supervisor.hosts.flatMap(({ name, kind }) => (kind === "node" ? [name] : []));
   const exists = (name: string): boolean => processes().includes(name);
   const isOff = (node: string): boolean => nodes().includes(node) && !supervisor.isPoweredOn(node);
-  const hostOf = (name: string): string => name.split("/")[0] ?? "";
   const lacksPower = (name: string): boolean => isOff(hostOf(name));
   const requirePower = (name: string): void => {
     if (lacksPower(name)) throw new Error(`${name} is not running: ${hostOf(name)} is powered off`);

@@ -2,7 +2,7 @@ import type { Server } from "node:net";
 import { programFile } from "@lenj/base/programs";
 import type { ApiFaultSet, LinkQuality } from "@lenj/faults";
 import type { LabStatus, NodeStatus, ProcessStatus } from "../../../api/control.js";
-import { LabError } from "../../../api/errors.js";
+import { LabError, unknownName } from "../../../api/errors.js";
 import type { EventLog } from "../../../events/drivers/event-log.js";
 import { exitEvent, startEvent } from "../../../events/status-changes.js";
 import { nodeArgs, ownProgram } from "../../../host/drivers/own-programs.js";
@@ -124,12 +124,9 @@ export abstract class LabSupervisor {
     return this.topology.processes.find((spec) => spec.name === name)?.host ?? name;
   }
 
-  get apiServers(): ProcessSpec[] {
-    return this.topology.processes.filter(({ kind }) => kind === "apiserver");
-  }
-
   observeApiServers(): ApiServer[] {
-    return this.apiServers.map(({ name, health, program }) => {
+    const servers = this.specs.filter(({ kind }) => kind === "apiserver");
+    return servers.map(({ name, health, program }) => {
       const process = this.process(name);
       return { name, program, address: health, state: !process.isRunning ? "down" : process.isPaused ? "paused" : "running" };
     });
@@ -162,8 +159,7 @@ export abstract class LabSupervisor {
 
   process(name: string): SupervisedProcess {
     const process = this.#processes.get(name);
-    if (process === undefined)
-      throw new LabError("NOT_FOUND", `Unknown process ${JSON.stringify(name)}: must be one of ${[...this.#processes.keys()].join(", ")}`);
+    if (process === undefined) throw unknownName("process", name, this.processNames);
     return process;
   }
 
@@ -390,11 +386,8 @@ export abstract class LabSupervisor {
 
   protected host(name: string): Host {
     const host = this.hosts.find((candidate) => candidate.name === name);
-    if (host === undefined)
-      throw new LabError(
-        "NOT_FOUND",
-        `Unknown host ${JSON.stringify(name)}: must be one of ${this.hosts.map((candidate) => candidate.name).join(", ")}`,
-      );
+    const names = (): string[] => this.hosts.map((candidate) => candidate.name);
+    if (host === undefined) throw unknownName("host", name, names());
     return host;
   }
 

@@ -111,8 +111,7 @@ function backendOf(parts: BackendParts): LabBackend {
 function internalHandlersOf({ progress, stop, internal }: BackendParts): SupervisorHandlers {
   return {
     watchProgress: async (_, send) => {
-      for await (const event of progress.follow())
-        send({ ...event, ...("elapsedMs" in event && { elapsedMs: Math.round(event.elapsedMs) }) });
+      for await (const event of progress.follow()) send(event);
     },
     stop: () => {
       stop();
