@@ -3,6 +3,7 @@
 // Owns:  the order of opening and closing.
 // Not:   listening (member), when it is opened anew (in-service).
 import type { Clock, Logger, Random } from "@lenj/base";
+import { queueMacrotask } from "@lenj/base/macrotask";
 import { ConfChangeContext } from "@lenj/proto/raft";
 import type { ConfChange, MemoryLog } from "@lenj/raft";
 import type { Registry } from "prom-client";
@@ -104,7 +105,7 @@ async function open(parts: MemberParts, identity: Identity, initialPeers: readon
       },
       {
         clock,
-        nextTurn: setImmediate,
+        nextTurn: queueMacrotask,
         random,
         logger,
         state,
