@@ -1,13 +1,13 @@
 // Device taint eviction: deletes pods whose devices got a NoExecute taint that their claims do not tolerate, or no longer.
 // Source: pkg/controller/devicetainteviction.
 
-import { formatTime } from "@lenj/apimachinery";
 import { resources } from "@lenj/client";
-import { type Action, defineController, itself, type Plan, watch } from "@lenj/controller-runtime";
+import { defineController, itself, type Plan, watch } from "@lenj/controller-runtime";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
 import { isPodFinished } from "../../core/pod-state.js";
 import { parseTime } from "../../core/time.js";
+import { evictionActions } from "../taint-eviction/plan.js";
 
 const group = { group: "resource.k8s.io", version: "v1" };
 const BY_POOL = "pool";
@@ -28,23 +28,9 @@ export function planDeviceEviction({ object: pod, devices, nowMs }: ObservedDevi
   if (dueMs === Number.POSITIVE_INFINITY) return {};
   if (dueMs > nowMs) return { requeueAfterMs: dueMs - nowMs };
   const because = "a device of its ResourceClaims has a taint that is not tolerated";
-  const condition: corev1.PodCondition = {
-    type: "DisruptionTarget",
-    status: "True",
-    reason: "DeletionByDeviceTaintManager",
-    message: "Device Taint manager: deleting due to NoExecute taint",
-    lastTransitionTime: formatTime(nowMs),
-  };
-  const target = { resource: resources.pods, object: pod, because } as const;
-  const mark: Action = {
-    ...target,
-    verb: "patch",
-    type: "strategic",
-    subresource: "status",
-    body: { status: { conditions: [condition] } },
-  };
+  const cause = { reason: "DeletionByDeviceTaintManager", message: "Device Taint manager: deleting due to NoExecute taint" };
   return {
-    actions: [mark, { ...target, verb: "delete" }],
+    actions: evictionActions(pod, because, cause, nowMs),
     events: [{ type: "Normal", reason: "DeviceTaintManagerEviction", message: "Marking for deletion" }],
   };
 }

@@ -64,27 +64,29 @@ function metAtMs(pod: corev1.Pod, taint: corev1.Taint, nowMs: number): number {
 }
 
 function evict(pod: corev1.Pod, because: string, nowMs: number): TaintPlan {
-  const condition: corev1.PodCondition = {
-    type: "DisruptionTarget",
-    status: "True",
-    reason: "DeletionByTaintManager",
-    message: "Taint manager: deleting due to NoExecute taint",
-    lastTransitionTime: formatTime(nowMs),
-  };
+  const cause = { reason: "DeletionByTaintManager", message: "Taint manager: deleting due to NoExecute taint" };
   const isMarked = pod.status?.conditions?.some(
-    ({ type, status, reason }) => type === condition.type && status === "True" && reason === condition.reason,
+    ({ type, status, reason }) => type === "DisruptionTarget" && status === "True" && reason === cause.reason,
   );
-  const target = { resource: resources.pods, object: pod, because } as const;
-  const mark: Action = {
-    ...target,
-    verb: "patch",
-    type: "strategic",
-    subresource: "status",
-    body: { status: { conditions: [condition] } },
-  };
+  const [mark, remove] = evictionActions(pod, because, cause, nowMs);
   return {
     waitsSinceMs: undefined,
-    actions: [...(isMarked === true ? [] : [mark]), { ...target, verb: "delete" }],
+    actions: isMarked === true ? [remove] : [mark, remove],
     events: [{ type: "Normal", reason: "TaintManagerEviction", message: `Marking for deletion Pod ${objectName(pod)}` }],
   };
+}
+
+/** Marks the pod as disrupted, and then deletes it. */
+export function evictionActions(
+  pod: corev1.Pod,
+  because: string,
+  cause: { readonly reason: string; readonly message: string },
+  nowMs: number,
+): [mark: Action, remove: Action] {
+  const condition: corev1.PodCondition = { type: "DisruptionTarget", status: "True", ...cause, lastTransitionTime: formatTime(nowMs) };
+  const target = { resource: resources.pods, object: pod, because } as const;
+  return [
+    { ...target, verb: "patch", type: "strategic", subresource: "status", body: { status: { conditions: [condition] } } },
+    { ...target, verb: "delete" },
+  ];
 }
