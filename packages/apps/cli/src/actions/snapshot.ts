@@ -12,29 +12,14 @@ import {
   removeSnapshot,
   rewindContainers,
   rewindState,
-  saveSnapshot,
   snapshotDirectory,
 } from "@lenj/lab/backends";
-import {
-  descendantsOf,
-  type Lab,
-  labIdentity,
-  labPaths,
-  readLabPid,
-  readOwnLab,
-  readStatus,
-  run,
-  withLab,
-  withLabLock,
-} from "@lenj/lab/drivers";
+import { type Lab, labIdentity, labPaths, readOwnLab, withLab, withLabLock } from "@lenj/lab/drivers";
 import { formatTable } from "@lenj/lab-commands/table";
-import { withPatience } from "../commands/context.js";
-import { withApiClient } from "../drivers/api-client.js";
 import { startProgress } from "../drivers/follow-start.js";
 import { launcherOf } from "../launchers/choose.js";
 import { backendOf, checkUnchanged } from "../up-options.js";
 import { down } from "./down.js";
-import { storeCommand } from "./store.js";
 import { checkSettingFiles, readSwitches, up } from "./up.js";
 
 interface StateOption {
@@ -46,8 +31,10 @@ const say = (text: string): void => void process.stdout.write(`${text}\n`);
 export async function save(name: string, { state }: StateOption): Promise<void> {
   const lab = readOwnLab(state);
   const backend = backendOf(lab.config);
-  if (backend === "namespaces") await saveFromHost(lab, name);
-  else await withPatience(withLab(lab, (client) => client.saveSnapshot(name)));
+  await withLab(lab, (client) => {
+    say("Saving the store and the volumes; pods are paused meanwhile (some seconds)");
+    return client.saveSnapshot(name);
+  });
   noteSharedFiles(lab, "The snapshot does not hold");
   const orFork = backend === "compose" ? "" : `, or create another lab from it with \`lenj fork ${name} --state DIRECTORY\``;
   say(`Saved. Go back to it with \`lenj rewind ${name}\`${orFork}`);
@@ -59,23 +46,6 @@ function noteSharedFiles({ config }: Lab, subject: string): void {
   const mounted = [...new Set(config.mounts?.filter(({ readOnly }) => !readOnly).map(({ hostPath }) => hostPath))];
   const shared = config.isolateNodes ? mounted : ["the host's directories"];
   if (shared.length > 0) say(`${subject} the files in ${shared.join(", ")}, which nodes share with the host`);
-}
-
-async function saveFromHost(lab: Lab, name: string): Promise<void> {
-  const { processes } = await readStatus(lab);
-  const saveStore = async (file: string): Promise<void> => {
-    say("Saving the store and the volumes; pods are paused meanwhile (some seconds)");
-    const [program = "", ...args] = await storeCommand(["snapshot", "save", file], lab.paths.state);
-    await run(program, args);
-  };
-  // The controller-manager creates and deletes volumes.
-  const controllers = processes.filter(({ kind }) => kind === "controller-manager").map(({ pid }) => pid);
-  const init = readLabPid(lab);
-  const listWriters = (): number[] =>
-    (init === undefined ? [] : descendantsOf(init))
-      .filter(({ pid, nestedPids }) => nestedPids.length > 1 || controllers.includes(pid))
-      .map(({ pid }) => pid);
-  await withApiClient(lab, (client) => saveSnapshot(name, { lab, client, saveStore, listWriters }));
 }
 
 export async function list({ state }: StateOption): Promise<void> {

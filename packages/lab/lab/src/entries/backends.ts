@@ -40,6 +40,5 @@ export {
   listSnapshots,
   readFacts,
   removeSnapshot,
-  saveSnapshot,
   snapshotDirectory,
 } from "../snapshots/drivers/snapshots.js";
