@@ -5,6 +5,7 @@
 // N2. A node with nothing to do wakes for its lease only, and every few minutes for its status.
 import { type Clock, type Logger, type Random, TaskGroup, whenAborted } from "@lenj/base";
 import { type ApiClient, ApiError, intercept } from "@lenj/client";
+import { isReady } from "@lenj/client/object-state";
 import {
   type ClusterView,
   Kubelet,
@@ -82,8 +83,7 @@ export class FakeNode {
   /** As the api-server shows it: Ready, and open for pods. */
   get isReady(): boolean {
     const node = this.#view.nodes.get(undefined, this.name);
-    const isUp = (node?.status?.conditions ?? []).some(({ type, status }) => type === "Ready" && status === "True");
-    return isUp && (node?.spec?.taints ?? []).every((taint) => this.config.taints.some(({ key }) => key === taint.key));
+    return isReady(node) && (node?.spec?.taints ?? []).every((taint) => this.config.taints.some(({ key }) => key === taint.key));
   }
 
   /** While the power is on. */

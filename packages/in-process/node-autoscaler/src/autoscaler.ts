@@ -6,13 +6,14 @@
 // A2. A node that is to go is tainted first. That is all that a restarted autoscaler has to know to go on.
 import { type Clock, delay, type Logger, Notifier, type Random, TaskGroup } from "@lenj/base";
 import { type ApiClient, EventSink, type Informer, InformerFactory, objectName, referenceTo, resources } from "@lenj/client";
+import { isPodFinished } from "@lenj/client/object-state";
 import { hasFakeNodeLabel, migrateNodeLabels } from "@lenj/fake-nodes/labels";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { createNodeInfo, type NodeSnapshot, priorityOf } from "@lenj/scheduler-framework";
 import { ClusterCache } from "@lenj/scheduler-framework/cache";
 import { type Growth, planGrowth } from "./core/grow.js";
 import { groupLabel, type NodeGroup, templateNode } from "./core/node-group.js";
-import { causesScaleUp, dependsOnTime, isExpendable, isOver, isUnschedulable } from "./core/pod-rules.js";
+import { causesScaleUp, dependsOnTime, isExpendable, isUnschedulable } from "./core/pod-rules.js";
 import { findUnneeded } from "./core/shrink.js";
 import { isLeaving, NodeRemoval } from "./node-removal.js";
 
@@ -294,7 +295,7 @@ const isReady = ({ status, spec }: corev1.Node): boolean =>
 const relevantStateOf = (pod: corev1.Pod): string =>
   JSON.stringify([
     isUnschedulable(pod),
-    isOver(pod),
+    isPodFinished(pod),
     pod.spec?.nodeName,
     pod.spec?.containers?.map(({ resources }) => resources?.requests),
     pod.status?.nominatedNodeName,

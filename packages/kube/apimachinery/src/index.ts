@@ -23,6 +23,7 @@ export {
   metadataOf,
   type OwnerReference,
   parseAPIVersion,
+  withoutKind,
 } from "./meta/object.js";
 export { applyJSONPatch } from "./patch/json-patch.js";
 export { applyMergePatch } from "./patch/merge-patch.js";

@@ -1,7 +1,7 @@
 // Command-line flags in the manner of Kubernetes' components: long names, Go durations, lists by comma or repetition.
 //
 // All problems of a command line are collected and reported together, so that one run shows everything to fix.
-import { parseDurationNs } from "@lenj/base";
+import { formatDurationNs, parseDurationNs } from "@lenj/base";
 
 export interface FlagSpec<T> {
   readonly description: string;
@@ -188,14 +188,7 @@ function formatDefault(value: unknown, placeholder: string): string {
 
 /** Go's text of a duration in milliseconds: 90000 → "1m30s". */
 export function formatDuration(ms: number): string {
-  if (ms === 0) return "0s";
-  if (Math.abs(ms) < 1_000) return `${ms}ms`;
-  const sign = ms < 0 ? "-" : "";
-  const totalSeconds = Math.abs(ms) / 1_000;
-  const hours = Math.floor(totalSeconds / 3_600);
-  const minutes = Math.floor((totalSeconds % 3_600) / 60);
-  const seconds = totalSeconds % 60;
-  return `${sign}${hours > 0 ? `${hours}h` : ""}${hours > 0 || minutes > 0 ? `${minutes}m` : ""}${seconds}s`;
+  return formatDurationNs(BigInt(Math.round(ms * 1e6)));
 }
 
 /** "127.0.0.1:53" → its parts; undefined when it is not of that form. */

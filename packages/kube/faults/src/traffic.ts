@@ -1,4 +1,5 @@
 // The faults that change a pod's DNS and HTTP traffic.
+import { succeeds } from "@lenj/base";
 import type { Parameter } from "./parameter.js";
 
 export const dnsAnswers = ["error", "nxdomain", "timeout", "random"] as const;
@@ -122,12 +123,7 @@ export function httpFaultProblem(fault: HTTPFaultParameters): string | undefined
   for (const name of ["requestHeaders", "responseHeaders", "setHeaders", "addHeaders"] as const)
     if (!parseHeaders(fault[name]).every(isValidHeader)) return `each line of ${name} must have the form "Name: value"`;
   if (!/^\/[!-~]*$/.test(fault.setPath ?? "/")) return "setPath must start with / and be URL-encoded";
-  try {
-    JSON.parse(fault.patchBody ?? "{}");
-    return undefined;
-  } catch {
-    return "patchBody must be JSON";
-  }
+  return succeeds(() => JSON.parse(fault.patchBody ?? "{}")) ? undefined : "patchBody must be JSON";
 }
 
 export function describeDNSFault({ answer = "error", names = "all names" }: DNSFaultParameters): string {

@@ -2,6 +2,7 @@
 import { Quantity } from "@lenj/apimachinery";
 import type { Random } from "@lenj/base";
 import { type ApiClient, objectName, resources } from "@lenj/client";
+import { lastingContainers } from "@lenj/client/object-state";
 import type { Fault } from "@lenj/faults";
 import type { corev1 } from "@lenj/proto/k8s";
 import { faultsOf, type Target } from "./core/experiment.js";
@@ -59,7 +60,7 @@ export async function selectTargets(chaos: Chaos, options: ResolveOptions): Prom
   const idsOf = (pod: Pod): string[] =>
     containerNames === undefined
       ? [objectName(pod)]
-      : [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === "Always")]
+      : lastingContainers(pod)
           .filter(({ name = "" }, position) => (containerNames.length === 0 ? position === 0 : containerNames.includes(name)))
           .map(({ name }) => `${objectName(pod)}/${name}`);
   const selected = await select(chaos.selection, "spec.selector matches no pod", () => true);

@@ -1,11 +1,11 @@
 // Starts a lab's processes in order, so that none has to back off while it waits for another.
 import { delay } from "@lenj/base";
+import { isReady } from "@lenj/client/object-state";
 import { clusterObjects, ensureObject } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import { APILink } from "./api/api-link.js";
 import type { APIServers } from "./api/api-servers.js";
 import { administrator } from "./api/exchange.js";
-import { isReady } from "./backend/status.js";
 import type { LabProcess } from "./kernel/lab-process.js";
 import type { Mirror } from "./store/mirror.js";
 

@@ -1,12 +1,23 @@
 /** The message of whatever was thrown. */
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
-/** The result of `read`, or undefined if it throws. */
-export function attempt<T>(read: () => T): T | undefined {
+/** The result of `read`, or undefined if it throws. With `isExpected`, other errors are thrown on. */
+export function attempt<T>(read: () => T, isExpected: (error: unknown) => boolean = () => true): T | undefined {
   try {
     return read();
+  } catch (error) {
+    if (isExpected(error)) return undefined;
+    throw error;
+  }
+}
+
+/** Whether `action` returns instead of throwing. It must be synchronous. */
+export function succeeds(action: () => unknown): boolean {
+  try {
+    action();
+    return true;
   } catch {
-    return undefined;
+    return false;
   }
 }
 

@@ -13,7 +13,8 @@ export { TaskGroup } from "./async/task-group.js";
 export { countBefore, defined, getOrInsert, groupBy, isRecord } from "./collections.js";
 export { compareStrings } from "./compare-strings.js";
 export { SystemClock } from "./drivers/system-clock.js";
-export { attempt, coded, hasCode, ignoring, messageOf } from "./errors.js";
+export { attempt, coded, hasCode, ignoring, messageOf, succeeds } from "./errors.js";
+export { Heap } from "./heap.js";
 export { InvariantError, invariant, unreachable } from "./invariant.js";
 export { canonicalJSON, equalJSON } from "./json.js";
 export {
@@ -26,14 +27,14 @@ export {
   setEmulatedRelease,
 } from "./kubernetes-version.js";
 export { type LogFields, type Logger, silentLogger } from "./logger.js";
-export { formatIP, type IPAddress, type IPFamily, type IPRange, parseIP, parseIPRange, parseZonedIP } from "./net/ip-address.js";
+export { formatIP, type IPAddress, type IPFamily, type IPRange, isInRange, parseIP, parseIPRange, parseZonedIP } from "./net/ip-address.js";
 export { unavailableInBrowser } from "./platform/unavailable.js";
 export { type Random, SeededRandom } from "./random/random.js";
 export { parseRegExp } from "./regexp.js";
 export * from "./rootless-ids.js";
 export { capitalize, cut, editDistance, fnv1a, pathSegments, plural } from "./text.js";
 export { type Clock, delay, pause, startDeadline, type Timer, timeoutReason } from "./time/clock.js";
-export { parseDurationNs } from "./time/duration.js";
+export { formatDurationNs, parseDurationNs } from "./time/duration.js";
 export { type ClockSpeed, FastClock, formatClockSpeed, parseClockSpeed, untilWall } from "./time/fast-clock.js";
 export { ManualClock } from "./time/manual-clock.js";
 export { nextTurn } from "./time/next-turn.js";

@@ -4,6 +4,7 @@
 // D1. To readers, compares and writers all its keys are gone from the start (see KeyIndex); older revisions have them.
 // D2. A key's number within the revision is its place in the order of keys: equal on all members, however far each of them is.
 // D3. Nothing of its revision or a later one may become durable before it ends, nor be told to who watches its keys: the owner sees to it.
+import { countBefore } from "@lenj/base";
 import { findChange, type KeyEntry } from "./key-entry.js";
 import type { KeyIndex } from "./key-index.js";
 import type { Key, KeyRange } from "./key-range.js";
@@ -73,14 +74,7 @@ export class DeferredDeletion {
   /** Writes down the deletion of this key, one of its own, because something is to follow in its history. */
   settle(entry: KeyEntry): void {
     this.findSome(Number.POSITIVE_INFINITY);
-    let low = 0;
-    let high = this.count;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#entries[middle] as KeyEntry).key < entry.key) low = middle + 1;
-      else high = middle;
-    }
-    this.#writeOnce(low);
+    this.#writeOnce(countBefore(this.#entries, ({ key }) => key < entry.key));
   }
 
   #writeOnce(position: number): void {

@@ -1,8 +1,9 @@
 // Checks a task for a student, who may ask just after a right answer.
 import type { KubeObject } from "@lenj/client";
+import { isReady } from "@lenj/client/object-state";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { allPassed, type CheckResult, observe, runScripts } from "./checks.js";
-import { isReady, nameOf, reasonOf } from "./observations.js";
+import { nameOf, reasonOf } from "./observations.js";
 import type { Runner } from "./runner.js";
 import type { Check } from "./unit.js";
 

@@ -65,9 +65,6 @@ export function describeFields(expression: string, object: KubeObject, objects: 
   return sentences.join(" ");
 }
 
-export const isReady = ({ status }: corev1.Pod): boolean =>
-  status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True") === true;
-
 /** Like the STATUS column. */
 export function reasonOf({ status = {} }: corev1.Pod): string {
   const states = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])].map(({ state }) => state?.waiting?.reason);

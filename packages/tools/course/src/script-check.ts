@@ -1,9 +1,10 @@
 // A check that acts on the cluster, observes the result, and undoes its changes.
+import { isReady } from "@lenj/client/object-state";
 import { readDurationMs } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Command } from "@lenj/shell/process";
 import { sh } from "@lenj/shell/utilities/sh";
-import { isReady, nameOf, reasonOf } from "./observations.js";
+import { nameOf, reasonOf } from "./observations.js";
 import { Runner } from "./runner.js";
 import type { Check } from "./unit.js";
 

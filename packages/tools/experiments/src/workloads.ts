@@ -1,6 +1,7 @@
 // The health of the user's workloads, before an experiment and after it. Pure.
 import { compileLabelSelector } from "@lenj/apimachinery";
 import { type KubeObject, objectName } from "@lenj/client";
+import { controllerOf, isReady } from "@lenj/client/object-state";
 import type { appsv1, corev1, metav1 } from "@lenj/proto/k8s";
 import { type Problem, unhealthy } from "./problems.js";
 
@@ -273,7 +274,3 @@ export const ownerOf = (object: KubeObject): metav1.OwnerReference | undefined =
   controllerOf(object) ?? object.metadata?.ownerReferences?.[0];
 
 const isDeleted = ({ metadata }: KubeObject): boolean => metadata?.deletionTimestamp !== undefined;
-const controllerOf = ({ metadata }: KubeObject): metav1.OwnerReference | undefined =>
-  metadata?.ownerReferences?.find(({ controller }) => controller === true);
-export const isReady = ({ status }: corev1.Pod): boolean =>
-  status?.conditions?.some((condition) => condition.type === "Ready" && condition.status === "True") === true;

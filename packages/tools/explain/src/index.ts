@@ -1,5 +1,6 @@
 // `lenj why`: from an object that is not as it should be to what holds it up, link by link. Pure.
 import { type GroupVersionResource, type KubeObject, objectName, resources } from "@lenj/client";
+import { isReady } from "@lenj/client/object-state";
 import type { appsv1, autoscalingv2, batchv1, corev1 } from "@lenj/proto/k8s";
 import { byController, type Cause, conditionCause, conditionCauses, warningCauses } from "./cause.js";
 import { whyClaim } from "./claim.js";
@@ -8,7 +9,7 @@ import { withFailingReconciles } from "./failing-reconciles.js";
 import { whyIngress } from "./ingress.js";
 import { whyNamespace } from "./namespace.js";
 import { unmeasuredCauses, whyNode } from "./node.js";
-import { isLive, isReady, podCauses, whyPod } from "./pod.js";
+import { isLive, podCauses, whyPod } from "./pod.js";
 import { gatewayResources, whyGateway, whyRoute } from "./route.js";
 import { whyService } from "./service.js";
 import { stuckPodCauses } from "./stateful-set.js";

@@ -1,6 +1,7 @@
 // Why a pod is where it is and as it is. Pure.
 import { claimNamesOf } from "@lenj/api/volume-matching";
 import { objectName, resources } from "@lenj/client";
+import { isReady } from "@lenj/client/object-state";
 import type { corev1, policyv1, storagev1 } from "@lenj/proto/k8s";
 import { explainPlacement, type NodeSnapshot, type NodeVerdict, type PreemptionPlan, priorityOf } from "@lenj/scheduler-framework";
 import { defaultPlugins } from "@lenj/scheduler-framework/plugins";
@@ -14,9 +15,6 @@ import type { ClusterView } from "./view.js";
 
 /** A few pods say what the others would. */
 const PODS_MAX = 3;
-
-export const isReady = ({ status }: corev1.Pod): boolean =>
-  status?.conditions?.some(({ type, status: holds }) => type === "Ready" && holds === "True") === true;
 
 /** Others take the place of pods that ended. */
 export const isLive = ({ status }: corev1.Pod): boolean => status?.phase !== "Succeeded" && status?.phase !== "Failed";

@@ -1,14 +1,12 @@
 // Why a port of a Service does not reach its pods: they lack the target port, or a NetworkPolicy closes it. Pure.
 import { compileLabelSelector } from "@lenj/apimachinery";
 import { resources } from "@lenj/client";
+import { lastingContainers } from "@lenj/client/object-state";
 import type { corev1, networkingv1 } from "@lenj/proto/k8s";
 import type { Cause } from "./cause.js";
 import type { ClusterView } from "./view.js";
 
-const portsOf = ({ spec }: corev1.Pod): corev1.ContainerPort[] =>
-  [...(spec?.containers ?? []), ...(spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === "Always")].flatMap(
-    ({ ports = [] }) => ports,
-  );
+const portsOf = (pod: corev1.Pod): corev1.ContainerPort[] => lastingContainers(pod).flatMap(({ ports = [] }) => ports);
 
 /** The number that a port or a port's name has in a pod. */
 function numberIn(pod: corev1.Pod, port: number | string, protocol: string): number | undefined {

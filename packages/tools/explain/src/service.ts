@@ -1,9 +1,10 @@
 // Why a Service leads to no pod, or to fewer than it should. Pure.
 import { compileLabelSelector } from "@lenj/apimachinery";
 import { resources } from "@lenj/client";
+import { isReady } from "@lenj/client/object-state";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import { byController, type Cause, sinceCreation, warningCauses } from "./cause.js";
-import { isLive, isReady, podCauses } from "./pod.js";
+import { isLive, podCauses } from "./pod.js";
 import { policyCauses, portCauses } from "./service-ports.js";
 import type { ClusterView } from "./view.js";
 

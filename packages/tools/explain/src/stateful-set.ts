@@ -1,7 +1,7 @@
 // The pods of a StatefulSet that its controller will not replace. Pure.
+import { isReady } from "@lenj/client/object-state";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import type { Cause } from "./cause.js";
-import { isReady } from "./pod.js";
 
 const namesMax = 10;
 

@@ -1,9 +1,10 @@
 // What the dashboard shows of a pod. Pure.
 import { findKind } from "@lenj/api";
+import { controllerOf } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
 import { podRequests } from "@lenj/scheduler-framework";
 import type { PodState, PodStep, PodView } from "./messages.js";
-import { controllerOf, imagesOf } from "./workloads.js";
+import { imagesOf } from "./workloads.js";
 
 /** Reads a pod; `earlier` is what was shown of it before: steps seen happen at `nowMs` are known to the millisecond, others to the second. */
 export function viewPod(pod: corev1.Pod, earlier: PodView | undefined, nowMs: number): PodView {

@@ -1,6 +1,7 @@
 // Restarts and rollbacks of workloads. Pure.
+import { controllerOf } from "@lenj/client/object-state";
 import { argumentsOf, createdMsOf, type ObjectRef } from "./object-ref.js";
-import { controllerOf, imagesOf, revisionNumberOf, type Workload } from "./workloads.js";
+import { imagesOf, revisionNumberOf, type Workload } from "./workloads.js";
 
 export const rollingKinds: readonly string[] = ["Deployment.apps", "StatefulSet.apps", "DaemonSet.apps"];
 

@@ -1,5 +1,6 @@
 // Workloads and pods as a tree of owners, with their health and revisions. Pure.
 import type { KubeObject } from "@lenj/client";
+import { controllerOf } from "@lenj/client/object-state";
 import type { appsv1, batchv1, corev1 } from "@lenj/proto/k8s";
 import type { PodView } from "./messages.js";
 import { createdMsOf, type ObjectRef, parseKind, podRef, refOf, refTo } from "./object-ref.js";
@@ -120,9 +121,6 @@ export function buildTree(workloads: readonly Workload[], pods: readonly PodView
   for (const { children } of byId.values()) children.sort(compareNodes);
   return { roots: [...byId.values()].filter((node) => !parents.has(node)).sort(compareNodes), byId };
 }
-
-export const controllerOf = ({ metadata }: KubeObject): PodView["controller"] =>
-  metadata?.ownerReferences?.find(({ controller }) => controller);
 
 /** A StatefulSet labels its pods with the ControllerRevision's name, and a DaemonSet with the hash at the end of that name. */
 const hashKey = (owner: string, name = ""): string => `${owner} ${name.slice(name.lastIndexOf("-") + 1)}`;

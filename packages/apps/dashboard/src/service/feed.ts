@@ -4,6 +4,7 @@
 import { Quantity } from "@lenj/apimachinery";
 import { messageOf, pause, startDeadline, whenAborted } from "@lenj/base";
 import { type GroupVersionResource, type KubeObject, resources } from "@lenj/client";
+import { isReady } from "@lenj/client/object-state";
 import { findProblems, formatProblem, type HostFlow, LabError, type LabStatus } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import { type Freshness, failed, live, loading, worstOf } from "../model/freshness.js";
@@ -222,7 +223,7 @@ const allocatableOf = ({ status }: corev1.Node, resource: string): number =>
 
 const viewNode = (node: corev1.Node): NodeView => ({
   name: node.metadata?.name ?? "",
-  isReady: node.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True") === true,
+  isReady: isReady(node),
   pressures: (node.status?.conditions ?? [])
     .filter(({ type, status }) => type.endsWith("Pressure") && status === "True")
     .map(({ type }) => type),

@@ -5,7 +5,7 @@
 // K2. An address that means another machine to everyone (loopback, link-local) is no endpoint: without any other there are none.
 // Source: pkg/controlplane/reconcilers/lease.go, pkg/controlplane/controller/kubernetesservice.
 
-import { cloneJSON, hasReason, isStatusError, semanticEqual } from "@lenj/apimachinery";
+import { cloneJSON, hasReason, isStatusError, semanticEqual, withoutKind } from "@lenj/apimachinery";
 import { type Clock, ignoring, type Logger, pause } from "@lenj/base";
 import { encodeUTF8 } from "@lenj/base/bytes";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
@@ -156,8 +156,4 @@ export class KubernetesService {
   async #create(resource: GroupResource, object: KubeObject, signal: AbortSignal): Promise<void> {
     await this.#options.writer.create(resource, "default", object, signal).catch(ignoring(hasReason("AlreadyExists")));
   }
-}
-
-function withoutKind({ kind: _kind, apiVersion: _apiVersion, ...rest }: KubeObject): object {
-  return rest;
 }

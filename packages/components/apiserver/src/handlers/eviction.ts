@@ -14,6 +14,7 @@ import {
   newTooManyRequests,
   type StatusError,
 } from "@lenj/apimachinery";
+import { isReady } from "@lenj/client/object-state";
 import type { corev1, policyv1 } from "@lenj/proto/k8s";
 import type { ObjectStore } from "../resources/object-store.js";
 import { endpointOf, storeOf } from "../resources/served-resources.js";
@@ -66,8 +67,7 @@ async function takeDisruption(context: HandlerContext, pod: corev1.Pod, dryRun: 
 
 /** A pod that is not ready takes nothing away from those that are. Source: unhealthyPodEvictionPolicy, KEP-3017. */
 function isUnhealthyAndFree(pod: corev1.Pod, budget: policyv1.PodDisruptionBudget): boolean {
-  const isReady = pod.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True") === true;
-  if (isReady) return false;
+  if (isReady(pod)) return false;
   if (budget.spec?.unhealthyPodEvictionPolicy === "AlwaysAllow") return true;
   const { currentHealthy = 0, desiredHealthy = 0 } = budget.status ?? {};
   return currentHealthy >= desiredHealthy && desiredHealthy > 0;

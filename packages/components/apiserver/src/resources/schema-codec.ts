@@ -8,6 +8,7 @@ import {
   newUnsupportedMediaType,
   type PatchSchema,
   parseAPIVersion,
+  withoutKind,
 } from "@lenj/apimachinery";
 import { type Shape, shapeOf } from "@lenj/apimachinery/apply";
 import {
@@ -178,11 +179,6 @@ export class SchemaCodec implements ObjectCodec {
 
 const strict = { unknownFields: true, defaults: true } as const;
 const deleteOptionsType = "io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions";
-
-function withoutKind(object: KubernetesObject): KubernetesObject {
-  const { kind: _kind, apiVersion: _apiVersion, ...rest } = object;
-  return rest;
-}
 
 /** Options are spoken in every group's version; eviction in two. */
 const freeOfVersion: ReadonlySet<string> = new Set(["DeleteOptions", "Eviction"]);

@@ -1,5 +1,5 @@
 // Objects, lists and watch events as bytes, in the form the client negotiated. JSON of a state is made once and kept with it.
-import { formatAPIVersion, type GroupVersionKind, type KubernetesObject, type ResourceDeclaration } from "@lenj/apimachinery";
+import { formatAPIVersion, type GroupVersionKind, type KubernetesObject, type ResourceDeclaration, withoutKind } from "@lenj/apimachinery";
 import { envelopeAround, fieldHead, stringifyExactJSON } from "@lenj/apimachinery/schema";
 import { formatYAML } from "@lenj/apimachinery/yaml";
 import { attempt, getOrInsert } from "@lenj/base";
@@ -21,8 +21,7 @@ function stateItemJSON(declaration: ResourceDeclaration, state: CachedObject): U
 }
 
 export function listItemOf(declaration: ResourceDeclaration, object: KubernetesObject): object {
-  const { kind: _kind, apiVersion: _apiVersion, ...rest } = object;
-  return isWhole(declaration) ? withKind(declaration.gvk, object) : rest;
+  return isWhole(declaration) ? withKind(declaration.gvk, object) : withoutKind(object);
 }
 
 /** The JSON of a stored state in the declaration's version. */
@@ -133,8 +132,7 @@ export function partialMetadata(object: KubernetesObject, apiVersion: string): o
 }
 
 export function withKind(kind: GroupVersionKind, object: KubernetesObject): KubernetesObject {
-  const { kind: _kind, apiVersion: _apiVersion, ...rest } = object;
-  return { kind: kind.kind, apiVersion: formatAPIVersion(kind.group, kind.version), ...rest } as KubernetesObject;
+  return { kind: kind.kind, apiVersion: formatAPIVersion(kind.group, kind.version), ...withoutKind(object) };
 }
 
 /** A document that is neither a stored state nor a list of them: Status, Scale, reviews, tables. */

@@ -1,17 +1,13 @@
 // Who controls an object, and what to do about objects that match a selector. Source: pkg/controller/controller_ref_manager.go.
 import type { Selector } from "@lenj/apimachinery";
 import type { GroupVersionResource, KubeObject } from "@lenj/client";
+import { controllerOf } from "@lenj/client/object-state";
 import type { Action } from "@lenj/controller-runtime";
 import type { metav1 } from "@lenj/proto/k8s";
 
 export interface OwnerKind {
   readonly apiVersion: string;
   readonly kind: string;
-}
-
-/** The owner reference that has `controller: true`. */
-export function controllerOf(object: KubeObject): metav1.OwnerReference | undefined {
-  return object.metadata?.ownerReferences?.find((reference) => reference.controller === true);
 }
 
 export function controllerReference(owner: KubeObject, kind: OwnerKind): metav1.OwnerReference {

@@ -1,13 +1,10 @@
 // What a pod's status means to controllers. Source: pkg/api/v1/pod, pkg/controller/controller_utils.go.
+import { isPodFinished } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
 
 /** Neither finished nor being deleted. */
 export function isPodActive(pod: corev1.Pod): boolean {
   return !isPodFinished(pod) && pod.metadata?.deletionTimestamp === undefined;
-}
-
-export function isPodFinished(pod: corev1.Pod): boolean {
-  return pod.status?.phase === "Succeeded" || pod.status?.phase === "Failed";
 }
 
 export function readyCondition(pod: corev1.Pod): corev1.PodCondition | undefined {

@@ -1,7 +1,7 @@
 // Indexes that several controllers share on one informer.
 import type { Informer, KubeObject } from "@lenj/client";
+import { controllerOf } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
-import { controllerOf } from "../core/owner.js";
 
 const BY_CONTROLLER = "controllerUID";
 const BY_NODE = "nodeName";

@@ -1,7 +1,7 @@
 // Which owners a change of an object concerns. Source: the addPod/updatePod handlers of pkg/controller's workload controllers.
 import type { Selector } from "@lenj/apimachinery";
 import { type Informer, type KubeObject, objectName } from "@lenj/client";
-import { controllerOf } from "../core/owner.js";
+import { controllerOf } from "@lenj/client/object-state";
 
 /** The object's controller, where it is one of these; for an orphan all that select it and may adopt it. */
 export function ownerNames<T extends KubeObject>(

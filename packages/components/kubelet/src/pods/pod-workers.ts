@@ -7,7 +7,7 @@
 // W4. A static pod starts only when the one of the same name before it has ended; one whose file came back, when nothing of it is left.
 // Source: pkg/kubelet/kubelet_pods.go HandlePodCleanups, kubelet.go HandlePodAdditions.
 import type { corev1 } from "@lenj/proto/k8s";
-import { criErrorCode, criNotFound } from "../cri/core/errors.js";
+import { ignoreGone } from "../cri/core/errors.js";
 import { hasEndedBetween, type PodRuntimeState } from "../cri/core/runtime-state.js";
 import { type AdmitInput, admitPod, resizeProblem } from "../node/core/admit.js";
 import { choosePreempted, preempted } from "../node/core/preemption.js";
@@ -260,18 +260,12 @@ export class PodWorkers {
     for (const container of state.containers.filter(({ id }) => garbage.containerIDs.includes(id))) {
       // The log goes first: after the container is removed, nothing refers to it.
       await files.removeLog(runtime, container);
-      await ignoreGone(cri.removeContainer(container.id, { signal }));
+      await cri.removeContainer(container.id, { signal }).catch(ignoreGone);
     }
-    for (const id of garbage.sandboxIDs) await ignoreGone(cri.removePodSandbox(id, { signal }));
+    for (const id of garbage.sandboxIDs) await cri.removePodSandbox(id, { signal }).catch(ignoreGone);
     if (!wanted) await files.removeLogs(runtime);
     if (garbage.containerIDs.length + garbage.sandboxIDs.length === 0) return;
     // observe() sends no change notification, so the worker must be notified here.
     if (hasEndedBetween(state, await observer.observe(runtime.uid, signal))) worker?.onRuntimeChanged();
   }
-}
-
-async function ignoreGone(promise: Promise<void>): Promise<void> {
-  await promise.catch((error: unknown) => {
-    if (criErrorCode(error) !== criNotFound) throw error;
-  });
 }

@@ -6,6 +6,7 @@
 
 import type { Clock, Logger, Random, Timer } from "@lenj/base";
 import { getOrInsert } from "@lenj/base";
+import { lastingContainers } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { PodProbes } from "../pods/pod-ports.js";
 import { ProbeCounts, type ProbedPod } from "./core/probe-counts.js";
@@ -51,11 +52,7 @@ export class ProbeSet implements PodProbes {
 
   addPod(uid: string, pod: corev1.Pod): void {
     const running = getOrInsert(this.#pods, uid, () => new Map<string, Running>());
-    const containers = [
-      ...(pod.spec?.containers ?? []),
-      ...(pod.spec?.initContainers ?? []).filter((container) => container.restartPolicy === "Always"),
-    ];
-    for (const container of containers) {
+    for (const container of lastingContainers(pod)) {
       for (const [kind, field] of kinds) {
         const probe = container[field];
         const key = `${container.name}/${kind}`;

@@ -1,8 +1,9 @@
 // Which endpoints take a client's traffic, and what is said of them.
+import { isInRange } from "@lenj/base";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import type { Flow } from "@lenj/syscalls";
 import { answerServiceHealth, observeServiceHealth } from "./health-checks.js";
-import { isInRange, parseRanges } from "./ip-ranges.js";
+import { parseRanges } from "./ip-ranges.js";
 import { observeServicePorts } from "./service-map.js";
 import { hasLostEndpoint, hasNewUDPTarget, planStaleFlows } from "./stale-flows.js";
 

@@ -1,5 +1,5 @@
 // Ranges of addresses. Pure.
-import { attempt, formatIP, type IPRange, parseIP, parseIPRange } from "@lenj/base";
+import { attempt, formatIP, type IPRange, parseIPRange } from "@lenj/base";
 import type { IPFamily } from "./ip-family.js";
 
 function tryRange(text: string): IPRange | undefined {
@@ -7,12 +7,6 @@ function tryRange(text: string): IPRange | undefined {
 }
 
 export const isRange = (text: string): boolean => tryRange(text) !== undefined;
-
-export function isInRange(ip: string, range: string): boolean {
-  const [address, parsed] = [parseIP(ip), tryRange(range)];
-  if (address === undefined || address.family !== parsed?.family) return false;
-  return address.value >= parsed.first && address.value < parsed.first + parsed.size;
-}
 
 /** The ranges of a family in a list; none when one of them is everything, since that allows all. */
 export function parseRanges(texts: readonly string[], family: IPFamily = "IPv4"): string[] {

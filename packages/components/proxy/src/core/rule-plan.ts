@@ -3,9 +3,8 @@
 // An endpoint is picked by random number: for most cluster IPs by the chain that they share, else by a chain of the service port's own.
 // Upstream: pkg/proxy/nftables, which has a chain for each service port and endpoint; that takes many times as long to load and to change.
 
-import { fnv1a } from "@lenj/base";
+import { fnv1a, isInRange } from "@lenj/base";
 import { formatEndpoint, wordsOf } from "./ip-family.js";
-import { isInRange } from "./ip-ranges.js";
 import { inRuleSizedParts } from "./nft-table.js";
 import { type Part, RuleLedger } from "./rule-ledger.js";
 import type { Endpoint, ServicePort } from "./service-map.js";

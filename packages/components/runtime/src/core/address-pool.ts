@@ -4,7 +4,7 @@
 // A2. Allocation is round-robin, so a released address is reused as late as possible.
 // Upstream: the CNI plugin host-local.
 
-import { formatIP, parseIP, parseIPRange } from "@lenj/base";
+import { attempt, formatIP, parseIP, parseIPRange } from "@lenj/base";
 import { RuntimeError } from "./errors.js";
 import type { IPv4 } from "./launch/netlink.js";
 
@@ -15,12 +15,8 @@ export interface AddressRange {
 
 /** Parses "10.244.1.0/24". Throws RuntimeError INVALID_ARGUMENT. */
 export function parseAddressRange(text: string): AddressRange {
-  try {
-    const { family, first, size } = parseIPRange(text);
-    if (family === "IPv4" && size >= 8n) return { base: Number(first), prefixBits: 32 - Math.log2(Number(size)) };
-  } catch {
-    // Reported below.
-  }
+  const range = attempt(() => parseIPRange(text));
+  if (range?.family === "IPv4" && range.size >= 8n) return { base: Number(range.first), prefixBits: 32 - Math.log2(Number(range.size)) };
   throw new RuntimeError("INVALID_ARGUMENT", `invalid pod CIDR "${text}": must be an IPv4 range of at least 8 addresses`);
 }
 

@@ -1,5 +1,5 @@
 // A pod's IPv6 address has the same offset in the IPv6 CIDR as its IPv4 address in the IPv4 CIDR, so one pool allocates both.
-import { formatIP, type IPRange, parseIPRange } from "@lenj/base";
+import { attempt, formatIP, type IPRange, parseIPRange } from "@lenj/base";
 import { RuntimeError } from "./errors.js";
 
 /** Of a node's IPv4 range at most so many addresses are in use. */
@@ -7,12 +7,8 @@ const addressesMin = 2n ** 16n;
 
 /** Parses "fd00:1::/64". Throws RuntimeError INVALID_ARGUMENT. */
 export function parseIPv6Range(text: string): IPRange {
-  try {
-    const range = parseIPRange(text);
-    if (range.family === "IPv6" && range.size >= addressesMin) return range;
-  } catch {
-    // Reported below.
-  }
+  const range = attempt(() => parseIPRange(text));
+  if (range?.family === "IPv6" && range.size >= addressesMin) return range;
   throw new RuntimeError("INVALID_ARGUMENT", `invalid pod CIDR "${text}": must be an IPv6 range of at least ${addressesMin} addresses`);
 }
 

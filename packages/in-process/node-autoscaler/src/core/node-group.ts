@@ -1,7 +1,7 @@
 // Nodes that are alike, of which there may be more or fewer. Pure.
 
 import { isLabelValue, isQualifiedName, parseDurationNs, Quantity } from "@lenj/apimachinery";
-import { attempt } from "@lenj/base";
+import { attempt, succeeds } from "@lenj/base";
 import { fakeNodeLabels } from "@lenj/fake-nodes/labels";
 import type { corev1 } from "@lenj/proto/k8s";
 
@@ -140,12 +140,7 @@ function valueProblem(labels: NodeGroup["labels"], taints: NodeGroup["taints"]):
 }
 
 function isQuantity(text: string): boolean {
-  try {
-    Quantity.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
+  return succeeds(() => Quantity.parse(text));
 }
 
 /** What the api-server will show of a new node of the group. */

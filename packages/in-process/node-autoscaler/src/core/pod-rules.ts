@@ -1,6 +1,7 @@
 // Which pods cause a scale-up, and which keep their node. Pure.
 // Upstream: the Cluster Autoscaler with its default flags; its FAQ, and simulator/drainability/rules.
 import { compileLabelSelector, parseDurationNs } from "@lenj/apimachinery";
+import { isPodFinished } from "@lenj/client/object-state";
 import type { corev1, policyv1 } from "@lenj/proto/k8s";
 
 const prefix = "cluster-autoscaler.kubernetes.io/";
@@ -25,8 +26,6 @@ const ageMsOf = ({ metadata }: corev1.Pod, nowMs: number): number => nowMs - Dat
 /** It neither causes a scale-up nor prevents a scale-down. */
 export const isExpendable = ({ spec }: corev1.Pod): boolean => (spec?.priority ?? 0) < priorityCutoff;
 
-export const isOver = ({ status }: corev1.Pod): boolean => status?.phase === "Succeeded" || status?.phase === "Failed";
-
 /** It belongs to its node, and runs on no other. */
 export const isNodeLocal = (pod: corev1.Pod): boolean =>
   annotationOf(pod, "kubernetes.io/config.mirror") !== undefined ||
@@ -38,7 +37,7 @@ export const isStuckTerminating = ({ metadata, spec }: corev1.Pod, nowMs: number
 
 /** Whether the pod must leave before its node can be removed. */
 export const mustMove = (pod: corev1.Pod, nowMs: number): boolean =>
-  !isNodeLocal(pod) && !isOver(pod) && !isExpendable(pod) && !isStuckTerminating(pod, nowMs);
+  !isNodeLocal(pod) && !isPodFinished(pod) && !isExpendable(pod) && !isStuckTerminating(pod, nowMs);
 
 /** A scheduler has tried, and is not preempting for it either. A pod with scheduling gates has another reason. */
 export const isUnschedulable = ({ metadata, spec, status }: corev1.Pod): boolean =>

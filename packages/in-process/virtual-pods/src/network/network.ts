@@ -4,10 +4,9 @@
 // N2. A node that has passed a connection's first packet treats its retransmissions alike, as conntrack does.
 
 import type { Clock, Random } from "@lenj/base";
-import { getOrInsert } from "@lenj/base";
+import { getOrInsert, isInRange } from "@lenj/base";
 import type { Fault } from "@lenj/faults";
 import type { Peer } from "@lenj/faults/effects/peer";
-import { isInRange } from "@lenj/proxy/assembly";
 import type { DNSServer, Handler } from "./messages.js";
 import { type Hook, Netfilter, type Verdict } from "./netfilter.js";
 import type { Packet } from "./nft-rule.js";

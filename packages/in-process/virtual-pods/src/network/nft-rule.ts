@@ -1,6 +1,6 @@
 // Evaluates one nftables rule for the first packet of a connection. It knows the statements that the proxy writes. Source: nft(8).
 import type { Random } from "@lenj/base";
-import { isInRange } from "@lenj/proxy/assembly";
+import { isInRange } from "@lenj/base";
 
 export interface Packet {
   readonly protocol: "tcp" | "udp";

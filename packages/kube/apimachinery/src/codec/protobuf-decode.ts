@@ -3,11 +3,12 @@
 // Unknown field numbers are skipped, whatever the request says about strictness: protobuf has no such notion.
 // Source: generated.pb.go of k8s.io/api; k8s.io/apimachinery pkg/runtime/serializer/protobuf.
 
+import { formatDurationNs } from "@lenj/base";
 import { type Bytes, decodeUTF8, encodeBase64 } from "@lenj/base/bytes";
 import { quantityText } from "../schema/decode.js";
 import { SchemaError } from "../schema/errors.js";
 import { parseExactJSON } from "../schema/exact-json.js";
-import { formatDurationNs, formatMicros, formatSeconds } from "../schema/scalar-text.js";
+import { formatMicros, formatSeconds } from "../schema/scalar-text.js";
 import type { FieldSchema, ListSchema, MapSchema, ScalarSchema, Schema, StructSchema, WireField } from "../schema/types.js";
 import { isZero, setKey, sortedKeys, zeroOf } from "../schema/values.js";
 import { isEnvelope } from "./envelope-magic.js";

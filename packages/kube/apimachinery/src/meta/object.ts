@@ -60,6 +60,8 @@ export function metadataOf(object: KubernetesObject): ObjectMeta {
   return (object.metadata ??= {});
 }
 
+export const withoutKind = ({ kind: _kind, apiVersion: _apiVersion, ...rest }: KubernetesObject): KubernetesObject => rest;
+
 /** `v1` for the core group, else `group/version`. */
 export function formatAPIVersion(group: string, version: string): string {
   return group === "" ? version : `${group}/${version}`;

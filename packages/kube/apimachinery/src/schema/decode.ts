@@ -7,11 +7,11 @@
 // N3. decode(decode(x)) equals decode(x).
 // N4. The first value that does not fit ends the pass with upstream's words; unknown fields never do.
 // Source: sigs.k8s.io/json, encoding/json of Go; k8s.io/apimachinery pkg/runtime/serializer/json.
-import { messageOf } from "@lenj/base";
+import { formatDurationNs, messageOf } from "@lenj/base";
 import { cloneJSON } from "../meta/json.js";
 import { canonicalQuantity } from "../quantity/quantity.js";
 import { SchemaError, type SchemaErrorCode } from "./errors.js";
-import { canonicalBase64, canonicalMicroTime, canonicalTime, formatDurationNs, parseDurationNs } from "./scalar-text.js";
+import { canonicalBase64, canonicalMicroTime, canonicalTime, parseDurationNs } from "./scalar-text.js";
 import type { FieldSchema, MapSchema, ScalarSchema, Schema, StructSchema } from "./types.js";
 import { isZero, setKey, sortedKeys, zeroOf } from "./values.js";
 

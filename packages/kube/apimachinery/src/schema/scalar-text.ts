@@ -1,6 +1,6 @@
 // Reading and writing the scalar texts of the API: times, durations, base64. Results are the texts the Go implementation prints.
 
-import { parseDurationNs as parseGoDurationNs } from "@lenj/base";
+import { parseDurationNs as parseGoDurationNs, succeeds } from "@lenj/base";
 import { SchemaError } from "./errors.js";
 
 const secondsLayout = "2006-01-02T15:04:05Z07:00";
@@ -35,12 +35,7 @@ export function parseTime(text: string): Moment {
 
 /** Whether it is RFC 3339. What else Date.parse accepts depends on the engine. */
 export function isTime(text: string): boolean {
-  try {
-    parseTime(text);
-    return true;
-  } catch {
-    return false;
-  }
+  return succeeds(() => parseTime(text));
 }
 
 export function parseMicroTime(text: string): Moment {
@@ -128,27 +123,6 @@ export function parseDurationNs(text: string): bigint {
   } catch (error) {
     throw new SchemaError("TYPE_MISMATCH", (error as Error).message);
   }
-}
-
-/** Nanoseconds -> the shortest Go duration text: 90s -> "1m30s", 0 -> "0s". */
-export function formatDurationNs(nanoseconds: bigint): string {
-  if (nanoseconds === 0n) return "0s";
-  const sign = nanoseconds < 0n ? "-" : "";
-  const value = nanoseconds < 0n ? -nanoseconds : nanoseconds;
-  if (value < 1_000n) return `${sign}${value}ns`;
-  if (value < 1_000_000n) return `${sign}${decimal(value, 3)}µs`;
-  if (value < 1_000_000_000n) return `${sign}${decimal(value, 6)}ms`;
-  const hours = value / 3_600_000_000_000n;
-  const minutes = (value / 60_000_000_000n) % 60n;
-  const seconds = decimal(value % 60_000_000_000n, 9);
-  if (hours > 0n) return `${sign}${hours}h${minutes}m${seconds}s`;
-  return minutes > 0n ? `${sign}${minutes}m${seconds}s` : `${sign}${seconds}s`;
-}
-
-function decimal(value: bigint, digits: number): string {
-  const text = String(value).padStart(digits + 1, "0");
-  const fraction = text.slice(-digits).replace(/0+$/, "");
-  return fraction === "" ? text.slice(0, -digits) : `${text.slice(0, -digits)}.${fraction}`;
 }
 
 const base64Clean = /^[A-Za-z0-9+/]*={0,2}$/;

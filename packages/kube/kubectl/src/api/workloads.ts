@@ -1,7 +1,8 @@
 // What Deployments, Jobs, Services and the other kinds that stand for pods have in common.
 import { compileLabelMap, compileLabelSelector, type LabelSelector, type Labels } from "@lenj/apimachinery";
 import { type GroupVersionResource, type KubeObject, resources } from "@lenj/client";
-import type { corev1, metav1 } from "@lenj/proto/k8s";
+import { controllerOf } from "@lenj/client/object-state";
+import type { corev1 } from "@lenj/proto/k8s";
 import type { Invocation } from "../cli/invocation.js";
 import { qualifiedName } from "../print/printer.js";
 
@@ -17,9 +18,6 @@ export interface Workload extends KubeObject {
 }
 
 export const nameOf = (object: KubeObject): string => object.metadata?.name ?? "";
-export const controllerOf = (object: KubeObject): metav1.OwnerReference | undefined =>
-  object.metadata?.ownerReferences?.find((owner) => owner.controller);
-export const hasFinished = (pod: corev1.Pod): boolean => pod.status?.phase === "Succeeded" || pod.status?.phase === "Failed";
 
 export function podSpecOf(object: Workload): corev1.PodSpec {
   const spec = object.kind === "Pod" ? (object as corev1.Pod).spec : (object.spec?.jobTemplate ?? object).spec?.template?.spec;

@@ -1,6 +1,6 @@
 // The building blocks of a description: lines whose tabs are aligned at the end.
 import type { KubeObject } from "@lenj/client";
-import { controllerOf } from "../api/workloads.js";
+import { controllerOf } from "@lenj/client/object-state";
 import { lastAppliedAnnotation } from "../api/write.js";
 import { alignTabs } from "../print/columns.js";
 import { sortedEntries } from "../print/order.js";

@@ -1,8 +1,9 @@
 import { Quantity } from "@lenj/apimachinery";
 import { messageOf } from "@lenj/base";
 import { resources } from "@lenj/client";
+import { isPodFinished } from "@lenj/client/object-state";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
-import { hasFinished, nameOf } from "../api/workloads.js";
+import { nameOf } from "../api/workloads.js";
 import type { Invocation } from "../cli/invocation.js";
 import { sortBy } from "../print/order.js";
 import { ageOf, ignoreForbidden } from "./events.js";
@@ -52,7 +53,7 @@ export async function describeNode(node: corev1.Node, call: Invocation): Promise
     pods
       ? describeAllocation(
           status,
-          pods.filter((pod) => !hasFinished(pod)),
+          pods.filter((pod) => !isPodFinished(pod)),
           call.io.clock.wallMs(),
         )
       : field("Pods", "not authorized"),

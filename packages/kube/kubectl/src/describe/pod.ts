@@ -1,6 +1,6 @@
 import { formatLabelSelector } from "@lenj/apimachinery";
+import { isPodFinished } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
-import { hasFinished } from "../api/workloads.js";
 import type { Invocation } from "../cli/invocation.js";
 import { sortBy } from "../print/order.js";
 import { describeContainer } from "./container.js";
@@ -42,7 +42,7 @@ export function describePod(pod: corev1.Pod, call: Invocation): Lines {
     status.startTime && field("Start Time", timestamp(status.startTime)),
     labels(pod),
     annotations(pod),
-    metadata.deletionTimestamp && !hasFinished(pod)
+    metadata.deletionTimestamp && !isPodFinished(pod)
       ? fields({
           Status: `Terminating (lasts ${ageOf(metadata.deletionTimestamp, call.io.clock.wallMs())})`,
           "Termination Grace Period": `${metadata.deletionGracePeriodSeconds}s`,

@@ -1,7 +1,8 @@
 // A RawTransport cannot attach. Attaching therefore opens a shell through exec, and follows the log of any other command.
 import { resources } from "@lenj/client";
+import { isPodFinished } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
-import { hasFinished, nameOf } from "../api/workloads.js";
+import { nameOf } from "../api/workloads.js";
 import type { Invocation } from "../cli/invocation.js";
 import type { Subcommand } from "../cli/subcommand.js";
 import { containerFlags, defaultContainer, execute, findPods, printLog, terminalFlags } from "./containers.js";
@@ -15,7 +16,7 @@ export const attach: Subcommand = {
   async run(call) {
     const [pod] = await findPods(call, call.args[0] ?? "");
     if (pod === undefined) return 1;
-    if (hasFinished(pod)) throw new Error(`cannot attach a container in a completed pod; current phase is ${pod.status?.phase}`);
+    if (isPodFinished(pod)) throw new Error(`cannot attach a container in a completed pod; current phase is ${pod.status?.phase}`);
     const name = call.flags.text("container") ?? defaultContainer(call, pod);
     const { containers = [], ephemeralContainers = [] } = pod.spec ?? {};
     const { stdin, command = [], args = [] } = [...containers, ...ephemeralContainers].find((one) => one.name === name) ?? {};
@@ -48,7 +49,7 @@ export async function attachToNew(
       const problem = status?.state?.waiting?.message;
       if (!problems.has(problem)) call.warn(`Warning: container ${container}: ${problem}`);
       problems.add(problem);
-      return hasFinished(pod) || Boolean(isDone());
+      return isPodFinished(pod) || Boolean(isDone());
     });
   const termination = (): corev1.ContainerStateTerminated | undefined => status?.state?.terminated ?? status?.lastState?.terminated;
   if (!(await waitUntil(call.flags.durationMs("pod-running-timeout") ?? 60_000, () => status?.state?.running ?? termination())))

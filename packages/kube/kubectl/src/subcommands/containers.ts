@@ -1,10 +1,11 @@
 // The commands that reach into containers: logs and exec.
 import { delay, messageOf } from "@lenj/base";
 import { isNotFound, resources } from "@lenj/client";
+import { isPodFinished } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
 import { pathOf, retryDelayMs } from "../api/api.js";
 import { fetchTargets } from "../api/targets.js";
-import { hasFinished, nameOf, selectedPods } from "../api/workloads.js";
+import { nameOf, selectedPods } from "../api/workloads.js";
 import { UsageError } from "../cli/errors.js";
 import type { Invocation } from "../cli/invocation.js";
 import { noEffect, type Subcommand, selectorFlag } from "../cli/subcommand.js";
@@ -80,7 +81,7 @@ export const exec: Subcommand = {
     if (flags.trailing.length === 0) throw new Error("you must specify at least one command for the container");
     const [pod] = await findPods(call, args[0]);
     if (pod === undefined) return 1;
-    if (hasFinished(pod)) throw new Error(`cannot exec into a container in a completed pod; current phase is ${pod.status?.phase}`);
+    if (isPodFinished(pod)) throw new Error(`cannot exec into a container in a completed pod; current phase is ${pod.status?.phase}`);
     const code = await execute(call, pod, flags.text("container") ?? defaultContainer(call, pod), flags.trailing);
     if (code !== 0) call.warn(`command terminated with exit code ${code}`);
     return code;

@@ -1,10 +1,11 @@
 // Node maintenance: cordon, uncordon and drain.
 import { delay, messageOf } from "@lenj/base";
 import { isNotFound, isTooManyRequests, resources } from "@lenj/client";
+import { controllerOf, isPodFinished } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
 import { pathOf } from "../api/api.js";
 import { fetchTargets, type Target } from "../api/targets.js";
-import { controllerOf, hasFinished, nameOf } from "../api/workloads.js";
+import { nameOf } from "../api/workloads.js";
 import { modify } from "../api/write.js";
 import { PlainError, UsageError } from "../cli/errors.js";
 import type { Invocation } from "../cli/invocation.js";
@@ -95,7 +96,7 @@ async function drainNode(call: Invocation, node: string): Promise<string[]> {
   pods = pods.filter(({ metadata }) => metadata?.annotations?.["kubernetes.io/config.mirror"] === undefined);
   const [problems, warnings]: [string[], string[]] = [[], []];
   for (const { applies, flag, refusal, warning, stays } of obstacles) {
-    const found = pods.filter((pod) => !hasFinished(pod) && applies(pod));
+    const found = pods.filter((pod) => !isPodFinished(pod) && applies(pod));
     const names = found.map((pod) => `${pod.metadata?.namespace}/${nameOf(pod)}`).join(", ");
     if (found.length === 0) continue;
     if (!call.flags.is(flag)) problems.push(`cannot delete ${refusal}: ${names}`);

@@ -3,6 +3,7 @@
 // C1. An assumed pod counts on its node until the watch shows it bound, or the binding failed.
 // C2. Room made for a pod is kept for it from the moment it was nominated, also before the api-server says so.
 import { type Informer, type InformerFactory, objectName, resources } from "@lenj/client";
+import { isPodFinished } from "@lenj/client/object-state";
 import type { corev1, policyv1 } from "@lenj/proto/k8s";
 import type { ClusterEvent, EventSubject } from "../core/framework.js";
 import { type NodeSnapshot, type PlacedPod, placePod } from "../core/node-snapshot.js";
@@ -134,7 +135,7 @@ export class ClusterCache {
   #onPod(before: corev1.Pod | undefined, pod: corev1.Pod): void {
     const key = objectName(pod);
     const nodeName = pod.spec?.nodeName;
-    if (isTerminal(pod)) {
+    if (isPodFinished(pod)) {
       this.#onPodDeleted(pod);
       return;
     }
@@ -180,8 +181,6 @@ export class ClusterCache {
     this.handlers.onEvent("PodDelete", { pod, hasRoomFor });
   }
 }
-
-const isTerminal = (pod: corev1.Pod): boolean => pod.status?.phase === "Succeeded" || pod.status?.phase === "Failed";
 
 const sameLabels = (a: corev1.Pod, b: corev1.Pod): boolean => JSON.stringify(a.metadata?.labels) === JSON.stringify(b.metadata?.labels);
 

@@ -2,6 +2,7 @@
 //
 // N1. A NodeInfo's sums are those of exactly the pods in its list.
 // N2. A snapshot never changes; taking a pod away for a what-if gives another NodeInfo.
+import { lastingContainers } from "@lenj/client/object-state";
 import type { corev1, resourcev1, storagev1 } from "@lenj/proto/k8s";
 import { NodeStats } from "./node-stats.js";
 import { familyOf, PodFamilies } from "./pod-families.js";
@@ -99,8 +100,7 @@ export interface VolumeView {
 }
 
 export function placePod(pod: corev1.Pod): PlacedPod {
-  const sidecars = (pod.spec?.initContainers ?? []).filter((container) => container.restartPolicy === "Always");
-  const hostPorts = [...(pod.spec?.containers ?? []), ...sidecars].flatMap((container) =>
+  const hostPorts = lastingContainers(pod).flatMap((container) =>
     (container.ports ?? []).flatMap((port) =>
       port.hostPort ? [{ ip: port.hostIP || "0.0.0.0", protocol: port.protocol ?? "TCP", port: port.hostPort }] : [],
     ),

@@ -1,5 +1,6 @@
 // What a pod asks of a node, in whole numbers: CPU in millicores, everything else in its base unit.
 // Upstream: component-helpers resource.PodRequests; non-zero defaults of the scheduler's util package.
+import { peakNeed } from "@lenj/api/pod-amounts";
 import { Quantity } from "@lenj/apimachinery";
 import { getOrInsert } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -121,18 +122,7 @@ function sumRequests(pod: corev1.Pod, requestsOf: (container: corev1.Container) 
 }
 
 function sumContainers(pod: corev1.Pod, requestsOf: (container: corev1.Container) => ResourceAmounts): ResourceAmounts {
-  let total = noResources;
-  for (const container of pod.spec?.containers ?? []) total = addResources(total, requestsOf(container));
-  let sidecars = noResources;
-  let worstStart = noResources;
-  for (const container of pod.spec?.initContainers ?? []) {
-    const requests = requestsOf(container);
-    if (container.restartPolicy === "Always") {
-      sidecars = addResources(sidecars, requests);
-      worstStart = maxResources(worstStart, sidecars);
-    } else worstStart = maxResources(worstStart, addResources(sidecars, requests));
-  }
-  return maxResources(addResources(total, sidecars), worstStart);
+  return peakNeed(pod.spec, requestsOf, { nothing: noResources, add: addResources, max: maxResources });
 }
 
 /** What the pod asks for as a whole replaces the sum over its containers. A limit alone counts where no container asks. */

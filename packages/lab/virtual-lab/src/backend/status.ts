@@ -1,6 +1,6 @@
 // The status of a virtual lab. Reading it sends no message and changes nothing.
+import { isReady } from "@lenj/client/object-state";
 import type { BackendStatus, ProcessStatus } from "@lenj/lab";
-import type { corev1 } from "@lenj/proto/k8s";
 import type { APIServers } from "../api/api-servers.js";
 import type { Mirror } from "../store/mirror.js";
 
@@ -41,6 +41,3 @@ export function observeStatus(servers: APIServers, mirror: Mirror): BackendStatu
     hosts: supervisor.hosts.map(({ name }) => name),
   };
 }
-
-export const isReady = (node: corev1.Node | undefined): boolean =>
-  node?.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True") === true;

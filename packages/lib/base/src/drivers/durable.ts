@@ -22,6 +22,7 @@ import {
 import { open, readdir } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { promisify } from "node:util";
+import { attempt, hasCode } from "../errors.js";
 
 export interface WriteOptions {
   /** Default: the mode of the file that is replaced, or 0o600. */
@@ -81,9 +82,10 @@ function writeDraft({ path, content, mode, draftSuffix = ".tmp" }: DurableFile):
     rmSync(draft, { force: true });
     writeFileSync(draft, content, { mode: 0o600, flag: "wx" });
     // In a user namespace, the owner may have no ID.
-    if (before !== undefined && process.getuid?.() === 0) ignoring(["EINVAL", "EPERM"], () => chownSync(draft, before.uid, before.gid));
+    if (before !== undefined && process.getuid?.() === 0)
+      attempt(() => chownSync(draft, before.uid, before.gid), hasCode("EINVAL", "EPERM"));
     // Some file systems have no modes.
-    if (!isWindows) ignoring(["EPERM", "ENOTSUP"], () => chmodSync(draft, mode ?? (before?.mode ?? 0o600) & 0o777));
+    if (!isWindows) attempt(() => chmodSync(draft, mode ?? (before?.mode ?? 0o600) & 0o777), hasCode("EPERM", "ENOTSUP"));
   } catch (error) {
     rmSync(draft, { force: true });
     // Node.js names no file when a write fails, as it does on a full disk.
@@ -150,7 +152,7 @@ export function renameDurably(from: string, to: string): void {
 /** Removes a file, if it exists. */
 export function removeDurably(path: string): void {
   rmSync(path, { force: true });
-  ignoring(["ENOENT"], () => syncPath(dirname(path)));
+  attempt(() => syncPath(dirname(path)), hasCode("ENOENT"));
 }
 
 /** Creates a directory and its missing parents. Existing ones keep their mode. */
@@ -230,11 +232,3 @@ async function listTree(root: string, countMax: number): Promise<string[]> {
 }
 
 const codeOf = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? "";
-
-function ignoring(codes: readonly string[], action: () => void): void {
-  try {
-    action();
-  } catch (error) {
-    if (!codes.includes(codeOf(error))) throw error;
-  }
-}

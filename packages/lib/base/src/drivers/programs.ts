@@ -6,6 +6,7 @@
 import { accessSync, constants, existsSync, mkdirSync, readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { basename, delimiter } from "node:path";
+import { succeeds } from "../errors.js";
 import { lenjPath } from "./installation.js";
 
 /** For a store outside a lab, as its README recommends. */
@@ -69,12 +70,5 @@ export function findProgram(name: string): string | undefined {
   const directories = [...(process.env["PATH"] ?? "").split(delimiter), "/usr/sbin", "/sbin"];
   return directories
     .map((directory) => `${directory}/${name}${process.platform === "win32" ? ".exe" : ""}`)
-    .find((path) => {
-      try {
-        accessSync(path, constants.X_OK);
-        return true;
-      } catch {
-        return false;
-      }
-    });
+    .find((path) => succeeds(() => accessSync(path, constants.X_OK)));
 }

@@ -1,4 +1,5 @@
 // Addresses and CIDR ranges as numbers.
+import { attempt } from "../errors.js";
 
 export type IPFamily = "IPv4" | "IPv6";
 
@@ -41,6 +42,13 @@ export function parseIP(text: string): IPAddress | undefined {
   } catch {
     return undefined;
   }
+}
+
+/** False if either text is invalid, or if their families differ. */
+export function isInRange(ip: string, cidr: string): boolean {
+  const [address, range] = [parseIP(ip), attempt(() => parseIPRange(cidr))];
+  if (address === undefined || address.family !== range?.family) return false;
+  return address.value >= range.first && address.value < range.first + range.size;
 }
 
 /** Parses as Go's netip.ParseAddr does, and throws Error with its messages: 'ParseAddr("x"): unable to parse IP'. */

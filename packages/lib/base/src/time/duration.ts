@@ -33,3 +33,24 @@ export function parseDurationNs(text: string): bigint {
   if (total >= 1n << 63n) throw invalid();
   return negative ? -total : total;
 }
+
+/** Nanoseconds -> the shortest Go duration text: 90s -> "1m30s", 0 -> "0s". */
+export function formatDurationNs(nanoseconds: bigint): string {
+  if (nanoseconds === 0n) return "0s";
+  const sign = nanoseconds < 0n ? "-" : "";
+  const value = nanoseconds < 0n ? -nanoseconds : nanoseconds;
+  if (value < 1_000n) return `${sign}${value}ns`;
+  if (value < 1_000_000n) return `${sign}${decimal(value, 3)}µs`;
+  if (value < 1_000_000_000n) return `${sign}${decimal(value, 6)}ms`;
+  const hours = value / 3_600_000_000_000n;
+  const minutes = (value / 60_000_000_000n) % 60n;
+  const seconds = decimal(value % 60_000_000_000n, 9);
+  if (hours > 0n) return `${sign}${hours}h${minutes}m${seconds}s`;
+  return minutes > 0n ? `${sign}${minutes}m${seconds}s` : `${sign}${seconds}s`;
+}
+
+function decimal(value: bigint, digits: number): string {
+  const text = String(value).padStart(digits + 1, "0");
+  const fraction = text.slice(-digits).replace(/0+$/, "");
+  return fraction === "" ? text.slice(0, -digits) : `${text.slice(0, -digits)}.${fraction}`;
+}

@@ -1,3 +1,4 @@
+import { Heap } from "../heap.js";
 import type { Clock, Timer } from "./clock.js";
 
 interface Scheduled {
@@ -10,8 +11,8 @@ interface Scheduled {
 export class ManualClock implements Clock {
   #nowMs = 0;
   #sequence = 0;
-  /** A heap: each entry is due no later than the two at twice its position. Cancelled timers stay in it, without a callback. */
-  readonly #heap: Scheduled[] = [];
+  /** Cancelled timers stay in it, without a callback. */
+  readonly #heap = new Heap<Scheduled>((a, b) => a.dueMs < b.dueMs || (a.dueMs === b.dueMs && a.sequence < b.sequence));
 
   constructor(readonly epochWallMs = Date.UTC(2026, 0, 1)) {}
 
@@ -25,7 +26,7 @@ export class ManualClock implements Clock {
 
   after(delayMs: number, callback: () => void): Timer {
     const timer: Scheduled = { dueMs: this.#nowMs + Math.max(0, delayMs), sequence: this.#sequence++, callback };
-    this.#push(timer);
+    this.#heap.push(timer);
     return {
       cancel: () => {
         timer.callback = undefined;
@@ -47,7 +48,7 @@ export class ManualClock implements Clock {
   takeNext(endMs: number): (() => void) | undefined {
     const next = this.#earliest();
     if (next === undefined || !(next.dueMs <= endMs)) return undefined;
-    this.#pop();
+    this.#heap.removeFirst();
     this.#nowMs = Math.max(this.#nowMs, next.dueMs);
     return next.callback;
   }
@@ -64,35 +65,7 @@ export class ManualClock implements Clock {
   }
 
   #earliest(): Scheduled | undefined {
-    while (this.#heap[0] !== undefined && this.#heap[0].callback === undefined) this.#pop();
-    return this.#heap[0];
-  }
-
-  #push(item: Scheduled): void {
-    const heap = this.#heap;
-    let at = heap.length;
-    while (at > 0) {
-      const parent = (at - 1) >> 1;
-      if (isBefore(heap[parent] as Scheduled, item)) break;
-      heap[at] = heap[parent] as Scheduled;
-      at = parent;
-    }
-    heap[at] = item;
-  }
-
-  #pop(): void {
-    const heap = this.#heap;
-    const last = heap.pop();
-    if (last === undefined || heap.length === 0) return;
-    let at = 0;
-    for (let child = 1; child < heap.length; child = 2 * at + 1) {
-      if (child + 1 < heap.length && isBefore(heap[child + 1] as Scheduled, heap[child] as Scheduled)) child += 1;
-      if (isBefore(last, heap[child] as Scheduled)) break;
-      heap[at] = heap[child] as Scheduled;
-      at = child;
-    }
-    heap[at] = last;
+    while (this.#heap.first !== undefined && this.#heap.first.callback === undefined) this.#heap.removeFirst();
+    return this.#heap.first;
   }
 }
-
-const isBefore = (a: Scheduled, b: Scheduled): boolean => a.dueMs < b.dueMs || (a.dueMs === b.dueMs && a.sequence < b.sequence);

@@ -8,10 +8,10 @@
 //     since the last renewal is unknown here.
 // Source: etcd server/lease/lessor.go.
 
+import { Heap } from "@lenj/base";
 import type { Backend } from "../backend.js";
 import { MvccError } from "../errors.js";
 import type { Key } from "../key-range.js";
-import { ExpiryQueue } from "./expiry-queue.js";
 import { decodeLeaseRecord, encodeLeaseID, encodeLeaseRecord } from "./lease-record.js";
 
 export type LeaseID = bigint;
@@ -34,7 +34,8 @@ export interface Lease {
 
 export class LeaseTable {
   readonly #leases = new Map<LeaseID, Lease>();
-  readonly #expiries = new ExpiryQueue();
+  /** An item may be outdated when it comes up; whoever takes it checks. */
+  readonly #expiries = new Heap<{ readonly id: LeaseID; readonly dueMs: number }>((a, b) => a.dueMs < b.dueMs);
   #isPrimary = false;
 
   constructor(private readonly backend: Backend) {}
@@ -133,8 +134,9 @@ export class LeaseTable {
   takeExpired(nowMs: number, limit: number, retryMs: number): LeaseID[] {
     const expired: LeaseID[] = [];
     while (expired.length < limit) {
-      const due = this.#expiries.popDue(nowMs);
-      if (due === undefined) break;
+      const due = this.#expiries.first;
+      if (due === undefined || due.dueMs > nowMs) break;
+      this.#expiries.removeFirst();
       const lease = this.#leases.get(due.id);
       if (lease === undefined) continue;
       if (lease.expiryMs > nowMs) this.#expiries.push({ id: due.id, dueMs: lease.expiryMs });

@@ -1,8 +1,8 @@
 // Why a service did not start. The objects and events that tell are deleted with the run.
 import { resources } from "@lenj/client";
+import { isReady } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
 import { abridge } from "../judge/findings.js";
-import { isReady } from "../workloads.js";
 import type { RunPorts } from "./ports.js";
 import { listTimeoutMs } from "./recovery.js";
 import { readLastOutputs } from "./timeline.js";

@@ -1,7 +1,7 @@
 // Executes steps through the API, in the same way on every testbed.
 
 import { parseAPIVersion } from "@lenj/apimachinery";
-import { ignoring } from "@lenj/base";
+import { ignoring, succeeds } from "@lenj/base";
 import { type ApiClient, isNotFound, type KubeObject, type ObjectKey, type ServedResource } from "@lenj/client";
 import { compileCondition } from "@lenj/experiments/conditions";
 import { defined, suggest } from "@lenj/lab";
@@ -107,10 +107,5 @@ export const ignoreNotFound = ignoring(isNotFound);
 
 /** A field that is not set yet makes the condition false. */
 function holds(condition: string, object: KubeObject): boolean {
-  try {
-    compileCondition(condition, "object")(object);
-    return true;
-  } catch {
-    return false;
-  }
+  return succeeds(() => compileCondition(condition, "object")(object));
 }

@@ -1,7 +1,7 @@
 // Copies log files while they are being written, rotated and deleted.
 import { copyFileSync, lstatSync, mkdirSync, readdirSync, readlinkSync, realpathSync, rmSync } from "node:fs";
 import { posix } from "node:path";
-import { attempt } from "@lenj/base";
+import { attempt, hasCode } from "@lenj/base";
 
 /** Where a node sees the source. */
 interface NodeView {
@@ -31,11 +31,4 @@ export function copyLogs(from: string, to: string, view?: NodeView): void {
   if (root !== undefined) visit(root, to, view?.path ?? "/");
 }
 
-function unlessGone<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-    throw error;
-  }
-}
+const unlessGone = <T>(read: () => T): T | undefined => attempt(read, hasCode("ENOENT"));

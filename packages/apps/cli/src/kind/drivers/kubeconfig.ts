@@ -1,10 +1,9 @@
 // A kind cluster's entries in the user's kubeconfig files, which are chosen as kind chooses them.
-import { once } from "node:events";
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { connect } from "node:net";
 import { homedir } from "node:os";
 import { delimiter, resolve } from "node:path";
-import { attempt, ignoring, pollUntil, SystemClock } from "@lenj/base";
+import { attempt, ignoring, isConnecting, pollUntil, SystemClock } from "@lenj/base";
 import { apiserverPorts, internalNameOf } from "@lenj/lab";
 import type { Lab } from "@lenj/lab/drivers";
 import { changeKubeconfig, LockedError } from "../../drivers/change-kubeconfig.js";
@@ -48,13 +47,7 @@ export async function checkContextIsFree(name: string, explicit: string | undefi
   const server = attempt(() => new URL(clusterOf(readFileSync(file, "utf8"), contextOf(name))?.["server"] ?? ""));
   // kind's clusters listen on this host. The entries of one that is gone are replaced, as kind replaces them.
   if (server === undefined || !["127.0.0.1", "0.0.0.0", "localhost"].includes(server.hostname)) return;
-  const socket = connect(Number(server.port), "127.0.0.1");
-  const isRunning = await once(socket, "connect").then(
-    () => true,
-    () => false,
-  );
-  socket.destroy();
-  if (isRunning)
+  if (await isConnecting(connect(Number(server.port), "127.0.0.1")))
     throw new Error(
       `the context ${contextOf(name)} in ${file} belongs to another cluster, which is running. Choose another --name or --kubeconfig.`,
     );

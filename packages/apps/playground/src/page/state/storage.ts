@@ -3,7 +3,7 @@
 // Owns: the work that localStorage has refused.
 // B1. A tab writes a key only when the user has changed its value, and first reads what other tabs have added to it.
 // B2. Refused work stays readable in this tab, and every later write tries it again. Until then, the page warns.
-import { attempt } from "@lenj/base";
+import { attempt, succeeds } from "@lenj/base";
 import { computed, effect, type ReadonlySignal, type Signal, signal } from "@preact/signals";
 
 export type Area = "localStorage" | "sessionStorage";
@@ -26,12 +26,7 @@ export function loadWork(key: string): unknown {
 
 /** Returns whether it succeeded. */
 export function store(area: Area, key: string, value: unknown): boolean {
-  try {
-    window[area].setItem(prefix + key, JSON.stringify(value));
-    return true;
-  } catch {
-    return false;
-  }
+  return succeeds(() => window[area].setItem(prefix + key, JSON.stringify(value)));
 }
 
 /** Writes to localStorage, but only after the entries that the value refers to. */

@@ -1,6 +1,6 @@
 // MutatingAdmissionPolicies: expressions that change writes.
 // Source: k8s.io/apiserver pkg/admission/plugin/policy/mutating/dispatcher.go.
-import { newForbidden, StatusError, semanticEqual } from "@lenj/apimachinery";
+import { newForbidden, StatusError, semanticEqual, withoutKind } from "@lenj/apimachinery";
 import { mutationTypes } from "@lenj/apimachinery/cel";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../../auth/ports.js";
@@ -77,7 +77,8 @@ export function mutatingPolicies(tools: AdmissionDependencies & AdmissionTools):
           }
           const before = { ...write.object };
           write.replaceObject(await convertTo(tools.resources, write, mutated.object, write.kind));
-          const isChanged = !semanticEqual(withoutKind(before), withoutKind(write.object));
+          // Whether an object names its kind is no difference.
+          const isChanged = !semanticEqual(withoutKind(before ?? {}), withoutKind(write.object ?? {}));
           round.onSeen(id, { isChanged, isRepeatable: policy.spec?.reinvocationPolicy === "IfNeeded" });
         }
         round.end();
@@ -85,12 +86,6 @@ export function mutatingPolicies(tools: AdmissionDependencies & AdmissionTools):
       if (refusals.length > 0) throw refusal(write, refusals);
     },
   };
-}
-
-/** Whether an object names its kind is no difference. */
-function withoutKind(object: object | undefined): object {
-  const { apiVersion: _apiVersion, kind: _kind, ...rest } = (object ?? {}) as Record<string, unknown>;
-  return rest;
 }
 
 function compilePolicy({ spec = {} }: Policy): CompiledPolicy {

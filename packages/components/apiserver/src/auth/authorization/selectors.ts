@@ -12,6 +12,7 @@ import {
   Selector,
   SelectorError,
 } from "@lenj/apimachinery";
+import { attempt } from "@lenj/base";
 import type { authorizationv1 } from "@lenj/proto/k8s";
 
 export interface SelectorRequirement {
@@ -98,10 +99,5 @@ function labelTerm({ key, operator, values = [] }: SelectorRequirement): string 
 
 /** Undefined for a selector that cannot be read. */
 function readable<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof SelectorError) return undefined;
-    throw error;
-  }
+  return attempt(read, (error) => error instanceof SelectorError);
 }

@@ -1,6 +1,6 @@
 // A configuration file that may change while the process runs.
 import { statSync } from "node:fs";
-import type { Logger } from "@lenj/base";
+import { attempt, type Logger } from "@lenj/base";
 import { readTextFile } from "./text-file.js";
 
 const lookEveryMs = 5_000;
@@ -24,10 +24,6 @@ export function watchFile(file: string, apply: (text: string) => void, logger: L
 }
 
 function fingerprint(file: string): string {
-  try {
-    const { ino, mtimeMs, size } = statSync(file);
-    return `${ino}:${mtimeMs}:${size}`;
-  } catch {
-    return "";
-  }
+  const status = attempt(() => statSync(file));
+  return status === undefined ? "" : `${status.ino}:${status.mtimeMs}:${status.size}`;
 }

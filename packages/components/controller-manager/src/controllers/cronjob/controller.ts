@@ -1,9 +1,9 @@
 // CronJob controller: makes a Job whenever the schedule says so.
 import { objectName, resources } from "@lenj/client";
+import { controllerOf } from "@lenj/client/object-state";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { batchv1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
-import { controllerOf } from "../../core/owner.js";
 import { addControllerIndex } from "../../observe/index-names.js";
 import { measureSkew } from "./metrics.js";
 import { planCronJob } from "./plan.js";

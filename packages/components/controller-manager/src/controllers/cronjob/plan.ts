@@ -7,9 +7,10 @@ import { findDueRun } from "@lenj/api/cron-runs";
 import { type CronSchedule, isTimeZone, parseCronSchedule } from "@lenj/api/cron-schedule";
 import { formatTime } from "@lenj/apimachinery";
 import { type KubeObject, referenceTo, resources } from "@lenj/client";
+import { controllerOf } from "@lenj/client/object-state";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { batchv1, corev1 } from "@lenj/proto/k8s";
-import { controllerOf, controllerReference } from "../../core/owner.js";
+import { controllerReference } from "../../core/owner.js";
 import { parseTime } from "../../core/time.js";
 import { formatScheduledTime } from "./scheduled-time.js";
 

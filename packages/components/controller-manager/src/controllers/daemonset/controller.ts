@@ -1,11 +1,10 @@
 // DaemonSet controller: a pod on every node that fits.
 import { compileLabelSelector, type Selector, semanticEqual } from "@lenj/apimachinery";
 import { objectName, resources } from "@lenj/client";
+import { controllerOf, isPodFinished } from "@lenj/client/object-state";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
-import { controllerOf } from "../../core/owner.js";
-import { isPodFinished } from "../../core/pod-state.js";
 import { observeClaims } from "../../observe/claims.js";
 import { addControllerIndex, addNodeIndex } from "../../observe/index-names.js";
 import { ownerNames } from "../../observe/owner-names.js";

@@ -4,11 +4,12 @@
 // Source: pkg/controller/daemon/daemon_controller.go syncDaemonSet.
 import { compileLabelSelector } from "@lenj/apimachinery";
 import { resources } from "@lenj/client";
+import { isPodFinished } from "@lenj/client/object-state";
 import type { Action, Plan } from "@lenj/controller-runtime";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { type Claims, claimActions } from "../../core/owner.js";
 import { podCreation, podDeletion } from "../../core/pod-reports.js";
-import { isPodFinished, nextAvailableInMs } from "../../core/pod-state.js";
+import { nextAvailableInMs } from "../../core/pod-state.js";
 import { isRevisionCollision, REVISION_LABEL } from "../../core/template-revisions.js";
 import { DAEMON_SET_KIND, daemonPod, fitsOf, nodeOf } from "./daemon-pods.js";
 import { type NodeRules, type NodeState, planNode } from "./nodes.js";

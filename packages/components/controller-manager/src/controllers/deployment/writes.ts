@@ -4,9 +4,10 @@
 // DW2. Where somebody else's ReplicaSet has the name that ours would get, the collision is counted: that gives the next try another one.
 import { compileLabelSelector } from "@lenj/apimachinery";
 import { type GroupVersionResource, isAlreadyExists, isApiError, resources } from "@lenj/client";
+import { controllerOf } from "@lenj/client/object-state";
 import type { Action, ActionFailure, Plan } from "@lenj/controller-runtime";
 import type { appsv1 } from "@lenj/proto/k8s";
-import { type Claims, claimActions, controllerOf } from "../../core/owner.js";
+import { type Claims, claimActions } from "../../core/owner.js";
 import { type DeploymentAction, type ObservedDeployment, planDeployment } from "./plan.js";
 import { DEPLOYMENT_KIND, findNewReplicaSet, REVISION } from "./replica-sets.js";
 import { deadlineSeconds, withCondition } from "./status.js";

@@ -2,10 +2,10 @@
 // Source: pkg/controller/devicetainteviction.
 
 import { resources } from "@lenj/client";
+import { isPodFinished } from "@lenj/client/object-state";
 import { defineController, itself, type Plan, watch } from "@lenj/controller-runtime";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
-import { isPodFinished } from "../../core/pod-state.js";
 import { parseTime } from "../../core/time.js";
 import { evictionActions } from "../taint-eviction/plan.js";
 

@@ -1,8 +1,8 @@
 // How many pods the owners of some pods want together. Source: pkg/controller/disruption getExpectedScale.
 import { type ApiClient, type Informer, isNotFound, type KubeObject, qualifiedResource, resources } from "@lenj/client";
+import { controllerOf } from "@lenj/client/object-state";
 import type { appsv1, autoscalingv1, corev1, metav1 } from "@lenj/proto/k8s";
 import type { ControllerContext } from "../../controller-context.js";
-import { controllerOf } from "../../core/owner.js";
 
 /** Kinds of owners hardly ever come and go. */
 const CATALOG_AGE_MAX_MS = 30_000;

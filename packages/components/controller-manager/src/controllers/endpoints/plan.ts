@@ -2,10 +2,11 @@
 // Source: pkg/controller/endpoint/endpoints_controller.go, pkg/api/v1/endpoints RepackSubsets.
 import { getOrInsert } from "@lenj/base";
 import { type KubeObject, resources } from "@lenj/client";
+import { isPodFinished } from "@lenj/client/object-state";
 import type { Plan } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
 import { isSameJSON } from "../../core/canonical-json.js";
-import { isPodFinished, isPodReady } from "../../core/pod-state.js";
+import { isPodReady } from "../../core/pod-state.js";
 import { addressOf, hostnameFor, portsFor } from "../endpointslice/endpoint.js";
 
 /** More addresses than this are cut off, and an annotation says so. */

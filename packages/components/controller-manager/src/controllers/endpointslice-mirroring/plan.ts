@@ -5,10 +5,11 @@
 // Source: pkg/controller/endpointslicemirroring, pkg/api/v1/endpoints RepackSubsets.
 import { canonicalJSON, parseIP } from "@lenj/base";
 import { resources } from "@lenj/client";
+import { controllerOf } from "@lenj/client/object-state";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import { isSameJSON } from "../../core/canonical-json.js";
-import { controllerOf, controllerReference } from "../../core/owner.js";
+import { controllerReference } from "../../core/owner.js";
 import type { AddressType } from "../endpointslice/endpoint.js";
 import { MANAGED_BY_LABEL, SERVICE_NAME_LABEL } from "../endpointslice/plan.js";
 

@@ -1,8 +1,9 @@
 // One pod as an endpoint of a Service. Source: staging/endpointslice/utils.go, pkg/controller/util/endpoint.
 import { defined } from "@lenj/base";
+import { isPodFinished, lastingContainers } from "@lenj/client/object-state";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import { isSameJSON } from "../../core/canonical-json.js";
-import { isPodFinished, isPodReady } from "../../core/pod-state.js";
+import { isPodReady } from "../../core/pod-state.js";
 
 const ZONE_LABEL = "topology.kubernetes.io/zone";
 
@@ -82,8 +83,7 @@ export function resolveTargetPort(port: corev1.ServicePort, pod: corev1.Pod): nu
   const target = port.targetPort ?? port.port;
   if (typeof target === "number") return target === 0 ? port.port : target;
   const protocol = port.protocol ?? "TCP";
-  const restartableInit = (pod.spec?.initContainers ?? []).filter((container) => container.restartPolicy === "Always");
-  for (const container of [...(pod.spec?.containers ?? []), ...restartableInit]) {
+  for (const container of lastingContainers(pod)) {
     const match = container.ports?.find((candidate) => candidate.name === target && (candidate.protocol ?? "TCP") === protocol);
     if (match !== undefined) return match.containerPort;
   }

@@ -3,10 +3,11 @@
 import { claimNamesOf, ownerProblem } from "@lenj/api/volume-matching";
 import { defined } from "@lenj/base";
 import { objectName, resources } from "@lenj/client";
+import { controllerOf } from "@lenj/client/object-state";
 import { type Action, defineController, itself, type Plan, watch } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
-import { controllerOf, controllerReference } from "../../core/owner.js";
+import { controllerReference } from "../../core/owner.js";
 
 const POD_KIND = { apiVersion: "v1", kind: "Pod" } as const;
 

@@ -3,6 +3,7 @@
 // HU1. Pods that cannot say count for the status quo: nothing is scaled by what is not known.
 // Source: pkg/controller/podautoscaler/replica_calculator.go, metrics/utilization.go.
 import { Quantity } from "@lenj/apimachinery";
+import { lastingContainers } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
 import { isPodReady, readyCondition } from "../../core/pod-state.js";
 import { parseTime } from "../../core/time.js";
@@ -121,8 +122,7 @@ export function requestsOf(pods: readonly corev1.Pod[], resource: string, contai
         if (request === undefined) throw new Error(`missing pod-level request for ${resource} in Pod ${name}`);
         return [name, request];
       }
-      const sidecars = (pod.spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === "Always");
-      const all = [...(pod.spec?.containers ?? []), ...sidecars];
+      const all = lastingContainers(pod);
       const counted = all.filter((candidate) => container === undefined || candidate.name === container);
       if (counted.length === 0) throw new Error(`container ${container} not found in Pod ${name}`);
       const sum = counted.reduce((total, { name: of, resources }) => {

@@ -1,10 +1,10 @@
 // Job controller: runs pods until enough of them have succeeded, or too many failed.
 import { compileLabelSelector, type Selector } from "@lenj/apimachinery";
 import { isNotFound, objectName, resources } from "@lenj/client";
+import { controllerOf } from "@lenj/client/object-state";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { batchv1, corev1 } from "@lenj/proto/k8s";
 import { type Controller, type ControllerContext, joinControllers } from "../../controller-context.js";
-import { controllerOf } from "../../core/owner.js";
 import { observeClaims } from "../../observe/claims.js";
 import { addControllerIndex } from "../../observe/index-names.js";
 import { ownerNames } from "../../observe/owner-names.js";

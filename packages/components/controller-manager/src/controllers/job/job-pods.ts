@@ -2,9 +2,9 @@
 //
 // JP1. A pod carries the job's finalizer until its end is in the job's status: no completion is lost with a deleted pod.
 // Source: pkg/controller/job/job_controller.go, backoff_utils.go, indexed_job_utils.go.
+import { isPodFinished } from "@lenj/client/object-state";
 import type { batchv1, corev1 } from "@lenj/proto/k8s";
 import { podFromTemplate } from "../../core/pod-from-template.js";
-import { isPodFinished } from "../../core/pod-state.js";
 import { parseTime } from "../../core/time.js";
 import { INDEX_ANNOTATION } from "./indexes.js";
 import { judgeFailure } from "./policies.js";

@@ -1,10 +1,9 @@
 // What became of jobs and their pods, counted under upstream's names. Source: pkg/controller/job/metrics.
 import type { Informer } from "@lenj/client";
+import { controllerOf, isPodFinished } from "@lenj/client/object-state";
 import { Counter, exponentialBuckets, Histogram, type Registry } from "@lenj/component-base/metrics";
 import type { Action, Plan } from "@lenj/controller-runtime";
 import type { batchv1, corev1 } from "@lenj/proto/k8s";
-import { controllerOf } from "../../core/owner.js";
-import { isPodFinished } from "../../core/pod-state.js";
 import { isTracked } from "./job-pods.js";
 import { judgeFailure } from "./policies.js";
 

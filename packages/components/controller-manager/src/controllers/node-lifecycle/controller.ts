@@ -4,6 +4,7 @@
 
 import { formatTime } from "@lenj/apimachinery";
 import { objectName, referenceTo, resources } from "@lenj/client";
+import { isReady } from "@lenj/client/object-state";
 import { Counter } from "@lenj/component-base/metrics";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
@@ -15,9 +16,6 @@ import { EvictionLimiter, evictionRate, isAllDisrupted, type Zone, zoneLabelOf, 
 
 const NODE = { apiVersion: "v1", kind: "Node" };
 const LEASE_NAMESPACE = "kube-node-lease";
-
-const isUp = (node: corev1.Node): boolean =>
-  (node.status?.conditions ?? []).some((condition) => condition.type === "Ready" && condition.status === "True");
 
 export function createNodeLifecycleController(context: ControllerContext): Controller {
   const { clock, config, logger } = context;
@@ -79,7 +77,7 @@ export function createNodeLifecycleController(context: ControllerContext): Contr
   let saidZones: ReadonlyMap<string, Zone> | undefined;
   const zonesWithout = (silent: string | undefined): ReadonlyMap<string, Zone> =>
     zoneStates(
-      nodes.lister.list().map((node) => ({ node, isReady: isUp(node) && node.metadata?.name !== silent })),
+      nodes.lister.list().map((node) => ({ node, isReady: isReady(node) && node.metadata?.name !== silent })),
       config,
     );
 
@@ -92,7 +90,7 @@ export function createNodeLifecycleController(context: ControllerContext): Contr
       listen(name);
     },
     onUpdate: (before, node) => {
-      if (isUp(before) !== isUp(node) || zoneOf(before) !== zoneOf(node)) saidZones = undefined;
+      if (isReady(before) !== isReady(node) || zoneOf(before) !== zoneOf(node)) saidZones = undefined;
       listen(objectName(node));
     },
     onDelete: (node) => {
@@ -118,7 +116,7 @@ export function createNodeLifecycleController(context: ControllerContext): Contr
       const last = heard.get(name);
       const isSilent = last !== undefined && clock.monotonicMs() - last.atMs > last.graceMs;
       saidZones ??= zonesWithout(undefined);
-      const zones = isSilent && isUp(object) ? zonesWithout(name) : saidZones;
+      const zones = isSilent && isReady(object) ? zonesWithout(name) : saidZones;
       noteDisruption(isAllDisrupted(zones));
       const silentInMs = last === undefined ? 0 : last.atMs + last.graceMs + 1 - clock.monotonicMs();
       return { object, isSilent, evictions: evictionsFor(object, isSilent, zones), pods: podsOf(name), nowMs: clock.wallMs(), silentInMs };
@@ -128,7 +126,7 @@ export function createNodeLifecycleController(context: ControllerContext): Contr
       ...planNodeWrites(observed),
       // Silence is measured, whatever the time of day does.
       requeueAfterMs:
-        (clock.wallRate ?? 1) * (isUp(observed.object) ? Math.max(config.nodeMonitorPeriodMs, silentInMs) : config.nodeMonitorPeriodMs),
+        (clock.wallRate ?? 1) * (isReady(observed.object) ? Math.max(config.nodeMonitorPeriodMs, silentInMs) : config.nodeMonitorPeriodMs),
     }),
   });
 }

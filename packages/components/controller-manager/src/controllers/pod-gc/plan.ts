@@ -5,6 +5,7 @@
 
 import { formatTime } from "@lenj/apimachinery";
 import { compareStrings } from "@lenj/base";
+import { isPodFinished, isReady } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
 
 const OUT_OF_SERVICE = "node.kubernetes.io/out-of-service";
@@ -28,13 +29,17 @@ export interface Collected {
 }
 
 export function planCollection({ pods, nodes, goneNodes, terminatedMax, nowMs }: ObservedPods): Collected[] {
-  const excess = terminatedMax > 0 ? [...pods.filter(hasEnded)].sort(compareForRemoval).slice(0, -terminatedMax) : [];
+  const excess = terminatedMax > 0 ? [...pods.filter(isPodFinished)].sort(compareForRemoval).slice(0, -terminatedMax) : [];
   const isTerminating = ({ metadata }: corev1.Pod): boolean => metadata?.deletionTimestamp !== undefined;
   const collected = new Map<corev1.Pod, Collected>();
   const collect = (some: readonly corev1.Pod[], because: string, conditions?: corev1.PodCondition[]): void => {
     for (const pod of some)
       if (!collected.has(pod))
-        collected.set(pod, { pod, because, ...(!hasEnded(pod) && { status: { phase: "Failed", ...(conditions && { conditions }) } }) });
+        collected.set(pod, {
+          pod,
+          because,
+          ...(!isPodFinished(pod) && { status: { phase: "Failed", ...(conditions && { conditions }) } }),
+        });
   };
   collect(excess, `more than ${terminatedMax} pods have finished`);
   collect(
@@ -66,12 +71,9 @@ export function missingNodes({ pods, nodes }: Pick<ObservedPods, "pods" | "nodes
   return new Set(pods.flatMap((pod) => (pod.spec?.nodeName && !nodes.has(pod.spec.nodeName) ? [pod.spec.nodeName] : [])));
 }
 
-const hasEnded = ({ status }: corev1.Pod): boolean => status?.phase === "Succeeded" || status?.phase === "Failed";
-
 /** An administrator says by the taint that the node is off for good; a node that is ready is not. */
 function isOutOfService(node: corev1.Node | undefined): boolean {
-  const isReady = node?.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True") === true;
-  return !isReady && node?.spec?.taints?.some(({ key }) => key === OUT_OF_SERVICE) === true;
+  return !isReady(node) && node?.spec?.taints?.some(({ key }) => key === OUT_OF_SERVICE) === true;
 }
 
 /** Evicted pods first: they tell least. Then by age. */

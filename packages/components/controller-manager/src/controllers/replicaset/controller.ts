@@ -1,10 +1,10 @@
 // ReplicaSet controller and its elder, the ReplicationController's: keep the number of pods that is asked for.
 import { compileLabelSelector, type Selector } from "@lenj/apimachinery";
 import { type GroupVersionResource, type Informer, type KubeObject, resources } from "@lenj/client";
+import { controllerOf } from "@lenj/client/object-state";
 import { defineController, itself, type Plan, watch } from "@lenj/controller-runtime";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
-import { controllerOf } from "../../core/owner.js";
 import { isPodActive } from "../../core/pod-state.js";
 import { observeClaims } from "../../observe/claims.js";
 import { addControllerIndex } from "../../observe/index-names.js";

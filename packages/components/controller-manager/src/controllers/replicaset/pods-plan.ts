@@ -3,12 +3,13 @@
 // RP1. The status counts what this step makes and takes away, so that it need not be written again when the cache shows it.
 // Source: pkg/controller/replicaset/replica_set.go syncReplicaSet.
 import { type KubeObject, resources } from "@lenj/client";
+import { isPodFinished } from "@lenj/client/object-state";
 import type { Action, ActionFailure, Plan } from "@lenj/controller-runtime";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { type Claims, claimActions, type OwnerKind } from "../../core/owner.js";
 import { podFromTemplate } from "../../core/pod-from-template.js";
 import { podCreation, podDeletion } from "../../core/pod-reports.js";
-import { isPodActive, isPodFinished, nextAvailableInMs } from "../../core/pod-state.js";
+import { isPodActive, nextAvailableInMs } from "../../core/pod-state.js";
 import { planReplicaSet } from "./plan.js";
 import { type ReplicaSetStatusInput, replicaSetStatus } from "./status.js";
 

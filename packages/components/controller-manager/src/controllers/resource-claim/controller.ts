@@ -1,10 +1,9 @@
 // Makes the claims of devices that pods ask for by a template, and gives devices back that nobody uses.
 import { type GroupVersionResource, objectName, resources } from "@lenj/client";
+import { controllerOf, isPodFinished } from "@lenj/client/object-state";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
 import { type Controller, type ControllerContext, joinControllers } from "../../controller-context.js";
-import { controllerOf } from "../../core/owner.js";
-import { isPodFinished } from "../../core/pod-state.js";
 import { addControllerIndex } from "../../observe/index-names.js";
 import { planClaim, planPodClaims, resourceClaims } from "./plan.js";
 

@@ -6,10 +6,10 @@
 import { defined } from "@lenj/base";
 import type { GroupVersionResource, KubeObject } from "@lenj/client";
 import { resources } from "@lenj/client";
+import { controllerOf, isPodFinished } from "@lenj/client/object-state";
 import type { Action, Plan } from "@lenj/controller-runtime";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
-import { controllerOf, controllerReference } from "../../core/owner.js";
-import { isPodFinished } from "../../core/pod-state.js";
+import { controllerReference } from "../../core/owner.js";
 
 export const resourceClaims: GroupVersionResource = { group: "resource.k8s.io", version: "v1", resource: "resourceclaims" };
 export const CLAIM_ANNOTATION = "resource.kubernetes.io/pod-claim-name";

@@ -1,10 +1,10 @@
 // StatefulSet controller: pods with names and storage of their own, made and replaced in order.
 import { compileLabelSelector, type Selector } from "@lenj/apimachinery";
 import { objectName, resources } from "@lenj/client";
+import { controllerOf } from "@lenj/client/object-state";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
-import { controllerOf } from "../../core/owner.js";
 import { observeClaims } from "../../observe/claims.js";
 import { addControllerIndex } from "../../observe/index-names.js";
 import { ownerNames } from "../../observe/owner-names.js";

@@ -5,10 +5,11 @@
 // SS3. A pod that ended is deleted, whatever its exit code; the next look makes it anew.
 // Source: pkg/controller/statefulset/stateful_set_control.go.
 import { resources } from "@lenj/client";
+import { isPodFinished } from "@lenj/client/object-state";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { type Claims, claimActions } from "../../core/owner.js";
-import { isPodAvailable, isPodFinished, nextAvailableInMs } from "../../core/pod-state.js";
+import { isPodAvailable, nextAvailableInMs } from "../../core/pod-state.js";
 import { isRevisionCollision } from "../../core/template-revisions.js";
 import { hasOtherController, isLeavingWithPod, withRightOwners } from "./claim-owners.js";
 import { claimsOf, isWanted, type Member, memberPod, ordinalOf, replicasOf, STATEFUL_SET_KIND, withIdentity } from "./identity.js";

@@ -2,22 +2,13 @@
 import { attachedFolderName, isExclusive, isFolderName } from "@lenj/api/volume-attachment";
 import { claimNamesOf } from "@lenj/api/volume-matching";
 import { objectName, resources } from "@lenj/client";
+import { isPodFinished, isReady } from "@lenj/client/object-state";
 import { defineController, watch } from "@lenj/controller-runtime";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
-import { isPodFinished } from "../../core/pod-state.js";
 import { addNodeIndex } from "../../observe/index-names.js";
 import { AttachmentLedger } from "./ledger.js";
-import {
-  findUnwanted,
-  isReady,
-  type ObservedNodeVolumes,
-  planAttachments,
-  reportedBy,
-  uniqueName,
-  type WantedVolume,
-  waitKey,
-} from "./plan.js";
+import { findUnwanted, type ObservedNodeVolumes, planAttachments, reportedBy, uniqueName, type WantedVolume, waitKey } from "./plan.js";
 
 const BY_NODE = "attachedTo";
 const BY_VOLUME = "persistentVolume";

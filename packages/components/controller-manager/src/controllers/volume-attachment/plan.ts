@@ -8,6 +8,7 @@
 // Source: pkg/controller/volume/attachdetach reconciler, pkg/volume/csi/csi_attacher.go.
 import { attachedFolderName, attachedVolumeName, attachmentName, isFolderName } from "@lenj/api/volume-attachment";
 import { resources } from "@lenj/client";
+import { isReady } from "@lenj/client/object-state";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import type { NodeHistory } from "./ledger.js";
@@ -44,9 +45,6 @@ export const uniqueName = (volume: corev1.PersistentVolume): string =>
   attachedFolderName(volume) ?? attachedVolumeName(volume.spec?.csi?.volumeHandle ?? "", volume.spec?.csi?.driver ?? "");
 
 export const reportedBy = (node: corev1.Node): string[] => node.status?.volumesAttached?.map(({ name }) => name) ?? [];
-
-export const isReady = (node: corev1.Node): boolean =>
-  node.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True") === true;
 
 export const waitKey = (pod: corev1.Pod, volume: corev1.PersistentVolume): string => `${pod.metadata?.uid} ${volume.metadata?.name}`;
 

@@ -1,6 +1,6 @@
 // Requests, limits and quality of service of a pod. Upstream: k8s.io/component-helpers/resource, pkg/apis/core/v1/helper/qos.
+import { isPodLevelResource, peakNeed } from "@lenj/api/pod-amounts";
 import type { corev1 } from "@lenj/proto/k8s";
-import { isRestartableInit } from "../../pods/core/containers.js";
 import { milliUnits, parseAmount, wholeUnits } from "./amount.js";
 
 export type QOSClass = "Guaranteed" | "Burstable" | "BestEffort";
@@ -60,43 +60,21 @@ export function wholeUnitsOf(name: string, quantity: string | number | undefined
 function effective(
   pod: corev1.Pod,
   read: (resources: corev1.ResourceRequirements | undefined) => Record<string, string | number>,
-): Record<string, number> {
-  const total: Record<string, number> = {};
-  for (const container of pod.spec?.containers ?? []) add(total, amounts(read(container.resources)));
-  const sidecars: Record<string, number> = {};
-  const peak: Record<string, number> = {};
-  for (const container of pod.spec?.initContainers ?? []) {
-    const own = amounts(read(container.resources));
-    if (isRestartableInit(container)) {
-      add(sidecars, own);
-      raise(peak, sidecars);
-    } else raise(peak, sum(own, sidecars));
-  }
-  add(total, sidecars);
-  raise(total, peak);
-  for (const [name, amount] of Object.entries(amounts(read(pod.spec?.resources)))) if (isPodLevelResource(name)) total[name] = amount;
-  add(total, amounts(pod.spec?.overhead ?? {}));
-  return total;
-}
-
-function isPodLevelResource(name: string): boolean {
-  return name === "cpu" || name === "memory" || name.startsWith("hugepages-");
+): ResourceAmounts {
+  const containers = peakNeed<ResourceAmounts>(pod.spec, ({ resources }) => amounts(read(resources)), { nothing: {}, add, max });
+  const own = Object.entries(amounts(read(pod.spec?.resources))).filter(([name]) => isPodLevelResource(name));
+  return add({ ...containers, ...Object.fromEntries(own) }, amounts(pod.spec?.overhead ?? {}));
 }
 
 function amounts(list: Readonly<Record<string, string | number>>): Record<string, number> {
   return Object.fromEntries(Object.entries(list).map(([name, quantity]) => [name, wholeUnitsOf(name, quantity)]));
 }
 
-function add(into: Record<string, number>, from: Readonly<Record<string, number>>): void {
-  for (const [name, amount] of Object.entries(from)) into[name] = (into[name] ?? 0) + amount;
-}
+const add = (a: ResourceAmounts, b: ResourceAmounts): ResourceAmounts => combine(a, b, (left, right) => left + right);
+const max = (a: ResourceAmounts, b: ResourceAmounts): ResourceAmounts => combine(a, b, Math.max);
 
-function sum(left: Readonly<Record<string, number>>, right: Readonly<Record<string, number>>): Record<string, number> {
-  const result = { ...left };
-  add(result, right);
+function combine(a: ResourceAmounts, b: ResourceAmounts, merge: (left: number, right: number) => number): ResourceAmounts {
+  const result = { ...a };
+  for (const [name, amount] of Object.entries(b)) result[name] = merge(a[name] ?? 0, amount);
   return result;
-}
-
-function raise(into: Record<string, number>, from: Readonly<Record<string, number>>): void {
-  for (const [name, amount] of Object.entries(from)) into[name] = Math.max(into[name] ?? 0, amount);
 }

@@ -1,5 +1,5 @@
 // CRI errors, distinguished by gRPC code. An in-memory runtime uses the same codes.
-import { messageOf } from "@lenj/base";
+import { hasCode, ignoring, messageOf } from "@lenj/base";
 
 /** What of grpc-js' ServiceError matters here. */
 interface CodedError {
@@ -17,6 +17,9 @@ export function criErrorCode(error: unknown): number | undefined {
   const code = (error as Partial<CodedError> | undefined)?.code;
   return typeof code === "number" ? code : undefined;
 }
+
+/** For the `catch` of a call whose container or sandbox may have been removed since it was listed. */
+export const ignoreGone = ignoring(hasCode(criNotFound));
 
 /** Whether the server definitely did not perform the call. After any other error it may have, or still may. */
 export function isRefusal(error: unknown): boolean {

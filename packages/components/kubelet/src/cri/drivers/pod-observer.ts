@@ -14,7 +14,7 @@ import type * as wire from "@lenj/proto/cri";
 import { PodSandboxState } from "@lenj/proto/cri";
 import type { ObservedRuntime } from "../../assembly.js";
 import { labels } from "../../pods/core/identity.js";
-import { criErrorCode, criNotFound, criUnimplemented } from "../core/errors.js";
+import { criErrorCode, criUnimplemented, ignoreGone } from "../core/errors.js";
 import { type ContainerRecord, emptyRuntimeState, type PodRuntimeState, type SandboxRecord } from "../core/runtime-state.js";
 import type { CRIClient } from "./cri-client.js";
 import type { RuntimeEvent } from "./events.js";
@@ -243,7 +243,7 @@ export class PodObserver implements ObservedRuntime {
     const ready = item.state === PodSandboxState.SANDBOX_READY;
     const known = this.#sandboxes.get(item.id);
     if (known !== undefined && known.ready === ready && (known.ips.length > 0 || known.hostNetwork || !ready)) return known;
-    const status = take(this.#eventSandboxes, item) ?? (await ignoreGone(this.options.cri.podSandboxStatus(item.id, { signal })));
+    const status = take(this.#eventSandboxes, item) ?? (await this.options.cri.podSandboxStatus(item.id, { signal }).catch(ignoreGone));
     const record = status === undefined ? undefined : readSandboxRecord(status);
     if (record !== undefined) this.#sandboxes.set(item.id, record);
     return record;
@@ -252,7 +252,7 @@ export class PodObserver implements ObservedRuntime {
   async #readContainer(item: wire.Container, signal: AbortSignal | undefined): Promise<ContainerRecord | undefined> {
     const known = this.#containers.get(item.id);
     if (known !== undefined && known.state === containerStateOf(item.state)) return known;
-    const status = take(this.#eventContainers, item) ?? (await ignoreGone(this.options.cri.containerStatus(item.id, { signal })));
+    const status = take(this.#eventContainers, item) ?? (await this.options.cri.containerStatus(item.id, { signal }).catch(ignoreGone));
     if (status === undefined) return undefined;
     const record = await readContainerRecord(item, status);
     this.#containers.set(item.id, record);
@@ -303,16 +303,6 @@ function fingerprintOf(listing: Listing): string {
   return [...listing.sandboxes.map((item) => `s${item.id}:${item.state}`), ...listing.containers.map((item) => `c${item.id}:${item.state}`)]
     .sort()
     .join(",");
-}
-
-async function ignoreGone<T>(promise: Promise<T>): Promise<T | undefined> {
-  try {
-    return await promise;
-  } catch (error) {
-    // Removed between the listing and the question.
-    if (criErrorCode(error) === criNotFound) return undefined;
-    throw error;
-  }
 }
 
 function isKnown<T>(value: T | undefined): value is T {

@@ -1,9 +1,7 @@
 // Wire messages of the runtime → records of the core; termination messages are read from disk here.
-import { statSync } from "node:fs";
-import { open } from "node:fs/promises";
 import type * as wire from "@lenj/proto/cri";
 import { NamespaceMode, PodSandboxState, ContainerState as WireState } from "@lenj/proto/cri";
-import { readLogTail } from "../../logs/drivers/log-tail.js";
+import { readEnd, readLogTail } from "../../logs/drivers/log-tail.js";
 import { annotations, labels } from "../../pods/core/identity.js";
 import type { ContainerRecord, ContainerState, SandboxRecord } from "../core/runtime-state.js";
 
@@ -66,32 +64,13 @@ export async function readContainerRecord(item: wire.Container, status: wire.Con
 async function terminationMessage(status: wire.ContainerStatus): Promise<string> {
   const path = status.annotations[annotations.terminationMessagePath];
   const mount = status.mounts.find((candidate) => path !== undefined && candidate.containerPath === path);
-  const own = mount === undefined ? "" : await readEnd(mount.hostPath, maxTerminationMessageBytes);
+  // The end says why the program gave up.
+  const own = mount === undefined ? "" : (await readEnd(mount.hostPath, maxTerminationMessageBytes)).bytes.toString("utf8");
   if (own !== "") return status.message === "" ? own : `${status.message}: ${own}`;
   const fallback = status.annotations[annotations.terminationMessagePolicy] === "FallbackToLogsOnError" && status.exitCode !== 0;
   if (!fallback || status.logPath === "") return status.message;
   const log = await readLogTail(status.logPath, { lines: fallbackLines, bytes: fallbackBytes });
   return log === "" ? status.message : log;
-}
-
-// The end says why the program gave up.
-async function readEnd(path: string, limitBytes: number): Promise<string> {
-  try {
-    // Most say nothing.
-    if (statSync(path).size === 0) return "";
-    const file = await open(path, "r");
-    try {
-      const { size } = await file.stat();
-      const length = Math.min(size, limitBytes);
-      const { bytesRead, buffer } = await file.read(Buffer.alloc(length), 0, length, size - length);
-      return buffer.subarray(0, bytesRead).toString("utf8");
-    } finally {
-      await file.close();
-    }
-  } catch {
-    // No file, no message.
-    return "";
-  }
 }
 
 function toMs(nanoseconds: bigint): number {

@@ -1,5 +1,6 @@
 // Pod admission on this node. Upstream: pkg/kubelet/lifecycle/predicate.go, noderesources fit.
-import { matchesRequiredAffinity, tolerates } from "@lenj/api/node-selection";
+import { findUntolerated, matchesRequiredAffinity, tolerates } from "@lenj/api/node-selection";
+import { lastingContainers } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
 import { podRequests, qosClass, type ResourceAmounts } from "../../cgroups/core/pod-resources.js";
 import { isCriticalPod, isStaticPod } from "../../pods/core/identity.js";
@@ -52,10 +53,7 @@ export function admitPod(input: AdmitInput): PodVerdict | undefined {
   const { name = "", labels = {} } = input.node.metadata ?? {};
   if (!matchesRequiredAffinity(pod.spec ?? {}, { name, labels }))
     return { reason: "NodeAffinity", message: "Predicate NodeAffinity failed: node(s) didn't match Pod's node affinity/selector" };
-  const taint = (input.node.spec?.taints ?? []).find(
-    (candidate) =>
-      candidate.effect === "NoExecute" && !(pod.spec?.tolerations ?? []).some((toleration) => tolerates(toleration, candidate)),
-  );
+  const taint = findUntolerated(input.node.spec?.taints ?? [], pod.spec?.tolerations ?? [], ["NoExecute"]);
   if (taint !== undefined && !isStaticPod(pod))
     return { reason: "TaintToleration", message: "Predicate TaintToleration failed: node(s) had taints that the pod didn't tolerate" };
   const conflict = hostPortConflict(pod, input.others);
@@ -162,8 +160,7 @@ function hostPortConflict(pod: corev1.Pod, others: readonly corev1.Pod[]): boole
 }
 
 function hostPorts(pod: corev1.Pod): { port: number; protocol: string; ip: string }[] {
-  const sidecars = (pod.spec?.initContainers ?? []).filter((container) => container.restartPolicy === "Always");
-  return [...(pod.spec?.containers ?? []), ...sidecars].flatMap((container) =>
+  return lastingContainers(pod).flatMap((container) =>
     (container.ports ?? [])
       .map((port) => ({
         port: port.hostPort ?? (pod.spec?.hostNetwork === true ? port.containerPort : 0),

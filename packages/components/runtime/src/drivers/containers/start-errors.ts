@@ -1,5 +1,6 @@
 // Messages for processes that could not be started. The phrases that people and tools search for are those of runc and Go's os/exec.
 import { resolve } from "node:path";
+import { attempt } from "@lenj/base";
 import type { ProcessSpec } from "../../core/launch/process-steps.js";
 import { LayerStack } from "../images/layer-stack.js";
 import { LaunchError } from "../launcher/launcher.js";
@@ -29,10 +30,6 @@ export function describeExecError(command: string, error: LaunchError): string {
 }
 
 function isExecutableIn(image: LayerStack, path: string): boolean {
-  try {
-    const info = image.find(image.resolve(path))?.stats;
-    return info?.isFile() === true && (info.mode & 0o111) !== 0;
-  } catch {
-    return false;
-  }
+  const info = attempt(() => image.find(image.resolve(path))?.stats);
+  return info?.isFile() === true && (info.mode & 0o111) !== 0;
 }

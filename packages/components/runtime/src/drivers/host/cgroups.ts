@@ -9,7 +9,7 @@ import { closeSync, mkdirSync, openSync, readFileSync, rmdirSync, writeFileSync,
 import { readdir } from "node:fs/promises";
 import { dirname, join, normalize } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { attempt, pollUntil, SystemClock } from "@lenj/base";
+import { attempt, pollUntil, SystemClock, succeeds } from "@lenj/base";
 import { handControllersDown } from "@lenj/component-base";
 import type { LinuxContainerResources } from "@lenj/proto/cri";
 import {
@@ -239,12 +239,7 @@ export class Cgroups {
   #write(path: string, write: CgroupWrite): boolean {
     const hierarchy = this.#find(write.controller);
     if (hierarchy === undefined) return false;
-    try {
-      writeFileSync(join(hierarchy.mountPoint, path, write.file), write.value);
-      return true;
-    } catch {
-      return false;
-    }
+    return succeeds(() => writeFileSync(join(hierarchy.mountPoint, path, write.file), write.value));
   }
 }
 
@@ -272,13 +267,10 @@ function parseHierarchies(mountInfo: string): Hierarchy[] {
 
 function isWritable(hierarchy: Hierarchy): boolean {
   const probe = join(hierarchy.mountPoint, `lenj-probe-${process.pid}`);
-  try {
+  return succeeds(() => {
     mkdirSync(probe);
     rmdirSync(probe);
-    return true;
-  } catch {
-    return false;
-  }
+  });
 }
 
 const fromRoot = (path: string): string => normalize(`/${path}`);

@@ -26,6 +26,7 @@ import {
   writeSync,
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { attempt, hasCode } from "@lenj/base";
 import { type FileFixup, fixupsPerProgram } from "../../core/launch/file-fixups.js";
 import { cleanPath } from "../../core/mount-plan.js";
 import { resolveLinks } from "../host/rooted-path.js";
@@ -273,12 +274,8 @@ export class LayerTree {
 }
 
 function setOwner(path: Buffer, { uid, gid }: TarEntry | Stats): void {
-  try {
-    lchownSync(path, uid, gid);
-  } catch (error) {
-    // An ID beyond a rootless node's range: the file stays root's.
-    if ((error as NodeJS.ErrnoException).code !== "EINVAL") throw error;
-  }
+  // An ID beyond a rootless node's range: the file stays root's.
+  attempt(() => lchownSync(path, uid, gid), hasCode("EINVAL"));
 }
 
 async function writeFile(target: string, { content, size }: TarEntry): Promise<void> {

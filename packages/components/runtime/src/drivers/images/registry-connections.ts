@@ -3,9 +3,9 @@
 // Source: Go's net/http ProxyFromEnvironment and crypto/x509, whose rules operators know from docker and containerd.
 import { lookup } from "node:dns";
 import { existsSync, readFileSync } from "node:fs";
-import { BlockList, isIP, type LookupFunction } from "node:net";
+import { isIP, type LookupFunction } from "node:net";
 import nodeTLS, { createSecureContext, rootCertificates } from "node:tls";
-import { attempt, slowHandshakes } from "@lenj/base";
+import { attempt, isInRange, slowHandshakes } from "@lenj/base";
 import type { Dispatcher } from "undici";
 import loadUndici from "./http-library.cjs";
 
@@ -52,20 +52,19 @@ export function proxyFor(url: URL, environment: Environment = process.env): stri
   return uri;
 }
 
+const isCIDR = (text: string): boolean => /.\/\d+$/.test(text);
 const hostnameOf = (url: URL): string => url.hostname.replace(/^\[|\]$/g, "");
 
 export function isLoopback(url: URL): boolean {
   const host = hostnameOf(url);
-  return host === "localhost" || host.endsWith(".localhost") || host === "::1" || isInRange(host, "127.0.0.0", 8);
+  return host === "localhost" || host.endsWith(".localhost") || host === "::1" || isInRange(host, "127.0.0.0/8");
 }
 
 /** Whether `registry` ("host[:port]") is in a list like docker's insecure-registries: by name, or by a CIDR that contains its IP address. */
 export function isListed(registry: string, list: readonly string[]): boolean {
   return list.some((entry) => {
     const name = entry.replace(/^https?:\/\/|\/$/g, "").toLowerCase();
-    const range = /^(.+)\/(\d+)$/.exec(name);
-    if (range === null) return name === registry.toLowerCase();
-    return isInRange(hostnameOf(new URL(`http://${registry}`)), range[1] ?? "", Number(range[2]));
+    return isCIDR(name) ? isInRange(hostnameOf(new URL(`http://${registry}`)), name) : name === registry.toLowerCase();
   });
 }
 
@@ -82,21 +81,12 @@ function isExempt(url: URL, exceptions: string): boolean {
     .filter((text) => text !== "")
     .some((exception) => {
       if (exception === "*") return true;
-      const range = /^(.+)\/(\d+)$/.exec(exception);
-      if (range !== null) return isInRange(host, range[1] ?? "", Number(range[2]));
+      if (isCIDR(exception)) return isInRange(host, exception);
       const [, name = "", wantedPort] = /^\[?(.*?)\]?(?::(\d+))?$/.exec(isIP(exception) === 6 ? `[${exception}]` : exception) ?? [];
       if (wantedPort !== undefined && wantedPort !== port) return false;
       const domain = name.replace(/^\*?\./, "");
       return (host === domain && !/^\*?\./.test(name)) || host.endsWith(`.${domain}`);
     });
-}
-
-function isInRange(host: string, network: string, prefix: number): boolean {
-  const family = isIP(network) === 6 ? "ipv6" : "ipv4";
-  if (isIP(host) === 0 || isIP(network) !== isIP(host) || prefix > (family === "ipv6" ? 128 : 32)) return false;
-  const list = new BlockList();
-  list.addSubnet(network, prefix, family);
-  return list.check(host, family);
 }
 
 export interface RegistryTLS {

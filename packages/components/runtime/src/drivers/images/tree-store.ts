@@ -6,6 +6,7 @@
 import { randomBytes } from "node:crypto";
 import { existsSync, lstatSync, mkdirSync, readdirSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { attempt, hasCode } from "@lenj/base";
 import { renameDurably, syncTree } from "@lenj/base/durable";
 import { type SharedWork, shareWork } from "./shared-work.js";
 
@@ -132,10 +133,5 @@ export class TreeStore {
 }
 
 function readdirIfPresent(directory: Buffer): Buffer[] {
-  try {
-    return readdirSync(directory, "buffer");
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
-    throw error;
-  }
+  return attempt(() => readdirSync(directory, "buffer"), hasCode("ENOENT")) ?? [];
 }

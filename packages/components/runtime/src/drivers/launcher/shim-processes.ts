@@ -1,7 +1,7 @@
 // Finding and ending the processes that shims look after, safely across reuse of process IDs.
 
 import { readFileSync } from "node:fs";
-import { attempt } from "@lenj/base";
+import { attempt, succeeds } from "@lenj/base";
 import { shimName } from "../state/layout.js";
 import { parentOfProcess } from "./exit-watch.js";
 
@@ -20,12 +20,7 @@ export function findShimmed(pidFile: string): { pid: number; shimPID: number } |
 /** Sends a signal to a shim's process. False when it is gone: the number may belong to someone else by now. */
 export function signalShimmed(process_: { pid: number; shimPID: number }, signal: number): boolean {
   if (parentOfProcess(process_.pid) !== process_.shimPID) return false;
-  try {
-    process.kill(process_.pid, signal);
-    return true;
-  } catch {
-    return false;
-  }
+  return succeeds(() => process.kill(process_.pid, signal));
 }
 
 /** Ends a shim whose work is done. */

@@ -1,4 +1,5 @@
 // What a schema of a definition may say at one place. Source: k8s.io/apiextensions-apiserver pkg/apis/apiextensions/validation.
+import { succeeds } from "@lenj/base";
 import { type FieldError, forbidden, invalid, notSupported, required } from "../../field/field-error.js";
 import type { FieldPath } from "../../field/path.js";
 import { findField } from "./field-path.js";
@@ -131,10 +132,5 @@ function checkRuleFields({ rule = "", message = "", ...more }: ValidationRule, p
 }
 
 function isField(path: string, props: JSONSchemaProps): boolean {
-  try {
-    findField(path, props);
-    return true;
-  } catch {
-    return false;
-  }
+  return succeeds(() => findField(path, props));
 }

@@ -5,9 +5,9 @@
 import { statSync, watch } from "node:fs";
 import { attempt, type Clock, readFilePart, SystemRandom, singleFlight } from "@lenj/base";
 import { type ApiClient, InformerFactory, type KubeObject, resources } from "@lenj/client";
+import { isReady } from "@lenj/client/object-state";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
 import type { NewEvent } from "../../api/lab-client.js";
-import { isNodeReady } from "../../status/node-ready.js";
 import type { StoreStatus } from "../../status/store-status.js";
 import { type ReadLinks, watchAPI } from "../api-watch.js";
 import { changeOf, toldReasons } from "../cluster-events.js";
@@ -53,7 +53,7 @@ export function recordAnswers({ readStores, readLinks, client, clock, events, lo
   informers.informer<corev1.Node>(resources.nodes, { ...selector, transform: keepConditions }).addHandler({
     onUpdate: (before, after) => {
       const name = after.metadata?.name ?? "";
-      if (isNodeReady(before) !== isNodeReady(after) && (isOwnNode?.(name) ?? true)) record(nodeChange(name, isNodeReady(after)));
+      if (isReady(before) !== isReady(after) && (isOwnNode?.(name) ?? true)) record(nodeChange(name, isReady(after)));
     },
   });
   for (const reason of toldReasons) {

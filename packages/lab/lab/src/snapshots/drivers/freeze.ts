@@ -7,6 +7,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { setTimeout } from "node:timers/promises";
+import { attempt, hasCode } from "@lenj/base";
 import { threadStatesOf } from "../../host/drivers/process-tree.js";
 
 /** An empty line resumes the processes and keeps the lock. */
@@ -59,11 +60,7 @@ export async function whileLocked<T>({ lock }: FreezeOptions, work: (thaw: () =>
 }
 
 function stop(pid: number): void {
-  try {
-    process.kill(pid, "SIGSTOP");
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== "ESRCH") throw error;
-  }
+  attempt(() => process.kill(pid, "SIGSTOP"), hasCode("ESRCH"));
 }
 
 async function untilStopped(pids: readonly number[]): Promise<void> {

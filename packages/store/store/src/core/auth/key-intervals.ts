@@ -1,3 +1,4 @@
+import { countBefore } from "@lenj/base";
 import { endOfKeys, type Key, type KeyRange, keyRangeFromWire } from "@lenj/mvcc";
 
 interface Interval {
@@ -32,14 +33,7 @@ export class KeyIntervals {
   }
 
   #lastStartingAtOrBefore(key: Key): Interval | undefined {
-    let low = 0;
-    let high = this.#intervals.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#intervals[middle] as Interval).start <= key) low = middle + 1;
-      else high = middle;
-    }
-    return this.#intervals[low - 1];
+    return this.#intervals[countBefore(this.#intervals, ({ start }) => start <= key) - 1];
   }
 }
 

@@ -8,6 +8,7 @@
 // C4. Segments past `bytesMax` in all are removed, oldest first, once a newer one has begun.
 import { type FileHandle, mkdir, open, readdir, readFile, rm, stat, truncate } from "node:fs/promises";
 import type { Clock, Logger, Timer } from "@lenj/base";
+import { syncAll } from "@lenj/base/durable";
 import type { Entry } from "@lenj/raft";
 import {
   decodeRecords,
@@ -177,14 +178,8 @@ export class LogArchive {
     await writeAll(file, encodeSegmentHeader({ clusterID, memberID, firstIndex }));
     this.#fileBytes = segmentHeaderBytes;
     await this.#removeOldest();
-    // The new file's name must be on disk, too. For Windows, see syncFolder.
-    if (process.platform === "win32") return;
-    const folder = await open(this.folder, "r");
-    try {
-      await folder.sync();
-    } finally {
-      await folder.close();
-    }
+    // The new file's name must be on disk, too.
+    await syncAll([this.folder]);
   }
 
   async #removeOldest(): Promise<void> {

@@ -3,7 +3,7 @@
 // M1. Every change is planned on what the cluster says now, and refused with the reason when it would cost the quorum.
 // M2. New members begin as learners; `--auto-promote` and `replace` wait until they are in sync.
 // M3. Interrupted, the same command goes on from where it was.
-import { type Clock, delay, SystemClock } from "@lenj/base";
+import { attempt, type Clock, delay, SystemClock } from "@lenj/base";
 import { parseDuration } from "@lenj/component-base";
 import { type Command, InvalidArgumentError } from "commander";
 import {
@@ -177,11 +177,7 @@ function print(text: string): void {
 }
 
 function parseTimeout(text: string): number {
-  try {
-    const timeoutMs = parseDuration(text);
-    if (timeoutMs >= 0) return timeoutMs;
-  } catch {
-    // Reported below, with an example.
-  }
+  const timeoutMs = attempt(() => parseDuration(text));
+  if (timeoutMs !== undefined && timeoutMs >= 0) return timeoutMs;
   throw new InvalidArgumentError("Must be a duration such as 90s or 10m.");
 }

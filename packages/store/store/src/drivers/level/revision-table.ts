@@ -7,7 +7,7 @@
 // R2. What a group adds is newer than all that is stored. So nothing else stands between a page's first and last revision, and the order
 //     of keys is that of revisions.
 // R3. Pages are this member's affair: readers, hashes, backups and peers get rows.
-import { invariant } from "@lenj/base";
+import { countBefore, invariant } from "@lenj/base";
 import { allocUninitialized, type Bytes, concatBytes } from "@lenj/base/bytes";
 import { encodeRevision, type KeySpace, revisionBytes } from "@lenj/mvcc";
 import type { LevelDatabase, Row, WriteOperation } from "./level-database.js";
@@ -154,14 +154,7 @@ export class RevisionTable {
   }
 
   #pageOf(revision: Revision): Page | undefined {
-    let low = 0;
-    let high = this.pages.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (compareRevisions((this.pages[middle] as Page).last, revision) < 0) low = middle + 1;
-      else high = middle;
-    }
-    const page = this.pages[low];
+    const page = this.pages[countBefore(this.pages, ({ last }) => compareRevisions(last, revision) < 0)];
     return page !== undefined && compareRevisions(page.first, revision) <= 0 ? page : undefined;
   }
 }

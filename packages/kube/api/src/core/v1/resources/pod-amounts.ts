@@ -8,19 +8,28 @@ type Which = "requests" | "limits";
 /** What `spec.resources` may name. */
 export const isPodLevelResource = (name: string): boolean => name === "cpu" || name === "memory" || isHugePages(name);
 
+interface Arithmetic<T> {
+  readonly nothing: T;
+  readonly add: (a: T, b: T) => T;
+  readonly max: (a: T, b: T) => T;
+}
+
 /** The larger of what all containers need together and what the start needs at its worst: each init container beside the sidecars before it. */
-export function containersNeed(spec: corev1.PodSpec | undefined, which: Which): Amounts {
-  const of = (container: corev1.Container): Amounts => parseAmounts(container.resources?.[which]);
-  const running = (spec?.containers ?? []).map(of).reduce(addAmounts, nothing);
+export function peakNeed<T>(spec: corev1.PodSpec | undefined, of: (container: corev1.Container) => T, arithmetic: Arithmetic<T>): T {
+  const { nothing, add, max } = arithmetic;
+  const running = (spec?.containers ?? []).reduce((sum, container) => add(sum, of(container)), nothing);
   let sidecars = nothing;
   let worstStart = nothing;
   for (const container of spec?.initContainers ?? []) {
-    const during = addAmounts(sidecars, of(container));
+    const during = add(sidecars, of(container));
     if (container.restartPolicy === "Always") sidecars = during;
-    worstStart = maxAmounts(worstStart, during);
+    worstStart = max(worstStart, during);
   }
-  return maxAmounts(addAmounts(running, sidecars), worstStart);
+  return max(add(running, sidecars), worstStart);
 }
+
+export const containersNeed = (spec: corev1.PodSpec | undefined, which: Which): Amounts =>
+  peakNeed(spec, ({ resources }) => parseAmounts(resources?.[which]), { nothing, add: addAmounts, max: maxAmounts });
 
 /** What the containers need, but for what the pod says as a whole. */
 export function sumContainers({ spec }: corev1.Pod, which: Which): Amounts {

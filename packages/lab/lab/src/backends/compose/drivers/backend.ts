@@ -1,5 +1,6 @@
 // A Compose lab (deploy/docker-compose.yml) as a LabBackend.
 import { type ApiClient, resources } from "@lenj/client";
+import { isReady } from "@lenj/client/object-state";
 import { apiFaultTypes, type FaultType } from "@lenj/faults";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Change } from "../../../api/lab-client.js";
@@ -9,7 +10,6 @@ import { allowanceMsOf } from "../../../status/delay-allowance.js";
 import { ConditionObserver } from "../../../status/drivers/conditions.js";
 import { probeMsMax } from "../../../status/drivers/probes.js";
 import { readPage } from "../../../status/drivers/read-page.js";
-import { isNodeReady } from "../../../status/node-ready.js";
 import { NodeZones } from "../../../status/node-zones.js";
 import { parseStoreStatus, type StoreStatus } from "../../../status/store-status.js";
 import { storePorts } from "../../../topology/addresses.js";
@@ -86,7 +86,7 @@ export class ComposeBackend implements LabBackend {
       listed,
       observeConditions(this.#conditions, this.lab.paths, containers, listed),
     ]);
-    const readyNodes = nodes && new Set(nodes.filter(isNodeReady).map(({ metadata }) => metadata?.name ?? ""));
+    const readyNodes = nodes && new Set(nodes.filter(isReady).map(({ metadata }) => metadata?.name ?? ""));
     const status = statusOfContainers(this.lab.config.id, { containers, stores, readyNodes, ...this.network.faults });
     return {
       ...status,

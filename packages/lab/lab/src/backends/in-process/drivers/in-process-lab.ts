@@ -1,6 +1,7 @@
 // A lab in this process: @lenj/cluster in real time, with fake nodes. It needs no root, and has no store processes and no Service network.
 import { defined, messageOf, SystemClock } from "@lenj/base";
 import { isNotFound, resources } from "@lenj/client";
+import { isReady } from "@lenj/client/object-state";
 import { type Cluster, type ClusterOptions, startCluster } from "@lenj/cluster";
 import { apiFaultTypes, describeCleared, type Fault, type FaultType, settingOf } from "@lenj/faults";
 import { LabError, unknownName } from "../../../api/errors.js";
@@ -8,7 +9,6 @@ import type { Change, LabClient, LabOperations, ObjectReference } from "../../..
 import { LabService } from "../../../api/lab-service.js";
 import { recordAnswers } from "../../../events/drivers/record-reactions.js";
 import { EventFeed } from "../../../events/event-feed.js";
-import { isNodeReady } from "../../../status/node-ready.js";
 import type { BackendStatus, FaultHandler, FaultHandlers, LabBackend } from "../../backend.js";
 import { deleteObject } from "../../drivers/delete-object.js";
 import { finalizeObjects } from "../../finalize-objects.js";
@@ -54,7 +54,7 @@ class InProcessBackend implements LabBackend {
   async status(): Promise<BackendStatus> {
     const { client } = this.cluster;
     const listed = await client.list(resources.nodes, { signal: AbortSignal.timeout(statusTimeoutMs) }).catch(() => undefined);
-    const isReady = (name: string): boolean => listed?.items.some((node) => node.metadata?.name === name && isNodeReady(node)) === true;
+    const isNodeReady = (name: string): boolean => listed?.items.some((node) => node.metadata?.name === name && isReady(node)) === true;
     const faults = this.cluster.faults();
     const hosts = this.#targetsOf("partition");
     return {
@@ -64,7 +64,7 @@ class InProcessBackend implements LabBackend {
       nodes: this.#targetsOf("power-off").map((name) => ({
         name,
         power: this.#isActive({ type: "power-off", target: name }) ? "off" : "on",
-        ready: isReady(name),
+        ready: isNodeReady(name),
         address: "",
       })),
       apiAnswers: listed !== undefined,

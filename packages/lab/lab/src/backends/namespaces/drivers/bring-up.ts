@@ -2,13 +2,13 @@
 
 import { type Clock, delay, ignoring, type Logger, messageOf, plural, pollUntil } from "@lenj/base";
 import { type ApiClient, isNotFound, resources } from "@lenj/client";
+import { isReady } from "@lenj/client/object-state";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
 import type { Condition } from "../../../api/control.js";
 import { ownedObjectsIn } from "../../../state/drivers/owned-objects.js";
 import { recordRevision } from "../../../state/drivers/store-revision.js";
 import { type Component, isSinceStart, leaseOf } from "../../../status/component-flags.js";
 import { readPage } from "../../../status/drivers/read-page.js";
-import { isNodeReady } from "../../../status/node-ready.js";
 import { subjectOf } from "../../../status/problems.js";
 import { findRequired } from "../../../status/quorum.js";
 import { chaosMeshAddress, chaosMeshPorts, dnsReplicasOf, ordinals } from "../../../topology/addresses.js";
@@ -193,7 +193,7 @@ async function untilFakeNodesReady(options: BringUpOptions): Promise<number> {
   return await until(options, async () => {
     await delay(clock, 500, signal);
     const listed = await client.list<corev1.Node>(resources.nodes, { labelSelector: "lenj.dev/fake=true", signal }).catch(() => undefined);
-    const ready = listed?.items.filter((node) => isNodeReady(node) && isInFleet(node, config)).length ?? 0;
+    const ready = listed?.items.filter((node) => isReady(node) && isInFleet(node, config)).length ?? 0;
     if (ready >= expected) return expected;
     const text = `${ready} of ${plural(expected, "fake node")} Ready`;
     if (ready >= reported + fakeNodesPerStep) {

@@ -3,7 +3,8 @@
 // R1. No connection to an address of the lab's hosts, pods or Services reaches the host's network, where that address may be someone else's.
 // R2. All other connections are left alone, such as one to a webhook on 127.0.0.1.
 // R3. A server for a lab address, or for all addresses, listens only on 127.0.0.1.
-import { type AddressInfo, BlockList, isIPv4, Server, Socket, type TcpSocketConnectOpts } from "node:net";
+import { type AddressInfo, isIPv4, Server, Socket, type TcpSocketConnectOpts } from "node:net";
+import { isInRange } from "@lenj/base";
 import { addressPlan } from "../../../topology/addresses.js";
 
 export const loopback = "127.0.0.1";
@@ -16,13 +17,6 @@ export interface Endpoint {
 
 /** A port on 127.0.0.1 that leads to the endpoint, or why there is none. */
 export type Route = number | "ECONNREFUSED" | "EHOSTUNREACH" | "ETIMEDOUT";
-
-export function isInRange(address: string, cidr: string): boolean {
-  const [network = "", prefix] = cidr.split("/");
-  const range = new BlockList();
-  range.addSubnet(network, Number(prefix));
-  return range.check(address);
-}
 
 const labRanges = [`${addressPlan.address}/${addressPlan.prefixLength}`, addressPlan.widePodCIDR, addressPlan.serviceCIDR];
 const isLabAddress = (host: unknown): host is string =>

@@ -5,7 +5,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { setTimeout } from "node:timers/promises";
-import { getOrInsert } from "@lenj/base";
+import { getOrInsert, isInRange } from "@lenj/base";
 import type { LinkQuality } from "@lenj/faults";
 import { type Host, labHost } from "../../../topology/spec.js";
 import type { HitCounters } from "../../backend.js";
@@ -13,7 +13,7 @@ import type { HostFlow } from "../../namespaces/network/host-flows.js";
 import type { CountedPackets } from "../../network-faults.js";
 import type { LabNetwork } from "../../supervision/lab-network.js";
 import type { Link } from "../../supervision/partitions.js";
-import { anyAddress, type Endpoint, isInRange, loopback, type Route } from "./redirect-sockets.js";
+import { anyAddress, type Endpoint, loopback, type Route } from "./redirect-sockets.js";
 import { type Path, RelayedStream } from "./relayed-stream.js";
 
 /** A connection across a partition is attempted this often and this long, and then fails with ETIMEDOUT. */

@@ -1,5 +1,6 @@
 // The status of a supervisor's lab, as observed now.
 import { type ApiClient, resources } from "@lenj/client";
+import { isReady } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Condition, LabStatus } from "../../../api/control.js";
 import type { ReadLinks } from "../../../events/api-watch.js";
@@ -9,7 +10,6 @@ import { allowanceMsOf } from "../../../status/delay-allowance.js";
 import { ConditionObserver } from "../../../status/drivers/conditions.js";
 import { connectDirectly, probeMsMax } from "../../../status/drivers/probes.js";
 import { readPage } from "../../../status/drivers/read-page.js";
-import { isNodeReady } from "../../../status/node-ready.js";
 import { NodeZones } from "../../../status/node-zones.js";
 import { parseStoreStatus, type StoreStatus } from "../../../status/store-status.js";
 import { ordinals, storeAddress, storePorts } from "../../../topology/addresses.js";
@@ -44,7 +44,7 @@ export class StatusObserver {
   /** Without conditions, which cost more to observe. */
   readonly summary = async (nodes = this.#readNodes()): Promise<LabStatus> => {
     const [stores, found] = await Promise.all([readStores(this.supervisor.config, undefined, this.#allowanceMs), nodes]);
-    const ready = found && new Set(found.filter(isNodeReady).map(({ metadata }) => metadata?.name ?? ""));
+    const ready = found && new Set(found.filter(isReady).map(({ metadata }) => metadata?.name ?? ""));
     const status = this.supervisor.status(this.progress.phase, stores, ready);
     return { ...status, nodes: this.#zones.addTo(status.nodes, found) };
   };

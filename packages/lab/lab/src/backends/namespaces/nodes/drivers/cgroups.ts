@@ -4,6 +4,7 @@
 import { randomUUID } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
+import { succeeds } from "@lenj/base";
 import { handControllersDown } from "@lenj/component-base";
 import { probeScopeControllers } from "../../../../host/drivers/systemd-scope.js";
 import { isRootless, readSystemFile } from "../../../../host/drivers/user-namespace.js";
@@ -74,13 +75,10 @@ export const recordedHierarchies = (hosts: string): string[] => readSystemFile(`
 
 function isWritable(directory: string): boolean {
   const probe = `${directory}/lenj-probe-${randomUUID()}`;
-  try {
+  return succeeds(() => {
     mkdirSync(probe);
     rmdirSync(probe);
-    return true;
-  } catch {
-    return false;
-  }
+  });
 }
 
 const labDirectory = (hierarchy: string, labID: string): string => `${hierarchy}/lenj-${labID}`;
