@@ -87,17 +87,21 @@ export function formatCause(
 
 const warningsMax = 3;
 
-/** The last things that somebody warned of, each reason (or message) once, and when. */
+/** The last warnings, each reason (or message) once. Those that ended before `since` their subject made progress are left out. */
 export function warningCauses(
   object: KubeObject,
   view: ClusterView,
-  { max = warningsMax, by = "reason", since = "" }: { max?: number; by?: "reason" | "message"; since?: string } = {},
+  {
+    max = warningsMax,
+    by = "reason",
+    since = () => "",
+  }: { max?: number; by?: "reason" | "message"; since?: (fieldPath?: string) => string } = {},
 ): Cause[] {
   return view
     .warnings(object)
     .filter(
-      ({ lastTimestamp, series, eventTime }) =>
-        !(Date.parse(lastTimestamp ?? series?.lastObservedTime ?? eventTime ?? "") < Date.parse(since)),
+      ({ lastTimestamp, series, eventTime, involvedObject }) =>
+        !(Date.parse(lastTimestamp ?? series?.lastObservedTime ?? eventTime ?? "") < Date.parse(since(involvedObject?.fieldPath))),
     )
     .filter((event, position, all) => all.findIndex((other) => other[by] === event[by]) === position)
     .slice(0, max)

@@ -2,6 +2,7 @@
 import { resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Cause } from "./cause.js";
+import { hadRecovered } from "./progress.js";
 import type { ClusterView } from "./view.js";
 
 export function containerCauses(pod: corev1.Pod): Cause[] {
@@ -52,7 +53,8 @@ export function readinessGateCauses({ metadata, spec, status }: corev1.Pod): Cau
 function containerCause(kind: string, container: corev1.Container, status: corev1.ContainerStatus, pod: corev1.Pod): Cause | undefined {
   const { name, state, lastState, restartCount = 0, ready, started } = status;
   const about = `${kind} ${name}`;
-  const ended = state?.terminated ?? lastState?.terminated;
+  const hasRecovered = hadRecovered(pod, status);
+  const ended = state?.terminated ?? (hasRecovered ? undefined : lastState?.terminated);
   const exit = ended === undefined ? "" : `; ${describeExit(ended, container)}`;
   const { namespace = "", name: podName = "" } = pod.metadata ?? {};
   const details = ended &&
@@ -85,7 +87,7 @@ function containerCause(kind: string, container: corev1.Container, status: corev
   const probe = container.startupProbe !== undefined && started !== true ? "startup" : container.readinessProbe && "readiness";
   return {
     code: "not-ready",
-    text: `${runs} but ${probe === undefined ? "is not ready yet" : `its ${probe} probe has not succeeded`}${exit}`,
+    text: `${runs} but ${probe === undefined ? "is not ready yet" : `its ${probe} probe ${hasRecovered ? "fails" : "has not succeeded"}`}${exit}`,
     ...details,
   };
 }

@@ -8,8 +8,9 @@ import { daemonSetFit } from "./daemon-set.js";
 import { withFailingReconciles } from "./failing-reconciles.js";
 import { whyIngress } from "./ingress.js";
 import { whyNamespace } from "./namespace.js";
-import { unmeasuredCauses, whyNode } from "./node.js";
+import { labCauses, unmeasuredCauses, whyNode } from "./node.js";
 import { isLive, podCauses, whyPod } from "./pod.js";
+import { ownerProgress } from "./progress.js";
 import { gatewayResources, whyGateway, whyRoute } from "./route.js";
 import { whyService } from "./service.js";
 import { stuckPodCauses } from "./stateful-set.js";
@@ -119,7 +120,8 @@ function whyDeployment(deployment: appsv1.Deployment, view: ClusterView): Cause 
         : [
             {
               code: "unreconciled" as const,
-              text: "the controller-manager has not reconciled its last change: `lenj status` shows whether it runs",
+              text: "the controller-manager has not reconciled its last change",
+              causes: labCauses("controller-manager-1", view),
             },
           ]),
       ...paused,
@@ -144,7 +146,12 @@ function whyOwner(kind: string): (owner: Owner, view: ClusterView) => Cause {
     const causes = [...(fit?.causes ?? []), ...stuck, ...podCauses(pods, view)];
     // Old warnings and log lines would only mislead about a workload that is healthy now.
     if (ready === desired && pods.length === desired) return { code: "state", text, causes };
-    return { code: "state", text, decidedBy: byController(kind, owner), causes: [...warningCauses(owner, view), ...causes] };
+    return {
+      code: "state",
+      text,
+      decidedBy: byController(kind, owner),
+      causes: [...warningCauses(owner, view, { since: () => ownerProgress(pods) }), ...causes],
+    };
   };
 }
 
@@ -152,6 +159,7 @@ const isActive = (pod: corev1.Pod): boolean => isLive(pod) && pod.metadata?.dele
 
 function whyJob(job: batchv1.Job, view: ClusterView): Cause {
   const { status, spec, metadata } = job;
+  const pods = view.ownedBy<corev1.Pod>(resources.pods, job);
   const text = `job ${metadata?.name ?? ""}: ${status?.succeeded ?? 0} of ${spec?.completions ?? 1} completions, ${status?.failed ?? 0} pods failed`;
   return {
     code: "state",
@@ -159,8 +167,8 @@ function whyJob(job: batchv1.Job, view: ClusterView): Cause {
     ...(status?.completionTime === undefined && { decidedBy: byController("Job", job) }),
     causes: [
       ...conditionCauses(status?.conditions, { Failed: "True", FailureTarget: "True", Suspended: "True" }),
-      ...warningCauses(job, view),
-      ...podCauses(view.ownedBy<corev1.Pod>(resources.pods, job), view),
+      ...warningCauses(job, view, { since: () => ownerProgress(pods) }),
+      ...podCauses(pods, view),
     ],
   };
 }

@@ -39,7 +39,7 @@ export function whyNode(node: corev1.Node, view: ClusterView): Cause {
         ? [{ code: "blocked" as const, text: "it is cordoned", remedies: [`kubectl uncordon ${name}`] }]
         : []),
       ...taints,
-      ...warningCauses(node, view),
+      ...warningCauses(node, view, { since: () => ready?.lastTransitionTime ?? "" }),
     ],
   };
 }

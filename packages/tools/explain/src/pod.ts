@@ -10,6 +10,7 @@ import { whyClaim } from "./claim.js";
 import { containerCauses, pullCauses, readinessGateCauses } from "./containers.js";
 import type { Decider } from "./log-line.js";
 import { isFake, labCauses, nodeCauses } from "./node.js";
+import { podProgress, progressAt } from "./progress.js";
 import { snapshotOf, verdictsNow } from "./scheduler-view.js";
 import type { ClusterView } from "./view.js";
 
@@ -36,7 +37,10 @@ export function podCauses(pods: readonly corev1.Pod[], view: ClusterView): Cause
       .map(({ metadata }) => metadata?.name),
   );
   const fake = pods.filter(({ spec }) => fakeNodes.has(spec?.nodeName)).length;
-  const waiting = pods.filter((pod) => pod.status?.phase !== "Succeeded" && (!isReady(pod) || troubled.has(pod.spec?.nodeName ?? "")));
+  const waiting = pods.filter(
+    (pod) =>
+      pod.status?.phase !== "Succeeded" && (!isReady(pod) || troubled.has(pod.spec?.nodeName ?? "") || faultCauses(pod, view).length > 0),
+  );
   return [
     ...(fake === 0
       ? []
@@ -52,6 +56,8 @@ export function podCauses(pods: readonly corev1.Pod[], view: ClusterView): Cause
   ];
 }
 
+const faultCauses = (pod: corev1.Pod, view: ClusterView): Cause[] => labCauses(`pod/${objectName(pod)}`, view);
+
 const avoidFake = "to run on a real node, require a node affinity with the key lenj.dev/fake and the operator DoesNotExist";
 
 export function whyPod(pod: corev1.Pod, view: ClusterView): Cause {
@@ -62,7 +68,7 @@ export function whyPod(pod: corev1.Pod, view: ClusterView): Cause {
   if (pod.metadata?.deletionTimestamp !== undefined)
     return {
       code: "state",
-      text: `${about} is being deleted since ${pod.metadata.deletionTimestamp}`,
+      text: `${about} is being deleted, with a grace period until ${pod.metadata.deletionTimestamp}`,
       decidedBy,
       causes: deletionCauses(pod, node),
       remedies: isWaitingFor(node, pod)
@@ -79,7 +85,7 @@ export function whyPod(pod: corev1.Pod, view: ClusterView): Cause {
       ]
     : [];
   if (pod.status?.phase === "Succeeded") return { code: "state", text: `${about} has completed`, causes: fake };
-  const doubts = [...fake, ...nodeCauses(pod.spec.nodeName, view)];
+  const doubts = [...fake, ...nodeCauses(pod.spec.nodeName, view), ...faultCauses(pod, view)];
   if (isReady(pod)) {
     const unprobed = pod.spec.containers.filter(({ readinessProbe }) => readinessProbe === undefined).map(({ name }) => name);
     if (doubts.length > 0)
@@ -92,14 +98,13 @@ export function whyPod(pod: corev1.Pod, view: ClusterView): Cause {
       ...(unprobed.length > 0 && { notChecked: `whether container ${unprobed.join(", ")} works (no readiness probe)` }),
     };
   }
-  // What only delayed its start is no longer a cause.
-  const since = startOf(pod);
+  const since = podProgress(pod);
   const causes = [
     ...doubts,
     ...containerCauses(pod),
     ...pullCauses(pod, view),
     ...(isLive(pod) ? readinessGateCauses(pod) : []),
-    ...warningCauses(pod, view, { since }),
+    ...warningCauses(pod, view, { since: (fieldPath) => progressAt(pod, fieldPath) }),
   ];
   const { phase = "Pending", reason, message = "" } = pod.status ?? {};
   const text =
@@ -107,14 +112,6 @@ export function whyPod(pod: corev1.Pod, view: ClusterView): Cause {
       ? `${about} has failed on ${pod.spec.nodeName}${reason === undefined ? "" : `: ${reason}${message === "" ? "" : `, ${message}`}`}`
       : `${about} is on ${pod.spec.nodeName}, ${phase}, and not ready`;
   return { code: "not-ready", text, ...sinceOf(pod, "Ready"), decidedBy: { ...decidedBy, ...(since !== "" && { since }) }, causes };
-}
-
-/** The earliest start among its current and previous containers. Empty unless all have started. */
-function startOf({ status }: corev1.Pod): string {
-  const times = status?.containerStatuses?.map(
-    ({ state, lastState }) => (lastState?.terminated ?? state?.terminated ?? state?.running)?.startedAt ?? "",
-  );
-  return times?.sort()[0] ?? "";
 }
 
 /** Since when a condition is as it is; a pod without it has been so from the start. */
@@ -172,7 +169,7 @@ export function whyUnscheduled(pod: corev1.Pod, view: ClusterView, snapshot: Nod
       code: "unreconciled",
       text: `${about} has no node yet, though ${free.length}/${verdicts.length} nodes fit: the scheduler has not bound it`,
       ...link,
-      causes: verdictCauses(verdicts),
+      causes: [...labCauses("scheduler-1", view), ...verdictCauses(verdicts)],
     };
   return {
     code: "unfit",
@@ -181,6 +178,7 @@ export function whyUnscheduled(pod: corev1.Pod, view: ClusterView, snapshot: Nod
     causes: [
       ...verdictCauses(verdicts),
       ...verdicts.flatMap(({ node }) => labCauses(node, view)),
+      ...defaultedCauses(pod),
       ...claimCauses(pod, view),
       ...preemptionCauses(pod, candidates, preemption),
     ],
@@ -226,6 +224,11 @@ function verdictCauses(verdicts: readonly NodeVerdict[]): Cause[] {
           ? `${verdict.node} scores ${formatScores(verdict)}`
           : `${verdict.node}: ${verdict.rejections.map(({ plugin, reasons }) => `${reasons.join(", ")} (${plugin})`).join("; ")}`,
     }));
+}
+
+function defaultedCauses({ metadata }: corev1.Pod): Cause[] {
+  const defaults = metadata?.annotations?.["kubernetes.io/limit-ranger"];
+  return defaults === undefined ? [] : [{ code: "state", text: `it has defaults from a LimitRange (${defaults})` }];
 }
 
 /** Claims that need a volume before the pod can have a node. */

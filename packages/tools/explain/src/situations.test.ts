@@ -87,6 +87,40 @@ describe("lenj why", () => {
     expect(text.match(/NetworkNotReady|Unhealthy/g)).toEqual(["Unhealthy"]);
   });
 
+  describe("a restarted container", () => {
+    const at = (second: number): string => `"2026-01-01T00:00:${second}Z"`;
+    const warning = (reason: string, second: number, fieldPath = ""): string =>
+      object(
+        "v1",
+        "Event",
+        `name: e${second}`,
+        `type: Warning\nreason: ${reason}\ninvolvedObject: { uid: p, fieldPath: "${fieldPath}" }\nlastTimestamp: ${at(second)}`,
+      );
+    const own = "spec.containers{main}";
+    const events =
+      warning("Liveness", 12, own) + warning("NetworkNotReady", 19) + warning("FailedMount", 25) + warning("Readiness", 50, own);
+    const unreadySince = (second: number): string => {
+      const instances = `lastState: { terminated: { exitCode: 137, startedAt: ${at(10)} } }, state: { running: { startedAt: ${at(20)} } }`;
+      const conditions = `[{ type: ContainersReady, status: "False", lastTransitionTime: ${at(second)} }]`;
+      const status = `conditions: ${conditions}, containerStatuses: [{ name: main, restartCount: 1, ${instances} }]`;
+      return why("pod/web", pod({ container: "readinessProbe: {}", status }) + events);
+    };
+    const causes = /code 137|probe \w+|\w+(?=: )/g;
+
+    it("is explained by its predecessor until it has been ready", () =>
+      expect(unreadySince(15).match(causes)).toEqual(["probe has", "code 137", "Readiness", "FailedMount", "Liveness"]));
+
+    it("is not explained by anything that ended before it was last ready", () =>
+      expect(unreadySince(40).match(causes)).toEqual(["probe fails", "Readiness"]));
+  });
+
+  it("names a fault on a pod that still counts as ready, and a scheduler that is down", () => {
+    const processes = [{ name: "scheduler-1", kind: "scheduler", state: "held" }];
+    const lab = { ...poweredOff, nodes: [], processes, hardships: [["pod/default/web", "is paused"]] } as never;
+    expect(why("service/web", serving + service(8080), lab)).toContain("pod/default/web is paused (an injected fault)");
+    expect(why("pod/web", pod({ node: '""', status: "" }), lab)).toContain("scheduler-1 is down");
+  });
+
   it.each(["pdb/web", "ns/default"])("names a failing reconcile of a kind without rules for %s", (about) => {
     const failure = { controller: "disruption", kind: "PodDisruptionBudget", object: "default/web", error: "refused" };
     const lab = { ...poweredOff, failingReconciles: [{ ...failure, failingForMs: 1, retryInMs: 0, isClusterFault: true }] } as never;

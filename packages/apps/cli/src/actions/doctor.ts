@@ -7,9 +7,9 @@ import {
   diagnose,
   diagnoseDocker,
   type Finding,
+  findProblems,
   formatFailingReconciles,
   isBlocking,
-  problemsOf,
   readStatusWithReconciles,
   trialStages,
 } from "@lenj/lab";
@@ -70,7 +70,12 @@ async function diagnoseLab(lab: Lab, timeoutMs: number, lacksIDs: boolean): Prom
   const status = await withLab(lab, readStatusWithReconciles);
   // The containers of a Compose lab may all be stopped, and a joined node may not create pods.
   if (status.processes.every(({ state }) => state !== "running") || config.member !== undefined) return true;
-  say("", `The lab in ${paths.state}:`, ...problemsOf(status).map((text) => `problem  ${text}`), ...formatFailingReconciles(status));
+  say(
+    "",
+    `The lab in ${paths.state}:`,
+    ...findProblems(status).map(({ code, message }) => coded(code, `problem  ${message}`)),
+    ...formatFailingReconciles(status),
+  );
   if (!status.apiAnswers) return false;
   let isHealthy = true;
   const report = ({ code, result, message }: Finding): void => {
