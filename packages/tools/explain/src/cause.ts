@@ -95,10 +95,12 @@ export function warningCauses(
     max = warningsMax,
     by = "reason",
     since = () => "",
-  }: { max?: number; by?: "reason" | "message"; since?: (fieldPath?: string) => string } = {},
+    skipsParts = false,
+  }: { max?: number; by?: "reason" | "message"; since?: (fieldPath?: string) => string; skipsParts?: boolean } = {},
 ): Cause[] {
   return view
     .warnings(object)
+    .filter(({ involvedObject }) => !(skipsParts && involvedObject?.fieldPath))
     .filter(
       ({ lastTimestamp, series, eventTime, involvedObject }) =>
         !(Date.parse(lastTimestamp ?? series?.lastObservedTime ?? eventTime ?? "") < Date.parse(since(involvedObject?.fieldPath))),

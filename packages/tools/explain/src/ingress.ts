@@ -3,6 +3,7 @@ import { resources } from "@lenj/client";
 import { suggest } from "@lenj/lab";
 import type { corev1, networkingv1 } from "@lenj/proto/k8s";
 import { type Cause, warningCauses } from "./cause.js";
+import { lastEdit } from "./progress.js";
 import { whyService } from "./service.js";
 import type { ClusterView } from "./view.js";
 
@@ -19,7 +20,7 @@ export function whyIngress(ingress: networkingv1.Ingress, view: ClusterView): Ca
     causes: [
       ...(addresses.length === 0 ? [classCause(ingress, view)] : []),
       ...secretCauses(ingress, view),
-      ...warningCauses(ingress, view, { max: warningsMax, by: "message" }),
+      ...warningCauses(ingress, view, { max: warningsMax, by: "message", since: () => lastEdit(ingress) }),
       ...backendCauses(ingress, view),
     ],
     notChecked: "whether a request gets through (none was sent)",

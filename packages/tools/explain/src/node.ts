@@ -71,13 +71,14 @@ export function nodeCauses(name: string, view: ClusterView): Cause[] {
 }
 
 /** The lab knows of a fault at once; the API only after the node's grace period. */
-export function labCauses(name: string, { lab }: ClusterView): Cause[] {
+export function labCauses(name: string, { lab }: ClusterView, onlyCode?: string): Cause[] {
   if (lab === undefined) return [];
   const isOwn = (subject: string): boolean => subject === name || subject.startsWith(`${name}/`);
   const peers = lab.cuts.flatMap(([a, b]) => (a === name ? [b] : b === name ? [a] : []));
   return [
     ...findProblems(lab)
       .filter(({ subject, code }) => isOwn(subject) && code !== "node-not-ready" && code !== "process-partitioned")
+      .filter(({ code }) => code === (onlyCode ?? code))
       .map(formatProblem),
     ...(peers.length > 0 ? [`${name} is partitioned from ${peers.join(", ")} (an injected fault)`] : []),
     ...(lab.hardships ?? []).flatMap(([subject, text]) => (isOwn(subject) ? [`${subject} ${text} (an injected fault)`] : [])),

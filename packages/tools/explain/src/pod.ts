@@ -39,7 +39,8 @@ export function podCauses(pods: readonly corev1.Pod[], view: ClusterView): Cause
   const fake = pods.filter(({ spec }) => fakeNodes.has(spec?.nodeName)).length;
   const waiting = pods.filter(
     (pod) =>
-      pod.status?.phase !== "Succeeded" && (!isReady(pod) || troubled.has(pod.spec?.nodeName ?? "") || faultCauses(pod, view).length > 0),
+      pod.status?.phase !== "Succeeded" &&
+      (!isReady(pod) || troubled.has(pod.spec?.nodeName ?? "") || [...faultCauses(pod, view), ...contradictions(pod, view)].length > 0),
   );
   return [
     ...(fake === 0
@@ -57,6 +58,10 @@ export function podCauses(pods: readonly corev1.Pod[], view: ClusterView): Cause
 }
 
 const faultCauses = (pod: corev1.Pod, view: ClusterView): Cause[] => labCauses(`pod/${objectName(pod)}`, view);
+
+/** A status is stale if the kubelet cannot write it. Its warnings about the whole pod, since the pod became ready, show that. */
+const contradictions = (pod: corev1.Pod, view: ClusterView): Cause[] =>
+  warningCauses(pod, view, { since: () => podProgress(pod), skipsParts: true });
 
 const avoidFake = "to run on a real node, require a node affinity with the key lenj.dev/fake and the operator DoesNotExist";
 
@@ -88,6 +93,7 @@ export function whyPod(pod: corev1.Pod, view: ClusterView): Cause {
   const doubts = [...fake, ...nodeCauses(pod.spec.nodeName, view), ...faultCauses(pod, view)];
   if (isReady(pod)) {
     const unprobed = pod.spec.containers.filter(({ readinessProbe }) => readinessProbe === undefined).map(({ name }) => name);
+    doubts.push(...contradictions(pod, view));
     if (doubts.length > 0)
       return { code: "state", text: `${about} is reported ready on ${pod.spec.nodeName}`, ...sinceOf(pod, "Ready"), causes: doubts };
     return {

@@ -34,3 +34,7 @@ export function progressAt(pod: corev1.Pod, fieldPath = ""): string {
 
 /** A controller gets further when it creates a pod. */
 export const ownerProgress = (pods: readonly KubeObject[]): string => latest(pods.map(({ metadata }) => metadata?.creationTimestamp));
+
+/** When a client last changed the object. A controller that still objects to it warns again. */
+export const lastEdit = ({ metadata }: KubeObject): string =>
+  latest((metadata?.managedFields ?? []).flatMap(({ subresource, time }) => (subresource ? [] : [time])));

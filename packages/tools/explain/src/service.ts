@@ -4,6 +4,7 @@ import { resources } from "@lenj/client";
 import { isReady } from "@lenj/client/object-state";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import { byController, type Cause, sinceCreation, warningCauses } from "./cause.js";
+import { labCauses } from "./node.js";
 import { isLive, podCauses } from "./pod.js";
 import { policyCauses, portCauses } from "./service-ports.js";
 import type { ClusterView } from "./view.js";
@@ -64,8 +65,20 @@ export function whyService(service: corev1.Service, view: ClusterView): Cause {
       ...(isUnlisted
         ? [{ code: "unreconciled" as const, text: "no EndpointSlice lists them as ready: the controller-manager has not written that yet" }]
         : []),
+      ...routeCauses(service, view),
       ...warningCauses(service, view),
       ...podCauses(pods, view),
     ],
   };
+}
+
+/** A client needs DNS, and the proxy on its own node. */
+function routeCauses({ spec }: corev1.Service, view: ClusterView): Cause[] {
+  const kinds = spec?.clusterIP === "None" ? ["dns"] : ["dns", "proxy"];
+  const local: Cause = { code: "blocked", text: "its internalTrafficPolicy is Local, so a client reaches only pods on its own node" };
+  return [
+    ...(view.lab?.processes ?? []).flatMap(({ name, kind }) => (kinds.includes(kind) ? labCauses(name, view) : [])),
+    ...kinds.flatMap((kind) => labCauses("lab", view, `${kind}-pod-missing`)),
+    ...(spec?.internalTrafficPolicy === "Local" ? [local] : []),
+  ];
 }

@@ -121,6 +121,37 @@ describe("lenj why", () => {
     expect(why("pod/web", pod({ node: '""', status: "" }), lab)).toContain("scheduler-1 is down");
   });
 
+  it("doubts a ready pod whose kubelet has warned since, and a Service whose proxy is down", () => {
+    const status = 'conditions: [{ type: Ready, status: "True", lastTransitionTime: "2026-01-01T00:00:10Z" }]';
+    const warning = (reason: string, second: number, fieldPath = ""): string =>
+      object(
+        "v1",
+        "Event",
+        `name: e${second}`,
+        `type: Warning\nreason: ${reason}\ninvolvedObject: { uid: p, fieldPath: "${fieldPath}" }\nlastTimestamp: "2026-01-01T00:00:${second}Z"`,
+      );
+    const events = warning("FailedMount", 20) + warning("Unhealthy", 21, "spec.containers{main}");
+    const lab = { ...poweredOff, nodes: [], processes: [{ name: "other/proxy", kind: "proxy", state: "held" }] } as never;
+    const text = why("service/web", pod({ status }) + events + service(8080), lab);
+    expect(text.match(/other\/proxy is down|reported ready|FailedMount|Unhealthy/g)).toEqual([
+      "other/proxy is down",
+      "reported ready",
+      "FailedMount",
+    ]);
+  });
+
+  it("leaves out the warnings about an earlier version of an Ingress", () => {
+    const ingress = object("networking.k8s.io/v1", "Ingress", 'name: web, uid: i, managedFields: [{ time: "2026-01-01T00:00:20Z" }]');
+    const warning = (message: string, second: number): string =>
+      object(
+        "v1",
+        "Event",
+        `name: e${second}`,
+        `type: Warning\nmessage: ${message}\ninvolvedObject: { uid: i }\nlastTimestamp: "2026-01-01T00:00:${second}Z"`,
+      );
+    expect(why("ingress/web", ingress + warning("earlier", 10) + warning("current", 20)).match(/earlier|current/g)).toEqual(["current"]);
+  });
+
   it.each(["pdb/web", "ns/default"])("names a failing reconcile of a kind without rules for %s", (about) => {
     const failure = { controller: "disruption", kind: "PodDisruptionBudget", object: "default/web", error: "refused" };
     const lab = { ...poweredOff, failingReconciles: [{ ...failure, failingForMs: 1, retryInMs: 0, isClusterFault: true }] } as never;

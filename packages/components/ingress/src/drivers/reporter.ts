@@ -1,7 +1,7 @@
 // Writes the statuses and Warning events of a plan.
 //
 // R1. A status that cannot be written now is written by a later plan: the change that caused the conflict leads to one.
-// R2. A warning is recorded when it appears, again when the object's spec changes, and again before its event expires.
+// R2. A warning is recorded when it appears, again when a client changes the object, and again before its event expires.
 import type { Clock, Logger, Random } from "@lenj/base";
 import {
   type ApiClient,
@@ -43,7 +43,9 @@ export class Reporter {
 
   /** R2. */
   warn(warnings: readonly Warning[]): void {
-    const current = new Map(warnings.map((one) => [`${one.object.metadata?.uid} ${one.object.metadata?.generation} ${one.message}`, one]));
+    const keyOf = ({ object: { metadata }, message }: Warning): string =>
+      JSON.stringify([metadata?.uid, metadata?.generation, metadata?.annotations, metadata?.labels, message]);
+    const current = new Map(warnings.map((one) => [keyOf(one), one]));
     const nowMs = this.#options.clock.wallMs();
     this.#warnedAtMs = new Map([...this.#warnedAtMs].filter(([key, atMs]) => current.has(key) && nowMs - atMs < warnAgainMs));
     for (const [key, warning] of current) {

@@ -34,7 +34,7 @@ export const adviceByCode = {
   "node-frozen": { remedy: (name) => `\`lenj resume ${name}\``, needsUser: true },
   "node-not-ready": { remedy: diagnose },
   "default-account-missing": { remedy: diagnose },
-  "dns-not-answering": { remedy: () => "run `lenj doctor`; a restart of the lab restores a Service that was deleted" },
+  "dns-not-answering": { remedy: () => "run `lenj doctor`; check the Corefile; a restart of the lab restores a deleted Service" },
   "start-unfinished": {},
   "default-account-disabled": { needsUser: true, isWarning: true },
   "dns-pod-missing": {
