@@ -426,7 +426,7 @@ printf '%s\\n' "$script" | ${findProgram("nft")} "$@"\n`;
     await eventually("the node to register again", async () => (await lab.kubectl(["get", "node", "g-1"])).code === 0);
     expect(await isTainted()).toBe(false);
     await lab.mustLenj("down");
-    expect(await lab.mustLenj("up", "--nodes=1", "--fake-nodes=0", "--node-group=none")).toContain("removed g-1, node-2, fake-1,");
+    expect(await lab.mustLenj("up", "--nodes=1", "--fake-nodes=0", "--node-group=none")).toContain("removed fake-1, g-1, node-2,");
     expect(await lab.must(["get", "nodes", "-o", "name"])).toBe("node/node-1\n");
   });
 
