@@ -5,10 +5,11 @@
 // L3. Only the file's owner can open it, and a file that another user has put in its place is refused.
 // L4. The holder removes the file before it releases the lock. A process that gets the lock of a removed file starts again.
 import { spawn } from "node:child_process";
-import { closeSync, constants, fstatSync, openSync, statSync, unlinkSync } from "node:fs";
+import { closeSync, constants, fstatSync, openSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { pollUntil } from "../async/poll.js";
 import { attempt, hasCode, messageOf } from "../errors.js";
+import { removeDurably } from "./durable.js";
 import { outcomeOf } from "./streams.js";
 import { SystemClock } from "./system-clock.js";
 
@@ -23,7 +24,7 @@ export async function withLock<T>(path: string, work: () => Promise<T> | T): Pro
     return await work();
   } finally {
     // Windows cannot remove a locked file, so it stays there.
-    attempt(() => unlinkSync(path));
+    attempt(() => removeDurably(path));
     closeSync(file);
   }
 }
