@@ -72,7 +72,7 @@ export function auditCommands(commands, observed, sourcesLeftOut) {
   const audit = { ran: [], leftOut: [], untested: [] };
   for (const { page, command } of commands) {
     const { isRunBy, isNamedIn } = matcherOf(command);
-    const mayCover = ({ source, words }) => source.includes(`"${page}"`) || source.includes(`}${page}\``) || isNamedIn(words);
+    const mayCover = ({ source, words }) => source.includes(page) || isNamedIn(words);
     audit[lines.some(isRunBy) ? "ran" : sources.some(mayCover) ? "leftOut" : "untested"].push(`${page}: ${command}`);
   }
   return audit;

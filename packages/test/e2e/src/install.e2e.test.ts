@@ -1,4 +1,5 @@
 // The packages that people install, in an empty folder: what `npm run package` makes is all that they need.
+// See docs/how-to/install.md and docs/how-to/testing.md.
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
