@@ -40,17 +40,18 @@ export async function createCluster(options: CreateOptions, up: Command, log: Lo
   const own = file ? readUpConfig(file, up) : {};
   const cluster = await readCluster(options, own.kubernetesVersion ?? kubernetesRelease);
   if (process.platform !== "linux") throw new Error("`lenj kind` needs Linux or WSL2. On this host, use `lenj up --config FILE`.");
-  await withClusterLock(cluster.flags.kind.name, () => startCluster(cluster, options, own, log));
+  const { name } = cluster.flags.kind;
+  checkNameIsFree(name, stateOfKindCluster(name));
+  const refused = [...cluster.refused, ...(await findUnusablePorts(cluster.listeners))];
+  if (refused.length > 0) throw new Error(`${prefixOf(options.config)}${describeRefused(refused, "use kind itself for this cluster")}`);
+  await withClusterLock(name, () => startCluster(cluster, options, own, log));
 }
 
-async function startCluster(cluster: ConvertedCluster, options: CreateOptions, allOwn: UpFlags, log: Log): Promise<void> {
-  const { flags } = cluster;
+async function startCluster({ flags }: ConvertedCluster, options: CreateOptions, allOwn: UpFlags, log: Log): Promise<void> {
   const { name } = flags.kind;
   const state = stateOfKindCluster(name);
   checkNameIsFree(name, state);
   await checkContextIsFree(name, options.kubeconfig);
-  const refused = [...cluster.refused, ...(await findUnusablePorts(cluster.listeners))];
-  if (refused.length > 0) throw new Error(`${prefixOf(options.config)}${describeRefused(refused, "use kind itself for this cluster")}`);
   try {
     log(`Creating cluster "${name}" ...`);
     const own = withoutDecided(allOwn, flags, Boolean(options.config), log);
