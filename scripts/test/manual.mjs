@@ -46,7 +46,9 @@ export function commandsOf(markdown) {
 const wordsOf = (line) =>
   (line.match(/[^\s"'`,()[\]]+/g) ?? [])
     .filter((word) => word !== "npx")
-    .map((word) => (/\/(programs\/cli\.js|lenj(\.mjs)?)$/.test(word) ? "lenj" : word.replace(/^\/.*\/(?=kubectl$|helm$|kind$)/, "")));
+    .map((word) =>
+      /\/(programs\/cli\.js|cli\/dist\/main\.js|lenj(\.mjs)?)$/.test(word) ? "lenj" : word.replace(/^\/.*\/(?=kubectl$|helm$|kind$)/, ""),
+    );
 
 /** Whether the command's words are among `words`, in order. NAME, FILE and the like stand for anything, and a port for any port. */
 function matcherOf(command) {

@@ -1,4 +1,5 @@
 // Little memory, busy processors, bad links and full disks are felt by whom they are meant for, and are over when they are taken back.
+// See docs/how-to/faults.md.
 import { writeToolImage } from "./image-archive.js";
 import { describeLab, eventually, Lab, run } from "./lab.js";
 
