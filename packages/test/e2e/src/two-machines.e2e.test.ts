@@ -1,4 +1,5 @@
 // Two machines, each a network namespace with a link to the other: one has a lab, the other joins it. The lab has addresses of both families.
+// See docs/how-to/nodes.md.
 import { type ChildProcess, spawn } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { existsSync, mkdtempSync, readFileSync, readlinkSync, rmSync, writeFileSync } from "node:fs";
