@@ -1,14 +1,13 @@
 // Runs the test files that runner.mjs sends, one after another, with jest-circus.
 // `jest` has mock functions and `setTimeout`. There are no module mocks, fake timers, retries or snapshots.
-import asyncHooks from "node:async_hooks";
 import { pathToFileURL } from "node:url";
 import { jestExpect as expect } from "@jest/expect";
 import { createEmptyTestResult } from "@jest/test-result";
+import * as circus from "jest-circus";
 import { ModuleMocker } from "jest-mock";
 import { reportCommands } from "./commands.mjs";
 import { mapStack } from "./map-stack.mjs";
 
-const circus = await importCircus();
 const mocker = new ModuleMocker(globalThis);
 const jest = {
   fn: mocker.fn.bind(mocker),
@@ -78,22 +77,6 @@ async function run({ path, config, globalConfig, env }) {
     testFilePath: path,
     testResults: tests,
   };
-}
-
-/**
- * jest-circus tracks the current test in an AsyncLocalStorage, which makes each promise of the code under test slower. It needs that only
- * for snapshots and its own handler of stray errors, so it gets one that stores nothing.
- */
-async function importCircus() {
-  const name = "AsyncLocalStorage";
-  const original = Object.getOwnPropertyDescriptor(asyncHooks, name);
-  class EmptyStorage {
-    run = (_store, callback) => callback();
-    getStore = () => undefined;
-  }
-  // In newer versions of Node.js it is a getter without a setter.
-  Reflect.defineProperty(asyncHooks, name, { value: EmptyStorage });
-  return await import("jest-circus").finally(() => Reflect.defineProperty(asyncHooks, name, original));
 }
 
 const describeTest = ({ testPath, duration, errors, status }) => ({
