@@ -9,7 +9,7 @@
 // Source: k8s.io/apiserver pkg/storage/cacher.
 
 import { type KubernetesObject, newExpired } from "@lenj/apimachinery";
-import { BoundedQueue, type Clock, invariant, type Timer } from "@lenj/base";
+import { BoundedQueue, type Clock, compareStrings, invariant, type Timer } from "@lenj/base";
 import BTreeModule from "sorted-btree";
 import type { CacheEvent, Selection } from "./cache-event.js";
 import { CachedObject } from "./cached-object.js";
@@ -26,8 +26,6 @@ interface Slot {
 type Tree = InstanceType<typeof BTree<string, Slot>>;
 
 const stop = { break: true } as const;
-
-const byKey = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
 /** What a watcher delivers. Bookmarks carry only how far the watch is. */
 export type WatchItem =
@@ -80,7 +78,7 @@ export class WatchCache {
   readonly #watcherCapacity: number;
   #slots = new Map<string, Slot>();
   /** The same in key order. */
-  #inOrder: Tree = new BTree<string, Slot>(undefined, byKey);
+  #inOrder: Tree = new BTree<string, Slot>(undefined, compareStrings);
   #ring: { event: CacheEvent; atMs: number }[] = [];
   #ringStart = 0;
   #expiry: Timer | undefined;
@@ -126,7 +124,7 @@ export class WatchCache {
   reset(objects: readonly CachedObject[], revision: number): void {
     const former = this.#slots;
     this.#slots = new Map(objects.map((state) => [state.key, { state }]));
-    this.#inOrder = new BTree<string, Slot>([...this.#slots], byKey);
+    this.#inOrder = new BTree<string, Slot>([...this.#slots], compareStrings);
     this.#index = this.#indexOf && new ObjectIndex(this.#indexOf);
     for (const state of objects) this.#index?.replace(undefined, state);
     this.#ring = [];
@@ -252,7 +250,7 @@ export class WatchCache {
     this.#observers.clear();
     this.#index = undefined;
     this.#slots = new Map();
-    this.#inOrder = new BTree<string, Slot>(undefined, byKey);
+    this.#inOrder = new BTree<string, Slot>(undefined, compareStrings);
     this.#ring = [];
     this.#ringStart = 0;
   }

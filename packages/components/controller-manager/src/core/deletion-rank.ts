@@ -1,4 +1,5 @@
 // Which pod goes first when there are too many. Source: pkg/controller/controller_utils.go ActivePodsWithRanks.
+import { compareStrings } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { isPodReady, readyCondition } from "./pod-state.js";
 import { parseTime } from "./time.js";
@@ -31,8 +32,7 @@ export function compareForDeletion(
       const difference = rank(a) - rank(b);
       if (difference !== 0) return difference;
     }
-    const [first, second] = [a.metadata?.uid ?? "", b.metadata?.uid ?? ""];
-    return first < second ? -1 : first > second ? 1 : 0;
+    return compareStrings(a.metadata?.uid ?? "", b.metadata?.uid ?? "");
   };
 }
 

@@ -4,6 +4,7 @@
 // Source: Gateway API, HTTPRouteRule and HTTPRouteSpec.hostnames; Ingress, path priority.
 
 import { compilePattern } from "@lenj/apimachinery";
+import { compareStrings } from "@lenj/base";
 import type { Action } from "./actions.js";
 import { isHostMatch, isPathPrefix, type PathMatch, type RequestHead } from "./matching.js";
 
@@ -84,5 +85,5 @@ function compareRoutes(a: Route, b: Route): number {
   const [left, right] = [rank(a), rank(b)];
   const different = left.findIndex((value, position) => value !== right[position]);
   if (different >= 0) return (left[different] as number) - (right[different] as number);
-  return a.age < b.age ? -1 : a.age > b.age ? 1 : 0;
+  return compareStrings(a.age, b.age);
 }

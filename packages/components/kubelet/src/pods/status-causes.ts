@@ -2,7 +2,9 @@
 //
 // SC1. The write that last changed a pod's desired state (its binding, spec or deletion) causes the updates until the pod is Ready.
 // SC2. Later updates report something that happened on the node, such as a crash, and name no write.
+
 import { eventRevision, type WriteCause } from "@lenj/client/cause";
+import { isReady } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
 
 interface Desired {
@@ -25,7 +27,7 @@ export class StatusCauses {
   onWritten(uid: string, status: corev1.PodStatus): void {
     const known = this.#pods.get(uid);
     if (known === undefined || known.deletionTimestamp !== undefined) return;
-    if (status.observedGeneration === known.generation && isReady(status)) known.revision = undefined;
+    if (status.observedGeneration === known.generation && isReady({ status: status })) known.revision = undefined;
   }
 
   causeOf(uid: string, because: string): WriteCause {
@@ -40,8 +42,5 @@ export class StatusCauses {
 
 export function describeStatus(status: corev1.PodStatus): string {
   const [reason] = (status.containerStatuses ?? []).flatMap(({ state }) => (state?.waiting ?? state?.terminated)?.reason ?? []);
-  return `the pod is ${status.phase} and ${isReady(status) ? "Ready" : "not Ready"}${reason === undefined ? "" : ` (${reason})`}`;
+  return `the pod is ${status.phase} and ${isReady({ status: status }) ? "Ready" : "not Ready"}${reason === undefined ? "" : ` (${reason})`}`;
 }
-
-const isReady = ({ conditions = [] }: corev1.PodStatus): boolean =>
-  conditions.some(({ type, status }) => type === "Ready" && status === "True");

@@ -3,7 +3,7 @@
 // P1. Endpoints that are ready take traffic; where none is, those that still serve while terminating do.
 // P2. Traffic policies only narrow: Local keeps the endpoints of this node, hints the near ones while there are any.
 // Upstream: pkg/proxy ServicePortMap, EndpointsMap and CategorizeEndpoints.
-import { getOrInsert } from "@lenj/base";
+import { compareStrings, getOrInsert } from "@lenj/base";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import { familyOf, type IPFamily } from "./ip-family.js";
 import { parseRanges } from "./ip-ranges.js";
@@ -83,7 +83,7 @@ export function observeServicePorts(
       const ofService = slicesByService.get(key) ?? [];
       return (service.spec?.ports ?? []).map((port) => observeServicePort(key, service, port, ofService, own, family));
     })
-    .sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0));
+    .sort((a, b) => compareStrings(a.name, b.name));
 }
 
 function needsRules(service: corev1.Service): boolean {

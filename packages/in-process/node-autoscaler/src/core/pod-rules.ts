@@ -1,7 +1,7 @@
 // Which pods cause a scale-up, and which keep their node. Pure.
 // Upstream: the Cluster Autoscaler with its default flags; its FAQ, and simulator/drainability/rules.
 import { compileLabelSelector, parseDurationNs } from "@lenj/apimachinery";
-import { isPodFinished } from "@lenj/client/object-state";
+import { controllerOf, isPodFinished } from "@lenj/client/object-state";
 import type { corev1, policyv1 } from "@lenj/proto/k8s";
 
 const prefix = "cluster-autoscaler.kubernetes.io/";
@@ -19,8 +19,6 @@ const replacingKinds: readonly (string | undefined)[] = ["ReplicaSet", "Replicat
 const terminationSlackMs = 30_000;
 
 const annotationOf = ({ metadata }: corev1.Pod, key: string): string | undefined => metadata?.annotations?.[key];
-const controllerKindOf = ({ metadata }: corev1.Pod): string | undefined =>
-  metadata?.ownerReferences?.find(({ controller }) => controller === true)?.kind;
 const ageMsOf = ({ metadata }: corev1.Pod, nowMs: number): number => nowMs - Date.parse(metadata?.creationTimestamp ?? "");
 
 /** It neither causes a scale-up nor prevents a scale-down. */
@@ -29,7 +27,7 @@ export const isExpendable = ({ spec }: corev1.Pod): boolean => (spec?.priority ?
 /** It belongs to its node, and runs on no other. */
 export const isNodeLocal = (pod: corev1.Pod): boolean =>
   annotationOf(pod, "kubernetes.io/config.mirror") !== undefined ||
-  controllerKindOf(pod) === "DaemonSet" ||
+  controllerOf(pod)?.kind === "DaemonSet" ||
   annotationOf(pod, `${prefix}daemonset-pod`) === "true";
 
 export const isStuckTerminating = ({ metadata, spec }: corev1.Pod, nowMs: number): boolean =>
@@ -77,7 +75,7 @@ export const isCoveredBy = ({ metadata }: corev1.Pod, budget: policyv1.PodDisrup
 export function mayEvict(pod: corev1.Pod, hasBudget: boolean, nowMs: number): boolean {
   const safe = annotationOf(pod, safeToEvict);
   if (safe === "true") return true;
-  if (safe === "false" || safe === "on-completion" || !replacingKinds.includes(controllerKindOf(pod))) return false;
+  if (safe === "false" || safe === "on-completion" || !replacingKinds.includes(controllerOf(pod)?.kind)) return false;
   if (isYoungSystemPod(pod, nowMs) && !hasBudget) return false;
   const disposable = annotationOf(pod, safeVolumes)?.split(",") ?? [];
   return (pod.spec?.volumes ?? []).every(

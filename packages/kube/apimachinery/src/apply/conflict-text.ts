@@ -1,12 +1,13 @@
 // What clients read of conflicts. Source: k8s.io/apimachinery pkg/util/managedfields/internal/conflict.go.
+import { compareStrings } from "@lenj/base";
 import { newApplyConflict, type StatusError } from "../errors/status-error.js";
 import { pathsOf } from "./field-set.js";
-import { compareText, identityOf, type Owner } from "./owners.js";
+import { identityOf, type Owner } from "./owners.js";
 import type { Conflict } from "./ownership.js";
 
 export function conflictStatus(conflicts: readonly Conflict[]): StatusError {
   const found = [...conflicts]
-    .sort((a, b) => compareText(identityOf(a.owner), identityOf(b.owner)))
+    .sort((a, b) => compareStrings(identityOf(a.owner), identityOf(b.owner)))
     .map(({ owner, fields }) => ({ who: nameOf(owner), paths: pathsOf(fields) }));
   const causes = found.flatMap(({ who, paths }) =>
     paths.map((field) => ({ reason: "FieldManagerConflict", message: `conflict with ${who}`, field })),

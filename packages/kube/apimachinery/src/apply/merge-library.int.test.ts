@@ -6,12 +6,12 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { equalJSON, SeededRandom } from "@lenj/base";
+import { compareStrings, equalJSON, SeededRandom } from "@lenj/base";
 import { itNeeding } from "@lenj/base/testing";
 import type { JSONObject, JSONValue } from "../meta/json.js";
 import { checkType } from "./check.js";
 import { pathsOf } from "./field-set.js";
-import { compareText, type Owner } from "./owners.js";
+import type { Owner } from "./owners.js";
 import { ApplyConflicts, apply, ownersAfterUpdate } from "./ownership.js";
 import { freeShape, type ListKey, type ListShape, type MapShape, type Shape, scalars } from "./shape.js";
 import { isTypeMismatch, type Typed } from "./values.js";
@@ -208,7 +208,7 @@ function ours(steps: readonly Step[]): Outcome[] {
       return {
         conflicts: error.conflicts
           .flatMap(({ owner, fields }) => pathsOf(fields).map((path) => `${owner.manager} ${path}`))
-          .sort(compareText),
+          .sort(compareStrings),
       };
     }
     return { object: live.value, owners: Object.fromEntries([...owners.values()].map(({ manager, fields }) => [manager, fields])) };

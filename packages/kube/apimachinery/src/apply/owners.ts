@@ -3,6 +3,7 @@
 // O1. Who applies has one entry for each endpoint, whatever version it last used; who updates has one for each version.
 // O2. Entries are stored appliers first, then by time; equal tables have equal entries.
 // Source: k8s.io/apimachinery pkg/util/managedfields/internal/managedfields.go, capmanagers.go.
+import { compareStrings } from "@lenj/base";
 import type { ManagedFieldsEntry } from "../meta/object.js";
 import { type FieldSet, inOrder, isEmptySet, leaf, parseFieldSet, union } from "./field-set.js";
 
@@ -90,16 +91,12 @@ export function writeOwners(owners: Owners): ManagedFieldsEntry[] {
 
 function compareOwners(a: Owner, b: Owner): number {
   return (
-    compareText(a.operation, b.operation) ||
-    compareText(a.time ?? "", b.time ?? "") ||
-    compareText(a.manager, b.manager) ||
-    compareText(a.apiVersion, b.apiVersion) ||
-    compareText(a.subresource, b.subresource)
+    compareStrings(a.operation, b.operation) ||
+    compareStrings(a.time ?? "", b.time ?? "") ||
+    compareStrings(a.manager, b.manager) ||
+    compareStrings(a.apiVersion, b.apiVersion) ||
+    compareStrings(a.subresource, b.subresource)
   );
-}
-
-export function compareText(a: string, b: string): number {
-  return a === b ? 0 : a < b ? -1 : 1;
 }
 
 /** Puts the oldest updaters of one version together until there are few enough. */
@@ -107,7 +104,7 @@ export function capUpdaters(owners: Map<string, Owner>): void {
   const updaters = [...owners].filter(([, { operation }]) => operation === "Update");
   let count = updaters.length;
   if (count <= updatersMax) return;
-  updaters.sort(([a, left], [b, right]) => compareText(left.time ?? "", right.time ?? "") || compareText(a, b));
+  updaters.sort(([a, left], [b, right]) => compareStrings(left.time ?? "", right.time ?? "") || compareStrings(a, b));
   const firstOfVersion = new Map<string, string>();
   for (const [identity, owner] of updaters) {
     if (count <= updatersMax) return;

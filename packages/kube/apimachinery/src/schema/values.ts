@@ -1,4 +1,5 @@
 // Zero values of schemas, and writing to plain objects without surprises.
+import { compareStrings } from "@lenj/base";
 import type { Schema } from "./types.js";
 
 /** What the Go implementation prints for a value that was never set. Fresh on every call. */
@@ -67,7 +68,7 @@ export function setKey(target: Record<string, unknown>, key: string, value: unkn
 export function sortedKeys(value: object): string[] {
   const keys = Object.keys(value);
   for (let i = 1; i < keys.length; i++) {
-    if ((keys[i - 1] as string) > (keys[i] as string)) return keys.sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
+    if ((keys[i - 1] as string) > (keys[i] as string)) return keys.sort(compareStrings);
   }
   return keys;
 }

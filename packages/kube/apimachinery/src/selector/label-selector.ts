@@ -1,6 +1,6 @@
 // Label selectors: the LabelSelector object, the string grammar, matching. Source: k8s.io/apimachinery pkg/labels, pkg/apis/meta/v1/helpers.go.
 
-import { attempt } from "@lenj/base";
+import { attempt, compareStrings } from "@lenj/base";
 import { formatFieldError, invalid } from "../field/field-error.js";
 import { isLabelValue, isQualifiedName } from "../validation/names.js";
 
@@ -51,7 +51,7 @@ export class Selector {
 
   static of(requirements: readonly Requirement[]): Selector {
     return new Selector(
-      [...requirements].sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0)),
+      [...requirements].sort((a, b) => compareStrings(a.key, b.key)),
       false,
     );
   }

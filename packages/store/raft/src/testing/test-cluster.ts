@@ -1,3 +1,4 @@
+import { groupBy } from "@lenj/base";
 import type { SafetyRules } from "../core/safety-rules.js";
 import type { MemoryLogState } from "../log/memory-log.js";
 import type { ConfState, Entry, MemberID, Message, RaftConfig, Term } from "../types.js";
@@ -71,17 +72,20 @@ export class TestCluster {
 
   /** Delivers what is on its way now and `matches`; answers how many messages that were. What comes of it waits. */
   deliver(matches: (message: Message) => boolean = () => true): number {
-    const [now, later] = partition(this.inTransit, matches);
-    this.inTransit = later;
+    const now = this.#take(matches);
     for (const message of now) this.#deliver(message);
     return now.length;
   }
 
   /** Loses what is on its way and `matches`. */
   drop(matches: (message: Message) => boolean): void {
-    const [lost, kept] = partition(this.inTransit, matches);
-    this.inTransit = kept;
-    for (const message of lost) this.#tellLost(message);
+    for (const message of this.#take(matches)) this.#tellLost(message);
+  }
+
+  #take(matches: (message: Message) => boolean): Message[] {
+    const parts = groupBy(this.inTransit, (message) => matches(message));
+    this.inTransit = parts.get(false) ?? [];
+    return parts.get(true) ?? [];
   }
 
   /** Delivers until nobody says anything any more. */
@@ -127,10 +131,3 @@ export class TestCluster {
 }
 
 const isVoteRequest = ({ type }: Message): boolean => type === "vote" || type === "preVote";
-
-function partition<T>(items: readonly T[], matches: (item: T) => boolean): [T[], T[]] {
-  const yes: T[] = [];
-  const no: T[] = [];
-  for (const item of items) (matches(item) ? yes : no).push(item);
-  return [yes, no];
-}

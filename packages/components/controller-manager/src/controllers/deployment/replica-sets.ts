@@ -1,5 +1,6 @@
 // The ReplicaSets of a Deployment: which is current, their revisions and annotations, and drafts of their next state.
 // Source: pkg/controller/deployment/util/deployment_util.go.
+import { compareStrings } from "@lenj/base";
 import type { appsv1 } from "@lenj/proto/k8s";
 import { isSameJSON } from "../../core/canonical-json.js";
 import { resolveIntOrPercent } from "../../core/int-or-percent.js";
@@ -82,8 +83,7 @@ export function findNewReplicaSet(deployment: appsv1.Deployment, replicaSets: re
 }
 
 export function byCreation(a: appsv1.ReplicaSet, b: appsv1.ReplicaSet): number {
-  const [first, second] = [creationKey(a), creationKey(b)];
-  return first < second ? -1 : first > second ? 1 : 0;
+  return compareStrings(creationKey(a), creationKey(b));
 }
 
 function creationKey({ metadata }: appsv1.ReplicaSet): string {

@@ -3,7 +3,9 @@
 // TH1. Hints stay as they are while no zone has more than it may or less than it must: each change reaches every proxy.
 // TH2. Either all ready endpoints have hints, or none: a zone without any would lose the Service.
 // Source: staging/endpointslice/topologycache.
+
 import { Quantity } from "@lenj/apimachinery";
+import { isReady } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
 
 const ANNOTATIONS = ["service.kubernetes.io/topology-mode", "service.kubernetes.io/topology-aware-hints"];
@@ -20,9 +22,8 @@ export function wantsTopologyHints({ metadata }: corev1.Service): boolean {
 /** Shares of all processors by zone; undefined: not every ready node says its zone and processors, or there is one zone only. */
 export function processorShares(nodes: readonly corev1.Node[]): ReadonlyMap<string, number> | undefined {
   const cpus = new Map<string, number>();
-  for (const { metadata, status } of nodes) {
-    const isReady = status?.conditions?.some((condition) => condition.type === "Ready" && condition.status === "True") === true;
-    if (!isReady || controlPlaneLabels.some((label) => metadata?.labels?.[label] !== undefined)) continue;
+  for (const { metadata, status } of nodes.filter(isReady)) {
+    if (controlPlaneLabels.some((label) => metadata?.labels?.[label] !== undefined)) continue;
     const zone = metadata?.labels?.[ZONE_LABEL] ?? "";
     const cpu = Number(Quantity.parse(status?.allocatable?.["cpu"] ?? "0").milliValue());
     if (zone === "" || cpu === 0) return undefined;

@@ -1,7 +1,9 @@
 // Which types the objects have that a policy is about: of built-in kinds from their schemas, of custom ones from their definitions.
 // Source: k8s.io/apiserver pkg/admission/plugin/policy/validating/typechecking.go.
+
 import type { CelType } from "@lenj/apimachinery/cel";
 import type { JSONSchemaProps } from "@lenj/apimachinery/schema";
+import { compareStrings } from "@lenj/base";
 import type { KubeObject } from "@lenj/client";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
 
@@ -78,7 +80,7 @@ export async function loadObjectTypes(definitions: () => readonly Definition[]):
       );
       return [...new Set(named)]
         .slice(0, typesMax)
-        .sort((a, b) => compare([a.group, a.version, a.kind].join("/"), [b.group, b.version, b.kind].join("/")))
+        .sort((a, b) => compareStrings([a.group, a.version, a.kind].join("/"), [b.group, b.version, b.kind].join("/")))
         .flatMap(typed);
     },
     ofKind: (apiVersion, wanted) =>
@@ -93,5 +95,3 @@ function withMetadata(type: CelType | undefined, metadata: CelType | undefined):
   if (type?.fields === undefined || metadata === undefined) return type;
   return { ...type, fields: new Map([...type.fields, ["metadata", metadata]]) };
 }
-
-const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);

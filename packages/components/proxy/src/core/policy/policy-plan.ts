@@ -8,7 +8,7 @@
 // Source: kubernetes NetworkPolicy API (networking/v1); KEP-2079 (port ranges).
 
 import { compileLabelSelector } from "@lenj/apimachinery";
-import { formatIP, parseIP, parseIPRange } from "@lenj/base";
+import { compareStrings, formatIP, parseIP, parseIPRange } from "@lenj/base";
 import type { corev1, networkingv1 } from "@lenj/proto/k8s";
 import { familyOf, type IPFamily, nameOfAddress, wordsOf } from "../ip-family.js";
 import { rangesWithout } from "../ip-ranges.js";
@@ -48,7 +48,7 @@ export function planPolicies(input: PolicyInput): TableContent {
   const system = (input.systemPeers ?? []).map(({ pod }) => pod).filter((pod) => parseIP(addressOf(pod, family)) !== undefined);
   const local = [...own, ...system];
   const asked = new Map<string, string[]>();
-  for (const policy of [...input.policies].sort(byName)) {
+  for (const policy of [...input.policies].sort((a, b) => compareStrings(keyOf(a), keyOf(b)))) {
     const selector = compileLabelSelector(policy.spec?.podSelector ?? {});
     const selected = local.filter(
       (pod) => pod.metadata?.namespace === policy.metadata?.namespace && selector.matches(pod.metadata?.labels),
@@ -118,10 +118,7 @@ export const heldRangesOf = (direction: Direction): string => `${direction}-held
 /** Name of the map from a pod's address to its chain. */
 export const podsOf = (direction: Direction): string => `${direction}-pods`;
 
-function byName(a: networkingv1.NetworkPolicy, b: networkingv1.NetworkPolicy): number {
-  const [left, right] = [a, b].map(({ metadata }) => `${metadata?.namespace}/${metadata?.name}`) as [string, string];
-  return left < right ? -1 : left > right ? 1 : 0;
-}
+const keyOf = ({ metadata }: networkingv1.NetworkPolicy): string => `${metadata?.namespace}/${metadata?.name}`;
 
 function concerns({ spec }: networkingv1.NetworkPolicy, direction: Direction): boolean {
   return (spec?.policyTypes ?? []).some((type) => type.toLowerCase() === direction);

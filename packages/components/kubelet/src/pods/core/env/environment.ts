@@ -2,6 +2,7 @@
 //
 // E1. Precedence, strongest first: env, then envFrom (later sources win), then service variables.
 // E2. A reference sees only what stands before it in env, plus envFrom and service variables.
+import { compareStrings } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { findPodContainer } from "../containers.js";
 import { KubeletCoreError } from "../errors.js";
@@ -117,5 +118,5 @@ function valueFrom(from: corev1.EnvVarSource, container: corev1.Container, sourc
 }
 
 function sorted(data: Readonly<Record<string, string>>): [string, string][] {
-  return Object.entries(data).sort(([left], [right]) => (left < right ? -1 : left > right ? 1 : 0));
+  return Object.entries(data).sort(([left], [right]) => compareStrings(left, right));
 }

@@ -41,7 +41,7 @@ export function podDNS(pod: corev1.Pod, input: DNSInput): { readonly dns: DNSSet
   else if (policy === "ClusterFirst" && input.clusterDNS.length > 0) {
     const domain = input.clusterDomain;
     const own = domain === "" ? [] : [`${podNamespace(pod)}.svc.${domain}`, `svc.${domain}`, domain];
-    dns = { servers: [...input.clusterDNS], searches: unique([...own, ...input.node.searches]), options: ["ndots:5"] };
+    dns = { servers: [...input.clusterDNS], searches: [...new Set([...own, ...input.node.searches])], options: ["ndots:5"] };
   } else {
     if (policy === "ClusterFirst") {
       problem = `pod: ${JSON.stringify(`${pod.metadata?.name}_${podNamespace(pod)}(${pod.metadata?.uid})`)}. kubelet does not have ClusterDNS IP configured and cannot create Pod using "ClusterFirst" policy. Falling back to "Default" policy.`;
@@ -50,8 +50,8 @@ export function podDNS(pod: corev1.Pod, input: DNSInput): { readonly dns: DNSSet
   }
   const config = pod.spec?.dnsConfig;
   if (config !== undefined) {
-    dns.servers = unique([...dns.servers, ...(config.nameservers ?? [])]);
-    dns.searches = unique([...dns.searches, ...(config.searches ?? [])]);
+    dns.servers = [...new Set([...dns.servers, ...(config.nameservers ?? [])])];
+    dns.searches = [...new Set([...dns.searches, ...(config.searches ?? [])])];
     dns.options = mergeOptions(dns.options, config.options ?? []);
   }
   dns.servers = dns.servers.slice(0, maxServers);
@@ -94,8 +94,4 @@ function limitSearches(searches: readonly string[]): string[] {
     kept.push(search);
   }
   return kept;
-}
-
-function unique(items: readonly string[]): string[] {
-  return [...new Set(items)];
 }
