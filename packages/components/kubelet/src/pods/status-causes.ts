@@ -27,7 +27,7 @@ export class StatusCauses {
   onWritten(uid: string, status: corev1.PodStatus): void {
     const known = this.#pods.get(uid);
     if (known === undefined || known.deletionTimestamp !== undefined) return;
-    if (status.observedGeneration === known.generation && isReady({ status: status })) known.revision = undefined;
+    if (status.observedGeneration === known.generation && isReady({ status })) known.revision = undefined;
   }
 
   causeOf(uid: string, because: string): WriteCause {
@@ -42,5 +42,5 @@ export class StatusCauses {
 
 export function describeStatus(status: corev1.PodStatus): string {
   const [reason] = (status.containerStatuses ?? []).flatMap(({ state }) => (state?.waiting ?? state?.terminated)?.reason ?? []);
-  return `the pod is ${status.phase} and ${isReady({ status: status }) ? "Ready" : "not Ready"}${reason === undefined ? "" : ` (${reason})`}`;
+  return `the pod is ${status.phase} and ${isReady({ status }) ? "Ready" : "not Ready"}${reason === undefined ? "" : ` (${reason})`}`;
 }
