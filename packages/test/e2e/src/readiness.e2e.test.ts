@@ -78,7 +78,7 @@ describeLab("a new default lab", () => {
       await lab.mustLenj("power-off", "node-3");
       expect(await lab.mustLenj("up")).toMatch(/lab works, but not all of it:\n +store-1 is down.*\n( .*\n)* +node-3 is powered off/);
       expect(await lab.mustLenj("status")).toContain("Unhealthy:");
-      await lab.must(["cordon", "node-1", "node-2", "node-3"]);
+      await lab.must(["cordon", "node-1", "node-2"]);
       expect(await diagnose(lab)).toMatch(/were unschedulable.*\[pod-not-scheduled\]/);
       await lab.must(["run", "waiting", "--image=lenj.local/pause:1", '--overrides={"spec":{"nodeSelector":{"absent":"yes"}}}']);
       expect((await lab.lenj("why", "pod/waiting")).stdout).toContain("`lenj power on node-3`");

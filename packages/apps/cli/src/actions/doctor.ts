@@ -70,10 +70,11 @@ async function diagnoseLab(lab: Lab, timeoutMs: number, lacksIDs: boolean): Prom
   const status = await withLab(lab, readStatusWithReconciles);
   // The containers of a Compose lab may all be stopped, and a joined node may not create pods.
   if (status.processes.every(({ state }) => state !== "running") || config.member !== undefined) return true;
+  const problems = findProblems(status);
   say(
     "",
     `The lab in ${paths.state}:`,
-    ...findProblems(status).map(({ code, message }) => coded(code, `problem  ${message}`)),
+    ...problems.map(({ code, message }) => coded(code, `problem  ${message}`)),
     ...formatFailingReconciles(status),
   );
   if (!status.apiAnswers) return false;
@@ -89,6 +90,7 @@ async function diagnoseLab(lab: Lab, timeoutMs: number, lacksIDs: boolean): Prom
   const trial = {
     name: `lenj-doctor-${randomBytes(3).toString("hex")}`,
     hasRealNodes: config.backend !== "process" && status.nodes.length > 0,
+    lostNodes: problems.flatMap(({ code, subject }) => (code === "node-powered-off" || code === "node-frozen" ? subject : [])),
     hasOneUser: lacksIDs && config.containers === undefined,
   };
   const options = { ...trial, clock, timeoutMs, signal: interrupted.signal };

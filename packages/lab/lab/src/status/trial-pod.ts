@@ -34,6 +34,8 @@ export interface TrialOptions {
   readonly name: string;
   /** If so, the pod avoids fake nodes. */
   readonly hasRealNodes: boolean;
+  /** Kubernetes notices a lost node only after its grace period, and schedules pods on it until then. */
+  readonly lostNodes: readonly string[];
   /** A rootless lab without subordinate IDs can run containers only as root. */
   readonly hasOneUser: boolean;
 }
@@ -50,8 +52,9 @@ dns.promises.lookup("kubernetes.default.svc").then(({ address }) => {
 }, fail(${exitCodes.dns}));`;
 
 /** It is valid under the restricted Pod Security level, and its image is built in. */
-export function trialPodOf({ name, hasRealNodes, hasOneUser }: TrialOptions): corev1.Pod {
-  const nodeSelectorTerms = [{ matchExpressions: [{ key: "lenj.dev/fake", operator: "DoesNotExist" as const }] }];
+export function trialPodOf({ name, hasRealNodes, lostNodes, hasOneUser }: TrialOptions): corev1.Pod {
+  const matchFields = lostNodes.map((node) => ({ key: "metadata.name", operator: "NotIn" as const, values: [node] }));
+  const nodeSelectorTerms = [{ matchExpressions: [{ key: "lenj.dev/fake", operator: "DoesNotExist" as const }], matchFields }];
   const container: corev1.Container = {
     name: "doctor",
     image: "lenj.local/web:1",
