@@ -103,11 +103,7 @@ export function createResourceService(context: HandlerContext, pipeline: Pipelin
         request.accept,
       ),
     ),
-    create: unary<CreateRequest>(
-      "create",
-      (call, { object, options }) => create(context, call, object, optionsOf(options, "CreateOptions", call)),
-      asSent,
-    ),
+    create: unary<CreateRequest>("create", (call, request) => create(context, call, request), asSent),
     update: unary<UpdateRequest>(
       "update",
       (call, { object, options }) => update(context, call, object, optionsOf(options, "UpdateOptions", call)),
@@ -141,13 +137,16 @@ async function get(context: HandlerContext, call: Call, resourceVersion: string)
   return { state: await getObject(context, call, resourceVersion) };
 }
 
-async function create(context: HandlerContext, call: Call, body: WireObject | undefined, options: WriteOptions): Promise<Outcome> {
+async function create(context: HandlerContext, call: Call, request: CreateRequest & Addressing): Promise<Outcome> {
+  const options = optionsOf(request.options, "CreateOptions", call);
   const { declaration, subresource } = call.endpoint;
   const kind = subresource?.gvk ?? declaration.gvk;
-  const object = decodeObject(call, body, { kind, options });
+  const object = decodeObject(call, request.object, { kind, options });
   if (subresource === undefined && declaration.storage !== undefined) return { state: await createObject(context, call, object, options) };
   const document = await actOn(context, call, object, options);
-  return { document, kind: (document as { kind?: string }).kind === "Status" ? statusKind : kind };
+  if ((document as { kind?: string }).kind !== "Status") return { document, kind };
+  // A typed method declares its own kind as the response, so it returns the object that was admitted in place of a Status.
+  return request.isTyped ? { document: object, kind } : { document, kind: statusKind };
 }
 
 async function update(context: HandlerContext, call: Call, body: WireObject | undefined, options: WriteOptions): Promise<Outcome> {

@@ -56,6 +56,7 @@ beforeAll(async () => {
     }),
   ) as never as { lenj: Record<string, Record<string, Record<string, new (...args: unknown[]) => Calls & Client>>> };
   for (const [group, service] of [
+    ["core", "Bindings"],
     ["core", "ConfigMaps"],
     ["core", "Nodes"],
     ["core", "Pods"],
@@ -152,6 +153,14 @@ describe("lenj.core.v1", () => {
     const patch = { type: "MERGE_PATCH", patch: Buffer.from('{"spec":{"replicas":1}}') };
     await expect(ask("Deployments", "Patch", { ...of("scale"), ...patch })).rejects.toMatchObject(refusal);
     expect(await ask("Deployments", "Get", of("status"))).toMatchObject({ spec: { replicas: 3 } });
+  });
+
+  it("responds to a binding with the Binding, where REST has a Status", async () => {
+    await ask("Pods", "Create", { object: { metadata: ref("unbound"), spec: { containers: [{ name: "c", image: "i" }] } } });
+    const object = { metadata: ref("unbound"), target: { kind: "Node", name: "n" } };
+    expect(await ask("Bindings", "Create", { object })).toMatchObject(object);
+    expect(await ask("Pods", "Get", { ref: ref("unbound") })).toMatchObject({ spec: { nodeName: "n" } });
+    await expect(ask("Bindings", "Create", { object })).rejects.toMatchObject({ code: 10 });
   });
 
   it("names the type that a patch lacks", async () => {

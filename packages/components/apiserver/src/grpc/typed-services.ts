@@ -120,7 +120,7 @@ function translationOf(declaration: ResourceDeclaration, codec: ObjectCodec): Re
       const { object, options } = typed.Write.decode(bytes);
       const { name = "", namespace = "" } = typed.Head.decode(object).metadata ?? {};
       const ref = refOf({ namespace, name: isNamed ? name : "" }, subresource);
-      return { ref, object: { contentType: accept, data: object, warnings: [] }, options };
+      return { ref, object: { contentType: accept, data: object, warnings: [] }, options, isTyped: true };
     };
   const object = ({ data }: WireObject): Buffer => data;
   const none = (): Buffer => nothing;
