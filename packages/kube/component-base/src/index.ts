@@ -28,5 +28,6 @@ export {
   watchTLSFiles,
 } from "./drivers/tls-files.js";
 export * from "./drivers/volume-client.js";
+export { formatKubeconfigKey, formatPrivateKey } from "./key-forms.js";
 export * from "./portable.js";
 export * from "./volume-socket.js";

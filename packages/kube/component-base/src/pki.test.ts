@@ -1,7 +1,8 @@
 import "reflect-metadata";
 import { createPrivateKey, webcrypto, X509Certificate } from "node:crypto";
 import * as x509 from "@peculiar/x509";
-import { createAuthority, issueCertificate, readSigningRequest, withKeyKind } from "./pki.js";
+import { formatKubeconfigKey } from "./key-forms.js";
+import { createAuthority, issueCertificate, readSigningRequest } from "./pki.js";
 
 const nowMs = Date.now();
 
@@ -38,12 +39,13 @@ describe("readSigningRequest()", () => {
   });
 });
 
-it("writes keys in a form that says what they are, and signs with either form", async () => {
+it("writes keys as PKCS#8, and signs with either form", async () => {
   const authority = await createAuthority({ commonName: "kubernetes", validDays: 10, nowMs });
-  expect(authority.key).toMatch(/^-----BEGIN EC PRIVATE KEY-----\n/);
-  const neutral = createPrivateKey(authority.key).export({ type: "pkcs8", format: "pem" }).toString();
-  expect(withKeyKind(neutral)).toBe(authority.key);
+  expect(authority.key).toMatch(/^-----BEGIN PRIVATE KEY-----\n/);
+  const sec1 = formatKubeconfigKey(authority.key);
+  expect(sec1).toMatch(/^-----BEGIN EC PRIVATE KEY-----\n/);
   const request = { commonName: "jane", usages: ["client"], validDays: 1, nowMs } as const;
-  const { cert, key } = await issueCertificate({ cert: authority.cert, key: neutral }, request);
+  const { cert, key } = await issueCertificate({ cert: authority.cert, key: sec1 }, request);
+  expect(key).toMatch(/^-----BEGIN PRIVATE KEY-----\n/);
   expect(new X509Certificate(cert).checkPrivateKey(createPrivateKey(key))).toBe(true);
 });

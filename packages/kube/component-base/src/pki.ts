@@ -4,6 +4,7 @@ import "reflect-metadata";
 import { createHash, createPrivateKey, generateKeyPairSync, KeyObject, webcrypto } from "node:crypto";
 import { isIP } from "node:net";
 import * as x509 from "@peculiar/x509";
+import { formatPrivateKey } from "./key-forms.js";
 import { parseSigningRequest } from "./signing-request.js";
 
 export {
@@ -18,7 +19,7 @@ x509.cryptoProvider.set(webcrypto);
 
 const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 
-/** PEM texts. Keys that are made here are `EC PRIVATE KEY` (SEC 1); any form is read. */
+/** PEM texts. Keys that are made here are PKCS#8; any form is read. */
 export interface KeyedCertificate {
   readonly cert: string;
   readonly key: string;
@@ -138,21 +139,11 @@ async function signPublicKey(authority: KeyedCertificate, publicKey: webcrypto.C
   return pemOf(certificate);
 }
 
-/**
- * An elliptic key in the form that names its kind. Some clients (Java's fabric8 among them) take the neutral `PRIVATE KEY` for RSA.
- * Keys of other kinds stay as they are.
- */
-export function withKeyKind(pem: string): string {
-  if (!pem.includes("-----BEGIN PRIVATE KEY-----")) return pem;
-  const key = createPrivateKey(pem);
-  return key.asymmetricKeyType === "ec" ? key.export({ type: "sec1", format: "pem" }).toString() : pem;
-}
-
 /** With the last line break, without which a key appended to it would be unreadable. */
 const pemOf = (certificate: x509.X509Certificate): string => `${certificate.toString("pem")}\n`;
 
 function exportKey(key: webcrypto.CryptoKey): string {
-  return KeyObject.from(key).export({ type: "sec1", format: "pem" }).toString();
+  return formatPrivateKey(KeyObject.from(key));
 }
 
 async function importKey(pem: string): Promise<webcrypto.CryptoKey> {

@@ -3,6 +3,7 @@
 import { createPrivateKey, KeyObject, webcrypto } from "node:crypto";
 import * as x509 from "@peculiar/x509";
 import { createSerialNumber } from "./drivers/serial-number.js";
+import { formatPrivateKey } from "./key-forms.js";
 
 export interface SigningRequest {
   readonly commonName: string;
@@ -68,7 +69,7 @@ export async function createSigningRequest(request: Partial<SigningRequest>): Pr
     signingAlgorithm: algorithm,
     extensions: names.length === 0 ? [] : [new x509.SubjectAlternativeNameExtension(names)],
   });
-  const key = KeyObject.from(keys.privateKey).export({ type: "pkcs8", format: "pem" }).toString();
+  const key = formatPrivateKey(KeyObject.from(keys.privateKey));
   return { request: csr.toString("pem"), key };
 }
 

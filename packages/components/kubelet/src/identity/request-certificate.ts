@@ -36,7 +36,7 @@ export async function requestCertificate(
   { signerName, usages, subject }: CertificateOptions,
   signal: AbortSignal,
 ): Promise<KeyedCertificate> {
-  const { createSigningRequest, withKeyKind } = await import("@lenj/component-base/pki");
+  const { createSigningRequest } = await import("@lenj/component-base/pki");
   const { request, key } = await createSigningRequest(subject);
   const csr: KubeObject & certificatesv1.CertificateSigningRequest = {
     apiVersion: "certificates.k8s.io/v1",
@@ -48,7 +48,7 @@ export async function requestCertificate(
   const name = metadata?.name ?? "";
   for (let polls = 0; ; polls++) {
     const { status } = await client.get<typeof csr>(resources.certificateSigningRequests, { name }, { signal });
-    if (status?.certificate) return { cert: Buffer.from(status.certificate, "base64").toString(), key: withKeyKind(key) };
+    if (status?.certificate) return { cert: Buffer.from(status.certificate, "base64").toString(), key };
     const refusal = status?.conditions?.find(({ type }) => type === "Denied" || type === "Failed");
     if (refusal !== undefined)
       throw new Error(

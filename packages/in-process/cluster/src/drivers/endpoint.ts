@@ -4,6 +4,7 @@
 import type { APIServer } from "@lenj/apiserver/assembly";
 import { listenHTTPS } from "@lenj/apiserver/https-front";
 import { formatKubeconfig } from "@lenj/client";
+import { formatKubeconfigKey } from "@lenj/component-base";
 import type { KeyedCertificate } from "@lenj/component-base/pki";
 
 export interface Endpoint {
@@ -58,7 +59,9 @@ export async function listen(
     );
   const front = await listenHTTPS({ serve }, { address, port, tls: { ...serving, clientCA: ca } });
   const url = `https://${address}:${front.port}`;
-  const kubeconfigOf = async (user: string, groups: readonly string[]): Promise<string> =>
-    formatKubeconfig({ cluster: "lenj-test", user, server: url, ca, ...(await credentialsOf(user, groups)) });
+  const kubeconfigOf = async (user: string, groups: readonly string[]): Promise<string> => {
+    const { cert, key } = await credentialsOf(user, groups);
+    return formatKubeconfig({ cluster: "lenj-test", user, server: url, ca, cert, key: formatKubeconfigKey(key) });
+  };
   return { url, kubeconfig: await kubeconfigOf("admin", ["system:masters"]), kubeconfigOf, close: () => front.close() };
 }

@@ -6,6 +6,7 @@ import { createPrivateKey, createPublicKey, type KeyObject, X509Certificate } fr
 import { existsSync, readFileSync } from "node:fs";
 import { attempt, coded } from "@lenj/base";
 import { type DurableFile, writeAllDurably } from "@lenj/base/durable";
+import { formatPrivateKey } from "@lenj/component-base";
 import type { KeyedCertificate } from "@lenj/component-base/pki";
 
 export class CredentialFiles {
@@ -41,9 +42,9 @@ export class CredentialFiles {
     this.damaged.push(...bad);
     if (certificate === undefined || !isGood(certificate)) return this.setKeyed(name, await create());
     const found = this.readKeyed(name);
-    if (found.key.includes("BEGIN EC PRIVATE KEY")) return found;
-    // Not every client reads the form of older labs.
-    return this.setKeyed(name, { ...found, key: (await import("@lenj/component-base/pki")).withKeyKind(found.key) });
+    if (found.key.includes("BEGIN PRIVATE KEY")) return found;
+    // Older labs have SEC 1 keys.
+    return this.setKeyed(name, { ...found, key: formatPrivateKey(createPrivateKey(found.key)) });
   }
 
   /** sa.key signs service account tokens, and sa.pub follows from it. */

@@ -1,6 +1,7 @@
 // Damaged files of a lab, a snapshot or a registry are named, repaired or refused. No lab is started here.
 
 import { execFileSync, spawnSync } from "node:child_process";
+import { createPrivateKey } from "node:crypto";
 import {
   cpSync,
   existsSync,
@@ -212,7 +213,9 @@ it("a store whose directory is missing is not started empty", () => {
 it.each(kinds)("a certificate or key that is %s is replaced, unless users depend on it", async (kind) => {
   const { config, paths } = readLab(state);
   const ensure = (): Promise<string[]> => ensureCredentials(config, paths, Date.now());
-  const kept = ["ca.crt", "ca.key", "sa.key", "sa.pub"].map((file) => read(`pki/${file}`));
+  // The data set's CA key is converted to PKCS#8.
+  const caKey = createPrivateKey(read("pki/ca.key")).export({ type: "pkcs8", format: "pem" });
+  const kept = [read("pki/ca.crt"), caKey, read("pki/sa.key"), read("pki/sa.pub")];
   const member = read("pki/etcd/store-1.crt");
   for (const file of ["admin.key", "apiserver.crt", "etcd/ca.key", "sa.pub"]) damages[kind](`${paths.pki}/${file}`);
   expect(await ensure()).toEqual([expect.stringMatching(/pki: admin.key, apiserver.crt, etcd\/ca.key, sa.pub$/)]);

@@ -6,6 +6,7 @@ import { isIP } from "node:net";
 import { getOrInsert } from "@lenj/base";
 import { makeDirectory } from "@lenj/base/durable";
 import { formatKubeconfig } from "@lenj/client";
+import { formatKubeconfigKey } from "@lenj/component-base";
 import type { CertificateRequest, KeyedCertificate } from "@lenj/component-base/pki";
 import {
   addressPlan,
@@ -219,5 +220,6 @@ const endpointOf = (address: string, hasGrpc: boolean): Endpoint => ({
 });
 
 function kubeconfigOf(files: CredentialFiles, user: string, endpoint: Endpoint): string {
-  return formatKubeconfig({ ...endpoint, cluster: "lenj", user, ca: files.readKeyed("ca").cert, ...files.readKeyed(user) });
+  const { cert, key } = files.readKeyed(user);
+  return formatKubeconfig({ ...endpoint, cluster: "lenj", user, ca: files.readKeyed("ca").cert, cert, key: formatKubeconfigKey(key) });
 }
