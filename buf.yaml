@@ -8,5 +8,5 @@ lint:
 # Against proto/lenj/released.binpb: clients that were built with it go on working. `npm run release` writes it.
 breaking:
   use: [FILE]
-  # The first release named no place in Go and Java.
-  except: [FILE_SAME_GO_PACKAGE, FILE_SAME_JAVA_PACKAGE, FILE_SAME_JAVA_MULTIPLE_FILES]
+  # Earlier releases lacked some options for Go and Java. scripts/src/verify-java-options.ts checks the Java options.
+  except: [FILE_SAME_GO_PACKAGE, FILE_SAME_JAVA_PACKAGE, FILE_SAME_JAVA_MULTIPLE_FILES, FILE_SAME_JAVA_OUTER_CLASSNAME]

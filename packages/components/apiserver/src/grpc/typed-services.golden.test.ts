@@ -97,6 +97,7 @@ ${imports
 option go_package = "lenj.dev/api/${group}/${version};${group}";
 option java_package = "dev.${packageName}";
 option java_multiple_files = true;
+option java_outer_classname = "ServicesProto";
 ${services}`;
 }
 
