@@ -47,6 +47,7 @@ const pages: Readonly<Record<string, readonly string[]>> = {
   ]),
   client: libraryReference("@lenj/client", "The client of Lenj's own components. [Use the gRPC API](../how-to/grpc.md) has an example.", [
     "loadKubeconfig",
+    "loadInClusterConfig",
     "createApiClient",
     "ApiClient",
     "TypedApiClient",

@@ -82,8 +82,8 @@ export interface APIServer {
   readonly freshness: CacheFreshness;
   /** Resolves when the server cannot go on. */
   readonly failed: Promise<Error>;
-  /** Starts what runs beside the requests; `port` is where clients reach the server. Call once. */
-  start(port: number): void;
+  /** Starts what runs beside the requests; the ports are where clients reach the server. Call once. */
+  start(port: number, grpcPort?: number): void;
   /** First half of the end: readiness fails, the server leaves the kubernetes service, loops end. */
   retire(): Promise<void>;
   /** Second half: watches end, requests in work finish, everything closes. `endFronts` runs between the last two. */
@@ -240,7 +240,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
       const deadline = startDeadline(clock, leaveTimeoutMs);
       await background
         ?.leave(deadline.signal)
-        .catch((error: unknown) => logger.warn("Cannot remove this server from the endpoints of the kubernetes Service", { error }));
+        .catch((error: unknown) => logger.warn("Cannot remove this server from the endpoints of its Services", { error }));
       deadline.cancel();
       if (settings.shutdownDelayMs > 0) await delay(clock, settings.shutdownDelayMs);
     })());
@@ -255,14 +255,14 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     live,
     freshness: feed,
     failed: Promise.race([feed.failed, tasks.failed]),
-    start: (servingPort) => {
+    start: (servingPort, grpcPort) => {
       void feed.warm.then(() => {
         if (settings.isFair === true && closed === undefined)
           endReports = reportDangling({ reader, clock, changer: createObjectChanger(resources) });
       });
       startup.onStarting();
       port = servingPort;
-      background = startBackground(tasks, { settings, context, reader, writer, feed, allocators, port, faults });
+      background = startBackground(tasks, { settings, context, reader, writer, feed, allocators, port, grpcPort, faults });
       const ownHooks = [
         ...systemObjectHooks(new DefaultServiceCIDR(settings.serviceRanges, { reader, writer, clock, logger })),
         ...(settings.isFair === true ? [flowControlHook] : []),

@@ -1,9 +1,9 @@
-// Loops beside the requests: compaction, the kubernetes service, repair of allocations. All belong to one task group.
+// Loops beside the requests: compaction, the api-servers' Services, repair of allocations. All belong to one task group.
 
 import type { TaskGroup } from "@lenj/base";
 import { whenAborted } from "@lenj/base";
-import { KubernetesService } from "./bootstrap/kubernetes-service.js";
-import { formatIP, type IPRange, usableAddresses } from "./core/ip-range.js";
+import { grpcService, KubernetesService, restService } from "./bootstrap/kubernetes-service.js";
+import { formatIP, type IPRange, isGlobalUnicast, usableAddresses } from "./core/ip-range.js";
 import type { ApiFaults } from "./faults/api-faults.js";
 import type { DirectWriter } from "./handlers/direct-writer.js";
 import type { CacheReader } from "./resources/cache-reader.js";
@@ -22,30 +22,26 @@ export interface BackgroundParts {
   readonly allocators: ServiceAllocators;
   readonly faults: ApiFaults;
   readonly port: number;
+  readonly grpcPort: number | undefined;
 }
 
-/** Starts the loops once the caches are warm. The result takes this server out of the kubernetes service. */
-export function startBackground(tasks: TaskGroup, parts: BackgroundParts): { leave: (signal: AbortSignal) => Promise<void> } {
-  const { settings, context, reader, writer, feed, allocators } = parts;
+/** Starts the loops once the caches are warm. The result takes this server out of the api-servers' Services. */
+export function startBackground(tasks: TaskGroup, parts: BackgroundParts): { leave: (signal: AbortSignal) => Promise<unknown> } {
+  const { settings, context, reader, writer, feed, allocators, port, grpcPort } = parts;
   const { clock, logger } = context;
-  const service = new KubernetesService({
-    storage: settings.storage,
-    keyRoot: settings.keyRoot,
-    reader,
-    writer,
-    clock,
-    logger,
-    address: settings.advertiseAddress,
-    port: parts.port,
-    clusterIP: firstAddress(settings.serviceRanges[0] as IPRange),
-    nodePort: settings.kubernetesServiceNodePort,
-  });
+  const { storage, keyRoot, advertiseAddress: address, kubernetesServiceNodePort: nodePort } = settings;
+  const shared = { storage, keyRoot, reader, writer, clock, logger, address };
+  const clusterIP = firstAddress(settings.serviceRanges[0] as IPRange);
+  const services = [new KubernetesService({ ...shared, ...restService, port, clusterIP, nodePort })];
+  // No pod reaches a server on loopback.
+  if (grpcPort !== undefined && isGlobalUnicast(address))
+    services.push(new KubernetesService({ ...shared, ...grpcService, port: grpcPort }));
   const repair = new AllocationRepair({ reader, allocators, clock, logger });
   const { compact } = settings;
   if (compact !== undefined) tasks.run("compactor", (signal) => compact(signal, () => parts.faults.needsHistory));
   tasks.run("kubernetes service", async (signal) => {
     await warm(feed, signal);
-    await service.run(signal);
+    await Promise.all(services.map((service) => service.run(signal)));
   });
   tasks.run("default service range", async (signal) => {
     await warm(feed, signal);
@@ -55,7 +51,7 @@ export function startBackground(tasks: TaskGroup, parts: BackgroundParts): { lea
     await warm(feed, signal);
     await repair.run(signal);
   });
-  return { leave: (signal) => service.leave(signal) };
+  return { leave: (signal) => Promise.all(services.map((service) => service.leave(signal))) };
 }
 
 function firstAddress(range: IPRange): string {

@@ -79,7 +79,7 @@ export const apiserverFlags = {
   "etcd-prefix": stringFlag("Prefix of all keys in the store", "/registry"),
   "etcd-servers": listFlag("Endpoints of the store (scheme://ip:port)"),
   "event-ttl": durationFlag("How long events are kept", 3_600_000),
-  "grpc-port": intFlag("Port of the gRPC API; 0 for none", 0),
+  "grpc-port": intFlag("Port of the gRPC API, which pods reach as the Service kube-system/lenj-api; 0 for none", 0),
   "kubelet-certificate-authority": stringFlag("CA bundle that verifies kubelet certificates; without it they are not verified"),
   "kubelet-client-certificate": stringFlag("Client certificate for calls to kubelets"),
   "kubelet-client-key": stringFlag("Key of the client certificate for calls to kubelets"),

@@ -54,7 +54,7 @@ export async function startServer(settings: ServerSettings, context: ServerConte
           logger,
         });
   logger.info("Serving", { address: settings.address, port: http.port, grpcPort: grpc?.port });
-  assembled.start(http.port);
+  assembled.start(http.port, grpc?.port);
   return {
     port: http.port,
     handlerContext,

@@ -1,11 +1,12 @@
 // Package sdk is a client for the gRPC API of a Lenj cluster.
 //
-// [Connect] reads a kubeconfig. [For] and [Custom] return the typed calls of one kind, which accept ordinary manifests.
+// [Connect] reads a kubeconfig, or in a pod its service account. [For] and [Custom] return the typed calls of one kind, which accept ordinary manifests.
 // Errors of the server are gRPC errors: test them with [google.golang.org/grpc/status.Code].
 // Package [lenj.dev/api/sdk/lenjtest] starts a lab for a test and injects faults.
 package sdk
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	corev1 "lenj.dev/api/k8s/core/v1"
 	apiv1 "lenj.dev/api/v1"
 )
 
@@ -39,7 +41,8 @@ type Client struct {
 	kinds   sync.Map
 }
 
-// Connect creates a client from the current context of a kubeconfig. See [LoadConfig] for the empty path.
+// Connect creates a client from the current context of a kubeconfig, or in a pod from its service account.
+// See [LoadConfig] for the empty path.
 func Connect(kubeconfig string) (*Client, error) {
 	config, err := LoadConfig(kubeconfig, "")
 	if err != nil {
@@ -102,6 +105,23 @@ func (c *Client) ApplyFile(ctx context.Context, file string, options ...WriteOpt
 		return fmt.Errorf("%s: %w", file, err)
 	}
 	return nil
+}
+
+// Bind assigns a pod to a node, as a scheduler does. It fails with codes.Aborted if the pod has a node, is being deleted, or was replaced.
+func (c *Client) Bind(ctx context.Context, pod *corev1.Pod, node string) error {
+	name, namespace := pod.GetMetadata().GetName(), cmp.Or(pod.GetMetadata().GetNamespace(), c.Config.Namespace)
+	binding, err := json.Marshal(map[string]map[string]string{
+		"metadata": {"name": name, "uid": pod.GetMetadata().GetUid()},
+		"target":   {"kind": "Node", "name": node},
+	})
+	if err != nil {
+		return err
+	}
+	_, err = c.objects.Create(ctx, &apiv1.CreateRequest{
+		Ref:    &apiv1.ResourceRef{Version: "v1", Resource: "pods", Namespace: namespace, Name: name, Subresource: "binding"},
+		Object: &apiv1.Object{Data: binding},
+	})
+	return err
 }
 
 // AsServiceAccount returns a new client with a one-hour token of a service account in this client's namespace.

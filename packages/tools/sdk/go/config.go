@@ -19,6 +19,8 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
+const accountDirectory = "/var/run/secrets/kubernetes.io/serviceaccount/"
+
 // Config is the address of a gRPC server and the credentials for it.
 type Config struct {
 	Server        string // host:port
@@ -56,6 +58,7 @@ type entry struct {
 
 // LoadConfig reads one context of a kubeconfig. An empty path means the first file of $KUBECONFIG that exists, or without
 // that variable ~/.kube/config. An empty contextName means the current context.
+// If both are empty in a pod that has no such file, it returns [InClusterConfig].
 func LoadConfig(path, contextName string) (Config, error) {
 	home, _ := os.UserHomeDir()
 	listed := cmp.Or(os.Getenv("KUBECONFIG"), filepath.Join(home, ".kube", "config"))
@@ -64,12 +67,31 @@ func LoadConfig(path, contextName string) (Config, error) {
 			path = cmp.Or(path, file)
 		}
 	}
+	if path == "" && contextName == "" && os.Getenv("KUBERNETES_SERVICE_HOST") != "" {
+		return InClusterConfig()
+	}
 	path = cmp.Or(path, listed)
 	config, err := readConfig(path, contextName)
 	if err != nil {
 		return Config{}, fmt.Errorf("cannot use kubeconfig %s: %w", path, err)
 	}
 	return config, nil
+}
+
+// InClusterConfig returns the Service kube-system/lenj-api, with the pod's service account and namespace.
+func InClusterConfig() (Config, error) {
+	namespace, namespaceErr := os.ReadFile(accountDirectory + "namespace")
+	ca, caErr := os.ReadFile(accountDirectory + "ca.crt")
+	if err := cmp.Or(namespaceErr, caErr); err != nil {
+		return Config{}, fmt.Errorf("cannot use the pod's service account: %w; check automountServiceAccountToken", err)
+	}
+	return Config{
+		Server:     "lenj-api.kube-system.svc:443",
+		ServerName: "kubernetes.default.svc", // the certificate of every api-server has this name
+		Namespace:  strings.TrimSpace(string(namespace)),
+		CA:         ca,
+		TokenFile:  accountDirectory + "token",
+	}, nil
 }
 
 func readConfig(path, contextName string) (Config, error) {
@@ -148,6 +170,8 @@ func (c Config) Dial() (*grpc.ClientConn, error) {
 	reconnect.BaseDelay, reconnect.MaxDelay = pollInterval, 3*time.Second
 	return grpc.NewClient(c.Server,
 		grpc.WithTransportCredentials(credentials.NewTLS(secure)),
+		// Its DNS lookup would delay each connection in a cluster without egress.
+		grpc.WithDisableServiceConfig(),
 		grpc.WithPerRPCCredentials(bearer(c)),
 		grpc.WithConnectParams(grpc.ConnectParams{Backoff: reconnect, MinConnectTimeout: 20 * time.Second}),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 30 * time.Second}),

@@ -1,6 +1,6 @@
-// The `kubernetes` service: how pods find the api-servers. Each api-server keeps a lease on its address; the endpoints are the living leases.
+// A Service by which pods find one port of the api-servers. Each api-server keeps a lease on its address; the endpoints are the living leases.
 //
-// Owns:  this server's lease, the objects service, endpoints and endpoint slice named `kubernetes` in namespace default.
+// Owns:  this server's lease, and the Service, Endpoints and EndpointSlice of one ServiceIdentity.
 // K1. An address leaves the endpoints when its lease ran out or its server stopped, and only then.
 // K2. An address that means another machine to everyone (loopback, link-local) is no endpoint: without any other there are none.
 // Source: pkg/controlplane/reconcilers/lease.go, pkg/controlplane/controller/kubernetesservice.
@@ -21,7 +21,33 @@ const services = { group: "", resource: "services" } as const;
 const endpoints = { group: "", resource: "endpoints" } as const;
 const endpointSlices = { group: "discovery.k8s.io", resource: "endpointslices" } as const;
 
-export interface KubernetesServiceOptions {
+interface ServiceIdentity {
+  readonly namespace: string;
+  readonly name: string;
+  readonly provider: string;
+  readonly portName: string;
+  /** Each Service has its own leases, because not every api-server of a cluster need serve its port. */
+  readonly leasePrefix: string;
+}
+
+export const restService: ServiceIdentity = {
+  namespace: "default",
+  name: "kubernetes",
+  provider: "kubernetes",
+  portName: "https",
+  leasePrefix: "masterleases/",
+};
+
+/** A second port of `kubernetes` would show in every pod's environment, and conformance tests compare that Service with upstream's. */
+export const grpcService: ServiceIdentity = {
+  namespace: "kube-system",
+  name: "lenj-api",
+  provider: "lenj",
+  portName: "grpc",
+  leasePrefix: "grpcleases/",
+};
+
+export interface KubernetesServiceOptions extends ServiceIdentity {
   readonly storage: ObjectStorage;
   readonly keyRoot: string;
   readonly reader: ObjectReader;
@@ -31,10 +57,10 @@ export interface KubernetesServiceOptions {
   /** This server's address and port, as others reach it. */
   readonly address: string;
   readonly port: number;
-  /** First address of the service range. */
-  readonly clusterIP: string;
-  /** 0: the service is not of type NodePort. */
-  readonly nodePort: number;
+  /** Default: any free address. */
+  readonly clusterIP?: string;
+  /** 0, the default: the service is not of type NodePort. */
+  readonly nodePort?: number;
 }
 
 export class KubernetesService {
@@ -43,19 +69,19 @@ export class KubernetesService {
 
   constructor(options: KubernetesServiceOptions) {
     this.#options = options;
-    this.#leaseKey = `${options.keyRoot}masterleases/${options.address}`;
+    this.#leaseKey = `${options.keyRoot}${options.leasePrefix}${options.address}`;
   }
 
   /** Keeps everything as it should be until aborted. */
   async run(signal: AbortSignal): Promise<void> {
-    const { clock, logger } = this.#options;
+    const { clock, logger, name } = this.#options;
     while (!signal.aborted) {
       let waitMs = intervalMs;
       try {
         await this.reconcile(signal);
       } catch (error) {
         waitMs = retryMs;
-        if (!signal.aborted && !isStatusError(error, "NotFound")) logger.warn("Cannot reconcile the kubernetes service", { error });
+        if (!signal.aborted && !isStatusError(error, "NotFound")) logger.warn(`Cannot reconcile the ${name} service`, { error });
       }
       await pause(clock, waitMs, signal);
     }
@@ -93,52 +119,53 @@ export class KubernetesService {
   }
 
   async #livingAddresses(): Promise<string[]> {
-    const prefix = `${this.#options.keyRoot}masterleases/`;
+    const prefix = `${this.#options.keyRoot}${this.#options.leasePrefix}`;
     const { records } = await this.#options.storage.list({ prefix });
     return records.map(({ key }) => key.slice(prefix.length)).filter((address) => parseIP(address) !== undefined);
   }
 
   async #ensureService(signal: AbortSignal): Promise<void> {
-    const { reader, clusterIP, nodePort, port } = this.#options;
-    if (reader.get(services, "default", "kubernetes") !== undefined) return;
+    const { reader, namespace, name, provider, portName, clusterIP, nodePort = 0, port } = this.#options;
+    if (reader.get(services, namespace, name) !== undefined) return;
     const spec: corev1.ServiceSpec = {
       type: nodePort > 0 ? "NodePort" : "ClusterIP",
-      clusterIP,
-      ports: [{ name: "https", protocol: "TCP", port: 443, targetPort: port, ...(nodePort > 0 && { nodePort }) }],
+      ...(clusterIP !== undefined && { clusterIP }),
+      ports: [{ name: portName, protocol: "TCP", port: 443, targetPort: port, ...(nodePort > 0 && { nodePort }) }],
       sessionAffinity: "None",
     };
     const service: corev1.Service = {
       apiVersion: "v1",
       kind: "Service",
-      metadata: { name: "kubernetes", namespace: "default", labels: { component: "apiserver", provider: "kubernetes" } },
+      metadata: { name, namespace, labels: { component: "apiserver", provider } },
       spec,
     };
     await this.#create(services, service, signal);
   }
 
   async #writeEndpoints(addresses: readonly string[], signal: AbortSignal): Promise<void> {
-    const { port } = this.#options;
+    const { namespace, name, portName, port } = this.#options;
     const sorted = addresses.filter(isGlobalUnicast).sort(); // K2
     if (sorted.length === 0) return;
-    const metadata = { name: "kubernetes", namespace: "default", labels: { "endpointslice.kubernetes.io/skip-mirror": "true" } };
+    const metadata = { name, namespace, labels: { "endpointslice.kubernetes.io/skip-mirror": "true" } };
     const subsets = [
-      { addresses: sorted.map((ip) => ({ ip })), ports: [{ name: "https", port, protocol: "TCP" }] },
+      { addresses: sorted.map((ip) => ({ ip })), ports: [{ name: portName, port, protocol: "TCP" }] },
     ] as corev1.EndpointSubset[];
     await this.#write(endpoints, { apiVersion: "v1", kind: "Endpoints", metadata, subsets } as corev1.Endpoints, signal);
     const slice = {
       apiVersion: "discovery.k8s.io/v1",
       kind: "EndpointSlice",
-      metadata: { name: "kubernetes", namespace: "default", labels: { "kubernetes.io/service-name": "kubernetes" } },
+      metadata: { name, namespace, labels: { "kubernetes.io/service-name": name } },
       addressType: parseIP(sorted[0] ?? "")?.family ?? "IPv4",
       endpoints: sorted.map((address) => ({ addresses: [address], conditions: { ready: true } })),
-      ports: [{ name: "https", port, protocol: "TCP" }],
+      ports: [{ name: portName, port, protocol: "TCP" }],
     } as discoveryv1.EndpointSlice;
     await this.#write(endpointSlices, slice, signal);
   }
 
   /** Creates the object, or brings everything but its metadata to the wanted state. */
   async #write(resource: GroupResource, wanted: KubeObject, signal: AbortSignal): Promise<void> {
-    const present = this.#options.reader.get(resource, "default", "kubernetes");
+    const { reader, writer, namespace, name } = this.#options;
+    const present = reader.get(resource, namespace, name);
     if (present === undefined) return this.#create(resource, wanted, signal);
     const next = {
       ...cloneJSON(wanted),
@@ -146,7 +173,7 @@ export class KubernetesService {
     };
     if (semanticEqual(withoutKind(next), withoutKind(present))) return;
     try {
-      await this.#options.writer.update(resource, "default", next, signal);
+      await writer.update(resource, namespace, next, signal);
     } catch (error) {
       // Another api-server wrote in between: the next round looks again.
       if (!isStatusError(error, "Conflict") && !isStatusError(error, "NotFound")) throw error;
@@ -154,6 +181,7 @@ export class KubernetesService {
   }
 
   async #create(resource: GroupResource, object: KubeObject, signal: AbortSignal): Promise<void> {
-    await this.#options.writer.create(resource, "default", object, signal).catch(ignoring(hasReason("AlreadyExists")));
+    const { writer, namespace } = this.#options;
+    await writer.create(resource, namespace, object, signal).catch(ignoring(hasReason("AlreadyExists")));
   }
 }

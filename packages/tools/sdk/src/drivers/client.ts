@@ -11,6 +11,7 @@ import {
   type DiscoveryClient,
   type InformerFactory,
   type KubeObject,
+  loadInClusterConfig,
   loadKubeconfig,
   resources,
   type ServedResource,
@@ -23,7 +24,7 @@ import {
 import { type Manifests, readManifests } from "@lenj/client/manifests";
 import { ServiceChannel } from "@lenj/client/service-channel";
 import { parsePodTarget, qualifyTarget } from "@lenj/faults";
-import type { authenticationv1 } from "@lenj/proto/k8s";
+import type { authenticationv1, corev1 } from "@lenj/proto/k8s";
 import { type CommandRequest, LogsRequest, PodServiceService } from "@lenj/proto/lenj";
 import { pollMs, Resource, type WriteOptions } from "./resource.js";
 
@@ -63,10 +64,12 @@ export interface ExecResult {
   readonly exitCode: number;
 }
 
-/** Creates a client from a kubeconfig. Close it, or it keeps the process alive. */
+/** Creates a client from a kubeconfig, or in a pod that has none, from the pod's service account. Close it, or it keeps the process alive. */
 export async function connect({ kubeconfig, ...options }: ConnectOptions = {}): Promise<Client> {
   const listed = process.env["KUBECONFIG"] || join(homedir(), ".kube", "config");
-  return Client.of(await loadKubeconfig(kubeconfig ?? listed.split(delimiter).find(existsSync) ?? listed, options));
+  const path = kubeconfig ?? listed.split(delimiter).find(existsSync);
+  const isInPod = path === undefined && options.context === undefined && Boolean(process.env["KUBERNETES_SERVICE_HOST"]);
+  return Client.of(await (isInPod ? loadInClusterConfig() : loadKubeconfig(path ?? listed, options)));
 }
 
 /** A connection to an api-server. Only `logs` and `exec` need Lenj's gRPC API; the rest falls back to REST. */
@@ -110,6 +113,18 @@ export class Client implements AsyncDisposable {
     for (const object of readManifests(manifests, { exactIntegers: true }))
       applied.push(await this.custom(object.apiVersion ?? "", object.kind ?? "").apply(object, options));
     return applied;
+  }
+
+  /** Assigns a pod to a node, as a scheduler does. Rejects with `isConflict` if the pod has a node, is being deleted, or was replaced. */
+  async bind(pod: Stored<corev1.Pod>, node: string): Promise<void> {
+    const { namespace = this.namespace, name, uid } = pod.metadata;
+    const binding: corev1.Binding = {
+      apiVersion: "v1",
+      kind: "Binding",
+      metadata: { namespace, name, uid },
+      target: { kind: "Node", name: node },
+    };
+    await this.api.create(resources.pods, binding, { namespace, name, subresource: "binding" });
   }
 
   /** The lines of a container's log. `pod` is a name, or a fault target such as "pod/shop/web-0". */

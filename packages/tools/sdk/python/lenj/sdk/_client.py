@@ -12,6 +12,7 @@ from typing import Any, TypeVar
 from google.protobuf.message import Message
 
 from k8s import options_pb2
+from k8s.io.api.core.v1.pod_pb2 import Pod
 from lenj.api.v1 import api_pb2 as api
 from lenj.api.v1 import pods_pb2 as pods
 from lenj.api.v1 import pods_pb2_grpc
@@ -34,7 +35,7 @@ class ExecResult:
 
 
 def connect(kubeconfig: str | Path | None = None, *, context: str | None = None) -> Client:
-    """Create a client from a kubeconfig. See Config.load for the defaults."""
+    """Create a client from a kubeconfig, or in a pod from its service account. See Config.load for the defaults."""
     return Client(Config.load(kubeconfig, context))
 
 
@@ -71,6 +72,17 @@ class Client:
             self.custom(item.get("apiVersion", ""), item.get("kind", "")).apply(item, force=force, dry_run=dry_run)
             for item in self._connection.read(manifests)
         ]
+
+    def bind(self, pod: Pod, node: str) -> None:
+        """Assign a pod to a node, as a scheduler does.
+
+        Fails with the reason "Conflict" if the pod has a node, is being deleted, or was replaced.
+        """
+        name, namespace = pod.metadata.name, pod.metadata.namespace or self.namespace
+        ref = api.ResourceRef(version="v1", resource="pods", namespace=namespace, name=name, subresource="binding")
+        binding = {"metadata": {"name": name, "uid": pod.metadata.uid}, "target": {"kind": "Node", "name": node}}
+        body = api.Object(data=json.dumps(binding).encode())
+        call(self._connection.objects.Create, api.CreateRequest(ref=ref, object=body))
 
     def logs(
         self, pod: str, *, container: str = "", follow: bool = False, previous: bool = False, tail: int | None = None

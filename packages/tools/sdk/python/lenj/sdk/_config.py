@@ -1,4 +1,4 @@
-"""Kubeconfig files and gRPC channels."""
+"""Kubeconfig files, the service account of a pod, and gRPC channels."""
 
 from __future__ import annotations
 
@@ -11,9 +11,11 @@ from typing import Any
 import grpc
 import yaml
 
+_ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
+
 
 class ConfigError(Exception):
-    """A kubeconfig cannot be used."""
+    """A kubeconfig or service account cannot be used."""
 
 
 @dataclass(frozen=True)
@@ -31,13 +33,35 @@ class Config:
 
     @staticmethod
     def load(kubeconfig: str | Path | None = None, context: str | None = None) -> Config:
-        """Read a kubeconfig: by default the first file of $KUBECONFIG that exists, or if unset ~/.kube/config."""
+        """Read a kubeconfig: by default the first file of $KUBECONFIG that exists, or if unset ~/.kube/config.
+
+        In a pod that has no such file, the default is Config.in_cluster.
+        """
         listed = os.environ.get("KUBECONFIG") or "~/.kube/config"
-        path = Path(kubeconfig or next(filter(os.path.exists, listed.split(os.pathsep)), listed))
+        found = kubeconfig or next(filter(os.path.exists, map(os.path.expanduser, listed.split(os.pathsep))), None)
+        if not found and not context and os.environ.get("KUBERNETES_SERVICE_HOST"):
+            return Config.in_cluster()
+        path = Path(found or listed)
         try:
             return _read(path.expanduser().absolute(), context)
         except (OSError, ValueError, TypeError, AttributeError, yaml.YAMLError) as error:
             raise ConfigError(f"Cannot use kubeconfig {path}: {error}") from None
+
+    @staticmethod
+    def in_cluster() -> Config:
+        """The Service kube-system/lenj-api, with the pod's service account and namespace."""
+        try:
+            return Config(
+                server="lenj-api.kube-system.svc:443",
+                # The certificate of every api-server has this name.
+                server_name="kubernetes.default.svc",
+                namespace=(_ACCOUNT / "namespace").read_text().strip(),
+                ca=(_ACCOUNT / "ca.crt").read_bytes(),
+                token_file=_ACCOUNT / "token",
+            )
+        except OSError as error:
+            advice = "Check automountServiceAccountToken."
+            raise ConfigError(f"Cannot use the pod's service account: {error}. {advice}") from None
 
     def open_channel(self) -> grpc.Channel:
         """Create a channel, which reconnects by itself. The caller closes it."""
