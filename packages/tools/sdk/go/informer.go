@@ -9,8 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
+	"google.golang.org/grpc/connectivity"
 	apiv1 "lenj.dev/api/v1"
 )
 
@@ -76,7 +75,8 @@ func (i *Informer[T]) run(ctx context.Context) {
 	for backoff := pollInterval; ; backoff = min(2*backoff, backoffMax) {
 		started := time.Now()
 		err := i.watch(ctx)
-		if status.Code(err) == codes.Canceled {
+		// The code Canceled does not tell: a server or a proxy that shuts down cancels its streams too.
+		if ctx.Err() != nil || i.resource.client.Conn.GetState() == connectivity.Shutdown {
 			return
 		}
 		if err != nil && !isTransient(err) {

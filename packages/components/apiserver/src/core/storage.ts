@@ -40,6 +40,13 @@ export interface StorageChange {
   /** Empty for deletes. */
   readonly value: Uint8Array;
   readonly revision: number;
+  /** In a replay: what the key held before, if anything. */
+  readonly previous?: StoredRecord | undefined;
+}
+
+export interface StorageWatchOptions {
+  /** A short watch that reads history, beside the one that feeds the caches. Its changes have `previous`. */
+  readonly isReplay?: boolean;
 }
 
 export interface StorageMessage {
@@ -69,7 +76,7 @@ export interface ObjectStorage {
   /** The store's revision now, linearizable. */
   currentRevision(options?: StorageCallOptions): Promise<number>;
   /** Changes after `afterRevision` under `prefix`, in revision order; throws StorageError COMPACTED when they are gone. */
-  watch(prefix: string, afterRevision: number, signal: AbortSignal): AsyncIterable<StorageMessage>;
+  watch(prefix: string, afterRevision: number, signal: AbortSignal, options?: StorageWatchOptions): AsyncIterable<StorageMessage>;
   /** Asks for a message that says how far the watches are. */
   requestProgress(): void;
   /** Whether a value that this storage gave lies there otherwise than it would be written now, such as under an old key. */

@@ -5,13 +5,13 @@
 // W1. Events enter in strictly increasing revision order.
 // W2. A watcher sees each event at most once, in order, and none that is not after its start.
 // W3. A watcher that lets its queue fill up is closed; it never blocks the cache.
-// W4. Every event after `oldestWatchable` is in the ring; watches from before it are refused as expired.
+// W4. Every event after `oldestWatchable` is in the ring; the cache refuses a watch from before it as expired.
 // Source: k8s.io/apiserver pkg/storage/cacher.
 
 import { type KubernetesObject, newExpired } from "@lenj/apimachinery";
 import { BoundedQueue, type Clock, compareStrings, invariant, type Timer } from "@lenj/base";
 import BTreeModule from "sorted-btree";
-import type { CacheEvent, Selection } from "./cache-event.js";
+import { type CacheEvent, eventOf, type Selection, tombstone } from "./cache-event.js";
 import { CachedObject } from "./cached-object.js";
 import { ObjectIndex } from "./object-index.js";
 import { type IndexOf, WatcherGroups } from "./watcher-groups.js";
@@ -108,6 +108,11 @@ export class WatchCache {
     return Math.max(this.#revision, this.#progress());
   }
 
+  /** The lowest revision from which `watch` can start. */
+  get oldestWatchable(): number {
+    return this.#oldestWatchable;
+  }
+
   get isReady(): boolean {
     return this.#isReady;
   }
@@ -151,15 +156,15 @@ export class WatchCache {
     const slot = this.#slots.get(key);
     const before = slot?.state;
     if (revision <= this.#revision && !(revision === this.#revision && before?.revision !== revision)) return;
-    if (state === undefined && before === undefined) return;
-    const after = state ?? tombstone(before as CachedObject, revision);
+    const event = eventOf(revision, before, state);
+    if (event === undefined) return;
+    const { after } = event;
     if (state === undefined) {
       this.#slots.delete(key);
       this.#inOrder.delete(key);
     } else if (slot !== undefined) slot.state = after;
     else this.#add(key, { state: after });
     this.#index?.replace(before, state === undefined ? undefined : after);
-    const event: CacheEvent = { revision, before, after, deleted: state === undefined };
     this.#remember(event);
     this.#revision = Math.max(this.#revision, revision);
     const unfiltered = itemOf(event, everything);
@@ -372,7 +377,7 @@ const hasKey = ({ exactKey, keyPrefix }: Selection, key: string): boolean =>
   exactKey !== undefined ? key === exactKey : key.startsWith(keyPrefix);
 
 /** How `event` looks through `selection`: objects entering it are added, objects leaving it deleted. */
-function itemOf(event: CacheEvent, selection: Selection): WatchItem | undefined {
+export function itemOf(event: CacheEvent, selection: Selection): WatchItem | undefined {
   if (!hasKey(selection, event.after.key)) return undefined;
   const { matches } = selection;
   const wasIn = event.before !== undefined && (matches === undefined || matches(event.before.object));
@@ -382,8 +387,4 @@ function itemOf(event: CacheEvent, selection: Selection): WatchItem | undefined 
   if (event.deleted) return { type: "DELETED", state: event.after, event };
   // Left the selection: the watcher gets the last state that it could see, at the revision of the change.
   return { type: "DELETED", state: tombstone(event.before as CachedObject, event.revision), event };
-}
-
-function tombstone(last: CachedObject, revision: number): CachedObject {
-  return new CachedObject(last.key, revision, { ...last.object, metadata: { ...last.object.metadata, resourceVersion: String(revision) } });
 }

@@ -101,12 +101,16 @@ export class EncryptedStorage implements ObjectStorage {
     return this.#storage.currentRevision(options);
   }
 
-  async *watch(prefix: string, afterRevision: number, signal: AbortSignal): AsyncIterable<StorageMessage> {
-    for await (const message of this.#storage.watch(prefix, afterRevision, signal)) {
+  async *watch(...call: Parameters<ObjectStorage["watch"]>): AsyncIterable<StorageMessage> {
+    for await (const message of this.#storage.watch(...call)) {
       this.#revision = Math.max(this.#revision, message.revision);
-      const opened = await this.#openAll(message.changes.filter(({ type }) => type === "put"));
-      let next = 0;
-      yield { ...message, changes: message.changes.map((change) => (change.type === "put" ? (opened[next++] as typeof change) : change)) };
+      const puts = (await this.#openAll(message.changes.filter(({ type }) => type === "put"))).values();
+      const previous = (await this.#openAll(message.changes.flatMap((change) => change.previous ?? []))).values();
+      const changes = message.changes.map((change) => ({
+        ...(change.type === "put" ? (puts.next().value as typeof change) : change),
+        previous: change.previous && previous.next().value,
+      }));
+      yield { ...message, changes };
     }
   }
 

@@ -1,8 +1,12 @@
 // Watches: one stream of events from the cache, with bookmarks and an end.
+//
+// A watch from before the cache's history joins the cache at its oldest revision at once. What the cache has for it waits in its queue
+// until the store's history up to that revision has been delivered, so nothing is missed or repeated, and no bookmark comes early.
 // Source: k8s.io/apiserver pkg/storage/cacher, pkg/endpoints/handlers/get.go, KEP-3157.
 import type { Timer } from "@lenj/base";
+import type { Selection } from "../core/cache-event.js";
 import { emptyListOptions, type ListOptions, requireRevision, validateListOptions } from "../core/list-options.js";
-import { type Watcher, WatcherEnded, type WatchItem } from "../core/watch-cache.js";
+import { itemOf, type Watcher, WatcherEnded, type WatchItem } from "../core/watch-cache.js";
 import { WatchGate } from "../request/interception.js";
 import type { ObjectStore } from "../resources/object-store.js";
 import { storeOf } from "../resources/served-resources.js";
@@ -35,6 +39,7 @@ export function watchObjects(
   const after = options.resourceVersion === "" ? undefined : requireRevision(options.resourceVersion);
   return stream(context, call, {
     store,
+    selection,
     options,
     isInitialWanted,
     after,
@@ -50,6 +55,7 @@ export function watchObjects(
 
 interface WatchPlan {
   readonly store: ObjectStore;
+  readonly selection: Selection;
   readonly options: ListOptions;
   readonly isInitialWanted: boolean;
   readonly after: number | undefined;
@@ -67,7 +73,10 @@ async function* stream(context: HandlerContext, call: Call, plan: WatchPlan): As
   if (from === undefined) return;
   const staleRevision = from === "initial" ? staleRevisionOf(call, plan.options.resourceVersion) : undefined;
   if (staleRevision !== undefined) yield* staleInitialEvents(context, call, plan.options);
-  const watcher = plan.open(staleRevision ?? from);
+  const start = staleRevision ?? from;
+  const { oldestWatchable } = plan.store.cache;
+  let isInPast = start !== "initial" && start < oldestWatchable;
+  const watcher = plan.open(isInPast ? oldestWatchable : start);
   const gate = new WatchGate();
   gate.ended.addEventListener("abort", () => watcher.close());
   const { taker } = plan;
@@ -75,7 +84,7 @@ async function* stream(context: HandlerContext, call: Call, plan: WatchPlan): As
   const timers: Timer[] = [];
   const onAbort = (): void => gate.end();
   call.signal.addEventListener("abort", onAbort, { once: true });
-  timers.push(clock.after(timeoutMs, () => (gate.isClear ? watcher.close() : gate.end())));
+  timers.push(clock.after(timeoutMs, () => (gate.isClear && !isInPast ? watcher.close() : gate.end())));
   if (plan.options.allowWatchBookmarks) {
     if (timeoutMs > bookmarkBeforeEndMs) timers.push(clock.after(timeoutMs - bookmarkBeforeEndMs, () => watcher.offerBookmark()));
     const bookmarkLater = (): void => {
@@ -91,6 +100,8 @@ async function* stream(context: HandlerContext, call: Call, plan: WatchPlan): As
   try {
     const { ended, hold, end } = gate;
     if (call.intercepted !== undefined) context.interceptors.onWatch({ request: call.intercepted, ended, hold, end });
+    if (isInPast) yield* pastItems(plan, start as number, oldestWatchable, gate);
+    isInPast = false;
     for (const item of watcher.initial) if (gate.isClear || (await gate.pass(item))) yield item;
     for await (const item of watcher.queue) if (gate.isClear || (await gate.pass(item))) yield item;
     gate.throwIfFailed();
@@ -101,6 +112,19 @@ async function* stream(context: HandlerContext, call: Call, plan: WatchPlan): As
     for (const timer of timers) timer.cancel();
     call.signal.removeEventListener("abort", onAbort);
     gate.end();
+  }
+}
+
+/** Returns early only if the gate has ended, after which nothing passes it. */
+async function* pastItems({ store, selection }: WatchPlan, after: number, through: number, gate: WatchGate): AsyncIterable<WatchItem> {
+  try {
+    for await (const events of store.past.between(after, through, gate.ended))
+      for (const event of events) {
+        const item = itemOf(event, selection);
+        if (item !== undefined && (gate.isClear || (await gate.pass(item)))) yield item;
+      }
+  } catch (error) {
+    if (!gate.ended.aborted) throw error;
   }
 }
 

@@ -10,6 +10,7 @@ import type { ObjectStorage } from "../core/storage.js";
 import type { ResourceExtension } from "../handlers/extension.js";
 import type { TimeSlicer } from "../request/time-slicer.js";
 import { ObjectStore } from "./object-store.js";
+import { PastEvents } from "./past-events.js";
 import { type ServedResource, ServedResources } from "./served-resources.js";
 import type { FedResource, StoreFeed } from "./store-feed.js";
 import { builtinVersions, formOver, type VersionSource } from "./version-form.js";
@@ -114,6 +115,7 @@ export class LiveResources {
 
   /** Ends all watches; the caches go on. */
   endWatchers(): void {
+    this.#options.feed.history.close();
     for (const { store } of this.current.all) store?.cache.endWatchers();
   }
 
@@ -143,6 +145,7 @@ export class LiveResources {
         slicer,
         keyRoot,
         cache: view.cache,
+        past: new PastEvents({ history: feed.history, form, keyPrefix: `${keyRoot}${fed.prefix}/`, clock, logger }),
         freshness: view,
         written,
         unreadable,

@@ -22,6 +22,7 @@ import type { CacheFreshness } from "../core/feed.js";
 import { isStorageError, type ListPage, type ObjectStorage, type StoredRecord } from "../core/storage.js";
 import type { WatchCache } from "../core/watch-cache.js";
 import type { TimeSlicer } from "../request/time-slicer.js";
+import type { PastEvents } from "./past-events.js";
 import { describeUnreadable, newUnreadable } from "./unreadable.js";
 import type { VersionForm } from "./version-form.js";
 import type { WrittenStates } from "./written-states.js";
@@ -32,6 +33,8 @@ export interface ObjectStoreOptions {
   readonly form: VersionForm;
   readonly storage: ObjectStorage;
   readonly cache: WatchCache;
+  /** The events that `cache` does not reach back to. */
+  readonly past: PastEvents;
   readonly slicer: TimeSlicer;
   /** How far `cache` is. */
   readonly freshness: CacheFreshness;
@@ -56,6 +59,7 @@ export interface ChangeResult {
 
 export class ObjectStore {
   readonly cache: WatchCache;
+  readonly past: PastEvents;
   readonly freshness: CacheFreshness;
   readonly storage: ObjectStorage;
   /** `/registry/<prefix>/`. */
@@ -69,6 +73,7 @@ export class ObjectStore {
 
   constructor(options: ObjectStoreOptions) {
     this.cache = options.cache;
+    this.past = options.past;
     this.freshness = options.freshness;
     this.storage = options.storage;
     this.#declaration = options.declaration;

@@ -19,6 +19,7 @@ import {
   type StorageChange,
   type StorageMessage,
 } from "../core/storage.js";
+import { StoreHistory } from "./store-history.js";
 import { describeUnreadable } from "./unreadable.js";
 import type { ReadRecord, VersionView } from "./version-view.js";
 import type { WrittenStates } from "./written-states.js";
@@ -78,9 +79,12 @@ export class StoreFeed implements CacheFreshness {
   #reportWarm!: () => void;
   /** Resolves when the caches have been filled for the first time. */
   readonly warm: Promise<void>;
+  /** What happened before the caches remember. */
+  readonly history: StoreHistory;
 
   constructor(options: StoreFeedOptions) {
     this.#options = options;
+    this.history = new StoreHistory(options);
     this.warm = new Promise((resolve) => {
       this.#reportWarm = resolve;
     });
@@ -173,6 +177,7 @@ export class StoreFeed implements CacheFreshness {
     const places = [...this.#places.values()];
     const found = new Map<Place, Found[]>(places.map((place) => [place, []]));
     const revision = await this.#scan("", signal, (place, record) => found.get(place)?.push(record));
+    if (this.#isWarm) this.history.expireBefore(revision);
     if (this.#isWarm && revision <= this.revision) this.#rewind(revision);
     for (const [place, records] of found) this.#deliver(place, records, revision);
     this.#progress.advance(revision);
@@ -301,6 +306,7 @@ export class StoreFeed implements CacheFreshness {
   }
 
   close(): Promise<void> {
+    this.history.close();
     return this.#tasks.close();
   }
 }

@@ -60,13 +60,13 @@ export class MemoryStorage implements ObjectStorage {
   async *watch(prefix: string, afterRevision: number, signal: AbortSignal): AsyncIterable<StorageMessage> {
     if (afterRevision < this.#compacted) throw new StorageError("COMPACTED", "required revision has been compacted");
     const queue = new BoundedQueue<StorageMessage>(watchCapacity);
-    for (const change of this.#history)
-      if (change.revision > afterRevision && change.key.startsWith(prefix)) queue.offer({ revision: change.revision, changes: [change] });
+    const past = this.#history.filter(({ revision, key }) => revision > afterRevision && key.startsWith(prefix));
     const watch = { prefix, queue };
     this.#watches.add(watch);
     const onAbort = (): void => queue.fail(signal.reason);
     signal.addEventListener("abort", onAbort, { once: true });
     try {
+      for (const change of past) yield { revision: change.revision, changes: [change] };
       yield* queue;
     } finally {
       signal.removeEventListener("abort", onAbort);
@@ -92,7 +92,7 @@ export class MemoryStorage implements ObjectStorage {
     const current = this.#at(key, this.#revision);
     if ((current?.revision ?? 0) !== expectedRevision) return { done: false, current };
     this.#revision += 1;
-    const change: StorageChange = { type, key, value, revision: this.#revision };
+    const change: StorageChange = { type, key, value, revision: this.#revision, previous: current };
     this.#history.push(change);
     getOrInsert(this.#keys, key, () => []).push(change);
     for (const { prefix, queue } of this.#watches)

@@ -93,6 +93,29 @@ describe("Informer", () => {
     await factory.close();
   });
 
+  it.each([
+    ["resumes after a proxy's timeout", apiErrorFromBody(504, "upstream timed out"), ["add ghost", "delete ghost"]],
+    [
+      "starts over if the server has not reached its position",
+      new ApiError({ code: 504, reason: "Timeout", details: { causes: [{ reason: "ResourceVersionTooLarge" }] } }),
+      [],
+    ],
+  ])("%s", async (_, error, expected) => {
+    const { client, clock, factory, log } = setUp();
+    await client.seed(resources.configMaps, configMap("a"));
+    factory.start();
+    await factory.waitForSync(new AbortController().signal);
+    client.breakWatches(error);
+    await client.seed(resources.configMaps, configMap("ghost"));
+    await client.delete(resources.configMaps, { namespace: "default", name: "ghost" });
+    await client.seed(resources.configMaps, configMap("b"));
+    await settle();
+    clock.advance(500);
+    await settle();
+    expect(log).toEqual(["add a (initial)", ...expected, "add b"]);
+    await factory.close();
+  });
+
   it("replaces its state when its position is too old, and reports what vanished meanwhile", async () => {
     const { client, clock, factory, log, informer } = setUp();
     await client.seed(resources.configMaps, configMap("a"), configMap("b"));

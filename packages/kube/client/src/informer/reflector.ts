@@ -31,6 +31,10 @@ const SHORT_WATCH_MS = 1_000;
 const refusesWatchList = (error: unknown): boolean =>
   isApiError(error) && ([400, 405, 422].includes(error.code) || error.message.includes("a watch stream was requested"));
 
+/** Other timeouts, such as a proxy's while the server restarts, say nothing about the resource version. */
+const isFromTheFuture = (error: unknown): boolean =>
+  isApiError(error) && error.status.details?.causes?.some(({ reason }) => reason === "ResourceVersionTooLarge") === true;
+
 export interface ReflectorDependencies {
   readonly client: ApiClient;
   readonly clock: Clock;
@@ -100,8 +104,8 @@ export class Reflector<T extends KubeObject> {
       return;
     } else {
       this.#report(fields, isApiError(error) && error.code >= 400 && error.code < 500 && error.code !== 401);
-      // A server that came back with an older history answers a future resource version with Timeout: start over.
-      if (isApiError(error) && error.reason === "Timeout") this.#resourceVersion = undefined;
+      // A server that came back with an older history does not have this resource version: start over.
+      if (isFromTheFuture(error)) this.#resourceVersion = undefined;
     }
     const wait = new Notifier();
     if (isApiError(error) && error.code === NO_RESPONSE_CODE) this.#deps.unanswered.add(wait);

@@ -18,6 +18,7 @@ import {
   type StorageChange,
   StorageError,
   type StorageMessage,
+  type StorageWatchOptions,
   type StoredRecord,
   type WriteOutcome,
 } from "../../core/storage.js";
@@ -32,6 +33,8 @@ const leaseReuseCountMax = 1_000;
 /** Below the prefix of all objects, where no resource lies. */
 const progressKey = "lenj-progress";
 const statusTimeoutMs = 2_000;
+
+type FollowOptions = Omit<Parameters<EtcdClient["watch"]>[0], "key"> & { readonly startRevision: number };
 
 export class EtcdStorage implements ObjectStorage {
   readonly #client: EtcdClient;
@@ -128,27 +131,49 @@ export class EtcdStorage implements ObjectStorage {
     return response;
   }
 
-  async *watch(prefix: string, afterRevision: number, signal: AbortSignal): AsyncIterable<StorageMessage> {
-    const key = encodeUTF8(prefix);
+  async *watch(
+    prefix: string,
+    afterRevision: number,
+    signal: AbortSignal,
+    options: StorageWatchOptions = {},
+  ): AsyncIterable<StorageMessage> {
+    if (options.isReplay === true) return yield* this.#replay(prefix, afterRevision, signal);
     this.#watchedPrefix = prefix;
     void this.#learnVersions(signal);
     const rollback = this.#rollbacks.startWatch();
+    try {
+      yield* this.#follow(prefix, { startRevision: afterRevision + 1, progressNotify: true, signal: AbortSignal.any([signal, rollback]) });
+    } catch (error) {
+      if (error === rollback.reason) this.#rollbacks.onReported();
+      throw error;
+    }
+  }
+
+  async *#replay(prefix: string, afterRevision: number, signal: AbortSignal): AsyncIterable<StorageMessage> {
+    await this.#rollbacks.relisted(signal);
+    // It starts one revision early: a compaction at the first wanted revision removes previous values, and in etcd 3.4 deletions too.
+    const options = { startRevision: afterRevision, prevKv: true, signal: AbortSignal.any([signal, this.#rollbacks.signal]) };
+    let hasChanges = false;
+    for await (const { revision, changes } of this.#follow(prefix, options)) {
+      // Progress is reported for the whole stream. Before the first event, it may be from before this watch was created.
+      hasChanges ||= changes.length > 0;
+      if (hasChanges) yield { revision, changes: changes.filter((change) => change.revision > afterRevision) };
+    }
+  }
+
+  async *#follow(prefix: string, options: FollowOptions): AsyncIterable<StorageMessage> {
+    const key = encodeUTF8(prefix);
     const startedAt = this.#rollbacks.position;
     /** The changes of a revision that may continue in the next fragment. */
     let held: StorageChange[] = [];
     try {
-      for await (const message of this.#client.watch({
-        key,
-        rangeEnd: prefixEnd(key),
-        startRevision: afterRevision + 1,
-        progressNotify: true,
-        // Otherwise etcd sends up to 1,000 revisions in one message, whatever their size.
-        fragment: true,
-        signal: AbortSignal.any([signal, rollback]),
-      })) {
+      // Without fragments, etcd sends up to 1,000 revisions in one message, whatever their size.
+      for await (const message of this.#client.watch({ ...options, key, rangeEnd: prefixEnd(key), fragment: true })) {
         // Either this member lags or the store was rolled back. A linearizable read tells which.
         if (message.created && message.revision < this.#rollbacks.position.revision) await this.#askRevision();
         if (message.created) continue;
+        if (options.prevKv === true && message.events.some((event) => lacksPrevious(event, options.startRevision)))
+          throw new StorageError("COMPACTED", "a previous value has been compacted");
         const changes = held.concat(message.events.map(changeOf));
         const lastRevision = changes.at(-1)?.revision;
         held = message.fragment ? changes.splice(changes.findIndex((change) => change.revision === lastRevision)) : [];
@@ -159,7 +184,6 @@ export class EtcdStorage implements ObjectStorage {
         yield { revision, changes };
       }
     } catch (error) {
-      if (error === rollback.reason) this.#rollbacks.onReported();
       throw translate(error);
     }
   }
@@ -252,7 +276,13 @@ function changeOf(event: mvccpb.Event): StorageChange {
     key: decodeUTF8(pair.key),
     value: pair.value,
     revision: pair.modRevision,
+    previous: event.prevKv && recordOf(event.prevKv),
   };
+}
+
+/** The store leaves out a previous value that was compacted while the watch ran. */
+function lacksPrevious({ kv, prevKv }: mvccpb.Event, afterRevision: number): boolean {
+  return kv !== undefined && prevKv === undefined && kv.modRevision > afterRevision && kv.createRevision !== kv.modRevision;
 }
 
 function translate(error: unknown): unknown {

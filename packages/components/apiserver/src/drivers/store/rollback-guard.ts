@@ -26,6 +26,11 @@ export class RollbackGuard {
     return this.#position;
   }
 
+  /** Aborts at the next rollback. */
+  get signal(): AbortSignal {
+    return this.#rollback.signal;
+  }
+
   /** Takes a revision from any response to a request that was sent at `sentAt`. */
   observe(sentAt: Position, revision: number): void {
     const { rollbacks } = this.#position;
