@@ -1,4 +1,4 @@
-// The same small program in three languages (examples/grpc), on the clients that `npm run package` makes, sees the same rollout.
+// The same small program in four languages (examples/grpc), on the clients that `npm run package` or Maven makes, sees the same rollout.
 
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -22,8 +22,7 @@ describeLab("the gRPC examples", () => {
     // What `npm install` and `lenj examples` put into a directory.
     mkdirSync(`${directory}/node_modules`);
     symlinkSync(repository, `${directory}/node_modules/lenj`);
-    mkdirSync(`${directory}/examples`);
-    symlinkSync(`${repository}examples/grpc`, `${directory}/examples/grpc`);
+    cpSync(`${repository}examples/grpc`, `${directory}/examples/grpc`, { recursive: true });
     lab = await Lab.shared();
     await lab.namespace(namespace);
     await lab.must(["-n", namespace, "create", "deployment", "web", "--image=lenj.local/web:1", "--replicas=2"]);
@@ -38,19 +37,26 @@ describeLab("the gRPC examples", () => {
     ["python", "python"],
     ["go", "go"],
     ["typescript", "typescript"],
+    ["java", "examples/grpc/java"],
     ["python from the installed package", "."],
   ])(
     "%s",
     async (language, place) => {
       // As typed in the manual.
       const page = readFileSync(`${repository}docs/how-to/grpc.md`, "utf8");
-      const commands = new RegExp(`^\`\`\`sh\\n# ${language}\\n(.*?)^\`\`\``, "ims").exec(page)?.[1];
+      const commands = new RegExp(`^\`\`\`sh\\n# ${language}(?: \\d[^\\n]*)?\\n(.*?)^\`\`\``, "ims").exec(page)?.[1];
       if (commands === undefined) throw new Error(`docs/how-to/grpc.md does not say how to run ${language}`);
       const outcome = await run(
         "bash",
         ["-ec", `eval "$(lenj env)"; cd "$0/${place}"; ${commands.replace(" web\n", ` web ${namespace}\n`)}`, directory],
         {
-          env: { ...process.env, LENJ_STATE: lab.state, PATH: `${repository}node_modules/.bin:${process.env["PATH"]}` },
+          env: {
+            ...process.env,
+            LENJ_STATE: lab.state,
+            PATH: `${repository}node_modules/.bin:${process.env["PATH"]}`,
+            // Maven and the Java program end before optimized code would pay off.
+            JAVA_TOOL_OPTIONS: `${process.env["JAVA_TOOL_OPTIONS"] ?? ""} -XX:TieredStopAtLevel=1`,
+          },
           timeoutMs: 8 * minutes,
         },
       );
@@ -103,4 +109,4 @@ describeLab("the gRPC examples", () => {
   );
 
   describe("and the SDKs", () => sdkSuites(() => ({ lab, directory })));
-}, ["downloads", "go", "python"]);
+}, ["downloads", "go", "java", "python"]);

@@ -6,7 +6,7 @@ import { lenjPath } from "@lenj/base/installation";
 
 const source = lenjPath("examples");
 /** Directories that the clients' package managers create. */
-const generated = new Set(["node_modules", "env"]);
+const generated = new Set(["node_modules", "env", "target"]);
 
 /** Existing files are not overwritten. */
 export function copyExamples(directory: string): void {

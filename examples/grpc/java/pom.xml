@@ -1,0 +1,96 @@
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>dev.lenj.examples</groupId>
+  <artifactId>rollout</artifactId>
+  <version>1</version>
+
+  <properties>
+    <!-- Lenj's .proto files, in a checkout. For another directory, pass -Dlenj.proto=DIRECTORY. -->
+    <lenj.proto>${project.basedir}/../../../proto</lenj.proto>
+    <grpc.version>1.85.1</grpc.version>
+    <protobuf.version>4.36.2</protobuf.version>
+    <maven.compiler.release>17</maven.compiler.release>
+    <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+  </properties>
+
+  <profiles>
+    <!-- After `npm install` and `lenj examples`, the files are in the installed package. -->
+    <profile>
+      <id>installed</id>
+      <activation>
+        <file><exists>${basedir}/../../../node_modules/lenj/proto</exists></file>
+      </activation>
+      <properties>
+        <lenj.proto>${project.basedir}/../../../node_modules/lenj/proto</lenj.proto>
+      </properties>
+    </profile>
+  </profiles>
+
+  <dependencies>
+    <dependency>
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-java</artifactId>
+      <version>${protobuf.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-protobuf</artifactId>
+      <version>${grpc.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-stub</artifactId>
+      <version>${grpc.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-netty-shaded</artifactId>
+      <version>${grpc.version}</version>
+      <scope>runtime</scope>
+    </dependency>
+  </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>io.github.ascopes</groupId>
+        <artifactId>protobuf-maven-plugin</artifactId>
+        <version>3.10.3</version>
+        <configuration>
+          <protocVersion>${protobuf.version}</protocVersion>
+          <sourceDirectories>
+            <sourceDirectory>${lenj.proto}</sourceDirectory>
+          </sourceDirectories>
+          <!-- The services of Pods and Deployments, and what they import. For every API, include lenj/** and k8s/**. -->
+          <includes>
+            <include>lenj/api/v1/api.proto</include>
+            <include>lenj/{apps,core}/**</include>
+            <include>k8s/options.proto</include>
+            <include>k8s/io/api/{apps,core}/**</include>
+            <include>k8s/io/apimachinery/**</include>
+          </includes>
+          <binaryMavenPlugins>
+            <binaryMavenPlugin>
+              <groupId>io.grpc</groupId>
+              <artifactId>protoc-gen-grpc-java</artifactId>
+              <version>${grpc.version}</version>
+            </binaryMavenPlugin>
+          </binaryMavenPlugins>
+        </configuration>
+        <executions>
+          <execution>
+            <goals><goal>generate</goal></goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <version>3.14.1</version>
+      </plugin>
+      <plugin>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <version>3.8.1</version>
+      </plugin>
+    </plugins>
+  </build>
+</project>
