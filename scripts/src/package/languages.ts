@@ -1,6 +1,6 @@
 // Clients of the gRPC API for other languages, as a Go module and a Python wheel: code generated from /proto, and /packages/tools/sdk.
 import { spawnSync } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { inPackages, root } from "../checkout.js";
@@ -45,6 +45,7 @@ function makeModule(target: string, version: string): string {
       "sigs.k8s.io/yaml v1.6.0",
     ];
     cpSync(inPackages("sdk/go"), `${module}/sdk`, { recursive: true });
+    renameSync(`${module}/sdk/README.md`, `${module}/README.md`);
     writeFileSync(`${module}/go.mod`, `module lenj.dev/api\n\ngo 1.24.0\n\nrequire (\n${needs.map((line) => `\t${line}\n`).join("")})\n`);
     cpSync(`${root}LICENSE`, `${module}/LICENSE`);
     const file = join(target, `lenj-api-go-${version}.tar.gz`);

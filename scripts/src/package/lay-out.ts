@@ -39,7 +39,8 @@ export async function layOut(recipe: Recipe, stage: string): Promise<void> {
 }
 
 /** A code cache is valid only for one Node.js and one CPU, so each installation writes its own. */
-const isShipped = (path: string): boolean => !/\.test\.[jt]s$|[\\/]dist[\\/]programs[\\/](?:made|.*\.cache.*)$|[\\/]java[\\/]target$/.test(path);
+const isShipped = (path: string): boolean =>
+  !/\.test\.[jt]s$|[\\/]dist[\\/]programs[\\/](?:made|.*\.cache.*)$|[\\/]java[\\/]target$/.test(path);
 
 function commandsOf(bin: Readonly<Record<string, string>>): object {
   const versionOf = (name: string): unknown => JSON.parse(readFileSync(`${root}node_modules/${name}/package.json`, "utf8")).version;

@@ -1,7 +1,7 @@
 // The references of the published libraries, from their declaration files.
 import type { Node } from "@babel/types";
 import { type Declaration, exportsOfEntry } from "../surface/declarations.js";
-import { code, prose, table } from "./markdown.js";
+import { code, fenced, prose, table } from "./markdown.js";
 
 /** Users do not construct the classes that take these. */
 const wiring = /\b(Parts|Ports)\b/;
@@ -60,9 +60,7 @@ function describe(name: string, { source, members }: Declaration, names: Names, 
   const nodes = [...constructors, ...members.map(({ node }) => node)];
   const rows = nodes.map((node) => [code(signatureOf(node)), commentOf(node)]);
   const body =
-    members.length > 0
-      ? table(["Member", "Description"], rows)
-      : [`\`\`\`ts\n${textOf(source.node).replace(/^export (declare )?/, "")}\n\`\`\``];
+    members.length > 0 ? table(["Member", "Description"], rows) : [fenced("ts", textOf(source.node).replace(/^export (declare )?/, ""))];
   const parents =
     declared?.type === "ClassDeclaration"
       ? [declared.superClass ?? []].flat()
@@ -71,7 +69,7 @@ function describe(name: string, { source, members }: Declaration, names: Names, 
         : [];
   const heritage = parents.map((parent) => `Extends ${code(textOf(parent))}.`);
   const [comment = "", ...examples] = commentOf(source.node).split("@example\n");
-  const blocks = examples.map((example) => `For example:\n\n\`\`\`ts\n${example.trim()}\n\`\`\``);
+  const blocks = examples.map((example) => `For example:\n\n${fenced("ts", example.trim())}`);
   return [`## ${name}`, prose([remark, ...heritage, comment.trim()].filter(Boolean).join(" ")), ...body, ...blocks];
 }
 

@@ -5,8 +5,10 @@ import { loadFormats } from "../surface/formats.js";
 import { codeReference } from "./codes.js";
 import { cliReference, componentReference } from "./command-lines.js";
 import { fileReference } from "./files.js";
+import { goReference } from "./go-sdk.js";
 import { grpcReference } from "./grpc.js";
 import { libraryReference } from "./libraries.js";
+import { pythonReference } from "./python-sdk.js";
 
 const formats = await loadFormats();
 const schema = (format: string): string =>
@@ -52,6 +54,14 @@ const pages: Readonly<Record<string, readonly string[]>> = {
     "ApiClient",
     "TypedApiClient",
   ]),
+  "sdk-go": goReference(
+    "The packages of the module `lenj.dev/api` that are not generated from the [gRPC API](grpc.md). [Use the SDKs](../how-to/sdks.md#go) has examples.",
+    { sdk: ".", lenjtest: "lenjtest" },
+  ),
+  "sdk-python": pythonReference(
+    "The wheel `lenj_api` has this SDK, the messages of the built-in kinds in `lenj.kinds`, and the stubs of the [gRPC API](grpc.md). [Use the SDKs](../how-to/sdks.md#python) has examples.",
+    ["connect", "Client", "Resource", "Informer", "Lab", "Fault", "LabProcess"],
+  ),
   "client-testing": libraryReference("@lenj/client/testing", "Clients for unit tests of code that uses [@lenj/client](client.md).", []),
 };
 

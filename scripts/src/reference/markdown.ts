@@ -16,6 +16,8 @@ export function table(header: readonly string[], rows: readonly (readonly string
 
 export const code = (text: string): string => `\`${text}\``;
 
+export const fenced = (language: string, text: string): string => `\`\`\`${language}\n${text}\n\`\`\``;
+
 export const link = (heading: string): string =>
   `[${heading}](#${heading
     .toLowerCase()

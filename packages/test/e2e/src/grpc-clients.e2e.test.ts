@@ -108,5 +108,21 @@ describeLab("the gRPC examples", () => {
     5 * minutes,
   );
 
+  it(
+    "the program in the README of the Go archive lists pods",
+    async () => {
+      const readme = readFileSync(`${directory}/go/lenj-api-go/README.md`, "utf8");
+      mkdirSync(`${directory}/go/readme`);
+      const program = /^```go\n(.*?)^```/ms.exec(readme)?.[1] ?? "";
+      writeFileSync(`${directory}/go/readme/main.go`, program.replace("(client)", `(client).In("${namespace}")`));
+      const outcome = await run("bash", ["-ec", 'cd "$0/go"; go mod tidy; go run ./readme', directory], {
+        env: { ...process.env, KUBECONFIG: lab.kubeconfig },
+        timeoutMs: 4 * minutes,
+      });
+      expect(outcome).toMatchObject({ code: 0, stdout: expect.stringMatching(/^web-\S+ Running$/m) });
+    },
+    5 * minutes,
+  );
+
   describe("and the SDKs", () => sdkSuites(() => ({ lab, directory })));
 }, ["downloads", "go", "java", "python"]);

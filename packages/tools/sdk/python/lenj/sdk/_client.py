@@ -49,6 +49,7 @@ class Client:
     """
 
     def __init__(self, config: Config) -> None:
+        """Create a client, which connects on its first call and reconnects by itself."""
         self._config = config
         self._connection = Connection(config)
         self.namespace = config.namespace

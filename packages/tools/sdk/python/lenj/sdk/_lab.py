@@ -21,13 +21,14 @@ from ._connection import ApiError, api_errors, call
 
 
 class LabProcess:
-    """A temporary lab, which is removed when it is closed or this process dies. The flags are those of `lenj up`.
+    """A temporary lab, which is removed when it is closed or this process dies.
 
     It runs $LENJ_BIN, or lenj from the PATH. If $LENJ_TEST_STATE names the state directory of a running lab, it uses
     that lab and leaves it running.
     """
 
     def __init__(self, *flags: str) -> None:
+        """Start a lab, and return when it is ready. The flags are those of `lenj up`. Raises RuntimeError."""
         program = shutil.which(os.environ.get("LENJ_BIN") or "lenj")
         if program is None:
             raise RuntimeError("Cannot start a lab: put lenj on the PATH, or set LENJ_BIN to its path")
@@ -66,6 +67,7 @@ class Lab:
     """
 
     def __init__(self, process: LabProcess) -> None:
+        """Create a namespace in the lab, and wait for its default service account."""
         self.kubeconfig = process.kubeconfig
         config = Config.load(self.kubeconfig)
         with ExitStack() as stack, api_errors():
