@@ -27,7 +27,7 @@ type Config struct {
 	ServerName    string // the name in the server's certificate; default: the host
 	Namespace     string // for objects that name none
 	CA, Cert, Key []byte // PEM
-	Token         string
+	Token         string // a bearer token
 	TokenFile     string // read for each call; overrides Token
 }
 

@@ -17,7 +17,7 @@ type Pod struct {
 	service         apiv1.PodServiceClient
 }
 
-// Pod takes the name of a pod in the client's namespace, or a fault target such as "pod/shop/web-0".
+// Pod addresses a pod for logs and exec. It takes a name in the client's namespace, or a fault target such as "pod/shop/web-0".
 func (c *Client) Pod(name string) Pod {
 	pod := Pod{Namespace: c.Config.Namespace, Name: strings.TrimPrefix(name, "pod/"), service: apiv1.NewPodServiceClient(c.Conn)}
 	if namespace, name, ok := strings.Cut(pod.Name, "/"); ok {

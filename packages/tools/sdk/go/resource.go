@@ -76,7 +76,7 @@ func FieldManager(name string) WriteOption {
 	return func(w *apiv1.PatchRequest) { w.Options.FieldManager = name }
 }
 
-// Get reads one object.
+// Get reads one object. It fails with codes.NotFound if the object does not exist.
 func (r Resource[T]) Get(ctx context.Context, name string) (*T, error) {
 	ref, err := r.ref(ctx, identity{Name: name})
 	if err != nil {
@@ -95,7 +95,7 @@ func (r Resource[T]) List(ctx context.Context, selector Selector) ([]*T, error) 
 	return objects, err
 }
 
-// Create creates an object from a manifest or a *T.
+// Create creates an object from a manifest or a *T. It fails with codes.AlreadyExists if the name is taken.
 func (r Resource[T]) Create(ctx context.Context, manifest any, options ...WriteOption) (*T, error) {
 	object, id, err := r.encode(ctx, manifest)
 	if err != nil {
@@ -121,7 +121,8 @@ func (r Resource[T]) Update(ctx context.Context, changed *T, options ...WriteOpt
 	return result[T](r.client.objects.Update(ctx, &apiv1.UpdateRequest{Ref: w.Ref, Object: object, Options: w.Options}))
 }
 
-// Apply creates or updates an object from a manifest, with server-side apply.
+// Apply creates or updates an object from a manifest, with server-side apply. It fails with codes.Aborted if it would
+// change a field of another manager; see [Force].
 func (r Resource[T]) Apply(ctx context.Context, manifest any, options ...WriteOption) (*T, error) {
 	data, id, err := r.manifestJSON(ctx, manifest)
 	if err != nil {

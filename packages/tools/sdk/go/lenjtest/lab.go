@@ -20,7 +20,8 @@ import (
 // Lab is one test's view of a lab. Its methods fail the test on an error.
 type Lab struct {
 	// Client is an administrator whose default namespace is Namespace.
-	Client    *sdk.Client
+	Client *sdk.Client
+	// Namespace is the name of the test's namespace.
 	Namespace string
 	// Kubeconfig is a path, for kubectl and other clients.
 	Kubeconfig string
@@ -130,7 +131,8 @@ func (l *Lab) SelectPods(pods Pods) []string {
 // Params are the parameters of a fault as in an experiment file, such as {"latency": "100ms", "for": "10s"}.
 type Params map[string]string
 
-// Inject returns when the fault is in effect on every target. The returned function clears it before the test ends.
+// Inject injects a fault, such as "pause" or "delay", and returns when it is in effect on every target.
+// The returned function clears it before the test ends.
 // The targets "pod/NAME" and "serviceaccount/NAME" are in the test's namespace.
 func (l *Lab) Inject(fault string, params Params, targets ...string) (clear func()) {
 	l.t.Helper()

@@ -88,7 +88,14 @@ class Client:
     def logs(
         self, pod: str, *, container: str = "", follow: bool = False, previous: bool = False, tail: int | None = None
     ) -> Iterator[str]:
-        """The lines of a container's log. `pod` is a name, or a fault target such as "pod/shop/web-0"."""
+        """The lines of a container's log. `pod` is a name, or a fault target such as "pod/shop/web-0".
+
+        Args:
+            container: Optional if the pod has only one.
+            follow: Continue until the container exits.
+            previous: Read the log of the container's previous run.
+            tail: Begin with this number of lines from the end. Default: all lines.
+        """
         request = pods.LogsRequest(**self._locate(pod, container), follow=follow, previous=previous, tail_lines=tail)
         stream, rest = self._pods.Logs(request), ""
         try:
@@ -104,7 +111,10 @@ class Client:
     def exec(
         self, pod: str, *command: str, container: str = "", stdin: str | bytes = b"", timeout: float | None = None
     ) -> ExecResult:
-        """Run a command to its end, without a shell. A nonzero exit code is not an error. `pod` is as for logs."""
+        """Run a command to its end, without a shell. A nonzero exit code is not an error.
+
+        `pod` and `container` are as for logs. `timeout` is in seconds, and there is none by default.
+        """
         data = stdin.encode() if isinstance(stdin, str) else stdin
         start = pods.CommandStart(**self._locate(pod, container), command=command, stdin=bool(data))
         chunks = [pods.CommandRequest(stdin=data[at : at + _CHUNK_BYTES]) for at in range(0, len(data), _CHUNK_BYTES)]

@@ -20,7 +20,17 @@ class ConfigError(Exception):
 
 @dataclass(frozen=True)
 class Config:
-    """The address of a gRPC server (host:port) and the credentials for it. Certificates and the key are PEM."""
+    """The address of a gRPC server (host:port) and the credentials for it.
+
+    Attributes:
+        namespace: For objects that name none.
+        server_name: The name in the server's certificate. Default: the host.
+        ca: The CA certificates, as PEM. Default: gRPC's root certificates.
+        cert: The client certificate, as PEM.
+        key: The private key of the client certificate, as PEM.
+        token: A bearer token.
+        token_file: Is read for each call, and overrides `token`.
+    """
 
     server: str
     namespace: str = "default"
@@ -35,7 +45,7 @@ class Config:
     def load(kubeconfig: str | Path | None = None, context: str | None = None) -> Config:
         """Read a kubeconfig: by default the first file of $KUBECONFIG that exists, or if unset ~/.kube/config.
 
-        In a pod that has no such file, the default is Config.in_cluster.
+        In a pod that has no such file, the default is Config.in_cluster. Raises ConfigError.
         """
         listed = os.environ.get("KUBECONFIG") or "~/.kube/config"
         found = kubeconfig or next(filter(os.path.exists, map(os.path.expanduser, listed.split(os.pathsep))), None)

@@ -16,6 +16,7 @@ from ._connection import CALL_SECONDS, POLL_SECONDS, ApiError, api_errors, meta
 
 T = TypeVar("T")
 EventType = Literal["ADDED", "MODIFIED", "DELETED"]
+"""How an object has changed. "DELETED" comes with the last state that the informer knew."""
 
 _BACKOFF_SECONDS_MAX = 5
 _log = logging.getLogger("lenj.sdk")
@@ -58,7 +59,7 @@ class Informer(Generic[T]):
         return sorted(self._items.copy().values(), key=_key)
 
     def get(self, namespace: str, name: str) -> T | None:
-        """A cached object. The namespace of a cluster-scoped object is ""."""
+        """A cached object, or None. The namespace of a cluster-scoped object is ""."""
         return self._items.get((namespace, name))
 
     def close(self) -> None:

@@ -25,6 +25,10 @@ class LabProcess:
 
     It runs $LENJ_BIN, or lenj from the PATH. If $LENJ_TEST_STATE names the state directory of a running lab, it uses
     that lab and leaves it running.
+
+    Attributes:
+        kubeconfig: The path of the administrator's kubeconfig.
+        address: The host:port of the lab API.
     """
 
     def __init__(self, *flags: str) -> None:
@@ -62,6 +66,7 @@ class Lab:
 
     Attributes:
         client: An administrator whose default namespace is `namespace`.
+        namespace: The name of the test's namespace.
         kubeconfig: A path, for kubectl and other clients.
         api: The stub of the whole lab API: status, events, nodes and snapshots.
     """

@@ -40,16 +40,16 @@ class Resource(Generic[T]):
         return replace(self, namespace=namespace)
 
     def get(self, name: str, *, timeout: float = CALL_SECONDS) -> T:
-        """Read one object."""
+        """Read one object. Fails with the reason "NotFound" if it does not exist. `timeout` is in seconds."""
         request = api.GetRequest(ref=self._ref(name), accept=self._accept)
         return self._parse(call(self._connection.objects.Get, request, timeout).data)
 
     def list(self, labels: str = "", *, fields: str = "") -> builtins.list[T]:
-        """Read the objects that match a label selector and a field selector."""
+        """Read the objects that match both selectors, such as "app=web" and "spec.nodeName=node-1"."""
         return self._list(labels, fields)[0]
 
     def create(self, manifest: Manifest | T, *, dry_run: bool = False) -> T:
-        """Create an object from a manifest or a message."""
+        """Create an object from a manifest or a message. Fails with the reason "AlreadyExists" if its name is taken."""
         item, body = self._encode(manifest)
         ref = self._ref("", meta(item, "namespace"))
         request = api.CreateRequest(ref=ref, object=body, options=self._options(dry_run), accept=self._accept)
@@ -101,7 +101,10 @@ class Resource(Generic[T]):
         return self._parse(decoded.message if self._message else decoded.json)
 
     def wait(self, name: str, condition: Callable[[T], object] = lambda _: True, *, timeout: float = 120) -> T:
-        """Poll until the object exists and meets the condition, also through outages. Raises TimeoutError."""
+        """Poll until the object exists and meets the condition, also through outages.
+
+        Raises TimeoutError after `timeout` seconds.
+        """
         deadline = time.monotonic() + timeout
         last: object = None
         while (remaining := deadline - time.monotonic()) > 0:

@@ -1,4 +1,4 @@
-"""The `lab` fixture. pytest loads it when the package is installed."""
+"""pytest loads these fixtures when the package is installed."""
 
 from collections.abc import Iterator
 
@@ -13,7 +13,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 @pytest.fixture(scope="session")
 def lab_process(pytestconfig: pytest.Config) -> Iterator[LabProcess]:
-    """The Lenj lab that all tests share. The option lenj_flags configures it."""
+    """The Lenj lab that all tests share. The pytest option `lenj_flags` holds its flags for `lenj up`."""
     with LabProcess(*pytestconfig.getini("lenj_flags")) as process:
         yield process
 
