@@ -46,7 +46,7 @@ address=$(hostname -i)
 [ ! -w /credentials/kubeconfigs ] \
   || node dist/programs/lab-deploy.js join --state=/credentials --name="$name" --address="$address"
 # The kubelet knows pods' names by the cluster's DNS; a packet from this host to a service needs a route before it is rewritten.
-ip route add 10.96.0.0/16 dev eth0 src "$address"
+ip route add "$SERVICE_RANGE" dev eth0 src "$address"
 ip route replace unreachable 169.254.0.0/16
 if [ -n "${LENJ_EGRESS:-}" ]; then
   # Docker's gateway is the host.
@@ -56,10 +56,9 @@ if [ -n "${LENJ_EGRESS:-}" ]; then
   done
 fi
 # Docker injects the user's proxy into every container. The lab's own addresses are not behind it.
-export NO_PROXY="${NO_PROXY:-${no_proxy:-}},10.200.0.0/16,10.96.0.0/16,10.244.0.0/16"
+export NO_PROXY="${NO_PROXY:-${no_proxy:-}},$LAB_RANGES"
 export no_proxy="$NO_PROXY"
-# Docker's resolver listens on this container's loopback interface, which pods cannot reach.
-echo 'nameserver 10.200.0.53' > /run/lenj/resolv.conf
+echo "nameserver $CLUSTER_DNS" > /run/lenj/resolv.conf
 
 mirrors=${LENJ_REGISTRY_MIRRORS:-}
 
@@ -78,47 +77,18 @@ keep() {
 
 # For volatile volumes. Where the engine refuses the device, a power-off reports them as spared.
 [ -e /dev/fuse ] || mknod -m 600 /dev/fuse c 10 229 || true
-keep dist/programs/lab-volume-agent.js &
+command_of() { echo "$1" | sed "s/{name}/$name/g; s/{address}/$address/g"; }
+# Each line of a command is one argument.
+set -f
+keep --max-semi-space-size=2 dist/programs/lab-node-agent.js "$address" "$(date +%s%3N)" &
 volumes=$!
-keep dist/programs/runtime.js \
-  --listen=unix:///run/lenj/runtime.sock \
-  --root=/var/lib/lenj/runtime \
-  --state=/run/lenj/runtime \
-  --registry-mirror=http://10.200.0.5:5000 \
-  --docker-hub-mirror="${mirrors#none}" \
-  --health-port=10351 &
+keep $(command_of "$RUNTIME_COMMAND") --docker-hub-mirror="${mirrors#none}" &
 runtime=$!
 # The kubelet announces volumes only if the socket is there.
 until [ -S /run/lenj/volumes.sock ]; do sleep 0.05; done
-# The disk is the host's: how full it is must not evict pods.
-keep dist/programs/kubelet.js \
-  --kubeconfig="/credentials/kubeconfigs/$name" \
-  --hostname-override="$name" \
-  --node-ip="$address" \
-  --root-dir=/var/lib/kubelet \
-  --container-runtime-endpoint=unix:///run/lenj/runtime.sock \
-  --client-ca-file=/credentials/pki/ca.crt \
-  --tls-cert-file="/credentials/pki/$name.crt" \
-  --tls-private-key-file="/credentials/pki/$name.key" \
-  --cluster-dns=10.96.0.10 \
-  --cluster-domain=cluster.local \
-  --resolv-conf=/run/lenj/resolv.conf \
-  --eviction-hard='memory.available<100Mi' \
-  --image-gc-high-threshold=100 \
-  --preloaded-images-url=http://10.200.0.5:5000/preloaded \
-  --shutdown-grace-period=30s \
-  --shutdown-grace-period-critical-pods=10s \
-  --pod-log-dir=/var/lib/lenj/log/pods \
-  --container-log-dir=/var/lib/lenj/log/containers \
-  --pod-manifest-path=/var/lib/lenj/manifests &
+keep $(command_of "$KUBELET_COMMAND") &
 kubelet=$!
-keep dist/programs/proxy.js \
-  --kubeconfig="/credentials/kubeconfigs/$name-proxy" \
-  --hostname-override="$name" \
-  --cluster-cidr=10.244.0.0/16 \
-  --dns-addresses=10.200.0.53 \
-  --ingress-addresses=10.200.0.80,10.200.8.0/22 \
-  --healthz-bind-address=0.0.0.0:10256 &
+keep $(command_of "$PROXY_COMMAND") &
 proxy=$!
 
 trap 'kill "$kubelet" "$proxy" "$runtime" 2> /dev/null || true' TERM INT

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Replaces the volumes of a stopped lab, mounted below /volumes, with /snapshot. Usage: rewind.sh REVISION INITIAL_CLUSTER
+# Replaces the volumes of a stopped lab, mounted below /volumes, with /snapshot. Usage: rewind.sh REVISION INITIAL_CLUSTER TOKEN
 # Everything is unpacked before anything is deleted, so a damaged snapshot or a full disk leaves the lab as it was.
 set -eu
 draft=.lenj-rewound
@@ -11,7 +11,7 @@ status=$(store snapshot status /snapshot/store.db --write-out=json)
 saved=$(echo "$status" | sed -n 's/.*"revision": *\([0-9]*\).*/\1/p')
 for member in $(echo "$2" | tr , ' '); do
   store restore /snapshot/store.db --name="${member%%=*}" --data-dir="${member%%=*}/$draft" --initial-advertise-peer-urls="${member#*=}" \
-    --initial-cluster="$2" --initial-cluster-token=lenj-compose --bump-revision=$(($1 - saved)) --mark-compacted
+    --initial-cluster="$2" --initial-cluster-token="$3" --bump-revision=$(($1 - saved)) --mark-compacted
 done
 for volume in *; do
   mkdir -p "$volume/$draft"

@@ -15,7 +15,7 @@ const checks = [
   ["clients of proto/lenj", bin("buf"), ["breaking", "--against", "proto/lenj/released.binpb"]],
   ["Java options of proto files", process.execPath, ["scripts/dist/verify-java-options.js"]],
   ["architecture", process.execPath, ["scripts/dist/verify-architecture.js"]],
-  ["generated reference", process.execPath, ["scripts/dist/reference/main.js", "--check"]],
+  ["generated reference and Compose files", process.execPath, ["scripts/dist/reference/main.js", "--check"]],
   ["public surface", process.execPath, ["scripts/dist/surface/main.js"]],
 ];
 let failed = 0;

@@ -72,6 +72,12 @@ codes:
     example: "missing  Docker with Compose: docker not found"
     meaning: Only the Compose backend needs Docker.
     remedy: Install and start Docker Engine with its Compose plugin, or Docker Desktop. On Linux, your user must be in the group `docker`.
+  compose-other-project:
+    example: 'The state directory belongs to the Compose project "deploy", whose volumes "lenj" does not use'
+    meaning: Compose keeps volumes by project. The lab in `deploy/state` last ran under another project name, so this start would create an empty cluster.
+    remedy: >-
+      Run `docker compose down`. To keep the cluster, put `COMPOSE_PROJECT_NAME=NAME` into `deploy/.env`. To start a new one, delete the old volumes with
+      `docker compose -p NAME down -v`, and move or delete `deploy/state`.
   host-docker-credentials:
     example: "missing  Docker's registry credentials: cannot read /home/me/.docker/config.json: it is not a JSON object"
     meaning: Pulls cannot use the credentials of `docker login`, because the file cannot be read or names a helper that does not run.

@@ -30,7 +30,7 @@ export const recipes: readonly Recipe[] = [
       "packages/lab/lab/src/backends/namespaces/nodes/drivers/node-init.sh",
       // Never deploy/state, which holds keys.
       ...readdirSync(`${root}deploy`)
-        .filter((name) => /^(Dockerfile|docker-compose\.yml|README\.md|healthy\.mjs|(node|store|run|rewind)\.sh)$/.test(name))
+        .filter((name) => /^(Dockerfile|docker-compose(\.ha)?\.yml|README\.md|healthy\.mjs|(node|run|rewind)\.sh)$/.test(name))
         .map((name) => `deploy/${name}`),
     ],
   },

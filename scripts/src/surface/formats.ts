@@ -19,7 +19,7 @@ export interface Format {
   readonly oneOf?: Readonly<Record<string, Format>>;
 }
 
-const load = async <T>(path: string): Promise<T> => (await import(pathToFileURL(inPackages(path)).href)) as T;
+export const load = async <T>(path: string): Promise<T> => (await import(pathToFileURL(inPackages(path)).href)) as T;
 
 export async function loadFormats(): Promise<Record<"lab" | "experiment" | "check" | "lesson", Format>> {
   const schema = await load<{ formatsOf(program: object): Record<"lab" | "experiment" | "check", Format> }>("cli/dist/actions/schema.js");

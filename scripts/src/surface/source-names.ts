@@ -7,7 +7,7 @@ const read = (path: string): string => readFileSync(`${root}${path}`, "utf8");
 const filesBelow = (directory: string): string[] =>
   readdirSync(`${root}${directory}`, { recursive: true }).map((name) => `${directory}/${name}`);
 /** How Lenj's own processes talk to each other. */
-const privateVariables = /^LENJ_(AGENT_\w+|ENTRANCE_SECRET|GATEWAY_ROUTES|HIDDEN|REPLACED|REPLACEMENT|SCOPE_SCRIPT|STORE_MEMBERS)$/;
+const privateVariables = /^LENJ_(AGENT_\w+|ENTRANCE_SECRET|HIDDEN|REPLACED|REPLACEMENT|SCOPE_SCRIPT)$/;
 const sorted = (names: readonly string[]): string[] => [...new Set(names)].sort();
 
 export function namesInSource(): { readonly variables: string[]; readonly keys: string[] } {
@@ -20,7 +20,7 @@ export function namesInSource(): { readonly variables: string[]; readonly keys: 
       (text) => parse(text, { sourceType: "module", plugins: ["typescript"], tokens: true }).tokens as { type: unknown; value: unknown }[],
     )
     .flatMap(({ type, value }) => (typeof type === "object" && typeof value === "string" ? [value] : []));
-  const deployment = ["docker-compose.yml", "run.sh", "node.sh", "store.sh"].map((name) => read(`deploy/${name}`)).join();
+  const deployment = ["docker-compose.yml", "run.sh", "node.sh"].map((name) => read(`deploy/${name}`)).join();
   const variables = [...words.filter((word) => /^LENJ_[A-Z\d_]+$/.test(word)), ...(deployment.match(/(?<=\$\{)LENJ_\w+/g) ?? [])];
   return {
     variables: sorted(variables.filter((name) => !privateVariables.test(name))),

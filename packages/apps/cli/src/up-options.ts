@@ -87,7 +87,7 @@ export interface UpHost extends HostCapacity, EgressHost {
   readonly nowMs: number;
 }
 
-export type PlannedConfig = Omit<LabConfig, "id" | "ports" | "member" | "isGuessed">;
+export type PlannedConfig = Omit<LabConfig, "id" | "project" | "ports" | "member" | "isGuessed">;
 
 const nodeDiskBytesMin = 16 * 2 ** 20;
 

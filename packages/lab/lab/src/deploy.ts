@@ -1,19 +1,19 @@
 // One-shot and supporting services for clusters without a supervisor: a Compose lab, or one process per host.
 //
 // The addresses are those of topology/addresses.ts, so that a lab's certificates fit.
-import { statSync } from "node:fs";
-import { createServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { messageOf, SystemClock } from "@lenj/base";
 import { type ApiClient, createApiClient, type KubeObject, loadKubeconfig, resources } from "@lenj/client";
 import { Command, InvalidArgumentError } from "commander";
 import { createCredentials, importCredentials } from "./backends/compose/drivers/credentials.js";
+import type { RegistryOptions } from "./backends/compose/drivers/registries.js";
 import { isStartedByCompose } from "./backends/compose/status.js";
 import { announceLocalRegistry } from "./backends/drivers/announce-registry.js";
 import { ensureObject } from "./backends/drivers/ensure-object.js";
-import { readLab } from "./state/drivers/lab-state.js";
+import { findLab, labPaths, readLab } from "./state/drivers/lab-state.js";
 import { issueNodeCredentials } from "./state/drivers/pki.js";
 import { readPage } from "./status/drivers/read-page.js";
+import { clusterAddress } from "./topology/addresses.js";
 import { clusterObjects } from "./topology/cluster-objects.js";
 import { ingressObjects } from "./topology/ingress-objects.js";
 
@@ -30,6 +30,8 @@ program
   .requiredOption("--state <directory>", "where they are kept: pki/ and kubeconfigs/ below it")
   .option("--kubeconfig <file>", "write the administrator's kubeconfig for 127.0.0.1 here too")
   .option("--store-replicas <number>", "store replicas", parseCount, 3)
+  .option("--apiservers <number>", "API servers; several need a load balancer", parseCount, 1)
+  .option("--project <name>", "the Compose project that runs the cluster")
   .option("--nodes <number>", "nodes", parseCount, 2)
   .option("--port <port>", "port of the api-server on 127.0.0.1", parseCount, Number(process.env["LENJ_PORT"] ?? 6443))
   .option("--grpc-port <port>", "port of its gRPC API on 127.0.0.1", parseCount, Number(process.env["LENJ_GRPC_PORT"] ?? 6444))
@@ -53,7 +55,7 @@ program
   .requiredOption("--name <name>", "the node's name")
   .requiredOption("--address <address>", "its address")
   .action(({ state, ...node }: { state: string; name: string; address: string }) =>
-    issueNodeCredentials({ pki: `${state}/pki`, kubeconfigs: `${state}/kubeconfigs` }, node, new SystemClock().wallMs()),
+    issueNodeCredentials(labPaths(state), node, new SystemClock().wallMs(), clusterAddress(findLab(state)?.config ?? {})),
   );
 
 program
@@ -73,7 +75,16 @@ program
   .option("--push-port <port>", "port of a second registry that accepts pushes without authentication", parseCount)
   .option("--host-port <port>", "where the push port is published on the host; it names the images that pods push", parseCount)
   .option("--owner-of <file>", "run as the owner of this file")
-  .action(runRegistry);
+  .option("--lab-only", "close connections that do not come from a host of the lab's network")
+  .action(async (options: RegistryOptions) => (await import("./backends/compose/drivers/registries.js")).runRegistry(options));
+
+program
+  .command("host-registry")
+  .description("accept pushes to the directory on 127.0.0.1, from its owner and root")
+  .requiredOption("--folder <directory>", "where the images are kept")
+  .requiredOption("--port <port>", "port to listen on", parseCount)
+  .option("--owner-of <file>", "run as the owner of this file")
+  .action(async (options: RegistryOptions) => (await import("./backends/compose/drivers/registries.js")).runHostRegistry(options));
 
 program
   .command("pod-agent")
@@ -120,7 +131,7 @@ async function addAddons({ kubeconfig, state, waitFor }: { kubeconfig: string; s
   const { ingress, registry } = config?.ports ?? {};
   for (const entry of [...clusterObjects(), ...(ingress === undefined ? [] : ingressObjects())])
     await retry(`${entry.object.kind} ${entry.object.metadata?.name}`, () => ensureObject(client, entry));
-  if (registry !== undefined) await retry("ConfigMap local-registry-hosting", () => announceLocalRegistry(client, registry, "10.200.0.5"));
+  if (registry !== undefined) await retry("ConfigMap local-registry-hosting", () => announceLocalRegistry(client, registry));
   if (config !== undefined && !isStartedByCompose(config)) await retry("the list of nodes", () => deleteNodesAbove(client, config.nodes));
   await client.close();
   if (waitFor !== undefined) await retry(waitFor, async () => (await readPage(waitFor)) ?? Promise.reject(new Error("no response")));
@@ -142,34 +153,6 @@ async function retry(what: string, attempt: () => Promise<unknown>): Promise<voi
       if (messageOf(error) !== reported) process.stderr.write(`Waiting for ${what}: ${messageOf(error)}\n`);
       reported = messageOf(error);
     }
-}
-
-interface RegistryOptions {
-  readonly folder: string;
-  readonly address: string;
-  readonly port: number;
-  readonly pushPort?: number;
-  readonly hostPort?: number;
-  readonly ownerOf?: string;
-}
-
-async function runRegistry({ folder, address, port, pushPort, hostPort, ownerOf }: RegistryOptions): Promise<void> {
-  const [{ ensureBuiltInImages }, { ImageStore }, { serveLocalRegistry, serveRegistry }] = await Promise.all([
-    import("@lenj/images/build"),
-    import("@lenj/images/store"),
-    import("@lenj/images"),
-  ]);
-  // `lenj image` writes to the same directory on the host.
-  if (ownerOf !== undefined) {
-    process.setgid?.(statSync(ownerOf).gid);
-    process.setuid?.(statSync(ownerOf).uid);
-  }
-  const made = await ensureBuiltInImages(new ImageStore(folder));
-  for (const name of made) process.stdout.write(`made ${name}\n`);
-  const close = await serveRegistry({ address, port, folder });
-  if (pushPort !== undefined) serveLocalRegistry(createServer().listen(pushPort, address), folder, { hostPort });
-  process.stdout.write(`serving images on ${address}:${port}\n`);
-  process.once("SIGTERM", () => void close().then(() => process.exit(0)));
 }
 
 function parseRange(text: string): number[] {

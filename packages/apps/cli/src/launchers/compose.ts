@@ -3,17 +3,16 @@
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { kubernetesRelease, pollUntil, SystemClock } from "@lenj/base";
 import { lenjPath } from "@lenj/base/installation";
 import { dockerHubMirrors } from "@lenj/images/pull";
 import { isStartedByCompose, lasting, projectOf } from "@lenj/lab";
-import { ContainerEngine, FaultFile } from "@lenj/lab/backends";
+import { ContainerEngine, FaultFile, planComposeFile } from "@lenj/lab/backends";
 import { type Lab, refuseContainers, requestStop, run, tryRun } from "@lenj/lab/drivers";
 import { followStart, type Progress } from "../drivers/follow-start.js";
 import type { UpFlags } from "../up-options.js";
-import { planComposeFile } from "./compose-file.js";
 import { type Launcher, type StartRequest, saveLab, withListeners } from "./launcher.js";
 
 const startMsMax = 600_000;
@@ -24,6 +23,7 @@ const supportedFlags = [
   "config",
   "nodes",
   "storeReplicas",
+  "apiservers",
   "port",
   "registryPort",
   "ingressPort",
@@ -35,7 +35,6 @@ const supportedFlags = [
 ];
 /** Other flags are accepted with the value that every Compose lab has. */
 const fixedValues: Readonly<Record<string, unknown>> = {
-  apiservers: 1,
   dnsReplicas: 1,
   fakeNodes: 0,
   compact: false,
@@ -78,7 +77,7 @@ async function start(request: StartRequest): Promise<Lab> {
   const { flags, existing, say } = request;
   checkFlags(flags);
   const mirrors = dockerHubMirrors();
-  const compose = await findCompose();
+  await checkCompose();
   const image = process.env["LENJ_IMAGE"] || (await buildImage(say));
   if (existing !== undefined) await stop(existing, false);
   // Docker binds them again.
@@ -88,9 +87,9 @@ async function start(request: StartRequest): Promise<Lab> {
   const lab = await saveLab({ ...request, config }, published);
   const file = join(lab.paths.hosts, "docker-compose.yml");
   mkdirSync(lab.paths.hosts, { recursive: true });
-  writeFileSync(file, planComposeFile(readFileSync(lenjPath("deploy/docker-compose.yml"), "utf8"), lab, image, mirrors));
+  writeFileSync(file, planComposeFile(lab.config, lab.paths.state, image, mirrors));
   say(`starting the Compose project ${projectOf(lab.config)}`);
-  if (await succeeds([...compose, "--project-name", projectOf(lab.config), "--file", file, "up", "--detach"], startMsMax)) {
+  if (await succeeds(["docker", "compose", "--project-name", projectOf(lab.config), "--file", file, "up", "--detach"], startMsMax)) {
     if (lab.config.hasEgress === true)
       say("egress: nodes are on Docker's network, with its routes to the outside (--no-egress turns this off)");
     return lab;
@@ -109,10 +108,9 @@ function checkFlags(flags: UpFlags): void {
   if (refused.length > 0) throw new Error(`The compose backend does not support ${refused.join(", ")}. Use --backend namespaces on Linux.`);
 }
 
-async function findCompose(): Promise<string[]> {
-  if ((await tryRun("docker", ["compose", "version"])).code === 0) return ["docker", "compose"];
-  if ((await tryRun("docker-compose", ["version"])).code === 0) return ["docker-compose"];
-  throw new Error("The compose backend needs `docker compose` or `docker-compose`. Install Docker's Compose plugin.");
+async function checkCompose(): Promise<void> {
+  if ((await tryRun("docker", ["compose", "version"])).code !== 0)
+    throw new Error("The compose backend needs `docker compose`. Install Docker's Compose plugin.");
 }
 
 async function buildImage(say: Progress): Promise<string> {

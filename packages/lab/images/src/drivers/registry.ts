@@ -6,6 +6,7 @@
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import type { Socket } from "node:net";
 import { closerOf } from "@lenj/base";
 import { requestURL } from "@lenj/component-base";
 import { isSha256 } from "@lenj/runtime/core";
@@ -17,6 +18,8 @@ import type { PodCredentials } from "./pull-requests.js";
 import { sendBlob, sendError, sendFailure } from "./responses.js";
 
 export interface RegistryOptions {
+  /** May destroy the socket of a client that is not welcome. */
+  readonly onConnection?: (socket: Socket) => void;
   readonly address: string;
   readonly port: number;
   readonly folder: string;
@@ -34,6 +37,7 @@ export async function serveRegistry(options: RegistryOptions): Promise<() => Pro
   const server = createServer((request, response) => {
     respond(store, request, response, options).catch((error: unknown) => sendFailure(response, error));
   });
+  if (options.onConnection !== undefined) server.on("connection", options.onConnection);
   const close = closerOf(server);
   await once(server.listen(options.port, options.address), "listening");
   return close;

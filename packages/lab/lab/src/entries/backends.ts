@@ -1,4 +1,5 @@
 // What starts, stops, saves and joins labs.
+export { planComposeFile } from "../backends/compose/compose-file.js";
 export { ContainerEngine } from "../backends/compose/drivers/engine.js";
 export { FaultFile } from "../backends/compose/drivers/fault-file.js";
 export { rewindContainers } from "../backends/compose/drivers/snapshots.js";

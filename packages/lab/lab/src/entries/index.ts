@@ -15,7 +15,7 @@ export type {
   ObjectFaultHandler,
   ObjectFaultHandlers,
 } from "../backends/backend.js";
-export { gatewayPorts, isStartedByCompose, lasting, nameOf, projectOf } from "../backends/compose/status.js";
+export { isStartedByCompose, lasting, nameOf, projectOf } from "../backends/compose/status.js";
 export { deleteObject } from "../backends/drivers/delete-object.js";
 export { ensureObject } from "../backends/drivers/ensure-object.js";
 export { describeLink } from "../backends/faults/network/link-plan.js";

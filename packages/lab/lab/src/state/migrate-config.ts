@@ -4,10 +4,11 @@ import type { LabConfig } from "../topology/config.js";
 interface StoredConfig extends LabConfig {
   readonly pretendNodes?: number;
   readonly hasOutside?: true;
+  readonly writtenBy?: string;
 }
 
 /** Leaves today's settings as they are. Values are not checked, so `findConfigProblem` comes next. */
-export function migrateConfig({ pretendNodes, hasOutside, ...config }: StoredConfig): LabConfig {
+export function migrateConfig({ pretendNodes, hasOutside, writtenBy, ...config }: StoredConfig): LabConfig {
   const groups = Array.isArray(config.nodeGroups) ? config.nodeGroups : undefined;
   // The lab's pods are bound to these names. A group could be named "fake".
   const keepsNames = pretendNodes !== undefined || groups?.some((group) => /^fake(,|$)/.test(group));
@@ -17,6 +18,8 @@ export function migrateConfig({ pretendNodes, hasOutside, ...config }: StoredCon
     ...(keepsNames && { fakeNodePrefix: "pretend-" }),
     ...(groups && { nodeGroups: groups.map((group) => group?.replace?.(/,kind=pretend(?=,|$)/g, ",kind=fake") ?? group) }),
     ...(hasOutside !== undefined && { egress: config.egress ?? "on", hasEgress: hasOutside }),
+    // Compose named the project after its directory.
+    ...(writtenBy !== undefined && { project: "deploy" }),
     // A Compose lab had egress unless it said otherwise.
     ...(config.containers && config.egress === undefined && !hasOutside && { egress: "default", hasEgress: true }),
   };

@@ -31,6 +31,9 @@ export const leaseOf = (component: Component): { namespace: string; name: string
   name: flagValue(component, "leader-elect-resource-name") ?? `kube-${component.kind}`,
 });
 
+/** As upstream, a replica that waits for its Lease passes a plain /readyz. */
+export const readinessPath = "/readyz?include=leader";
+
 /** Undefined if the component serves no health checks on the lab's network. */
 export function healthEndpointOf(component: Component): Endpoint | undefined {
   const { kind, address } = component;

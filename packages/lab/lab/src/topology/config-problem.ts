@@ -20,9 +20,8 @@ const objects = listOf("objects", isJSONObject);
 /** Some code only asks whether such a key is there. */
 const present: Rule = ["true or absent", (value) => value === true];
 
-const rules: Readonly<Record<keyof LabConfig | "writtenBy", Rule>> = {
+const rules: Readonly<Record<keyof LabConfig, Rule>> = {
   id: text,
-  writtenBy: text,
   isGuessed: present,
   backend: oneOf("process"),
   runsOnlyExamples: present,
@@ -47,6 +46,7 @@ const rules: Readonly<Record<keyof LabConfig | "writtenBy", Rule>> = {
   nodeGroups: listOf("strings", isText),
   groupNodes: objects,
   containers: present,
+  project: text,
   clock: object,
   hasIPv6: present,
   egress: oneOf("on", "default", "off"),

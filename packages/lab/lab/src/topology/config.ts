@@ -59,6 +59,8 @@ export interface LabConfig {
   readonly groupNodes?: readonly GroupNode[];
   /** Its hosts are containers, which an engine starts and ends (deploy/docker-compose.yml). */
   readonly containers?: true;
+  /** The Compose project that has its volumes, if the user runs `docker compose`. */
+  readonly project?: string;
   /** The cluster's time of day goes faster than the host's, or began at another time. */
   readonly clock?: ClockSpeed;
   /** Nodes, pods and Services have IPv6 addresses, too. */

@@ -7,15 +7,12 @@ import type { LabConfig } from "../../topology/config.js";
 import { withSkew } from "../faults/nodes-and-components/skewed-clock.js";
 import type { ProcessPhase } from "../namespaces/process-state.js";
 
-export interface ComposeConfig extends LabConfig {
-  /** The ID of the container that wrote lab.json, if `lenj up` did not. */
-  readonly writtenBy?: string;
-}
-
 /** Whether the user runs `docker compose` for this lab, and not `lenj up`. */
 export const isStartedByCompose = ({ id }: LabConfig): boolean => id === "deploy";
-/** The Compose project of a lab of `lenj up`. */
-export const projectOf = ({ id }: LabConfig): string => `lenj-${id}`;
+export const projectOf = ({ id, project }: LabConfig): string => project ?? `lenj-${id}`;
+
+/** Holds one more flag for a component, which deploy/run.sh reads. */
+export const flagFileOf = (kind: string): string => `/etc/lenj-flag-${kind}`;
 
 /** Inside the gateway container. Published Services get consecutive ports. */
 export const gatewayPorts = { http: 20080, https: 20443, tunnel: 20000, firstPublished: 21000 } as const;
@@ -58,18 +55,21 @@ export interface Seen {
   readonly links: LabStatus["links"];
 }
 
-/** They do their work once and end. */
-const oneShots = new Set(["credentials", "addons"]);
+/** They are no hosts of the lab: two exit when their work is done, and one is on the host's network, which no fault may change. */
+const outsiders = new Set(["credentials", "addons", "host-registry"]);
 
 export const serviceOf = ({ Config }: Container): string => Config.Labels["com.docker.compose.service"] ?? "";
 export const addressOf = ({ NetworkSettings }: Container): string =>
   Object.values(NetworkSettings.Networks).find(({ IPAddress }) => IPAddress)?.IPAddress ?? "";
+/** Where the host reaches a port of the container. */
+export const hostPortOf = ({ NetworkSettings }: Container, port: number): string | undefined =>
+  NetworkSettings.Ports?.[`${port}/tcp`]?.[0]?.HostPort;
 export const isNode = (container: Container): boolean => /^node(-\d+)?$/.test(serviceOf(container));
 /** As in a lab of namespaces; a registry has no host of that name there. */
 export const nameOf = (container: Container): string => (serviceOf(container) === "registry" ? "registry" : container.Config.Hostname);
 
 export const lasting = (containers: readonly Container[]): Container[] =>
-  containers.filter((container) => !oneShots.has(serviceOf(container))).sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
+  containers.filter((container) => !outsiders.has(serviceOf(container))).sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
 
 export function statusOfContainers(id: string, { containers, stores, readyNodes, cuts, links }: Seen): LabStatus {
   const all = lasting(containers);
@@ -101,7 +101,7 @@ export function statusOfContainers(id: string, { containers, stores, readyNodes,
   return { id, phase: "ready", processes, nodes, apiAnswers: readyNodes !== undefined, cuts, links };
 }
 
-/** A node's kubelet and proxy run in its container, with the flags of deploy/node.sh. */
+/** A node's kubelet and proxy run in its container. */
 export function componentsOfContainers(containers: readonly Container[], faults: readonly Fault[]): Component[] {
   return lasting(containers).flatMap((container) => {
     const { State, Config } = container;

@@ -9,9 +9,9 @@ const key = { namespace: "kube-public", name: "local-registry-hosting" };
 const writtenAnnotation = "lenj.dev/announced";
 const dataKey = "localRegistryHosting.v1";
 
-/** Creates the ConfigMap, or updates Lenj's own if the port has changed. Pods reach the registry at `address`. */
-export async function announceLocalRegistry(client: ApiClient, port: number, address: string = addressPlan.address): Promise<void> {
-  const text = `host: "localhost:${port}"\nhostFromClusterNetwork: "${address}:${addressPlan.registryPushPort}"\n`;
+/** Creates the ConfigMap, or updates Lenj's own if the port has changed. */
+export async function announceLocalRegistry(client: ApiClient, port: number): Promise<void> {
+  const text = `host: "localhost:${port}"\nhostFromClusterNetwork: "${addressPlan.address}:${addressPlan.registryPushPort}"\n`;
   const [annotations, data] = [{ [writtenAnnotation]: text }, { [dataKey]: text }];
   const object = { apiVersion: "v1", kind: "ConfigMap", metadata: { ...key, annotations }, data };
   await ensureObject(client, { resource: resources.configMaps, object });

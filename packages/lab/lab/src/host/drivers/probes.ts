@@ -147,8 +147,5 @@ export async function probeDocker(): Promise<string | undefined> {
         ),
       );
     });
-  return (
-    (await errorOf("docker", "version")) ??
-    ((await errorOf("docker", "compose", "version")) && (await errorOf("docker-compose", "version")))
-  );
+  return (await errorOf("docker", "version")) ?? (await errorOf("docker", "compose", "version"));
 }

@@ -9,7 +9,7 @@ import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import type { Condition } from "../../api/control.js";
 import type { AdminCredentials } from "../../state/drivers/admin-credentials.js";
 import { addressPlan, apiserverPorts } from "../../topology/addresses.js";
-import { type Component, flagValue, healthEndpointOf, isControllerEnabled, isSinceStart } from "../component-flags.js";
+import { type Component, flagValue, healthEndpointOf, isControllerEnabled, isSinceStart, readinessPath } from "../component-flags.js";
 import { lastError } from "../log-errors.js";
 import { hostOf } from "../quorum.js";
 import { type Connect, probeDNS, probeHealth } from "./probes.js";
@@ -83,8 +83,7 @@ export class ConditionObserver {
     const endpoint = kind === "apiserver" ? { address, port: apiserverPorts.rest } : healthEndpointOf(component);
     if (endpoint === undefined) return { ...base, failure: false };
     const tls = (kind === "apiserver" && readCredentials) || kind !== "proxy";
-    // As upstream, a replica that waits for its Lease passes a plain /readyz.
-    let code = await probeHealth(connect, endpoint, "/readyz?include=leader", tls, this.timeoutMs());
+    let code = await probeHealth(connect, endpoint, readinessPath, tls, this.timeoutMs());
     // Upstream's controller manager and kube-proxy have no /readyz.
     if (code !== undefined && code >= 400 && code < 500) code = await probeHealth(connect, endpoint, "/healthz", tls, this.timeoutMs());
     const failure = `${name} is not ready: it ${code === undefined ? "does not respond to" : "fails"} its readiness check`;

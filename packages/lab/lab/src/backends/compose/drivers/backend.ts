@@ -12,7 +12,7 @@ import { probeMsMax } from "../../../status/drivers/probes.js";
 import { readPage } from "../../../status/drivers/read-page.js";
 import { NodeZones } from "../../../status/node-zones.js";
 import { parseStoreStatus, type StoreStatus } from "../../../status/store-status.js";
-import { storePorts } from "../../../topology/addresses.js";
+import { apiserverPorts, storePorts } from "../../../topology/addresses.js";
 import type { FaultHandlers, LabBackend, ObjectFaultHandler, ObjectFaultHandlers } from "../../backend.js";
 import { deleteObject } from "../../drivers/delete-object.js";
 import { readJournal } from "../../drivers/read-journal.js";
@@ -23,7 +23,7 @@ import { finalizeObjects } from "../../finalize-objects.js";
 import { countedPackets, describeHeal, linkHandlers } from "../../network-faults.js";
 import { type ApiServers, apiFaultHandlers, countRejections } from "../../supervision/drivers/api-faults.js";
 import { everybody, healed } from "../network-rules.js";
-import { addressOf, type Container, isNode, lasting, nameOf, statusOfContainers } from "../status.js";
+import { addressOf, type Container, hostPortOf, isNode, lasting, nameOf, statusOfContainers } from "../status.js";
 import { ContainerEngine } from "./engine.js";
 import { FaultFile } from "./fault-file.js";
 import { FaultHelpers, straceArguments, stressArguments } from "./fault-helpers.js";
@@ -177,14 +177,14 @@ export class ComposeBackend implements LabBackend {
   }
 
   #apiServers(): Omit<ApiServers, "apiFaults"> {
-    const { paths, config } = this.lab;
+    const { paths } = this.lab;
     const observeApiServers: ApiServers["observeApiServers"] = async () =>
       lasting(await this.#engine.containers())
         .filter((container) => componentOf(nameOf(container)) === "apiserver")
         .map((container) => {
           const { Status } = container.State;
           const state = Status === "running" || Status === "paused" ? Status : "down";
-          return { name: nameOf(container), address: `127.0.0.1:${config.ports.apiserver}`, state };
+          return { name: nameOf(container), address: `127.0.0.1:${hostPortOf(container, apiserverPorts.rest)}`, state };
         });
     return { paths, observeApiServers };
   }

@@ -1,12 +1,11 @@
 // Fills the credentials volume of a Compose lab, and gives the host what its clients need.
 import { existsSync, lchownSync, readdirSync, readFileSync, statSync } from "node:fs";
-import { hostname } from "node:os";
 import { basename, dirname, resolve } from "node:path";
-import { SystemClock } from "@lenj/base";
+import { coded, SystemClock } from "@lenj/base";
 import { makeDirectory, writeDurably } from "@lenj/base/durable";
 import { findLab, type Lab, labPaths, writeLab } from "../../../state/drivers/lab-state.js";
 import { ensureCredentials } from "../../../state/drivers/pki.js";
-import type { ComposeConfig } from "../status.js";
+import type { LabConfig } from "../../../topology/config.js";
 
 const exportedKeys = [
   "ca.crt",
@@ -25,6 +24,8 @@ export interface CredentialsOptions {
   readonly ownerOf?: string;
   readonly storeReplicas: number;
   readonly nodes: number;
+  readonly apiservers: number;
+  readonly project?: string;
   readonly port: number;
   readonly grpcPort: number;
   readonly storePorts?: readonly number[];
@@ -47,6 +48,7 @@ export function importCredentials({ config, paths }: Lab, state: string): void {
 
 export async function createCredentials(options: CredentialsOptions): Promise<void> {
   const { state, kubeconfig, storeReplicas, nodes, storePorts = [], ingressPorts: [http, https] = [], registryPort } = options;
+  const { apiservers, project } = options;
   const ports = {
     apiserver: options.port,
     grpc: options.grpcPort,
@@ -54,7 +56,7 @@ export async function createCredentials(options: CredentialsOptions): Promise<vo
     ...(http !== undefined && https !== undefined && { ingress: [http, https] as const }),
     ...(registryPort !== undefined && { registry: registryPort }),
   };
-  const config: ComposeConfig = {
+  const config: LabConfig = {
     id: "deploy",
     nodes,
     storeReplicas,
@@ -63,10 +65,11 @@ export async function createCredentials(options: CredentialsOptions): Promise<vo
     containers: true,
     egress: "default",
     hasEgress: true,
-    writtenBy: hostname(),
+    ...(project !== undefined && { project }),
+    ...(apiservers > 1 && { apiservers }),
   };
   const lab = { config, paths: labPaths(state) };
-  if (kubeconfig !== undefined) checkExportTarget(kubeconfig, state);
+  if (kubeconfig !== undefined) checkExportTarget(kubeconfig, state, project);
   // The gateway and the addons read the ports from there.
   if ((findLab(state)?.config.id ?? config.id) === config.id) writeLab(lab);
   await ensureCredentials(config, lab.paths, new SystemClock().wallMs());
@@ -89,9 +92,19 @@ function exportCredentials({ config, paths }: Lab, kubeconfig: string, ownerOf: 
 }
 
 /** The exported files replace only those of an earlier export. */
-function checkExportTarget(kubeconfig: string, state: string): void {
+function checkExportTarget(kubeconfig: string, state: string, project: string | undefined): void {
   const directory = dirname(kubeconfig);
   const lab = findLab(directory);
+  const previous = lab?.config.project ?? project;
+  // Compose would start an empty cluster beside the volumes of the other project.
+  if (previous !== project && !existsSync(`${state}/pki`))
+    throw new Error(
+      coded(
+        "compose-other-project",
+        `The state directory belongs to the Compose project "${previous}", whose volumes "${project}" does not use. Run \`docker compose down\`. ` +
+          `Then set COMPOSE_PROJECT_NAME=${previous} to keep that cluster, or move the state directory away to start a new one`,
+      ),
+    );
   if (lab?.config.id === "deploy") return;
   if (lab !== undefined) throw new Error(`Cannot write ${kubeconfig}: ${directory} holds another lab`);
   const isOwn = existsSync(kubeconfig) && readFileSync(kubeconfig, "utf8").includes("lenj.dev/grpc");

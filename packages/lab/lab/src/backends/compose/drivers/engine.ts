@@ -6,23 +6,25 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { run } from "../../../host/drivers/run.js";
 import type { Lab } from "../../../state/drivers/lab-state.js";
-import { type ComposeConfig, type Container, isStartedByCompose, projectOf } from "../status.js";
+import { type Container, isStartedByCompose, projectOf } from "../status.js";
 
 /** An image that compose built hands the label of its project on to every container; this one only those of services have. */
 const serviceLabel = "com.docker.compose.config-hash";
 
 export class ContainerEngine {
-  #project: string | undefined;
-
   constructor(readonly lab: Lab) {}
 
   async ids(...filters: string[]): Promise<string[]> {
-    this.#project ??= await this.#findProject();
-    return await this.#list([`label=com.docker.compose.project=${this.#project}`, `label=${serviceLabel}`, ...filters], "{{.ID}}");
+    const all = [`label=com.docker.compose.project=${projectOf(this.lab.config)}`, `label=${serviceLabel}`, ...filters];
+    const text = await this.docker("ps", "--all", "--quiet", ...all.map((filter) => `--filter=${filter}`));
+    return text.split("\n").filter((line) => line !== "");
   }
 
   async containers(): Promise<Container[]> {
     const ids = await this.ids();
+    const { config, paths } = this.lab;
+    if (ids.length === 0 && isStartedByCompose(config))
+      throw new Error(`No containers belong to ${paths.state}: start them with \`docker compose up -d\``);
     return ids.length === 0 ? [] : (JSON.parse(await this.docker("inspect", ...ids)) as Container[]);
   }
 
@@ -39,21 +41,6 @@ export class ContainerEngine {
     } finally {
       rmSync(directory, { recursive: true, force: true });
     }
-  }
-
-  async #findProject(): Promise<string> {
-    const { state } = this.lab.paths;
-    const config: ComposeConfig = this.lab.config;
-    if (!isStartedByCompose(config)) return projectOf(config);
-    // Not by its volume: Docker Desktop knows a bind mount by another path than the host does.
-    const [project] = await this.#list([`id=${config.writtenBy}`], '{{.Label "com.docker.compose.project"}}');
-    if (!project) throw new Error(`No containers belong to ${state}: start them with \`docker compose up -d\``);
-    return project;
-  }
-
-  async #list(filters: readonly string[], format: string): Promise<string[]> {
-    const text = await this.docker("ps", "--all", ...filters.map((filter) => `--filter=${filter}`), "--format", format);
-    return text.split("\n").filter((line) => line !== "");
   }
 }
 

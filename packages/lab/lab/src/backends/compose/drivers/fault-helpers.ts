@@ -28,7 +28,15 @@ export const stressArguments = ({ Id }: Container, { cpus = 0, memoryBytes = 0 }
 
 /** The target's container may not trace, so another one joins its PID namespace. */
 export const straceArguments = ({ Id, Config }: Container, pid: string, fault: Fault<"io-fault">): string[] => [
-  ...["run", "--rm", "--interactive", `--name=lenj-io-fault-${randomBytes(4).toString("hex")}`, `--pid=container:${Id}`, "--network=none"],
+  ...[
+    "run",
+    "--rm",
+    "--pull=never",
+    "--interactive",
+    `--name=lenj-io-fault-${randomBytes(4).toString("hex")}`,
+    `--pid=container:${Id}`,
+    "--network=none",
+  ],
   ...["--cap-add=SYS_PTRACE", "--security-opt=apparmor=unconfined", "--entrypoint=sh", Config.Image],
   ...[...guarded(`! grep -qs '^TracerPid:.0' /proc/${pid}/status`), "strace", ...planDiskFault(Number(pid), fault)],
 ];

@@ -98,7 +98,7 @@ export class ContainerNetwork {
 
   /** The container itself has no right to change its network: one that ends at once, in the same network, has it. */
   #inNetworkOf({ Id, Config }: Container, program: string, ...args: readonly string[]): Promise<string> {
-    const once = ["run", "--rm", `--network=container:${Id}`, "--cap-add=NET_ADMIN", `--entrypoint=${program}`];
+    const once = ["run", "--rm", "--pull=never", `--network=container:${Id}`, "--cap-add=NET_ADMIN", `--entrypoint=${program}`];
     const sinceMs = performance.now();
     return this.engine.docker(...once, Config.Image, ...args).finally(() => (this.#lastRunMs = performance.now() - sinceMs));
   }
@@ -109,7 +109,14 @@ const delayLabelOf = ({ Id }: Container): string => `dev.lenj.delays=${Id}`;
 /** For kernels without netem. It outlives this command, and ends with its host, among whose processes it runs. */
 async function startDelayContainer(host: Container, delayMs: number): Promise<void> {
   const client = spawn("docker", [
-    ...["run", "--rm", "--sig-proxy=false", `--name=lenj-delay-${randomBytes(4).toString("hex")}`, `--label=${delayLabelOf(host)}`],
+    ...[
+      "run",
+      "--rm",
+      "--pull=never",
+      "--sig-proxy=false",
+      `--name=lenj-delay-${randomBytes(4).toString("hex")}`,
+      `--label=${delayLabelOf(host)}`,
+    ],
     ...[`--network=container:${host.Id}`, `--pid=container:${host.Id}`, "--cap-add=NET_ADMIN", "--device=/dev/net/tun"],
     ...[host.Config.Image, "dist/programs/lab-deploy.js", "delay", "eth0", String(Math.round(delayMs * 1_000))],
   ]);

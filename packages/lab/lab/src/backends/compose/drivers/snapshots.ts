@@ -21,15 +21,19 @@ import { recordRevision, unseenRevision } from "../../../state/drivers/store-rev
 import { ordinals, storeAddress, storePorts } from "../../../topology/addresses.js";
 import type { BackendStatus } from "../../backend.js";
 import { addressOf, type Container, isNode, lasting, nameOf, serviceOf } from "../status.js";
+import { clusterToken, mountPoints } from "../topology.js";
 import { ContainerEngine } from "./engine.js";
 import { FaultFile } from "./fault-file.js";
+
+const dataPaths: readonly string[] = [mountPoints.store, mountPoints.node, mountPoints.claims];
 
 /** The volumes with the cluster's data: "claims", and one for each store member and node. */
 const volumesOf = (containers: readonly Container[]): Map<string, string> =>
   new Map(
     containers.flatMap((container) =>
-      container.Mounts.filter(({ Destination }) => ["/data", "/var/lib/lenj", "/claims"].includes(Destination)).map(
-        ({ Name, Source = "", Destination }) => [Destination === "/claims" ? "claims" : nameOf(container), Name ?? Source] as const,
+      container.Mounts.filter(({ Destination }) => dataPaths.includes(Destination)).map(
+        ({ Name, Source = "", Destination }) =>
+          [Destination === mountPoints.claims ? "claims" : nameOf(container), Name ?? Source] as const,
       ),
     ),
   );
@@ -54,7 +58,7 @@ async function writeSnapshot(engine: ContainerEngine, { processes }: BackendStat
   if (leader === undefined) throw new Error("The store has no leader. See `lenj status`.");
   const writers = containers.filter((container) => isNode(container) || serviceOf(container) === "controller-manager");
   const running = writers.filter(({ State }) => State.Status === "running").map(({ Id }) => Id);
-  const pki = "/credentials/pki/etcd";
+  const pki = `${mountPoints.credentials}/pki/etcd`;
   const access = `--endpoints=https://${addressOf(leader)}:${storePorts.client} --cacert=${pki}/ca.crt --cert=${pki}/client.crt --key=${pki}/client.key`;
   const saveStore = `node dist/programs/store.js snapshot save /tmp/store.db ${access} >&2 && cat /tmp/store.db && rm /tmp/store.db`;
   try {
@@ -62,7 +66,16 @@ async function writeSnapshot(engine: ContainerEngine, { processes }: BackendStat
     await saveOutput(`${draft}/store.db`, ["exec", leader.Id, "sh", "-c", saveStore]);
     for (const [name, volume] of volumesOf(writers))
       await saveOutput(`${draft}/${name}.tar`, [
-        ...["run", "--rm", "--network=none", "--log-driver=none", `--volume=${volume}:/volume:ro`, "--entrypoint=tar", leader.Config.Image],
+        ...[
+          "run",
+          "--rm",
+          "--pull=never",
+          "--network=none",
+          "--log-driver=none",
+          `--volume=${volume}:/volume:ro`,
+          "--entrypoint=tar",
+          leader.Config.Image,
+        ],
         ...["--create", "--numeric-owner", "--sparse", "--xattrs", "--directory=/volume", name === "claims" ? "." : "kubelet"],
       ]);
   } finally {
@@ -94,9 +107,9 @@ export async function rewindContainers(lab: Lab, name: string): Promise<void> {
   const members = ordinals(config.storeReplicas).map((n) => `store-${n}=https://${storeAddress(n)}:${storePorts.peer}`);
   try {
     await engine.docker(
-      ...["run", "--rm", "--sig-proxy=false", "--network=none", `--volume=${snapshotDirectory(paths, name)}:/snapshot:ro`],
+      ...["run", "--rm", "--pull=never", "--sig-proxy=false", "--network=none", `--volume=${snapshotDirectory(paths, name)}:/snapshot:ro`],
       ...[...volumesOf(containers)].map(([target, volume]) => `--volume=${volume}:/volumes/${target}`),
-      ...["--entrypoint=deploy/rewind.sh", image, String(revision), members.join()],
+      ...["--entrypoint=deploy/rewind.sh", image, String(revision), members.join(), clusterToken],
     );
     // The nodes have lost their images, and pull those of the snapshot.
     await copyImages(`${snapshotDirectory(paths, name)}/registry`, `${paths.state}/registry`);

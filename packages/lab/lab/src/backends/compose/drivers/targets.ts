@@ -4,7 +4,7 @@
 import { setTimeout } from "node:timers/promises";
 import { unknownName } from "../../../api/errors.js";
 import { shutdownSeconds } from "../../../topology/nodes.js";
-import { type Container, isNode, lasting, nameOf } from "../status.js";
+import { type Container, flagFileOf, isNode, lasting, nameOf } from "../status.js";
 import type { ContainerEngine } from "./engine.js";
 import type { ContainerNetwork } from "./network.js";
 
@@ -149,7 +149,7 @@ export class Targets {
   async setFlag(target: string, flag: string): Promise<void> {
     const container = await this.lookUp(target);
     if (container === undefined) return;
-    await this.engine.writeFile(container, `/etc/lenj-flag-${componentOf(target)}`, flag);
+    await this.engine.writeFile(container, flagFileOf(componentOf(target)), flag);
     if (isUp(container)) await this.restart(target);
   }
 

@@ -7,7 +7,7 @@ import { text } from "node:stream/consumers";
 import { connectInside } from "../../../api/drivers/tunnels.js";
 import type { ServiceProxy } from "../../../api/lab-client.js";
 import type { LabPaths } from "../../../topology/config.js";
-import { type Container, gatewayPorts, serviceOf } from "../status.js";
+import { type Container, gatewayPorts, hostPortOf, serviceOf } from "../status.js";
 
 export const secretHeader = "proxy-authorization";
 const responseMsMax = 2_000;
@@ -21,7 +21,7 @@ export const tunnelSecretOf = ({ pki }: LabPaths): string =>
 /** Undefined unless the gateway is running. */
 export function findTunnel(containers: readonly Container[], paths: LabPaths): ServiceProxy["server"] | undefined {
   const gateway = containers.find((container) => serviceOf(container) === "gateway" && container.State.Status === "running");
-  const port = gateway?.NetworkSettings.Ports?.[`${gatewayPorts.tunnel}/tcp`]?.[0]?.HostPort;
+  const port = gateway && hostPortOf(gateway, gatewayPorts.tunnel);
   return port === undefined ? undefined : { host: "127.0.0.1", port: Number(port), headers: { [secretHeader]: tunnelSecretOf(paths) } };
 }
 

@@ -1,4 +1,4 @@
-// Asks the volume agents of the nodes (bin/volume-agent.ts) for volatile volumes, and for cuts.
+// Asks the volume agents of the nodes (bin/node-agent.ts) for volatile volumes, and for cuts.
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { KeyedLock } from "@lenj/base";

@@ -48,16 +48,20 @@ export async function serveClientChecks(paths: Sockets): Promise<() => Promise<v
 
 /** In the supervisor. Resolves with the reason to refuse the client of `socket`, or with undefined. */
 export async function checkClient(paths: Sockets, socket: Socket): Promise<string | undefined> {
-  const connection: Connection = {
-    client: { address: socket.remoteAddress ?? "", port: socket.remotePort ?? 0 },
-    server: { address: socket.localAddress ?? "", port: socket.localPort ?? 0 },
-  };
   try {
-    return (JSON.parse(await text(connect(socketOf(paths)).end(JSON.stringify(connection)))) as Verdict).refusal;
+    return (JSON.parse(await text(connect(socketOf(paths)).end(JSON.stringify(connectionOf(socket))))) as Verdict).refusal;
   } catch (error) {
     return `the lab's helper process cannot identify your user (${messageOf(error)}). Run \`lenj down\`, then \`lenj up\``;
   }
 }
+
+/** The same for a server that runs on the host's network itself. */
+export const checkOwnClient = async (socket: Socket): Promise<string | undefined> => (await judge(connectionOf(socket))).refusal;
+
+const connectionOf = (socket: Socket): Connection => ({
+  client: { address: socket.remoteAddress ?? "", port: socket.remotePort ?? 0 },
+  server: { address: socket.localAddress ?? "", port: socket.localPort ?? 0 },
+});
 
 async function judge({ client, server }: Connection): Promise<Verdict> {
   const owner = process.getuid?.() ?? 0;

@@ -91,7 +91,7 @@ export class StatusObserver {
       connect: (to, signal) => (supervisor.isIsolated(to.address) ? Promise.reject(new Error("partitioned")) : connectDirectly(to, signal)),
       readCredentials: () => readAdminCredentials(supervisor.paths),
       readLog: (name) => supervisor.process(name).readLog(name),
-      probeDNSService: (node, name) => probeDNSService(node, name, this.#allowanceMs),
+      probeDNSService: (node, name) => probeDNSService(`/run/netns/${node}`, name, this.#allowanceMs),
       networkKey: JSON.stringify(supervisor.partitions.cuts),
     });
   }

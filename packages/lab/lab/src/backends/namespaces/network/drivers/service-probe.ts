@@ -18,7 +18,8 @@ const [server, name, ...timeouts] = process.argv.slice(1);
   process.exit(1);
 })();`;
 
-export async function probeDNSService(node: string, name: string, allowanceMs: number): Promise<boolean> {
+/** `network` is the file of the node's network namespace. */
+export async function probeDNSService(network: string, name: string, allowanceMs: number): Promise<boolean> {
   const args = [addressPlan.dnsServiceIP, name, ...attemptsMs, lastAttemptMs + allowanceMs].map(String);
-  return (await tryRun("nsenter", [`--net=/run/netns/${node}`, "--", process.execPath, "-e", script, ...args])).code === 0;
+  return (await tryRun("nsenter", [`--net=${network}`, "--", process.execPath, "-e", script, ...args])).code === 0;
 }

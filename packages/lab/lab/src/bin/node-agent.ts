@@ -1,4 +1,4 @@
-// Serves the volatile volumes of a Compose node, inside its container. deploy/node.sh starts it.
+// Serves the volatile volumes and the readiness of a Compose node, inside its container. Usage: node-agent ADDRESS STARTED_AT_MS
 //
 // A1. It dies with the container, so it cuts first. The volumes' users are stopped before, and never run again.
 // A2. Nodes share their PVCs, but not a cache. A volatile PVC is therefore on one node at a time.
@@ -11,13 +11,15 @@ import { createInterface } from "node:readline";
 import { attempt } from "@lenj/base";
 import { type VolumeUse, volumeSocket } from "@lenj/component-base";
 import type { Fault, PowerCut } from "@lenj/faults";
+import { serveNodeReadiness } from "../backends/compose/drivers/node-readiness.js";
+import { mountPoints } from "../backends/compose/topology.js";
 import { powerSocket, requestsFile, type VolumeRequests } from "../backends/compose/volume-protocol.js";
 import { NodeVolumes } from "../backends/drivers/node-volumes.js";
 import { sendSignal, stopProcesses } from "../backends/faults/pods/drivers/processes.js";
 import { Undo } from "../backends/faults/pods/drivers/undo.js";
 import { descendantsOf } from "../host/drivers/process-tree.js";
 
-const [node, claims] = [hostname(), "/claims/"];
+const [node, claims] = [hostname(), `${mountPoints.claims}/`];
 /** If the container is not killed after a cut, it exits by itself, and the engine restarts it. */
 const afterCutMsMax = 60_000;
 const volumes = new NodeVolumes({
@@ -79,3 +81,4 @@ createServer((socket) => {
 }).listen(powerSocket);
 process.once("SIGTERM", () => void volumes.drain().finally(() => process.exit()));
 void volumes.onPoweredOn(node, process.pid, true);
+void serveNodeReadiness({ name: node, address: process.argv[2] ?? "" }, Number(process.argv[3]));
