@@ -116,7 +116,7 @@ export class Client implements AsyncDisposable {
   }
 
   /** Assigns a pod to a node, as a scheduler does. Rejects with `isConflict` if the pod has a node, is being deleted, or was replaced. */
-  async bind(pod: Stored<corev1.Pod>, node: string): Promise<void> {
+  async bind(pod: Stored<corev1.Pod>, node: string, options: { readonly signal?: AbortSignal } = {}): Promise<void> {
     const { namespace = this.namespace, name, uid } = pod.metadata;
     const binding: corev1.Binding = {
       apiVersion: "v1",
@@ -124,7 +124,7 @@ export class Client implements AsyncDisposable {
       metadata: { namespace, name, uid },
       target: { kind: "Node", name: node },
     };
-    await this.api.create(resources.pods, binding, { namespace, name, subresource: "binding" });
+    await this.api.create(resources.pods, binding, { ...options, namespace, name, subresource: "binding" });
   }
 
   /** The lines of a container's log. `pod` is a name, or a fault target such as "pod/shop/web-0". */

@@ -18,7 +18,7 @@ from lenj.api.v1 import pods_pb2 as pods
 from lenj.api.v1 import pods_pb2_grpc
 
 from ._config import Config
-from ._connection import Connection, Manifest, api_errors, call
+from ._connection import CALL_SECONDS, Connection, Manifest, api_errors, call
 from ._resource import Resource
 
 M = TypeVar("M", bound=Message)
@@ -74,8 +74,8 @@ class Client:
             for item in self._connection.read(manifests)
         ]
 
-    def bind(self, pod: Pod, node: str) -> None:
-        """Assign a pod to a node, as a scheduler does.
+    def bind(self, pod: Pod, node: str, *, timeout: float = CALL_SECONDS) -> None:
+        """Assign a pod to a node, as a scheduler does. `timeout` is in seconds.
 
         Fails with the reason "Conflict" if the pod has a node, is being deleted, or was replaced.
         """
@@ -83,7 +83,7 @@ class Client:
         ref = api.ResourceRef(version="v1", resource="pods", namespace=namespace, name=name, subresource="binding")
         binding = {"metadata": {"name": name, "uid": pod.metadata.uid}, "target": {"kind": "Node", "name": node}}
         body = api.Object(data=json.dumps(binding).encode())
-        call(self._connection.objects.Create, api.CreateRequest(ref=ref, object=body))
+        call(self._connection.objects.Create, api.CreateRequest(ref=ref, object=body), timeout)
 
     def logs(
         self, pod: str, *, container: str = "", follow: bool = False, previous: bool = False, tail: int | None = None
