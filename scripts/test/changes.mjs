@@ -36,7 +36,7 @@ export const subjects = {
   "tools/course": /^(course|learn)/,
   "tools/experiments": /^(chaos-examples|chart-durability|experiment|explore|judge)/,
   "tools/operator-check": /^check-operator/,
-  "tools/sdk": /^(grpc-clients|surface)/,
+  "tools/sdk": /^(grpc-clients|scheduler-tutorial|surface)/,
 };
 
 const git = (...args) => execFileSync("git", args, { cwd: root, encoding: "utf8" }).split("\n").filter(Boolean);

@@ -1,0 +1,6 @@
+FROM python:3.13-slim
+WORKDIR /app
+COPY lenj_api-*.whl ./
+RUN pip install --no-cache-dir lenj_api-*.whl
+COPY scheduler.py ./
+CMD ["python", "scheduler.py"]
