@@ -45,7 +45,6 @@ const everything: UpFlags = {
   ipFamilies: ["ipv4", "ipv6"],
   egress: true,
   allowHostPort: [{ port: 5432, protocol: "tcp" }],
-  grpcDriver: "grpc-js",
   clock: 60,
 };
 
@@ -92,7 +91,6 @@ describe("the configuration of a lab", () => {
       hasEgress: true,
       usesSlirp: true,
       allowedHostPorts: everything.allowHostPort,
-      grpcDriver: "grpc-js",
       clock: { rate: 60, sinceMs: host.nowMs },
     }));
 

@@ -75,7 +75,6 @@ export interface UpFlags extends ClockOptions {
   readonly ipFamilies?: readonly IPFamily[];
   readonly egress?: boolean;
   readonly allowHostPort?: readonly HostPort[];
-  readonly grpcDriver?: LabConfig["grpcDriver"];
 }
 
 export interface UpHost extends HostCapacity, EgressHost {
@@ -138,7 +137,6 @@ function differencesOf(flags: UpFlags, config: LabConfig): Record<string, string
     ["chaos-mesh", flags.chaosMesh, config.hasChaosMesh ?? false, config.hasChaosMesh ? "--chaos-mesh" : "no --chaos-mesh"],
     ["egress", flags.egress, config.hasEgress === true, `egress ${config.hasEgress ? "on" : "off"}`],
     ["allow-host-port", flags.allowHostPort?.map(formatHostPort).join(), (config.allowedHostPorts ?? []).map(formatHostPort).join()],
-    ["grpc-driver", flags.grpcDriver, config.grpcDriver],
     ["pull-through", flags.pullThrough, config.pullThrough ?? true],
     ["registry-login", flags.registryLogin?.join(), (config.registryLogins ?? []).join()],
     ["eviction-after", flags.evictionAfter, config.evictionAfterSeconds],
@@ -232,7 +230,6 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
     isCompact: isCompact || undefined,
     hasChaosMesh: (flags.chaosMesh ?? last?.hasChaosMesh) || undefined,
     hasIPv6: (flags.ipFamilies?.includes("ipv6") ?? last?.hasIPv6) || undefined,
-    grpcDriver: flags.grpcDriver ?? last?.grpcDriver,
     joinAddress: last?.joinAddress,
   });
   if (last !== undefined && !last.isGuessed) checkVersionChange(last.kubernetesVersion, config.kubernetesVersion);

@@ -51,7 +51,6 @@ export async function startServer(settings: ServerSettings, context: ServerConte
           port: settings.grpcPort,
           tls: settings.tls,
           services: createServices(handlerContext, pipeline, settings.declarations.filter(hasTypedService)),
-          logger,
         });
   logger.info("Serving", { address: settings.address, port: http.port, grpcPort: grpc?.port });
   assembled.start(http.port, grpc?.port);

@@ -1,4 +1,4 @@
-// What a caller sees of gRPC, whichever driver carries it. Messages are bytes: the caller owns the codecs.
+// What a caller sees of gRPC. Messages are bytes: the caller owns the codecs.
 import type { PeerCertificate } from "node:tls";
 import type { Clock } from "@lenj/base";
 import type { RpcStatus } from "./port.js";
@@ -20,6 +20,8 @@ export interface ConnectionOptions {
   /** "host:port", or "unix:" and a path. */
   readonly target: string;
   readonly tls?: ClientTLS | undefined;
+  /** grpc-js appends its own name. */
+  readonly userAgent?: string;
   /** Time allowed until the server's SETTINGS frame arrives. */
   readonly connectTimeoutMs: number;
   /** A server that is silent for `timeMs` gets a PING, and has `timeoutMs` to acknowledge it. */
@@ -35,6 +37,8 @@ export interface UnaryCallOptions {
   /** Aborting it fails the call with CANCELLED. */
   readonly signal?: AbortSignal | undefined;
   readonly headers?: CallHeaders;
+  /** The call gets a stream of its own, so that its response delays no other. */
+  readonly hasLargeResponse?: boolean;
 }
 
 export class CallError extends Error implements RpcStatus {
@@ -75,10 +79,11 @@ export interface ClientStreamOptions extends ConnectionOptions {
 }
 
 export interface ClientCallStream {
-  /** Buffers without limit: the caller watches `unsentBytes`. */
+  /** Buffers without limit: the caller watches `needsDrain`. */
   write(message: Buffer): void;
-  /** Bytes written that the kernel has not taken yet. */
-  readonly unsentBytes: number;
+  /** The kernel has not yet taken all that was written. `onDrain` runs when it has. */
+  readonly needsDrain: boolean;
+  onDrain: () => void;
   /** The stream ended because nothing listens at the target. */
   readonly isRefused: boolean;
   close(): void;

@@ -1,9 +1,7 @@
-export { chosenGrpcDriver, type GrpcDriverName, grpcDriverVariable } from "./drivers/driver-choice.js";
-export { createServerDriver, createUnaryClient, openClientStream } from "./drivers/factories.js";
-export { UnaryClient } from "./drivers/lean/client/unary-client.js";
-export { unsentBytesMax } from "./drivers/lean/limits.js";
-export { createWebDriver, type WebDriver } from "./drivers/lean/web/web-driver.js";
-export type { WebStream } from "./drivers/lean/web/web-stream.js";
+export { BatchQueue } from "./drivers/batch-queue.js";
+export { openClientStream } from "./drivers/client/client-stream.js";
+export { createUnaryClient } from "./drivers/client/unary-client.js";
 export { idlePageTimeoutMs, Listener, type ListenerTLS, type ListenerTLSLimits } from "./drivers/listener.js";
+export { createServerDriver } from "./drivers/server/server.js";
 export { TLSServer } from "./drivers/tls-server.js";
 export * from "./portable.js";

@@ -4,7 +4,6 @@
 // P2. After a call has ended, writing to it does nothing.
 // P3. Callbacks of a stream are assigned by the handler before it returns; nothing is delivered earlier.
 import type { Duplex } from "node:stream";
-import type { Logger } from "@lenj/base";
 
 /** One method, in the shape of the service definitions that ts-proto generates. */
 export interface RpcMethod {
@@ -95,21 +94,14 @@ export interface RpcDriverOptions {
   readonly keepAlive?: KeepAliveOptions;
   /** Most calls that are open on one connection; more are refused. */
   readonly concurrentStreamsMax?: number;
-  readonly logger: Logger;
 }
 
-/** Whether the other side is still there, and how often it may ask us. Source: grpc-go's server parameters and enforcement policy. */
+/** Whether the other side is still there. Source: grpc-go's server parameters. */
 export interface KeepAliveOptions {
-  /** Pings of a client with open calls may come this often. Upstream: etcd's --grpc-keepalive-min-time. */
-  readonly pingIntervalMsMin: number;
-  /** And those of a client without open calls. Default: two hours. */
-  readonly idlePingIntervalMsMin?: number;
-  /** A connection on which nothing has come for so long is asked for a sign of life; Infinity: never. Upstream: --grpc-keepalive-interval. */
+  /** A connection is asked for a sign of life this often; Infinity: never. Upstream: --grpc-keepalive-interval. */
   readonly pingAfterMs: number;
   /** It is ended when none comes for so long. Upstream: --grpc-keepalive-timeout. */
   readonly pingTimeoutMs: number;
-  /** A connection without calls for so long is drained. Upstream: grpc-go's MaxConnectionIdle. Default: never. */
-  readonly idleMsMax?: number;
 }
 
 export interface RpcDriver {

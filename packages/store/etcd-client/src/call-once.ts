@@ -10,14 +10,15 @@ export async function callOnce<Request, Response>(
   request: Request,
   options: Pick<CallOptions, "page" | "sendBytesMax"> & { readonly signal?: AbortSignal | undefined; readonly timeoutMs: number },
 ): Promise<Response> {
-  const { page, sendBytesMax = Number.POSITIVE_INFINITY } = options;
+  const { page, signal, timeoutMs, sendBytesMax = Number.POSITIVE_INFINITY } = options;
   const message = method.requestSerialize(request);
   // The message is grpc-go's.
   if (message.length > sendBytesMax)
     throw etcdErrorFromStatus(status.RESOURCE_EXHAUSTED, `trying to send message larger than max (${message.length} vs. ${sendBytesMax})`);
-  const sent = page === undefined ? options : { ...options, headers: [["lenj-page", `${page.keysMax},${page.bytesMax}`] as const] };
+  const headers = page === undefined ? [] : [["lenj-page", `${page.keysMax},${page.bytesMax}`] as const];
+  const hasLargeResponse = ((request as { rangeEnd?: Uint8Array }).rangeEnd?.length ?? 0) > 0;
   try {
-    return method.responseDeserialize(await client.call(method.path, message, sent));
+    return method.responseDeserialize(await client.call(method.path, message, { timeoutMs, signal, headers, hasLargeResponse }));
   } catch (error) {
     if (options.signal?.aborted === true) throw options.signal.reason as Error;
     throw error instanceof CallError ? etcdErrorFromService(error, error.isUnseen) : error;

@@ -82,7 +82,6 @@ export interface StoreConfig {
   readonly autoCompaction: { readonly mode: "periodic" | "revision"; readonly retention: number };
 }
 
-const grpcPingIntervalMsMin = 5 * 60_000;
 const defaultQuotaBytes = 2 * 1024 * 1024 * 1024;
 
 export function createConfig(options: StoreOptions): StoreConfig {
@@ -141,11 +140,10 @@ export function createConfig(options: StoreOptions): StoreConfig {
   };
 }
 
-/** As upstream has it, 0 for one of the last two means no pings, and 0 for the first grpc-go's own default. */
+/** As upstream has it, 0 for either means no pings. */
 function keepAliveOf(options: StoreOptions): KeepAliveOptions {
-  const { grpcKeepaliveMinTime, grpcKeepaliveInterval, grpcKeepaliveTimeout } = options;
+  const { grpcKeepaliveInterval, grpcKeepaliveTimeout } = options;
   return {
-    pingIntervalMsMin: grpcKeepaliveMinTime || grpcPingIntervalMsMin,
     pingAfterMs: grpcKeepaliveInterval > 0 && grpcKeepaliveTimeout > 0 ? grpcKeepaliveInterval : Number.POSITIVE_INFINITY,
     pingTimeoutMs: grpcKeepaliveTimeout,
   };

@@ -1,7 +1,7 @@
 // The store: one member of a replicated key-value store with etcd's API.
 import { readFileSync } from "node:fs";
 import { lenjVersion } from "@lenj/base/installation";
-import { type ComponentContext, parseFlags, type RunningComponent, runComponent, stringFlag } from "@lenj/component-base";
+import { type ComponentContext, parseFlags, type RunningComponent, runComponent } from "@lenj/component-base";
 import { createConfig, type StoreConfig, type TLSFiles } from "./config.js";
 import { AutoCompactor, historyOf } from "./drivers/auto-compactor.js";
 import { isStoreCommand, runStoreCommand } from "./drivers/commands/program.js";
@@ -100,7 +100,6 @@ async function runMember(argv: readonly string[]): Promise<void> {
 const processFlags = {
   v: numberFlag("Log verbosity", 0),
   "log-format": choiceFlag("Log format", "json", ["json", "text"]),
-  "grpc-driver": stringFlag("gRPC transport"),
   version: switchFlag("Print the version and exit"),
 };
 

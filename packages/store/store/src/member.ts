@@ -24,6 +24,7 @@ import type { LeaseKeeper } from "./drivers/lease-keeper.js";
 import type { LevelBackend } from "./drivers/level/level-backend.js";
 import type { LevelLog } from "./drivers/level/level-log.js";
 import { PeerCounts } from "./drivers/peer/peer-counts.js";
+import { peerMessageBytesMax } from "./drivers/peer/peer-link.js";
 import { peerService, peerServiceDefinition, toPeerStatus } from "./drivers/peer/peer-service.js";
 import { partialStates } from "./drivers/peer/snapshot-files.js";
 import { StateReceiver } from "./drivers/peer/state-receiver.js";
@@ -42,7 +43,6 @@ import type { MembershipChanges } from "./services/membership-changes.js";
 import { MessageCounts } from "./services/message-counts.js";
 import { WorkTimes } from "./services/work-times.js";
 
-const peerMessageBytesMax = 64 * 1024 * 1024;
 /** Room for the frame around a request of the largest size. Upstream: grpcOverheadBytes. */
 const requestOverheadBytes = 512 * 1024;
 
@@ -183,6 +183,9 @@ export class Member {
 
   #attach({ replica, backend, transport, leases, quota, spaces, versions }: Opened): void {
     transport.events = {
+      onMessages: (from, messages) => {
+        if (!replica.state.members.isRemoved(from)) replica.step(messages);
+      },
       onUnreachable: (id) => replica.reportUnreachable(id),
       onGone: (id) => replica.node.reportGone(id),
       onSnapshotSent: (id, ok) => replica.reportSnapshot(id, ok),
@@ -240,14 +243,13 @@ export class Member {
       peerService(
         {
           ...this.identity,
-          counts: this.measures.peerCounts,
-          nowMs: () => clock.monotonicMs(),
           hashAt: (revision) => this.#service.currentHash(revision),
           quarantine: (majority) => this.quarantine(majority),
           leadersState: (request) => this.#service.leadersState(request),
           appliedIndex: () => this.replica.appliedIndex,
           isRemoved: (id) => this.replica.state.members.isRemoved(id),
-          step: (messages) => this.replica.step(messages),
+          receive: (from, frame) => this.#opened.transport.receive(from, frame),
+          adopt: (from, stream) => this.#opened.transport.adopt(from, stream),
           meet: (peer) => this.replica.peers.meet(peer),
           clusterInfo: () => this.#clusterInfo(),
           promote: (id) => this.#opened.membership.promoteHere(id),

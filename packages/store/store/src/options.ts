@@ -82,8 +82,7 @@ export const storeFlags = {
   "archive-bytes-max": countFlag("Archive size in bytes above which the oldest segments are removed", 8 * 1024 * 1024 * 1024),
   "enable-grpc-gateway": switchFlag("Serve the JSON gateway on the client URLs", true),
   "max-concurrent-streams": countFlag("Maximum number of concurrent streams on a client connection", 10_000),
-  "grpc-keepalive-min-time": timeFlag("Minimum interval between a client's pings; 0 means five minutes", 5_000),
-  "grpc-keepalive-interval": timeFlag("Idle time after which the server pings a connection; 0 disables pings", 2 * 3_600_000),
+  "grpc-keepalive-interval": timeFlag("Interval at which the server pings a connection; 0 disables pings", 2 * 3_600_000),
   "grpc-keepalive-timeout": timeFlag("Time to wait for a ping response before closing the connection; 0 disables pings", 20_000),
   "watch-progress-notify-interval": timeFlag("Interval between progress notifications on idle watches that request them", 600_000),
   "experimental-watch-progress-notify-interval": timeFlag("Former name of --watch-progress-notify-interval", 0),
@@ -153,7 +152,7 @@ export function validateStoreOptions(options: StoreOptions, given: ReadonlySet<s
   if (options.warningUnaryRequestDuration <= 0) problems.push("--warning-unary-request-duration must be >0");
   if (options.maxConcurrentStreams <= 0) problems.push("--max-concurrent-streams must be >0");
   if (options.watchProgressNotifyInterval <= 0) problems.push("--watch-progress-notify-interval must be >0");
-  for (const flag of ["grpcKeepaliveMinTime", "grpcKeepaliveInterval", "grpcKeepaliveTimeout"] as const)
+  for (const flag of ["grpcKeepaliveInterval", "grpcKeepaliveTimeout"] as const)
     if (options[flag] < 0) problems.push(`--${flagOf[flag]} must be >=0`);
   if (options.archiveBytesMax <= 0) problems.push("--archive-bytes-max must be >0");
   problems.push(...tlsProblems(options));
@@ -161,7 +160,6 @@ export function validateStoreOptions(options: StoreOptions, given: ReadonlySet<s
 }
 
 const flagOf = {
-  grpcKeepaliveMinTime: "grpc-keepalive-min-time",
   grpcKeepaliveInterval: "grpc-keepalive-interval",
   grpcKeepaliveTimeout: "grpc-keepalive-timeout",
 } as const;

@@ -1,6 +1,5 @@
 #!/usr/bin/env node
 // Benchmarks as ratios against upstream in the same run. Prints tables; judges nothing.
-//   rpc     the lean gRPC driver and grpc-js
 //   store   three members of our store and of etcd
 //   slow    the same with slow disks and a slow network
 //   api     our api-server and kube-apiserver
@@ -23,7 +22,6 @@ import { benchLarge } from "./large/table.js";
 import { benchNetwork } from "./network/table.js";
 import { benchNode } from "./node/table.js";
 import { etcdFlag, namesFlag, readFlags } from "./read-flags.js";
-import { benchRpc } from "./rpc.js";
 import { benchScale } from "./scale.js";
 import { benchSlow } from "./store/slow.js";
 import { benchStore } from "./store/table.js";
@@ -32,7 +30,6 @@ import { benchStore } from "./store/table.js";
 process.env["LENJ_EGRESS"] = "off";
 
 const parts: Readonly<Record<string, (argv: readonly string[]) => Promise<void>>> = {
-  rpc: benchRpc,
   store: benchStore,
   slow: benchSlow,
   lab: benchLab,

@@ -4,7 +4,6 @@ import { availableParallelism, totalmem } from "node:os";
 import { isDeepStrictEqual } from "node:util";
 import { coded, SystemClock } from "@lenj/base";
 import { findProgram } from "@lenj/base/programs";
-import { grpcDriverVariable } from "@lenj/grpc/driver-choice";
 import { type Components, type LabConfig, type ProcessSpec, planTopology, quoteIfNeeded, realGroupsOf } from "@lenj/lab";
 import { isRoot, probeControllers } from "@lenj/lab/backends";
 import {
@@ -149,7 +148,6 @@ async function startOn(backend: Backend, options: UpOptions, existing: Lab | und
   if (config.pullThrough === false && existing !== undefined && existing.config.pullThrough !== false)
     say("pull-through is off from now on, until `lenj up --pull-through`");
   // Every process of the lab inherits the variable.
-  if (config.grpcDriver !== undefined) process.env[grpcDriverVariable] = config.grpcDriver;
   const checked = await withCheckedComponents(config, state, existing?.config.components);
   if (checked.components !== undefined && backend === "namespaces") {
     const { checkAddressRanges, describeKubeletLimits } = await import("../lab-file/drivers/check-components.js");

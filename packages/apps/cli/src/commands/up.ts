@@ -144,11 +144,6 @@ export function addUp(program: Command, context: ProgramContext): void {
       "let pods reach a port of the host's loopback at host.lenj.internal, such as 5432 or 8125/udp. Repeatable; `none` removes all",
       parseHostPorts,
     )
-    .option(
-      "--grpc-driver <name>",
-      "gRPC transport of all components: lean (Lenj's own) or grpc-js (default: $LENJ_GRPC_DRIVER, or each component's default)",
-      oneOf("lean", "grpc-js"),
-    )
     .optionsGroup("Components:")
     .option(
       "--component-arg <setting>",

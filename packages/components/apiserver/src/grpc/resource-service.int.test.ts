@@ -1,7 +1,6 @@
 // lenj.api.v1 over a real connection: every call, with the same rules and rights as REST.
 import { Client, credentials, type ServiceError } from "@grpc/grpc-js";
 import { builtinResources } from "@lenj/api";
-import { silentLogger } from "@lenj/base";
 import { createAuthority, issueCertificate } from "@lenj/component-base/pki";
 import {
   ContentType,
@@ -71,7 +70,6 @@ beforeAll(async () => {
     port: 0,
     tls: { ...serving, clientCA: authority.cert },
     services,
-    logger: silentLogger,
   });
   client = new Client(`localhost:${server.port}`, credentials.createSsl(Buffer.from(authority.cert)));
 });

@@ -5,7 +5,6 @@ import type { AddressInfo } from "node:net";
 import { type Client, credentials, loadPackageDefinition, type ServiceError } from "@grpc/grpc-js";
 import { loadSync } from "@grpc/proto-loader";
 import { builtinResources } from "@lenj/api";
-import { silentLogger } from "@lenj/base";
 import { lenjPath } from "@lenj/base/installation";
 import { createAuthority, issueCertificate } from "@lenj/component-base/pki";
 import { acceptCommand, exitStatus, servePortForward } from "@lenj/streaming";
@@ -44,7 +43,6 @@ beforeAll(async () => {
     port: 0,
     tls: { ...serving, clientCA: authority.cert },
     services,
-    logger: silentLogger,
   });
   kubelet = await startKubelet(serving);
   const loaded = loadPackageDefinition(

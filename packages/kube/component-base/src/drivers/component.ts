@@ -15,7 +15,6 @@ import {
 } from "@lenj/base";
 import { lenjVersion } from "@lenj/base/installation";
 import { allowConcurrentWaits } from "@lenj/base/listeners";
-import { grpcDriverVariable, isGrpcDriverName, leanConnections } from "@lenj/grpc/driver-choice";
 import type { Registry } from "prom-client";
 import { type Emulation, emulationFlags, emulationOf, gateProblems } from "../emulation/index.js";
 import { boolFlag, type FlagSpecs, type FlagValues, formatUsage, type ParsedFlags, parseFlags, stringFlag } from "../flags.js";
@@ -70,9 +69,6 @@ const commonFlags = {
   v: stringFlag("Log verbosity: 0 is info, 4 or higher is debug", "0"),
   "log-format": stringFlag("Log format: json or text", "json"),
   "clock-speed": stringFlag("Speed up the wall clock: x60@MS runs it 60 times as fast, starting at Unix time MS (milliseconds)", ""),
-  "grpc-driver": stringFlag(
-    `gRPC transport of all servers and clients in this process: "grpc-js" or "lean" (Lenj's own HTTP/2). Defaults to $${grpcDriverVariable}; if that is unset, each connection uses its own default`,
-  ),
   version: boolFlag("Print the version and exit"),
 } as const;
 
@@ -133,7 +129,6 @@ export function prepareComponent<F extends FlagSpecs>(definition: ComponentDefin
     process.exitCode = 2;
     return undefined;
   }
-  if (common.grpcDriver !== "") process.env[grpcDriverVariable] = common.grpcDriver;
   if (parsed.given.has("emulated-version") && emulation !== undefined) setEmulatedRelease(emulation.release);
   const logging = definition.logging?.(options) ?? {};
   const logger = createLogger({
@@ -144,19 +139,9 @@ export function prepareComponent<F extends FlagSpecs>(definition: ComponentDefin
   });
   redirectConsole(logger);
   allowConcurrentWaits();
-  logFirstLeanConnection(logger);
   const speed = parseClockSpeed(common.clockSpeed);
   const clock = speed === undefined ? new SystemClock() : new FastClock(new SystemClock(), speed);
   return (othersEnded, alone) => runUntilStopped(definition, options, { logger, clock, emulation, othersEnded }, alone);
-}
-
-/** Shows in the log whether `--grpc-driver grpc-js` covers everything that the process does. */
-function logFirstLeanConnection(logger: Logger): void {
-  let isLogged = false;
-  leanConnections.subscribe(() => {
-    if (!isLogged) logger.info("Using the lean HTTP/2 transport");
-    isLogged = true;
-  });
 }
 
 /** What validation finds beside the flags that could not even be read, whose values are not what was meant. */
@@ -178,9 +163,6 @@ function commonProblems(common: FlagValues<typeof commonFlags>): string[] {
   }
   if (common.clockSpeed !== "" && parseClockSpeed(common.clockSpeed) === undefined)
     problems.push(`invalid argument ${JSON.stringify(common.clockSpeed)} for "--clock-speed" flag: must be like x60@1700000000000`);
-  const driver = common.grpcDriver || process.env[grpcDriverVariable];
-  const source = common.grpcDriver === "" ? grpcDriverVariable : "--grpc-driver";
-  if (driver && !isGrpcDriverName(driver)) problems.push(`${source} must be "lean" or "grpc-js", got ${JSON.stringify(driver)}`);
   return problems;
 }
 

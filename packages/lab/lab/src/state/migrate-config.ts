@@ -4,11 +4,12 @@ import type { LabConfig } from "../topology/config.js";
 interface StoredConfig extends LabConfig {
   readonly pretendNodes?: number;
   readonly hasOutside?: true;
+  readonly grpcDriver?: string;
   readonly writtenBy?: string;
 }
 
 /** Leaves today's settings as they are. Values are not checked, so `findConfigProblem` comes next. */
-export function migrateConfig({ pretendNodes, hasOutside, writtenBy, ...config }: StoredConfig): LabConfig {
+export function migrateConfig({ pretendNodes, hasOutside, grpcDriver: _, writtenBy, ...config }: StoredConfig): LabConfig {
   const groups = Array.isArray(config.nodeGroups) ? config.nodeGroups : undefined;
   // The lab's pods are bound to these names. A group could be named "fake".
   const keepsNames = pretendNodes !== undefined || groups?.some((group) => /^fake(,|$)/.test(group));

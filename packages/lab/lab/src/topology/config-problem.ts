@@ -53,7 +53,6 @@ const rules: Readonly<Record<keyof LabConfig, Rule>> = {
   hasEgress: present,
   usesSlirp: present,
   allowedHostPorts: objects,
-  grpcDriver: oneOf("lean", "grpc-js"),
   isolateNodes: present,
   hasVolatileVolumes: present,
   mounts: objects,

@@ -73,8 +73,6 @@ export interface LabConfig {
   readonly usesSlirp?: true;
   /** Ports of the host's loopback that pods reach at host.lenj.internal. */
   readonly allowedHostPorts?: readonly HostPort[];
-  /** The gRPC transport of all components. Undefined: the default of each. */
-  readonly grpcDriver?: "lean" | "grpc-js";
   /** Nodes see none of the user's directories except `mounts`. */
   readonly isolateNodes?: true;
   /** PVCs and emptyDir volumes lose unsynced writes in a power-off. */

@@ -1,4 +1,4 @@
-// A service whose messages are text, and a client of it by @grpc/grpc-js. For the suite that every driver passes.
+// A service whose messages are text, and a client of it by @grpc/grpc-js.
 import {
   type CallOptions,
   type ClientDuplexStream,
@@ -10,8 +10,9 @@ import {
   Metadata,
   type ServiceError,
 } from "@grpc/grpc-js";
-import { resultOf, silentLogger } from "@lenj/base";
+import { resultOf } from "@lenj/base";
 import { Listener } from "../drivers/listener.js";
+import { createServerDriver } from "../drivers/server/server.js";
 import type { DuplexHandler, RpcDriver, RpcDriverOptions, RpcMethod, RpcService, ServerStreamHandler, UnaryHandler } from "../port.js";
 
 const serviceName = "lenj.test.Text";
@@ -34,7 +35,7 @@ function method(name: string, requestStream: boolean, responseStream: boolean): 
   };
 }
 
-export const textService: RpcService = {
+const textService: RpcService = {
   ask: method("Ask", false, false),
   list: method("List", false, true),
   collect: method("Collect", true, false),
@@ -59,8 +60,6 @@ export class TextError extends Error {
   }
 }
 
-export type DriverFactory = (options: RpcDriverOptions) => RpcDriver;
-
 export const receiveBytesMax = 1_024 * 1_024;
 
 export interface TextServer {
@@ -72,17 +71,12 @@ export interface TextServer {
   close(): Promise<void>;
 }
 
-export async function startTextServer(
-  factory: DriverFactory,
-  handlers: TextHandlers,
-  options: Partial<RpcDriverOptions> = {},
-): Promise<TextServer> {
+export async function startTextServer(handlers: TextHandlers, options: Partial<RpcDriverOptions> = {}): Promise<TextServer> {
   const done: string[] = [];
-  const driver = factory({
+  const driver = createServerDriver({
     receiveBytesMax,
     toStatus: (error) => (error instanceof TextError ? { code: error.code, details: error.message } : { code: 2, details: String(error) }),
     onDone: (path, code) => void done.push(`${path} ${code}`),
-    logger: silentLogger,
     ...options,
   });
   driver.addService(textService, handlers as Readonly<Record<string, (first: never, second: never) => unknown>>);

@@ -35,6 +35,7 @@ const obsolete = "it has had no effect since etcd 2";
 export const unservedFlags: Readonly<Record<string, Unserved>> = {
   "max-snapshots": accept(count, oneLog),
   "max-wals": accept(count, oneLog),
+  "grpc-keepalive-min-time": accept(time, "clients may ping as often as they like"),
   "wal-dir": refuse(refusedText, "the raft log must be in the data directory: put --data-dir on the fast disk"),
   "backend-batch-limit": accept(count, "pending writes are batched by time and size, not by count"),
   "backend-bbolt-freelist-type": accept(

@@ -46,6 +46,7 @@ export function peerAddressOf({ peer }: Pick<RpcCall, "peer">): string {
   return peer.address.replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1");
 }
 
+/** Without the name that a gRPC library appends to its program's, which would become part of the field manager. */
 export function userAgentOf({ metadata }: Pick<RpcCall, "metadata">): string {
-  return metadata.get("user-agent") ?? "";
+  return metadata.get("user-agent")?.split(" grpc-")[0] ?? "";
 }

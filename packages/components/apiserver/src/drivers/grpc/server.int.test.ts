@@ -1,7 +1,6 @@
 // What the tools of the gRPC world expect of any server: health, reflection, error details, and certificates that count.
 import { Client, credentials, type ServiceError } from "@grpc/grpc-js";
 import { field, newInvalid } from "@lenj/apimachinery";
-import { silentLogger } from "@lenj/base";
 import { createAuthority, issueCertificate, type KeyedCertificate } from "@lenj/component-base/pki";
 import type { RpcCall, RpcService } from "@lenj/grpc";
 import { ContentType, ResourceServiceService, type Object as WireObject } from "@lenj/proto/lenj";
@@ -32,7 +31,6 @@ beforeAll(async () => {
     port: 0,
     tls: { ...(await issueCertificate(authority, identity)), clientCA: authority.cert },
     services: [{ name: "lenj.api.v1.ResourceService", definition: ResourceServiceService as unknown as RpcService, handlers: { get } }],
-    logger: silentLogger,
   });
 });
 afterAll(async () => {

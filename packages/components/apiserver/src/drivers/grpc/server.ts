@@ -6,7 +6,6 @@
 import { once } from "node:events";
 import type { AddressInfo, Socket } from "node:net";
 import type { Server, TLSSocket } from "node:tls";
-import type { Logger } from "@lenj/base";
 import { closerOf } from "@lenj/base";
 import { createServerDriver, type RpcDriver, TLSServer } from "@lenj/grpc";
 import type { GrpcService } from "../../grpc/service.js";
@@ -23,7 +22,6 @@ export interface GrpcServerOptions {
   readonly port: number;
   readonly tls: GrpcTLS;
   readonly services: readonly GrpcService[];
-  readonly logger: Logger;
 }
 
 export interface GrpcTLS {
@@ -34,8 +32,7 @@ export interface GrpcTLS {
 
 /** Enough for an object of the largest size with its frame; lists come in chunks. */
 const messageBytesMax = 8 * 1024 * 1024;
-/** Clients of every language may ask for a sign of life as often as their libraries let them. */
-const keepAlive = { pingIntervalMsMin: 1_000, idlePingIntervalMsMin: 1_000, pingAfterMs: 30_000, pingTimeoutMs: 10_000 };
+const keepAlive = { pingAfterMs: 30_000, pingTimeoutMs: 10_000 };
 
 export class GrpcServer {
   readonly #server: Server;
@@ -44,11 +41,10 @@ export class GrpcServer {
   readonly #stopServing: () => void;
   #closed: Promise<void> | undefined;
 
-  private constructor({ tls, services, logger }: GrpcServerOptions) {
+  private constructor({ tls, services }: GrpcServerOptions) {
     this.#driver = createServerDriver({
       receiveBytesMax: messageBytesMax,
       keepAlive,
-      logger,
       toStatus: (error) => (error instanceof CallFailure ? error : failureOf(statusOf(error))),
     });
     const names = services.map(({ name }) => name);

@@ -2,7 +2,6 @@
 import { type ClientHttp2Session, connect } from "node:http2";
 import { request } from "node:https";
 import { createAuthority, issueCertificate, type KeyedCertificate } from "@lenj/component-base/pki";
-import { grpcDriverVariable } from "@lenj/grpc/driver-choice";
 import type { Exchange } from "../../rest/exchange.js";
 import { HTTPServer } from "./server.js";
 
@@ -14,6 +13,7 @@ let session: ClientHttp2Session;
 /** Reasons for which requests to /waits ended. */
 const ends: string[] = [];
 const failures: string[] = [];
+const uploads: string[] = [];
 
 function* failingPieces(): Generator<Uint8Array> {
   yield Buffer.alloc(1_000);
@@ -29,6 +29,8 @@ async function serve(exchange: Exchange): Promise<void> {
       } catch (error) {
         return await exchange.send(413, {}, (error as Error).message);
       }
+    case "/upload":
+      return void uploads.push(await exchange.readBody(1_000).then(String, () => "cut off"));
     case "/relayed": {
       const stream = exchange.startStream(200, { "content-type": "text/plain", connection: "close" });
       for await (const piece of exchange.bodyStream()) await stream.write(piece as Buffer);
@@ -62,10 +64,8 @@ async function ask(path: string, body?: Buffer): Promise<{ code: number; headers
   return { code: Number(headers[":status"]), headers, bytes: Buffer.concat(chunks) };
 }
 
-describe.each(["lean", "grpc-js"])("HTTPServer with the %s driver", (driver) => {
+describe("HTTPServer", () => {
   beforeAll(async () => {
-    process.env[grpcDriverVariable] = driver;
-    ends.length = 0;
     authority = await createAuthority({ commonName: "ca", validDays: 1, nowMs });
     const issue = (commonName: string, usage: "server" | "client"): Promise<KeyedCertificate> =>
       issueCertificate(authority, { commonName, dnsNames: ["localhost"], usages: [usage], validDays: 1, nowMs });
@@ -75,7 +75,6 @@ describe.each(["lean", "grpc-js"])("HTTPServer with the %s driver", (driver) => 
     session = connect(`https://localhost:${http.port}`, { ca: authority.cert, cert: client.cert, key: client.key });
   });
   afterAll(async () => {
-    delete process.env[grpcDriverVariable];
     session.destroy();
     await http.close();
   });
@@ -101,8 +100,7 @@ describe.each(["lean", "grpc-js"])("HTTPServer with the %s driver", (driver) => 
     const stream = session.request({ ":path": "/failing" }).on("error", () => {});
     await new Promise((resolve) => stream.resume().once("close", resolve));
     expect((await ask("/read")).code).toBe(200);
-    // With node:http2, the pipeline destroys the response itself.
-    if (driver === "lean") expect(failures).toEqual(["cannot encode"]);
+    expect(failures).toEqual(["cannot encode"]);
   });
 
   it("tells a request that its client has gone", async () => {
@@ -112,6 +110,17 @@ describe.each(["lean", "grpc-js"])("HTTPServer with the %s driver", (driver) => 
     stream.close(8);
     while (ends.length === 0) await ask("/read");
     expect(ends).toEqual(["Client closed the request"]);
+  });
+
+  it("does not take a body that was cut off for a whole one", async () => {
+    for (const code of [0, 8]) {
+      const stream = session.request({ ":path": "/upload", ":method": "POST" }).on("error", () => {});
+      stream.write("the first half");
+      await ask("/read");
+      stream.destroy(code === 0 ? undefined : new Error("cancelled"));
+    }
+    while (uploads.length < 2) await ask("/read");
+    expect(uploads).toEqual(["cut off", "cut off"]);
   });
 
   it("serves HTTP/1.1 at the same port", async () => {

@@ -6,18 +6,13 @@ import { once } from "node:events";
 import { createServer as createHTTP1Server, type Server as HTTP1Server, type IncomingMessage } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import type { TLSSocket } from "node:tls";
-import { closerOf, closingOnTimeout, type Logger, serverTimeouts, silentLogger, startTimeouts } from "@lenj/base";
-import { createWebDriver, TLSServer, type WebDriver } from "@lenj/grpc";
-import { chosenGrpcDriver } from "@lenj/grpc/driver-choice";
+import { closerOf, closingOnTimeout, serverTimeouts, startTimeouts } from "@lenj/base";
+import { TLSServer } from "@lenj/grpc";
 import type { Exchange } from "../../rest/exchange.js";
-import { certificateOf } from "../client-certificate.js";
-import { HTTPExchange } from "./http1-exchange.js";
-import { WebExchange } from "./http2-exchange.js";
-import { NodeHTTP2Server } from "./node-http2.js";
+import type { HTTPExchange } from "./http-exchange.js";
+import { http1Exchange } from "./http1-exchange.js";
+import { HTTP2Server } from "./http2-server.js";
 
-/** Watches of one client share a connection; client-go opens dozens. */
-const concurrentStreamsMax = 1_000;
 /** After so long without a sign, the system asks whether a client is still there. Source: Go's net.ListenConfig. */
 const keepAliveMs = 15_000;
 /** HTTP/1.1 between two requests. Longer than clients keep a connection for their next one. */
@@ -30,8 +25,6 @@ export interface HTTPServerOptions {
   readonly tls: { readonly cert: string; readonly key: string; readonly clientCA: string | undefined };
   readonly onRequest: (exchange: Exchange) => Promise<void>;
   readonly onUpgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
-  /** Hears of connections that clients broke. Default: nobody does. */
-  readonly logger?: Logger;
 }
 
 /** As upstream: the whole command of `kubectl exec` stands in the URL. */
@@ -40,23 +33,20 @@ const headerBytesMax = 1024 * 1024;
 export class HTTPServer {
   readonly #server: TLSServer;
   readonly #http1: HTTP1Server;
-  readonly #http2: WebDriver | NodeHTTP2Server;
+  readonly #http2: HTTP2Server;
   readonly #closeSockets: () => Promise<void>;
   #isStopping = false;
   #closed: Promise<void> | undefined;
 
-  private constructor({ tls, onRequest, onUpgrade, logger = silentLogger }: HTTPServerOptions) {
-    this.#http2 =
-      chosenGrpcDriver() === "grpc-js"
-        ? new NodeHTTP2Server(concurrentStreamsMax, onRequest)
-        : createWebDriver({ logger, concurrentStreamsMax });
+  private constructor({ tls, onRequest, onUpgrade }: HTTPServerOptions) {
+    const serve = (exchange: HTTPExchange): void => void onRequest(exchange).catch(() => exchange.abort());
+    this.#http2 = new HTTP2Server(serve);
     this.#http1 = createHTTP1Server(
       { ...serverTimeouts, keepAliveTimeout: idleMsMax, maxHeaderSize: headerBytesMax },
       (request, response) => {
-        const exchange = new HTTPExchange(request, response);
         // Clients of HTTP/2 are told by GOAWAY.
         if (this.#isStopping) response.setHeader("connection", "close");
-        onRequest(exchange).catch(() => exchange.abort());
+        serve(http1Exchange(request, response));
       },
     );
     closingOnTimeout(this.#http1).on("upgrade", onUpgrade);
@@ -70,7 +60,10 @@ export class HTTPServer {
     });
     this.#closeSockets = closerOf(this.#server);
     this.#server.on("connection", (socket: Socket) => socket.setNoDelay(true).setKeepAlive(true, keepAliveMs));
-    this.#server.on("secureConnection", (socket) => this.#onConnection(socket, onRequest));
+    this.#server.on("secureConnection", (socket) => {
+      if (socket.alpnProtocol === "h2") this.#http2.accept(socket);
+      else this.#http1.emit("connection", socket);
+    });
   }
 
   /** Rejects with the listen error (EADDRINUSE, …). */
@@ -96,32 +89,17 @@ export class HTTPServer {
     this.#isStopping = true;
     this.#server.close();
     this.#http1.close();
-    void this.#http2.drain();
+    this.#http2.drain();
   }
 
   /** Ends every connection. */
   close(): Promise<void> {
     this.#closed ??= new Promise((resolve) => {
       this.stopAccepting();
-      this.#http2.close();
       void this.#closeSockets();
       // What was open is gone; the listener itself needs no wait.
       resolve();
     });
     return this.#closed;
-  }
-
-  #onConnection(socket: TLSSocket, onRequest: HTTPServerOptions["onRequest"]): void {
-    if (socket.alpnProtocol !== "h2") {
-      this.#http1.emit("connection", socket);
-      return;
-    }
-    if (this.#http2 instanceof NodeHTTP2Server) {
-      this.#http2.accept(socket);
-      return;
-    }
-    const peer = { address: socket.remoteAddress ?? "", certificate: certificateOf(socket) };
-    const commonName = peer.certificate?.verified === true ? peer.certificate.commonName : undefined;
-    this.#http2.accept(socket, { address: peer.address, commonName }, (stream) => onRequest(new WebExchange(stream, peer)));
   }
 }

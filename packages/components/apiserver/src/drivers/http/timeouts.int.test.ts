@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { connect as connectTCP, type Socket } from "node:net";
 import { connect } from "node:tls";
-import { serverTimeouts, silentLogger } from "@lenj/base";
+import { serverTimeouts } from "@lenj/base";
 import { createAuthority, issueCertificate } from "@lenj/component-base/pki";
 import { createServerDriver, Listener } from "@lenj/grpc";
 import { HTTPServer } from "./server.js";
@@ -25,7 +25,7 @@ it("closes unfinished handshakes and headers without a response, and keeps watch
     },
     onUpgrade: (_request, socket) => void socket.on("error", () => {}).pipe(socket),
   });
-  const rpc = createServerDriver({ receiveBytesMax: 1, toStatus: () => ({ code: 2, details: "" }), logger: silentLogger });
+  const rpc = createServerDriver({ receiveBytesMax: 1, toStatus: () => ({ code: 2, details: "" }) });
   const listener = await Listener.listen({
     host: "127.0.0.1",
     port: 0,

@@ -5,16 +5,16 @@ import { STATUS_CODES } from "node:http";
 import type { Duplex } from "node:stream";
 import { isWebSocketUpgrade } from "@lenj/streaming";
 import type { Exchange, ResponseStream, UpgradeRequest } from "../../rest/exchange.js";
-import { NodeExchange } from "./base-exchange.js";
+import { BaseExchange, peerOf } from "./base-exchange.js";
 import { startWebSocketAnswer } from "./web-socket-response.js";
 
-export class UpgradeExchange extends NodeExchange implements Exchange {
+export class UpgradeExchange extends BaseExchange implements Exchange {
   readonly upgrade: UpgradeRequest;
   readonly #headers = new Map<string, string | readonly string[]>();
   #hasStarted = false;
 
   constructor(request: IncomingMessage, socket: Duplex, head: Buffer) {
-    super(request);
+    super(request, request, peerOf(request.socket));
     this.upgrade = { request, socket, head, announce: (code) => this.#begin(code) };
     socket.once("close", () => this.life.abort(new Error("Client closed the connection")));
     socket.on("error", () => {

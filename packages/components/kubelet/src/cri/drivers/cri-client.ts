@@ -6,7 +6,6 @@ import {
   CallError,
   type ClientStreamOptions,
   type ConnectionOptions,
-  chosenGrpcDriver,
   createUnaryClient,
   openClientStream,
   type UnaryCaller,
@@ -41,7 +40,6 @@ const connectTimeoutMs = 20_000;
 const longestMs = 24 * 3_600_000;
 
 export class CRIClient implements ContainerRuntime, ImageService, RuntimeControl {
-  readonly #driver = chosenGrpcDriver("grpc-js");
   readonly #calls: UnaryCaller;
   readonly #connection: ConnectionOptions;
   readonly #decodeEvent = createEventDecoder();
@@ -61,7 +59,7 @@ export class CRIClient implements ContainerRuntime, ImageService, RuntimeControl
   ) {
     const target = `unix:${endpoint.replace(/^unix:(\/\/)?/, "")}`;
     this.#connection = { target, connectTimeoutMs, keepAlive, clock: new SystemClock() };
-    this.#calls = createUnaryClient(this.#connection, this.#driver);
+    this.#calls = createUnaryClient(this.#connection);
   }
 
   close(): void {
@@ -222,7 +220,7 @@ export class CRIClient implements ContainerRuntime, ImageService, RuntimeControl
           else reject(new CallError(code, details, false));
         },
       };
-      const stream = openClientStream(options, this.#driver);
+      const stream = openClientStream(options);
       signal.addEventListener("abort", onAbort, { once: true });
     });
   }

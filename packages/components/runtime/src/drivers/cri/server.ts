@@ -7,7 +7,7 @@ import { connect, createServer } from "node:net";
 import { dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isConnecting } from "@lenj/base";
-import { chosenGrpcDriver, createServerDriver, type RpcService } from "@lenj/grpc";
+import { createServerDriver, type RpcService } from "@lenj/grpc";
 import { ImageServiceService, RuntimeServiceService } from "@lenj/proto/cri";
 import type { Runtime } from "../runtime.js";
 import type { StreamingServer } from "../streaming/streaming-server.js";
@@ -35,8 +35,7 @@ export async function serveCRI(path: string, runtime: Runtime, streaming: Stream
     if (await isConnecting(connect(path))) throw new Error(`listen unix ${path}: bind: address already in use`);
     rmSync(path, { force: true });
   }
-  const { logger } = runtime.environment;
-  const rpc = createServerDriver({ receiveBytesMax: messageBytesMax, toStatus: statusOf, logger }, chosenGrpcDriver("grpc-js"));
+  const rpc = createServerDriver({ receiveBytesMax: messageBytesMax, toStatus: statusOf });
   rpc.addService(runtimeService as RpcService, createRuntimeService(runtime, streaming));
   rpc.addService(ImageServiceService as RpcService, createImageService(runtime));
   const server = createServer((socket) => rpc.accept(socket, { address: path, commonName: undefined }));

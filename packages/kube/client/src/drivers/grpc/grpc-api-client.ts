@@ -58,7 +58,6 @@ interface Shared {
 class ChannelTransport implements ResourceTransport {
   readonly #client: Client;
   readonly #calls: UnaryCaller;
-  readonly #userAgent: string;
   readonly #authorization: () => string | undefined;
   readonly #sharer: Sharer | undefined;
   readonly sharedWith: (sharer: Sharer) => ChannelTransport;
@@ -67,8 +66,8 @@ class ChannelTransport implements ResourceTransport {
     this.#sharer = shared?.sharer;
     this.sharedWith = (sharer) => new ChannelTransport(config, clock, { client: this.#client, calls: this.#calls, sharer });
     this.#client = shared?.client ?? new Client(config.grpcServer, channelCredentials(config), channelOptions(config));
-    this.#calls = shared?.calls ?? createUnaryClient({ target: config.grpcServer, tls: tlsOf(config), connectTimeoutMs, keepAlive, clock });
-    this.#userAgent = config.userAgent ?? "lenj";
+    const { grpcServer: target, userAgent = "lenj" } = config;
+    this.#calls = shared?.calls ?? createUnaryClient({ target, tls: tlsOf(config), userAgent, connectTimeoutMs, keepAlive, clock });
     this.#authorization =
       this.#sharer !== undefined && "token" in this.#sharer ? authorizationBy(this.#sharer.token) : createAuthorization(config, clock);
   }
@@ -85,7 +84,7 @@ class ChannelTransport implements ResourceTransport {
     signal: AbortSignal | undefined,
     cause?: WriteCause,
   ): Promise<Res> {
-    const headers = [...Object.entries(this.#caller()), ["user-agent", this.#userAgent] as const];
+    const headers = Object.entries(this.#caller());
     if (cause !== undefined) headers.push([causeHeader, formatCause(cause)]);
     try {
       return await callUnary(this.#calls, method, request, { headers, signal });

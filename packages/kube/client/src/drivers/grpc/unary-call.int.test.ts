@@ -3,7 +3,7 @@ import { createServer, type Http2Server, type ServerHttp2Session, type ServerHtt
 import type { AddressInfo } from "node:net";
 import type { MethodDefinition } from "@grpc/grpc-js";
 import { SystemClock } from "@lenj/base";
-import { UnaryClient } from "@lenj/grpc";
+import { createUnaryClient, type UnaryCaller } from "@lenj/grpc";
 import { callUnary } from "./unary-call.js";
 
 const method = {
@@ -14,17 +14,21 @@ const method = {
 
 const answerBytes = Buffer.concat([Buffer.from([0, 0, 0, 0, 4]), Buffer.from("well")]);
 let server: Http2Server;
-let client: UnaryClient;
+let client: UnaryCaller;
 const sessions: ServerHttp2Session[] = [];
 
 async function start(onStream: (stream: ServerHttp2Stream, headers: Record<string, unknown>) => void): Promise<void> {
   server = createServer();
   server.on("session", (session) => sessions.push(session));
-  server.on("stream", onStream);
+  server.on("stream", (stream, headers) => {
+    stream.on("error", () => {});
+    if (headers[":path"] === method.path) onStream(stream, headers);
+    else stream.respond({ ":status": 200, "grpc-status": "12" }, { endStream: true });
+  });
   server.listen(0, "127.0.0.1");
   await once(server, "listening");
   const target = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-  client = new UnaryClient({
+  client = createUnaryClient({
     target,
     connectTimeoutMs: 10_000,
     keepAlive: { timeMs: 15_000, timeoutMs: 10_000 },
@@ -74,7 +78,7 @@ it.each<[string, (stream: ServerHttp2Stream) => void, { code: number; details: R
   [
     "a server that speaks no gRPC",
     (stream) => stream.respond({ ":status": 404 }, { endStream: true }),
-    { code: 2, details: /^Received HTTP status code 404/ },
+    { code: 12, details: /^Received HTTP status code 404/ },
   ],
   ["a connection that broke", (stream) => stream.session?.destroy(), { code: 14, details: /^(?!No connection)/ }],
 ])("tells of %s", async (_, onStream, { code, details }) => {

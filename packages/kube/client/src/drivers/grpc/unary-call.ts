@@ -1,8 +1,7 @@
-// One gRPC call with one answer, on the connection that all of them share: components make thousands of them, and the library's way through
-// its channels, balancers and interceptors costs more than the call.
+// One gRPC call with one answer, on the connection that all of them share.
 import { Metadata, type MethodDefinition, type ServiceError, status } from "@grpc/grpc-js";
 import { tlsPeerOf } from "@lenj/base";
-import { CallError, type CallHeaders, type ClientTLS, type UnaryClient } from "@lenj/grpc";
+import { CallError, type CallHeaders, type ClientTLS, type UnaryCaller } from "@lenj/grpc";
 import type { ClientConfig } from "../../config/client-config.js";
 
 /** A call without an answer ends after this; watches and lists have no deadline, keep-alive pings notice dead peers. */
@@ -23,7 +22,7 @@ export function tlsOf(config: ClientConfig & { readonly grpcServer: string }): C
 
 /** Rejects with a ServiceError, or with what `signal` was aborted for. */
 export async function callUnary<Req, Res>(
-  client: Pick<UnaryClient, "call">,
+  client: Pick<UnaryCaller, "call">,
   { path, requestSerialize, responseDeserialize }: MethodDefinition<Req, Res>,
   request: Req,
   { headers, signal }: { readonly headers: CallHeaders; readonly signal: AbortSignal | undefined },
@@ -41,7 +40,8 @@ export async function callUnary<Req, Res>(
 
 function serviceError({ code, details: told, isUnseen, metadata: binary }: CallError): ServiceError {
   // Callers repeat reads whose connection broke, and none for which there was no connection.
-  const details = code === status.UNAVAILABLE && isUnseen ? `No connection established. Last error: ${told}` : told;
+  const details =
+    code === status.UNAVAILABLE && isUnseen && !told.startsWith("No connection") ? `No connection established. Last error: ${told}` : told;
   const metadata = new Metadata();
   for (const [name, value] of binary) metadata.set(name, value);
   return Object.assign(new Error(`${code} ${status[code]}: ${details}`), { code, details, metadata });

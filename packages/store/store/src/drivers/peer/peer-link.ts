@@ -2,29 +2,34 @@
 //
 // P1. Messages of one event-loop turn leave as one frame, or as several if they are large: the peer refuses a frame above its limit.
 // P2. A broken stream is made anew after a pause that grows; what was on it, and what does not fit, is lost: raft repeats.
+// P3. Messages take the stream that the peer has opened, if there is one: a server of grpc-js receives only 64 KiB per round trip.
+//     This member's own stream still decides whether the peer counts as connected.
 import type { ChannelCredentials, ChannelOptions, Client } from "@grpc/grpc-js";
 import { type Clock, type Logger, type Timer, tlsPeerOf } from "@lenj/base";
-import { type ClientCallStream, type ClientTLS, openClientStream, type RpcStatus } from "@lenj/grpc";
+import { BatchQueue, type ClientCallStream, type ClientTLS, openClientStream, type RpcServerStream, type RpcStatus } from "@lenj/grpc";
 import { type Hello, type PeerClient, PeerClient as PeerClientConstructor, PeerService } from "@lenj/proto/raft";
 import type { Message } from "@lenj/raft";
-import { encodeBatch, encodeHello } from "./frame-codec.js";
+import { decodeFrame, encodeBatch, encodeHello, type ReceivedFrame } from "./frame-codec.js";
 import type { PeerCount } from "./peer-counts.js";
-import { removedReason } from "./peer-service.js";
 
 const firstPauseMs = 50;
 const longestPauseMs = 1_000;
-/** Bytes written and not yet taken by the system past which a peer counts as stuck. */
+/** Bytes of waiting messages past which a peer counts as stuck. */
 const unsentBytesMax = 64 * 1024 * 1024;
 /** A frame takes no further message past this many bytes of entries. */
 const frameBytesMax = 4 * 1024 * 1024;
-const replyBytesMax = 64 * 1024;
 const firstConnectTimeoutMs = 5_000;
 const longestConnectTimeoutMs = 20_000;
 const keepAlive = { timeMs: 10_000, timeoutMs: 5_000 };
 /** Failures to connect are logged once they have lasted this long, and then at most once per `failureReportMs`. */
 const firstFailureReportMs = 5_000;
 const failureReportMs = 30_000;
+export const peerMessageBytesMax = 64 * 1024 * 1024;
 export const callTimeoutMs = 5_000;
+/** Tells a member that it is none any more. */
+export const removedReason = "the member has been permanently removed from the cluster";
+
+export type ReplyStream = RpcServerStream<Buffer>;
 
 export interface PeerLinkOptions {
   readonly peerID: bigint;
@@ -39,6 +44,7 @@ export interface PeerLinkOptions {
   /** For the timeouts of the connection. */
   readonly timeoutClock: Clock;
   readonly logger: Logger;
+  readonly onFrame: (frame: ReceivedFrame) => void;
   readonly onUnreachable: () => void;
   /** Nobody listens at the peer's address any more. Said once for each connection that was lost. */
   readonly onGone: () => void;
@@ -76,9 +82,12 @@ export class PeerLink {
   #nextReportMs: number | undefined;
   #retry: Timer | undefined;
   #closed = false;
-  #waiting: Message[] = [];
-  #waitingBytes = 0;
-  #flushScheduled = false;
+  #replies: ReplyStream | undefined;
+  readonly #queue = new BatchQueue<Message>({
+    batchBytesMax: frameBytesMax,
+    isBusy: () => (this.#replies ?? this.#stream)?.needsDrain === true,
+    send: (messages) => this.#write(this.#replies ?? this.#stream, encodeBatch(messages)),
+  });
 
   constructor(readonly options: PeerLinkOptions) {
     this.client = new PeerClientConstructor(options.target, options.credentials, peerChannelOptions(options.target));
@@ -92,21 +101,24 @@ export class PeerLink {
 
   send(message: Message): void {
     const { count, clock, onUnreachable } = this.options;
-    if (this.#stream === undefined || this.#connectedMs === undefined || this.#stream.unsentBytes > unsentBytesMax) {
+    if (this.#stream === undefined || this.#connectedMs === undefined || this.#queue.waitingBytes > unsentBytesMax) {
       count.sendFailures += 1;
       onUnreachable();
       return;
     }
     if (message.type === "heartbeat") count.onHeartbeatSent(clock.monotonicMs());
-    this.#waiting.push(message);
-    if ("entries" in message) for (const { data } of message.entries) this.#waitingBytes += data.length;
-    if (this.#waitingBytes >= frameBytesMax) this.#flush();
-    if (this.#flushScheduled) return;
-    this.#flushScheduled = true;
-    queueMicrotask(() => {
-      this.#flushScheduled = false;
-      this.#flush();
-    });
+    this.#queue.push(message, "entries" in message ? message.entries.reduce((sum, { data }) => sum + data.length, 0) : 0);
+  }
+
+  /** The newest stream counts: the peer has given up any earlier one. */
+  adopt(stream: ReplyStream): void {
+    this.#replies = stream;
+    stream.onDrain = () => this.#queue.flush();
+    stream.onClose = () => {
+      if (this.#replies === stream) this.#replies = undefined;
+      this.#queue.flush();
+    };
+    this.#queue.flush();
   }
 
   close(): void {
@@ -117,16 +129,9 @@ export class PeerLink {
     (this.client as unknown as Client).close();
   }
 
-  #flush(): void {
-    const messages = this.#waiting;
-    this.#waiting = [];
-    this.#waitingBytes = 0;
-    if (messages.length > 0) this.#write(encodeBatch(messages));
-  }
-
-  #write(frame: Buffer): void {
+  #write(stream: ClientCallStream | ReplyStream | undefined, frame: Buffer): void {
     this.options.count.sentBytes += frame.length;
-    this.#stream?.write(frame);
+    stream?.write(frame);
   }
 
   #connect(): void {
@@ -147,19 +152,33 @@ export class PeerLink {
       tls,
       keepAlive,
       path: PeerService.exchange.path,
-      receiveBytesMax: replyBytesMax,
-      onMessage: () => {
+      receiveBytesMax: peerMessageBytesMax,
+      onMessage: (bytes) => {
         if (this.#connectedMs === undefined) logger.info("Connected to peer", { peer: peerID });
         count.onConnection(true);
         this.#connectedMs = clock.monotonicMs();
         this.#pauseMs = firstPauseMs;
         this.#connectTimeoutMs = firstConnectTimeoutMs;
         this.#nextReportMs = undefined;
+        this.#receive(bytes);
       },
       onClose: (status) => this.#onOver(status),
     });
     this.#stream = stream;
-    this.#write(encodeHello({ ...hello(), protocolVersion: 1 }));
+    stream.onDrain = () => this.#queue.flush();
+    this.#write(stream, encodeHello({ ...hello(), protocolVersion: 2 }));
+  }
+
+  #receive(bytes: Buffer): void {
+    let frame: ReceivedFrame;
+    try {
+      frame = decodeFrame(bytes);
+    } catch (error) {
+      this.options.logger.warn("Refused peer", { peer: this.options.peerID, error });
+      this.#stream?.close();
+      return;
+    }
+    this.options.onFrame(frame);
   }
 
   #onOver({ details }: RpcStatus): void {
@@ -167,6 +186,7 @@ export class PeerLink {
     const wasConnected = this.#connectedMs !== undefined;
     this.#stream = undefined;
     this.#connectedMs = undefined;
+    this.#queue.clear();
     this.options.count.onConnection(false);
     this.options.onUnreachable();
     if (this.#closed) return;

@@ -15,7 +15,6 @@ import {
   type LeaseTimesRequest,
   type PeerHashReply,
   type PeerHashRequest,
-  type PeerReply,
   PeerService,
   type PromoteReply,
   type PromoteRequest,
@@ -24,30 +23,29 @@ import {
   type SnapshotChunk,
   type SnapshotReply,
 } from "@lenj/proto/raft";
-import type { Message } from "@lenj/raft";
 import type { HashReport } from "../../core/compare-hashes.js";
 import { toGrpcStatus } from "../../core/errors.js";
 import type { PeerAddress } from "../../replica/ports.js";
 import { PacedStream } from "../../services/paced-stream.js";
-import { decodeFrame, type ReceivedFrame } from "./frame-codec.js";
-import type { PeerCounts } from "./peer-counts.js";
+import { decodeFrame, encodeBatch, type ReceivedFrame } from "./frame-codec.js";
+import { type ReplyStream, removedReason } from "./peer-link.js";
 import type { StateReceiver } from "./state-receiver.js";
 
-/** The generated service, with the stream's frames read by a codec of their own. */
+/** The generated service, with the stream's frames coded by a codec of their own. */
 export const peerServiceDefinition = {
   ...PeerService,
-  exchange: { ...PeerService.exchange, requestDeserialize: decodeFrame },
+  exchange: { ...PeerService.exchange, requestDeserialize: decodeFrame, responseSerialize: (frame: Buffer) => frame },
 } as unknown as RpcService;
 
 /** What the member does with what peers bring. */
 export interface PeerReceiver {
   readonly clusterID: bigint;
   readonly memberID: bigint;
-  readonly counts: PeerCounts;
-  nowMs(): number;
   isRemoved(id: bigint): boolean;
   appliedIndex(): number;
-  step(messages: readonly Message[]): void;
+  receive(from: bigint, frame: ReceivedFrame): void;
+  /** The peer reads what is written to this stream. */
+  adopt(from: bigint, stream: ReplyStream): void;
   /** A peer says who and where it is. */
   meet(peer: PeerAddress): void;
   clusterInfo(): ClusterInfoReply;
@@ -60,9 +58,6 @@ export interface PeerReceiver {
   /** What to send to a member that lost its state. Rejects with NOT_LEADER. */
   leadersState(request: FetchStateRequest): Promise<AsyncIterable<SnapshotChunk>>;
 }
-
-/** Tells a member that it is none any more. */
-export const removedReason = "the member has been permanently removed from the cluster";
 
 /** A peer is told why it is refused; peers are trusted, so nothing is held back. */
 class PeerRefused extends Error {
@@ -82,7 +77,7 @@ export function toPeerStatus(error: unknown): RpcStatus {
 
 export function peerService(receiver: PeerReceiver, states: StateReceiver, logger: Logger): RpcHandlers {
   return {
-    exchange: (stream: RpcDuplexStream<ReceivedFrame, PeerReply>) => exchange(stream, receiver, logger),
+    exchange: (stream: RpcDuplexStream<ReceivedFrame, Buffer>) => exchange(stream, receiver, logger),
     installSnapshot: (stream: RpcDuplexStream<SnapshotChunk, SnapshotReply>) => {
       states
         .receive(messagesOf(stream), (reply) => stream.write(reply))
@@ -152,13 +147,14 @@ async function sendState(stream: RpcServerStream<SnapshotChunk>, receiver: PeerR
   for await (const chunk of await receiver.leadersState(request)) await paced.write(chunk);
 }
 
-function exchange(stream: RpcDuplexStream<ReceivedFrame, PeerReply>, receiver: PeerReceiver, logger: Logger): void {
+function exchange(stream: RpcDuplexStream<ReceivedFrame, Buffer>, receiver: PeerReceiver, logger: Logger): void {
   let welcomed: bigint | undefined;
   const refuse = (details: string): void => {
     logger.warn("Refused peer", { reason: details });
     stream.fail(new PeerRefused(grpcStatus.FAILED_PRECONDITION, details));
   };
-  stream.onMessage = ({ hello, messages, sizeBytes }) => {
+  stream.onMessage = (frame) => {
+    const { hello } = frame;
     if (hello !== undefined) {
       const { clusterId, from, to } = hello;
       if (clusterId !== receiver.clusterID)
@@ -168,7 +164,8 @@ function exchange(stream: RpcDuplexStream<ReceivedFrame, PeerReply>, receiver: P
       else {
         welcomed = from;
         receiver.meet({ id: from, peerURLs: hello.peerUrls });
-        stream.write({ clusterId: receiver.clusterID, memberId: receiver.memberID });
+        stream.write(encodeBatch([]));
+        if (hello.protocolVersion >= 2) receiver.adopt(from, stream);
       }
       return;
     }
@@ -178,9 +175,7 @@ function exchange(stream: RpcDuplexStream<ReceivedFrame, PeerReply>, receiver: P
       welcomed = undefined;
       return refuse(removedReason);
     }
-    receiver.counts.of(welcomed).receivedBytes += sizeBytes;
-    if (messages.some(({ type }) => type === "heartbeatResp")) receiver.counts.of(welcomed).onHeartbeatAnswered(receiver.nowMs());
-    receiver.step(messages);
+    receiver.receive(welcomed, frame);
   };
   stream.onHalfClose = () => stream.end();
 }

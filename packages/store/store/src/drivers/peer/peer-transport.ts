@@ -23,9 +23,10 @@ import type { PromotionForwarder } from "../../services/membership-changes.js";
 import type { LeaseForwarder } from "../lease-keeper.js";
 import type { LevelBackend } from "../level/level-backend.js";
 import type { VersionForwarder } from "../version-monitor.js";
+import type { ReceivedFrame } from "./frame-codec.js";
 import { clusterInfoOf } from "./peer-client.js";
 import type { PeerCounts } from "./peer-counts.js";
-import { callTimeoutMs, PeerLink } from "./peer-link.js";
+import { callTimeoutMs, PeerLink, type ReplyStream } from "./peer-link.js";
 import { Renewals } from "./renewals.js";
 import { GrpcStateChannel } from "./state-channel.js";
 import { StateSender } from "./state-sender.js";
@@ -51,6 +52,7 @@ export interface PeerTransportOptions {
 
 /** What the transport tells its member. */
 export interface PeerEvents {
+  onMessages(from: bigint, messages: readonly Message[]): void;
   onUnreachable(id: bigint): void;
   /** A peer that was connected has nobody listening at its address any more. */
   onGone(id: bigint): void;
@@ -64,7 +66,7 @@ export class GrpcPeerTransport implements PeerTransport, LeaseForwarder, Promoti
   readonly #sender: StateSender;
   readonly #timeoutClock: Clock;
   readonly #renewals = new Renewals((leaderID, ids) => this.#renewAll(leaderID, ids));
-  events: PeerEvents = { onUnreachable: () => {}, onGone: () => {}, onSnapshotSent: () => {}, onRemoved: () => {} };
+  events: PeerEvents = { onMessages: () => {}, onUnreachable: () => {}, onGone: () => {}, onSnapshotSent: () => {}, onRemoved: () => {} };
 
   constructor(readonly options: PeerTransportOptions) {
     this.#timeoutClock = new RunningClock(options.clock);
@@ -83,6 +85,18 @@ export class GrpcPeerTransport implements PeerTransport, LeaseForwarder, Promoti
 
   send(messages: readonly Message[]): void {
     for (const message of messages) this.#links.get(message.to)?.link.send(message);
+  }
+
+  /** What a peer has sent, on its stream or on this member's. */
+  receive(from: bigint, { messages = [], sizeBytes }: ReceivedFrame): void {
+    const count = this.options.counts.of(from);
+    count.receivedBytes += sizeBytes;
+    if (messages.some(({ type }) => type === "heartbeatResp")) count.onHeartbeatAnswered(this.options.clock.monotonicMs());
+    if (messages.length > 0) this.events.onMessages(from, messages);
+  }
+
+  adopt(from: bigint, stream: ReplyStream): void {
+    this.#links.get(from)?.link.adopt(stream);
   }
 
   sendSnapshot(message: SnapMessage): void {
@@ -196,6 +210,7 @@ export class GrpcPeerTransport implements PeerTransport, LeaseForwarder, Promoti
       clock,
       logger,
       timeoutClock: this.#timeoutClock,
+      onFrame: (frame) => this.receive(id, frame),
       onUnreachable: () => this.events.onUnreachable(id),
       onGone: () => this.events.onGone(id),
       onRemoved: () => this.events.onRemoved(),

@@ -220,6 +220,6 @@ export class Supervisor extends LabSupervisor {
 export const fabricProcesses = ["gateway/proxy", "ingress"] as const;
 
 function processEnvironment(): NodeJS.ProcessEnv {
-  const { PATH = "/usr/sbin:/usr/bin:/sbin:/bin", TZ = "UTC", LENJ_GRPC_DRIVER } = process.env;
-  return { PATH, HOME: "/root", TZ, LENJ_GRPC_DRIVER };
+  const { PATH = "/usr/sbin:/usr/bin:/sbin:/bin", TZ = "UTC" } = process.env;
+  return { PATH, HOME: "/root", TZ };
 }

@@ -85,13 +85,12 @@ export class ProcessSupervisor extends LabSupervisor implements NodeFreezer {
   protected commandOf({ host, kind }: ProcessSpec, program: string, args: string[]): Command {
     if (!this.isPoweredOn(host)) throw new Error(`Cannot start anything on ${host}: it is powered off`);
     // Not the whole environment: the store would read the user's ETCD_* variables, and gRPC their proxy.
-    const { PATH, TZ = "UTC", TMPDIR, LD_LIBRARY_PATH, LENJ_GRPC_DRIVER } = process.env;
+    const { PATH, TZ = "UTC", TMPDIR, LD_LIBRARY_PATH } = process.env;
     const env = {
       PATH,
       TZ,
       TMPDIR,
       LD_LIBRARY_PATH,
-      LENJ_GRPC_DRIVER,
       ...allocatorEnvironmentOf(kind),
       ...agentEnvironment(this.paths, host),
     };
