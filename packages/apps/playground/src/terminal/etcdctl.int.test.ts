@@ -34,7 +34,8 @@ itNeeding(
     const store = spawn(process.execPath, [programOf("store"), ...flags], { stdio: "ignore" });
     const exited = once(store, "exit");
     try {
-      const real = (text: string) => spawnSync("sh", ["-ec", text], { encoding: "utf8", env: { ...process.env, ETCDCTL_ENDPOINTS: url } });
+      const real = (text: string) =>
+        spawnSync("sh", ["-ec", text], { encoding: "utf8", env: { ...process.env, ETCDCTL_ENDPOINTS: new URL(url).host } });
       await eventually("the store", () => real("etcdctl get a").status === 0, 90_000);
       const expected = real(script);
       expect(expected.status).toBe(0);

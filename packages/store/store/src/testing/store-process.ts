@@ -117,12 +117,12 @@ export class StoreCluster {
     rmSync(this.folder, { recursive: true, force: true });
   }
 
-  /** Runs Debian's etcdctl against some members (default: all). Returns what it wrote and its exit code. */
+  /** Runs Debian's etcdctl against some members (default: all), named as `lenj env` does. Returns what it wrote and its exit code. */
   etcdctl(
     args: readonly string[],
     options: { readonly endpoints?: readonly string[]; readonly input?: string; readonly timeoutMs?: number } = {},
   ): { readonly code: number; readonly stdout: string; readonly stderr: string } {
-    const endpoints = (options.endpoints ?? this.endpoints).join(",");
+    const endpoints = (options.endpoints ?? this.endpoints).map((url) => new URL(url).host).join(",");
     const result = spawnSync("etcdctl", ["--endpoints", endpoints, ...args], {
       env: { ...process.env, ETCDCTL_API: "3" },
       encoding: "utf8",
