@@ -1,7 +1,7 @@
 // `lenj env`: environment variables that point other tools at the lab.
 
 import { quoteForShell } from "@lenj/lab";
-import { kubeconfigVariableOf, type Lab, readOwnLab } from "@lenj/lab/drivers";
+import { kubeconfigVariableOf, type Lab, readOwnLab, servesGrpc } from "@lenj/lab/drivers";
 
 export function variablesOf({ config, paths }: Lab): Record<string, string> {
   return {
@@ -13,7 +13,7 @@ export function variablesOf({ config, paths }: Lab): Record<string, string> {
     ETCDCTL_CERT: `${paths.pki}/etcd/client.crt`,
     ETCDCTL_KEY: `${paths.pki}/etcd/client.key`,
     // For clients of lenj.api.v1 and lenj.lab.v1 that read no kubeconfig, like grpcurl.
-    LENJ_GRPC: `127.0.0.1:${config.ports.grpc}`,
+    ...(servesGrpc(config) && { LENJ_GRPC: `127.0.0.1:${config.ports.grpc}` }),
     ...(config.ports.labApi !== undefined && { LENJ_LAB_GRPC: `127.0.0.1:${config.ports.labApi}` }),
     LENJ_CACERT: `${paths.pki}/ca.crt`,
     LENJ_CERT: `${paths.pki}/admin.crt`,

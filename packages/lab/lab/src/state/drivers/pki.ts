@@ -205,7 +205,7 @@ function publicKeyOf(authority: KeyedCertificate): KeyObject {
 }
 
 /** Upstream's kube-apiserver serves only REST. */
-const servesGrpc = ({ components = {} }: LabConfig): boolean =>
+export const servesGrpc = ({ components = {} }: LabConfig): boolean =>
   !Object.entries(components).some(([name, { binary }]) => kindOfComponent(name) === "apiserver" && binary !== undefined);
 
 interface Endpoint {
