@@ -27,7 +27,7 @@ const parts = [
   },
   {
     name: "descriptors",
-    inputs: ["proto/lenj", "proto/k8s", "proto/grpc", "proto/etcd/health.proto", "buf.yaml"],
+    inputs: ["proto/lenj", "proto/k8s", "proto/grpc", "proto/etcd/health.proto", "buf.yaml", "scripts/dist/generate.js"],
     run: generateDescriptors,
   },
   { name: "k8s", inputs: ["proto/k8s", "buf.yaml", "scripts/dist/generate.js", "scripts/dist/k8s"], run: generateKubernetes },
@@ -56,20 +56,17 @@ async function generateWire(target: string): Promise<void> {
   writeFileSync(join(target, "etcd-descriptors.ts"), `export const etcdDescriptorSet =\n  "${image.toString("base64")}";\n`);
 }
 
-/** What the api-server tells clients that ask for its services. */
+/** What the api-server and the lab API tell clients that ask for their services. */
 function generateDescriptors(target: string): void {
-  const paths = ["proto/lenj", "proto/grpc", "proto/etcd/health.proto"].flatMap((path) => ["--path", path]);
-  const image = buf([
-    "build",
-    ...paths,
-    ...["proto/lenj/typed", "proto/lenj/lab"].flatMap((path) => ["--exclude-path", path]),
-    "--as-file-descriptor-set",
-    "--exclude-source-info",
-    "-o",
-    "-#format=binpb",
-  ]);
+  const declare = (name: string, paths: readonly string[], excluded: readonly string[] = []): string => {
+    const selection = [...paths.flatMap((path) => ["--path", path]), ...excluded.flatMap((path) => ["--exclude-path", path])];
+    const image = buf(["build", ...selection, "--as-file-descriptor-set", "--exclude-source-info", "-o", "-#format=binpb"]);
+    return `export const ${name}: string =\n  "${image.toString("base64")}";\n`;
+  };
+  const api = declare("apiDescriptorSet", ["proto/lenj", "proto/grpc", "proto/etcd/health.proto"], ["proto/lenj/typed", "proto/lenj/lab"]);
+  const lab = declare("labDescriptorSet", ["proto/lenj/lab", "proto/grpc/reflection"]);
   mkdirSync(target, { recursive: true });
-  writeFileSync(join(target, "served.ts"), `export const servedDescriptorSet =\n  "${image.toString("base64")}";\n`);
+  writeFileSync(join(target, "served.ts"), api + lab);
 }
 
 function generateKubernetes(target: string): void {

@@ -1,6 +1,5 @@
 /** The api-server's gRPC API: messages, the service definitions and their clients. Source: /proto/lenj. */
 
-export * as reflection from "./gen/wire/grpc/reflection/v1/reflection.js";
 export * from "./gen/wire/lenj/api/v1/api.js";
 export * from "./gen/wire/lenj/api/v1/pods.js";
 /** What the messages of the typed services have in common. */

@@ -1,4 +1,4 @@
-// The .proto files of what the api-server serves over gRPC, compiled, and where in them everything is: for server reflection.
+// The .proto files of what a server serves over gRPC, compiled, and where in them everything is: for server reflection.
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
 import {
   type DescriptorProto,
@@ -7,7 +7,6 @@ import {
   FileDescriptorProtoSchema,
   FileDescriptorSetSchema,
 } from "@bufbuild/protobuf/wkt";
-import { servedDescriptorSet } from "./gen/descriptors/served.js";
 
 export class ServedFiles {
   readonly #files = new Map<string, FileDescriptorProto>();
@@ -16,8 +15,9 @@ export class ServedFiles {
   /** File of each extension, by number, of each type that has some. */
   readonly #extensions = new Map<string, Map<number, string>>();
 
-  constructor() {
-    for (const file of fromBinary(FileDescriptorSetSchema, Buffer.from(servedDescriptorSet, "base64")).file) {
+  /** `descriptorSet`: a FileDescriptorSet in base64. */
+  constructor(descriptorSet: string) {
+    for (const file of fromBinary(FileDescriptorSetSchema, Buffer.from(descriptorSet, "base64")).file) {
       this.#files.set(file.name, file);
       const add = (scope: string, name: string): string => {
         const full = `${scope}.${name}`;

@@ -7,14 +7,14 @@ import { once } from "node:events";
 import type { AddressInfo, Socket } from "node:net";
 import type { Server, TLSSocket } from "node:tls";
 import { closerOf } from "@lenj/base";
-import { createServerDriver, type RpcDriver, TLSServer } from "@lenj/grpc";
+import { createServerDriver, type DuplexHandler, type RpcDriver, TLSServer } from "@lenj/grpc";
+import { apiDescriptorSet, createReflection, reflectionService } from "@lenj/proto/reflection";
 import type { GrpcService } from "../../grpc/service.js";
 import { CallFailure, failureOf } from "../../grpc/service-errors.js";
 import { statusOf } from "../../rest/respond.js";
 import { certificateOf } from "../client-certificate.js";
 import type { GrpcPeer } from "./credentials.js";
 import { addHealthService } from "./health.js";
-import { addReflectionService } from "./reflection.js";
 
 export interface GrpcServerOptions {
   readonly address: string;
@@ -50,7 +50,9 @@ export class GrpcServer {
     const names = services.map(({ name }) => name);
     for (const { definition, handlers } of services) this.#driver.addService(definition, handlers);
     this.#stopServing = addHealthService(this.#driver, names);
-    addReflectionService(this.#driver, names);
+    const reflection = createReflection(apiDescriptorSet, [...names, "grpc.health.v1.Health"]);
+    const reflect: DuplexHandler<unknown, unknown> = (stream) => void Object.assign(stream, reflection(stream));
+    this.#driver.addService(reflectionService, { v1: reflect, v1alpha: reflect });
     this.#server = new TLSServer({
       ...contextOf(tls),
       minVersion: "TLSv1.2",

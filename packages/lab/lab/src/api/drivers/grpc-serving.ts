@@ -5,6 +5,7 @@ import type { Server as Listener, Socket } from "node:net";
 import {
   Server,
   type ServerCredentials,
+  type ServerDuplexStream,
   type ServerUnaryCall,
   type ServerWritableStream,
   type ServiceDefinition,
@@ -13,6 +14,7 @@ import {
   type UntypedHandleCall,
 } from "@grpc/grpc-js";
 import { messageOf } from "@lenj/base";
+import { type Reflection, reflectionService } from "@lenj/proto/reflection";
 import { LabError } from "../errors.js";
 
 /** `signal` aborts when the call ends, however that happens. The stream ends when the handler resolves. */
@@ -66,6 +68,16 @@ export class GrpcServer {
         : this.#unary(handler as (request: unknown) => unknown),
     ]);
     this.#server.addService(service, Object.fromEntries(adapted));
+    return this;
+  }
+
+  addReflection(reflection: Reflection): this {
+    const reflect = (call: ServerDuplexStream<unknown, unknown>): void =>
+      void this.#authorized(call, () => {
+        const { onMessage, onHalfClose } = reflection(call);
+        call.on("data", onMessage).on("end", onHalfClose);
+      }).catch((error: unknown) => call.emit("error", statusOf(error)));
+    this.#server.addService(reflectionService, { v1: reflect, v1alpha: reflect });
     return this;
   }
 

@@ -8,6 +8,7 @@ import { dirname } from "node:path";
 import { ServerCredentials } from "@grpc/grpc-js";
 import { defined } from "@lenj/base";
 import { LabServiceService } from "@lenj/proto/lab";
+import { createReflection, labDescriptorSet } from "@lenj/proto/reflection";
 import { SupervisorServiceService } from "@lenj/proto/supervisor";
 import { apiSocketOf, type LabPaths } from "../../topology/config.js";
 import { LabError } from "../errors.js";
@@ -49,7 +50,9 @@ export function serveLabWithTLS({ pki }: LabPaths, lab: LabService, listener: Li
     if (subject === undefined) throw new LabError("UNAUTHENTICATED", "A client certificate of the lab's CA is required");
     if (![subject.O].flat().includes(administrators))
       throw new LabError("PERMISSION_DENIED", `User ${JSON.stringify(subject.CN)} is not in the group ${administrators}`);
-  }).add(LabServiceService, handlersOf(lab));
+  })
+    .add(LabServiceService, handlersOf(lab))
+    .addReflection(createReflection(labDescriptorSet, ["lenj.lab.v1.LabService"]));
 }
 
 function proxyHandlersOf(lab: LabService): SupervisorHandlers {

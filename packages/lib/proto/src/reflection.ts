@@ -1,42 +1,45 @@
-// gRPC server reflection: tells tools which services there are and what their messages look like. The compiled files are loaded by the first
-// client that asks.
+// gRPC server reflection for any server: tells tools which services there are and what their messages look like.
 // Source: https://github.com/grpc/grpc/blob/master/doc/server-reflection.md.
 import { status } from "@grpc/grpc-js";
-import type { DuplexHandler, RpcDriver } from "@lenj/grpc";
-import { reflection } from "@lenj/proto/lenj";
-import type { ServedFiles } from "@lenj/proto/served-files";
+import {
+  type ServerReflectionRequest as Request,
+  type ServerReflectionResponse as Response,
+  ServerReflectionService,
+} from "./gen/wire/grpc/reflection/v1/reflection.js";
+import type { ServedFiles } from "./served-files.js";
 
-type Request = reflection.ServerReflectionRequest;
-type Response = reflection.ServerReflectionResponse;
+export { apiDescriptorSet, labDescriptorSet } from "./gen/descriptors/served.js";
+
 type Answer = NonNullable<Response["messageResponse"]>;
 
-const health = "grpc.health.v1.Health";
-const versions = ["v1", "v1alpha"] as const;
+const { serverReflectionInfo: v1 } = ServerReflectionService;
+/** Older tools know only v1alpha, which has the same messages. */
+export const reflectionService = { v1, v1alpha: { ...v1, path: v1.path.replace("v1", "v1alpha") } };
 
-/** `names`: the services that it tells of, beside health and itself. */
-export function addReflectionService(driver: RpcDriver, names: readonly string[]): void {
+/** The server's side of one call of either method. */
+export interface ReflectionCall {
+  onMessage(request: Request): void;
+  onHalfClose(): void;
+}
+export type Reflection = (stream: { write(response: Response): unknown; end(): unknown }) => ReflectionCall;
+
+/** `names`: the services that it lists, beside itself. The first call decodes `descriptorSet`. */
+export function createReflection(descriptorSet: string, names: readonly string[]): Reflection {
   let files: Promise<ServedFiles> | undefined;
-  const load = async (): Promise<ServedFiles> => new (await import("@lenj/proto/served-files")).ServedFiles();
-  const services = [...names, health, ...versions.map((version) => `grpc.reflection.${version}.ServerReflection`)].sort();
-  for (const version of versions) {
-    const { serverReflectionInfo: method } = reflection.ServerReflectionService;
-    const path = method.path.replace("v1", version);
-    const serverReflectionInfo: DuplexHandler<Request, Response> = (stream) => {
-      const sent = new Set<string>();
-      files ??= load();
-      const loaded = files;
-      stream.onMessage = (request) =>
+  const load = async (): Promise<ServedFiles> => new (await import("./served-files.js")).ServedFiles(descriptorSet);
+  const services = [...names, "grpc.reflection.v1.ServerReflection"].sort();
+  return (stream) => {
+    const sent = new Set<string>();
+    files ??= load();
+    const loaded = files;
+    return {
+      onMessage: (request) =>
         void loaded.then((all) =>
-          stream.write({
-            validHost: request.host,
-            originalRequest: request,
-            messageResponse: answerTo(request, all, { services, sent }),
-          }),
-        );
-      stream.onHalfClose = () => void loaded.then(() => stream.end());
+          stream.write({ validHost: request.host, originalRequest: request, messageResponse: answerTo(request, all, { services, sent }) }),
+        ),
+      onHalfClose: () => void loaded.then(() => stream.end()),
     };
-    driver.addService({ serverReflectionInfo: { ...method, path } }, { serverReflectionInfo });
-  }
+  };
 }
 
 function answerTo(
