@@ -22,11 +22,14 @@ export interface Addressing {
   readonly ref?: ResourceRef | undefined;
   /** The response is decoded as the resource's own kind. */
   readonly isTyped?: boolean;
+  /** The call is PodService's, which relays to a kubelet. */
+  readonly isConnection?: boolean;
   readonly fieldSelector?: string;
   readonly labelSelector?: string;
   readonly options?: { readonly dryRun?: boolean } | Bytes | undefined;
 }
 
+const namedVerbs: readonly Verb[] = ["get", "update", "patch", "delete"];
 const noRef: ResourceRef = { group: "", version: "", resource: "", namespace: "", name: "", subresource: "" };
 /** Texts that REST puts into Warning headers, in UTF-8. Messages that have a place for warnings carry them there, too. */
 const warningKey = "lenj-warning-bin";
@@ -38,8 +41,12 @@ export class CallServer {
   ) {}
 
   unary<Req extends Addressing, Res>(verb: Verb, run: (call: Call, request: Req) => Promise<Res>): UnaryHandler<Req, Res> {
-    return (request, rpcCall) =>
-      this.#serveUnary(rpcCall, arrivalOf(rpcCall, request, verb), (record, signal) => run(this.#open(record, request, signal), request));
+    return (request, rpcCall) => {
+      const address = this.#addressOf(request, verb);
+      return this.#serveUnary(rpcCall, arrivalOf(rpcCall, address, verb), (record, signal) =>
+        run(this.#open(record, address, signal), request),
+      );
+    };
   }
 
   /** A call that is authorized and audited as a GET of `path`. */
@@ -86,29 +93,52 @@ export class CallServer {
     verb: Verb,
     run: (call: Call, begin: () => void) => Promise<void>,
   ): void {
-    void this.pipeline.serve(arrivalOf(stream, request, verb), {
+    const address = this.#addressOf(request, verb);
+    void this.pipeline.serve(arrivalOf(stream, address, verb), {
       dispatch: async (record, signal) => {
-        await run(this.#open(record, request, signal), () => begin(stream, record, 200));
+        await run(this.#open(record, address, signal), () => begin(stream, record, 200));
         stream.end();
       },
       refuse: async (record, error) => stream.fail(this.#failure(record, error)),
     });
   }
 
-  #open(record: RequestRecord, { ref, isTyped }: Addressing, signal: AbortSignal): Call {
+  /**
+   * Without the parts that no REST path has: the namespace of a cluster-scoped resource, and the name of a new object. Handlers ignore
+   * them, so authorization must not see them. Otherwise a RoleBinding would grant access to nodes.
+   */
+  #addressOf(request: Addressing, verb: Verb): Addressing {
+    const { ref } = request;
+    if (ref === undefined) return request;
+    const isClusterScoped = this.context.resources().find(ref.group, ref.version, ref.resource)?.declaration.scope === "Cluster";
+    const isNew = verb === "create" && ref.subresource === "";
+    return { ...request, ref: { ...ref, namespace: isClusterScoped ? "" : ref.namespace, name: isNew ? "" : ref.name } };
+  }
+
+  #open(record: RequestRecord, { ref, isTyped, isConnection }: Addressing, signal: AbortSignal): Call {
     if (ref === undefined) throw newBadRequest("ref must be given");
-    const endpoint = this.#endpointOf(ref, record.arrival.info.verb as Verb);
+    const verb = record.arrival.info.verb as Verb;
+    const endpoint = this.#endpointOf(ref);
     const { declaration, subresource } = endpoint;
+    if (declaration.deprecationWarning !== undefined) record.warnings.add(declaration.deprecationWarning);
+    if (!(subresource?.verbs ?? declaration.verbs).includes(verb))
+      throw newMethodNotSupported({ group: ref.group, resource: ref.resource }, verb);
+    // Permission to use such a subresource is no permission to read or change its object.
+    if (!isConnection && this.context.proxies.has(`${ref.group}/${ref.resource}/${ref.subresource}`))
+      throw newMethodNotSupported({ group: ref.group, resource: `${ref.resource}/${ref.subresource}` }, verb);
+    // A CRD may have been created or replaced since #addressOf().
+    if (declaration.scope === "Cluster" && ref.namespace !== "") throw unknownPath();
     if (isTyped && subresource !== undefined && subresource.gvk.kind !== declaration.gvk.kind)
       throw newBadRequest(
         `subresource "${subresource.name}" is a ${subresource.gvk.kind}, not a ${declaration.gvk.kind}: use lenj.api.v1.ResourceService`,
       );
-    if (declaration.scope === "Namespaced" && ref.namespace === "" && ref.name !== "") throw newBadRequest("namespace must be given");
-    if (declaration.deprecationWarning !== undefined) record.warnings.add(declaration.deprecationWarning);
+    if (ref.name === "" && (subresource !== undefined || namedVerbs.includes(verb))) throw newBadRequest("name must be given");
+    if (declaration.scope === "Namespaced" && ref.namespace === "" && (ref.name !== "" || verb === "create"))
+      throw newBadRequest("namespace must be given");
     return callOf(record, { endpoint, namespace: ref.namespace, name: ref.name, signal });
   }
 
-  #endpointOf(ref: ResourceRef, verb: Verb): Endpoint {
+  #endpointOf(ref: ResourceRef): Endpoint {
     const resources = this.context.resources();
     const service = `${ref.version}.${ref.group}`;
     if (isExtension(resources, service)) throw servedOverREST(service);
@@ -117,8 +147,6 @@ export class CallServer {
     const { declaration } = resource;
     const subresource = ref.subresource === "" ? undefined : findSubresource(declaration, ref.subresource);
     if (ref.subresource !== "" && subresource === undefined) throw unknownPath();
-    if (!(subresource?.verbs ?? declaration.verbs).includes(verb))
-      throw newMethodNotSupported({ group: ref.group, resource: ref.resource }, verb);
     return endpointOf(resource, subresource);
   }
 

@@ -4,6 +4,8 @@ import { newBadRequest } from "@lenj/apimachinery";
 import type { RpcDuplexStream } from "@lenj/grpc";
 import { failureOf } from "./service-errors.js";
 
+export const missingStart = (): Error => failureOf(newBadRequest("the first message must have `start`").status);
+
 export class Inputs<Req> {
   readonly #waiting: Req[] = [];
   #hasFirst = false;
@@ -29,7 +31,7 @@ export class Inputs<Req> {
     stream.onHalfClose = () => {
       this.#isEnded = true;
       if (this.#hasFirst) this.#end();
-      else stream.fail(failureOf(newBadRequest("the first message must have `start`").status));
+      else stream.fail(missingStart());
     };
   }
 

@@ -1,7 +1,7 @@
 // lenj.api.v1.PodService: logs, exec, attach and port-forward, on the handlers that REST uses too.
 
 import { PassThrough, type Readable, Writable } from "node:stream";
-import { newBadRequest, newInternalError, newServiceUnavailable } from "@lenj/apimachinery";
+import { newInternalError, newServiceUnavailable } from "@lenj/apimachinery";
 import { readStart, whenAborted } from "@lenj/base";
 import type { DuplexHandler, RpcDuplexStream, ServerStreamHandler } from "@lenj/grpc";
 import type {
@@ -12,14 +12,13 @@ import type {
   LogsResponse,
   PortForwardRequest,
   PortForwardResponse,
-  ResourceRef,
 } from "@lenj/proto/lenj";
 import { type CommandStatus, carryCommand, commandProtocol, portForwardProtocol, SPDYSession } from "@lenj/streaming";
 import type { HandlerContext, ResourceRequest } from "../handlers/handler-context.js";
 import type { Pipeline } from "../request/pipeline.js";
 import { CallExchange } from "./call-exchange.js";
-import { CallServer, writeMessage } from "./calls.js";
-import { Inputs } from "./inputs.js";
+import { type Addressing, CallServer, writeMessage } from "./calls.js";
+import { Inputs, missingStart } from "./inputs.js";
 import { withPodConnection } from "./pod-connection.js";
 
 /** lenj.api.v1.PodService. */
@@ -36,8 +35,8 @@ export function createPodService(context: HandlerContext, pipeline: Pipeline): P
   const command = (stream: RpcDuplexStream<CommandRequest, CommandResponse>, subresource: "exec" | "attach"): void => {
     new Inputs(stream, ({ message }, inputs) => {
       const start = message?.$case === "start" ? message.value : undefined;
-      server.serveStream(stream, { ref: podRef(start, subresource) }, "create", async (call, begin) => {
-        if (start === undefined) throw newBadRequest("the first message must have `start`");
+      if (start === undefined) return stream.fail(missingStart());
+      server.serveStream(stream, addressOf(start, subresource), "create", async (call, begin) => {
         const query = new URLSearchParams(start.command.map((part): [string, string] => ["command", part]));
         if (start.container !== "") query.set("container", start.container);
         for (const [name, isOn] of Object.entries({ stdin: start.stdin, stdout: true, stderr: !start.tty, tty: start.tty }))
@@ -70,7 +69,7 @@ export function createPodService(context: HandlerContext, pipeline: Pipeline): P
 
   return {
     logs: (request, stream) => {
-      server.serveStream(stream, { ref: podRef(request, "log") }, "get", async (call, begin) => {
+      server.serveStream(stream, addressOf(request, "log"), "get", async (call, begin) => {
         const write = (bytes: Uint8Array): Promise<void> => {
           begin();
           return writeMessage(stream, { data: bytes }, call.signal);
@@ -83,9 +82,9 @@ export function createPodService(context: HandlerContext, pipeline: Pipeline): P
     exec: (stream) => command(stream, "exec"),
     attach: (stream) => command(stream, "attach"),
     portForward: (stream) => {
-      new Inputs(stream, ({ start, data: greeting }, inputs) =>
-        server.serveStream(stream, { ref: podRef(start, "portforward") }, "create", async (call, begin) => {
-          if (start === undefined) throw newBadRequest("the first message must have `start`");
+      new Inputs(stream, ({ start, data: greeting }, inputs) => {
+        if (start === undefined) return stream.fail(missingStart());
+        server.serveStream(stream, addressOf(start, "portforward"), "create", async (call, begin) => {
           const port = String(start.port);
           const query = new URLSearchParams({ ports: port });
           await withPodConnection(context, call, { query, protocol: portForwardProtocol }, async ({ socket, head }) => {
@@ -100,14 +99,15 @@ export function createPodService(context: HandlerContext, pipeline: Pipeline): P
             const text = await problem;
             if (text !== "") throw newServiceUnavailable(text);
           });
-        }),
-      );
+        });
+      });
     },
   };
 }
 
-function podRef(pod: { readonly namespace: string; readonly name: string } | undefined, subresource: string): ResourceRef {
-  return { group: "", version: "v1", resource: "pods", namespace: pod?.namespace ?? "", name: pod?.name ?? "", subresource };
+function addressOf(pod: { readonly namespace: string; readonly name: string } | undefined, subresource: string): Addressing {
+  const ref = { group: "", version: "v1", resource: "pods", namespace: pod?.namespace ?? "", name: pod?.name ?? "", subresource };
+  return { ref, isConnection: true };
 }
 
 function streamsOf(

@@ -1,5 +1,5 @@
 // lenj.api.v1.ResourceService on the handlers that REST uses too: the same identity, rights, admission and rules.
-import { type DeleteOptions, isJSONObject, newBadRequest, newDeleteSuccess, newMethodNotSupported, type Verb } from "@lenj/apimachinery";
+import { type DeleteOptions, isJSONObject, newBadRequest, newDeleteSuccess, type Verb } from "@lenj/apimachinery";
 import type { Steps } from "@lenj/base";
 import { type Bytes, decodeUTF8, encodeUTF8 } from "@lenj/base/bytes";
 import type { ServerStreamHandler, UnaryHandler } from "@lenj/grpc";
@@ -36,6 +36,7 @@ import { replaceObject } from "../handlers/update.js";
 import { watchObjects } from "../handlers/watch.js";
 import { checkWriteOptions } from "../handlers/write-options.js";
 import type { Pipeline } from "../request/pipeline.js";
+import { listMetaOf } from "../rest/encode.js";
 import { bodyLimitBytes } from "../rest/request-body.js";
 import { isExpected, statusOf } from "../rest/respond.js";
 import { parseConfiguration } from "../rest/serve-patch.js";
@@ -88,18 +89,19 @@ export function createResourceService(context: HandlerContext, pipeline: Pipelin
         request.accept,
       ),
     ),
+    // As in REST, bad options fail the call. What goes wrong later is an ERROR event.
     watch: server.streaming("watch", (call, request) =>
-      watch(
+      encodeEvents(
         context,
         call,
-        {
+        watchObjects(context, call, {
           ...selectionOf(request),
           watch: true,
           resourceVersion: request.resourceVersion,
           allowWatchBookmarks: request.allowBookmarks,
           ...(request.sendInitialEvents && { sendInitialEvents: true, resourceVersionMatch: "NotOlderThan" }),
           timeoutSeconds: request.timeoutSeconds > 0 ? request.timeoutSeconds : undefined,
-        },
+        }),
         request.accept,
       ),
     ),
@@ -133,7 +135,6 @@ const emptyWriteOptions: WireWriteOptions = { dryRun: false, fieldManager: "", f
 async function get(context: HandlerContext, call: Call, resourceVersion: string): Promise<Outcome> {
   const { subresource } = call.endpoint;
   if (subresource?.scale !== undefined) return { document: await getScale(context, call), kind: subresource.gvk };
-  if (subresource !== undefined && subresource.strategy === undefined) throw newMethodNotSupported(groupResourceOf(call), "get");
   return { state: await getObject(context, call, resourceVersion) };
 }
 
@@ -201,14 +202,9 @@ async function remove(context: HandlerContext, call: Call, options: DeleteOption
   return { document: newDeleteSuccess(groupResourceOf(call), call.name, state.object.metadata?.uid ?? ""), kind: statusKind };
 }
 
-async function* list(
-  context: HandlerContext,
-  call: Call,
-  options: ListOptions,
-  accept: ContentType,
-): AsyncIterable<{ items: Bytes[]; contentType: ContentType; resourceVersion: string; continue: string; last: boolean }> {
+async function* list(context: HandlerContext, call: Call, options: ListOptions, accept: ContentType): AsyncIterable<ListChunk> {
   const result = await listObjects(context, call, options);
-  const resourceVersion = String(result.revision);
+  const { resourceVersion, remainingItemCount } = listMetaOf(result);
   const contentType = contentTypeFor(context, call.endpoint.declaration.gvk, accept);
   const { states } = result;
   let next = 0;
@@ -228,20 +224,26 @@ async function* list(
       ? context.slicer.run(states, encodeChunk(), call.signal)
       : context.slicer.enqueue(encodeChunk(), call.signal));
     last = next === states.length;
-    yield { items, contentType, resourceVersion, continue: last ? result.continue : "", last };
+    yield {
+      items,
+      contentType,
+      resourceVersion,
+      continue: last ? result.continue : "",
+      remainingItemCount: last ? remainingItemCount : undefined,
+      last,
+    };
   }
 }
 
-async function* watch(
+async function* encodeEvents(
   context: HandlerContext,
   call: Call,
-  options: ListOptions,
+  items: AsyncIterable<WatchItem>,
   accept: ContentType,
 ): AsyncIterable<{ type: WatchEvent_Type; contentType: ContentType; data: Bytes }> {
   const contentType = contentTypeFor(context, call.endpoint.declaration.gvk, accept);
   try {
-    for await (const item of watchObjects(context, call, options))
-      yield { type: eventTypes[item.type], contentType, data: encodeItem(context, call, item, contentType) };
+    for await (const item of items) yield { type: eventTypes[item.type], contentType, data: encodeItem(context, call, item, contentType) };
   } catch (error) {
     if (call.signal.aborted) return;
     if (!isExpected(error))

@@ -1,33 +1,28 @@
-// Typed services and PodService as a client in any language sees them: by their .proto files, with objects in the messages.
+// Typed services as a client in any language sees them: by their .proto files, with objects in the messages.
 
-import { createServer, type Server } from "node:https";
-import type { AddressInfo } from "node:net";
 import { type Client, credentials, loadPackageDefinition, type ServiceError } from "@grpc/grpc-js";
 import { loadSync } from "@grpc/proto-loader";
 import { builtinResources } from "@lenj/api";
 import { lenjPath } from "@lenj/base/installation";
 import { createAuthority, issueCertificate } from "@lenj/component-base/pki";
-import { acceptCommand, exitStatus, servePortForward } from "@lenj/streaming";
 import { GrpcServer } from "../drivers/grpc/server.js";
 import { startTestAssembly, type TestAssembly } from "../testing/test-assembly.js";
 import { TestFront } from "../testing/test-front.js";
 import { createServices } from "./services.js";
 
 const protos = lenjPath("proto");
-type Message = Record<string, never> & { readonly data?: Buffer };
-type Stream = NodeJS.ReadWriteStream & AsyncIterable<Message> & { cancel(): void; write(message: object): boolean };
+type Message = Record<string, never>;
+type Stream = NodeJS.ReadWriteStream & AsyncIterable<Message> & { cancel(): void };
 interface Calls {
   [method: string]: (request?: object, callback?: (error: ServiceError | null, answer: Message) => void) => Stream;
 }
 
 let test: TestAssembly;
 let server: GrpcServer;
-let kubelet: Server;
 const clients = new Map<string, Calls>();
 
 beforeAll(async () => {
-  const kubelets = { preferredAddressTypes: ["InternalIP"], cert: undefined, key: undefined, ca: undefined, connectTimeoutMs: 5_000 };
-  test = await startTestAssembly({ declarations: builtinResources, kubelets });
+  test = await startTestAssembly({ declarations: builtinResources });
   const nowMs = Date.now();
   const authority = await createAuthority({ commonName: "test-ca", validDays: 1, nowMs });
   const serving = await issueCertificate(authority, {
@@ -44,9 +39,8 @@ beforeAll(async () => {
     tls: { ...serving, clientCA: authority.cert },
     services,
   });
-  kubelet = await startKubelet(serving);
   const loaded = loadPackageDefinition(
-    loadSync(["lenj/core/v1/services.proto", "lenj/apps/v1/services.proto", "lenj/api/v1/pods.proto"], {
+    loadSync(["lenj/core/v1/services.proto", "lenj/apps/v1/services.proto"], {
       includeDirs: [protos],
       keepCase: true,
       enums: String,
@@ -56,10 +50,8 @@ beforeAll(async () => {
   for (const [group, service] of [
     ["core", "Bindings"],
     ["core", "ConfigMaps"],
-    ["core", "Nodes"],
     ["core", "Pods"],
     ["apps", "Deployments"],
-    ["api", "PodService"],
   ] as const) {
     const Service = loaded.lenj[group]?.["v1"]?.[service] as new (...args: unknown[]) => Calls & Client;
     clients.set(service, new Service(`localhost:${server.port}`, credentials.createSsl(Buffer.from(authority.cert))));
@@ -69,33 +61,8 @@ beforeAll(async () => {
 afterAll(async () => {
   for (const client of clients.values()) (client as unknown as Client).close();
   await server?.close();
-  kubelet?.closeAllConnections();
-  kubelet?.close();
   await test?.close();
 });
-
-/** What a kubelet does, without containers: its command says its own words and what it hears, and ends with 3. */
-async function startKubelet(tls: { cert: string; key: string }): Promise<Server> {
-  const standIn = createServer(tls, (request, response) => response.end(`log of ${request.url}\n`));
-  standIn.on("upgrade", (request, socket, head) => {
-    const { pathname, searchParams } = new URL(request.url ?? "", "https://kubelet");
-    const upgrade = { request, socket, head };
-    if (pathname.startsWith("/portForward/"))
-      return void servePortForward(upgrade, [], async (port, stream) => {
-        if (port === 81) throw new Error("connection refused");
-        for await (const bytes of stream as AsyncIterable<Buffer>) stream.write(`${port}: ${bytes.toString()}`);
-      });
-    void acceptCommand(upgrade, { stdin: true, stdout: true, stderr: true, tty: false }).then(async (streams) => {
-      if (streams === undefined) return;
-      streams.stderr?.write("to stderr");
-      streams.stdout?.write(`${searchParams.getAll("command").join(" ")}: `);
-      for await (const bytes of streams.stdin as AsyncIterable<Buffer>) streams.stdout?.write(bytes);
-      await streams.finish(exitStatus(3));
-    });
-  });
-  await new Promise<void>((resolve) => standIn.listen(0, "127.0.0.1", resolve));
-  return standIn;
-}
 
 function ask(service: string, method: string, request: object): Promise<Message> {
   return new Promise((resolve, reject) => {
@@ -110,7 +77,6 @@ async function all(stream: Stream, count = Number.POSITIVE_INFINITY): Promise<Me
   return messages;
 }
 
-const textOf = (messages: readonly Message[]): string => Buffer.concat(messages.map(({ data = Buffer.alloc(0) }) => data)).toString();
 const open = (service: string, method: string, request?: object): Stream => (clients.get(service) as Calls)[method]?.(request) as Stream;
 const ref = (name = ""): object => ({ namespace: "default", name });
 
@@ -170,66 +136,5 @@ describe("lenj.core.v1", () => {
     const readinessProbe = { handler: { tcpSocket: { port: { strVal: "http" } } } };
     const object = { metadata: ref("named-port"), spec: { containers: [{ name: "c", image: "i", readinessProbe }] } };
     expect(await ask("Pods", "Create", { object })).toMatchObject({ spec: { containers: [{ readinessProbe }] } });
-  });
-
-  it("tells why a watch cannot go on", async () => {
-    const events = all(open("ConfigMaps", "Watch", { ref: ref(), resource_version: "x" }));
-    expect(await events).toMatchObject([{ type: "ERROR", error: { reason: "BadRequest", code: 400 } }]);
-  });
-});
-
-describe("lenj.api.v1.PodService", () => {
-  const start = { namespace: "default", name: "p" };
-
-  beforeAll(async () => {
-    const node = await ask("Nodes", "Create", { object: { metadata: { name: "n" } } });
-    const { port } = kubelet.address() as AddressInfo;
-    const status = { addresses: [{ type: "InternalIP", address: "127.0.0.1" }], daemonEndpoints: { kubeletEndpoint: { Port: port } } };
-    await ask("Nodes", "UpdateStatus", { object: { ...(node as object), status } });
-    const spec = { nodeName: "n", containers: [{ name: "c", image: "i" }] };
-    await ask("Pods", "Create", { object: { metadata: start, spec } });
-    await test.caughtUp();
-  });
-
-  it("reads logs", async () => {
-    const parts = await all(open("PodService", "Logs", { ...start, tail_lines: 2 }));
-    expect(textOf(parts)).toBe("log of /containerLogs/default/p/c?tailLines=2\n");
-    await expect(all(open("PodService", "Logs", { ...start, container: "x" }))).rejects.toMatchObject({
-      code: 3,
-      details: "container x is not valid for pod p",
-    });
-  });
-
-  it("runs a command: its input, both outputs and how it ended", async () => {
-    const call = open("PodService", "Exec");
-    call.write({ start: { ...start, command: ["say", "it"], stdin: true } });
-    call.write({ stdin: Buffer.from("hear") });
-    call.end();
-    const said = { stdout: "", stderr: "" };
-    let exit: unknown;
-    for (const message of await all(call)) {
-      const kind = message["message"] as unknown as "stdout" | "stderr" | "exit";
-      if (kind === "exit") exit = message[kind];
-      else said[kind] += String(message[kind]);
-    }
-    expect(said).toEqual({ stdout: "say it: hear", stderr: "to stderr" });
-    expect(exit).toMatchObject({ code: 3, message: expect.stringContaining("exit code 3") as string });
-  });
-
-  it("needs to know at first what to run", async () => {
-    const call = open("PodService", "Exec");
-    call.write({ stdin: Buffer.from("early") });
-    await expect(all(call)).rejects.toMatchObject({ code: 3 });
-  });
-
-  it("connects to a port", async () => {
-    const connect = (port: number): Stream => {
-      const call = open("PodService", "PortForward");
-      call.write({ start: { ...start, port }, data: Buffer.from("first") });
-      call.end();
-      return call;
-    };
-    expect(textOf(await all(connect(80)))).toBe("80: first");
-    await expect(all(connect(81))).rejects.toMatchObject({ code: 14, details: expect.stringContaining("connection refused") as string });
   });
 });

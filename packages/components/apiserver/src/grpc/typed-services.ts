@@ -137,8 +137,8 @@ function translationOf(declaration: ResourceDeclaration, codec: ObjectCodec): Re
   };
 }
 
-function encodeList({ items, resourceVersion, continue: next }: ListChunk): Buffer {
-  return Buffer.from(typed.List.encode({ metadata: { resourceVersion, continue: next }, items }).finish());
+function encodeList({ items, resourceVersion, continue: next, remainingItemCount }: ListChunk): Buffer {
+  return Buffer.from(typed.List.encode({ metadata: { resourceVersion, continue: next, remainingItemCount }, items }).finish());
 }
 
 function encodeEvent({ type, data }: WatchEvent, codec: ObjectCodec): Buffer {

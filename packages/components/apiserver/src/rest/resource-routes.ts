@@ -89,9 +89,7 @@ async function serveDelete({ context, call, exchange, answer }: ResourceRequest)
   const { state, isGone } = await deleteObject(context, call, options);
   if (!isGone || declaration.returnsDeletedObject)
     return sendState(answer, options.orphanDependents === false ? 202 : 200, declaration, state, representation);
-  const status = newDeleteSuccess(groupResourceOf(call), call.name, state.object.metadata?.uid ?? "");
-  // Clients of 1.35 take `code` from the HTTP answer; upstream leaves it out of a success.
-  const { code: _code, ...document } = status;
+  const document = newDeleteSuccess(groupResourceOf(call), call.name, state.object.metadata?.uid ?? "");
   await sendDocument(answer, options.orphanDependents === false ? 202 : 200, document, representation);
 }
 

@@ -34,6 +34,7 @@ export interface TestAssemblyOptions {
   readonly webhooks?: WebhookCaller;
   /** It answers reviews, too. Default: everybody may do everything. */
   readonly authorizer?: Authorizer;
+  readonly createAuth?: APIServerSettings["createAuth"];
 }
 
 export interface TestAssembly extends AsyncDisposable, Pick<APIServer, "handlerContext" | "pipeline" | "rest" | "reader" | "writer"> {
@@ -58,7 +59,12 @@ export async function startTestAssembly(options: TestAssemblyOptions = {}): Prom
       declarations,
       responseCompression: options.responseCompression,
       admission: { ...settings.admission, ...(typeof plugins !== "string" && { plugins }) },
-      ...defined({ components: options.components, kubelets: options.kubelets, serviceRanges: options.serviceRanges }),
+      ...defined({
+        components: options.components,
+        kubelets: options.kubelets,
+        serviceRanges: options.serviceRanges,
+        createAuth: options.createAuth,
+      }),
       ...(authorizer !== undefined && {
         createAuth: () => Promise.resolve({ ...openAuth, authorizer, reviews: reviewsBy(authorizer, clock) }),
       }),

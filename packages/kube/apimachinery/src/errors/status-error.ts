@@ -273,14 +273,14 @@ export function newGenericServerResponse(subject: GenericSubject): StatusError {
 }
 
 /** Status of a successful DELETE. */
-export function newDeleteSuccess(resource: GroupResource, name: string, uid: string): Status {
+export function newDeleteSuccess(resource: GroupResource, name: string, uid: string): Omit<Status, "code"> {
+  // Upstream leaves `code` out of this success.
   return {
     kind: "Status",
     apiVersion: "v1",
     metadata: {},
     status: "Success",
     details: dropEmpty({ ...detailsOf(resource, name), uid }),
-    code: 200,
   };
 }
 
