@@ -1,6 +1,6 @@
 // API servers that start in the same state, with the same seed and time. After the same requests, even their UIDs and versions are equal.
 import { builtinResources } from "@lenj/api";
-import { SeededRandom, silentLogger } from "@lenj/base";
+import { SeededRandom } from "@lenj/base";
 import { ManualClock } from "@lenj/base/testing";
 import { createAuthority, issueCertificate, type KeyedCertificate } from "@lenj/component-base/pki";
 import { createRBACAuth, withTokens } from "../../auth/in-process.js";
@@ -50,7 +50,7 @@ export async function startTwin({ ca, server, admin }: Certificates, succeeded: 
   const listener = { address: "127.0.0.1", port: 0, tls: { ...server, clientCA: ca } };
   const rest = await listenHTTPS(test.rest, listener);
   const services = createServices(test.handlerContext, test.pipeline, builtinResources);
-  const grpc = await GrpcServer.listen({ ...listener, services, logger: silentLogger });
+  const grpc = await GrpcServer.listen({ ...listener, services });
   const identity = { ...admin, ca };
   const client = new StockClient(grpc.port, identity, succeeded);
   let settledRevision = -1;
