@@ -120,7 +120,7 @@ describeLab("a stock client of the lab API", () => {
     ["PowerOn", { target: "unknown" }, "NOT_FOUND"],
     ["Heal", { host: "unknown" }, "NOT_FOUND"],
     ["ReadJournal", { process: "unknown" }, "NOT_FOUND"],
-    ["OwnObject", { session: "unknown" }, "NOT_FOUND"],
+    ["OwnObject", {}, "INVALID_ARGUMENT"],
     ["OwnChange", {}, "INVALID_ARGUMENT"],
     ["UseObjects", { session: "unknown" }, "NOT_FOUND"],
   ] as const)("calls %s with %j, and gets %s", async (method, request, code) => {

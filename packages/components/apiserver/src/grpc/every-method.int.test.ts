@@ -296,7 +296,7 @@ describe("SchemaService", () => {
 });
 
 /** lab-rpc.e2e.test.ts calls the lab API, which a lab's supervisor serves. */
-const served = [...services.keys()].filter((name) => !name.startsWith("lenj.lab."));
+const served = [...services.keys()].filter((name) => name !== "lenj.lab.v1.LabService");
 
 it("reflection lists and describes the services of the .proto files, and each is healthy", async () => {
   const { client } = servers.twins.json;
