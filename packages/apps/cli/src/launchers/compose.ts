@@ -16,7 +16,7 @@ import type { UpFlags } from "../up-options.js";
 import { type Launcher, type StartRequest, saveLab, withListeners } from "./launcher.js";
 
 const startMsMax = 600_000;
-const gatewayMsMax = 120_000;
+const healthyMsMax = 120_000;
 
 const supportedFlags = [
   "backend",
@@ -63,10 +63,10 @@ export const launcher: Launcher = {
   },
   start,
   waitUntilReady: async (lab, say, options) => {
-    // Published ports and Ingresses go through the gateway, which pods do not need.
-    const [engine, gateway] = [new ContainerEngine(lab), "label=com.docker.compose.service=gateway"];
-    const timeoutMs = Math.min(gatewayMsMax, (options.deadlineMs ?? Number.POSITIVE_INFINITY) - performance.now());
-    const hasStarted = async (): Promise<boolean> => (await engine.ids(gateway, "status=running", "health=starting")).length === 0;
+    // As `docker compose up --wait`. The status then explains a container that does not become healthy.
+    const engine = new ContainerEngine(lab);
+    const timeoutMs = Math.min(healthyMsMax, (options.deadlineMs ?? Number.POSITIVE_INFINITY) - performance.now());
+    const hasStarted = async (): Promise<boolean> => (await engine.ids("status=running", "health=starting")).length === 0;
     await pollUntil(hasStarted, { clock: new SystemClock(), intervalMs: 500, timeoutMs });
     await followStart(lab, say, options);
   },

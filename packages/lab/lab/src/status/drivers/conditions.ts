@@ -12,6 +12,7 @@ import { addressPlan, apiserverPorts } from "../../topology/addresses.js";
 import { type Component, flagValue, healthEndpointOf, isControllerEnabled, isSinceStart, readinessPath } from "../component-flags.js";
 import { lastError } from "../log-errors.js";
 import { hostOf } from "../quorum.js";
+import { findReturningPods } from "../returning-pods.js";
 import { type Connect, probeDNS, probeHealth } from "./probes.js";
 
 /** What a backend knows about its lab at one moment. */
@@ -29,6 +30,8 @@ export interface LabView {
   readonly readLog: (component: string) => string | Promise<string>;
   /** Whether the DNS Service answers a query from that node. Absent where a proxy starts only after that Service exists. */
   readonly probeDNSService?: (node: string, name: string) => Promise<boolean>;
+  /** Each kubelet's `startedAtMs` is the start of its whole node, whose pods must then be back. */
+  readonly awaitsPods?: true;
   /** Differs whenever the partitions do. */
   readonly networkKey?: string;
 }
@@ -65,14 +68,15 @@ export class ConditionObserver {
     const manager = view.components.find(({ kind }) => kind === "controller-manager");
     const kubelets = view.components.filter(({ name }) => name.endsWith("/kubelet"));
     const checks = Promise.all(view.components.filter(({ kind }) => kind in healthTypes).map((one) => this.#observeHealth(view, one)));
-    const [nodes, health, account, dns] = await Promise.all([
+    const [nodes, health, account, dns, pods] = await Promise.all([
       view.nodes,
       checks,
       manager === undefined ? [] : this.#observeAccount(manager),
       this.#observeDNS(view, checks),
+      Promise.all(view.awaitsPods ? kubelets.map((kubelet) => this.#observePods(kubelet)) : []),
     ]);
     if (nodes === undefined) return [];
-    const observations = [health, account, kubelets.map((kubelet) => this.#observeNode(view, kubelet, nodes, manager)), dns].flat();
+    const observations = [health, account, kubelets.map((kubelet) => this.#observeNode(view, kubelet, nodes, manager)), pods, dns].flat();
     return Promise.all(observations.map((observation) => conditionOf(observation, view)));
   }
 
@@ -122,6 +126,17 @@ export class ConditionObserver {
     const taint = node.spec?.taints?.find(({ key = "" }) => readinessTaints.includes(key));
     const isRemoved = manager === undefined || isControllerEnabled(manager, ["node-lifecycle-controller", "nodelifecycle"]);
     return observation(taint && isRemoved ? `it still has the taint ${taint.key}` : undefined, manager?.name);
+  }
+
+  async #observePods(kubelet: Component): Promise<Observation> {
+    const [subject, fact, run] = [hostOf(kubelet.name), `pods of ${kubelet.name}`, String(kubelet.startedAtMs)];
+    const base = { type: "Pods", code: "node-not-ready", subject, culprit: kubelet.name } as const;
+    if (this.#seen.get(fact) === run) return { ...base, failure: false };
+    const selection = { fieldSelector: `spec.nodeName=${subject}`, signal: AbortSignal.timeout(this.timeoutMs()) };
+    const list = await this.client.list<corev1.Pod>(resources.pods, selection).catch(() => undefined);
+    const returning = list && findReturningPods(list.items, kubelet, Date.now());
+    if (returning?.length === 0) this.#seen.set(fact, run);
+    return { ...base, failure: returning?.length !== 0 && `${subject} has not restarted ${returning?.join(", ") ?? "its pods"}` };
   }
 
   /** Each server, then the Service, then the path to it from each node whose proxy is ready. */

@@ -34,6 +34,7 @@ export async function serveNodeReadiness(node: LabNode, startedAtMs: number): Pr
     const conditions = await observer.observe({
       components: observeComponents(),
       nodes: Promise.resolve(items),
+      awaitsPods: true,
       connect: connectDirectly,
       readLog: () => "",
       probeDNSService: (_, name) => probeDNSService("/proc/self/ns/net", name, 0),
