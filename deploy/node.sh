@@ -34,7 +34,8 @@ mount_cgroups() {
 mount -o remount,rw,bind /proc/sys
 mount_cgroups
 mount -t tmpfs -o mode=755 tmpfs /run
-mkdir -p /run/lenj /run/netns /var/lib/lenj/kubelet /var/lib/kubelet
+mkdir -p /run/lenj /run/netns /var/lib/lenj/kubelet /var/lib/kubelet /var/lib/lenj/log /var/log
+mount --bind /var/lib/lenj/log /var/log
 # Storage drivers look for the kubelet here, and what they mount has to reach it.
 mount --bind /var/lib/lenj/kubelet /var/lib/kubelet
 mount --make-rshared /
@@ -63,14 +64,17 @@ echo "nameserver $CLUSTER_DNS" > /run/lenj/resolv.conf
 mirrors=${LENJ_REGISTRY_MIRRORS:-}
 
 stopping=
+# The lab's events come from the lines that this and run.sh print.
 keep() {
+  component=$(echo "$*" | sed 's|.*programs/\([a-z-]*\)\.js.*|\1|')
   while [ -z "$stopping" ]; do
     deploy/run.sh "$@" &
     child=$!
     trap 'stopping=1; kill "$child" 2> /dev/null || true' TERM
-    wait "$child" || true
+    wait "$child" && code=0 || code=$?
     # Interrupted by the signal, `wait` returns before its child has ended.
-    wait "$child" 2> /dev/null || true
+    if kill -0 "$child" 2> /dev/null; then wait "$child" && code=0 || code=$?; fi
+    echo "lenj: $component exited with $code"
     [ -n "$stopping" ] || sleep 1
   done
 }

@@ -13,4 +13,5 @@ case "$component:${LENJ_EGRESS:-}" in
 *) echo "LENJ_EGRESS is \"$LENJ_EGRESS\", must be \"off\" or unset" >&2 && exit 2 ;;
 esac
 [ "$component:${LENJ_EGRESS:-}" != dns:off ] || set -- "$@" --forward=
+echo "lenj: $component started"
 exec node "$@" ${flag:+"$flag"}

@@ -34,7 +34,11 @@ export async function watchLab(
   void watchAPI({ client, clock, pauseMs: apiPauseMs, slowMs: apiSlowMs, readLinks, onChange, signal });
   try {
     for await (const event of lab.events({ sinceMs: clock.wallMs(), follow: true, signal }))
-      if (isReaction(event)) onChange({ subject: event.subject, text: event.text }, Math.max(0, clock.wallMs() - event.timeMs));
+      if (isReaction(event))
+        onChange(
+          { subject: event.subject, text: event.text, ...(event.code && { code: event.code }) },
+          Math.max(0, clock.wallMs() - event.timeMs),
+        );
   } catch {
     // The lab has stopped, which the verdict reports.
   }
@@ -54,7 +58,7 @@ export async function labEntries(
   try {
     for await (const { timeMs, code, subject, text, namespace: own } of lab.events({ sinceMs }))
       if ((code?.startsWith("process-") || isClusterObject(subject)) && !isElsewhere(subject, own))
-        entries.push(inNamespace({ atMs: timeMs - sinceMs, subject, text, isFault: false }, namespace));
+        entries.push(inNamespace({ atMs: timeMs - sinceMs, subject, text, isFault: false, ...(code && { code }) }, namespace));
   } catch {
     // The lab has stopped, which the verdict reports.
   }

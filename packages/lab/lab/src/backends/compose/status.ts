@@ -11,6 +11,9 @@ import type { ProcessPhase } from "../namespaces/process-state.js";
 export const isStartedByCompose = ({ id }: LabConfig): boolean => id === "deploy";
 export const projectOf = ({ id, project }: LabConfig): string => project ?? `lenj-${id}`;
 
+/** The components in a node's container. */
+export const nodeParts: readonly string[] = ["kubelet", "runtime", "proxy"];
+
 /** Holds one more flag for a component, which deploy/run.sh reads. */
 export const flagFileOf = (kind: string): string => `/etc/lenj-flag-${kind}`;
 

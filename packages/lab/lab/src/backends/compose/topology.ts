@@ -33,8 +33,6 @@ const differences: Readonly<Partial<Record<ProcessKind, { readonly args: readonl
       // Docker's resolver listens on the node's loopback interface, which pods cannot reach.
       "--resolv-conf=/run/lenj/resolv.conf",
       `--pod-manifest-path=${mountPoints.node}/manifests`,
-      `--pod-log-dir=${mountPoints.node}/log/pods`,
-      `--container-log-dir=${mountPoints.node}/log/containers`,
     ],
   },
 };

@@ -46,6 +46,7 @@ export class ComposeBackend implements LabBackend {
   readonly operations: LabBackend["operations"];
   readonly requestVolatileVolumes: LabBackend["requestVolatileVolumes"];
   readonly network: ContainerNetwork;
+  readonly targets: Targets;
   readonly #engine: ContainerEngine;
   readonly #conditions: ConditionObserver;
   readonly #zones = new NodeZones();
@@ -58,6 +59,7 @@ export class ComposeBackend implements LabBackend {
     this.#conditions = new ConditionObserver(client, () => probeMsMax + this.#allowanceMs);
     this.network = new ContainerNetwork(this.#engine, new FaultFile(lab.paths.state));
     const targets = new Targets(this.#engine, this.network);
+    this.targets = targets;
     const volumes = new ContainerVolumes(this.#engine);
     this.requestVolatileVolumes = (namespace) => volumes.request(namespace);
     this.faults = { ...lifecycleFaults(targets, volumes), ...this.#networkFaults(targets), ...this.#componentFaults(targets) };

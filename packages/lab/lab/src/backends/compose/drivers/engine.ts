@@ -14,9 +14,13 @@ const serviceLabel = "com.docker.compose.config-hash";
 export class ContainerEngine {
   constructor(readonly lab: Lab) {}
 
+  /** They select the lab's containers. */
+  get filters(): string[] {
+    return [`label=com.docker.compose.project=${projectOf(this.lab.config)}`, `label=${serviceLabel}`];
+  }
+
   async ids(...filters: string[]): Promise<string[]> {
-    const all = [`label=com.docker.compose.project=${projectOf(this.lab.config)}`, `label=${serviceLabel}`, ...filters];
-    const text = await this.docker("ps", "--all", "--quiet", ...all.map((filter) => `--filter=${filter}`));
+    const text = await this.docker("ps", "--all", "--quiet", ...[...this.filters, ...filters].map((filter) => `--filter=${filter}`));
     return text.split("\n").filter((line) => line !== "");
   }
 

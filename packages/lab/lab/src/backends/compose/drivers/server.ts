@@ -16,6 +16,7 @@ import { ownedObjectsIn } from "../../../state/drivers/owned-objects.js";
 import { apiSocketOf } from "../../../topology/config.js";
 import type { ObjectFaultHandler } from "../../backend.js";
 import { ComposeBackend } from "./backend.js";
+import { recordProcesses } from "./process-events.js";
 
 const checkMs = 2_000;
 /** A client that has just found the socket needs a moment to connect. */
@@ -30,6 +31,9 @@ export async function serveCompose(lab: Lab): Promise<void> {
   const events = new EventLog(paths, clock);
   const service = new LabService(backend, { clock, events, owned: ownedObjectsIn(paths.state) });
   if (await isListening(apiSocketOf(paths))) return;
+  const closed = new AbortController();
+  // Without Docker, every other call fails too, and says why.
+  recordProcesses(backend.targets, events, closed.signal).catch(() => {});
   await adoptLinks(service, backend);
   await clearLeftovers(backend);
   void service.closeEarlierSessions();
@@ -51,6 +55,7 @@ export async function serveCompose(lab: Lab): Promise<void> {
     await setTimeout(checkMs);
     idleChecks = server.connections > 0 || (await hasWork()) ? 0 : idleChecks + 1;
   }
+  closed.abort();
   server.close();
   attempt(() => rmdirSync(paths.sockets)); // The next server is already using it.
 }

@@ -4,11 +4,10 @@
 import { setTimeout } from "node:timers/promises";
 import { unknownName } from "../../../api/errors.js";
 import { shutdownSeconds } from "../../../topology/nodes.js";
-import { type Container, flagFileOf, isNode, lasting, nameOf } from "../status.js";
+import { type Container, flagFileOf, isNode, lasting, nameOf, nodeParts } from "../status.js";
 import type { ContainerEngine } from "./engine.js";
 import type { ContainerNetwork } from "./network.js";
 
-const nodeProcesses = ["kubelet", "runtime", "proxy"];
 const stopGraceSeconds = 10;
 const execStartMsMax = 750;
 const isProcess = (target: string): boolean => target.includes("/");
@@ -26,6 +25,8 @@ async function avoidHealthCheck({ State, Config }: Container): Promise<void> {
 }
 
 export class Targets {
+  /** When each target was last told to exit. */
+  readonly signalledMs = new Map<string, number>();
   /** The PIDs, in their containers, of the node processes that are paused. */
   readonly #paused = new Map<string, string>();
   /** Targets that a fault keeps down, with their container at that time. One may still be running, because a signal takes time. */
@@ -45,13 +46,13 @@ export class Targets {
   async all(): Promise<string[]> {
     return lasting(await this.engine.containers()).flatMap((container) => [
       nameOf(container),
-      ...(isNode(container) ? nodeProcesses.map((part) => `${nameOf(container)}/${part}`) : []),
+      ...(isNode(container) ? nodeParts.map((part) => `${nameOf(container)}/${part}`) : []),
     ]);
   }
 
   /** The container that is, or runs, the target. */
   async lookUp(target: string): Promise<Container | undefined> {
-    if (isProcess(target) && !nodeProcesses.includes(componentOf(target))) return undefined;
+    if (isProcess(target) && !nodeParts.includes(componentOf(target))) return undefined;
     return lasting(await this.engine.containers()).find((container) => nameOf(container) === target.split("/")[0]);
   }
 
@@ -72,6 +73,7 @@ export class Targets {
     const container = await this.find(target);
     if (isProcess(target)) {
       const pid = await this.pidOf(container, target);
+      this.signalledMs.set(target, Date.now());
       await this.#shell(container, `${hold ? `touch ${holdFileOf(target)}; ` : ""}kill -${signal.replace(/^SIG/, "")} ${pid}`);
       if (signal === "SIGKILL") this.#paused.delete(target);
     } else {
@@ -157,6 +159,7 @@ export class Targets {
     const pid = await this.#findPid(container, target);
     if (pid === undefined) return;
     const wait = `n=0; while kill -CONT ${pid}; do [ $((n += 1)) -lt ${graceSeconds * 10} ] || kill -KILL ${pid}; sleep 0.1; done`;
+    this.signalledMs.set(target, Date.now());
     await this.#shell(container, `kill -${signal} ${pid}; ${wait}`);
     this.#paused.delete(target);
   }
