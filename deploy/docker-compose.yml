@@ -62,8 +62,6 @@ x-node: &node
       --preloaded-images-url=http://10.200.0.1:5000/preloaded
       --resolv-conf=/run/lenj/resolv.conf
       --pod-manifest-path=/var/lib/lenj/manifests
-      --pod-log-dir=/var/lib/lenj/log/pods
-      --container-log-dir=/var/lib/lenj/log/containers
     PROXY_COMMAND: |-
       --max-semi-space-size=2
       --use-openssl-ca

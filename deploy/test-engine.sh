@@ -10,7 +10,7 @@ export PATH="$PATH:/usr/sbin:/sbin"
 compose=${LENJ_COMPOSE:-docker-compose}
 
 if [ "$1" != inside ]; then
-  for binary in dockerd "$compose" kubectl etcdctl nft ip tc strace busybox curl chromium unshare setpriv; do
+  for binary in dockerd "$compose" nft ip tc strace unshare setpriv; do
     command -v "$binary" > /dev/null || { echo "test-engine.sh: the command $binary is missing" >&2; exit 1; }
   done
   work=$(mktemp -d /tmp/lenj-compose-XXXXXX)
@@ -31,6 +31,8 @@ if [ "$1" != inside ]; then
   trap 'exit 130' INT TERM
   unshare --net --mount --pid --fork --kill-child=SIGKILL --mount-proc --propagation private "$0" inside "$work" "$group" "$@" &
   child=$!
+  # For a caller that enters the engine's network namespace.
+  echo "$child" > "$work/engine.pid"
   wait "$child" && status=0 || status=$?
   child=
   exit "$status"
@@ -48,8 +50,7 @@ mkdir -p "$work/bin" "$work/checkout" "$work/home/tmp" "$work/home/.docker/cli-p
 mount --bind -o ro "$here/.." "$work/checkout"
 # The client that belongs to the engine.
 ln -s "${LENJ_DOCKER:-/usr/bin/docker}" "$work/bin/docker"
-ln -s "$(command -v "$compose")" "$work/bin/docker-compose"
-ln -s "$(command -v "$compose")" "$work/home/.docker/cli-plugins/docker-compose"
+cp "$(command -v "$compose")" "$work/home/.docker/cli-plugins/docker-compose"
 export PATH="$work/bin:$PATH" DOCKER_HOST="unix://$work/docker.sock" DOCKER_CONFIG="$work/config"
 
 # The CPU weight of a lab, which has one share for its control plane and one for its nodes. More would starve a lab that runs beside it.
@@ -80,6 +81,6 @@ done
 chown -Rh nobody: "$work/home"
 cd "$work/checkout"
 setpriv --reuid nobody --regid "$(id -g nobody)" --groups $docker_group env -i HOME="$work/home" TMPDIR="$work/home/tmp" PATH="$PATH" \
-  DOCKER_HOST="$DOCKER_HOST" DOCKER_BUILDKIT=0 COMPOSE_DOCKER_CLI_BUILD=0 COMPOSE_HTTP_TIMEOUT=300 LENJ_BASE_IMAGE=lenj-base:local \
+  DOCKER_HOST="$DOCKER_HOST" DOCKER_BUILDKIT=0 LENJ_BASE_IMAGE=lenj-base:local \
   LENJ_EGRESS=off LENJ_CONTRACT="${LENJ_CONTRACT:-}" ${LENJ_IMAGE_ARCHIVE:+LENJ_IMAGE=lenj:local} "$@" \
   || { echo "--- dockerd" >&2; tail -n 10 "$work/dockerd.log" >&2; exit 1; }

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Tests both ways to run a Compose lab, `docker compose up` and `lenj up`, from the installed package. Needs root, for test-engine.sh.
-# Prints "docker-compose lab: passed" at the end.
+# Prints "docker-compose lab: passed" at the end. The shipped examples and experiments are in same-lab.e2e.test.ts.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 [ "${1:-}" = inside ] || exec "$here/test-engine.sh" deploy/test.sh inside
@@ -17,7 +17,7 @@ say() {
 ran() { printf 'ran: %s\n' "$*" >> "$work/commands"; }
 typed() { ran "$1"; eval "$1"; }
 lenj() { ran lenj "$@"; node "$cli" "$@"; }
-docker() { ran docker "$@"; if [ "$1" = compose ]; then shift; timeout 420 docker-compose "$@"; else command docker "$@"; fi; }
+docker() { ran docker "$@"; timeout 420 docker "$@"; }
 failed() {
   exec >&2
   set +e
@@ -57,38 +57,38 @@ nothing_is_left() { ! { docker ps --all --quiet; docker volume ls --quiet; docke
 
 cd "$HOME/lenj/deploy"
 # As Git for Windows may check them out.
-sed -i 's/$/\r/' ./*.sh Dockerfile docker-compose.yml
+sed -i 's/$/\r/' ./*.sh Dockerfile ./*.yml
 chmod -x ./*.sh
 [ -n "${LENJ_IMAGE:-}" ] || expect "" docker compose build
 say "image built: $(docker image inspect lenj:local --format '{{.Size}}' | awk '{ printf "%d MB", $1 / 1e6 }')"
 
-export COMPOSE_PROJECT_NAME=lenj LENJ_PORT=16443 LENJ_GRPC_PORT=16444
+export LENJ_PORT=16443 LENJ_GRPC_PORT=16444
 typed 'export KUBECONFIG=$PWD/state/kubeconfig'
 typed 'export LENJ_STATE=$PWD/state'
 # The engine's network namespace has no route out, and its name server is this script's.
 export LENJ_EGRESS=
 # Docker puts these into every container, in upper and lower case. Nothing listens there.
 echo '{"proxies": {"default": {"httpProxy": "http://127.0.0.1:9", "httpsProxy": "http://127.0.0.1:9", "noProxy": "example.test"}}}' > "$HOME/.docker/config.json"
-wait=$(docker compose up --help | grep -o -e '--wait ' || true)
-expect "" docker compose up -d $wait
-say "containers started by $(docker compose version | head -n 1) $wait"
+expect "" docker compose up -d --wait
+say "containers healthy"
+expect "^lenj_store-1$" docker volume ls --quiet
 privileged=$(docker ps --quiet | xargs docker inspect --format '{{.HostConfig.Privileged}}' | sort -u)
 [ "$privileged" = false ] || { echo "a container is privileged" >&2; failed; }
 expect "^600 nobody$" stat --format='%a %U' "$KUBECONFIG"
-expect "" fails curl --silent --max-time 1 http://10.200.0.5:5000/v2/
+expect "" fails curl --silent --max-time 1 http://10.200.0.1:5000/v2/
 
 is_available() { kubectl wait --for=condition=Available deployment/web --timeout=30s; }
 both_ready() { [ "$(kubectl get nodes --no-headers | grep -cw Ready)" = 2 ]; }
-eventually "two Ready nodes" both_ready
-say "nodes Ready"
-# What `up --wait` waits for. Two containers have ended by now and have no check.
-all_healthy() {
-  states=$(docker ps --quiet | xargs docker inspect --format '{{.Name}} {{if .State.Health}}{{.State.Health.Status}}{{else}}without a check{{end}}')
-  echo "$states"
-  [ "$(echo "$states" | grep -c ' healthy$')" = 11 ] && [ "$(echo "$states" | wc -l)" = 11 ]
-}
-eventually "eleven healthy containers" all_healthy
-say "containers healthy"
+expect "" both_ready
+expect "" lenj status
+
+# The engine's containers on the host's network stand for other users of the host, who can also reach the lab's own addresses.
+get_as() { docker run --rm --network=host --user="$1" --entrypoint=node lenj:local deploy/healthy.mjs "$2"; }
+expect "" get_as "$(id -u)" http://127.0.0.1:9500/v2/
+expect "403.*you are user 4321" fails get_as 4321 http://127.0.0.1:9500/v2/
+for port in 5000 5001; do expect "ECONNRESET\|hang up" fails get_as 4321 "http://10.200.0.1:$port/v2/"; done
+expect "" test -z "$(docker ps --format '{{.Ports}}' | tr , '\n' | grep -e '->' | grep -v '^ *127.0.0.1:')"
+say "the registry refuses other users, and ports are on loopback only"
 
 kubectl apply -f "$here/../examples/deployment.yaml" -f "$here/../examples/service.yaml" || failed
 eventually "the Deployment" is_available
@@ -99,18 +99,9 @@ kubectl get pods -o wide
 pod=$(kubectl get pods -l app=web -o 'jsonpath={.items[0].metadata.name}')
 address=$(kubectl get service web -o 'jsonpath={.spec.clusterIP}')
 from_pod() { kubectl exec "$pod" -- wget -qO- -T 5 "http://$1/"; }
-touch "$work/answers"
-all_answer() {
-  from_pod "$address" >> "$work/answers" && [ "$(sed -n 's/^Hello from \([^ ]*\).*/\1/p' "$work/answers" | sort -u | wc -l)" = 3 ]
-}
-eventually "an answer of every pod through the cluster IP" all_answer
-say "every pod answers through the cluster IP $address"
-eventually "an answer through the Service's name" from_pod web.default.svc.cluster.local
-say "and through its name: $(cat "$work/out")"
 
 expect "" kubectl apply -f "$here/../examples/ingress.yaml" -f "$here/../examples/service-nodeport.yaml"
 eventually "an answer at the node port" says_hello http://127.0.0.1:30080/
-eventually "an answer through the Ingress" says_hello --header "Host: web.localhost" http://127.0.0.1:9080/
 eventually "the API server to reach a pod" kubectl --request-timeout=10s get --raw "/api/v1/namespaces/default/pods/$pod:8080/proxy/"
 tunnel=$(docker compose port gateway 20000)
 expect "407" fails curl --silent --show-error --proxytunnel --proxy "$tunnel" "http://$address/"
@@ -127,7 +118,7 @@ eventually "a pod to resolve an outside name" resolves
 kill $!
 expect "^http_proxy=" docker exec "$(docker ps --quiet --filter=label=com.docker.compose.service=node-1)" env
 expect "^default" docker exec "$(docker ps --quiet --filter=label=com.docker.compose.service=node-1)" ip route
-say "node port, Ingress and outside DNS"
+say "node port and outside DNS"
 
 read_store() (
   eval "$(lenj env)"
@@ -154,35 +145,17 @@ expect "connected" lenj clear --all
 eventually "the pod to reach the Service again" from_pod "$address"
 say "faults on a pod"
 
-# API faults, through the SDK's fixture.
-cat > "$work/fixture.mjs" << EOF
-import { resources, startLab } from "$here/../packages/tools/sdk/dist/index.js";
-const lab = await startLab();
-const client = await lab.client.asServiceAccount("default");
-await lab.client.apply({ apiVersion: "rbac.authorization.k8s.io/v1", kind: "RoleBinding", metadata: { name: "view" },
-  roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "view" },
-  subjects: [{ kind: "ServiceAccount", name: "default", namespace: lab.client.namespace }] });
-await lab.inject("api-error", "serviceaccount/default", { code: 409, resources: "configmaps" });
-while ((await client.resource(resources.configMaps).list().catch(String)).includes?.("injected fault") !== true);
-console.log("hits:", (await lab.faults())[0].hits);
-await client.close();
-await lab.close();
-EOF
-expect "hits: 1" env LENJ_BIN="$cli" LENJ_TEST_STATE="$LENJ_STATE" timeout 120 node "$work/fixture.mjs"
-expect "No faults" lenj faults
-say "an API fault, through a fixture"
-
 # Bad links.
 milliseconds_to() { curl --silent --output "$work/out" --write-out '%{time_total}' "$1" | awk '{ print int($1 * 1000) }'; }
-expect "has 60 ms of network delay" lenj delay registry 60ms
-slow=$(milliseconds_to http://127.0.0.1:9500/v2/)
+expect "has 60 ms of network delay" lenj delay gateway 60ms
+slow=$(milliseconds_to "http://$tunnel/")
 [ "$slow" -ge 120 ] || { echo "a link that is 60 ms slower both ways answers after $slow ms" >&2; failed; }
 say "a slow link: $slow ms"
 expect "has no network delay any more" lenj clear --all
 # A rate hits only what exceeds it.
-expect "limit of 100 kbit/s" lenj bandwidth registry 100kbit
+expect "limit of 100 kbit/s" lenj bandwidth gateway 100kbit
 is_limited() {
-  timeout 2 curl --silent --header "X-Padding: $(printf %08000d 0)" "http://127.0.0.1:9500/v2/?[1-50]"
+  timeout 2 curl --silent --header "X-Padding: $(printf %08000d 0)" "http://$tunnel/?[1-50]"
   lenj faults | grep "bandwidth.* [1-9][0-9]* packet"
 }
 eventually "hits of a bandwidth" is_limited
@@ -214,11 +187,10 @@ faults:
   - { at: 4s, kill: node-1/kubelet }
 expect: { failedRequests: 0, healedWithin: 120s }
 EOF
-expect "PASSED: Containers under faults" lenj experiment run "$work/experiment.yaml"
+expect "PASSED: Containers under faults" lenj experiment run "$work/experiment.yaml" --backend compose
 cat "$work/out"
 [ "$(grep -c 'hit [1-9][0-9]* packet' "$work/out")" = 2 ] || failed
 say "an experiment passed"
-expect "PASSED: The control plane stumbles" lenj experiment run "$here/../examples/experiments/control-plane.yaml" --backend compose
 
 # A fault is undone even if its command is killed.
 printf 'name: Killed\nduration: 10m\nfaults: [{ at: 0, pause: scheduler-1 }]\n' > "$work/killed.yaml"
@@ -289,7 +261,7 @@ say "the backend keeps the contract"
 expect "docker compose down" fails lenj down --purge
 expect "apiserver" docker compose ps
 expect "Started" docker compose logs apiserver
-expect "lenj.node.1" docker compose up -d --scale node=1
+expect "lenj-node-1" docker compose up -d --scale node=1
 three_ready() { [ "$(kubectl get nodes --no-headers | grep -cw Ready)" = 3 ]; }
 eventually "a third node" three_ready
 third=$(docker inspect --format '{{.Config.Hostname}}' "$(docker compose ps -q node)")
@@ -301,11 +273,59 @@ expect "" docker compose rm -fsv node
 expect "deleted" kubectl delete node "$third"
 say "a third node joined by --scale, and left"
 
+# After `up --wait`, nothing is retried.
+pods_answer() {
+  for one in $(kubectl get pods -l app=web --field-selector=status.phase=Running -o name); do
+    expect "Hello from" kubectl exec "$one" -- wget -qO- -T 5 http://web/
+  done
+  expect "" says_hello --header "Host: web.localhost" http://127.0.0.1:9080/
+}
 expect "" docker compose stop
-expect "" docker compose up -d
-eventually "two Ready nodes after a stop" both_ready
-eventually "the Deployment after a stop" is_available
-say "stopped, and gone on where it was"
+expect "" docker compose down
+expect "compose-other-project" fails docker compose -p other run --rm credentials
+expect "" docker compose -p other down -v
+expect "" docker compose up -d --wait
+pods_answer
+say "down and up, and the pods answer at once"
+
+expect "" docker compose down
+typed 'export COMPOSE_FILE=docker-compose.ha.yml'
+expect "" docker compose up -d --wait
+pods_answer
+expect "10.200.0.21 10.200.0.22 10.200.0.23" kubectl get endpointslice --namespace kube-system lenj-api -o 'jsonpath={..addresses[0]}'
+cat > "$work/grpc.js" << 'EOF'
+const read = (name) => fs.readFileSync(`/var/run/secrets/kubernetes.io/serviceaccount/${name}`, "utf8");
+const session = http2.connect("https://lenj-api.kube-system.svc", { ca: read("ca.crt"), servername: "kubernetes.default.svc" });
+const headers = { ":method": "POST", ":path": "/grpc.health.v1.Health/Check", "content-type": "application/grpc", te: "trailers" };
+const call = session.request({ ...headers, authorization: `Bearer ${read("token")}` });
+call.on("trailers", (trailers) => console.log("grpc-status", trailers["grpc-status"])).on("close", () => session.close());
+call.resume().end(Buffer.alloc(5));
+EOF
+calls_grpc() { kubectl exec deployment/web -- node -e "$(cat "$work/grpc.js")" | grep "grpc-status 0"; }
+expect "" calls_grpc
+
+# API faults, through the SDK's fixture.
+cat > "$work/fixture.mjs" << EOF
+import { resources, startLab } from "$here/../packages/tools/sdk/dist/index.js";
+const lab = await startLab();
+const client = await lab.client.asServiceAccount("default");
+await lab.client.apply({ apiVersion: "rbac.authorization.k8s.io/v1", kind: "RoleBinding", metadata: { name: "view" },
+  roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "view" },
+  subjects: [{ kind: "ServiceAccount", name: "default", namespace: lab.client.namespace }] });
+await lab.inject("api-error", "serviceaccount/default", { code: 409, resources: "configmaps" });
+while ((await client.resource(resources.configMaps).list().catch(String)).includes?.("injected fault") !== true);
+console.log("hits:", (await lab.faults())[0].hits);
+await client.close();
+await lab.close();
+EOF
+expect "hits: 1" env LENJ_BIN="$cli" LENJ_TEST_STATE="$LENJ_STATE" timeout 120 node "$work/fixture.mjs"
+expect "No faults" lenj faults
+say "an API fault, through a fixture"
+
+expect "apiserver-1 killed" lenj kill apiserver-1 --hold
+eventually "gRPC from a pod without the first API server" calls_grpc
+expect "" lenj clear --all
+say "three API servers, and their gRPC Service"
 
 kubectl delete -f "$here/../examples/deployment.yaml" -f "$here/../examples/service.yaml" --timeout=60s || failed
 expect "" docker compose down -v
@@ -316,17 +336,18 @@ say "down, nothing left"
 rm -r "$LENJ_STATE"
 mkdir "$work/a \$b"
 cd "$work/a \$b"
-unset LENJ_STATE
+unset LENJ_STATE COMPOSE_FILE
 export LENJ_EGRESS=off
 # A second build adds only time.
 [ "${LENJ_CONTRACT:-}" = 1 ] || export LENJ_IMAGE=lenj:local
 export KUBECONFIG="$PWD/.lenj/kubeconfig"
 expect "does not support --compact" fails lenj up --backend compose --compact
-expect "lab is ready" lenj up --backend compose --nodes 1 --store-replicas 1 --publish 8080:web --volatile-volumes
+expect "lab is ready" lenj up --backend compose --nodes 1 --store-replicas 1 --apiservers 2 --publish 8080:web --volatile-volumes
 node=$(docker ps --quiet --filter=label=com.docker.compose.service=node-1)
 expect "^unreachable 169.254.0.0/16" docker exec "$node" ip route
 expect "" test -z "$(docker exec "$node" ip route show default)"
 expect " --forward=$" docker top "$(docker ps --quiet --filter=label=com.docker.compose.service=dns)"
+expect "apiserver-2 *running" lenj status
 say "started by lenj up"
 
 # The user's own images: one pushed, one loaded from an archive.

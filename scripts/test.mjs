@@ -2,7 +2,7 @@
 //
 //   npm test                  The quick run (test/plan.mjs). It passes for any user and leaves nothing outside the checkout.
 //   npm test e2e rollout      The named suites (unit, int, e2e, mutation), and in them the files whose paths match.
-//   npm run test:full         Everything, or the same kind of selection. It installs system packages and kubectl, and a skipped test fails it.
+//   npm run test:full         Everything, or the same kind of selection. It installs system packages, kubectl and Compose, and a skipped test fails it.
 //     --yes                   Do not ask before installing.
 //     --after REPORT          Count, and do not repeat, the files that passed without a skip in a quick run's dist/test/quick.json.
 //     --shard 2/3             Run the second of three parts. The first has the quick run's files.
@@ -18,11 +18,12 @@ import { relative } from "node:path";
 import { parseArgs } from "node:util";
 import { setUp } from "./setup.mjs";
 import { changedPaths, selectByChange } from "./test/changes.mjs";
+import { provideCompose } from "./test/compose.mjs";
 import { downloadKubectls } from "./test/kubectl.mjs";
 import { endLeftovers } from "./test/leftovers.mjs";
 import { auditManual } from "./test/manual.mjs";
 import { isQuick as isQuickFile, quickFiles, suiteOf } from "./test/plan.mjs";
-import { isSlow, recordTimes, shardsOf, wallSecondsOf } from "./test/queue.mjs";
+import { isSlow, needsQuiet, recordTimes, shardsOf, wallSecondsOf } from "./test/queue.mjs";
 import { stopSharedLab } from "./test/shared-labs.mjs";
 import { formatSummary, formatTimes, resultOf, totalOf } from "./test/summary.mjs";
 import { installSystemPackages } from "./test/system-packages.mjs";
@@ -53,6 +54,7 @@ if (isQuick) setUpInsideCheckout();
 else setUp();
 if (options.full) await installSystemPackages(options.yes);
 if (options.full) await downloadKubectls();
+if (options.full) provideCompose();
 if (options.prepare) process.exit();
 const { results, leftOut, overBudget = [], manual } = isQuick ? await runQuick() : await runSelection();
 const { passed, failed, skipped } = totalOf(results);
@@ -137,7 +139,9 @@ function selectSlowFiles(paths) {
   if (options.changed === undefined) return { overBudget: [], unaffected: [] };
   const changed = changedPaths(options.since);
   const slow = paths.filter((path) => isSlow(path) && !isQuickFile(path));
-  const selection = selectByChange(slow, changed, wallSecondsOf, (options.changed - shortFilesSeconds) * recordedSecondsPerSecond);
+  // No other slow file runs beside one that needs a quiet host.
+  const costOf = (path) => wallSecondsOf(path) * (needsQuiet(readFileSync(`${root}${path}`, "utf8")) ? recordedSecondsPerSecond : 1);
+  const selection = selectByChange(slow, changed, costOf, (options.changed - shortFilesSeconds) * recordedSecondsPerSecond);
   say(`${changed.length} changed files select ${selection.selected.length} of the ${slow.length} slow test files`);
   return selection;
 }

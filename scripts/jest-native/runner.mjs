@@ -7,7 +7,7 @@ import { availableParallelism, constants, setPriority } from "node:os";
 import { delimiter, relative } from "node:path";
 import { CPUMeter, watchIdleCPUs } from "../test/cpu-time.mjs";
 import { kubectlDirectory } from "../test/kubectl.mjs";
-import { Queue } from "../test/queue.mjs";
+import { needsQuiet, Queue } from "../test/queue.mjs";
 import { stopSharedLab } from "../test/shared-labs.mjs";
 import { root } from "../workspaces.mjs";
 
@@ -127,7 +127,7 @@ function fileOf(test) {
     test,
     path: relative(root, test.path),
     isIsolated: text.slice(0, 400).includes("@jest-isolate"),
-    needsQuiet: text.slice(0, 400).includes("@jest-quiet"),
+    needsQuiet: needsQuiet(text),
     usesSharedLab: text.includes("Lab.shared("),
   };
 }

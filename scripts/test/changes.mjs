@@ -15,7 +15,7 @@ export const subjects = {
   "components/apiserver": /^(api-faults|clients|helm|kubectl|manifests|monitoring|throttled|versions)/,
   "components/controller-manager": /^(controllers|daylight|leaders|node-loss|rollout|volume|workloads)/,
   "components/dns": /^(names|network|system-pods)/,
-  "components/ingress": /^(examples|traffic)/,
+  "components/ingress": /^(same-lab|traffic)/,
   "components/kubelet": /^(node-shell|pods|recovery|system-pods|volume)/,
   "components/proxy": /^(network|traffic)/,
   "components/runtime": /^(images|pods|rootless)/,
@@ -27,7 +27,7 @@ export const subjects = {
   "lab/chaos-mesh": /^chaos-mesh/,
   "lab/images": /^images/,
   "lab/lab":
-    /fault|^(compose|earlier-state|egress|every-process|failures|fallback|hardships|lab|power|process-backend|readiness|rootless|supervisor|two-machines)/,
+    /fault|^(compose|earlier-state|egress|every-process|failures|fallback|hardships|lab|power|process-backend|readiness|rootless|same-lab|supervisor|two-machines)/,
   "lab/virtual-lab": /^(course.*\.int|playground)/,
   "lib/consistency": /^(chaos-examples|experiment-tools)/,
   "lib/grpc": /^grpc/,
@@ -70,9 +70,27 @@ const dependencies = new Map(
 /** A lab runs every package, and every package needs the build. */
 const remote = manifests.length;
 
+/** The contract of the namespaces and Compose backends. */
+const contract = `${e2e}/src/same-lab.e2e.test.ts`;
+const composePackages = distancesFrom([
+  ...["lab/lab", "store/store", "tools/experiments", "tools/lab-commands"].map((name) => `packages/${name}`),
+  ...packageDirectories().filter((directory) => directory.startsWith("packages/components/")),
+]);
+/** What builds and starts a Compose lab, and what the contract runs on it. */
+const composeFiles = [
+  /^(deploy\/(?!kind-action\/)|proto\/|packages\/apps\/cli\/src\/launchers\/|scripts\/src\/package\/|scripts\/(setup|translate)\.mjs$)/,
+  /^(\.dockerignore|package(-lock)?\.json|examples\/(README\.md|(experiments\/)?[^/]+\.yaml))$/,
+];
+
+function isUsedByCompose(changed) {
+  if (/\.test\.ts$|\/testdata\/|^(?!examples\/).*\.md$/.test(changed)) return false;
+  return composePackages.has(packageOf(changed)) || composeFiles.some((pattern) => pattern.test(changed));
+}
+
 /**
  * How far a changed file is from the test file `path`: 0 for itself and for a file that it names, 1 for its own package or one that it is
  * about, and one more for each dependency from there. Infinity if the change cannot affect it.
+ * The contract of the backends comes before all others, at -1, if a Compose lab uses the file.
  */
 function distanceFunctionOf(path) {
   const source = readFileSync(`${root}${path}`, "utf8");
@@ -81,6 +99,7 @@ function distanceFunctionOf(path) {
   const distances = distancesFrom(own === e2e ? about.map((name) => `packages/${name}`) : [own]);
   return (changed) => {
     const isImported = dirname(changed) === dirname(path) && source.includes(`"./${basename(changed, ".ts")}.js"`);
+    if (path === contract && isUsedByCompose(changed)) return -1;
     if (changed === path || (changed.includes("/") && source.includes(changed))) return 0;
     if (/\.test\.ts$|^(?!docs\/course\/).*\.md$/.test(changed)) return Number.POSITIVE_INFINITY;
     if (isImported) return 1;

@@ -8,7 +8,6 @@ import { root } from "../workspaces.mjs";
 const substitutes = {
   "docker compose logs -f apiserver": "docker compose logs apiserver",
   "docker compose up -d --scale node=3": "docker compose up -d --scale node=1",
-  "docker compose up -d --wait": "docker compose up -d",
   "docker save web:1 > web.tar": "docker save IMAGE > FILE",
   "docker save web:1 | gzip > web.tgz": "docker save IMAGE | gzip > FILE",
   "lenj experiment explore mine.yaml --budget 10m": "lenj experiment explore FILE --budget TIME",

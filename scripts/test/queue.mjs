@@ -27,6 +27,7 @@ const [comment, ...lines] = readFileSync(timesFile, "utf8").trim().split("\n");
 const times = new Map(lines.map((line) => line.split("\t")).map(([path, wall, cpu]) => [path, { wall: Number(wall), cpu: Number(cpu) }]));
 const timesOf = (path) => times.get(path) ?? usualTimes[suiteOf(path)];
 
+export const needsQuiet = (source) => source.slice(0, 400).includes("@jest-quiet");
 export const isSlow = (path) => times.has(path);
 export const wallSecondsOf = (path) => timesOf(path).wall;
 

@@ -3,7 +3,7 @@ import { describeNeeding, noteCommand } from "@lenj/base/testing";
 import { e2eNeeds, repository, run } from "./lab.js";
 
 describeNeeding(
-  [...e2eNeeds, "docker", "busybox", "chromium", "curl", "etcdctl", "strace", "procps", "fuse", "redis"],
+  [...e2eNeeds, "docker", "compose", "busybox", "chromium", "curl", "etcdctl", "strace", "procps", "fuse", "redis"],
   "a Compose lab",
   () => {
     it("runs as containers of a docker engine", async () => {

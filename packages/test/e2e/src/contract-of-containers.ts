@@ -12,13 +12,13 @@ const stored = readLab(state);
 const lab = await connectLab(stored);
 const containers = await new ContainerEngine(stored).containers();
 const idOf = (name: string): string => containers.find((container) => nameOf(container) === name)?.Id ?? name;
-const target = "registry";
+const target = "store-3";
 
 /** Infinity if there is no response within 3 s. */
 async function responseMs(): Promise<number> {
-  const url = `http://127.0.0.1:${stored.config.ports.registry}/v2/`;
+  const [url, pki] = [`https://127.0.0.1:${stored.config.ports.stores[2]}/version`, `${stored.paths.pki}/etcd`];
   const { code, stdout } = await tryRun("curl", [
-    "--silent",
+    ...["--silent", "--cacert", `${pki}/ca.crt`, "--cert", `${pki}/client.crt`, "--key", `${pki}/client.key`],
     "--max-time",
     "3",
     "--output",
@@ -59,10 +59,10 @@ const ownCases: ContractCase[] = [
     name: "a node's process stays down until its fault is cleared",
     run: async () => {
       await lab.inject({ type: "kill", target: "node-2/kubelet", hold: true });
-      await eventually("its next start to wait", () => runs("node-2", /run\.sh packages\/kubelet/));
-      assert.equal(await runs("node-2", /^node .*packages\/kubelet/m), false);
+      await eventually("its next start to wait", () => runs("node-2", /run\.sh .*programs\/kubelet/));
+      assert.equal(await runs("node-2", /^node .*programs\/kubelet/m), false);
       await lab.clear({});
-      await eventually("the kubelet", () => runs("node-2", /^node .*packages\/kubelet/m));
+      await eventually("the kubelet", () => runs("node-2", /^node .*programs\/kubelet/m));
     },
   },
   {

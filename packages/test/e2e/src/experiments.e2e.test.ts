@@ -126,11 +126,6 @@ describeLab("experiments", () => {
     expect(await runWith(/Admit it with `(.*)`/.exec(output)?.[1] ?? "")).toContain("PASSED");
   }, 300_000);
 
-  it("run the example for every backend", async () => {
-    const outcome = await lab.lenj("experiment", "run", `${repository}examples/experiments/control-plane.yaml`, "--backend", "namespaces");
-    expect(outcome).toMatchObject({ code: 0, stdout: expect.stringContaining("faults injected: 4") });
-  }, 300_000);
-
   it("fail, with the fault that did it, when something did not hold", async () => {
     const outcome = await run(
       "broken",

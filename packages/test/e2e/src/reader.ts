@@ -19,10 +19,11 @@ export class Reader {
   timeoutMs = 180_000;
   /** Each shell begins with them. */
   readonly #settings: string[] = [];
-  #prefix: readonly string[] = [];
+  #prefix: readonly string[];
 
-  /** Without a lab the reader brings one up. */
-  constructor(lab?: Lab) {
+  /** Without a lab the reader brings one up. `prefix` precedes each shell. */
+  constructor(lab?: Lab, prefix: readonly string[] = []) {
+    this.#prefix = prefix;
     if (lab !== undefined) symlinkSync(lab.state, `${this.folder}/.lenj`);
     for (const name of ["examples", "node_modules"]) symlinkSync(`${repository}${name}`, `${this.folder}/${name}`);
     mkdirSync(`${this.folder}/home`);

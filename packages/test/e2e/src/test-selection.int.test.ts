@@ -38,6 +38,17 @@ describe("the selection of slow files", () => {
     expect(select("docs/how-to/versions.md", 100).selected).toEqual([e2e("versions.e2e")]);
   });
 
+  it.each([
+    "deploy/node.sh",
+    "examples/experiments/node-power.yaml",
+    "packages/lab/lab/src/topology/control-plane.ts",
+    "packages/components/kubelet/src/options.ts",
+    "packages/lib/grpc/src/index.ts",
+    "packages/apps/cli/src/launchers/compose.ts",
+  ])("begins with the contract of the backends after a change to %s", (changed) => {
+    expect(selectByChange(slow, [membership, changed], () => 1, 1).selected).toEqual([e2e("same-lab.e2e")]);
+  });
+
   it("lets a change of the build affect every file", () => expect(select("package-lock.json", 0).overBudget).toHaveLength(slow.length));
 });
 

@@ -45,10 +45,12 @@ const requirements = () =>
       isMet: () => ["chromium", "chromium-browser", "google-chrome"].some((name) => findProgram(name) !== undefined),
     },
     cni: programs("/usr/lib/cni/bridge", "containernetworking-plugins"),
+    /** scripts/test/compose.mjs provides it. Version 1 has no `ls`. */
+    compose: { what: "docker-compose 2 or newer, or micromamba to install it", isMet: () => succeeds("docker-compose", "ls", "--help") },
     conntrack: programs("conntrack", "conntrack"),
     containerd: programs("containerd runc /usr/lib/cni/bridge", "containerd", "runc", "containernetworking-plugins"),
     curl: programs("curl", "curl"),
-    docker: programs("dockerd docker-compose", "docker.io", "docker-compose"),
+    docker: programs("dockerd", "docker.io"),
     dockerRegistry: programs("docker-registry", "docker-registry"),
     etcd: programs("etcd", "etcd-server"),
     etcdctl: programs("etcdctl", "etcd-client"),
