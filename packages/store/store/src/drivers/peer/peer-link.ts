@@ -136,7 +136,7 @@ export class PeerLink {
 
   #connect(): void {
     if (this.#closed) return;
-    const { target, hello, count, clock, logger, peerID } = this.options;
+    const { target, hello, logger } = this.options;
     let tls: ClientTLS | undefined;
     try {
       tls = this.options.tls();
@@ -154,12 +154,7 @@ export class PeerLink {
       path: PeerService.exchange.path,
       receiveBytesMax: peerMessageBytesMax,
       onMessage: (bytes) => {
-        if (this.#connectedMs === undefined) logger.info("Connected to peer", { peer: peerID });
-        count.onConnection(true);
-        this.#connectedMs = clock.monotonicMs();
-        this.#pauseMs = firstPauseMs;
-        this.#connectTimeoutMs = firstConnectTimeoutMs;
-        this.#nextReportMs = undefined;
+        if (this.#connectedMs === undefined) this.#onAccepted();
         this.#receive(bytes);
       },
       onClose: (status) => this.#onOver(status),
@@ -167,6 +162,16 @@ export class PeerLink {
     this.#stream = stream;
     stream.onDrain = () => this.#queue.flush();
     this.#write(stream, encodeHello({ ...hello(), protocolVersion: 2 }));
+  }
+
+  #onAccepted(): void {
+    const { count, clock, logger, peerID } = this.options;
+    logger.info("Connected to peer", { peer: peerID });
+    count.onConnection(true);
+    this.#connectedMs = clock.monotonicMs();
+    this.#pauseMs = firstPauseMs;
+    this.#connectTimeoutMs = firstConnectTimeoutMs;
+    this.#nextReportMs = undefined;
   }
 
   #receive(bytes: Buffer): void {
