@@ -145,4 +145,4 @@ describeLab("the scheduler tutorial", () => {
     const report = await failWith(/if is_pending\(client.*/, "if True:", read(experiment));
     expect(report).toMatch(/BROKEN: .*probe no pod is bound twice fails.*\b[1-9]\d* repeated binds/);
   });
-}, ["docker", "busybox", "chromium", "curl", "etcdctl", "strace", "downloads", "go", "python"]);
+}, ["docker", "compose", "strace", "downloads", "go", "python"]);
