@@ -3,7 +3,7 @@
 # reached: node, a shell, and what the image's processes call, each with the libraries it is linked to.
 set -eu
 programs="node sh bash cat ls cp mv ln rm mkdir rmdir touch chmod sleep env echo id head tail wc date hostname grep sed sort tr dd stty true false test
-  dirname basename readlink kill ps ip tc nft conntrack unshare nsenter mount umount ldd tar sync find which strace flock mknod"
+  dirname basename readlink kill ps ip tc nft conntrack unshare nsenter mount umount ldd tar sync find which strace flock mknod stat seq df base64 printenv printf"
 directory=$(mktemp -d /tmp/lenj-rootfs-XXXXXX)
 trap 'rm -rf "$directory"' EXIT
 cd "$directory"

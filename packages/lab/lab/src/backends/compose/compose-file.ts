@@ -97,7 +97,7 @@ function planShippedFile(apiservers: number): string {
     http: variable("LENJ_HTTP_PORT", 9080),
     https: variable("LENJ_HTTPS_PORT", 9443),
     registry: variable("LENJ_REGISTRY_PORT", 9500),
-    stores: ordinals(shape.storeReplicas).map((n) => variable(`LENJ_STORE_${n}_PORT`, 23_790 + n)),
+    stores: [variable("LENJ_STORE_1_PORT", 23_791), variable("LENJ_STORE_2_PORT", 23_792), variable("LENJ_STORE_3_PORT", 23_793)],
   };
   const flags = {
     state: mountPoints.credentials,
@@ -140,7 +140,10 @@ function planShippedFile(apiservers: number): string {
   );
 }
 
-/** The files of deploy/, by name. */
+/**
+ * The files of deploy/, by name.
+ * @public `npm run docs` loads it by its path.
+ */
 export const planShippedComposeFiles = (): Record<string, string> => ({
   "docker-compose.yml": planShippedFile(1),
   "docker-compose.ha.yml": planShippedFile(3),

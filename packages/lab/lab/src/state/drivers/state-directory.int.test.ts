@@ -129,6 +129,22 @@ it("exports a deployment's credentials over its own files only", () => {
   expect([deploy(`${directory}/kubeconfig`).status, deploy(`${directory}/kubeconfig`).status]).toEqual([0, 0]);
 });
 
+it("starts no empty Compose cluster beside the volumes of the project that release 0.2.0 used", () => {
+  const ports = { apiserver: 6443, grpc: 6444, stores: [] };
+  const released = { id: "deploy", nodes: 2, storeReplicas: 3, ports, containerRuntime: "embedded", containers: true, writtenBy: "3f2a" };
+  write({ "host/lab.json": JSON.stringify(released) });
+  const args = [
+    lenjPath("dist/programs/lab-deploy.js"),
+    "credentials",
+    `--state=${directory}/volume`,
+    `--kubeconfig=${directory}/host/kubeconfig`,
+  ];
+  const startAs = (name: string) => spawnSync(process.execPath, [...args, `--project=${name}`], { encoding: "utf8" });
+  expect(startAs("lenj")).toMatchObject({ status: 1, stderr: expect.stringContaining("COMPOSE_PROJECT_NAME=deploy") });
+  expect(read()).toEqual({ "host/lab.json": JSON.stringify(released) });
+  expect(startAs("deploy")).toMatchObject({ status: 0, stderr: "" });
+});
+
 it.each([
   [["--config", "/dev/zero"], "larger than the limit of 64 KiB"],
   [["--nodes", "100000"], "Must be at most 250"],
