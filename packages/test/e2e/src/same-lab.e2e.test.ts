@@ -58,7 +58,9 @@ async function runExperiment(reader: Reader, file: string, required: readonly st
     .filter(({ isFault }) => isFault)
     .map(({ subject, text }) => `${roleOf(subject)} ${text.split(/[;(]/)[0]?.trim()}`);
   const all = timeline.map(({ code, subject }) => `${code} ${roleOf(subject)}`);
-  const events = [...new Set(all)].filter((event) => /^(process|node)-/.test(event) || required.includes(event)).sort();
+  // A kubelet reports a killed runtime only if it happens to check before the restart.
+  const certain = faults.some((fault) => fault.includes("/runtime")) ? /^process-/ : /^(process|node)-/;
+  const events = [...new Set(all)].filter((event) => certain.test(event) || required.includes(event)).sort();
   return { result, faults: faults.sort(), events, output };
 }
 
