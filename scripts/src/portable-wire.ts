@@ -4,8 +4,11 @@ import { before, editSource, replacing } from "./edit-source.js";
 const portableCalls: Readonly<Record<string, string>> = { "Buffer.from": "copyBytes", "Buffer.alloc": "allocBytes" };
 const makeClient = "makeGenericClientConstructor";
 
-/** The types do not change, nor does anything at run time on Node.js. */
-export function portableWire(source: string): string {
+const serializer = /Buffer\.from\((\w+)\.encode\(value\)\.finish\(\)\)/g;
+
+/** The types and the encodings do not change. */
+export function portableWire(generated: string): string {
+  const source = generated.replace(serializer, "encodeWire($1, value)");
   const code = editSource(source, "ts", (node) => {
     if (node.type === "ImportDeclaration" && node.source.value === "@grpc/grpc-js") {
       const types = node.specifiers.map(({ local }) => local.name).filter((name) => name !== makeClient);
@@ -16,5 +19,7 @@ export function portableWire(source: string): string {
     if (callee === makeClient) return before(node, "/* @__PURE__ */ ");
     return Object.hasOwn(portableCalls, callee) ? replacing(node.callee, portableCalls[callee] as string) : undefined;
   });
-  return code === source ? source : `${code}\nimport { allocBytes, copyBytes } from "@lenj/base/bytes";\n`;
+  return code === source
+    ? source
+    : `${code}\nimport { allocBytes, copyBytes } from "@lenj/base/bytes";\nimport { encodeWire } from "#encode";\n`;
 }

@@ -4,6 +4,7 @@
 // Not:   the .proto files (proto/lenj/<group>/<version>; typed-services.golden.test.ts keeps them true).
 import type { KubernetesObject, ResourceDeclaration } from "@lenj/apimachinery";
 import type { RpcHandlers, RpcMethod } from "@lenj/grpc";
+import { encodeWire } from "@lenj/proto/encode";
 import {
   ContentType,
   DeleteCollectionRequest,
@@ -138,11 +139,11 @@ function translationOf(declaration: ResourceDeclaration, codec: ObjectCodec): Re
 }
 
 function encodeList({ items, resourceVersion, continue: next, remainingItemCount }: ListChunk): Buffer {
-  return Buffer.from(typed.List.encode({ metadata: { resourceVersion, continue: next, remainingItemCount }, items }).finish());
+  return encodeWire(typed.List, { metadata: { resourceVersion, continue: next, remainingItemCount }, items });
 }
 
 function encodeEvent({ type, data }: WatchEvent, codec: ObjectCodec): Buffer {
   const isError = type === WatchEvent_Type.ERROR;
   const error = isError ? Buffer.from(codec.encodeMessage(JSON.parse(data.toString("utf8")) as KubernetesObject, statusKind)) : nothing;
-  return Buffer.from(typed.Event.encode({ type, object: isError ? nothing : data, error }).finish());
+  return encodeWire(typed.Event, { type, object: isError ? nothing : data, error });
 }

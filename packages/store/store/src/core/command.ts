@@ -5,6 +5,7 @@
 
 import { allocUninitialized, writeBigUint64, writeUint48 } from "@lenj/base/bytes";
 import { readUint64, writeUint64 } from "@lenj/mvcc";
+import { encodeWire } from "@lenj/proto/encode";
 import { etcdserverpb } from "@lenj/proto/etcd";
 import { StoreError } from "./errors.js";
 
@@ -45,7 +46,7 @@ const headerBytes = 15;
 export const requestNumberLimit = 2 ** 48;
 
 export function encodeCommand(memberID: bigint, requestNumber: number, command: Command): Uint8Array {
-  const body = etcdserverpb.InternalRaftRequest.encode({ ID: 0n, ...command }).finish();
+  const body = encodeWire(etcdserverpb.InternalRaftRequest, { ID: 0n, ...command });
   const bytes = allocUninitialized(headerBytes + body.length);
   bytes[0] = layoutVersion;
   writeBigUint64(bytes, memberID, 1);

@@ -122,7 +122,7 @@ export class StoreCluster {
     args: readonly string[],
     options: { readonly endpoints?: readonly string[]; readonly input?: string; readonly timeoutMs?: number } = {},
   ): { readonly code: number; readonly stdout: string; readonly stderr: string } {
-    const endpoints = (options.endpoints ?? this.endpoints).map((url) => new URL(url).host).join(",");
+    const endpoints = (options.endpoints ?? this.endpoints).map((url) => url.replace(/^https?:\/\//, "")).join(",");
     const result = spawnSync("etcdctl", ["--endpoints", endpoints, ...args], {
       env: { ...process.env, ETCDCTL_API: "3" },
       encoding: "utf8",

@@ -1,6 +1,6 @@
 // Frames of the peer stream (lenj.raft.v1.PeerFrame) as bytes, and back.
 
-import { asBytes } from "@lenj/base/bytes";
+import { encodeWire } from "@lenj/proto/encode";
 import { type Hello, PeerFrame } from "@lenj/proto/raft";
 import type { Message } from "@lenj/raft";
 import { StoreError } from "../../core/errors.js";
@@ -8,11 +8,11 @@ import { decodeMessage, encodeMessage } from "./message-codec.js";
 
 /** Messages of one turn. */
 export function encodeBatch(messages: readonly Message[]): Buffer {
-  return asBytes(PeerFrame.encode({ frame: { $case: "batch", value: { messages: messages.map(encodeMessage) } } }).finish());
+  return encodeWire(PeerFrame, { frame: { $case: "batch", value: { messages: messages.map(encodeMessage) } } });
 }
 
 export function encodeHello(hello: Hello): Buffer {
-  return asBytes(PeerFrame.encode({ frame: { $case: "hello", value: hello } }).finish());
+  return encodeWire(PeerFrame, { frame: { $case: "hello", value: hello } });
 }
 
 export type ReceivedFrame = { readonly sizeBytes: number } & (

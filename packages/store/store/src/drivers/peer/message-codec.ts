@@ -43,37 +43,35 @@ export function encodeMessage(message: Message): WireMessage {
 /** Throws DATA_DAMAGED for a type this version does not know. */
 export function decodeMessage(wire: WireMessage): Message {
   const { from, to, term, index, logTerm, transfer, reject, rejectHint, commit, commitTerm, round, context } = wire;
-  const envelope = { from, to, term };
-  const news = { commit, commitTerm };
   switch (wire.type) {
     case MessageType.MESSAGE_TYPE_PROP:
-      return { ...envelope, type: "prop", entries: wire.entries.map(decodeEntry) };
+      return { type: "prop", from, to, term, entries: wire.entries.map(decodeEntry) };
     case MessageType.MESSAGE_TYPE_APP:
-      return { ...envelope, type: "app", index, logTerm, entries: wire.entries.map(decodeEntry), commit };
+      return { type: "app", from, to, term, index, logTerm, entries: wire.entries.map(decodeEntry), commit };
     case MessageType.MESSAGE_TYPE_APP_RESP:
-      return { ...envelope, type: "appResp", index, reject, rejectHint, logTerm };
+      return { type: "appResp", from, to, term, index, reject, rejectHint, logTerm };
     case MessageType.MESSAGE_TYPE_HEARTBEAT:
-      return { ...envelope, type: "heartbeat", commit, round };
+      return { type: "heartbeat", from, to, term, commit, round };
     case MessageType.MESSAGE_TYPE_HEARTBEAT_RESP:
-      return { ...envelope, type: "heartbeatResp", round };
+      return { type: "heartbeatResp", from, to, term, round };
     case MessageType.MESSAGE_TYPE_READ_INDEX:
-      return { ...envelope, type: "readIndex", context };
+      return { type: "readIndex", from, to, term, context };
     case MessageType.MESSAGE_TYPE_READ_INDEX_RESP:
-      return { ...envelope, type: "readIndexResp", context, index };
+      return { type: "readIndexResp", from, to, term, context, index };
     case MessageType.MESSAGE_TYPE_VOTE:
-      return { ...envelope, type: "vote", index, logTerm, transfer, ...news };
+      return { type: "vote", from, to, term, index, logTerm, transfer, commit, commitTerm };
     case MessageType.MESSAGE_TYPE_PRE_VOTE:
-      return { ...envelope, type: "preVote", index, logTerm, transfer, ...news };
+      return { type: "preVote", from, to, term, index, logTerm, transfer, commit, commitTerm };
     case MessageType.MESSAGE_TYPE_VOTE_RESP:
-      return { ...envelope, type: "voteResp", reject, ...news };
+      return { type: "voteResp", from, to, term, reject, commit, commitTerm };
     case MessageType.MESSAGE_TYPE_PRE_VOTE_RESP:
-      return { ...envelope, type: "preVoteResp", reject, ...news };
+      return { type: "preVoteResp", from, to, term, reject, commit, commitTerm };
     case MessageType.MESSAGE_TYPE_SNAP:
-      return { ...envelope, type: "snap", snapshot: { metadata: decodeSnapshotMetadata(wire.snapshot), data: noBytes } };
+      return { type: "snap", from, to, term, snapshot: { metadata: decodeSnapshotMetadata(wire.snapshot), data: noBytes } };
     case MessageType.MESSAGE_TYPE_TIMEOUT_NOW:
-      return { ...envelope, type: "timeoutNow" };
+      return { type: "timeoutNow", from, to, term };
     case MessageType.MESSAGE_TYPE_TRANSFER_LEADER:
-      return { ...envelope, type: "transferLeader", transferee: wire.transferee };
+      return { type: "transferLeader", from, to, term, transferee: wire.transferee };
     default:
       throw new StoreError("DATA_DAMAGED", `Cannot decode peer message: unknown type ${wire.type}`);
   }
