@@ -21,7 +21,7 @@ describe("a slow request", () => {
     leader = await eventually(() => {
       const { stdout } = cluster.etcdctl(["endpoint", "status", "-w", "json"]);
       const found = (JSON.parse(stdout) as EndpointStatus[]).find(({ Status }) => Status.leader === Status.header.member_id);
-      return Promise.resolve(cluster.addresses.find(({ clientURL }) => clientURL === found?.Endpoint));
+      return Promise.resolve(cluster.addresses.find(({ clientURL }) => new URL(clientURL).host === found?.Endpoint));
     });
   });
 

@@ -18,10 +18,12 @@ export class PipelinedCall extends ServerInterceptingCall {
 
   /** grpc-js holds each message back until the one before has been written, which costs a system call for each. */
   override sendMessage(message: Buffer, callback: () => void): void {
-    this.#unsentBytes += quotaBytesOf(message);
+    // The callback must not hold the message, which grpc-js has copied.
+    const sizeBytes = quotaBytesOf(message);
+    this.#unsentBytes += sizeBytes;
     const hasRoom = this.#unsentBytes < writeQuotaBytes;
     super.sendMessage(message, () => {
-      this.#unsentBytes -= quotaBytesOf(message);
+      this.#unsentBytes -= sizeBytes;
       if (!hasRoom) callback();
     });
     if (hasRoom) callback();

@@ -35,7 +35,7 @@ describe("endpoint status", () => {
   }
 
   it("shows what etcdctl shows, and that nobody lags", async () => {
-    const endpoints = ["--endpoints", cluster.endpoints.join(",")];
+    const endpoints = ["--endpoints", cluster.endpoints.map((url) => new URL(url).host).join(",")];
     await eventually(() => {
       const ours = run(...endpoints)
         .stdout.split("\n")
