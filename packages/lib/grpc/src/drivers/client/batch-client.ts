@@ -2,6 +2,7 @@
 //
 // B1. It takes calls only after the server has accepted the stream. Another server, such as etcd, never gets one.
 // B2. Each call that it took ends once, unless it is cancelled. When the stream breaks, those that had not left are unseen.
+// B3. A call to a busy server waits for others, up to `gatherMs`: for the store, each batch costs a round of Raft and a sync on every member.
 import { type Client, type ClientDuplexStream, status } from "@grpc/grpc-js";
 import { BatchService, type Request, type Requests, type Response, type Responses } from "@lenj/proto/calls";
 import { CallError, type CallHeaders } from "../../client-port.js";
@@ -11,14 +12,24 @@ import { BatchQueue } from "../batch-queue.js";
 
 export type OnOutcome = (outcome: Buffer | CallError) => void;
 
+/** A server counts as busy while it has this many calls, and more than are waiting here. */
+const busyCallsMin = 4;
+const gatherMs = 5;
+
 const noBytes = Buffer.alloc(0);
 
 export class BatchClient {
   readonly #stream: ClientDuplexStream<Requests, Responses>;
   readonly #calls = new Map<number, OnOutcome>();
-  readonly #queue = new BatchQueue<Request>({ batchBytesMax, isBusy: () => this.#isWriting, send: (requests) => this.#write(requests) });
+  readonly #queue = new BatchQueue<Request>({
+    batchBytesMax,
+    isBusy: () => this.#isWriting || this.#isGathering(),
+    send: (requests) => this.#write(requests),
+  });
   #lastID = 0;
   #isWriting = false;
+  #queuedCount = 0;
+  #gathering: NodeJS.Timeout | "over" | undefined;
   #isOpen = false;
   #isLeaving = false;
 
@@ -30,6 +41,7 @@ export class BatchClient {
     });
     this.#stream.on("data", ({ responses }: Responses) => {
       for (const response of responses) this.#settle(response.id, outcomeOf(response));
+      this.#queue.flush();
     });
     this.#stream.on("error", () => {});
     this.#stream.on("status", ({ details }: RpcStatus) => {
@@ -47,6 +59,7 @@ export class BatchClient {
     if (sizeBytes > batchedRequestBytesMax || this.#queue.waitingBytes > queuedRequestBytesMax) return undefined;
     const id = (this.#lastID = (this.#lastID + 1) >>> 0);
     this.#calls.set(id, onOutcome);
+    this.#queuedCount += 1;
     this.#queue.push({ id, path, metadata, message }, sizeBytes);
     return () => {
       if (!this.#calls.delete(id)) return;
@@ -61,7 +74,20 @@ export class BatchClient {
     this.#cancelWhenDone();
   }
 
+  #isGathering(): boolean {
+    const sentCount = this.#calls.size - this.#queuedCount;
+    if (this.#gathering === "over" || sentCount < busyCallsMin || sentCount <= this.#queuedCount) return false;
+    this.#gathering ??= setTimeout(() => {
+      this.#gathering = "over";
+      this.#queue.flush();
+    }, gatherMs);
+    return true;
+  }
+
   #write(requests: Request[]): void {
+    this.#queuedCount -= requests.filter(({ path }) => path !== "").length;
+    if (this.#gathering !== "over") clearTimeout(this.#gathering);
+    this.#gathering = undefined;
     this.#isWriting = true;
     this.#stream.write({ requests }, () => {
       this.#isWriting = false;

@@ -148,6 +148,19 @@ it("makes ordinary calls of what exceeds the limits of batches", async () => {
   expect((await Promise.all(calls)).slice(batchedCallsMax - 1)).toEqual(["batched", "ordinary", "ordinary"]);
 });
 
+it("sends a call that has waited for others, although the busy server answers nothing", async () => {
+  let running = 0;
+  await start(() => {
+    running += 1;
+    return never;
+  });
+  const stuck = Array.from({ length: 10 }, () => failureOf(call("a")));
+  await until(() => running === stuck.length);
+  for (let round = 0; round < 3; round++) expect(await call("kind?")).toBe("batched");
+  client.close();
+  await Promise.all(stuck);
+});
+
 it("ends a stream of batches that has too many calls", async () => {
   await start(() => never);
   const stock = new Client(`127.0.0.1:${server.port}`, credentials.createInsecure());
