@@ -1,7 +1,7 @@
 # One image for every process of Lenj. The build context is a checkout or the installed package.
 #
 # BASE is any Debian image with Node.js and npm.
-ARG BASE=node:24-bookworm-slim
+ARG BASE=node:26-bookworm-slim
 
 FROM ${BASE} AS build
 WORKDIR /src

@@ -89,7 +89,7 @@ services:
     build:
       context: ..
       dockerfile: deploy/Dockerfile
-      args: {BASE: "${LENJ_BASE_IMAGE:-node:24-bookworm-slim}"}
+      args: {BASE: "${LENJ_BASE_IMAGE:-node:26-bookworm-slim}"}
     command:
       - dist/programs/lab-deploy.js
       - credentials

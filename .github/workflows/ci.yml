@@ -29,7 +29,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v4
         with:
-          node-version: "20"
+          node-version: "26"
       - uses: actions/setup-go@v5
         with:
           go-version-file: packages/test/e2e/clients/go/go.mod
@@ -38,15 +38,15 @@ jobs:
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: sudo env "PATH=$PATH" "LENJ_CI_BASE=$LENJ_CI_BASE" .ci/run ${{ !env.LENJ_CI_BASE && '1/1' || '' }}
 
-  current-node:
-    name: npm test on the current LTS release of Node.js
+  oldest-node:
+    name: npm test on the oldest supported release of Node.js
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: lts/*
+          node-version: "20"
       - name: Allow rootless labs
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: npm test

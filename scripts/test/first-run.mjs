@@ -36,7 +36,7 @@ for (const command of commands) {
   const before = command === "npm test" ? filesOutside() : undefined;
   let { code, output } = await type(command.replace(":9080", `:${ingressPort}`));
   // It exits with 1 until the store has a leader again.
-  for (const endMs = performance.now() + electionMsMax; code === 1 && /lenj status/.test(command) && performance.now() < endMs; )
+  for (const endMs = performance.now() + electionMsMax; code === 1 && /lenj status/.test(command) && performance.now() < endMs;)
     ({ code, output } = await type(command));
   assert.equal(code, 0, `${command}: exit code ${code}`);
   assert.match(output, expectations.find(([pattern]) => pattern.test(command))?.[1] ?? assert.fail(`${command}: no expected output`));

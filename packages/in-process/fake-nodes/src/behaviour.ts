@@ -85,12 +85,7 @@ export function annotatedBehaviour(pod: corev1.Pod): PodBehaviour {
 }
 
 type Shape =
-  | "amount"
-  | "whole number"
-  | "text"
-  | readonly string[]
-  | { readonly [field: string]: Shape }
-  | ((value: unknown, path: string) => void);
+  "amount" | "whole number" | "text" | readonly string[] | { readonly [field: string]: Shape } | ((value: unknown, path: string) => void);
 
 const exitShape: Shape = { afterMs: "amount", code: "whole number", reason: "text", message: "text" };
 const containerShape = {

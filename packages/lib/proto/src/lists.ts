@@ -19,7 +19,7 @@ export function createListEncoder<Item extends object>(
 /** What is left of a message without its lists. */
 export function withoutFields(message: Buffer, fields: readonly number[]): Buffer {
   const kept: Buffer[] = [];
-  for (const reader = new Reader(message); reader.pos < reader.len; ) {
+  for (const reader = new Reader(message); reader.pos < reader.len;) {
     const start = reader.pos;
     const field = reader.uint32();
     reader.skipType(field & 7);
@@ -38,7 +38,7 @@ export function createListDecoder<Item>(decode: (bytes: Uint8Array) => Item, lis
   return (message) => {
     if (known.size > 2 * longest + spareItemsMax) known.clear();
     const items: Item[] = [];
-    for (const reader = new Reader(message); reader.pos < reader.len; ) {
+    for (const reader = new Reader(message); reader.pos < reader.len;) {
       const field = reader.uint32();
       if (field !== tag(listField, wireType.bytes)) {
         reader.skipType(field & 7);

@@ -99,7 +99,7 @@ it("leaves a silent member as quickly as ever once the link is fast again", asyn
   await timed();
   set({ roundTripMs: stepMs });
   // Until the last slow probe has ended.
-  for (let passedMs = 0; passedMs < 1_500; ) passedMs += await timed();
+  for (let passedMs = 0; passedMs < 1_500;) passedMs += await timed();
   set({ roundTripMs: never }, 0);
   expect(await timed()).toBeLessThanOrEqual(1_250);
 });

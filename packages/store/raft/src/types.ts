@@ -228,13 +228,7 @@ export interface RaftStorage {
 
 /** What became of a proposal. Only "appended" and "forwarded" may still commit; neither promises it. */
 export type ProposeOutcome =
-  | "appended"
-  | "forwarded"
-  | "noLeader"
-  | "tooManyUncommitted"
-  | "transferringLeadership"
-  | "notMember"
-  | "confChangeRefused";
+  "appended" | "forwarded" | "noLeader" | "tooManyUncommitted" | "transferringLeadership" | "notMember" | "confChangeRefused";
 
 /** What became of a read request. "accepted": a ReadState with its context follows, unless leadership changes first (ask again after a time). */
 export type ReadIndexOutcome = "accepted" | "noLeader" | "tooManyReads";

@@ -18,7 +18,7 @@ describe("the version check", () => {
   it.each([
     ["20.18.3", "dist/programs/cli.js"],
     ["21.7.3", "dist/programs/store.js"],
-    ["22.1.0", "scripts/bin/lenj-kubelet.mjs"],
+    ["22.11.0", "scripts/bin/lenj-kubelet.mjs"],
     ["18.20.8", "scripts/start.mjs"],
   ])(
     "refuses %s in %s",
@@ -30,7 +30,7 @@ describe("the version check", () => {
     60_000,
   );
 
-  it.each(["20.100.0", "22.2.0", "30.0.0"])(
+  it.each(["20.100.0", "22.12.0", "30.0.0"])(
     "accepts %s",
     async (version) => expect(await runAs(version, "dist/programs/cli.js")).toMatchObject({ code: 0, stderr: "" }),
     60_000,

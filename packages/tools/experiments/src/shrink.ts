@@ -23,7 +23,7 @@ export async function minimize<T>(items: readonly T[], fails: (subset: readonly 
     return undefined;
   };
   let kept = items;
-  for (let count = 2; kept.length > 1; ) {
+  for (let count = 2; kept.length > 1;) {
     const boundary = (index: number): number => Math.floor((index * kept.length) / count);
     const parts = Array.from({ length: count }, (_, index) => kept.slice(boundary(index), boundary(index + 1)));
     // A run takes long, so a part is tried alone only as the complement of the other half.

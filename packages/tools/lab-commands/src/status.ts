@@ -17,7 +17,7 @@ export async function showStatus(context: LabContext, read: () => Promise<LabSta
     return options.output === "json" ? `${JSON.stringify(found, null, 2)}\n` : formatStatus(found);
   };
   context.stdout(await format());
-  for (let last = ""; options.watch; ) {
+  for (let last = ""; options.watch;) {
     await context.sleep(watchMs);
     const now = await format();
     // On a terminal in place of the last one; elsewhere each that is different, one below the other.

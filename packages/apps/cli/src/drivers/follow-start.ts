@@ -58,7 +58,7 @@ export async function followStart(lab: Lab, say: Progress, { wasUp = false, dead
     };
     const steps = (isStarting ? followSteps(channel, onStep, done.signal) : Promise.resolve()).then(() => (isStarting = false));
     let readyMs: number | undefined;
-    for (await Promise.race([steps, pause(checkMs.starting, done)]); ; ) {
+    for (await Promise.race([steps, pause(checkMs.starting, done)]); ;) {
       const [status, nowMs] = [await readStatus(channel, deadlineMs), performance.now()];
       const isLate = nowMs > (deadlineMs ?? Number.POSITIVE_INFINITY);
       if (isReady(status)) {

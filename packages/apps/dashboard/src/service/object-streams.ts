@@ -66,7 +66,7 @@ export async function streamObjects(
 
 /** Emits each new value. A slow read is repeated less often. */
 export async function poll<T>(clock: Clock, intervalMs: number, { signal, emit }: CallContext<T>, read: () => Promise<T>): Promise<void> {
-  for (let previous = ""; ; ) {
+  for (let previous = ""; ;) {
     const startedMs = clock.monotonicMs();
     const value = await read();
     const text = JSON.stringify(value);

@@ -22,7 +22,7 @@ export async function listAndWatch<T extends KubeObject>(
 ): Promise<never> {
   const list = async (): Promise<string> => {
     const objects: T[] = [];
-    for (let next: string | undefined; ; ) {
+    for (let next: string | undefined; ;) {
       const page = await client.list<T>(resource, { ...options, limit: pageSize, ...(next && { continue: next }) });
       objects.push(...page.items);
       next = page.continue;

@@ -156,7 +156,7 @@ it(
     const { steps } = replay.position;
     await replay.step();
     expect(replay.position.steps).toBe(steps + 1);
-    for (let checks = 0, isDone = false; !isDone; ) isDone = await replay.advance(recording.end, () => ++checks % 37 === 0);
+    for (let checks = 0, isDone = false; !isDone;) isDone = await replay.advance(recording.end, () => ++checks % 37 === 0);
     expect(replay.session.terminal.takeOutput()).toBe(transcript);
     expect(replay.session.terminals[2].takeOutput()).toBe(secondTranscript);
     expect(replay.isTraceEqual).toBe(true);

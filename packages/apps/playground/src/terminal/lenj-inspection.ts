@@ -84,7 +84,7 @@ export function inspectionCommands(lab: VirtualLab, current: () => string): Subc
 
 /** Prints the lines that a process logs from now on. */
 export async function followLog(lab: VirtualLab, name: string, signal: AbortSignal, print: (line: string) => void): Promise<never> {
-  for (let lines = lab.logs(name); ; ) {
+  for (let lines = lab.logs(name); ;) {
     await delay(lab.clock, followMs, signal);
     const last = lines.at(-1) ?? "";
     lines = lab.logs(name);

@@ -65,7 +65,7 @@ export class Host {
   async run(): Promise<void> {
     this.#report();
     while (this.#seek !== undefined) await this.#runSlice(0);
-    for (let lastMs = this.realClock.monotonicMs(); ; ) {
+    for (let lastMs = this.realClock.monotonicMs(); ;) {
       const nowMs = this.realClock.monotonicMs();
       const elapsedMs = this.#speed === 0 ? 0 : Math.min(nowMs - lastMs, lagMsMax);
       lastMs = nowMs;

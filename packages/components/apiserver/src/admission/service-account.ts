@@ -28,7 +28,7 @@ export function serviceAccount({ reader, clock, random }: AdmissionDependencies 
     const known = reader.get<Account>(serviceAccounts, namespace, name);
     if (known !== undefined) return known;
     const intervalMs = retryMs.least + random.below(retryMs.spread);
-    for (let left = name === "default" ? defaultAccountAttempts : 1; ; ) {
+    for (let left = name === "default" ? defaultAccountAttempts : 1; ;) {
       const account = await reader.getFresh<Account>(serviceAccounts, namespace, name, signal);
       left -= 1;
       if (account !== undefined || left === 0) return account;

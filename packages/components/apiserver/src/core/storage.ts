@@ -31,8 +31,7 @@ export interface ListRange {
 
 /** The outcome of a conditional write. On failure `current` is what is there instead (undefined: nothing). */
 export type WriteOutcome =
-  | { readonly done: true; readonly revision: number }
-  | { readonly done: false; readonly current: StoredRecord | undefined };
+  { readonly done: true; readonly revision: number } | { readonly done: false; readonly current: StoredRecord | undefined };
 
 export interface StorageChange {
   readonly type: "put" | "delete";

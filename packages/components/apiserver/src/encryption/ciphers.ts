@@ -1,6 +1,6 @@
 // How values are encrypted at rest, in upstream's forms. Source: k8s.io/apiserver pkg/storage/value/encrypt.
 import { createCipheriv, createDecipheriv } from "node:crypto";
-import { xsalsa20poly1305 } from "@noble/ciphers/salsa";
+import { xsalsa20poly1305 } from "@noble/ciphers/salsa.js";
 
 export type DrawBytes = (size: number) => Uint8Array;
 

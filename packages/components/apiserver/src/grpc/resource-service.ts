@@ -219,7 +219,7 @@ async function* list(context: HandlerContext, call: Call, options: ListOptions, 
     }
     return items;
   }
-  for (let last = false; !last; ) {
+  for (let last = false; !last;) {
     const items = await (next === 0
       ? context.slicer.run(states, encodeChunk(), call.signal)
       : context.slicer.enqueue(encodeChunk(), call.signal));

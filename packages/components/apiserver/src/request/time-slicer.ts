@@ -68,7 +68,7 @@ export class TimeSlicer {
   }
 
   #advance<T>(steps: Steps<T>, allowedMs: number): { readonly step: IteratorResult<void, T>; readonly spentMs: number } {
-    for (const startMs = this.clock.monotonicMs(); ; ) {
+    for (const startMs = this.clock.monotonicMs(); ;) {
       const step = steps.next();
       const spentMs = this.clock.monotonicMs() - startMs;
       if (step.done === true || spentMs >= allowedMs) return { step, spentMs };

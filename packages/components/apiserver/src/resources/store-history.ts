@@ -59,7 +59,7 @@ export class StoreHistory {
    */
   async *spans(after: number, through: number, signal: AbortSignal): AsyncIterable<Span> {
     const ended = this.#ended.signal;
-    for (let position = after; position < through; ) {
+    for (let position = after; position < through;) {
       ended.throwIfAborted();
       signal.throwIfAborted();
       const span = this.#spans.find((candidate) => candidate.after <= position && position < candidate.through);

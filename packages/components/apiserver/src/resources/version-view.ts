@@ -126,7 +126,7 @@ export class VersionView implements CacheFreshness {
 
   async #work(steps: readonly Step[], served: Awaitable<readonly KubernetesObject[]>): Promise<void> {
     const { signal } = this.#ended;
-    for (let current = steps, result = served; ; ) {
+    for (let current = steps, result = served; ;) {
       try {
         const objects = await result;
         if (signal.aborted) return;

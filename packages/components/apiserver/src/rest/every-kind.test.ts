@@ -19,7 +19,7 @@ afterAll(() => test.close());
 
 /** Some kinds have loops of the server's own behind them. */
 async function settled(): Promise<void> {
-  for (let revision = -1; revision !== test.storage.revision; ) {
+  for (let revision = -1; revision !== test.storage.revision;) {
     revision = test.storage.revision;
     await test.caughtUp();
     for (let turn = 0; turn < 5; turn++) await new Promise<void>((resolve) => setImmediate(resolve));

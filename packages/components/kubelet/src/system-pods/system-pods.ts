@@ -83,7 +83,7 @@ export class SystemPods {
   start(tasks: TaskGroup, onSynced: () => void): void {
     const { clock, logger } = this.options;
     tasks.run("system pods", async (signal) => {
-      for (let hasSynced = false; !signal.aborted; ) {
+      for (let hasSynced = false; !signal.aborted;) {
         try {
           await this.#sync(signal);
           if (!hasSynced) onSynced();

@@ -62,7 +62,7 @@ export class ContainerLog {
     const { tailLines = Infinity, sinceMs = 0, timestamps, follow } = options;
     const end = (): number => this.#dropped + this.#lines.length;
     let bytesLeft = options.limitBytes ?? Infinity;
-    for (let next = end() - tailLines; ; ) {
+    for (let next = end() - tailLines; ;) {
       const lines = this.#lines
         .slice(Math.max(next - this.#dropped, 0))
         .filter(({ atMs, stream }) => atMs >= sinceMs && ["all", stream].includes(options.stream.toLowerCase()))

@@ -106,7 +106,7 @@ function readUnknown(reader: WireReader): Envelope {
         else reader.skipField(inner & 7);
       }
       reader.leave(outer);
-    } else if (tag === 0x12) found.raw = reader.raw();
+    } else if (tag === 0x12) found.raw = reader.payload();
     else if (tag === 0x1a) found.contentEncoding = reader.text();
     else if (tag === 0x22) found.contentType = reader.text();
     else reader.skipField(tag & 7);

@@ -146,7 +146,7 @@ class MessagePass {
       case "double":
         return reader.double();
       case "bytes":
-        return encodeBase64(reader.raw());
+        return encodeBase64(reader.payload());
       case "map":
         throw malformed(`proto: ${schema.goType} cannot be nested directly`);
       default: {
@@ -224,7 +224,7 @@ class MessagePass {
 
   #raw(schema: ScalarSchema): unknown {
     let bytes: Bytes | undefined;
-    this.#each((number) => number === 1 && ((bytes = this.reader.raw()), true));
+    this.#each((number) => number === 1 && ((bytes = this.reader.payload()), true));
     if (bytes === undefined || bytes.length === 0) return schema.type === "fields" ? {} : null;
     if (this.embedded !== undefined && isEnvelope(bytes)) return this.embedded(bytes);
     try {

@@ -12,8 +12,8 @@ export class WireReader extends Reader {
     return this.pos >= this.len;
   }
 
-  /** A tag or a length. uint32() alone would silently drop the bits above 32. */
-  size(): number {
+  /** A tag or a length, with upstream's error for one that exceeds 32 bits. */
+  override size(): number {
     const fifth = this.pos + 4;
     const value = this.uint32();
     if (this.pos > fifth && (this.buf[fifth] as number) > 0x0f) throw malformed("proto: integer overflow");
@@ -71,7 +71,7 @@ export class WireReader extends Reader {
   }
 
   /** A view of the bytes, not a copy. */
-  raw(): Bytes {
+  payload(): Bytes {
     const length = this.size();
     return this.buf.subarray(this.pos, this.skip(length).pos);
   }
@@ -89,7 +89,7 @@ export function readWire<T>(bytes: Bytes, read: (reader: WireReader) => T): T {
   try {
     return read(new WireReader(bytes));
   } catch (error) {
-    const isTruncated = error instanceof RangeError && /^(index out of range|invalid varint)/.test(error.message);
+    const isTruncated = error instanceof Error && /^(index out of range|invalid varint)/.test(error.message);
     throw isTruncated ? malformed("unexpected EOF") : error;
   }
 }

@@ -26,16 +26,7 @@ interface MessageForm {
 }
 
 type MessageName =
-  | "Document"
-  | "Info"
-  | "PathItem"
-  | "Operation"
-  | "Parameter"
-  | "BodyParameter"
-  | "Response"
-  | "Schema"
-  | "SecurityRequirement"
-  | "APIKey";
+  "Document" | "Info" | "PathItem" | "Operation" | "Parameter" | "BodyParameter" | "Response" | "Schema" | "SecurityRequirement" | "APIKey";
 
 const text = (number: number): FieldForm => ({ number, type: "text" });
 const bool = (number: number): FieldForm => ({ number, type: "bool" });

@@ -45,7 +45,7 @@ function fieldsAt(bytes: Buffer, number: number): Buffer[] {
   const found: Buffer[] = [];
   while (!reader.done) {
     const tag = reader.uint32();
-    if (tag >>> 3 === number && (tag & 7) === 2) found.push(reader.raw());
+    if (tag >>> 3 === number && (tag & 7) === 2) found.push(reader.payload());
     else reader.skipField(tag & 7);
   }
   return found;

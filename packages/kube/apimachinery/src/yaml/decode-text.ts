@@ -48,7 +48,7 @@ function decodeUTF16(bytes: Uint8Array, isLittleEndian: boolean): string {
 /** Says what is wrong at the first byte that is no UTF-8: mostly text in an older code page. */
 function utf8Error(bytes: Uint8Array): YAMLError {
   let line = 1;
-  for (let i = 0; i < bytes.length; ) {
+  for (let i = 0; i < bytes.length;) {
     const lead = bytes[i] as number;
     if (lead === 0x0a) line++;
     const width = lead < 0x80 ? 1 : (lead & 0xe0) === 0xc0 ? 2 : (lead & 0xf0) === 0xe0 ? 3 : (lead & 0xf8) === 0xf0 ? 4 : 0;

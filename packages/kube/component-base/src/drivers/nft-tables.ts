@@ -80,7 +80,7 @@ async function removeAllBut(table: string, kept: readonly ListedObject[]): Promi
 /** Halves a transaction that is refused, because only the kernel knows its size. */
 async function commitInParts(lines: readonly string[]): Promise<void> {
   let charsMax = transactionCharsMax;
-  for (let start = 0; start < lines.length; ) {
+  for (let start = 0; start < lines.length;) {
     let [end, chars] = [start, 0];
     do chars += lines[end++]?.length ?? 0;
     while (end < lines.length && chars + (lines[end]?.length ?? 0) <= charsMax);

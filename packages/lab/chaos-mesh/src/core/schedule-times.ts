@@ -24,7 +24,7 @@ export function scheduleOffsets(schedule: Schedule, startMs: number, lengthMs: n
   // Like a creationTimestamp, so that "@every 5s" gives the same offsets in every run.
   const originMs = startMs - (startMs % 1_000);
   const offsets: number[] = [];
-  for (let lastMs = originMs, nowMs = originMs; nowMs < originMs + lengthMs; ) {
+  for (let lastMs = originMs, nowMs = originMs; nowMs < originMs + lengthMs;) {
     const { dueMs, nextMs = Number.POSITIVE_INFINITY } = scheduleTimes(schedule, lastMs, nowMs);
     if (dueMs !== undefined) offsets.push(nowMs - originMs);
     [lastMs, nowMs] = dueMs === undefined ? [lastMs, nextMs] : [dueMs, nowMs + blockedMs];

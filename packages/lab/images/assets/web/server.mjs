@@ -21,7 +21,7 @@ function cpuMs() {
 }
 
 function useCPU(ms) {
-  for (const untilMs = cpuMs() + ms; cpuMs() < untilMs; );
+  for (const untilMs = cpuMs() + ms; cpuMs() < untilMs;);
 }
 
 // oxlint-disable-next-line typescript/no-misused-promises -- a rejection terminates the process, and the pod restarts

@@ -40,7 +40,7 @@ export class LayerArchive {
       if (first !== undefined) return this.#header(name, types.link, mode, 0, first);
       if (Buffer.byteLength(name) <= nameBytesMax) this.#copied.set(identity, name);
       this.#header(name, types.file, mode, size);
-      for (let position = 0; position < size; ) {
+      for (let position = 0; position < size;) {
         const count = readSync(descriptor, this.#buffer, 0, Math.min(copyBytes, size - position), position);
         if (count === 0) throw new Error(`Cannot copy ${file} into an image: the file changed while it was read. Try again.`);
         this.write(this.#buffer.subarray(0, count));

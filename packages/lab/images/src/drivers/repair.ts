@@ -37,7 +37,7 @@ export const findDamagedImageFile = (directory: string): string | undefined =>
 
 /** Replaces damaged blobs in `directory` with those of another registry directory, for as long as that has them intact. */
 export function mendImages(directory: string, source: string): void {
-  for (const tried = new Set<string>(); existsSync(directory); ) {
+  for (const tried = new Set<string>(); existsSync(directory);) {
     const file = findDamagedImageFile(directory) ?? "";
     if (tried.has(file) || !/blobs[\\/][\w-]+$/.test(file) || !mendBlob(file, `${source}${file.slice(directory.length)}`)) return;
     tried.add(file);

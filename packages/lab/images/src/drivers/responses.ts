@@ -34,7 +34,7 @@ async function sendFile(response: ServerResponse, file: string, { start, end }: 
   const closed = new Promise((resolve) => response.once("close", resolve));
   const handle = await open(file);
   try {
-    for (let position = start; position <= end && !response.destroyed; ) {
+    for (let position = start; position <= end && !response.destroyed;) {
       const { bytesRead } = await handle.read(buffer, 0, Math.min(buffer.length, end + 1 - position), position);
       if (bytesRead === 0) throw new Error(`${file} was truncated`);
       await Promise.race([closed, new Promise((resolve) => response.write(buffer.subarray(0, bytesRead), resolve))]);

@@ -33,7 +33,7 @@ export async function protectAdopted(
   const release = async (found: Found): Promise<void> => {
     const owners = found.object.metadata?.ownerReferences?.flatMap(({ uid = "" }) => doomed.get(uid) ?? []) ?? [];
     for (const owner of owners) await deleteWithControllers(client, owner, doomed, signal);
-    for (const deadlineMs = clock.monotonicMs() + deleteMsMax; clock.monotonicMs() < deadlineMs; ) {
+    for (const deadlineMs = clock.monotonicMs() + deleteMsMax; clock.monotonicMs() < deadlineMs;) {
       const remain = await Promise.all(owners.map(exists));
       await delay(clock, pollMs, signal);
       if (remain.includes(true)) continue;

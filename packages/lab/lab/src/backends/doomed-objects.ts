@@ -68,7 +68,7 @@ export async function findDoomed(client: ApiClient, owned: readonly ObjectRefere
   const createdMsOf = ({ object }: Found): number => Date.parse(String(object.metadata?.creationTimestamp));
   const firstMs = Math.min(...all.filter(({ object }) => uids.has(uidOf(object))).map(createdMsOf));
   const isOlder = (one: Found): boolean => !isReplaceable(one) && Number.isFinite(firstMs) && createdMsOf(one) < firstMs;
-  for (let size = -1; size < doomed.size; ) {
+  for (let size = -1; size < doomed.size;) {
     size = doomed.size;
     for (const one of all)
       if (isOwned(one.object) || isOwned(one.definition) || (isCollected(one.object) && !isOlder(one))) doomed.set(uidOf(one.object), one);

@@ -44,7 +44,7 @@ export class EventFeed {
   }
 
   async *#from(start: number, follow: boolean, signal: AbortSignal | undefined): AsyncIterable<LabEvent> {
-    for (let position = start; signal?.aborted !== true; ) {
+    for (let position = start; signal?.aborted !== true;) {
       position = Math.max(position, this.#dropped);
       const event = this.#events[position - this.#dropped];
       if (event !== undefined) {

@@ -8,8 +8,7 @@ export interface PublishedPort {
 
 /** A node port, or a Service by name; without a port its first one. */
 export type PublishedTarget =
-  | { readonly nodePort: number }
-  | { readonly namespace: string; readonly service: string; readonly port?: number };
+  { readonly nodePort: number } | { readonly namespace: string; readonly service: string; readonly port?: number };
 
 const isPort = (port: number): boolean => port >= 1 && port <= 65_535;
 

@@ -32,7 +32,7 @@ export function watchPullFailures(mirror: Mirror, listener: (image: string) => v
 
 /** Runs as long as virtual time does. */
 export async function recordStatusChanges(supervisor: Supervisor, lab: LabService): Promise<never> {
-  for (let before = await lab.status(); ; ) {
+  for (let before = await lab.status(); ;) {
     await delay(supervisor.own.clock, statusPeriodMs);
     const after = await lab.status();
     for (const event of changesBetween(before, after)) supervisor.events.add(event);

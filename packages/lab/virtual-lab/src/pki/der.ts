@@ -32,7 +32,7 @@ export const integer = (value: bigint): Uint8Array => encode(2, toBytes(value, (
 /** The elements that follow each other in `bytes`. */
 export function decode(bytes: Uint8Array): Element[] {
   const elements: Element[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const [tag = 0, first = 0] = bytes.subarray(at);
     const start = at + 2 + Math.max(0, first - 128);
     const end = start + (first < 128 ? first : Number(toBigInt(bytes.subarray(at + 2, start))));

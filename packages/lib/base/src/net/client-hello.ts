@@ -12,7 +12,7 @@ const helloBytesMax = 65_536;
 export function parseServerName(bytes: Buffer): string | undefined {
   // One message may be split across records.
   const fragments: Buffer[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     if (bytes[at] !== handshakeRecord) {
       if (at === 0) return "";
       break;

@@ -1,7 +1,7 @@
 // The functions of hash.ts, for browsers, whose own hashes are asynchronous.
-import { hmac } from "@noble/hashes/hmac";
-import { sha1 } from "@noble/hashes/legacy";
-import { sha256, sha512 } from "@noble/hashes/sha2";
+import { hmac } from "@noble/hashes/hmac.js";
+import { sha1 } from "@noble/hashes/legacy.js";
+import { sha256, sha512 } from "@noble/hashes/sha2.js";
 import { encodeBase64, encodeBase64URL, encodeHex, encodeUTF8 } from "./bytes.web.js";
 import type { DigestEncoding, Hash, HashAlgorithm } from "./hash.js";
 
@@ -35,4 +35,4 @@ class WebHash implements Hash<Uint8Array> {
 
 export const createHash = (algorithm: HashAlgorithm): Hash<Uint8Array> => new WebHash(algorithms[algorithm].create());
 
-export const hmacSHA256 = (key: string, text: string): Uint8Array => hmac(sha256, key, text);
+export const hmacSHA256 = (key: string, text: string): Uint8Array => hmac(sha256, encodeUTF8(key), encodeUTF8(text));

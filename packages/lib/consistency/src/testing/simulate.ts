@@ -29,7 +29,7 @@ export function simulate({ model, operations, processes, values, unknownPercent,
   const states = [initialStates[model]];
   const happens = (percent: number): boolean => random.below(10_000) < percent * 100;
   const functions = model === "register" ? ["read", "write", "cas"] : ["read", "add"];
-  for (let count = 0; count < operations || open.size > 0; ) {
+  for (let count = 0; count < operations || open.size > 0;) {
     const process = random.below(processes);
     const call = open.get(process);
     if (call === undefined) {

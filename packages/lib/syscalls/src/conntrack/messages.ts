@@ -133,7 +133,7 @@ export function attributesOf(bytes: Uint8Array | undefined): Map<number, Uint8Ar
   const found = new Map<number, Uint8Array>();
   if (bytes === undefined) return found;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  for (let at = 0; at + 4 <= bytes.length; ) {
+  for (let at = 0; at + 4 <= bytes.length;) {
     const length = view.getUint16(at, true);
     if (length < 4) break;
     found.set(view.getUint16(at + 2, true) & 0x3fff, bytes.subarray(at + 4, at + length));

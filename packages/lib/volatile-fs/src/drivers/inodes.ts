@@ -84,7 +84,7 @@ export class Inode implements File {
 
   write(offset: number, bytes: Uint8Array): void {
     this.keepMode(() => {
-      for (let done = 0; done < bytes.length; ) done += writeSync(this.fd, bytes, done, bytes.length - done, offset + done);
+      for (let done = 0; done < bytes.length;) done += writeSync(this.fd, bytes, done, bytes.length - done, offset + done);
     });
   }
 

@@ -30,7 +30,7 @@ export function decodeConfChange(bytes: Uint8Array): ConfChange {
   let context: Uint8Array = new Uint8Array(0);
   const changes: ConfChangeSingle[] = [];
   try {
-    for (const reader = new Reader(bytes); reader.pos < reader.len; ) {
+    for (const reader = new Reader(bytes); reader.pos < reader.len;) {
       const tag = reader.uint32();
       if (tag === 0x08) transition = pick(transitions, readBigint(reader));
       else if (tag === 0x12) changes.push(decodeSingle(reader.bytes()));
@@ -46,7 +46,7 @@ export function decodeConfChange(bytes: Uint8Array): ConfChange {
 function decodeSingle(bytes: Uint8Array): ConfChangeSingle {
   let type: ConfChangeType = "addVoter";
   let memberID = 0n;
-  for (const reader = new Reader(bytes); reader.pos < reader.len; ) {
+  for (const reader = new Reader(bytes); reader.pos < reader.len;) {
     const tag = reader.uint32();
     if (tag === 0x08) type = pick(changeTypes, readBigint(reader));
     else if (tag === 0x10) memberID = readBigint(reader);

@@ -87,7 +87,7 @@ class ScriptRun {
   #createMembers(words: readonly string[]): void {
     let learners: MemberID[] = [];
     const given = new Map<string, Map<MemberID, string>>();
-    for (let at = 1; at < words.length; ) {
+    for (let at = 1; at < words.length;) {
       const word = words[at] as string;
       if (word === "learners") {
         learners = parseIDs(words[at + 1] as string);

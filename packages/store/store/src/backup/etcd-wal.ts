@@ -35,7 +35,7 @@ export function restoredMembers(wal: Buffer): string[][] | undefined {
 
 /** The file is preallocated: only zeros follow the last record. */
 function* records(wal: Buffer): Generator<Fields> {
-  for (let offset = 0; wal.subarray(offset).some((byte) => byte !== 0); ) {
+  for (let offset = 0; wal.subarray(offset).some((byte) => byte !== 0);) {
     const length = wal.readUIntLE(offset, 6);
     const padding = wal.readUInt8(offset + 7) & 0x07;
     const start = offset + frameHeaderBytes;
@@ -49,7 +49,7 @@ const nested = (message: Fields, field: number): Fields => decodeFields(message.
 
 function decodeFields(bytes: Uint8Array): Fields {
   const fields = new Map<number, bigint | Uint8Array>();
-  for (const reader = Reader.create(bytes); reader.pos < reader.len; ) {
+  for (const reader = Reader.create(bytes); reader.pos < reader.len;) {
     const tag = reader.uint32();
     if ((tag & 7) === wireType.varint) fields.set(tag >>> 3, readBigint(reader));
     else if ((tag & 7) === wireType.bytes) fields.set(tag >>> 3, reader.bytes());

@@ -42,7 +42,7 @@ async function sendPieces(context: ServiceContext, request: etcdserverpb.RangeRe
   let rest = request.countOnly ? 0 : request.limit > 0 ? request.limit : Number.MAX_SAFE_INTEGER;
   let limit = firstPieceKeys;
   let sent = 0;
-  for (let start = range.start; ; ) {
+  for (let start = range.start; ;) {
     const { state } = replica;
     if (state.auth.isEnabled) authorizeRange(state, access.identityOf(stream), request);
     const { values, next } = state.space.page(

@@ -139,7 +139,7 @@ export class BenchCluster {
   /** Waits until it does next to nothing, so that what an earlier step left to do is not counted against the next. */
   async untilQuiet(): Promise<void> {
     const deadlineMs = performance.now() + quietMsMax;
-    for (let quiet = 0; quiet < 2 && performance.now() < deadlineMs; ) {
+    for (let quiet = 0; quiet < 2 && performance.now() < deadlineMs;) {
       const before = this.usage().cpuSeconds;
       await sleep(1_000);
       quiet = this.usage().cpuSeconds - before < quietShare ? quiet + 1 : 0;

@@ -88,7 +88,7 @@ export class WatchCrowd {
   }
 
   #countFields(bytes: Buffer, start: number, end: number): void {
-    for (const reader = new Reader(bytes).skip(start); reader.pos < end; ) {
+    for (const reader = new Reader(bytes).skip(start); reader.pos < end;) {
       const field = reader.uint32();
       if (field === tag(eventsField, wireType.bytes)) this.#arrived += 1;
       if (field === tag(createdField, wireType.varint)) this.#created += 1;

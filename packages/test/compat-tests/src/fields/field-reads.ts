@@ -1,9 +1,9 @@
 // Where a source file reads fields of the API's types, as the compiler sees it, and that file with a switch that hides a field.
 import { readFileSync } from "node:fs";
 import { transformSync } from "esbuild";
-import { type Node, SyntaxKind } from "typescript/unstable/ast";
-import { isBindingElement, isIdentifier, isInterfaceDeclaration, isPropertyAccessExpression } from "typescript/unstable/ast/is";
-import { API, type Checker, SymbolFlags, type Symbol as TypeSymbol } from "typescript/unstable/sync";
+import { type Node, SyntaxKind } from "typescript/ast";
+import { isBindingElement, isIdentifier, isInterfaceDeclaration, isPropertyAccessExpression } from "typescript/ast/is";
+import { API, type Checker, SymbolFlags, type Symbol as TypeSymbol } from "typescript/sync";
 
 interface Read {
   /** "PodSpec.volumes"; several where the object may be of several types. */
@@ -64,7 +64,7 @@ export class FieldReads {
     const known = this.#reads.get(path);
     if (known !== undefined) return known;
     const config = path.replace(/\/src\/.*$/, "/tsconfig.json");
-    const project = this.#api.updateSnapshot({ openProject: config }).getProject(config);
+    const project = this.#api.createSnapshot({ openProjects: [config] }).getConfiguredProject(config);
     const file = project?.program.getSourceFile(path);
     if (project === undefined || file === undefined) throw new Error(`${path} is no source file`);
     const reads: Read[] = [];

@@ -189,7 +189,7 @@ export class Checks {
     const page = await withTimeout(clock, check.timeoutMs, signal, (own) => this.#fetchBody(check, own));
     const select = compileSeriesSelector(check.series);
     let sum: number | undefined;
-    for (let from = 0; from < page.length; ) {
+    for (let from = 0; from < page.length;) {
       if (from > 0) await delay(clock, 0, signal);
       const until = page.indexOf("\n", from + sliceLength) + 1 || page.length;
       for (const value of select(page.slice(from, until))) sum = (sum ?? 0) + value;

@@ -10,7 +10,7 @@ async function startOf(
   const first = { atMs: 0, forMs, faults: [{ type: "delay" }] } as never;
   let nowMs = 0;
   const advance = (ms: number) => {
-    for (const untilMs = nowMs + ms; nowMs < untilMs; ) {
+    for (const untilMs = nowMs + ms; nowMs < untilMs;) {
       if (++nowMs === life.refusedMs) order.onRefused(first);
       if (nowMs === life.injectedMs) order.onInjected(first, ["1"]);
     }

@@ -113,7 +113,7 @@ export class Sampler {
     if (!isBalanced || (this.#timer !== undefined && (everyMs <= quickMsMax || !hasFailed))) return undefined;
     const from = this.#entries.length;
     // At the rate of a sparse schedule alone, it would take many minutes.
-    for (const seen = new Set<RequestRecord>(); seen.size < successesMin && !(this.#isLimited && this.#timer); ) {
+    for (const seen = new Set<RequestRecord>(); seen.size < successesMin && !(this.#isLimited && this.#timer);) {
       await delay(this.time.clock, quickMsMax, signal);
       if (this.#hasRoom(0)) this.#sendExtra(0);
       for (const call of [await this.observeLatest(0, signal), ...this.calls.slice(from)]) seen.add(call);

@@ -287,7 +287,7 @@ class Campaign {
       return exceptEffects(symptoms, effectsOf(alike.flatMap((failure) => failure.symptoms))).length === 0;
     };
     // A bug that needs a race as well as the fault does not show in every run, so each repetition has a second chance.
-    for (let [repeats, misses] = [0, 0]; repeats < (isKnown() ? 1 : 2); ) {
+    for (let [repeats, misses] = [0, 0]; repeats < (isKnown() ? 1 : 2);) {
       const again = await this.#attempt(plan, { rank, isLastConfirmation: repeats === 1 });
       if ("outcome" in again && again.outcome === "undecided") return again;
       const repeated = "outcome" in again ? [] : repeatedSymptoms(again.symptoms, symptoms, this.runs.reference);

@@ -115,7 +115,7 @@ export class Quiescence {
   /** Awaits work that may need the cluster's time to pass. `onIdle` learns for how long the operator has been idle meanwhile. */
   async drive<T>(work: Promise<T>, onIdle?: (idleMs: number) => Promise<void>): Promise<T> {
     const over = Promise.allSettled([work]);
-    for (let idleMs = 0; (await Promise.race([over, sleep(pollMsMax, undefined, { signal: this.signal })])) === undefined; ) {
+    for (let idleMs = 0; (await Promise.race([over, sleep(pollMsMax, undefined, { signal: this.signal })])) === undefined;) {
       // A webhook call must not time out in virtual time while the operator waits for a CPU.
       const { isRunnable, threads } = this.#observe();
       if ((await this.operator.clock.endOverdueWaits(threads)) || isRunnable) continue;

@@ -34,7 +34,7 @@ export class Ownership {
 
   /** The run's objects that still exist. */
   get remaining(): KubeObject[] {
-    for (let size = -1; size !== this.#own.size; ) {
+    for (let size = -1; size !== this.#own.size;) {
       size = this.#own.size;
       for (const [uid, object] of this.#seen) if (this.isOwn(object)) this.#own.add(uid);
     }

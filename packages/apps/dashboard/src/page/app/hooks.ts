@@ -34,7 +34,7 @@ export function useQuery<Params, Result>(
   const current = state?.key === key ? state : { value: undefined, freshness: loading, loadedMs: 0 };
   const [reloads, setReloads] = useState(0);
   const run = JSON.stringify([version, reloads]);
-  const last = useRef<{ key: string; run: string; isRunning: boolean; stop?: () => void }>();
+  const last = useRef<{ key: string; run: string; isRunning: boolean; stop?: () => void } | undefined>(undefined);
   useEffect(() => {
     if (last.current?.key === key && (last.current.isRunning || last.current.run === run)) return;
     last.current?.stop?.();
@@ -108,7 +108,7 @@ export function useShortcuts(onKey: (event: KeyboardEvent) => void): void {
 }
 
 /** The element's inner width in pixels. It keeps its last value while the element is hidden. */
-export function useWidth(element: RefObject<HTMLElement>): number {
+export function useWidth(element: RefObject<HTMLElement | null>): number {
   const [width, setWidth] = useState(0);
   useLayoutEffect(() => {
     const measure = (): void => setWidth((last) => element.current?.clientWidth || last);

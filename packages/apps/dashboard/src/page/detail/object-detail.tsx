@@ -52,7 +52,7 @@ export function ObjectDetail({ target, tabs }: Props) {
 
 function Details({ target, tabs }: Props) {
   const { value: found, freshness } = useObjects({ ...target, fields: { "metadata.name": target.name } });
-  const last = useRef<KubeObject>();
+  const last = useRef<KubeObject | undefined>(undefined);
   const object = (last.current = found?.[0] ?? last.current);
   const isGone = found?.length === 0;
   const reason = object ? "This object was deleted. This is its last known state." : "This object does not exist.";

@@ -17,7 +17,7 @@ export function WorkloadLogsTab({ object }: TabProps): JSX.Element {
       ?.children.flatMap(podsOf) ?? [];
   const [chosen, choose] = useState<string>();
   // The pod stays selected while others come and go.
-  const shown = useRef<string>();
+  const shown = useRef<string | undefined>(undefined);
   const pod = [chosen, shown.current].flatMap((name) => pods.filter(({ ref }) => ref.name === name))[0] ?? pods[0];
   shown.current = pod?.ref.name;
   if (pod === undefined) return <Empty title="No pods" />;

@@ -67,7 +67,7 @@ export function Table<Row>({
               <th
                 key={title}
                 scope="col"
-                style={{ width }}
+                style={{ width: width === undefined ? undefined : `${width}px` }}
                 aria-sort={title === order.title ? (order.sign > 0 ? "ascending" : "descending") : undefined}
               >
                 {canSort ? (

@@ -21,7 +21,7 @@ const mode = new Compartment();
 
 export function YamlEditor({ label, value, onInput, isPlain = false }: YamlEditorProps): JSX.Element {
   const parent = useRef<HTMLDivElement>(null);
-  const view = useRef<EditorView>();
+  const view = useRef<EditorView | undefined>(undefined);
   const latestOnInput = useRef(onInput);
   latestOnInput.current = onInput;
   const isReadOnly = onInput === undefined;

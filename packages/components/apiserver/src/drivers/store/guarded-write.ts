@@ -43,8 +43,7 @@ export interface GuardedWrite {
 
 /** `found`: what is there instead. */
 export type GuardedOutcome =
-  | { readonly done: true; readonly revision: number }
-  | { readonly done: false; readonly found: mvccpb.KeyValue | undefined };
+  { readonly done: true; readonly revision: number } | { readonly done: false; readonly found: mvccpb.KeyValue | undefined };
 
 export interface GuardedWriterParts {
   readonly client: Pick<EtcdClient, "txn" | "leaseGrant">;
@@ -81,7 +80,7 @@ export class GuardedWriter {
   async #writeWithReceipt(write: GuardedWrite): Promise<GuardedOutcome> {
     const { clock } = this.parts;
     const budget: Budget = { spentMs: 0, attemptMs: firstAttemptMs };
-    for (let isLeaseRenewed = false; ; ) {
+    for (let isLeaseRenewed = false; ;) {
       const receipt = await this.#receipts.take();
       let failure: EtcdError;
       try {

@@ -37,7 +37,7 @@ export class PagedReader {
     const pairs: mvccpb.KeyValue[] = [];
     let key = encodeUTF8(startKey);
     let etcdKeys = Math.ceil(bytesMax / assumedValueBytes);
-    for (let bytes = 0; ; ) {
+    for (let bytes = 0; ;) {
       const keysMax = keysWanted - pairs.length;
       const { header, kvs, more, count } = await this.#request(
         { key, rangeEnd, limit: Math.min(keysMax, etcdKeys), revision: revision ?? 0 },

@@ -109,7 +109,7 @@ async function findTail(file: FileHandle, size: number, count: number): Promise<
   if (count <= 0) return size;
   let wanted = count;
   let isLast = true;
-  for (let end = size; end > 0; ) {
+  for (let end = size; end > 0;) {
     const start = Math.max(0, end - chunkBytes);
     const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(end - start), 0, end - start, start);
     for (let at = bytesRead - 1; at >= 0; at -= 1) {

@@ -16,13 +16,7 @@ export type SeccompAction =
   | "SCMP_ACT_TRACE"
   | "SCMP_ACT_LOG";
 export type SeccompComparison =
-  | "SCMP_CMP_EQ"
-  | "SCMP_CMP_NE"
-  | "SCMP_CMP_LT"
-  | "SCMP_CMP_LE"
-  | "SCMP_CMP_GE"
-  | "SCMP_CMP_GT"
-  | "SCMP_CMP_MASKED_EQ";
+  "SCMP_CMP_EQ" | "SCMP_CMP_NE" | "SCMP_CMP_LT" | "SCMP_CMP_LE" | "SCMP_CMP_GE" | "SCMP_CMP_GT" | "SCMP_CMP_MASKED_EQ";
 
 export interface SeccompArgument {
   readonly index: number;

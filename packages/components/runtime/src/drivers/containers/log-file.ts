@@ -67,7 +67,7 @@ function open(path: string): number {
 }
 
 function appendAll(descriptor: number, bytes: Buffer): void {
-  for (let written = 0; written < bytes.length; ) written += writeSync(descriptor, bytes, written);
+  for (let written = 0; written < bytes.length;) written += writeSync(descriptor, bytes, written);
 }
 
 function writtenOf(bytes: Buffer, grownBytes: bigint): number {

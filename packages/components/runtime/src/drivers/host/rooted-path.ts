@@ -13,7 +13,7 @@ const linksMax = 40;
 export function resolveLinks(path: string, readLink: (path: string) => string | undefined): string {
   const done: string[] = [];
   const pending = path.split("/").reverse();
-  for (let links = 0; pending.length > 0; ) {
+  for (let links = 0; pending.length > 0;) {
     const part = pending.pop() as string;
     if (part === "" || part === ".") continue;
     if (part === "..") {

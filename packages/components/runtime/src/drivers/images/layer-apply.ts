@@ -283,7 +283,7 @@ async function writeFile(target: string, { content, size }: TarEntry): Promise<v
   try {
     let end = 0;
     for await (const { position, bytes } of content) {
-      for (let at = 0; at < bytes.length; ) at += writeSync(descriptor, bytes, at, bytes.length - at, position + at);
+      for (let at = 0; at < bytes.length;) at += writeSync(descriptor, bytes, at, bytes.length - at, position + at);
       end = position + bytes.length;
     }
     if (end < size) ftruncateSync(descriptor, size);

@@ -203,7 +203,7 @@ export class RegistryClient {
       if (start > 0) for await (const chunk of createReadStream(part, { end: start - 1 })) hash.update(chunk as Buffer);
       let position = start;
       for await (const chunk of this.#resume(blob, start, hash, signal)) {
-        for (let at = 0; at < chunk.length; ) at += writeSync(descriptor, chunk, at, chunk.length - at, position + at);
+        for (let at = 0; at < chunk.length;) at += writeSync(descriptor, chunk, at, chunk.length - at, position + at);
         position += chunk.length;
       }
     } finally {
@@ -213,7 +213,7 @@ export class RegistryClient {
 
   /** H1, H3. `hash` has seen the bytes before `start`. */
   async *#resume({ digest, size }: Descriptor, start: number, hash: Hash, signal: AbortSignal): AsyncGenerator<Buffer> {
-    for (let position = start, failures = 0; position < size; ) {
+    for (let position = start, failures = 0; position < size;) {
       try {
         const { offset, response } = await this.#openBlob(digest, position, signal);
         let received = offset;

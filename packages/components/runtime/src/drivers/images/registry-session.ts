@@ -109,7 +109,7 @@ export class RegistrySession {
   /** Follows redirects. With `authorizes`, it also meets the challenge of each origin, once. */
   async #follow(first: URL, options: RegistryRequest, authorizes: boolean): Promise<RegistryResponse> {
     const challenged = new Set<string>();
-    for (let url = first, redirects = 0; redirects <= redirectsMax; ) {
+    for (let url = first, redirects = 0; redirects <= redirectsMax;) {
       const { authorization: given, ...headers } = options.headers ?? {};
       const authorization = authorizes ? this.#authorizations.get(url.origin) : url.origin === first.origin ? given : undefined;
       const response = await this.#request(url, { ...options, headers: authorization ? { ...headers, authorization } : headers });

@@ -135,7 +135,7 @@ async function readEntry(
 async function* readExtents(input: ByteReader, extents: readonly number[]): TarEntry["content"] {
   for (let at = 0; at < extents.length; at += 2) {
     let position = extents[at] as number;
-    for (const end = position + (extents[at + 1] as number); position < end; ) {
+    for (const end = position + (extents[at + 1] as number); position < end;) {
       const bytes = await input.some(end - position);
       yield { position, bytes };
       position += bytes.length;
@@ -184,7 +184,7 @@ async function readPaxSparseMap(input: ByteReader, records: ReadonlyMap<string, 
 function parseRecords(text: string): Map<string, string> {
   const records = new Map<string, string>();
   const extents: string[] = [];
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const space = text.indexOf(" ", at);
     const end = at + decimal(text.slice(at, space));
     const equals = text.indexOf("=", space);
@@ -236,7 +236,7 @@ class ByteReader {
   /** Fewer than `bytes` only at the end of the stream. */
   async upTo(bytes: number): Promise<Buffer> {
     const parts: Buffer[] = [];
-    for (const end = this.position + bytes; this.position < end && (this.#chunk.length > 0 || (await this.#fill())); )
+    for (const end = this.position + bytes; this.position < end && (this.#chunk.length > 0 || (await this.#fill()));)
       parts.push(this.#take(end - this.position));
     return parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts);
   }

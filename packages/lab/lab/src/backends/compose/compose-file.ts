@@ -118,7 +118,7 @@ function planShippedFile(apiservers: number): string {
     shape,
     image: variable("LENJ_IMAGE", "lenj:local"),
     credentials: {
-      build: { context: "..", dockerfile: "deploy/Dockerfile", args: { BASE: variable("LENJ_BASE_IMAGE", "node:24-bookworm-slim") } },
+      build: { context: "..", dockerfile: "deploy/Dockerfile", args: { BASE: variable("LENJ_BASE_IMAGE", "node:26-bookworm-slim") } },
       command: [deployProgram, "credentials", ...Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`)],
       volumes: [`credentials:${mountPoints.credentials}`, stateMountOf(state), ".:/project:ro"],
     },

@@ -21,7 +21,7 @@ function readAtMost(name: string, bytesMax: number): Buffer {
   const file = name === "-" ? 0 : openSync(name, "r");
   try {
     const chunks: Buffer[] = [];
-    for (let total = 0; total <= bytesMax; ) {
+    for (let total = 0; total <= bytesMax;) {
       const chunk = Buffer.allocUnsafe(chunkBytes);
       const count = readSync(file, chunk);
       if (count === 0) return Buffer.concat(chunks);

@@ -95,7 +95,7 @@ function boltFile(handle: FileHandle, sizeBytes: number): BoltFile {
 
 async function readExactly(handle: FileHandle, offset: number, length: number): Promise<Buffer> {
   const bytes = Buffer.allocUnsafe(length);
-  for (let got = 0; got < length; ) {
+  for (let got = 0; got < length;) {
     const { bytesRead } = await handle.read(bytes, got, length - got, offset + got);
     if (bytesRead === 0) throw new StoreError("DATA_DAMAGED", `Cannot read snapshot: it ends at ${offset + got}`);
     got += bytesRead;

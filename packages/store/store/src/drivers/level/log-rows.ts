@@ -22,7 +22,7 @@ export interface LogRow {
 /** `entries` are consecutive. */
 export function encodeRows(entries: readonly Entry[]): LogRow[] {
   const rows: LogRow[] = [];
-  for (let from = 0; from < entries.length; ) {
+  for (let from = 0; from < entries.length;) {
     let [to, size] = [from, 0];
     while (to < entries.length && (to === from || size < rowBytesMax)) size += entryHeaderBytes + (entries[to++] as Entry).data.length;
     const { index } = entries[from] as Entry;
@@ -36,7 +36,7 @@ export function encodeRows(entries: readonly Entry[]): LogRow[] {
 export function decodeRow(key: Bytes, value: Bytes): Entry[] {
   const first = indexOfRow(key);
   const entries: Entry[] = [];
-  for (let at = 0; at < value.length; ) {
+  for (let at = 0; at < value.length;) {
     const index = first + entries.length;
     const type = entryTypes[value[at + 8] ?? -1];
     const end = value.length - at < entryHeaderBytes ? value.length + 1 : at + entryHeaderBytes + readUint32(value, at + 9);

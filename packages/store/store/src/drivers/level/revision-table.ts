@@ -169,7 +169,7 @@ export function rowsOfPage(records: Bytes): Row[] {
 }
 
 export function loadPage(records: Bytes, space: Pick<KeySpace, "loadFrom">): void {
-  for (let at = 0; at < records.length; ) {
+  for (let at = 0; at < records.length;) {
     const { main, sub } = revisionAt(records, at);
     const end = endOfRecord(records, at);
     space.loadFrom(main, sub, records, at + recordHeadBytes, end);

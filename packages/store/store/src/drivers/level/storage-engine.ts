@@ -1,8 +1,7 @@
 // The port between a database and the engine that stores its rows.
 
 export type WriteOperation =
-  | { readonly type: "put"; readonly key: Uint8Array; readonly value: Uint8Array }
-  | { readonly type: "del"; readonly key: Uint8Array };
+  { readonly type: "put"; readonly key: Uint8Array; readonly value: Uint8Array } | { readonly type: "del"; readonly key: Uint8Array };
 
 /** What is used of the LevelDB library: its own interface, less what nobody here calls. The simulator brings one in memory. */
 export interface StorageEngine {

@@ -29,7 +29,7 @@ export function encodeRows(rows: StateRows): Bytes {
 /** Throws RangeError for what is no chunk of whole rows. */
 export function decodeRows(chunk: Bytes): (readonly [key: Bytes, value: Bytes])[] {
   const rows: (readonly [Bytes, Bytes])[] = [];
-  for (let at = 0; at < chunk.length; ) {
+  for (let at = 0; at < chunk.length;) {
     const valueAt = at + 8 + readUint32(chunk, at);
     const end = valueAt + readUint32(chunk, at + 4);
     if (end > chunk.length) throw new RangeError("it ends within a row");

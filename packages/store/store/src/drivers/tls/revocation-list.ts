@@ -39,7 +39,7 @@ function contentOf(element: Element | undefined): Buffer {
 
 function elementsOf(bytes: Buffer): Element[] {
   const elements: Element[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const lengthByte = bytes[at + 1] ?? 0;
     const lengthBytes = lengthByte < 0x80 ? 0 : lengthByte & 0x7f;
     const start = at + 2 + lengthBytes;

@@ -29,7 +29,7 @@ class Interrupter {
     this.#child.on("error", end).unref();
     this.#input.on("error", end).unref();
     this.#output.on("close", end).on("readable", () => {
-      for (let report: Buffer | null; (report = this.#output.read(interrupterMessageBytes)) !== null; ) this.#waiting.shift()?.(report);
+      for (let report: Buffer | null; (report = this.#output.read(interrupterMessageBytes)) !== null;) this.#waiting.shift()?.(report);
       if (this.#waiting.length === 0) this.#output.unref();
     });
   }

@@ -97,10 +97,10 @@ class Writer {
 /** "ssa(sv)" → "s", "s", "a(sv)". */
 function typesOf(signature: string): string[] {
   const types: string[] = [];
-  for (let at = 0; at < signature.length; ) {
+  for (let at = 0; at < signature.length;) {
     const start = at;
     while (signature[at] === "a") at++;
-    for (let depth = 0; ; ) {
+    for (let depth = 0; ;) {
       if (signature[at] === "(") depth++;
       if (signature[at] === ")") depth--;
       at++;

@@ -109,7 +109,7 @@ function checkNotPaused({ name, state }: ApiServer): void {
 /** The server's problem with the last rule, or "". Undefined if the server is down. */
 async function confirm(servers: ApiServers, first: ApiServer): Promise<string | undefined> {
   const signal = AbortSignal.timeout(confirmTimeoutMs);
-  for (let server: ApiServer | undefined = first; server !== undefined && server.state !== "down"; ) {
+  for (let server: ApiServer | undefined = first; server !== undefined && server.state !== "down";) {
     checkNotPaused(server);
     try {
       return (await send(servers.paths, servers.apiFaults, server, signal)).problems?.at(-1) ?? "";

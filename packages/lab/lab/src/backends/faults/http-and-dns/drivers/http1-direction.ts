@@ -51,7 +51,7 @@ export class Direction {
   /** A body that is cut off or malformed ends early, and makes the direction opaque. */
   async *readBody(length: BodyLength): AsyncGenerator<Piece> {
     if (length !== "chunked") return yield* this.#readContent(length);
-    for (let size = 1; size > 0 && !this.isOpaque; ) {
+    for (let size = 1; size > 0 && !this.isOpaque;) {
       const line = await this.#readLine();
       yield line;
       size = Number.parseInt(line.bytes.toString("latin1"), 16);
@@ -60,7 +60,7 @@ export class Direction {
       yield* this.#readContent(size);
       yield await this.#readLine();
     }
-    for (let isLast = false; !isLast && !this.isOpaque; ) {
+    for (let isLast = false; !isLast && !this.isOpaque;) {
       const trailer = await this.#readLine();
       yield trailer;
       isLast = trailer.bytes.toString("latin1").trim() === "";

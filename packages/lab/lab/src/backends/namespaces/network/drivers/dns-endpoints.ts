@@ -15,7 +15,7 @@ export async function keepDNSEndpoints(
   isWanted: (name: string) => boolean,
   { client, clock, logger, signal }: { client: ApiClient; clock: Clock; logger: Logger; signal: AbortSignal },
 ): Promise<void> {
-  for (let told = ""; !signal.aborted; ) {
+  for (let told = ""; !signal.aborted;) {
     const areWanted = ordinals(replicas).map((n) => isWanted(`dns-${n}`));
     const answers = replicas === 1 ? [true] : await Promise.all(areWanted.map((one, position) => one && isReady(position + 1)));
     // If none does, it is as well to ask them all.
