@@ -1,8 +1,8 @@
 module lenj.dev/examples/rollout
 
-go 1.24.0
+go 1.27.0
 
 require (
-	google.golang.org/grpc v1.76.0
+	google.golang.org/grpc v1.86.0
 	lenj.dev/api v0.0.0
 )

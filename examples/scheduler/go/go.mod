@@ -1,6 +1,6 @@
 module lenj.dev/examples/scheduler
 
-go 1.24.0
+go 1.27.0
 
 require lenj.dev/api v0.0.0
 

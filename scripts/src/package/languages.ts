@@ -8,7 +8,7 @@ import { inPackages, root } from "../checkout.js";
 const cache = `${root}node_modules/.cache/lenj`;
 
 /** Code of one major version of protobuf runs with that one and the next. */
-const versions = { protocGenGo: "1.36.12", protocGenGoGrpc: "1.6.2", goGrpc: "1.76.0", grpcioTools: "1.76.0", protobuf: "6.31.1" };
+const versions = { protocGenGo: "1.36.12", protocGenGoGrpc: "1.6.2", goGrpc: "1.86.0", grpcioTools: "1.86.1", protobuf: "7.37.1" };
 
 interface Language {
   readonly make: (target: string, version: string) => string;
@@ -18,8 +18,12 @@ interface Language {
 }
 
 export const languages: Readonly<Record<string, Language>> = {
-  go: { make: makeModule, probe: ["go", "version"], needs: "Go 1.24 or newer (https://go.dev/dl/)" },
-  python: { make: makeWheel, probe: ["python3", "-c", "import ensurepip"], needs: "python3 with venv (Debian package python3-venv)" },
+  go: { make: makeModule, probe: ["go", "version"], needs: "Go 1.27 or newer (https://go.dev/dl/)" },
+  python: {
+    make: makeWheel,
+    probe: ["python3", "-c", "import ensurepip, sys; sys.exit(sys.version_info < (3, 15))"],
+    needs: "python3 with venv, version 3.15 or newer (https://www.python.org/downloads/)",
+  },
 };
 
 /** A tarball with one directory: users point a `replace` at it. */
@@ -46,7 +50,7 @@ function makeModule(target: string, version: string): string {
     ];
     cpSync(inPackages("sdk/go"), `${module}/sdk`, { recursive: true });
     renameSync(`${module}/sdk/README.md`, `${module}/README.md`);
-    writeFileSync(`${module}/go.mod`, `module lenj.dev/api\n\ngo 1.24.0\n\nrequire (\n${needs.map((line) => `\t${line}\n`).join("")})\n`);
+    writeFileSync(`${module}/go.mod`, `module lenj.dev/api\n\ngo 1.27.0\n\nrequire (\n${needs.map((line) => `\t${line}\n`).join("")})\n`);
     cpSync(`${root}LICENSE`, `${module}/LICENSE`);
     const file = join(target, `lenj-api-go-${version}.tar.gz`);
     run("tar", ["-czf", file, "-C", stage, "lenj-api-go"]);
@@ -59,7 +63,7 @@ function makeWheel(target: string, version: string): string {
   const python = `${cache}/python-${versions.grpcioTools}/bin/python`;
   if (!existsSync(python)) {
     run("python3", ["-m", "venv", join(python, "../..")]);
-    const tools = [`grpcio-tools==${versions.grpcioTools}`, `protobuf==${versions.protobuf}`, "setuptools==80.9.0", "wheel==0.45.1"];
+    const tools = [`grpcio-tools==${versions.grpcioTools}`, `protobuf==${versions.protobuf}`, "setuptools==84.2.1"];
     run(python, ["-m", "pip", "install", "--quiet", "--disable-pip-version-check", ...tools]);
   }
   return inStage((stage) => {

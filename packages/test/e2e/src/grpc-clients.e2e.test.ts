@@ -77,7 +77,7 @@ describeLab("the gRPC examples", () => {
         PATH: `${directory}:${repository}node_modules/.bin:${process.env["PATH"]}`,
       };
       const options = { env, timeoutMs: 5 * minutes };
-      expect(await run("go", ["install", "github.com/fullstorydev/grpcurl/cmd/grpcurl@v1.9.3"], options)).toMatchObject({ code: 0 });
+      expect(await run("go", ["install", "github.com/fullstorydev/grpcurl/cmd/grpcurl@v1.9.4"], options)).toMatchObject({ code: 0 });
       const commands =
         readFileSync(`${repository}docs/how-to/grpc.md`, "utf8")
           .match(/(?<=^ {4})grpcurl (?:.*\\\n)*.*/gm)

@@ -16,7 +16,7 @@ const languages = {
   python: {
     extension: ".py",
     suite: `
-      env/bin/pip install --quiet --no-compile ruff==0.17.8 mypy==2.5.0 types-grpcio==1.85.0.20261028 types-protobuf==7.37.0.20261223 types-PyYAML==6.0.12.20261223
+      env/bin/pip install --quiet --no-compile ruff==0.17.9 mypy==2.5.0 types-grpcio==1.86.1.20261226 types-protobuf==7.37.0.20261227 types-PyYAML==6.0.12.20261230
       cp "$SDK/python/pyproject.toml" "$SDK/python/tests/test_sdk.py" .
       env/bin/ruff check --no-cache "$SDK/python" tour.py test_failover.py
       env/bin/ruff format --no-cache --diff "$SDK/python"

@@ -162,7 +162,7 @@ func (l *Lab) Inject(fault string, params Params, targets ...string) (clear func
 // Faults returns the faults that this test has injected, oldest first, with their hits and why they ended.
 func (l *Lab) Faults() []*labv1.ActiveFault {
 	l.t.Helper()
-	listed, err := l.API.ListFaults(context.Background(), &labv1.ListFaultsRequest{IncludeEnded: optional(true)})
+	listed, err := l.API.ListFaults(context.Background(), &labv1.ListFaultsRequest{IncludeEnded: new(true)})
 	l.check(err)
 	return slices.DeleteFunc(listed.Faults, func(fault *labv1.ActiveFault) bool { return fault.GetSession() != l.session })
 }

@@ -30,7 +30,7 @@ def test_manifests_and_their_messages_create_what_kubectl_creates(lab: Lab) -> N
         allocated = r"kube-api-access-\w+|10\.96\.[\d.]+|nodePort: \d+"
         return re.sub(allocated, "", str(item).replace(item.metadata.uid, ""))
 
-    cases = list(zip(objects("client"), objects("server")))
+    cases = list(zip(objects("client"), objects("server"), strict=True))
     assert len(cases) >= 10
     for manifest, created in cases:
         resource = lab.client.resource(getattr(kinds, json.loads(manifest)["kind"]))

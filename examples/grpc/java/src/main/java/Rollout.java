@@ -11,73 +11,69 @@ import io.grpc.Channel;
 import io.grpc.Grpc;
 import io.grpc.StatusRuntimeException;
 import io.grpc.TlsChannelCredentials;
-import java.io.File;
-import java.io.IOException;
 
 /** Lists the pods of a namespace, then follows a Deployment until it has rolled out: Rollout DEPLOYMENT [NAMESPACE] */
-public class Rollout {
-  public static void main(String[] args) throws IOException {
-    if (args.length == 0 || System.getenv("LENJ_GRPC") == null) {
-      fail("usage: Rollout DEPLOYMENT [NAMESPACE]; where the server is: eval \"$(npx lenj env)\"");
-    }
-    var credentials = TlsChannelCredentials.newBuilder()
-        .trustManager(file("LENJ_CACERT"))
-        .keyManager(file("LENJ_CERT"), file("LENJ_KEY"))
-        .build();
-    var channel = Grpc.newChannelBuilder(System.getenv("LENJ_GRPC"), credentials).build();
-    var namespace = ResourceRef.newBuilder().setNamespace(args.length > 1 ? args[1] : "default").build();
-    try {
-      listPods(channel, namespace);
-      followRollout(channel, namespace, args[0]);
-    } catch (StatusRuntimeException error) {
-      fail(error.getStatus().getDescription());
-    } finally {
-      channel.shutdownNow();
-    }
+void main(String[] args) throws IOException {
+  if (args.length == 0 || System.getenv("LENJ_GRPC") == null) {
+    fail("usage: Rollout DEPLOYMENT [NAMESPACE]; where the server is: eval \"$(npx lenj env)\"");
   }
+  var credentials = TlsChannelCredentials.newBuilder()
+      .trustManager(file("LENJ_CACERT"))
+      .keyManager(file("LENJ_CERT"), file("LENJ_KEY"))
+      .build();
+  var channel = Grpc.newChannelBuilder(System.getenv("LENJ_GRPC"), credentials).build();
+  var namespace = ResourceRef.newBuilder().setNamespace(args.length > 1 ? args[1] : "default").build();
+  try {
+    listPods(channel, namespace);
+    followRollout(channel, namespace, args[0]);
+  } catch (StatusRuntimeException error) {
+    fail(error.getStatus().getDescription());
+  } finally {
+    channel.shutdownNow();
+  }
+}
 
-  static void listPods(Channel channel, ResourceRef namespace) {
-    var chunks = PodsGrpc.newBlockingStub(channel).list(ListRequest.newBuilder().setRef(namespace).build());
-    while (chunks.hasNext()) {
-      for (Pod pod : chunks.next().getItemsList()) {
-        System.out.printf("pod %s %s %s%n", pod.getMetadata().getName(), pod.getStatus().getPhase(), pod.getSpec().getNodeName());
-      }
+void listPods(Channel channel, ResourceRef namespace) {
+  var chunks = PodsGrpc.newBlockingStub(channel).list(ListRequest.newBuilder().setRef(namespace).build());
+  while (chunks.hasNext()) {
+    for (Pod pod : chunks.next().getItemsList()) {
+      System.out.printf("pod %s %s %s%n", pod.getMetadata().getName(), pod.getStatus().getPhase(), pod.getSpec().getNodeName());
     }
   }
+}
 
-  static void followRollout(Channel channel, ResourceRef namespace, String name) {
-    var deployments = DeploymentsGrpc.newBlockingStub(channel);
-    var deployment = deployments.get(GetRequest.newBuilder().setRef(namespace.toBuilder().setName(name)).build());
-    var events = deployments.watch(WatchRequest.newBuilder()
-        .setRef(namespace)
-        .setFieldSelector("metadata.name=" + name)
-        .setResourceVersion(deployment.getMetadata().getResourceVersion())
-        .build());
-    while (!hasRolledOut(deployment)) {
-      if (!events.hasNext()) fail("the watch ended before " + name + " had rolled out");
-      var event = events.next();
-      if (event.getType() == WatchEvent.Type.ERROR) fail(event.getError().getMessage());
-      if (event.getType() == WatchEvent.Type.DELETED) fail(name + " was deleted");
-      deployment = event.getObject();
-    }
-    System.out.println(name + " has rolled out");
+void followRollout(Channel channel, ResourceRef namespace, String name) {
+  var deployments = DeploymentsGrpc.newBlockingStub(channel);
+  var deployment = deployments.get(GetRequest.newBuilder().setRef(namespace.toBuilder().setName(name)).build());
+  var events = deployments.watch(WatchRequest.newBuilder()
+      .setRef(namespace)
+      .setFieldSelector("metadata.name=" + name)
+      .setResourceVersion(deployment.getMetadata().getResourceVersion())
+      .build());
+  while (!hasRolledOut(deployment)) {
+    if (!events.hasNext()) fail("the watch ended before " + name + " had rolled out");
+    var event = events.next();
+    if (event.getType() == WatchEvent.Type.ERROR) fail(event.getError().getMessage());
+    if (event.getType() == WatchEvent.Type.DELETED) fail(name + " was deleted");
+    deployment = event.getObject();
   }
+  IO.println(name + " has rolled out");
+}
 
-  static boolean hasRolledOut(Deployment deployment) {
-    var metadata = deployment.getMetadata();
-    var status = deployment.getStatus();
-    int wanted = deployment.getSpec().getReplicas();
-    System.out.printf("%s: %d of %d updated, %d available%n", metadata.getName(), status.getUpdatedReplicas(), wanted, status.getAvailableReplicas());
-    return status.getObservedGeneration() >= metadata.getGeneration()
-        && status.getReplicas() == wanted && status.getUpdatedReplicas() == wanted && status.getAvailableReplicas() == wanted;
-  }
+boolean hasRolledOut(Deployment deployment) {
+  var metadata = deployment.getMetadata();
+  var status = deployment.getStatus();
+  int wanted = deployment.getSpec().getReplicas();
+  System.out.printf("%s: %d of %d updated, %d available%n", metadata.getName(), status.getUpdatedReplicas(), wanted, status.getAvailableReplicas());
+  return status.getObservedGeneration() >= metadata.getGeneration()
+      && status.getReplicas() == wanted && status.getUpdatedReplicas() == wanted && status.getAvailableReplicas() == wanted;
+}
 
-  static File file(String variable) {
-    return new File(System.getenv(variable));
-  }
+File file(String variable) {
+  return new File(System.getenv(variable));
+}
 
-  static void fail(String message) {
-    System.err.println("error: " + message);
-    System.exit(1);
-  }
+void fail(String message) {
+  System.err.println("error: " + message);
+  System.exit(1);
 }

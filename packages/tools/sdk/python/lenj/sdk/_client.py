@@ -1,13 +1,11 @@
 """The client: resources, manifests, logs and exec."""
 
-from __future__ import annotations
-
 import codecs
 import json
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any, Self
 
 from google.protobuf.message import Message
 
@@ -21,7 +19,6 @@ from ._config import Config
 from ._connection import CALL_SECONDS, Connection, Manifest, api_errors, call
 from ._resource import Resource
 
-M = TypeVar("M", bound=Message)
 _CHUNK_BYTES = 32 << 10
 
 
@@ -57,7 +54,7 @@ class Client:
         self.channel = self._connection.channel
         self._pods = pods_pb2_grpc.PodServiceStub(self.channel)
 
-    def resource(self, kind: type[M]) -> Resource[M]:
+    def resource[M: Message](self, kind: type[M]) -> Resource[M]:
         """A built-in resource, by its message from lenj.kinds."""
         descriptor: Any = kind.DESCRIPTOR
         api_version = descriptor.file.GetOptions().Extensions[options_pb2.group_version]
@@ -144,7 +141,7 @@ class Client:
         self._connection.closed.set()
         self.channel.close()
 
-    def __enter__(self) -> Client:
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:

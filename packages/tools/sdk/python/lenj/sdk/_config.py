@@ -1,7 +1,5 @@
 """Kubeconfig files, the service account of a pod, and gRPC channels."""
 
-from __future__ import annotations
-
 import base64
 import os
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """What all calls share: errors, discovery, and the reading of manifests."""
 
-from __future__ import annotations
-
 import json
 import re
 import threading
@@ -9,7 +7,7 @@ import time
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any, Union
+from typing import Any
 
 import grpc
 
@@ -18,7 +16,7 @@ from lenj.api.v1 import api_pb2_grpc
 
 from ._config import Config
 
-Manifest = Union[str, Path, Mapping[str, Any]]
+Manifest = str | Path | Mapping[str, Any]
 """YAML or JSON text, a Path, the name of a .yaml, .yml or .json file, or a dict."""
 
 POLL_SECONDS = 0.1

@@ -1,20 +1,17 @@
 """A cache that a watch keeps current."""
 
-from __future__ import annotations
-
 import logging
 import random
 import threading
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import Any, Callable, Generic, Literal, TypeVar, cast
+from typing import Any, Literal, Self, cast
 
 from lenj.api.v1 import api_pb2 as api
 
 from ._connection import CALL_SECONDS, POLL_SECONDS, ApiError, api_errors, meta
 
-T = TypeVar("T")
 EventType = Literal["ADDED", "MODIFIED", "DELETED"]
 """How an object has changed. "DELETED" comes with the last state that the informer knew."""
 
@@ -23,14 +20,14 @@ _log = logging.getLogger("lenj.sdk")
 
 
 @dataclass
-class Source(Generic[T]):
+class Source[T]:
     list: Callable[[], tuple[Sequence[T], str]]
     watch: Callable[[str], Any]
     parse: Callable[[bytes], T]
     closed: threading.Event
 
 
-class Informer(Generic[T]):
+class Informer[T]:
     """A cache of objects; see Resource.informer. Do not modify its objects.
 
     A thread resumes broken watches with backoff. If its resource version has expired, it lists again and reports the
@@ -68,7 +65,7 @@ class Informer(Generic[T]):
         if self._stream is not None:
             self._stream.cancel()
 
-    def __enter__(self) -> Informer[T]:
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -1,7 +1,5 @@
 """Labs and faults for tests."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil
@@ -10,6 +8,7 @@ from collections.abc import Sequence
 from contextlib import ExitStack
 from dataclasses import replace
 from pathlib import Path
+from typing import Self
 
 import grpc
 
@@ -54,7 +53,7 @@ class LabProcess:
             if self._process.returncode:
                 raise RuntimeError(f"Cannot remove the lab:\n{problem}")
 
-    def __enter__(self) -> LabProcess:
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -147,7 +146,7 @@ class Lab:
         """Clear the faults and delete the namespace."""
         self._cleanup.close()
 
-    def __enter__(self) -> Lab:
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -180,7 +179,7 @@ class Fault:
                 if error.code != grpc.StatusCode.NOT_FOUND:
                     raise
 
-    def __enter__(self) -> Fault:
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -1,14 +1,12 @@
 """The typed calls of one kind."""
 
-from __future__ import annotations
-
 import builtins
 import json
 import random
 import time
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
-from typing import Any, Callable, Generic, TypeVar, cast
+from typing import Any, cast
 
 from google.protobuf.message import Message
 
@@ -17,11 +15,9 @@ from lenj.api.v1 import api_pb2 as api
 from ._connection import CALL_SECONDS, POLL_SECONDS, ApiError, Connection, Manifest, api_errors, call, meta
 from ._informer import EventType, Informer, Source
 
-T = TypeVar("T")
-
 
 @dataclass(frozen=True)
-class Resource(Generic[T]):
+class Resource[T]:
     """The objects of one kind; see Client.resource and Client.custom.
 
     A manifest may omit apiVersion and kind. An unknown field is an error. With `dry_run`, a write returns its result
