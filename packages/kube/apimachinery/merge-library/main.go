@@ -18,16 +18,16 @@ import (
 const version = fieldpath.APIVersion("v1")
 
 type step struct {
-	Manager string      `json:"manager"`
-	Apply   bool        `json:"apply"`
-	Force   bool        `json:"force"`
-	Object  interface{} `json:"object"`
+	Manager string `json:"manager"`
+	Apply   bool   `json:"apply"`
+	Force   bool   `json:"force"`
+	Object  any    `json:"object"`
 }
 
 type outcome struct {
 	Error     bool                       `json:"error,omitempty"`
 	Conflicts []string                   `json:"conflicts,omitempty"`
-	Object    interface{}                `json:"object,omitempty"`
+	Object    any                        `json:"object,omitempty"`
 	Owners    map[string]json.RawMessage `json:"owners,omitempty"`
 }
 
@@ -62,7 +62,7 @@ func main() {
 
 func run(kind typed.ParseableType, steps []step) []outcome {
 	updater := (&merge.UpdaterBuilder{Converter: sameVersion{}}).BuildUpdater()
-	live, err := kind.FromUnstructured(map[string]interface{}{})
+	live, err := kind.FromUnstructured(map[string]any{})
 	must(err)
 	owners := fieldpath.ManagedFields{}
 	outcomes := []outcome{}

@@ -63,7 +63,7 @@ func (j *job) connect() client {
 	return must(typed.NewForConfig(&rest.Config{
 		Host:               j.Server,
 		BearerToken:        j.Token,
-		TLSClientConfig:    rest.TLSClientConfig{CAFile: j.CAFile},
+		CAFile:             j.CAFile,
 		QPS:                -1,
 		Dial:               (&net.Dialer{}).DialContext,
 		DisableCompression: j.Work == "raw-list",

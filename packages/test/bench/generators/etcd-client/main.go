@@ -52,9 +52,7 @@ func main() {
 	var group sync.WaitGroup
 	start := time.Now()
 	for _, send := range operations {
-		group.Add(1)
-		go func() {
-			defer group.Done()
+		group.Go(func() {
 			for n := int(next.Add(1)) - 1; n < *requests; n = int(next.Add(1)) - 1 {
 				sent := time.Now()
 				ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
@@ -62,7 +60,7 @@ func main() {
 				cancel()
 				eachMs[n] = time.Since(sent).Seconds() * 1000
 			}
-		}()
+		})
 	}
 	group.Wait()
 	check(json.NewEncoder(os.Stdout).Encode(map[string]any{"seconds": time.Since(start).Seconds(), "eachMs": eachMs}))

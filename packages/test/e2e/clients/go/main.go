@@ -76,8 +76,7 @@ func run(ctx context.Context, client kubernetes.Interface, config *rest.Config, 
 	must(err)
 	var stdout, stderr bytes.Buffer
 	err = executor.StreamWithContext(ctx, remotecommand.StreamOptions{Stdout: &stdout, Stderr: &stderr})
-	var exit exec.CodeExitError
-	if errors.As(err, &exit) {
+	if exit, ok := errors.AsType[exec.CodeExitError](err); ok {
 		return stdout.String(), stderr.String(), exit.Code
 	}
 	must(err)
@@ -124,7 +123,7 @@ func watchConfigMap(ctx context.Context, client kubernetes.Interface) []string {
 	factory.Start(ctx.Done())
 	factory.WaitForCacheSync(ctx.Done())
 	configMaps := client.CoreV1().ConfigMaps(namespace)
-	object := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: name}, Data: map[string]string{"n": "1"}}
+	object := &corev1.ConfigMap{Name: name, Data: map[string]string{"n": "1"}}
 	_, err = configMaps.Create(ctx, object, metav1.CreateOptions{})
 	must(err)
 	seen := []string{<-events}

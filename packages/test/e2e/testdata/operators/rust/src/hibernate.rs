@@ -10,7 +10,7 @@ pub async fn sync(item: Item) -> Result<Action> {
         if item.status("phase") != "Asleep" {
             if bug() || saved.is_null() {
                 let target = item.api::<Deployment>().get(item.text("target")).await?;
-                let replicas = target.spec.and_then(|spec| spec.replicas);
+                let replicas = target.spec.replicas;
                 item.set_status(json!({"savedReplicas": replicas})).await?;
             }
             scale(&item, &json!(0)).await?;
