@@ -37,7 +37,7 @@ func (r reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.R
 	}
 
 	secret := &corev1.Secret{
-		ObjectMeta: ctrl.ObjectMeta{Namespace: request.Namespace, Name: request.Name, Labels: labels},
+		Namespace: request.Namespace, Name: request.Name, Labels: labels,
 		StringData: map[string]string{"password": rand.Text()},
 	}
 	if r.bug == "check-then-create" {

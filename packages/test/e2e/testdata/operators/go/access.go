@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	rbacv1 "k8s.io/api/rbac/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -20,9 +19,9 @@ func access(o *operator) error {
 		}
 		for _, namespace := range namespaces {
 			binding := &rbacv1.RoleBinding{
-				ObjectMeta: metav1.ObjectMeta{Name: cr.GetName(), Namespace: namespace, Labels: owned(cr)},
-				RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "view"},
-				Subjects:   []rbacv1.Subject{{Kind: "Group", Name: cr.GetName()}},
+				Name: cr.GetName(), Namespace: namespace, Labels: owned(cr),
+				RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "view"},
+				Subjects: []rbacv1.Subject{{Kind: "Group", Name: cr.GetName()}},
 			}
 			if err := o.ensure(ctx, binding); err != nil {
 				return err

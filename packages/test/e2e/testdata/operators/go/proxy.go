@@ -16,7 +16,7 @@ func proxy(o *operator) error {
 			return err
 		}
 		pod := &corev1.Pod{ObjectMeta: child(cr, name)}
-		source := &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: name}}
+		source := &corev1.ConfigMapEnvSource{Name: name}
 		pod.Spec.Containers = []corev1.Container{{Name: "proxy", Image: "proxy:1", EnvFrom: []corev1.EnvFromSource{{ConfigMapRef: source}}}}
 		if config.Data["UPSTREAM"] == upstream {
 			return o.ensure(ctx, pod)

@@ -8,7 +8,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -22,7 +21,7 @@ func signer(o *operator) error {
 		err := o.Get(ctx, client.ObjectKeyFromObject(cr), secret)
 		if apierrors.IsNotFound(err) {
 			secret = &corev1.Secret{
-				TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"},
+				APIVersion: "v1", Kind: "Secret",
 				ObjectMeta: child(cr, cr.GetName()),
 				Data:       map[string][]byte{spec[string](cr, "file"): []byte(rand.Text())},
 			}
