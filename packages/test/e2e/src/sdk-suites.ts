@@ -35,7 +35,7 @@ const languages = {
     extension: ".ts",
     suite: `
       cp "$SDK/tests/sdk.spec.ts" .
-      npx tsc --noEmit --strict --module nodenext --skipLibCheck failover.test.ts sdk.spec.ts
+      npx tsc --ignoreConfig --noEmit --strict --module nodenext --types node --skipLibCheck failover.test.ts sdk.spec.ts
       npx vitest run --testTimeout=300000 sdk.spec.ts
       echo 'const lab = require("@lenj/sdk").useLab(); test("useLab", () => expect(lab.client.namespace).toMatch(/^lenj-test-/));' > jest.test.cjs
       jest --config '{"transform": {}}' jest.test.cjs`,
