@@ -20,7 +20,7 @@ take() {
 }
 
 for program in $programs; do
-  path=$(PATH=/usr/bin:/bin:/usr/sbin:/sbin:/usr/local/bin command -v "$program" || true)
+  path=$(PATH=/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin command -v "$program" || true)
   case "$path" in /*) ;; *) path=/usr/bin/$program ;; esac
   if [ ! -e "$path" ]; then
     echo "not on this host, left out: $program" >&2
@@ -30,7 +30,10 @@ for program in $programs; do
   take "$path"
   [ "$(basename "$path")" = "$program" ] || cp -L "$path" "usr/bin/$program"
   case "$path" in /usr/local/bin/*) cp -L "$path" "usr/bin/$program" ;; esac
-  for library in $(ldd "$path" 2> /dev/null | grep -o '/[^ ]*'); do take "$library"; done
+  for library in $(ldd "$path" 2> /dev/null | grep -o '/[^ ]*'); do
+    take "$library"
+    dirname "$inside" >> etc/ld.so.conf
+  done
 done
 for library in libnss_files.so.2 libnss_dns.so.2 libresolv.so.2; do
   found=$(find /lib /usr/lib -maxdepth 2 -name "$library" 2> /dev/null | head -n 1)

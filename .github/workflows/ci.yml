@@ -34,6 +34,16 @@ jobs:
         with:
           go-version-file: packages/test/e2e/clients/go/go.mod
           cache: false
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.15"
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: "25"
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
       - name: Allow rootless labs
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: sudo env "PATH=$PATH" "LENJ_CI_BASE=$LENJ_CI_BASE" .ci/run ${{ !env.LENJ_CI_BASE && '1/1' || '' }}

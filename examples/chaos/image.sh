@@ -34,6 +34,8 @@ if ! (cd / && ls $programs) > /dev/null 2>&1; then
   for archive in *.deb; do dpkg --extract "$archive" unpacked; done
 fi
 
+# The directories of the libraries, which the host may know only from its ld.so.conf.
+touch search
 copy() {
   target=root${1#"$work/unpacked"}
   mkdir -p "$(dirname "$target")"
@@ -44,7 +46,10 @@ for pattern in $programs $data; do
   for file in /$pattern "$work"/unpacked/$pattern; do
     [ -e "$file" ] || continue
     copy "$file"
-    for library in $(LD_LIBRARY_PATH=$libraries ldd "$file" 2> /dev/null | grep -o '/[^ ]*'); do copy "$library"; done
+    for library in $(LD_LIBRARY_PATH=$libraries ldd "$file" 2> /dev/null | grep -o '/[^ ]*'); do
+      copy "$library"
+      dirname "${target#root}" >> search
+    done
   done
 done
 printf 'root:x:0:0::/:/bin/sh\nnobody:x:65534:65534::/tmp:/bin/sh\n' > root/etc/passwd
@@ -53,7 +58,8 @@ path=$(cd root && find . -type d -name '*bin' | sort -rV | cut -c2- | paste -sd:
 
 tar --create --file layer.tar --directory root --owner 0 --group 0 --sort name --mtime @0 .
 cat > config.json << END
-{ "os": "linux", "architecture": "$(dpkg --print-architecture)", "config": { "Env": ["PATH=$path"] },
+{ "os": "linux", "architecture": "$(dpkg --print-architecture)",
+  "config": { "Env": ["PATH=$path", "LD_LIBRARY_PATH=$(sort -u search | paste -sd:)"] },
   "rootfs": { "type": "layers", "diff_ids": ["sha256:$(sha256sum layer.tar | cut -d' ' -f1)"] } }
 END
 cat > manifest.json << END

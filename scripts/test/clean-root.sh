@@ -14,8 +14,8 @@ create() {
   packages=$(sed -n 's/^| Debian, Ubuntu | `sudo apt-get install \([^`]*\)`.*/\1/p' "$checkout/docs/how-to/install.md")
   [ -n "$packages" ] || { echo "docs/how-to/install.md names no Debian packages" >&2; exit 2; }
   echo "[clean root] installing Debian with: git $packages"
-  # In its own mount namespace, so that an interruption leaves nothing mounted. apt takes its proxy settings from the host.
-  unshare --mount --propagation private mmdebstrap --quiet --variant=minbase --include="git $packages" \
+  # Node.js links to libatomic. In its own mount namespace, so that an interruption leaves nothing mounted. apt takes its proxy settings from the host.
+  unshare --mount --propagation private mmdebstrap --quiet --variant=minbase --include="git libatomic1 $packages" \
     --dpkgopt=force-unsafe-io --aptopt="$(apt-config dump | grep -i '^Acquire::https\?::Proxy' || echo '# no proxy')" \
     "${LENJ_DEBIAN_RELEASE:-bookworm}" "$root"
 

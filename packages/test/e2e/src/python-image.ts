@@ -12,10 +12,11 @@ const script = String.raw`
     xargs ldd | grep -oP '(?<=\s)/\S+' | grep -v "^$root" | sort -u)
   tar --create --dereference --hard-dereference --exclude={test,site-packages,__pycache__,EXTERNALLY-MANAGED,'config-*'} \
     "$python" /bin/sh "$library" $shared | tar --extract --directory "$root"
+  search=$(dirname $shared | sort -u | paste -sd:)
   mkdir -p "$root/tmp" "$root/commands"
   ln -s "$python" "$root/commands/python"
   printf '#!/bin/sh\nexec python -m pip "$@"\n' | install /dev/stdin "$root/commands/pip"
-  tar --create --directory "$root" . | docker import --change 'ENV PATH=/commands PYTHONPATH=/packages PIP_NO_INDEX=1' - "$name"`;
+  tar --create --directory "$root" . | docker import --change "ENV PATH=/commands PYTHONPATH=/packages PIP_NO_INDEX=1 LD_LIBRARY_PATH=$search" - "$name"`;
 
 /** Imports it into the engine of `env`. A build there reaches no index, so the image already has `packages`. */
 export async function importPythonImage(directory: string, name: string, packages: string[], env: NodeJS.ProcessEnv): Promise<void> {

@@ -172,6 +172,7 @@ function addBase(tar: LayerArchive): void {
   }
   for (const link of ["bin", "lib", "lib64", "sbin"]) tar.addSymlink(link, link === "sbin" ? "usr/bin" : `usr/${link}`);
   for (const [path, file] of files) tar.addHostFile(path, file, 0o755);
+  for (const [link, path] of libraryLinks([...files.keys()])) tar.addSymlink(link, `/${path}`);
   tar.addFile("etc/passwd", Buffer.from("root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/:/bin/false\n"), 0o644);
   tar.addFile("etc/group", Buffer.from("root:x:0:\nnogroup:x:65534:\n"), 0o644);
   tar.addFile("etc/nsswitch.conf", Buffer.from("passwd: files\ngroup: files\nhosts: files dns\n"), 0o644);
@@ -185,6 +186,14 @@ function imagePath(file: string): string {
   if (file.startsWith(origin)) return join("usr/bin", file.slice(origin.length));
   if (/^\/(usr\/)?s?bin\//.test(file)) return `usr/bin/${basename(file)}`;
   return join(/^\/lib(64)?\//.test(file) ? "usr" : ".", file);
+}
+
+/** The host may find a library only through its ld.so.conf, which the image lacks. A loader always looks beside the C library. */
+function libraryLinks(paths: readonly string[]): Map<string, string> {
+  const libc = paths.find((path) => basename(path).startsWith("libc.so"));
+  if (libc === undefined) return new Map();
+  const libraries = paths.filter((path) => /^lib.*\.so/.test(basename(path)));
+  return new Map(libraries.map((path) => [join(dirname(libc), basename(path)), path] as const).filter(([link]) => !paths.includes(link)));
 }
 
 /** Distributions build Node.js to load some of its built-in modules from files, which load WebAssembly from beside them. */
