@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { Agent as PlainAgent, request as requestPlain } from "node:http";
 import { Agent, request as requestSecure } from "node:https";
-import { defined, fetchText, keptConnections } from "@lenj/base";
+import { defined, fetchText, keptConnections, tlsPeerOf } from "@lenj/base";
 import type { ExtenderSettings, PEM } from "@lenj/scheduler-framework/config";
 import type { ExtenderTransport } from "../scheduling/extender.js";
 
@@ -15,11 +15,11 @@ const readPEM = (pem: PEM | undefined): string | undefined =>
 /** Throws where a file of its TLS settings cannot be read. */
 export function createExtenderTransport({ urlPrefix, tls, timeoutMs }: ExtenderSettings): ExtenderTransport {
   const [ca, cert, key] = [readPEM(tls.ca), readPEM(tls.cert), readPEM(tls.key)];
+  const { serverName: servername, checkServerIdentity } = tls.serverName === "" ? {} : tlsPeerOf(urlPrefix, tls.serverName);
   const secure = new Agent({
     ...keptConnections,
     rejectUnauthorized: !tls.insecure,
-    ...(tls.serverName !== "" && { servername: tls.serverName }),
-    ...defined({ ca, cert, key }),
+    ...defined({ ca, cert, key, servername, checkServerIdentity }),
   });
   const plain = new PlainAgent(keptConnections);
   const prefix = urlPrefix.replace(/\/+$/, "");

@@ -13,8 +13,10 @@ export interface TLSPeer {
 /**
  * `target` is "host:port", "[v6 address]:port" or either without port. The server name of TLS must not be an address
  * (RFC 6066, section 3), so one that stands for the address is sent; servers with one certificate do not look at it.
+ * `name` is what the user wants verified in place of the target's host. It may be an address too.
  */
-export function tlsPeerOf(target: string): TLSPeer {
+export function tlsPeerOf(target: string, name?: string): TLSPeer {
+  if (name !== undefined) return { serverName: name, ...tlsPeerOf(name) };
   const host = /^\[(.+)\](?::\d+)?$/.exec(target)?.[1] ?? target.replace(/^([^:]*):\d+$/, "$1");
   if (isIP(host) === 0) return {};
   return {

@@ -24,3 +24,8 @@ describe("tlsPeerOf()", () => {
     );
   });
 });
+
+it("sends the name that the user gave, unless that is an address too", () => {
+  expect(tlsPeerOf("10.0.0.1:443", "kubernetes")).toEqual({ serverName: "kubernetes" });
+  expect(tlsPeerOf("localhost:443", "10.96.0.1")).toEqual({ serverName: "ip-10-96-0-1", checkServerIdentity: expect.any(Function) });
+});

@@ -5,7 +5,7 @@ import { lookup } from "node:dns";
 import { existsSync, readFileSync } from "node:fs";
 import { isIP, type LookupFunction } from "node:net";
 import nodeTLS, { createSecureContext, rootCertificates } from "node:tls";
-import { attempt, isInRange, slowHandshakes } from "@lenj/base";
+import { attempt, defined, isInRange, slowHandshakes, tlsPeerOf } from "@lenj/base";
 import type { Dispatcher } from "undici";
 import loadUndici from "./http-library.cjs";
 
@@ -107,7 +107,7 @@ function socksOptionsOf(proxy: string): object | undefined {
 /** Connections of one pull. `authority` is the registry's own CA, PEM, trusted in addition to the host's CAs. */
 export class RegistryConnections {
   readonly #plain = new (loadUndici().Agent)({ connect: { lookup: lookupHost, ...connecting } });
-  /** By the proxy that they go through; "" for none. */
+  /** By the proxy that they go through, and the server name if that is fixed. */
   readonly #agents = new Map<string, Dispatcher>();
   /** Selects the proxy for each request, because a redirect may lead to a host with another one. */
   readonly dispatcher: Dispatcher;
@@ -121,7 +121,7 @@ export class RegistryConnections {
       const url = new URL(options.origin ?? "");
       const proxy = proxyFor(url, environment);
       if (proxy === undefined && url.protocol === "http:") return dispatch(options, handler);
-      return this.#agent(proxy ?? "").dispatch(options, handler);
+      return this.#agent(proxy ?? "", url.host).dispatch(options, handler);
     });
   }
 
@@ -129,8 +129,12 @@ export class RegistryConnections {
     await Promise.all([this.#plain, ...this.#agents.values()].map((agent) => agent.destroy()));
   }
 
-  #agent(proxy: string): Dispatcher {
-    const known = this.#agents.get(proxy);
+  #agent(proxy: string, host: string): Dispatcher {
+    const socks = proxy === "" ? undefined : socksOptionsOf(proxy);
+    // Through SOCKS, the library would send an address as the server name, which Node.js refuses.
+    const { serverName: servername, checkServerIdentity } = socks === undefined ? {} : tlsPeerOf(host);
+    const key = `${proxy} ${servername}`;
+    const known = this.#agents.get(key);
     if (known !== undefined) return known;
     // Loaded lazily: reading the host's CAs takes a sixth of a second, and a lab's mirror needs none.
     const { authority, environment } = this;
@@ -140,14 +144,14 @@ export class RegistryConnections {
       ...client,
     });
     const proxyTls = { secureContext, ...connecting };
-    const tls = { ...proxyTls, rejectUnauthorized: !isInsecure, lookup: lookupHost };
+    const tls = { ...proxyTls, rejectUnauthorized: !isInsecure, lookup: lookupHost, ...defined({ servername, checkServerIdentity }) };
     const { Agent, ProxyAgent } = loadUndici();
     // Tunnels are for HTTPS; many proxies refuse them for plain HTTP.
     const agent =
       proxy === ""
         ? new Agent({ connect: tls })
-        : new ProxyAgent({ uri: proxy, requestTls: tls, proxyTunnel: false, ...(socksOptionsOf(proxy) ?? { proxyTls }) });
-    this.#agents.set(proxy, agent);
+        : new ProxyAgent({ uri: proxy, requestTls: tls, proxyTunnel: false, ...(socks ?? { proxyTls }) });
+    this.#agents.set(key, agent);
     return agent;
   }
 }

@@ -19,12 +19,12 @@ export function channelCredentials(config: ClientConfig): ChannelCredentials {
 }
 
 function verifyOptions(config: ClientConfig): VerifyOptions {
-  const { checkServerIdentity } = tlsPeerOf(config.grpcServer ?? "");
-  return checkServerIdentity === undefined || config.tlsServerName !== undefined ? {} : { checkServerIdentity };
+  const { checkServerIdentity } = tlsPeerOf(config.grpcServer ?? "", config.tlsServerName);
+  return checkServerIdentity === undefined ? {} : { checkServerIdentity };
 }
 
 export function channelOptions(config: ClientConfig): ChannelOptions {
-  const serverName = config.tlsServerName ?? tlsPeerOf(config.grpcServer ?? "").serverName;
+  const { serverName } = tlsPeerOf(config.grpcServer ?? "", config.tlsServerName);
   return {
     // A peer that vanished without a word (power, partition) is noticed within half a minute, as client-go's HTTP/2 health check does.
     "grpc.keepalive_time_ms": 15_000,

@@ -12,7 +12,7 @@ export function tlsOf(config: ClientConfig & { readonly grpcServer: string }): C
   if (config.server.startsWith("http://")) return undefined;
   const { caData, clientCertificateData, clientKeyData, tlsServerName, insecureSkipTLSVerify } = config;
   return {
-    ...(tlsServerName === undefined ? tlsPeerOf(config.grpcServer) : { serverName: tlsServerName }),
+    ...tlsPeerOf(config.grpcServer, tlsServerName),
     ...(caData !== undefined && { ca: caData }),
     ...(clientCertificateData !== undefined && { cert: clientCertificateData }),
     ...(clientKeyData !== undefined && { key: clientKeyData }),

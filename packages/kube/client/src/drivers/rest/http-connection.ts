@@ -8,10 +8,9 @@
 import { Agent as HttpAgent, request as httpRequest, type RequestOptions } from "node:http";
 import { type ClientHttp2Session, type ClientHttp2Stream, constants, connect as http2Connect } from "node:http2";
 import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
-import { isIP } from "node:net";
 import type { Readable } from "node:stream";
 import { type ConnectionOptions, type TLSSocket, connect as tlsConnect } from "node:tls";
-import { type Clock, clientSecureContext, slowHandshakes, type Timer, type TLSMaterial } from "@lenj/base";
+import { type Clock, clientSecureContext, slowHandshakes, type Timer, type TLSMaterial, tlsPeerOf } from "@lenj/base";
 import type { ClientConfig } from "../../config/client-config.js";
 
 const PING_EVERY_MS = 15_000;
@@ -46,14 +45,15 @@ export class HttpConnection {
   constructor(config: ClientConfig, clock: Clock) {
     this.#url = new URL(config.server);
     this.#clock = clock;
-    const servername = config.tlsServerName ?? (isIP(bareHost(this.#url)) === 0 ? this.#url.hostname : undefined);
+    const name = config.tlsServerName ?? bareHost(this.#url);
+    const { checkServerIdentity } = tlsPeerOf(name);
     this.#tls = {
       host: bareHost(this.#url),
       port: Number(this.#url.port === "" ? 443 : this.#url.port),
       ...(config.caData !== undefined && { ca: config.caData }),
       ...(config.clientCertificateData !== undefined && { cert: config.clientCertificateData }),
       ...(config.clientKeyData !== undefined && { key: config.clientKeyData }),
-      ...(servername !== undefined && { servername }),
+      ...(checkServerIdentity === undefined ? { servername: name } : { servername: "", checkServerIdentity }),
       ...(config.insecureSkipTLSVerify === true && { rejectUnauthorized: false }),
     };
   }
