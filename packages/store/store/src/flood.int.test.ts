@@ -8,6 +8,8 @@ jest.setTimeout(240_000);
 const valueBytes = 1_000_000;
 /** At once: more than may wait. */
 const puts = 330;
+/** One carries 64 KiB per round trip. On a busy host, the first put would time out before the last has arrived. */
+const connections = 16;
 /** Requests that wait, by the member's own bound. */
 const waitingBytesMax = 256 * 1024 * 1024;
 /** Each of them decoded and encoded, once more on the way to a peer that does not read, and what of that is garbage. */
@@ -17,7 +19,8 @@ const timeoutText = "etcdserver: request timed out";
 
 describe("a flood of writes", () => {
   let cluster: StoreCluster;
-  let kv: etcdserverpb.KVClient;
+  let clients: etcdserverpb.KVClient[];
+  let sent = 0;
   const acknowledged: string[] = [];
 
   beforeEach(async () => {
@@ -29,7 +32,7 @@ describe("a flood of writes", () => {
   });
 
   afterEach(async () => {
-    kv.close();
+    for (const kv of clients) kv.close();
     for (const { name } of cluster.addresses) await cluster.signal(name, "SIGCONT");
     await cluster.close();
   });
@@ -38,7 +41,7 @@ describe("a flood of writes", () => {
   const put = (name: string, bytes: number): Promise<string> =>
     new Promise((resolve) => {
       const request = etcdserverpb.PutRequest.fromPartial({ key: Buffer.from(name), value: Buffer.alloc(bytes, "v") });
-      kv.put(request, { deadline: Date.now() + 60_000 } as never, (error: ServiceError | null) => {
+      clients[sent++ % connections]?.put(request, { deadline: Date.now() + 60_000 } as never, (error: ServiceError | null) => {
         if (error === null) acknowledged.push(name);
         resolve(error === null ? "" : error.details);
       });
@@ -48,7 +51,8 @@ describe("a flood of writes", () => {
     const leader = await eventually(() => leaderName(cluster));
     const target = cluster.addresses.find(({ name }) => (name === leader) === (role === "leader"));
     if (target === undefined) throw new Error("no such member");
-    kv = new etcdserverpb.KVClient(new URL(target.clientURL).host, credentials.createInsecure());
+    const [host, own] = [new URL(target.clientURL).host, { "grpc.use_local_subchannel_pool": 1 }];
+    clients = Array.from({ length: connections }, () => new etcdserverpb.KVClient(host, credentials.createInsecure(), own));
     expect(await put("w/before", 1)).toBe("");
     const memory = async (): Promise<number> =>
       Number(/^process_resident_memory_bytes (\S+)$/m.exec(await (await fetch(`${target.clientURL}/metrics`)).text())?.[1]);
