@@ -8,7 +8,7 @@ import type { apiregistrationv1 } from "@lenj/proto/k8s";
 import type { ResourceRef } from "@lenj/proto/lenj";
 import { nameInFieldSelector, parseRequestInfo, type RequestInfo } from "../core/request-info.js";
 import { callCredentials, peerAddressOf, userAgentOf } from "../drivers/grpc/credentials.js";
-import { type Call, callOf } from "../handlers/call.js";
+import { type Call, callOf, spansNamespaces } from "../handlers/call.js";
 import type { HandlerContext } from "../handlers/handler-context.js";
 import type { Pipeline } from "../request/pipeline.js";
 import type { Arrival, RequestRecord } from "../request/record.js";
@@ -133,7 +133,7 @@ export class CallServer {
         `subresource "${subresource.name}" is a ${subresource.gvk.kind}, not a ${declaration.gvk.kind}: use lenj.api.v1.ResourceService`,
       );
     if (ref.name === "" && (subresource !== undefined || namedVerbs.includes(verb))) throw newBadRequest("name must be given");
-    if (declaration.scope === "Namespaced" && ref.namespace === "" && (ref.name !== "" || verb === "create"))
+    if (declaration.scope === "Namespaced" && ref.namespace === "" && (ref.name !== "" || !spansNamespaces(verb)))
       throw newBadRequest("namespace must be given");
     return callOf(record, { endpoint, namespace: ref.namespace, name: ref.name, signal });
   }

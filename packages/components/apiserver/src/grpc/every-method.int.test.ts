@@ -156,6 +156,7 @@ describe("an address that does not fit", () => {
   it.each<[string, Request]>([
     ["Create without a namespace", { declaration: pods, method: "Create", body: { ...body, metadata: { name: "new" } } }],
     ["Create with a namespace only in the object", { declaration: pods, method: "Create", body }],
+    ["DeleteCollection without a namespace", { declaration: pods, method: "DeleteCollection" }],
     ["Get without a namespace", { ...pod, namespace: "", method: "Get" }],
     ["Get without a name", { ...pod, name: "", method: "Get" }],
     ["Update without a name", { ...pod, name: "", method: "Update", body }],

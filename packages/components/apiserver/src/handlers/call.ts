@@ -107,3 +107,6 @@ export interface PatchRequest {
   readonly force: boolean;
   readonly options: WriteOptions;
 }
+
+/** Whether a request for a namespaced resource may leave out the namespace. Source: k8s.io/apiserver pkg/endpoints/installer.go. */
+export const spansNamespaces = (verb: string): boolean => verb === "list" || verb === "watch";

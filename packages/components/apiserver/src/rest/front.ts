@@ -7,7 +7,7 @@ import { parseDuration } from "@lenj/component-base";
 import type { Aggregator } from "../aggregation/aggregator.js";
 import type { Credentials } from "../auth/ports.js";
 import { parseRequestInfo } from "../core/request-info.js";
-import { callOf } from "../handlers/call.js";
+import { callOf, spansNamespaces } from "../handlers/call.js";
 import type { HandlerContext } from "../handlers/handler-context.js";
 import { Overloaded } from "../request/flow-control.js";
 import type { Pipeline } from "../request/pipeline.js";
@@ -98,7 +98,7 @@ export class RESTFront {
     if (
       declaration.scope === "Namespaced" &&
       request.namespace === "" &&
-      (name !== "" || request.verb === "create") &&
+      (name !== "" || !spansNamespaces(request.verb)) &&
       declaration.storage !== undefined
     )
       throw methodNotAllowed();

@@ -175,7 +175,10 @@ class MemoryObjects implements ApiClient {
   }
 
   async deleteCollection(gvr: GroupVersionResource, select: SelectOptions, options: DeleteOptions = {}): Promise<void> {
-    for (const object of this.select(gvr, select)) await this.delete(gvr, keyOf(object), options);
+    const objects = this.select(gvr, select);
+    if (!select.namespace && objects.some(({ metadata }) => metadata?.namespace))
+      throw failure(405, "MethodNotAllowed", "the server does not allow this method on the requested resource");
+    for (const object of objects) await this.delete(gvr, keyOf(object), options);
   }
 
   async close(): Promise<void> {}
