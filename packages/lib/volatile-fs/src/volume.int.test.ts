@@ -89,7 +89,11 @@ describeNeeding(["namespaces", "fuse", "python"], "a volatile volume", () => {
     ["os.pwrite(s, b, 4100)", "AB"],
     ["os.pwrite(s, b * 3000000, 8192)", "B"],
     ["os.pwrite(s, b * 3000000, 4097)", "AB"],
-    ["os.pwritev(f, [b], 0, os.RWF_DSYNC)", "B"],
+    // pwritev2 with RWF_DSYNC, which not every build of Python has.
+    [
+      "import ctypes as c; t = c.create_string_buffer(b); v = (c.c_size_t * 2)(c.addressof(t), 1); assert c.CDLL(None).pwritev2(f, v, 1, c.c_long(0), 2) == 1",
+      "B",
+    ],
     ["os.pwrite(s, b, 0); os.fdatasync(s)", "BA"],
     [`d = os.open("a", os.O_RDWR | os.O_DSYNC | os.O_DIRECT); m = mmap.mmap(-1, 4096); m[0] = 66; os.write(d, m); os.fsync(d)`, "BA"],
   ])(

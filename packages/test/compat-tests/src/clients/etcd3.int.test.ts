@@ -235,7 +235,9 @@ describe("etcd3, TLS and users", () => {
     const cluster = await StoreCluster.create({ members: 3, scheme: "https", flags });
     const clients: Etcd3[] = [];
     const connect = (auth?: { username: string; password: string }): Etcd3 => {
-      const client = new Etcd3({ hosts: cluster.endpoints, credentials: { rootCertificate: ca }, ...(auth === undefined ? {} : { auth }) });
+      // This client would send an address as the server name, which Node.js refuses.
+      const hosts = cluster.endpoints.map((url) => url.replace("127.0.0.1", "localhost"));
+      const client = new Etcd3({ hosts, credentials: { rootCertificate: ca }, ...(auth === undefined ? {} : { auth }) });
       clients.push(client);
       return client;
     };
@@ -278,7 +280,7 @@ describe("etcd3, TLS and users", () => {
 async function serverCertificates(folder: string): Promise<{ readonly ca: Buffer; readonly flags: string[] }> {
   const validity = { validDays: 1, nowMs: Date.now() };
   const authority = await createAuthority({ commonName: "lenj-test-ca", ...validity });
-  const names = { commonName: "store", ipAddresses: ["127.0.0.1"] };
+  const names = { commonName: "store", dnsNames: ["localhost"], ipAddresses: ["127.0.0.1"] };
   const { cert, key } = await issueCertificate(authority, { ...names, usages: ["server", "client"], ...validity });
   const [caFile, certFile, keyFile] = ["ca.crt", "store.crt", "store.key"].map((name) => join(folder, name)) as [string, string, string];
   writeFileSync(caFile, authority.cert);
