@@ -9,7 +9,7 @@ const script = String.raw`
   python3 -m venv "$root.env"
   "$root.env/bin/pip" install --quiet --no-compile --target "$root/packages" pip "$@"
   shared=$(find "$python" /bin/sh "$library/lib-dynload" "$root/packages" -regex '.*\(\.so\|/bin/sh\|/bin/python3[.0-9]*\)' |
-    xargs ldd | grep -oP '(?<=\s)/\S+' | grep -v "^$root" | sort -u)
+    xargs ldd | grep -oP '(?<=\s)/\S+' | xargs realpath --no-symlinks | grep -v "^$root" | sort -u)
   tar --create --dereference --hard-dereference --exclude={test,site-packages,__pycache__,EXTERNALLY-MANAGED,'config-*'} \
     "$python" /bin/sh "$library" $shared | tar --extract --directory "$root"
   search=$(dirname $shared | sort -u | paste -sd:)
