@@ -97,6 +97,7 @@ services:
       - --kubeconfig=/host/kubeconfig
       - --owner-of=/project
       - --project=${COMPOSE_PROJECT_NAME:-lenj}
+      - --egress=${LENJ_EGRESS:-}
       - --store-replicas=3
       - --apiservers=3
       - --nodes=2

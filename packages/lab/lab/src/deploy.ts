@@ -31,6 +31,7 @@ program
   .option("--kubeconfig <file>", "write the administrator's kubeconfig for 127.0.0.1 here too")
   .option("--store-replicas <number>", "store replicas", parseCount, 3)
   .option("--apiservers <number>", "API servers; several need a load balancer", parseCount, 1)
+  .option("--egress <value>", '"off" if the nodes have no egress')
   .option("--project <name>", "the Compose project that runs the cluster")
   .option("--nodes <number>", "nodes", parseCount, 2)
   .option("--port <port>", "port of the api-server on 127.0.0.1", parseCount, Number(process.env["LENJ_PORT"] ?? 6443))

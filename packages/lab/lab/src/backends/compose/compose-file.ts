@@ -104,6 +104,7 @@ function planShippedFile(apiservers: number): string {
     kubeconfig: "/host/kubeconfig",
     "owner-of": "/project",
     project: variable("COMPOSE_PROJECT_NAME", "lenj"),
+    egress: variable("LENJ_EGRESS"),
     "store-replicas": shape.storeReplicas,
     apiservers,
     nodes: shape.nodes,

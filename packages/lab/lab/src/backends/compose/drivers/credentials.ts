@@ -26,6 +26,8 @@ export interface CredentialsOptions {
   readonly nodes: number;
   readonly apiservers: number;
   readonly project?: string;
+  /** The nodes' LENJ_EGRESS. */
+  readonly egress?: string;
   readonly port: number;
   readonly grpcPort: number;
   readonly storePorts?: readonly number[];
@@ -63,8 +65,7 @@ export async function createCredentials(options: CredentialsOptions): Promise<vo
     ports,
     containerRuntime: "embedded",
     containers: true,
-    egress: "default",
-    hasEgress: true,
+    ...(options.egress === "off" ? { egress: "off" } : { egress: "default", hasEgress: true }),
     ...(project !== undefined && { project }),
     ...(apiservers > 1 && { apiservers }),
   };
