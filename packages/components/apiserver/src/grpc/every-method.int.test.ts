@@ -232,6 +232,18 @@ describe("PodService", () => {
     await call("missing", "NotFound");
   });
 
+  it.each([
+    ["Exec", { start: pod }, codes.INVALID_ARGUMENT, "command must be given"],
+    ["PortForward", { start: pod }, codes.INVALID_ARGUMENT, "from 1 to 65535, not 0"],
+    ["PortForward", { start: { ...pod, port: 70000 } }, codes.INVALID_ARGUMENT, "from 1 to 65535, not 70000"],
+    ["Logs", { ...pod, follow: true }, codes.UNAVAILABLE, "was interrupted"],
+  ])("names the cause when %s fails for %j", async (method, request, code, cause) => {
+    for (const { client } of Object.values(servers.twins)) {
+      const { error } = await client.call(`lenj.api.v1.PodService/${method}`, [request]);
+      expect(error).toMatchObject({ code, details: expect.stringContaining(cause) });
+    }
+  });
+
   it("reports a closed port, and a stream that does not begin with `start`", async () => {
     for (const { client } of Object.values(servers.twins)) {
       const closed = await client.call("lenj.api.v1.PodService/PortForward", [{ start: { ...pod, port: 81 } }]);

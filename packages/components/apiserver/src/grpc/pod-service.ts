@@ -1,7 +1,7 @@
 // lenj.api.v1.PodService: logs, exec, attach and port-forward, on the handlers that REST uses too.
 
 import { PassThrough, type Readable, Writable } from "node:stream";
-import { newInternalError, newServiceUnavailable } from "@lenj/apimachinery";
+import { newBadRequest, newInternalError, newServiceUnavailable } from "@lenj/apimachinery";
 import { readStart, whenAborted } from "@lenj/base";
 import type { DuplexHandler, RpcDuplexStream, ServerStreamHandler } from "@lenj/grpc";
 import type {
@@ -37,6 +37,7 @@ export function createPodService(context: HandlerContext, pipeline: Pipeline): P
       const start = message?.$case === "start" ? message.value : undefined;
       if (start === undefined) return stream.fail(missingStart());
       server.serveStream(stream, addressOf(start, subresource), "create", async (call, begin) => {
+        if (subresource === "exec" && start.command.length === 0) throw newBadRequest("command must be given");
         const query = new URLSearchParams(start.command.map((part): [string, string] => ["command", part]));
         if (start.container !== "") query.set("container", start.container);
         for (const [name, isOn] of Object.entries({ stdin: start.stdin, stdout: true, stderr: !start.tty, tty: start.tty }))
@@ -85,6 +86,7 @@ export function createPodService(context: HandlerContext, pipeline: Pipeline): P
       new Inputs(stream, ({ start, data: greeting }, inputs) => {
         if (start === undefined) return stream.fail(missingStart());
         server.serveStream(stream, addressOf(start, "portforward"), "create", async (call, begin) => {
+          if (start.port < 1 || start.port > 65535) throw newBadRequest(`port must be from 1 to 65535, not ${start.port}`);
           const port = String(start.port);
           const query = new URLSearchParams({ ports: port });
           await withPodConnection(context, call, { query, protocol: portForwardProtocol }, async ({ socket, head }) => {

@@ -53,8 +53,9 @@ export async function relayRequest(exchange: Exchange, target: RelayTarget, opti
     stream.end();
   } catch (error) {
     request.destroy();
-    if (!signal.aborted) stream.destroy();
-    throw error;
+    if (signal.aborted) throw error;
+    stream.destroy();
+    throw newServiceUnavailable(`the response from ${target.host}:${target.port} was interrupted: ${(error as Error).message}`);
   }
 }
 

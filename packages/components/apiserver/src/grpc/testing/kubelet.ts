@@ -1,4 +1,4 @@
-// A kubelet's HTTPS port without containers: a command prints its input, and exits with 3.
+// A kubelet's HTTPS port without containers: a command prints its input and exits with 3, and a plain followed log breaks off.
 import { once } from "node:events";
 import { createServer, type Server } from "node:https";
 import { acceptCommand, exitStatus, servePortForward } from "@lenj/streaming";
@@ -10,6 +10,7 @@ const usage = { cpu: { time, usageNanoCores: 1e7 }, memory: { time, workingSetBy
 export async function startKubelet(tls: { cert: string; key: string }, urls: string[], podRef: () => object): Promise<Server> {
   const kubelet = createServer(tls, ({ url = "" }, response) => {
     urls.push(url);
+    if (url.endsWith("?follow=true")) return void response.write("last line\n", () => response.destroy());
     const summary = { node: usage, pods: [{ podRef: podRef(), containers: [{ name: "c", ...usage }] }] };
     response.end(url === "/stats/summary" ? JSON.stringify(summary) : `log of ${url}\n`);
   });
