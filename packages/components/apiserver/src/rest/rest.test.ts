@@ -231,6 +231,12 @@ describe("deletion", () => {
     ]);
   });
 
+  it("of a collection needs the namespace", async () => {
+    await create(configMaps, configMap("a"));
+    expect((await front.request("DELETE", "/api/v1/configmaps")).code).toBe(405);
+    expect(await names(configMaps)).toEqual(["a"]);
+  });
+
   it("of a running pod waits for its node, at most for the grace", async () => {
     await create(pods, pod("p", "n1"));
     const waiting = await front.request("DELETE", `${pods}/p?gracePeriodSeconds=5`);

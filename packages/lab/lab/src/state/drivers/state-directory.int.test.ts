@@ -129,6 +129,16 @@ it("exports a deployment's credentials over its own files only", () => {
   expect([deploy(`${directory}/kubeconfig`).status, deploy(`${directory}/kubeconfig`).status]).toEqual([0, 0]);
 });
 
+it.each([
+  ["off", { egress: "off" }],
+  ["", { egress: "default", hasEgress: true }],
+])("records the egress of a Compose lab that starts with LENJ_EGRESS=%s, which a rewind compares", (value, recorded) => {
+  const args = ["credentials", `--state=${directory}/volume`, `--kubeconfig=${directory}/host/kubeconfig`, `--egress=${value}`];
+  expect(spawnSync(process.execPath, [lenjPath("dist/programs/lab-deploy.js"), ...args]).status).toBe(0);
+  const { egress, hasEgress } = JSON.parse(readFileSync(`${directory}/host/lab.json`, "utf8"));
+  expect({ egress, hasEgress }).toEqual(recorded);
+});
+
 it("starts no empty Compose cluster beside the volumes of the project that release 0.2.0 used", () => {
   const ports = { apiserver: 6443, grpc: 6444, stores: [] };
   const released = { id: "deploy", nodes: 2, storeReplicas: 3, ports, containerRuntime: "embedded", containers: true, writtenBy: "3f2a" };
