@@ -8,7 +8,7 @@ export { closerOf } from "./drivers/server-closer.js";
 export { closingOnTimeout, serverTimeouts, startTimeouts } from "./drivers/server-timeouts.js";
 export { slowHandshakes } from "./drivers/slow-handshakes.js";
 export { fetchText, keptConnections, outcomeOf, readStart, readWhole, responseTo } from "./drivers/streams.js";
-export { type TLSPeer, tlsPeerOf } from "./drivers/tls-peer.js";
+export { tlsPeerOf } from "./drivers/tls-peer.js";
 export { type Mount, parseMountInfo } from "./mountinfo.js";
 export { parseServerName } from "./net/client-hello.js";
 export * from "./portable.js";

@@ -16,7 +16,7 @@ import { levelFolder } from "./drivers/level/level-folder.js";
 import type { LevelLog } from "./drivers/level/level-log.js";
 import { openData } from "./drivers/level/open-data.js";
 import { grpcStateSource } from "./drivers/peer/grpc-state-source.js";
-import { peerCredentials, peerTLS } from "./drivers/peer/peer-client.js";
+import { peerTLS } from "./drivers/peer/peer-client.js";
 import type { PeerCounts } from "./drivers/peer/peer-counts.js";
 import { GrpcPeerTransport } from "./drivers/peer/peer-transport.js";
 import { hasIncoming, partialStates } from "./drivers/peer/snapshot-files.js";
@@ -81,7 +81,6 @@ async function open(parts: MemberParts, identity: Identity, initialPeers: readon
     const transport = new GrpcPeerTransport({
       clusterID: identity.clusterID,
       memberID: identity.memberID,
-      credentials: (target, isSecure) => peerCredentials(config.peerTLS, target, isSecure),
       tls: (target) => peerTLS(config.peerTLS, target),
       backend,
       counts: peerCounts,
@@ -158,7 +157,7 @@ export function memberRecovery(parts: MemberParts, identity: Identity): Recovery
     hasIncoming: () => hasIncoming(folder),
     open: (initialPeers) => open(parts, identity, initialPeers),
     close: closeOpened,
-    connect: (url) => grpcStateSource(url, (target, isSecure) => peerCredentials(config.peerTLS, target, isSecure)),
+    connect: (url) => grpcStateSource(url, config.peerTLS),
   });
 }
 

@@ -1,8 +1,12 @@
 // How commands reach a store or an etcd that runs: an endpoint, certificates, a user.
 import { readFileSync } from "node:fs";
-import { ChannelCredentials, type ChannelOptions, Metadata } from "@grpc/grpc-js";
-import { tlsPeerOf } from "@lenj/base";
+import { ChannelCredentials, type ClientOptions, Metadata } from "@grpc/grpc-js";
+import { defined, SystemClock, tlsPeerOf } from "@lenj/base";
+import { Connection } from "@lenj/grpc";
 import { etcdserverpb } from "@lenj/proto/etcd";
+
+const connectTimeoutMs = 10_000;
+const keepAlive = { timeMs: 30_000, timeoutMs: 10_000 };
 
 export interface EndpointAccess {
   /** PEM. Absent: plain unless the endpoint says https. */
@@ -25,18 +29,13 @@ export function readAccess({ cacert, cert, key, user }: AccessFlags): EndpointAc
   return { tls: hasTLS ? { ca: read(cacert), cert: read(cert), key: read(key) } : undefined, user };
 }
 
-/** What a generated client is made of. `endpoint` is "host:port" or a URL. */
-export function channelOf(endpoint: string, { tls }: EndpointAccess): [string, ChannelCredentials, ChannelOptions] {
+/** The arguments of a generated client, whose channel overrides the first two. `endpoint` is "host:port" or a URL. */
+export function channelOf(endpoint: string, { tls }: EndpointAccess): [string, ChannelCredentials, ClientOptions] {
   const target = endpoint.replace(/^https?:\/\//, "").replace(/\/$/, "");
-  if (!endpoint.startsWith("https://") && tls === undefined)
-    return [target, ChannelCredentials.createInsecure(), { "grpc.enable_http_proxy": 0 }];
-  const { serverName, checkServerIdentity } = tlsPeerOf(target);
-  const verify = checkServerIdentity === undefined ? {} : { checkServerIdentity };
-  return [
-    target,
-    ChannelCredentials.createSsl(tls?.ca ?? null, tls?.key ?? null, tls?.cert ?? null, verify),
-    { "grpc.enable_http_proxy": 0, ...(serverName !== undefined && { "grpc.ssl_target_name_override": serverName }) },
-  ];
+  const pem = defined({ ca: tls?.ca?.toString(), cert: tls?.cert?.toString(), key: tls?.key?.toString() });
+  const secure = endpoint.startsWith("https://") || tls !== undefined ? { ...pem, ...tlsPeerOf(target) } : undefined;
+  const { client } = new Connection({ target, tls: secure, connectTimeoutMs, keepAlive, clock: new SystemClock() });
+  return [target, ChannelCredentials.createInsecure(), { channelOverride: client.getChannel() }];
 }
 
 /** The metadata of calls, with a token when there is a user. */

@@ -1,22 +1,18 @@
 // ApiClient over lenj.api.v1: one HTTP/2 channel carries every list and watch of a process, and one connection every other call.
 //
 // Owns:  both, and the calls in flight.
-import { Client, type ClientReadableStream, Metadata, type MethodDefinition } from "@grpc/grpc-js";
+import { type ClientReadableStream, Metadata, type MethodDefinition } from "@grpc/grpc-js";
 import type { Clock } from "@lenj/base";
-import { createUnaryClient, type UnaryCaller } from "@lenj/grpc";
+import { Connection, createUnaryClient, type UnaryCaller } from "@lenj/grpc";
 import type { ApiClient } from "../../api-client.js";
 import { causeHeader, formatCause, type WriteCause } from "../../cause.js";
 import type { ClientConfig } from "../../config/client-config.js";
 import { authorizationBy, createAuthorization, type TokenSource } from "../token-source.js";
-import { channelCredentials, channelOptions } from "./channel.js";
+import { connectionOptionsOf } from "./connection-options.js";
 import { ResourceServiceClient, type ResourceTransport } from "./resource-service-client.js";
 import { apiErrorFromServiceError } from "./service-error.js";
 import { streamMessages } from "./stream-messages.js";
-import { callUnary, tlsOf } from "./unary-call.js";
-
-const connectTimeoutMs = 10_000;
-/** As the channel has it; see channelOptions. */
-const keepAlive = { timeMs: 15_000, timeoutMs: 10_000 } as const;
+import { callUnary } from "./unary-call.js";
 
 export class GrpcApiClient extends ResourceServiceClient {
   readonly #channel: ChannelTransport;
@@ -50,13 +46,13 @@ export interface ActingUser {
 type Sharer = { readonly user: ActingUser } | { readonly token: TokenSource };
 
 interface Shared {
-  readonly client: Client;
+  readonly streams: Connection;
   readonly calls: UnaryCaller;
   readonly sharer: Sharer;
 }
 
 class ChannelTransport implements ResourceTransport {
-  readonly #client: Client;
+  readonly #streams: Connection;
   readonly #calls: UnaryCaller;
   readonly #authorization: () => string | undefined;
   readonly #sharer: Sharer | undefined;
@@ -64,17 +60,16 @@ class ChannelTransport implements ResourceTransport {
 
   constructor(config: ClientConfig & { readonly grpcServer: string }, clock: Clock, shared?: Shared) {
     this.#sharer = shared?.sharer;
-    this.sharedWith = (sharer) => new ChannelTransport(config, clock, { client: this.#client, calls: this.#calls, sharer });
-    this.#client = shared?.client ?? new Client(config.grpcServer, channelCredentials(config), channelOptions(config));
-    const { grpcServer: target, userAgent = "lenj" } = config;
-    this.#calls = shared?.calls ?? createUnaryClient({ target, tls: tlsOf(config), userAgent, connectTimeoutMs, keepAlive, clock });
+    this.sharedWith = (sharer) => new ChannelTransport(config, clock, { streams: this.#streams, calls: this.#calls, sharer });
+    this.#streams = shared?.streams ?? new Connection(connectionOptionsOf(config, clock));
+    this.#calls = shared?.calls ?? createUnaryClient(connectionOptionsOf(config, clock));
     this.#authorization =
       this.#sharer !== undefined && "token" in this.#sharer ? authorizationBy(this.#sharer.token) : createAuthorization(config, clock);
   }
 
   close(): void {
     if (this.#sharer !== undefined) return;
-    this.#client.close();
+    this.#streams.close();
     this.#calls.close();
   }
 
@@ -95,7 +90,13 @@ class ChannelTransport implements ResourceTransport {
 
   stream<Req, Res>(method: MethodDefinition<Req, Res>, request: Req, signal: AbortSignal | undefined): AsyncIterable<Res> {
     const open = (): ClientReadableStream<Res> =>
-      this.#client.makeServerStreamRequest(method.path, method.requestSerialize, method.responseDeserialize, request, this.#metadata());
+      this.#streams.client.makeServerStreamRequest(
+        method.path,
+        method.requestSerialize,
+        method.responseDeserialize,
+        request,
+        this.#metadata(),
+      );
     return streamMessages(open, signal);
   }
 

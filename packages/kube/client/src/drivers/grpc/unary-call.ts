@@ -1,24 +1,9 @@
 // One gRPC call with one answer, on the connection that all of them share.
 import { Metadata, type MethodDefinition, type ServiceError, status } from "@grpc/grpc-js";
-import { tlsPeerOf } from "@lenj/base";
-import { CallError, type CallHeaders, type ClientTLS, type UnaryCaller } from "@lenj/grpc";
-import type { ClientConfig } from "../../config/client-config.js";
+import { CallError, type CallHeaders, type UnaryCaller } from "@lenj/grpc";
 
 /** A call without an answer ends after this; watches and lists have no deadline, keep-alive pings notice dead peers. */
 const deadlineMs = 60_000;
-
-/** Undefined for a server without TLS. */
-export function tlsOf(config: ClientConfig & { readonly grpcServer: string }): ClientTLS | undefined {
-  if (config.server.startsWith("http://")) return undefined;
-  const { caData, clientCertificateData, clientKeyData, tlsServerName, insecureSkipTLSVerify } = config;
-  return {
-    ...tlsPeerOf(config.grpcServer, tlsServerName),
-    ...(caData !== undefined && { ca: caData }),
-    ...(clientCertificateData !== undefined && { cert: clientCertificateData }),
-    ...(clientKeyData !== undefined && { key: clientKeyData }),
-    ...(insecureSkipTLSVerify === true && { isUnverified: true, checkServerIdentity: () => undefined }),
-  };
-}
 
 /** Rejects with a ServiceError, or with what `signal` was aborted for. */
 export async function callUnary<Req, Res>(

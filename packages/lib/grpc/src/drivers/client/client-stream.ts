@@ -1,9 +1,9 @@
 // One gRPC stream on a connection of its own: for the few streams on which a process lives.
-import { type Client, type ClientDuplexStream, status } from "@grpc/grpc-js";
+import { type ClientDuplexStream, status } from "@grpc/grpc-js";
 import type { ClientCallStream, ClientStreamOptions } from "../../client-port.js";
 import type { RpcStatus } from "../../port.js";
 import { codeOf, isNeverSent } from "./call-failure.js";
-import { asBytes, dial } from "./channel.js";
+import { asBytes, Connection } from "./connection.js";
 
 /** Failures are reported through `onClose`. */
 export function openClientStream(options: ClientStreamOptions): ClientCallStream {
@@ -13,15 +13,15 @@ export function openClientStream(options: ClientStreamOptions): ClientCallStream
 class ClientStream implements ClientCallStream {
   onDrain = (): void => {};
   isRefused = false;
-  readonly #client: Client;
+  readonly #connection: Connection;
   readonly #call: ClientDuplexStream<Buffer, Buffer>;
   #unsentCount = 0;
   #isClosed = false;
 
   constructor(private readonly options: ClientStreamOptions) {
     const extra = { "grpc.max_receive_message_length": Math.min(options.receiveBytesMax, 2 ** 31 - 1), "grpc.enable_retries": 0 };
-    this.#client = dial(options, extra);
-    this.#call = this.#client.makeBidiStreamRequest(options.path, asBytes, asBytes);
+    this.#connection = new Connection(options, extra);
+    this.#call = this.#connection.client.makeBidiStreamRequest(options.path, asBytes, asBytes);
     this.#call.on("data", (message: Buffer) => {
       if (!this.#isClosed) options.onMessage(message);
     });
@@ -52,7 +52,7 @@ class ClientStream implements ClientCallStream {
     this.#isClosed = true;
     this.isRefused = isNeverSent(outcome) && outcome.details.includes("ECONNREFUSED");
     this.#call.cancel();
-    this.#client.close();
+    this.#connection.close();
     this.options.onClose({ code: codeOf(outcome), details: outcome.details });
   }
 }

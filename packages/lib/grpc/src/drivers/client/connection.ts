@@ -1,4 +1,7 @@
-// A client of grpc-js for one server.
+// A client of grpc-js for one server. Every connection with TLS is opened here (scripts/grpc-connections.grit).
+//
+// C1. An attempt to connect ends within `connectTimeoutMs`. grpc-js alone waits forever for a server that accepts and then says nothing.
+// C2. A failed attempt fails the calls that wait for it, and the next call makes a new one. Callers have their own backoff.
 import { type ChannelCredentials, type ChannelOptions, Client, connectivityState, credentials } from "@grpc/grpc-js";
 import type { Timer } from "@lenj/base";
 import type { ClientTLS, ConnectionOptions } from "../../client-port.js";
@@ -18,7 +21,7 @@ function channelCredentials(tls: ClientTLS | undefined): ChannelCredentials {
   });
 }
 
-function channelOptions({ tls, keepAlive, userAgent }: ConnectionOptions): ChannelOptions {
+function channelOptions({ keepAlive, userAgent }: ConnectionOptions, tls: ClientTLS | undefined): ChannelOptions {
   return {
     "grpc.keepalive_time_ms": Math.min(keepAlive.timeMs, 2 ** 31 - 1),
     "grpc.keepalive_timeout_ms": keepAlive.timeoutMs,
@@ -37,31 +40,55 @@ function channelOptions({ tls, keepAlive, userAgent }: ConnectionOptions): Chann
   };
 }
 
-export interface ChannelEvents {
-  /** An open connection takes no more calls; those in flight continue. The next call opens another. */
-  onDisconnected(): void;
-  /** A connection could not be opened in time. Runs once, and nothing follows it. */
-  onFailed(): void;
-}
+export class Connection {
+  #client: Client | undefined;
+  #isClosed = false;
 
-export function dial(options: ConnectionOptions, extra: ChannelOptions, events?: ChannelEvents): Client {
-  const client = new Client(options.target, channelCredentials(options.tls), { ...channelOptions(options), ...extra });
-  const channel = client.getChannel();
-  let timer: Timer | undefined;
-  const watch = (): void => {
-    const state = channel.getConnectivityState(false);
-    // grpc-js has no connect timeout. Closing the client fails the calls that wait for the connection.
-    if (state === connectivityState.CONNECTING) timer ??= options.clock.after(options.connectTimeoutMs, () => client.close());
-    else {
-      timer?.cancel();
-      timer = undefined;
-    }
-    if (state === connectivityState.TRANSIENT_FAILURE || state === connectivityState.SHUTDOWN) return events?.onFailed();
-    channel.watchConnectivityState(state, Number.POSITIVE_INFINITY, () => {
-      if (state === connectivityState.READY) events?.onDisconnected();
-      watch();
-    });
-  };
-  watch();
-  return client;
+  /** `onLost` runs when the connection takes no more calls; those in flight continue. */
+  constructor(
+    private readonly options: ConnectionOptions,
+    private readonly extra: ChannelOptions = {},
+    private readonly onLost: () => void = () => {},
+  ) {}
+
+  /** For one call, which opens the connection if there is none. Throws after `close`. */
+  get client(): Client {
+    if (this.#isClosed) throw new Error(`The connection to ${this.options.target} is closed`);
+    return (this.#client ??= this.#dial());
+  }
+
+  /** Calls in flight continue. */
+  close(): void {
+    this.#isClosed = true;
+    this.#client?.close();
+  }
+
+  #dial(): Client {
+    const { target, tls, clock, connectTimeoutMs } = this.options;
+    const client = new Client(target, channelCredentials(tls), { ...channelOptions(this.options, tls), ...this.extra });
+    const channel = client.getChannel();
+    let timer: Timer | undefined;
+    const giveUp = (): void => {
+      if (this.#client !== client) return;
+      this.#client = undefined;
+      this.onLost();
+      // Deferred, so that the waiting calls fail with the cause first.
+      setImmediate(() => client.close());
+    };
+    const watch = (): void => {
+      const state = channel.getConnectivityState(false);
+      if (state === connectivityState.CONNECTING) timer ??= clock.after(connectTimeoutMs, giveUp);
+      else {
+        timer?.cancel();
+        timer = undefined;
+      }
+      if (state === connectivityState.TRANSIENT_FAILURE || state === connectivityState.SHUTDOWN) return giveUp();
+      channel.watchConnectivityState(state, Number.POSITIVE_INFINITY, () => {
+        if (state === connectivityState.READY) this.onLost();
+        watch();
+      });
+    };
+    watch();
+    return client;
+  }
 }

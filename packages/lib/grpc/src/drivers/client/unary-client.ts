@@ -7,7 +7,7 @@ import { type Client, Metadata, type ServiceError, status } from "@grpc/grpc-js"
 import { CallError, type CallHeaders, type ConnectionOptions, type UnaryCaller, type UnaryCallOptions } from "../../client-port.js";
 import { BatchClient, type OnOutcome } from "./batch-client.js";
 import { codeOf, isNeverSent } from "./call-failure.js";
-import { asBytes, dial } from "./channel.js";
+import { asBytes, Connection } from "./connection.js";
 
 /** Connects at the first call. */
 export function createUnaryClient(options: ConnectionOptions): UnaryCaller {
@@ -15,7 +15,7 @@ export function createUnaryClient(options: ConnectionOptions): UnaryCaller {
 }
 
 class UnaryClient implements UnaryCaller {
-  #client: Client | undefined;
+  readonly #connection: Connection;
   #batches: BatchClient | undefined;
   /** For each call under way, what stops it. */
   readonly #calls = new Set<(code: number, details: string) => void>();
@@ -23,7 +23,12 @@ class UnaryClient implements UnaryCaller {
   #onDone: (() => void) | undefined;
   #isClosed = false;
 
-  constructor(private readonly options: ConnectionOptions) {}
+  constructor(private readonly options: ConnectionOptions) {
+    this.#connection = new Connection(options, {}, () => {
+      this.#batches?.leave();
+      this.#batches = undefined;
+    });
+  }
 
   call(path: string, message: Buffer, { timeoutMs, signal, headers = [], hasLargeResponse }: UnaryCallOptions): Promise<Buffer> {
     return new Promise((resolve, reject) => {
@@ -44,7 +49,7 @@ class UnaryClient implements UnaryCaller {
         onOutcome(new CallError(code, details, false));
       };
       const onAbort = (): void => stop(status.CANCELLED, "Cancelled on client");
-      const client = (this.#client ??= this.#connect());
+      const { client } = this.#connection;
       this.#batches ??= new BatchClient(client);
       const batched = hasLargeResponse === true ? undefined : this.#batches.start(path, message, headers, onOutcome);
       const cancel = batched ?? startOrdinaryCall(client, path, message, headers, onOutcome);
@@ -63,29 +68,13 @@ class UnaryClient implements UnaryCaller {
     this.#isClosed = true;
     for (const stop of this.#calls) stop(status.CANCELLED, "closed");
     this.#batches?.leave();
-    this.#client?.close();
+    this.#connection.close();
   }
 
   #closeWhenDone(): void {
     if (this.#onDone === undefined || this.#isClosed || this.#calls.size > 0) return;
     this.close();
     this.#onDone();
-  }
-
-  #connect(): Client {
-    const onDisconnected = (): void => {
-      this.#batches?.leave();
-      this.#batches = undefined;
-    };
-    const onFailed = (): void => {
-      onDisconnected();
-      // A failed channel rejects calls until its backoff ends. Replacing it lets the next call connect at once.
-      this.#client = undefined;
-      // Deferred, so that the waiting calls fail with the cause first.
-      setImmediate(() => client.close());
-    };
-    const client = dial(this.options, {}, { onDisconnected, onFailed });
-    return client;
   }
 }
 

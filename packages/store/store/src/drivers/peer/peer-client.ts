@@ -1,24 +1,15 @@
 // A client of another member's peer address, and single questions by it.
 import { readFileSync } from "node:fs";
-import { ChannelCredentials, type Client, Metadata } from "@grpc/grpc-js";
-import { resultOf, tlsPeerOf } from "@lenj/base";
-import type { ClientTLS } from "@lenj/grpc";
+import { credentials, Metadata } from "@grpc/grpc-js";
+import { type Clock, resultOf, SystemClock, tlsPeerOf } from "@lenj/base";
+import { type ClientTLS, Connection } from "@lenj/grpc";
 import { type ClusterInfoReply, PeerClient } from "@lenj/proto/raft";
 import type { TLSFiles } from "../../config.js";
 
-/** `target` is "host:port". */
-export function peerCredentials(tls: TLSFiles, target: string, isSecure: boolean): ChannelCredentials {
-  if (!isSecure) return ChannelCredentials.createInsecure();
-  const { checkServerIdentity } = tlsPeerOf(target);
-  return ChannelCredentials.createSsl(
-    tls.caFile === "" ? null : readFileSync(tls.caFile),
-    readFileSync(tls.clientKeyFile),
-    readFileSync(tls.clientCertFile),
-    { ...(checkServerIdentity === undefined ? {} : { checkServerIdentity }), ...(tls.isSelfMade ? { rejectUnauthorized: false } : {}) },
-  );
-}
+export const longestConnectTimeoutMs = 20_000;
+export const keepAlive = { timeMs: 10_000, timeoutMs: 5_000 };
 
-/** The same for the stream that carries raft's messages. Throws when a file cannot be read. */
+/** `target` is "host:port". Throws when a file cannot be read. */
 export function peerTLS(tls: TLSFiles, target: string): ClientTLS {
   const read = (file: string): string => readFileSync(file, "utf8");
   return {
@@ -30,16 +21,37 @@ export function peerTLS(tls: TLSFiles, target: string): ClientTLS {
   };
 }
 
+/** `tls` is called for each connection, so that renewed certificates count. It returns undefined for a plain one. */
+export function peerConnection(target: string, tls: () => ClientTLS | undefined, clock: Clock): Connection {
+  const options = {
+    target,
+    clock,
+    keepAlive,
+    connectTimeoutMs: longestConnectTimeoutMs,
+    get tls(): ClientTLS | undefined {
+      return tls();
+    },
+  };
+  return new Connection(options, { "grpc.enable_retries": 0 });
+}
+
+export function connectionToURL(url: string, tls: TLSFiles): Connection {
+  const { host, protocol } = new URL(url);
+  return peerConnection(host, () => (protocol === "https:" ? peerTLS(tls, host) : undefined), new SystemClock());
+}
+
+/** For one call. The channel overrides the address and the credentials. */
+export function peerClientOf(connection: Connection): PeerClient {
+  return new PeerClient("", credentials.createInsecure(), { channelOverride: connection.client.getChannel() });
+}
+
 /** What the member at a peer URL knows of its cluster. Rejects when it does not answer in time. */
 export async function askClusterInfo(url: string, tls: TLSFiles, timeoutMs: number): Promise<ClusterInfoReply> {
-  const { host, protocol } = new URL(url);
-  const { serverName } = tlsPeerOf(host);
-  const options = { "grpc.enable_http_proxy": 0, ...(serverName !== undefined && { "grpc.ssl_target_name_override": serverName }) };
-  const client = new PeerClient(host, peerCredentials(tls, host, protocol === "https:"), options);
+  const connection = connectionToURL(url, tls);
   try {
-    return await clusterInfoOf(client, timeoutMs);
+    return await clusterInfoOf(peerClientOf(connection), timeoutMs);
   } finally {
-    (client as unknown as Client).close();
+    connection.close();
   }
 }
 

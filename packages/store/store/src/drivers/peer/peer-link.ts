@@ -4,12 +4,20 @@
 // P2. A broken stream is made anew after a pause that grows; what was on it, and what does not fit, is lost: raft repeats.
 // P3. Messages take the stream that the peer has opened, if there is one: a server of grpc-js receives only 64 KiB per round trip.
 //     This member's own stream still decides whether the peer counts as connected.
-import type { ChannelCredentials, ChannelOptions, Client } from "@grpc/grpc-js";
-import { type Clock, type Logger, type Timer, tlsPeerOf } from "@lenj/base";
-import { BatchQueue, type ClientCallStream, type ClientTLS, openClientStream, type RpcServerStream, type RpcStatus } from "@lenj/grpc";
-import { type Hello, type PeerClient, PeerClient as PeerClientConstructor, PeerService } from "@lenj/proto/raft";
+import type { Clock, Logger, Timer } from "@lenj/base";
+import {
+  BatchQueue,
+  type ClientCallStream,
+  type ClientTLS,
+  type Connection,
+  openClientStream,
+  type RpcServerStream,
+  type RpcStatus,
+} from "@lenj/grpc";
+import { type Hello, type PeerClient, PeerService } from "@lenj/proto/raft";
 import type { Message } from "@lenj/raft";
 import { decodeFrame, encodeBatch, encodeHello, type ReceivedFrame } from "./frame-codec.js";
+import { keepAlive, longestConnectTimeoutMs, peerClientOf, peerConnection } from "./peer-client.js";
 import type { PeerCount } from "./peer-counts.js";
 
 const firstPauseMs = 50;
@@ -19,8 +27,6 @@ const unsentBytesMax = 64 * 1024 * 1024;
 /** A frame takes no further message past this many bytes of entries. */
 const frameBytesMax = 4 * 1024 * 1024;
 const firstConnectTimeoutMs = 5_000;
-const longestConnectTimeoutMs = 20_000;
-const keepAlive = { timeMs: 10_000, timeoutMs: 5_000 };
 /** Failures to connect are logged once they have lasted this long, and then at most once per `failureReportMs`. */
 const firstFailureReportMs = 5_000;
 const failureReportMs = 30_000;
@@ -34,8 +40,7 @@ export type ReplyStream = RpcServerStream<Buffer>;
 export interface PeerLinkOptions {
   readonly peerID: bigint;
   readonly target: string;
-  readonly credentials: ChannelCredentials;
-  /** For the stream; asked for at each connection, so that renewed certificates count. Undefined: plain. */
+  /** Asked for at each connection, so that renewed certificates count. Undefined: plain. */
   readonly tls: () => ClientTLS | undefined;
   /** What it says first, at each connection. */
   readonly hello: () => Omit<Hello, "protocolVersion">;
@@ -52,27 +57,8 @@ export interface PeerLinkOptions {
   readonly onRemoved: () => void;
 }
 
-/** How a peer at `target` ("host:port") is dialled. */
-export function peerChannelOptions(target: string): ChannelOptions {
-  const { serverName } = tlsPeerOf(target);
-  return {
-    "grpc.max_receive_message_length": -1,
-    "grpc.max_send_message_length": -1,
-    "grpc.keepalive_time_ms": 10_000,
-    "grpc.keepalive_timeout_ms": 5_000,
-    // A server takes pings without calls for a flood, etcd's and ours.
-    "grpc.keepalive_permit_without_calls": 0,
-    "grpc.initial_reconnect_backoff_ms": 50,
-    "grpc.min_reconnect_backoff_ms": 50,
-    "grpc.max_reconnect_backoff_ms": 1_000,
-    "grpc.enable_retries": 0,
-    "grpc.enable_http_proxy": 0,
-    ...(serverName === undefined ? {} : { "grpc.ssl_target_name_override": serverName }),
-  };
-}
-
 export class PeerLink {
-  readonly client: PeerClient;
+  readonly #calls: Connection;
   #stream: ClientCallStream | undefined;
   #connectedMs: number | undefined;
   /** A connection was lost, and why is not known. */
@@ -90,8 +76,13 @@ export class PeerLink {
   });
 
   constructor(readonly options: PeerLinkOptions) {
-    this.client = new PeerClientConstructor(options.target, options.credentials, peerChannelOptions(options.target));
+    this.#calls = peerConnection(options.target, options.tls, options.timeoutClock);
     this.#connect();
+  }
+
+  /** For one call beside the stream. */
+  get client(): PeerClient {
+    return peerClientOf(this.#calls);
   }
 
   /** When the peer last accepted this stream, on the clock; undefined while it has not. */
@@ -126,7 +117,7 @@ export class PeerLink {
     this.options.count.isConnected = false;
     this.#retry?.cancel();
     this.#stream?.close();
-    (this.client as unknown as Client).close();
+    this.#calls.close();
   }
 
   #write(stream: ClientCallStream | ReplyStream | undefined, frame: Buffer): void {

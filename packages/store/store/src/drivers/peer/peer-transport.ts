@@ -3,7 +3,7 @@
 // Owns:  the links, and who sends snapshots by them.
 // Not:   what messages mean (raft), what peers send here (peer-service).
 
-import { type ChannelCredentials, Metadata, type ServiceError } from "@grpc/grpc-js";
+import { Metadata, type ServiceError } from "@grpc/grpc-js";
 import { type Clock, type Logger, type Random, RunningClock, resultOf } from "@lenj/base";
 import type { ClientTLS } from "@lenj/grpc";
 import type {
@@ -39,7 +39,6 @@ export interface PeerTransportOptions {
   /** Where this member listens to peers, as far as it knows by now. */
   readonly ownURLs: () => readonly string[];
   /** `target` is "host:port". */
-  readonly credentials: (target: string, isSecure: boolean) => ChannelCredentials;
   readonly tls: (target: string) => ClientTLS;
   readonly backend: LevelBackend;
   readonly random: Random;
@@ -203,7 +202,6 @@ export class GrpcPeerTransport implements PeerTransport, LeaseForwarder, Promoti
     return new PeerLink({
       peerID: id,
       target: host,
-      credentials: this.options.credentials(host, protocol === "https:"),
       tls: () => (protocol === "https:" ? this.options.tls(host) : undefined),
       hello: () => ({ clusterId: clusterID, from: memberID, to: id, peerUrls: [...this.options.ownURLs()] }),
       count: this.options.counts.of(id),
