@@ -1,6 +1,6 @@
 name: Every pod is bound exactly once
 description: >-
-  The only API server and the store's leader are killed while pods wait for the example scheduler. A kill seldom hits a bind in flight, so
+  An API server and the store's leader are killed while pods wait for the example scheduler. A kill seldom hits a bind in flight, so
   binds also fail without effect, or take effect and lose their response. For a while, the scheduler's cache is stale.
 namespace: example-scheduler
 duration: 5s
@@ -34,10 +34,15 @@ probes:
     phases: after
     object: job/work
     cel: has(object.status.completionTime)
-  # The API server refuses a second bind with 409. Its counters begin at its restart, so they include every retry that a kill causes.
+  # An API server refuses a second bind with 409. A killed one loses its counters, but then counts the retries that the kill causes.
   - name: no pod is bound twice
     phases: after
-    run: >-
-      kubectl get --raw /metrics | grep '^apiserver_request_total.*"binding"' |
-      awk '/code="201"/ { bound = 1 } /code="409"/ { twice = $NF } END { if (bound) print twice + 0, "repeated binds" }'
-    output: ^0 repeated
+    metric: apiserver_request_total{subresource="binding", code="409"}
+    component: apiserver
+    absent: 0
+    max: 0
+  - name: the API servers count binds
+    phases: after
+    metric: apiserver_request_total{subresource="binding", code="201"}
+    component: apiserver
+    min: 1

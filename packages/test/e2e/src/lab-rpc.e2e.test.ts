@@ -81,6 +81,7 @@ describeLab("a stock client of the lab API", () => {
     );
     const { entriesJson } = await call<{ entriesJson: string }>("ReadJournal", { process: "apiserver-1" });
     expect(JSON.parse(entriesJson)).not.toEqual([]);
+    expect(await call("ReadMetrics", { process: "apiserver-1" })).toEqual({ text: expect.stringContaining("apiserver_request_total{") });
     await expect(call("SelectPods", { selector: "run=web" })).rejects.toMatchObject({ code: status.NOT_FOUND });
     await lab.must(["run", "web", "--image=lenj.local/web:1"]);
     await lab.must(["wait", "--for=condition=Ready", "pod/web", "--timeout=120s"]);
@@ -120,6 +121,7 @@ describeLab("a stock client of the lab API", () => {
     ["PowerOn", { target: "unknown" }, "NOT_FOUND"],
     ["Heal", { host: "unknown" }, "NOT_FOUND"],
     ["ReadJournal", { process: "unknown" }, "NOT_FOUND"],
+    ["ReadMetrics", { process: "unknown" }, "NOT_FOUND"],
     ["OwnObject", {}, "INVALID_ARGUMENT"],
     ["OwnChange", {}, "INVALID_ARGUMENT"],
     ["UseObjects", { session: "unknown" }, "NOT_FOUND"],

@@ -143,6 +143,6 @@ describeLab("the scheduler tutorial", () => {
 
   it("fails a scheduler that binds twice, because it trusts its cache", async () => {
     const report = await failWith(/if is_pending\(client.*/, "if True:", read(experiment));
-    expect(report).toMatch(/BROKEN: .*probe no pod is bound twice fails.*\b[1-9]\d* repeated binds/);
+    expect(report).toMatch(/BROKEN: .*probe no pod is bound twice fails.*code="409"} is [1-9]\d*, above 0/);
   });
 }, ["docker", "compose", "strace", "downloads", "go", "python"]);

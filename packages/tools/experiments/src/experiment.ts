@@ -29,7 +29,7 @@ interface ChecksByType {
   tcp: { address: string };
   run: Command & { output?: string };
   cel: { expression: string; resource: string; name?: string; selector?: string };
-  metric: Range & { url: string; series: string };
+  metric: Range & ({ url: string } | { component: string }) & { series: string; absent?: number };
   promql: Range & { url: string; query: string };
 }
 

@@ -148,6 +148,8 @@ export interface LabOperations {
   flows(): Promise<HostFlow[]>;
   /** The journal of an API server, store member or scheduler after a cursor; "" reads all of it. Rejects if the process is down. */
   readJournal(process: string, cursor: string): Promise<JournalPage>;
+  /** The metrics of a control plane process, in Prometheus' text format. Rejects if the process is down. */
+  readMetrics(process: string): Promise<string>;
   /** The targets of the running pods that match, sorted. Rejects with NOT_FOUND if there is none. */
   selectPods(selection: PodSelection): Promise<string[]>;
   openServiceProxy(): Promise<ServiceProxy>;

@@ -222,6 +222,7 @@ export class LabService implements LabClient {
   readonly deleteSnapshot: LabOperations["deleteSnapshot"] = async (name) => this.#operation("deleteSnapshot")(name);
   readonly flows: LabOperations["flows"] = async () => this.#operation("flows")();
   readonly readJournal: LabOperations["readJournal"] = async (name, cursor) => this.#operation("readJournal")(name, cursor);
+  readonly readMetrics: LabOperations["readMetrics"] = async (name) => this.#operation("readMetrics")(name);
   readonly openServiceProxy: LabOperations["openServiceProxy"] = async () => this.#operation("openServiceProxy")();
 
   close(): void {

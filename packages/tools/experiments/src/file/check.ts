@@ -13,10 +13,9 @@ const address = textThat("HOST:PORT, such as db:5432", isAddress);
 const pattern = parsable(compilePattern);
 const headers = pairs("header names to ASCII text", (name, value) => /^[\w-]+$/.test(name) && /^[ -~]*$/.test(value));
 
-const source = shape(
+const range = shape(
   {
     fields: {
-      url: url.required("The metrics endpoint, or the Prometheus server.", ""),
       min: number.optional("The lowest value that passes. Required without `max`."),
       max: number.optional("The highest value that passes."),
     },
@@ -28,6 +27,22 @@ const source = shape(
     return defined(values);
   },
 );
+
+const components = ["apiserver", "store", "scheduler", "controller-manager"];
+const metricSources = {
+  url: shape({ fields: { url: url.required("The metrics endpoint.", "") } }, (values) => values),
+  component: shape(
+    {
+      fields: {
+        component: textThat(`one of ${components.join(", ")}`, (given) => components.includes(given)).required(
+          "A component of the lab. The samples of all its replicas are summed, so each must be running.",
+          "",
+        ),
+      },
+    },
+    (values) => values,
+  ),
+};
 
 const subjects = {
   object: shape({ fields: { object: reference.optional("The expression's `object`.") } }, ({ object }) => {
@@ -98,16 +113,30 @@ const types = {
   }),
   metric: shape(
     {
-      includes: [source],
+      includes: [range],
+      oneOf: metricSources,
       fields: {
         metric: parsable(compileSeriesSelector).required("`NAME{LABELS}`. Passes if there are samples, and their sum is in range.", ""),
+        absent: number.optional("The value if there is no sample, as for a counter that has counted nothing yet."),
       },
     },
-    ({ metric }, reader) => ({ type: "metric", series: metric, ...source.read(reader) }),
+    ({ metric, absent }, reader) => ({
+      type: "metric",
+      series: metric,
+      ...readOneOf(reader, metricSources, undefined),
+      ...range.read(reader),
+      ...defined({ absent }),
+    }),
   ),
   promql: shape(
-    { includes: [source], fields: { promql: text.required("An instant query. Passes if there are samples, and each is in range.", "") } },
-    ({ promql }, reader) => ({ type: "promql", query: promql, ...source.read(reader) }),
+    {
+      includes: [range],
+      fields: {
+        promql: text.required("An instant query. Passes if there are samples, and each is in range.", ""),
+        url: url.required("The Prometheus server.", ""),
+      },
+    },
+    ({ promql, url }, reader) => ({ type: "promql", query: promql, url, ...range.read(reader) }),
   ),
 };
 

@@ -43,7 +43,7 @@ it.each([
   "faults: [{ at: 0, kill: { pods: a, zzz: 1 } }]",
   "faults: [{ at: 0, chaos: a, zzz: 1 }]",
   ...["apply", "rollout", "scale", "drain", "run"].flatMap((key) => [`steps: [{ ${key}: a, zzz: 1 }]`, `setup: [{ ${key}: a, zzz: 1 }]`]),
-  ...["http", "grpc", "tcp", "run", "metric", "promql", "cel: a, object", "cel: a, objects"].map(
+  ...["http", "grpc", "tcp", "run", "metric: a, url", "metric: a, component", "promql", "cel: a, object", "cel: a, objects"].map(
     (key) => `probes: [{ ${key}: a, zzz: 1 }]`,
   ),
 ])("has the reader's keys in %s", (text) => {

@@ -21,6 +21,25 @@ it("sums a large metric in slices, and loses no line between them", async () => 
   expect(yields.length).toBeGreaterThan(5);
 });
 
+describe("a metric of a component", () => {
+  const check = { type: "metric", component: "apiserver", series: 'calls{code="409"}', timeoutMs: 1, max: 0, absent: 0 };
+  const perform = (pages: Record<string, string | undefined>) => {
+    const status = async () => ({ processes: Object.keys(pages).map((name) => ({ name })) });
+    const readMetrics = async (name: string) => pages[name] ?? Promise.reject(new Error(`${name} is not running`));
+    return checksWith({ lab: { status, readMetrics } }).checks.perform(check as never, signal);
+  };
+  const counted = 'calls{code="409"} 2';
+
+  it("sums its replicas", () =>
+    expect(perform({ "apiserver-1": "", "apiserver-2": counted, "apiserver-3": counted, "store-1": counted })).rejects.toThrow("is 4,"));
+
+  it("has the value of `absent` without a sample", () => perform({ "apiserver-1": 'calls{code="201"} 2' }));
+
+  it.each([{ "apiserver-1": "", "apiserver-2": undefined }, { "store-1": "" }])("is unknown in %j", (pages) =>
+    expect(perform(pages)).rejects.toBeInstanceOf(UnobservedError),
+  );
+});
+
 it.each([
   [undefined, "exit code 1", 0],
   ["web", "exit code 1: command terminated with exit code 1", 0],

@@ -1,5 +1,5 @@
 // Performs the checks of probes and conditions.
-import { coded, delay, getOrInsert } from "@lenj/base";
+import { coded, delay, getOrInsert, messageOf } from "@lenj/base";
 import type { KubeObject, ServedResource } from "@lenj/client";
 import { suggest } from "@lenj/lab";
 import {
@@ -186,7 +186,9 @@ export class Checks {
   /** The timeout is for the service, and does not cover the parsing. */
   async #checkMetric(check: Check<"metric">, signal: AbortSignal): Promise<void> {
     const { clock } = this.ports;
-    const page = await withTimeout(clock, check.timeoutMs, signal, (own) => this.#fetchBody(check, own));
+    const page = await ("url" in check
+      ? withTimeout(clock, check.timeoutMs, signal, (own) => this.#fetchBody(check, own))
+      : this.#readMetricsOf(check.component));
     const select = compileSeriesSelector(check.series);
     let sum: number | undefined;
     for (let from = 0; from < page.length;) {
@@ -195,7 +197,20 @@ export class Checks {
       for (const value of select(page.slice(from, until))) sum = (sum ?? 0) + value;
       from = until;
     }
+    sum ??= check.absent;
     this.#checkSamples(check.series, sum === undefined ? [] : [sum], check);
+  }
+
+  /** Each replica counts only its own work, so the sum is unknown while one does not respond. */
+  async #readMetricsOf(component: string): Promise<string> {
+    const { lab } = this.ports;
+    try {
+      const replicas = (await lab.status()).processes.filter(({ name }) => name.replace(/-\d+$/, "") === component);
+      if (replicas.length === 0) throw new Error(`the lab has no ${component}`);
+      return (await Promise.all(replicas.map(({ name }) => lab.readMetrics(name)))).join("\n");
+    } catch (error) {
+      throw new UnreadableError(messageOf(error));
+    }
   }
 
   async #perform(check: Exclude<Check, Check<"run" | "metric">>, signal: AbortSignal): Promise<void> {

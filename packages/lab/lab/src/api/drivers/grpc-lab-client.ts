@@ -74,6 +74,7 @@ export function createLabClient(channel: LabChannel): LabClient {
       const { entriesJson, cursor } = await channel.call(methods.readJournal, { process: name, cursor: after });
       return { entries: JSON.parse(entriesJson) as JournalPage["entries"], cursor };
     },
+    readMetrics: async (name) => (await channel.call(methods.readMetrics, { process: name })).text,
     selectPods: async ({ where = [], namedBy = [], ...rest }) =>
       (await channel.call(methods.selectPods, { ...rest, where: [...where], namedBy: [...namedBy] })).targets,
     openServiceProxy: async () => {

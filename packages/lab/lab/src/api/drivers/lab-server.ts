@@ -99,6 +99,7 @@ function handlersOf(lab: LabService): Required<Handlers<LabServiceService>> {
       const { entries, cursor } = await lab.readJournal(request.process, request.cursor);
       return { entriesJson: JSON.stringify(entries), cursor };
     },
+    readMetrics: async (request) => ({ text: await lab.readMetrics(request.process) }),
     selectPods: async (request) => ({ targets: await lab.selectPods(defined(request)) }),
     injectFault: async ({ fault: message, spec, ...options }) => {
       if (message !== undefined && spec !== undefined) throw new LabError("INVALID_ARGUMENT", "Set either fault or spec");

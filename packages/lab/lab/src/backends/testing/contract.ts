@@ -38,6 +38,7 @@ const operations: Readonly<Record<keyof LabOperations, true>> = {
   deleteSnapshot: true,
   flows: true,
   readJournal: true,
+  readMetrics: true,
   selectPods: true,
   openServiceProxy: true,
 };
@@ -158,6 +159,9 @@ async function checkJournals({ lab }: ContractSubject): Promise<void> {
       const page = await lab.readJournal(name, "").catch(() => undefined);
       return name === "store-1" ? page?.entries.some((entry) => "role" in entry) : Array.isArray(page?.entries);
     });
+  if (!(await lab.capabilities()).operations.includes("readMetrics")) return;
+  const prefixes = { "store-1": "etcd_", "apiserver-1": "apiserver_", "scheduler-1": "scheduler_", "controller-manager-1": "workqueue_" };
+  for (const [name, prefix] of Object.entries(prefixes)) assert.match(await lab.readMetrics(name), new RegExp(`^# TYPE ${prefix}`, "m"));
 }
 
 const untilEffect = ({ fault, isInEffect }: Probe, expected: boolean): Promise<unknown> =>

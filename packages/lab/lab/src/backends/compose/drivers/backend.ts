@@ -14,8 +14,8 @@ import { NodeZones } from "../../../status/node-zones.js";
 import { parseStoreStatus, type StoreStatus } from "../../../status/store-status.js";
 import { apiserverPorts, storePorts } from "../../../topology/addresses.js";
 import type { FaultHandlers, LabBackend, ObjectFaultHandler, ObjectFaultHandlers } from "../../backend.js";
+import { pageOperations } from "../../drivers/control-plane-pages.js";
 import { deleteObject } from "../../drivers/delete-object.js";
-import { readJournal } from "../../drivers/read-journal.js";
 import { Throttles, throttleNameOf } from "../../faults/nodes-and-components/drivers/throttle.js";
 import { withSkew } from "../../faults/nodes-and-components/skewed-clock.js";
 import { canThrottle } from "../../faults/nodes-and-components/throttled-users.js";
@@ -211,11 +211,11 @@ export class ComposeBackend implements LabBackend {
       },
       heal: (host, other) => this.#heal(host, other).then(() => describeHeal(host, other)),
       flows: async () => [],
-      readJournal: async (target, cursor) => {
+      ...pageOperations(async () => {
         const [{ paths }, containers] = [this.lab, await this.#engine.containers()];
         const hosts = lasting(containers).map((container) => ({ name: nameOf(container), address: addressOf(container) }));
-        return await readJournal({ paths, hosts, tunnel: findTunnel(containers, paths) }, target, cursor);
-      },
+        return { paths, hosts, tunnel: findTunnel(containers, paths) };
+      }),
       openServiceProxy: async () => {
         const server = findTunnel(await this.#engine.containers(), this.lab.paths);
         if (server !== undefined) return { server, close: async () => {} };

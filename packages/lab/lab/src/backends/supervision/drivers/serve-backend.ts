@@ -10,8 +10,8 @@ import type { Change, LabOperations } from "../../../api/lab-client.js";
 import { LabService } from "../../../api/lab-service.js";
 import { ownedObjectsIn } from "../../../state/drivers/owned-objects.js";
 import type { BackendStatus, HitCounters, LabBackend } from "../../backend.js";
+import { pageOperations } from "../../drivers/control-plane-pages.js";
 import { deleteObject } from "../../drivers/delete-object.js";
-import { readJournal } from "../../drivers/read-journal.js";
 import { type Throttles, throttleNameOf } from "../../faults/nodes-and-components/drivers/throttle.js";
 import { finalizeObjects } from "../../finalize-objects.js";
 import { describeHeal } from "../../network-faults.js";
@@ -102,7 +102,7 @@ function backendOf(parts: BackendParts): LabBackend {
       powerOn: (node) => supervisor.powerOn(node).then(() => change(node, "powered on")),
       heal: (host, other) => supervisor.heal(host, other).then(() => describeHeal(host, other)),
       flows: () => supervisor.flows(),
-      readJournal: (target, cursor) => readJournal(supervisor, target, cursor),
+      ...pageOperations(() => supervisor),
       ...operations,
     },
   };
