@@ -136,6 +136,19 @@ expect "store-2 *store-3" status_table
 expect "all cuts healed" lenj heal
 say "status, kill and partition by lenj"
 
+# A container that Docker restarts has lost its faults, and takes new ones, even while it is paused.
+expect "partitioned" lenj partition store-2
+expect "" lenj delay store-2 10ms
+expect "" docker compose restart store-2
+expect "No faults" lenj faults
+expect "" lenj pause store-2
+expect "partitioned" lenj partition store-2
+expect "" lenj resume store-2
+drops_packets() { lenj faults | grep " [1-9][0-9]* packet"; }
+eventually "the second partition to drop packets" drops_packets
+expect "" lenj clear --all
+say "faults of a container that Docker restarts"
+
 # Faults on a pod.
 expect "$pod has a disk that is full" lenj io-fault pods -l app=web --named-by "echo $pod" --volume / --path /full --error full
 expect "No space left" fails kubectl exec "$pod" -- sh -c 'echo > /full'

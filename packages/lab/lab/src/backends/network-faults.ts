@@ -14,7 +14,7 @@ export interface Links {
   readonly targets: FaultHandler<LinkFault>["targets"];
   readonly check?: (fault: Fault<LinkFault>) => void | Promise<void>;
   readonly countHits?: FaultHandler<LinkFault>["countHits"];
-  readonly get: (host: string) => LinkQuality | undefined;
+  readonly get: (host: string) => LinkQuality | undefined | Promise<LinkQuality | undefined>;
   /** Undefined restores the link. */
   readonly set: (host: string, quality: LinkQuality | undefined) => Promise<void>;
 }
@@ -24,7 +24,7 @@ export function linkHandlers({ targets, check, countHits, get, set }: Links): Fa
   const lock = new KeyedLock();
   const update = (host: string, field: keyof LinkQuality, value: number | undefined): Promise<void> =>
     lock.run(host, async () => {
-      const before = get(host);
+      const before = await get(host);
       const fields = Object.entries({ ...before, [field]: value }).filter(([, one]) => one !== undefined);
       await set(host, fields.length === 0 ? undefined : Object.fromEntries(fields)).catch(async (error: unknown) => {
         // The host's other faults must last. If that fails too, they are recorded as interrupted.
@@ -42,7 +42,7 @@ export function linkHandlers({ targets, check, countHits, get, set }: Links): Fa
       }),
     clear: ({ target }) => update(target, field, undefined),
     // A link has no quality while another of its faults changes it.
-    isActive: ({ target }) => lock.run(target, async () => get(target)?.[field] !== undefined),
+    isActive: ({ target }) => lock.run(target, async () => (await get(target))?.[field] !== undefined),
   });
   return { delay: handler("delayMs"), loss: handler("lossPercent"), bandwidth: handler("rateBits") };
 }

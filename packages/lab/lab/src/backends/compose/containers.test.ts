@@ -1,6 +1,6 @@
 import { problemsOf } from "../../status/problems.js";
 import { parseStoreStatus } from "../../status/store-status.js";
-import { delayArguments, everybody, healed, networkRules } from "./network-rules.js";
+import { delayArguments, everybody, faultsInEffect, healed, networkRules, runsOf } from "./network-rules.js";
 import { type Container, type Cut, statusOfContainers } from "./status.js";
 
 const container = (service: string, hostname: string, status = "running"): Container => ({
@@ -34,6 +34,16 @@ it("shows containers as the processes and nodes of a lab", () => {
     "store-2 is down (exit code 137): `lenj start store-2` [process-stopped]",
     "node-2 is powered off: `lenj power on node-2` [node-powered-off]",
   ]);
+});
+
+it("counts network faults only for the run of the container that got their rules", () => {
+  const first = container("store-1", "store-1");
+  const faults = { cuts: [["store-1", everybody]] as Cut[], links: [{ host: "store-1", delayMs: 5 }] };
+  const inEffect = (...now: Container[]) => faultsInEffect({ ...faults, runs: runsOf([first]) }, now);
+  expect([inEffect(first), inEffect(container("store-1", "store-1", "paused"))]).toEqual([faults, faults]);
+  const restarted = { ...first, State: { ...first.State, StartedAt: "later" } };
+  for (const now of [[], [restarted], [{ ...first, Id: "new" }], [container("store-1", "store-1", "exited")]])
+    expect(inEffect(...now)).toEqual({ cuts: [], links: [] });
 });
 
 it("has cuts and bad links in the host's own rules, both ways or one, and takes back what was asked for", () => {

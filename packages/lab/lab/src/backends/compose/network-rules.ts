@@ -3,12 +3,29 @@
 import type { LinkQuality } from "@lenj/faults";
 import type { LabStatus } from "../../api/control.js";
 import { lossMatch, planShaping } from "../faults/network/link-plan.js";
-import type { Cut } from "./status.js";
+import { type Container, type Cut, nameOf, runOf } from "./status.js";
 
 /** What is wrong with a lab's network on purpose. */
 export interface NetworkFaults {
   readonly cuts: readonly Cut[];
   readonly links: LabStatus["links"];
+}
+
+export interface AppliedFaults extends NetworkFaults {
+  /** By host: the run of its container that has the rules. */
+  readonly runs?: Readonly<Record<string, string | undefined>>;
+}
+
+export const hostsOf = ({ cuts, links }: NetworkFaults): string[] => [...cuts.map(([host]) => host), ...links.map(({ host }) => host)];
+
+export const runsOf = (containers: readonly Container[]): Record<string, string | undefined> =>
+  Object.fromEntries(containers.map((container) => [nameOf(container), runOf(container)]));
+
+/** A container gets a new network at each start, without the rules of its last one. */
+export function faultsInEffect({ cuts, links, runs = {} }: AppliedFaults, containers: readonly Container[]): NetworkFaults {
+  const current = runsOf(containers);
+  const hasRules = (host: string): boolean => runs[host] !== undefined && runs[host] === current[host];
+  return { cuts: cuts.filter(([host]) => hasRules(host)), links: links.filter(({ host }) => hasRules(host)) };
 }
 
 /** Stands for all other hosts. */

@@ -41,10 +41,21 @@ export interface Container {
   };
   readonly Mounts: readonly { readonly Name?: string; readonly Source?: string; readonly Destination: string }[];
   readonly NetworkSettings: {
-    readonly Networks: Readonly<Record<string, { readonly IPAddress?: string }>>;
+    readonly Networks: Readonly<
+      Record<string, { readonly IPAddress?: string; readonly IPAMConfig?: { readonly IPv4Address?: string } | null }>
+    >;
     readonly Ports?: Readonly<Record<string, readonly { readonly HostPort: string }[] | null>> | null;
   };
 }
+
+/** Differs for each start of a container, whoever caused it. Undefined while it is down. */
+export function runOf(container: Container | undefined): string | undefined {
+  return container && ["running", "paused"].includes(container.State.Status) ? `${container.Id} ${container.State.StartedAt}` : undefined;
+}
+
+/** Known also while the container is down, unless Docker chooses it at each start. */
+export const lastingAddressOf = (container: Container): string | undefined =>
+  addressOf(container) || Object.values(container.NetworkSettings.Networks)[0]?.IPAMConfig?.IPv4Address || undefined;
 
 export type Cut = LabStatus["cuts"][number];
 

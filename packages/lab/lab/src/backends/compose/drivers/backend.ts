@@ -22,7 +22,7 @@ import { canThrottle } from "../../faults/nodes-and-components/throttled-users.j
 import { finalizeObjects } from "../../finalize-objects.js";
 import { countedPackets, describeHeal, linkHandlers } from "../../network-faults.js";
 import { type ApiServers, apiFaultHandlers, countRejections } from "../../supervision/drivers/api-faults.js";
-import { everybody, healed } from "../network-rules.js";
+import { everybody, faultsInEffect, healed } from "../network-rules.js";
 import { addressOf, type Container, hostPortOf, isNode, lasting, nameOf, statusOfContainers } from "../status.js";
 import { ContainerEngine } from "./engine.js";
 import { FaultFile } from "./fault-file.js";
@@ -74,7 +74,7 @@ export class ComposeBackend implements LabBackend {
   }
 
   get #allowanceMs(): number {
-    return allowanceMsOf(this.network.faults.links);
+    return allowanceMsOf(this.network.file.read().links);
   }
 
   readonly status: LabBackend["status"] = async () => {
@@ -89,7 +89,12 @@ export class ComposeBackend implements LabBackend {
       observeConditions(this.#conditions, this.lab.paths, containers, listed),
     ]);
     const readyNodes = nodes && new Set(nodes.filter(isReady).map(({ metadata }) => metadata?.name ?? ""));
-    const status = statusOfContainers(this.lab.config.id, { containers, stores, readyNodes, ...this.network.faults });
+    const status = statusOfContainers(this.lab.config.id, {
+      containers,
+      stores,
+      readyNodes,
+      ...faultsInEffect(this.network.file.read(), lasting(containers)),
+    });
     return {
       ...status,
       conditions,
@@ -117,7 +122,8 @@ export class ComposeBackend implements LabBackend {
             cuts: [...healed(cuts, target, from), oneWay ? [target, from, "one-way"] : [target, from]],
           })),
         clear: ({ target, from = everybody }) => this.#heal(target, from),
-        isActive: ({ target, from = everybody }) => this.network.faults.cuts.some((cut) => cut.includes(target) && cut.includes(from)),
+        isActive: async ({ target, from = everybody }) =>
+          (await this.network.observe()).cuts.some((cut) => cut.includes(target) && cut.includes(from)),
         countHits: async ({ target, from = everybody }) => ({
           here: await this.network.countPackets(target, `to ${from}`),
           there: await this.network.countPackets(from, `to ${target}`),
@@ -126,7 +132,7 @@ export class ComposeBackend implements LabBackend {
       ...linkHandlers({
         targets: () => targets.hosts(),
         countHits: async ({ type, target }) => ({ packets: await this.network.countPackets(target, countedPackets[type]) }),
-        get: (name) => this.network.faults.links.flatMap(({ host, ...quality }) => (host === name ? [quality] : []))[0],
+        get: async (name) => (await this.network.observe()).links.flatMap(({ host, ...quality }) => (host === name ? [quality] : []))[0],
         set: (host, quality) =>
           this.network.change(({ cuts, links }) => ({
             cuts,
@@ -165,6 +171,7 @@ export class ComposeBackend implements LabBackend {
         ...file.recording<"clock-skew">({
           inject: ({ target, skewMs }) => targets.setFlag(target, withSkew([], skewMs).join()),
           clear: ({ target }) => targets.setFlag(target, ""),
+          isActive: ({ target }) => targets.hasFlag(target),
         }),
       },
       throttle: {

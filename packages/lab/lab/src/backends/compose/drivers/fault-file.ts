@@ -2,9 +2,9 @@
 import { readStateFile, writeDurably } from "@lenj/base/durable";
 import { type Fault, type FaultType, settingOf } from "@lenj/faults";
 import type { ObjectFaultHandler } from "../../backend.js";
-import type { NetworkFaults } from "../network-rules.js";
+import type { AppliedFaults } from "../network-rules.js";
 
-interface StoredFaults extends NetworkFaults {
+interface StoredFaults extends AppliedFaults {
   /** The next server clears these, because no status would show them. */
   readonly toClear?: readonly Fault[];
 }

@@ -1,12 +1,22 @@
 // What is wrong on purpose with the network between containers.
 //
-// Owns:  the rules in the containers' networks, and the file that remembers them. Rules end with a container's life, and so do its faults.
+// Owns:  the rules in the containers' networks, and the file that remembers them.
+// N1. Rules end with a run of their container, whoever ends it. The file's faults count only for the run that it names.
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { isUnknownDiscipline } from "../../faults/network/link-plan.js";
 import { parseCounters } from "../../namespaces/network/filter-rules.js";
-import { delayArguments, leavingDelayMs, listRules, type NetworkFaults, networkRules } from "../network-rules.js";
-import { addressOf, type Container, lasting, nameOf } from "../status.js";
+import {
+  delayArguments,
+  faultsInEffect,
+  hostsOf,
+  leavingDelayMs,
+  listRules,
+  type NetworkFaults,
+  networkRules,
+  runsOf,
+} from "../network-rules.js";
+import { type Container, lasting, lastingAddressOf, nameOf, runOf } from "../status.js";
 import { type ContainerEngine, firstLine } from "./engine.js";
 import type { FaultFile } from "./fault-file.js";
 
@@ -26,12 +36,13 @@ export class ContainerNetwork {
     readonly file: FaultFile,
   ) {}
 
-  get faults(): NetworkFaults {
-    return this.file.read();
+  async observe(): Promise<NetworkFaults> {
+    const stored = this.file.read();
+    return hostsOf(stored).length === 0 ? { cuts: [], links: [] } : faultsInEffect(stored, lasting(await this.engine.containers()));
   }
 
   change(next: (before: NetworkFaults) => NetworkFaults): Promise<void> {
-    return this.inTurn(() => this.#set(next(this.faults)));
+    return this.inTurn(() => this.#set(next));
   }
 
   /** Runs one action at a time. Stopping a container takes a turn too, because rules cannot be written to a container that is stopping. */
@@ -48,36 +59,35 @@ export class ContainerNetwork {
     if (performance.now() - counters.readMs > Math.max(countEveryMs, 9 * this.#lastRunMs)) {
       counters.readMs = performance.now();
       await this.inTurn(async () => {
-        const container = lasting(await this.engine.containers()).find((one) => nameOf(one) === host && one.State.Status === "running");
-        if (container !== undefined) counters.current = parseCounters(await this.#inNetworkOf(container, "nft", listRules));
+        const container = lasting(await this.engine.containers()).find((one) => nameOf(one) === host);
+        if (container !== undefined && runOf(container) === (this.file.read().runs?.[host] ?? ""))
+          counters.current = parseCounters(await this.#inNetworkOf(container, "nft", listRules));
       });
     }
     return [...counters.former, ...counters.current].reduce((sum, [name, packets]) => sum + (name === comment ? packets : 0), 0);
   }
 
-  /** The network that they were in ended with it. */
-  forget(name: string): void {
-    const { cuts, links } = this.faults;
-    this.#retire(name, this.#counters.get(name)?.current ?? []);
-    this.file.update({ cuts: cuts.filter(([host]) => host !== name), links: links.filter(({ host }) => host !== name) });
-  }
-
-  async #set(faults: NetworkFaults): Promise<void> {
+  async #set(next: (before: NetworkFaults) => NetworkFaults): Promise<void> {
     const containers = lasting(await this.engine.containers());
-    const addresses = new Map(containers.map((container) => [nameOf(container), addressOf(container)]));
-    const before = this.faults;
-    const hostsOf = ({ cuts, links }: NetworkFaults): string[] => [...cuts.map(([host]) => host), ...links.map(({ host }) => host)];
+    const [stored, runs] = [this.file.read(), runsOf(containers)];
+    const addresses = new Map(containers.map((container) => [nameOf(container), lastingAddressOf(container)]));
+    const before = faultsInEffect(stored, containers);
+    const faults = next(before);
+    const down = hostsOf(faults).find((host) => runs[host] === undefined);
+    if (down !== undefined)
+      throw new Error(`${down} is not running, and a Compose lab keeps network faults in the container. Start it first.`);
+    for (const [host, { current }] of this.#counters) if (stored.runs?.[host] !== runs[host]) this.#retire(host, current);
     const changed = new Set([...hostsOf(before), ...hostsOf(faults)]);
-    for (const container of containers.filter((one) => changed.has(nameOf(one)) && one.State.Status === "running")) {
+    for (const container of containers.filter((one) => changed.has(nameOf(one)))) {
       const name = nameOf(container);
       if (leavingDelayMs(name, before) !== leavingDelayMs(name, faults)) await this.#delay(container, faults);
-      const rulesOf = (some: NetworkFaults): string => networkRules(name, some, (other) => addresses.get(other) || undefined);
-      if (rulesOf(before) === rulesOf(faults)) continue;
+      if (networkRules(name, before, String) === networkRules(name, faults, String)) continue;
+      const rules = networkRules(name, faults, (other) => addresses.get(other));
       // nft 1.0.6 crashes if one command lists a table and deletes it.
-      const listing = await this.#inNetworkOf(container, "sh", "-c", 'nft "$0" && nft "$1"', listRules, rulesOf(faults));
+      const listing = await this.#inNetworkOf(container, "sh", "-c", 'nft "$0" && nft "$1"', listRules, rules);
       this.#retire(name, parseCounters(listing));
     }
-    this.file.update(faults);
+    this.file.update({ ...faults, runs });
   }
 
   /** `last` are the counters of the rules that have just ended. */

@@ -48,7 +48,7 @@ export async function serveCompose(lab: Lab): Promise<void> {
   server.listener.on("connection", () => {
     idleChecks = 0;
   });
-  recordAnswers({ readStores: backend.readStores, readLinks: async () => backend.network.faults.links, client, clock, events });
+  recordAnswers({ readStores: backend.readStores, readLinks: async () => backend.network.file.read().links, client, clock, events });
   const hasWork = async (): Promise<boolean> =>
     (service.knownFaults.length > 0 || service.isClearing) && (await backend.hasContainers().catch(() => true));
   while (!isStopped && idleChecks < idleChecksMax && existsSync(`${paths.state}/lab.json`)) {
@@ -69,7 +69,7 @@ async function clearLeftovers({ network, faults, serviceAccountFaults }: Compose
 
 /** Link faults outlive a server that was killed, and must stay clearable. */
 async function adoptLinks(service: LabService, { network }: ComposeBackend): Promise<void> {
-  const faults = network.faults.links.flatMap(({ host: target, delayMs, lossPercent, rateBits }): Fault[] => [
+  const faults = (await network.observe()).links.flatMap(({ host: target, delayMs, lossPercent, rateBits }): Fault[] => [
     ...(delayMs ? [{ type: "delay", target, delayMs } as const] : []),
     ...(lossPercent ? [{ type: "loss", target, lossPercent } as const] : []),
     ...(rateBits ? [{ type: "bandwidth", target, rateBits } as const] : []),

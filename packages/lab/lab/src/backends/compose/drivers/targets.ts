@@ -4,14 +4,14 @@
 import { setTimeout } from "node:timers/promises";
 import { unknownName } from "../../../api/errors.js";
 import { shutdownSeconds } from "../../../topology/nodes.js";
-import { type Container, flagFileOf, isNode, lasting, nameOf, nodeParts } from "../status.js";
+import { type Container, flagFileOf, isNode, lasting, nameOf, nodeParts, runOf } from "../status.js";
 import type { ContainerEngine } from "./engine.js";
 import type { ContainerNetwork } from "./network.js";
 
 const stopGraceSeconds = 10;
 const execStartMsMax = 750;
 const isProcess = (target: string): boolean => target.includes("/");
-const isUp = (container: Container | undefined): boolean => ["running", "paused"].includes(container?.State.Status ?? "");
+const isUp = (container: Container | undefined): boolean => runOf(container) !== undefined;
 const holdFileOf = (target: string): string => `/dev/shm/lenj-hold-${componentOf(target)}`;
 
 /** "kubelet" for node-1/kubelet, "store" for store-1. */
@@ -27,8 +27,10 @@ async function avoidHealthCheck({ State, Config }: Container): Promise<void> {
 export class Targets {
   /** When each target was last told to exit. */
   readonly signalledMs = new Map<string, number>();
-  /** The PIDs, in their containers, of the node processes that are paused. */
-  readonly #paused = new Map<string, string>();
+  /** The node processes that are paused: the run of the container, and the PID in it. */
+  readonly #paused = new Map<string, { run: string | undefined; pid: string }>();
+  /** The ID of the container that has each target's flag. A restart keeps the flag, but a new container lacks it. */
+  readonly #flagged = new Map<string, string>();
   /** Targets that a fault keeps down, with their container at that time. One may still be running, because a signal takes time. */
   readonly #held = new Map<string, Container>();
 
@@ -80,7 +82,6 @@ export class Targets {
       await this.network.inTurn(async () => {
         // `docker kill` does not wait for an orderly exit, and Docker does not restart a container that its user has killed.
         await this.engine.docker(...(signal === "SIGTERM" ? ["stop"] : ["kill", `--signal=${signal}`]), container.Id);
-        this.network.forget(target);
         if (!hold) await this.engine.docker("start", container.Id);
       });
     }
@@ -104,7 +105,6 @@ export class Targets {
     await this.network.inTurn(async () => {
       await this.engine.docker("restart", container.Id);
       this.#held.delete(target);
-      this.network.forget(target);
     });
   }
 
@@ -131,19 +131,22 @@ export class Targets {
     if (!isProcess(target)) return void (await avoidHealthCheck(container).then(() => this.engine.docker("pause", container.Id)));
     const pid = await this.pidOf(container, target);
     await this.#shell(container, `kill -STOP ${pid}`);
-    this.#paused.set(target, pid);
+    this.#paused.set(target, { run: runOf(container), pid });
   }
 
   async resume(target: string): Promise<void> {
     const container = await this.find(target);
     if (!isProcess(target)) return void (await this.engine.docker("unpause", container.Id));
-    await this.#shell(container, `kill -CONT ${this.#paused.get(target) ?? (await this.pidOf(container, target))} 2> /dev/null || true`);
+    await this.#shell(
+      container,
+      `kill -CONT ${this.#paused.get(target)?.pid ?? (await this.pidOf(container, target))} 2> /dev/null || true`,
+    );
     this.#paused.delete(target);
   }
 
   async isPaused(target: string): Promise<boolean> {
     const container = await this.lookUp(target);
-    if (!isUp(container)) this.#paused.delete(target);
+    if (this.#paused.get(target)?.run !== runOf(container)) this.#paused.delete(target);
     return isProcess(target) ? this.#paused.has(target) : container?.State.Status === "paused";
   }
 
@@ -152,7 +155,12 @@ export class Targets {
     const container = await this.lookUp(target);
     if (container === undefined) return;
     await this.engine.writeFile(container, flagFileOf(componentOf(target)), flag);
+    this.#flagged.set(target, container.Id);
     if (isUp(container)) await this.restart(target);
+  }
+
+  async hasFlag(target: string): Promise<boolean> {
+    return this.#flagged.get(target) === ((await this.lookUp(target))?.Id ?? "");
   }
 
   async #stopProcess(container: Container, target: string, signal: string, graceSeconds: number): Promise<void> {
