@@ -21,7 +21,7 @@ export const podChaos = refine(
 
 const size = parsed("a size such as 256MB, 1GiB or 25%", (given): { bytes?: number; percent?: number } | undefined => {
   if (/^([1-9]\d?|100)%$/.test(given)) return { percent: Number.parseInt(given, 10) };
-  const [, count, prefix = " ", binary] = /^(\d+(?:\.\d+)?) ?(?:([kmgt])(i)?)?b?$/.exec(given.toLowerCase()) ?? [];
+  const [, count, prefix = " ", binary] = /^(\d+(?:\.\d+)?)(?:([kmgt])(i)?)?b?$/.exec(given.toLowerCase()) ?? [];
   const bytes = Math.round(Number(count) * (binary === undefined ? 1_000 : 1_024) ** " kmgt".indexOf(prefix));
   return bytes > 0 ? { bytes } : undefined;
 });
@@ -46,7 +46,7 @@ const cpuOptions = refine(listOf(text), (given, refuse) => {
 
 const stressors = {
   cpu: object({ workers }, { load: integer(0, 100), options: cpuOptions }),
-  memory: object({ size }, { workers, options, oomScoreAdj: integer(-1_000, 1_000) }),
+  memory: object({ size, workers }, { options, oomScoreAdj: integer(-1_000, 1_000) }),
 };
 
 export const stressChaos = refine(

@@ -77,7 +77,9 @@ export const parseMs = (given: string): number => Number(parseDurationNs(given))
 /** In milliseconds. */
 export const duration = parsed("a duration above 0 and up to 576h", (given) => within(parseMs(given), Number.MIN_VALUE, durationMsMax));
 export const durationOrZero = parsed("a duration up to 576h", (given) => within(parseMs(given), 0, durationMsMax));
-export const percentText = parsed("a number from 0 to 100", (given) => within(Number(given), 0, 100));
+export const percentText = parsed("a number from 0 to 100", (given) =>
+  /^\+?[\d.]+(e[+-]?\d+)?$/i.test(given) ? within(Number(given), 0, 100) : undefined,
+);
 
 /** A field of Chaos Mesh that Lenj refuses, unless it has its zero value. */
 export const unsupported = (reason: string): Field<void> =>

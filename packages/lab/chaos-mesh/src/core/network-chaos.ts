@@ -1,6 +1,19 @@
 // NetworkChaos. Pure.
 import { checkAction, commonFields, type Experiment, experimentOf, type FaultTemplate } from "./experiment.js";
-import { duration, durationOrZero, integer, listOf, matching, object, oneOf, parsed, percentText, refine, text } from "./fields.js";
+import {
+  duration,
+  durationOrZero,
+  type Field,
+  integer,
+  listOf,
+  matching,
+  object,
+  oneOf,
+  parsed,
+  percentText,
+  refine,
+  text,
+} from "./fields.js";
 import { selectionFields, selectionOf } from "./selection.js";
 
 /** In tc(8), "bps" is bytes per second. */
@@ -10,10 +23,20 @@ const bitsPerSecond = parsed("a rate such as 10mbit or 1mbps", (given) => {
 });
 
 const correlated = { correlation: percentText };
-const reordering = object({ reorder: percentText }, { ...correlated, gap: integer(0) });
+const reordering = object({ reorder: percentText, gap: integer(0) }, correlated);
+
+/** Chaos Mesh's CRD allows one number and one unit here. */
+const withOneUnit = (field: Field<number>): Field<number> => ({
+  schema: field.schema,
+  read: (value, path, problems) => {
+    const count = problems.length;
+    matching("one number with a unit, such as 90s", /^\d+(\.\d+)?(ns|us|ms|s|m|h)$/).read(value, path, problems);
+    return problems.length > count ? 0 : field.read(value, path, problems);
+  },
+});
 
 const delay = refine(
-  object({ latency: duration }, { ...correlated, jitter: durationOrZero, reorder: reordering }),
+  object({ latency: withOneUnit(duration) }, { ...correlated, jitter: withOneUnit(durationOrZero), reorder: reordering }),
   ({ latency, jitter, correlation = 0, reorder }, refuse): FaultTemplate => {
     const shared = reorder === undefined ? correlation : (reorder.correlation ?? 0);
     if (jitter && shared !== correlation) refuse("is not supported unless it equals the delay's correlation", "reorder", "correlation");
@@ -77,6 +100,9 @@ export const networkChaos = refine(
     else checkAction(spec, { needs: action === "netem" ? [] : [action], excludes: ["bandwidth"] }, refuse);
     const faults: FaultTemplate[] = action === "partition" ? [{ type: action }] : names.flatMap((name) => spec[name] ?? []);
     if (action === "netem" && faults.length === 0) refuse(`needs one of ${emulationNames.join(", ")} for the action netem`);
+    // Source: api/v1alpha1/networkchaos_webhook.go.
+    if (action !== "partition" && (spec.direction ?? "to") !== "to" && (spec.target === undefined || spec.externalTargets !== undefined))
+      refuse(`${spec.direction} needs a target and no externalTargets for the action ${action}`, "direction");
     const direction = ({ to: "out", from: "in", both: "both" } as const)[spec.direction ?? "to"];
     // A share of 0 beside another setting is no fault that could miss.
     const effective = faults.filter(

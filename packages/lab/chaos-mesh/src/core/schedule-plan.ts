@@ -1,7 +1,7 @@
 // What a Schedule does next. Pure.
 //
 // S1. A run's name follows from its scheduled time, so a retry or a restart cannot create it twice.
-// S2. `historyLimit` counts all runs, but only finished ones are deleted.
+// S2. Of the runs before the newest `historyLimit`, the finished ones are deleted. Without a limit, none is kept.
 import { formatTime } from "@lenj/apimachinery";
 import type { KubeObject, Namespaced } from "@lenj/client";
 import type { Action, Plan } from "@lenj/controller-runtime";
@@ -37,9 +37,10 @@ export function planSchedule({ object, runs: unsorted, nowMs }: ObservedSchedule
   const blocker = due === undefined || exists || schedule.concurrencyPolicy === "Allow" ? undefined : unfinished[0];
   const starts = due !== undefined && !exists && blocker === undefined;
   const kept = runs.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  // Until the status has its time, the due run is the only record that it was created.
   const surplus = kept
-    .filter((run) => !unfinished.includes(run))
-    .slice(0, Math.max(0, kept.length - (schedule.historyLimit ?? kept.length)));
+    .slice(0, Math.max(0, kept.length - (schedule.historyLimit ?? 0)))
+    .filter((run) => !unfinished.includes(run) && run.metadata.name !== due?.metadata?.name);
   return {
     actions: [
       ...(starts ? [creation(due)] : []),

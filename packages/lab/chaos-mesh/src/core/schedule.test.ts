@@ -59,10 +59,18 @@ describe("planSchedule()", () => {
   });
 
   it("waits for a running run, and deletes the oldest finished ones", () => {
-    const planned = plan(manifest({ historyLimit: 2 }), run("c", 180, "Stop"), run("a", 60, "Run"), run("b", 120, "Stop"));
+    const planned = plan(manifest({ historyLimit: 1 }), run("c", 180, "Stop"), run("a", 60, "Run"), run("b", 120, "Stop"));
     expect([writes(planned), planned.events]).toMatchObject([["delete b"], [{ reason: "Forbid" }]]);
     expect(planned.status?.(undefined, [])).not.toHaveProperty("time");
   });
+
+  it("keeps no finished run without a limit, but the due one until the status has it", () => {
+    const due = plan(manifest({})).actions?.[0]?.object.metadata?.name ?? "";
+    expect(writes(plan(manifest({}), run("a", 60, "Stop"), run(due, 600, "Stop")))).toEqual(["delete a"]);
+  });
+
+  it("deletes no newer run in place of an old one that still runs", () =>
+    expect(writes(plan(manifest({ historyLimit: 1 }), run("a", 60, "Run"), run("b", 120, "Stop")))).toEqual([]));
 
   it("pauses its runs and starts none", () => {
     const paused = manifest({ concurrencyPolicy: "Allow" }, { annotations: { [pauseAnnotation]: "true" } });

@@ -41,12 +41,14 @@ const formatQuery = (query: readonly Header[]): string | undefined =>
 const entries = refine(mapOf(text), (map) => Object.entries(map));
 const pairs = listOf(
   refine(listOf(text), (pair, refuse): Header => {
-    if (pair.length !== 2) refuse("must be a name and a value");
+    if (pair.length !== 2 || pair[0] === "") refuse("must be a name and a value");
     return [pair[0] ?? "", pair[1] ?? ""];
   }),
 );
 const headers = refine(entries, formatHeaders);
 const method = matching("an HTTP method", /^[A-Za-z-]+$/);
+/** Chaos Mesh matches requests by these only. Source: api/v1alpha1/httpchaos_webhook.go. */
+const requestMethods = ["GET", "POST", "PUT", "DELETE", "PATCH", "HEAD", "OPTIONS", "TRACE", "CONNECT"];
 const code = integer(200, 999);
 const base64Text = parsed("UTF-8 text in Base64 (binary bodies are not supported)", (given) =>
   new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(Uint8Array.from(atob(given), (one) => one.charCodeAt(0))),
@@ -83,6 +85,8 @@ export const httpChaos = refine(
   (spec, refuse): Experiment => {
     const { port, path, method, code, request_headers: requestHeaders, response_headers: responseHeaders, replace, patch } = spec;
     const response = spec.target === "Response";
+    if (!response && method !== undefined && !requestMethods.includes(method))
+      refuse(`must be one of ${requestMethods.join(", ")}`, "method");
     const misplaced = response
       ? {
           "replace.path": replace?.path,
