@@ -115,7 +115,7 @@ codes:
     meaning: The store's data, with up to ten minutes of history, exceeds its quota of 2 GiB. Writes fail with `database space exceeded`.
     remedy: >-
       Restart with `lenj up --component-arg store:--quota-backend-bytes=4000000000`. Or delete objects (a namespace cannot be deleted yet), and drop the
-      history with `eval "$(lenj env)" && etcdctl compact REVISION`. The alarm clears itself.
+      history with `eval "$(lenj env)" && etcdctl compact --physical REVISION && etcdctl defrag && etcdctl alarm disarm`.
   store-alarm:
     example: the store has raised the alarm CORRUPT
     meaning: The store has raised an alarm other than NOSPACE. CORRUPT means that the data of its members differs.

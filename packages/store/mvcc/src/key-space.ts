@@ -96,6 +96,7 @@ export class KeySpace {
   #compactRevision = -1;
   #finishedCompactRevision = -1;
   #bytesInUse = 0;
+  #bytesBeforeDrop = 0;
   #isDropping = false;
   #deletion: DeferredDeletion | undefined;
   /** The changes read so far of a revision with very many. */
@@ -128,6 +129,15 @@ export class KeySpace {
   /** Bytes of all rows that are stored and not yet dropped. */
   get bytesInUse(): number {
     return this.#bytesInUse;
+  }
+
+  /** As the size of etcd's file: dropped rows make room for new ones, but only `defragment` gives the rest back. */
+  get bytesAllocated(): number {
+    return Math.max(this.#bytesInUse, this.#bytesBeforeDrop);
+  }
+
+  defragment(): void {
+    this.#bytesBeforeDrop = 0;
   }
 
   /** True while rows that a compaction made unreachable are still stored. */
@@ -330,6 +340,7 @@ export class KeySpace {
   dropSome(limit: number): boolean {
     if (!this.#isDropping) return false;
     if (this.#deletion !== undefined) return true;
+    this.#bytesBeforeDrop = this.bytesAllocated;
     this.#isDropping = this.index.dropSome(this.#compactRevision, limit, ({ main, sub }) => {
       const key = encodeRevision(main, sub);
       const row = this.backend.get("key", key);

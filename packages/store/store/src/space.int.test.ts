@@ -1,4 +1,4 @@
-// Space runs out and comes back: the warning, the alarm, what is still allowed, and that the alarm clears itself.
+// Space runs out and comes back: the warning, the alarm, what is still allowed, and etcd's steps of recovery.
 import { eventually, StoreCluster } from "./testing/index.js";
 
 jest.setTimeout(120_000);
@@ -20,7 +20,7 @@ describe("the space quota", () => {
 
   const seen = (text: string): Promise<boolean> => eventually(() => Promise.resolve(cluster.log("s1").includes(text) ? true : undefined));
 
-  it("warns before it is reached, refuses writes at it and not deletions, and lets writes go on by itself once there is room", async () => {
+  it("warns before it is reached, refuses writes at it and not deletions, and needs compaction, defragmentation and a disarm", async () => {
     const outcomes: string[] = [];
     for (let number = 0; number < 100 && !outcomes.at(-1)?.includes(noSpace); number += 1) {
       // Past 80 % of the quota now.
@@ -37,15 +37,16 @@ describe("the space quota", () => {
     ])
       expect(cluster.etcdctl(args).stderr).toContain(noSpace);
     expect(cluster.etcdctl(["get", "first"]).stdout).toBe("first\n1\n");
-    // Without any command that lifts the alarm.
     expect(cluster.etcdctl(["del", "k", "--prefix"]).code).toBe(0);
     expect(cluster.etcdctl(["txn"], { input: '\n\ndel "first"\n\n\n' }).stdout).toContain("SUCCESS");
     const revision = /"revision":(\d+)/.exec(cluster.etcdctl(["get", "first", "-w", "json"]).stdout)?.[1] ?? "";
-    expect(cluster.etcdctl(["compact", revision]).code).toBe(0);
-    await eventually(() => Promise.resolve(cluster.etcdctl(["alarm", "list"]).stdout === "" ? true : undefined));
+    expect(cluster.etcdctl(["compact", "--physical", revision]).code).toBe(0);
+    expect(cluster.etcdctl(["alarm", "disarm"]).stdout).toContain("alarm:NOSPACE");
+    expect(cluster.etcdctl(["put", "again", value]).stderr).toContain(noSpace);
+    expect(cluster.etcdctl(["defrag"]).code).toBe(0);
+    expect(cluster.etcdctl(["put", "again", value]).stderr).toContain(noSpace);
+    expect(cluster.etcdctl(["alarm", "disarm"]).stdout).toContain("alarm:NOSPACE");
     expect(cluster.etcdctl(["put", "again", value]).code).toBe(0);
-    // The member goes on before its output has arrived.
-    await seen("Cleared alarm");
   });
 });
 

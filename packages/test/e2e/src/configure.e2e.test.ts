@@ -109,7 +109,9 @@ describeLab("a lab with component settings", () => {
     await eventually("the alarm", async () => (await lab.lenj("status")).stdout.includes("NOSPACE: restart the lab with a larger"));
     await reader.type("kubectl delete configmap large-1 large-2 large-3 large-4 large-5 --ignore-not-found");
     const { header } = JSON.parse(await reader.type('eval "$(lenj env)" && etcdctl get none -w json'));
-    await reader.type('eval "$(lenj env)" && etcdctl compact REVISION', { REVISION: String(header.revision) });
+    await reader.type('eval "$(lenj env)" && etcdctl compact --physical REVISION && etcdctl defrag && etcdctl alarm disarm', {
+      REVISION: String(header.revision),
+    });
     await eventually("a write", () => reader.type("kubectl create configmap compacted"));
     await fill();
     await reader.type("lenj down");

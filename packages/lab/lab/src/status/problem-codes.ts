@@ -14,7 +14,7 @@ export const adviceByCode = {
   "state-disk-full": { remedy: () => "free some space, and the lab recovers by itself" },
   "store-no-space": {
     remedy: () =>
-      "restart the lab with a larger --component-arg store:--quota-backend-bytes=BYTES, or delete objects and compact the store",
+      "restart the lab with a larger --component-arg store:--quota-backend-bytes=BYTES, or delete objects, and then compact, defragment and disarm the store with etcdctl",
   },
   "store-alarm": {},
   "store-no-leader": {},

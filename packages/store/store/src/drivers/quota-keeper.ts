@@ -1,7 +1,7 @@
-// Keeps an eye on the space that is left: warns before it is gone, and takes the alarm back once there is room again.
+// Warns before the space quota is reached.
 //
-// S1. The member that raised NOSPACE clears it; what others raised is theirs. One that somebody raised by hand, while this member had
-//     room all along, stays until somebody clears it.
+// S1. As in etcd, NOSPACE stays until somebody disarms it. Only a member that starts with its own alarm and has room clears it, because a
+//     lab that restarts with a larger quota could not become ready otherwise.
 // S2. It clears well below the quota, so that the next writes do not raise it again at once.
 import type { Clock, Logger, Timer } from "@lenj/base";
 import { etcdserverpb } from "@lenj/proto/etcd";
@@ -18,7 +18,7 @@ export class QuotaKeeper {
   #timer: Timer | undefined;
   #closed = false;
   #warned = 0;
-  #wasFull: boolean;
+  #hasInheritedAlarm: boolean;
   #isClearing = false;
 
   constructor(
@@ -28,13 +28,12 @@ export class QuotaKeeper {
     private readonly clock: Clock,
     private readonly logger: Logger,
   ) {
-    // From an earlier life, perhaps under a smaller quota.
-    this.#wasFull = this.#hasOwnAlarm();
+    this.#hasInheritedAlarm = this.#hasOwnAlarm();
   }
 
   /** Share of the quota that is in use; 0 without a quota. */
   get usedShare(): number {
-    return this.quotaBytes <= 0 ? 0 : this.replica.state.space.bytesInUse / this.quotaBytes;
+    return this.quotaBytes <= 0 ? 0 : this.replica.state.space.bytesAllocated / this.quotaBytes;
   }
 
   start(): void {
@@ -53,12 +52,8 @@ export class QuotaKeeper {
   #look(): void {
     const share = this.usedShare;
     this.#warn(share);
-    const { alarms } = this.replica.state;
-    // Room may have been made between two looks.
-    if (share >= clearBelow || alarms.hasRunOutOfSpace) this.#wasFull = true;
-    else if (this.#wasFull && this.#hasOwnAlarm()) this.#clear();
-    else this.#wasFull = false;
-    alarms.hasRunOutOfSpace = false;
+    this.#hasInheritedAlarm &&= share < clearBelow && this.#hasOwnAlarm();
+    if (this.#hasInheritedAlarm) this.#clear();
   }
 
   #warn(share: number): void {
@@ -66,7 +61,7 @@ export class QuotaKeeper {
     if (passed > this.#warned)
       this.logger.warn("Space is running out", {
         usedPercent: Math.round(share * 100),
-        usedBytes: this.replica.state.space.bytesInUse,
+        usedBytes: this.replica.state.space.bytesAllocated,
         quotaBytes: this.quotaBytes,
       });
     this.#warned = passed;

@@ -34,7 +34,7 @@ export function maintenanceService(context: ServiceContext): RpcHandlers {
       return {
         header: header(replica.state.space.currentRevision),
         version: storeVersion,
-        dbSize: replica.state.space.bytesInUse,
+        dbSize: replica.state.space.bytesAllocated,
         dbSizeInUse: replica.state.space.bytesInUse,
         leader: replica.leaderID,
         raftIndex: status.commit,
@@ -61,6 +61,7 @@ export function maintenanceService(context: ServiceContext): RpcHandlers {
         await backend.database.compactRange(...everything);
         await context.log?.database.compactRange(...everything);
       });
+      replica.state.space.defragment();
       // etcd's answer has no header.
       return { header: undefined };
     },

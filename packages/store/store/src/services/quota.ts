@@ -29,7 +29,7 @@ export class Quota {
 
   fits(cost: number): boolean {
     const { replica, quotaBytes } = this.context;
-    return cost === 0 || quotaBytes < 0 || replica.state.space.bytesInUse + cost < quotaBytes;
+    return cost === 0 || quotaBytes < 0 || replica.state.space.bytesAllocated + cost < quotaBytes;
   }
 
   /** Of a write that does not fit: raises the alarm for the whole cluster, and throws NO_SPACE. */
@@ -41,8 +41,7 @@ export class Quota {
       alarm: etcdserverpb.AlarmType.NOSPACE,
     };
     if (!replica.state.alarms.has(etcdserverpb.AlarmType.NOSPACE)) {
-      logger.warn("Raised alarm", { alarm: "NOSPACE", usedBytes: replica.state.space.bytesInUse, quotaBytes });
-      replica.state.alarms.hasRunOutOfSpace = true;
+      logger.warn("Raised alarm", { alarm: "NOSPACE", usedBytes: replica.state.space.bytesAllocated, quotaBytes });
       await replica.propose({ alarm });
     }
     throw new StoreError("NO_SPACE");

@@ -65,7 +65,10 @@ const readGauges: Readonly<Record<string, Reading>> = {
   etcd_debugging_mvcc_keys_total: ["Total number of keys.", ({ replica }) => replica.state.space.index.size],
   etcd_debugging_mvcc_db_total_size_in_bytes: ["Total size of the underlying database in bytes.", sizeBytes],
   etcd_mvcc_db_total_size_in_bytes: ["Total size of the underlying database in bytes.", sizeBytes],
-  etcd_mvcc_db_total_size_in_use_in_bytes: ["Total size of the underlying database logically in use in bytes.", sizeBytes],
+  etcd_mvcc_db_total_size_in_use_in_bytes: [
+    "Total size of the underlying database logically in use in bytes.",
+    ({ replica }) => replica.state.space.bytesInUse,
+  ],
   etcd_debugging_mvcc_watcher_total: ["Total number of watchers.", ({ replica }) => replica.watches.size],
   etcd_debugging_mvcc_slow_watcher_total: ["Total number of unsynced slow watchers.", ({ replica }) => replica.watches.behind],
   etcd_debugging_mvcc_watch_stream_total: ["Total number of watch streams.", ({ openStreams }) => openStreams],
@@ -232,7 +235,7 @@ function deletesOf({ counts, space }: Member["replica"]["state"]): number {
 }
 
 function sizeBytes({ replica }: Member): number {
-  return replica.state.space.bytesInUse;
+  return replica.state.space.bytesAllocated;
 }
 
 function openFiles(): number {
