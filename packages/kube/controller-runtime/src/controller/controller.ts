@@ -8,6 +8,7 @@ import { untilWall } from "@lenj/base";
 import { isNotFound, type KubeObject, referenceTo } from "@lenj/client";
 import { PlanProblem } from "../loop/errors.js";
 import { ReconcileLoop, type ReconcileResult } from "../loop/reconcile-loop.js";
+import { ExponentialRateLimiter } from "../queue/rate-limiter.js";
 import type { ControllerDefinition, ControllerPorts } from "./definition.js";
 import { executeActions } from "./executor.js";
 import { formatOutcome, formatStatusChange } from "./outcome.js";
@@ -44,6 +45,7 @@ export function defineController<Observed extends { readonly object: KubeObject 
     clock: ports.clock,
     logger: ports.logger,
     metrics: ports.queueMetrics(name),
+    rateLimiter: new ExponentialRateLimiter(definition.retryDelay),
     isReady: async (signal) => {
       for (const cache of caches) await cache.whenSynced(signal);
     },

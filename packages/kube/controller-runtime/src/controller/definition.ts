@@ -79,6 +79,8 @@ export interface ControllerDefinition<Observed extends { readonly object: KubeOb
   readonly kind: string;
   /** The maximum number of concurrent reconciles. One key is never reconciled concurrently. Default: 1. */
   readonly workers?: number;
+  /** The delay before a failed key is retried starts at `baseMs` and doubles up to `maxMs`. Default: from 5 ms to 1000 s. */
+  readonly retryDelay?: { readonly baseMs: number; readonly maxMs: number };
   /** A plan's `requeueAfterMs` only postpones its writes, which therefore keep their causes. Default: false. */
   readonly keepsCauses?: boolean;
   /** Write the status also if a terminating namespace refuses a create. Needed where finalizers wait for the status. Default: false. */

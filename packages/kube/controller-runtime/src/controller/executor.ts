@@ -1,7 +1,7 @@
 // Executes a plan's actions. Adjacent actions with the same verb and resource run concurrently; creates run in growing batches.
 //
 // X1. Every write has a precondition: the resource version that it was planned from, or the object's UID.
-// X2. The first failure ends the plan. NotFound is a failure only for a create.
+// X2. The first failure ends the plan, unless its action says otherwise. NotFound is a failure only for a create.
 // X3. Nothing can be created in a terminating namespace; that ends the plan, but is neither reported nor retried.
 // X4. AlreadyExists means that the cache is behind: the key is retried, and no failure event is recorded.
 
@@ -42,21 +42,24 @@ export interface Execution {
 export async function executeActions(actions: readonly Action[], ports: ExecutionPorts, signal: AbortSignal): Promise<Execution> {
   // Concurrent requests all listen on this signal, which is not a leak.
   if (actions.length > 1) allowListeners(signal, 2 * actions.length);
+  let failure: ActionFailure | undefined;
+  let isStopped = false;
+  const run = async (action: Action): Promise<void> => {
+    try {
+      await execute(action, ports, signal);
+    } catch (error) {
+      if (action.onFailure === "ignore") return;
+      failure ??= { action, error: error as Error };
+      isStopped ||= action.onFailure !== "continue";
+      throw error;
+    }
+  };
   for (const group of groupsOf(actions)) {
-    let failure: ActionFailure | undefined;
-    const run = async (action: Action): Promise<void> => {
-      try {
-        await execute(action, ports, signal);
-      } catch (error) {
-        failure ??= { action, error: error as Error };
-        throw error;
-      }
-    };
     if (group[0]?.verb === "create") await slowStartBatch(group.length, (ordinal) => run(group[ordinal] as Action));
     else await Promise.allSettled(group.map(run));
-    if (failure !== undefined) return { failure, isNamespaceTerminating: isNamespaceTerminating(failure.error) };
+    if (isStopped) break;
   }
-  return { failure: undefined, isNamespaceTerminating: false };
+  return { failure, isNamespaceTerminating: failure !== undefined && isNamespaceTerminating(failure.error) };
 }
 
 /** There was no response, or a server error. */

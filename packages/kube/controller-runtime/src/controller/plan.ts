@@ -14,6 +14,11 @@ interface ActionBase {
   /** The reason for the write, shown in the log and by `lenj why`. Must not be empty. */
   readonly because: string;
   readonly report?: ActionReport;
+  /**
+   * What a failure means for the plan. "stop" skips the later actions and fails the reconcile. "continue" runs them, and then fails the
+   * reconcile. "ignore" only records the report's event. Default: "stop".
+   */
+  readonly onFailure?: "stop" | "continue" | "ignore";
 }
 
 /** One write to the api-server. Updating, patching or deleting an object that no longer exists counts as success. */
@@ -42,7 +47,7 @@ export interface PlannedEvent {
   readonly message: string;
 }
 
-/** The first action that failed. Actions in later groups were not attempted. */
+/** The first action that failed. Actions in later groups were not attempted, unless its `onFailure` is "continue". */
 export interface ActionFailure {
   readonly action: Action;
   readonly error: Error;
@@ -52,6 +57,7 @@ export interface ActionFailure {
  * The result of planning one reconcile. It is executed in this order: `events`, `actions`, `status` with `annotations`, `outcomeEvents`.
  *
  * - If an action fails, the remaining actions are skipped, the status is still written, and the key is retried with exponential backoff.
+ *   An action's `onFailure` can change that.
  * - If the status update fails, for example with a conflict, the key is retried with backoff.
  * - If an action fails because its namespace is terminating, the reconcile ends without a status update or a retry.
  * - If all writes succeed and `problem` is set, the key is retried with backoff.
