@@ -1,6 +1,6 @@
 import { findDueRun } from "@lenj/api/cron-runs";
 import { parseCronSchedule } from "@lenj/api/cron-schedule";
-import { resources } from "@lenj/client";
+import { ApiError, resources } from "@lenj/client";
 import type { batchv1, corev1 } from "@lenj/proto/k8s";
 import { startTestCluster, type TestCluster } from "../../testing/test-cluster.js";
 import { createCronJobController } from "./controller.js";
@@ -111,6 +111,72 @@ describe("cronjob controller", () => {
     expect(jobs()).toHaveLength(1);
     expect(jobs()).not.toContain(first);
     expect((await status()).active).toHaveLength(1);
+  });
+
+  const manual = async (name: string): Promise<void> => {
+    const { metadata, spec } = await cluster.client.get<batchv1.CronJob>(resources.cronJobs, key);
+    const ownerReferences = [{ apiVersion: "batch/v1", kind: "CronJob", name: key.name, uid: metadata?.uid ?? "", controller: true }];
+    await cluster.client.create(resources.jobs, {
+      metadata: { ...key, name, ownerReferences },
+      spec: spec?.jobTemplate.spec,
+    } as batchv1.Job);
+  };
+
+  it.each(["Forbid", "Replace"] as const)("%s does not concern a manual job", async (concurrencyPolicy) => {
+    await start({ concurrencyPolicy });
+    await manual("manual");
+    await cluster.pass(MINUTE_MS);
+    expect(jobs().sort()).toEqual(["manual", expect.stringMatching(/^tick-/)]);
+    expect((await status()).active).toMatchObject([{ name: expect.stringMatching(/^tick-/) }]);
+    expect(reasons()).toContain("UnexpectedJob");
+  });
+
+  it("keeps the reference to an active job as it was created, and drops it when the job is gone", async () => {
+    await start();
+    await cluster.pass(MINUTE_MS);
+    const { active } = await status();
+    const job = { ...key, name: jobs()[0] ?? "" };
+    await cluster.client.patch(resources.jobs, job, { type: "merge", body: { metadata: { labels: { a: "b" } } } });
+    await cluster.pass();
+    expect((await status()).active).toEqual(active);
+    await cluster.client.delete(resources.jobs, job, { propagationPolicy: "Background" });
+    await cluster.pass(1_000);
+    expect([(await status()).active ?? [], jobs()]).toEqual([[], []]);
+    expect(reasons()).toContain("MissingJob");
+  });
+
+  it("reports a forbidden run once, not in a loop", async () => {
+    await start({ concurrencyPolicy: "Forbid" });
+    await cluster.pass(2 * MINUTE_MS + 10_000);
+    const events = cluster.client.objects<corev1.Event>(resources.events).filter(({ reason }) => reason === "JobAlreadyActive");
+    expect(events).toMatchObject([{ count: 1 }]);
+  });
+
+  it("starts no run for a past time of a new schedule", async () => {
+    await start({ schedule: "0 0 1 6 *" });
+    await cluster.pass(5 * MINUTE_MS);
+    await cluster.client.patch(resources.cronJobs, key, { type: "merge", body: { spec: { schedule: "* * * * *" } } });
+    await cluster.pass(1_000);
+    expect(jobs()).toEqual([]);
+    await cluster.pass(MINUTE_MS);
+    expect(jobs()).toHaveLength(1);
+  });
+
+  it("warns of a schedule that never comes", async () => {
+    await start({ schedule: "0 0 31 2 *" });
+    expect(reasons()).toContain("InvalidSchedule");
+  });
+
+  it("keeps to its schedule while its history cannot be deleted", async () => {
+    await start({ successfulJobsHistoryLimit: 0 });
+    cluster.client.onCall = ({ verb }) => {
+      if (verb === "delete") throw new ApiError({ code: 403, reason: "Forbidden", message: "denied" });
+    };
+    await cluster.pass(MINUTE_MS);
+    await finish(jobs()[0] ?? "");
+    await cluster.pass(MINUTE_MS);
+    expect(jobs()).toHaveLength(2);
+    expect(reasons()).toContain("FailedDelete");
   });
 
   it("makes nothing while it is suspended, nor for a run that is past its deadline", async () => {

@@ -1,132 +1,144 @@
 // What a CronJob does next: the run that is due, and the jobs of earlier ones. Pure.
 //
 // CJ1. A job's name says for which minute it is: nothing runs twice, whoever asks again.
+// CJ2. The concurrency policy concerns only the jobs in `status.active`: those that the controller started, and no manual ones.
 // Source: pkg/controller/cronjob/cronjob_controllerv2.go.
 
-import { findDueRun } from "@lenj/api/cron-runs";
-import { type CronSchedule, isTimeZone, parseCronSchedule } from "@lenj/api/cron-schedule";
 import { formatTime } from "@lenj/apimachinery";
-import { type KubeObject, referenceTo, resources } from "@lenj/client";
+import { referenceTo, resources } from "@lenj/client";
 import { controllerOf } from "@lenj/client/object-state";
-import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
+import type { Action, ActionFailure, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { batchv1, corev1 } from "@lenj/proto/k8s";
 import { controllerReference } from "../../core/owner.js";
-import { parseTime } from "../../core/time.js";
+import { timetableOf } from "./schedule.js";
 import { formatScheduledTime } from "./scheduled-time.js";
 
 const CRON_JOB_KIND = { apiVersion: "batch/v1", kind: "CronJob" } as const;
 const JOB_KIND = { apiVersion: "batch/v1", kind: "Job" } as const;
 export const SCHEDULED_ANNOTATION = "batch.kubernetes.io/cronjob-scheduled-timestamp";
-/** A little after the full minute, as clocks differ. */
-const SLACK_MS = 100;
 
 export interface ObservedCronJob {
   readonly object: batchv1.CronJob;
   /** Controlled by it. */
   readonly jobs: readonly batchv1.Job[];
+  /** In its namespace, whoever controls it. */
   readonly jobNamed: (name: string) => batchv1.Job | undefined;
   readonly nowMs: number;
 }
 
-interface Due {
-  readonly actions: readonly Action[];
+interface RunStep {
   readonly events: readonly PlannedEvent[];
-  /** When the run was to be that is made now. */
-  readonly startedAtMs?: number;
-  readonly requeueAfterMs?: number;
+  /** Active jobs that give way to the run. */
+  readonly replaced: readonly batchv1.Job[];
+  /** `existing` was created earlier, by a reconcile whose status was not stored. */
+  readonly run?: { readonly atMs: number; readonly existing: batchv1.Job | undefined };
+  readonly requeueAfterMs?: number | undefined;
 }
 
 export function planCronJob(observed: ObservedCronJob): Plan {
   const { object: cronJob, jobs } = observed;
-  const known = new Set((cronJob.status?.active ?? []).map(({ uid }) => uid));
-  const active = jobs.filter((job) => endOf(job) === undefined);
   const expired = [
     ...oldest(jobs, "Complete", cronJob.spec?.successfulJobsHistoryLimit),
     ...oldest(jobs, "Failed", cronJob.spec?.failedJobsHistoryLimit),
   ];
-  const due = planRun(observed, active);
-  const replaced = new Set(due.actions.filter(({ verb }) => verb === "delete").map(({ object }) => object));
+  const { active, events } = reviewActive(observed, expired);
+  const { run, replaced, requeueAfterMs, events: runEvents } = planRun(observed, active);
+  const isReplaced = ({ name }: corev1.ObjectReference, failure: ActionFailure | undefined): boolean =>
+    failure?.action.verb !== "delete" && replaced.some(({ metadata }) => metadata?.name === name);
   return {
-    actions: [...expired.map((job) => deletion(job, "the history is longer than its limit")), ...due.actions],
-    events: [...eventsAboutJobs(observed, known), ...due.events],
+    actions: [
+      ...expired.map((job): Action => ({ ...deletion(job, "the history is longer than its limit"), onFailure: "ignore" })),
+      ...replaced.map((job) => deletion(job, "the next run replaces it")),
+      ...(run === undefined || run.existing !== undefined ? [] : [creation(cronJob, run.atMs)]),
+    ],
+    events: [...events, ...runEvents],
     status: (failure, written) => {
-      const made = failure === undefined ? written.filter((object) => isRunOf(cronJob, object)) : [];
-      const running = active.filter((job) => failure !== undefined || !replaced.has(job));
+      const started = failure === undefined ? (run?.existing ?? written[0]) : undefined;
       return {
         ...cronJob.status,
-        active: [...running, ...made].map((job) => jobReference(job)),
-        ...(failure === undefined && due.startedAtMs !== undefined && { lastScheduleTime: formatTime(due.startedAtMs) }),
+        active: [...active.filter((job) => !isReplaced(job, failure)), ...(started === undefined ? [] : [referenceTo(started, JOB_KIND)])],
+        ...(run !== undefined && started !== undefined && { lastScheduleTime: formatTime(run.atMs) }),
         lastSuccessfulTime: lastSuccess(cronJob, jobs),
       } satisfies batchv1.CronJobStatus;
     },
-    ...(due.requeueAfterMs !== undefined && { requeueAfterMs: due.requeueAfterMs }),
+    requeueAfterMs,
   };
 }
 
-function planRun({ object: cronJob, jobNamed, nowMs }: ObservedCronJob, active: readonly batchv1.Job[]): Due {
-  const { metadata, spec, status } = cronJob;
-  const nothing: Due = { actions: [], events: [] };
-  if (metadata?.deletionTimestamp !== undefined || spec === undefined) return nothing;
-  const { timeZone, concurrencyPolicy, startingDeadlineSeconds } = spec;
-  const warn = (reason: string, message: string): Due => ({ ...nothing, events: [{ type: "Warning", reason, message }] });
-  if (timeZone !== undefined && !isTimeZone(timeZone))
-    return warn("UnknownTimeZone", `invalid timeZone: ${JSON.stringify(timeZone)}: unknown time zone ${timeZone}`);
-  if (spec.suspend === true) return nothing;
-  let schedule: CronSchedule;
-  try {
-    schedule = parseCronSchedule(spec.schedule, timeZone);
-  } catch (error) {
-    return warn("UnparseableSchedule", `unparseable schedule: ${JSON.stringify(spec.schedule)} : ${(error as Error).message}`);
+/** `status.active` without the jobs that have finished or are gone. */
+function reviewActive(
+  { object: cronJob, jobs, jobNamed }: ObservedCronJob,
+  expired: readonly batchv1.Job[],
+): { readonly active: corev1.ObjectReference[]; readonly events: PlannedEvent[] } {
+  const known = cronJob.status?.active ?? [];
+  const events: PlannedEvent[] = [];
+  const gone = new Set<string | undefined>();
+  for (const job of jobs) {
+    const { name = "", uid } = job.metadata ?? {};
+    const end = endOf(job);
+    const isKnown = known.some((reference) => reference.uid === uid);
+    if (end !== undefined) gone.add(uid);
+    if (end !== undefined && isKnown && !expired.includes(job))
+      events.push({ type: "Normal", reason: "SawCompletedJob", message: `Saw completed job: ${name}, condition: ${end.type}` });
+    if (end === undefined && !isKnown)
+      events.push({ type: "Warning", reason: "UnexpectedJob", message: `Saw a job that the controller did not create or forgot: ${name}` });
   }
-  const lastMs = parseTime(status?.lastScheduleTime) ?? parseTime(metadata?.creationTimestamp) ?? nowMs;
-  const deadlineMs = startingDeadlineSeconds === undefined ? 0 : nowMs - startingDeadlineSeconds * 1000;
-  const run = findDueRun(schedule, Math.max(lastMs, deadlineMs), nowMs);
-  // "@every" counts from the last run, and what is overdue waits for nobody.
-  const nextMs = schedule.next((run?.atMs ?? (schedule.next(lastMs) ?? 0) > nowMs) ? lastMs : nowMs);
-  const idle: Due = nextMs === undefined ? nothing : { ...nothing, requeueAfterMs: Math.max(nextMs - nowMs, 0) + SLACK_MS };
-  if (run === undefined) return idle;
-  const events: PlannedEvent[] = run.hasMissedMany
-    ? [
-        {
-          type: "Warning",
-          reason: "TooManyMissedTimes",
-          message: "too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check clock skew",
-        },
-      ]
-    : [];
-  const job = newJob(cronJob, run.atMs);
-  // Somebody made it: this run is settled.
-  if (jobNamed(job.metadata?.name ?? "") !== undefined) return { ...idle, events, startedAtMs: run.atMs };
-  if (concurrencyPolicy === "Forbid" && active.length > 0) {
+  for (const { name = "", uid } of known) {
+    if (jobNamed(name) !== undefined) continue;
+    gone.add(uid);
+    events.push({ type: "Normal", reason: "MissingJob", message: `Active job went missing: ${name}` });
+  }
+  return { active: known.filter(({ uid }) => !gone.has(uid)), events };
+}
+
+function planRun({ object: cronJob, jobNamed, nowMs }: ObservedCronJob, active: readonly corev1.ObjectReference[]): RunStep {
+  if (cronJob.metadata?.deletionTimestamp !== undefined) return { events: [], replaced: [] };
+  const { due, nextInMs, warning } = timetableOf(cronJob, nowMs);
+  const events: PlannedEvent[] = warning === undefined ? [] : [warning];
+  const idle: RunStep = { events, replaced: [], requeueAfterMs: nextInMs };
+  if (due === undefined) return idle;
+  if (due.hasMissedMany) {
+    const message = "too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check clock skew";
+    events.push({ type: "Warning", reason: "TooManyMissedTimes", message });
+  }
+  const name = jobName(cronJob, due.atMs);
+  if (active.some((job) => job.name === name)) return idle;
+  const policy = cronJob.spec?.concurrencyPolicy;
+  if (policy === "Forbid" && active.length > 0) {
     const message = "Not starting job because prior execution is running and concurrency policy is Forbid";
     return { ...idle, events: [...events, { type: "Normal", reason: "JobAlreadyActive", message }] };
   }
-  const replaced = concurrencyPolicy === "Replace" ? active : [];
-  const creation: Action = {
+  const replaced = policy === "Replace" ? active.flatMap((job) => jobNamed(job.name ?? "") ?? []) : [];
+  const existing = jobNamed(name);
+  // Another owner's job has the name. As upstream, the run is not recorded, and only an event makes the CronJob continue.
+  if (existing !== undefined && controllerOf(existing)?.uid !== cronJob.metadata?.uid) return { events, replaced };
+  return { ...idle, replaced, run: { atMs: due.atMs, existing } };
+}
+
+function jobName({ metadata }: batchv1.CronJob, atMs: number): string {
+  return `${metadata?.name ?? ""}-${Math.floor(atMs / 60_000)}`;
+}
+
+function creation(cronJob: batchv1.CronJob, atMs: number): Action {
+  return {
     verb: "create",
     resource: resources.jobs,
-    object: job,
-    because: `it was scheduled for ${formatTime(run.atMs)}`,
+    object: newJob(cronJob, atMs),
+    because: `it was scheduled for ${formatTime(atMs)}`,
     report: {
       done: { reason: "SuccessfulCreate", text: "Created job " },
       failed: { reason: "FailedCreate", text: "Error creating job: " },
     },
   };
-  return {
-    ...idle,
-    events,
-    startedAtMs: run.atMs,
-    actions: [...replaced.map((earlier) => deletion(earlier, "the next run replaces it")), creation],
-  };
 }
 
 function newJob(cronJob: batchv1.CronJob, atMs: number): batchv1.Job {
   const { metadata, spec } = cronJob.spec?.jobTemplate ?? {};
-  const { name = "", namespace } = cronJob.metadata ?? {};
+  const { namespace } = cronJob.metadata ?? {};
   return {
     ...JOB_KIND,
     metadata: {
-      name: `${name}-${Math.floor(atMs / 60_000)}`,
+      name: jobName(cronJob, atMs),
       ...(namespace !== undefined && { namespace }),
       labels: { ...metadata?.labels },
       annotations: { ...metadata?.annotations, [SCHEDULED_ANNOTATION]: formatScheduledTime(atMs, cronJob.spec?.timeZone) },
@@ -148,38 +160,6 @@ function deletion(object: batchv1.Job, because: string): Action {
       failed: { reason: "FailedDelete", text: "Deleted job: " },
     },
   };
-}
-
-/** Events for what changed since the status was written. */
-function eventsAboutJobs({ object: cronJob, jobs }: ObservedCronJob, known: ReadonlySet<string | undefined>): PlannedEvent[] {
-  const events: PlannedEvent[] = [];
-  for (const job of jobs) {
-    const { name = "", uid } = job.metadata ?? {};
-    const end = endOf(job);
-    if (end !== undefined && known.has(uid))
-      events.push({ type: "Normal", reason: "SawCompletedJob", message: `Saw completed job: ${name}, condition: ${end.type}` });
-    if (end === undefined && !known.has(uid) && !isRunOf(cronJob, job))
-      events.push({
-        type: "Warning",
-        reason: "UnexpectedJob",
-        message: `Saw a job that the controller did not create or forgot: ${name}`,
-      });
-  }
-  const there = new Set(jobs.map(({ metadata }) => metadata?.uid));
-  for (const { name, uid } of cronJob.status?.active ?? [])
-    if (!there.has(uid)) events.push({ type: "Normal", reason: "MissingJob", message: `Active job went missing: ${name ?? ""}` });
-  return events;
-}
-
-/** Has the name of one of its runs. */
-function isRunOf(cronJob: batchv1.CronJob, job: KubeObject): boolean {
-  const { name = "", uid } = cronJob.metadata ?? {};
-  const jobName = job.metadata?.name ?? "";
-  return jobName.startsWith(`${name}-`) && /^\d+$/.test(jobName.slice(name.length + 1)) && controllerOf(job)?.uid === uid;
-}
-
-function jobReference(job: KubeObject): corev1.ObjectReference {
-  return referenceTo(job, JOB_KIND);
 }
 
 /** The condition that ended the job. */
