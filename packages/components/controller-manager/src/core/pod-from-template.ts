@@ -4,9 +4,6 @@ import type { KubeObject } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { controllerReference, type OwnerKind } from "./owner.js";
 
-/** Names are cut so that the random suffix fits. */
-const GENERATE_NAME_MAX = 63 - 5;
-
 export function podFromTemplate(owner: KubeObject, template: corev1.PodTemplateSpec, kind: OwnerKind): corev1.Pod {
   const { labels, annotations, finalizers } = template.metadata ?? {};
   const { namespace, name = "" } = owner.metadata ?? {};
@@ -14,7 +11,7 @@ export function podFromTemplate(owner: KubeObject, template: corev1.PodTemplateS
     apiVersion: "v1",
     kind: "Pod",
     metadata: {
-      generateName: `${name.slice(0, GENERATE_NAME_MAX - 1)}-`,
+      generateName: `${name}-`,
       ...defined({ namespace, labels, annotations, finalizers }),
       ownerReferences: [controllerReference(owner, kind)],
     },

@@ -7,6 +7,13 @@ export function isPodActive(pod: corev1.Pod): boolean {
   return !isPodFinished(pod) && pod.metadata?.deletionTimestamp === undefined;
 }
 
+/** Of the init containers that keep running. */
+export function sidecarStatuses({ spec, status }: corev1.Pod): corev1.ContainerStatus[] {
+  const isSidecar = ({ name }: corev1.ContainerStatus): boolean =>
+    spec?.initContainers?.find((container) => container.name === name)?.restartPolicy === "Always";
+  return (status?.initContainerStatuses ?? []).filter(isSidecar);
+}
+
 export function readyCondition(pod: corev1.Pod): corev1.PodCondition | undefined {
   return pod.status?.conditions?.find((condition) => condition.type === "Ready");
 }

@@ -8,12 +8,15 @@ import { type Controller, type ControllerContext, joinControllers } from "../../
 import { observeClaims } from "../../observe/claims.js";
 import { addControllerIndex } from "../../observe/index-names.js";
 import { ownerNames } from "../../observe/owner-names.js";
+import { JobBackoffs } from "./backoff.js";
 import { isTracked, JOB_KIND as KIND } from "./job-pods.js";
 import { countJobs } from "./metrics.js";
 import { letGo, planJob } from "./plan.js";
 
-/** Pods that end together are one step. */
-const POD_BATCH_MS = 100;
+/** Pods that end together are one step. Source: SyncJobBatchPeriod in pkg/controller/job/job_controller.go. */
+const POD_BATCH_MS = 1_000;
+/** Source: DefaultJobApiBackOff and MaxJobApiBackOff. */
+const RETRY_DELAY = { baseMs: 1_000, maxMs: 60_000 } as const;
 
 export function createJobController(context: ControllerContext): Controller {
   const { client, informers, clock, config } = context;
@@ -24,12 +27,16 @@ export function createJobController(context: ControllerContext): Controller {
   const onReconciled = context.metrics === undefined ? undefined : countJobs(context.metrics, jobs, pods);
   const selectorOf = ({ spec }: batchv1.Job): Selector => compileLabelSelector(spec?.selector);
 
+  const backoffs = new JobBackoffs();
+  jobs.addHandler({ onDelete: (job) => backoffs.forget(job) });
+
   const main = defineController(context, {
     ...KIND,
     name: "job",
     component: "job-controller",
     resource,
     workers: config.concurrentJobSyncs,
+    retryDelay: RETRY_DELAY,
     // A namespace deletes its pods before its Jobs, and a pod goes only once the status has recorded its end.
     writesStatusWhileTerminating: true,
     watches: [watch(jobs, itself), watch(pods, ownerNames(jobs, KIND.kind, selectorOf), { batchMs: POD_BATCH_MS })],
@@ -38,11 +45,8 @@ export function createJobController(context: ControllerContext): Controller {
       if (object === undefined) return undefined;
       const { namespace = "", uid = "" } = object.metadata ?? {};
       const candidates = [...podIndex.ofController(uid), ...podIndex.orphansIn(namespace)];
-      return {
-        object,
-        pods: await observeClaims(client, { owner: object, resource, selector: selectorOf(object), candidates }, signal),
-        nowMs: clock.wallMs(),
-      };
+      const claims = await observeClaims(client, { owner: object, resource, selector: selectorOf(object), candidates }, signal);
+      return { object, pods: claims, backoff: backoffs.onPods(object, claims.owned), nowMs: clock.wallMs() };
     },
     plan: planJob,
     ...(onReconciled !== undefined && { onReconciled }),
@@ -55,6 +59,7 @@ export function createJobController(context: ControllerContext): Controller {
     name: "job_orphan_pod",
     component: "job-controller",
     resource: resources.pods,
+    retryDelay: RETRY_DELAY,
     watches: [
       watch(pods, (pod) => (isTracked(pod) && jobOf(pod) === undefined ? [objectName(pod)] : [])),
       watch(jobs, ({ metadata }) => podIndex.ofController(metadata?.uid ?? "").map(objectName), {
@@ -65,7 +70,7 @@ export function createJobController(context: ControllerContext): Controller {
       const object = pods.lister.getByKey(name);
       if (object === undefined || !isTracked(object) || jobOf(object) !== undefined) return undefined;
       const owner = controllerOf(object);
-      if (owner !== undefined && owner.kind !== KIND.kind) return undefined;
+      if (owner !== undefined && (owner.kind !== KIND.kind || owner.apiVersion !== KIND.apiVersion)) return undefined;
       return owner === undefined || (await isGone(object.metadata?.namespace ?? "", owner, signal)) ? { object } : undefined;
     },
     plan: ({ object }) => ({ actions: [letGo(object, "its job is gone")] }),

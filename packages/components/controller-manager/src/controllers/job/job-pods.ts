@@ -1,10 +1,11 @@
-// The pods of a Job: how one is made, when it counts as failed, and when the next may follow. Pure.
+// The pods of a Job: how one is made, when it counts as failed, and when it ended. Pure.
 //
 // JP1. A pod carries the job's finalizer until its end is in the job's status: no completion is lost with a deleted pod.
 // Source: pkg/controller/job/job_controller.go, backoff_utils.go, indexed_job_utils.go.
 import { isPodFinished } from "@lenj/client/object-state";
 import type { batchv1, corev1 } from "@lenj/proto/k8s";
 import { podFromTemplate } from "../../core/pod-from-template.js";
+import { sidecarStatuses } from "../../core/pod-state.js";
 import { parseTime } from "../../core/time.js";
 import { INDEX_ANNOTATION } from "./indexes.js";
 import { judgeFailure } from "./policies.js";
@@ -16,9 +17,6 @@ const IGNORED_FAILURES_ANNOTATION = "batch.kubernetes.io/job-index-ignored-failu
 const INDEX_VARIABLE = "JOB_COMPLETION_INDEX";
 /** What the api-server leaves of a prefix. */
 const PREFIX_MAX = 58;
-
-const FIRST_DELAY_MS = 10_000;
-const DELAY_MAX_MS = 600_000;
 
 export function isTracked({ metadata }: corev1.Pod): boolean {
   return metadata?.finalizers?.includes(TRACKING_FINALIZER) === true;
@@ -46,8 +44,9 @@ export function failuresBefore({ metadata }: corev1.Pod): { readonly counted: nu
   return { counted: read(FAILURES_ANNOTATION), ignored: read(IGNORED_FAILURES_ANNOTATION) };
 }
 
-export function finishedAtMs({ metadata, status }: corev1.Pod): number {
-  const ends = (status?.containerStatuses ?? []).map(({ state }) => parseTime(state?.terminated?.finishedAt));
+export function finishedAtMs(pod: corev1.Pod): number {
+  const { metadata, status } = pod;
+  const ends = [...(status?.containerStatuses ?? []), ...sidecarStatuses(pod)].map(({ state }) => parseTime(state?.terminated?.finishedAt));
   if (ends.length > 0 && ends.every((end) => end !== undefined)) return Math.max(...ends);
   const notReady = status?.conditions?.find(({ type, status }) => type === "Ready" && status === "False");
   const deletedAtMs = parseTime(metadata?.deletionTimestamp);
@@ -57,28 +56,6 @@ export function finishedAtMs({ metadata, status }: corev1.Pod): number {
     parseTime(metadata?.creationTimestamp) ??
     0
   );
-}
-
-/** How long after so many failures in a row, the last of them at `lastMs`, the next pod has to wait. */
-function delayMs(failures: number, lastMs: number, nowMs: number): number {
-  return failures === 0 ? 0 : Math.max(0, lastMs + Math.min(DELAY_MAX_MS, FIRST_DELAY_MS * 2 ** (failures - 1)) - nowMs);
-}
-
-/** By the failures since the last success among the pods that are still there: so it outlives a restart. */
-export function jobDelayMs(job: batchv1.Job, pods: readonly corev1.Pod[], nowMs: number): number {
-  const successMs = Math.max(0, ...pods.filter(({ status }) => status?.phase === "Succeeded").map(finishedAtMs));
-  const failures = pods
-    .filter((pod) => isFailed(job, pod))
-    .map(finishedAtMs)
-    .filter((atMs) => atMs > successMs);
-  return delayMs(failures.length, Math.max(0, ...failures), nowMs);
-}
-
-/** `last` is the pod of the index that failed last. */
-export function indexDelayMs(last: corev1.Pod | undefined, nowMs: number): number {
-  if (last === undefined) return 0;
-  const { counted, ignored } = failuresBefore(last);
-  return delayMs(counted + ignored + 1, finishedAtMs(last), nowMs);
 }
 
 export interface IndexedPod {

@@ -1,10 +1,10 @@
 import { ApiError, resources } from "@lenj/client";
 import type { batchv1, corev1 } from "@lenj/proto/k8s";
 import { startTestCluster, type TestCluster } from "../../testing/test-cluster.js";
-import { planExpiry } from "../ttl-after-finished/controller.js";
+import { createTTLAfterFinishedController, planExpiry } from "../ttl-after-finished/controller.js";
 import { createJobController } from "./controller.js";
 import { INDEX_ANNOTATION, IndexSet, indexOf } from "./indexes.js";
-import { TRACKING_FINALIZER } from "./job-pods.js";
+import { finishedAtMs, jobPod, TRACKING_FINALIZER } from "./job-pods.js";
 import { judgeFailure } from "./policies.js";
 
 const key = { namespace: "default", name: "work" };
@@ -73,6 +73,24 @@ describe("judgeFailure()", () => {
   });
 });
 
+describe("a job's pod", () => {
+  it("ends with its last sidecar", () => {
+    const ended = (name: string, finishedAt: string) => [
+      { name, state: { terminated: { exitCode: 1, finishedAt } } } as corev1.ContainerStatus,
+    ];
+    const pod: corev1.Pod = {
+      spec: { containers: [], initContainers: [{ name: "proxy", restartPolicy: "Always" }] },
+      status: { containerStatuses: ended("main", "2026-01-01T00:00:00Z"), initContainerStatuses: ended("proxy", "2026-01-01T00:00:30Z") },
+    };
+    expect(finishedAtMs(pod)).toBe(Date.parse("2026-01-01T00:00:30Z"));
+  });
+
+  it("has the whole name of the job as its prefix, which the api-server cuts", () => {
+    const name = "n".repeat(63);
+    expect(jobPod({ ...job(), metadata: { name } }).metadata?.generateName).toBe(`${name}-`);
+  });
+});
+
 describe("planExpiry()", () => {
   const finished = (ttlSecondsAfterFinished?: number): batchv1.Job => ({
     ...job({ ttlSecondsAfterFinished }),
@@ -104,7 +122,7 @@ describe("job controller", () => {
   const conditions = async (): Promise<string[]> =>
     ((await status()).conditions ?? []).filter((condition) => condition.status === "True").map(({ type, reason }) => `${type}/${reason}`);
   /** Ends active pods as `codeOf` says; undefined: they go on. */
-  const end = async (codeOf: (pod: corev1.Pod) => number | undefined, ms = 300): Promise<void> => {
+  const end = async (codeOf: (pod: corev1.Pod) => number | undefined, ms = 1_300): Promise<void> => {
     for (const pod of pods("Pending")) {
       const exitCode = codeOf(pod);
       if (exitCode === undefined || pod.metadata?.deletionTimestamp !== undefined) continue;
@@ -120,7 +138,7 @@ describe("job controller", () => {
     for (const { metadata } of pods())
       if (metadata?.deletionTimestamp !== undefined)
         await cluster.client.delete(resources.pods, { namespace: "default", name: metadata.name ?? "" }, { gracePeriodSeconds: 0 });
-    await cluster.pass(300);
+    await cluster.pass(1_300);
   };
 
   it("runs as many pods at once as it may, until enough have succeeded", async () => {
@@ -161,6 +179,64 @@ describe("job controller", () => {
     await end(() => 1);
     expect(await conditions()).toEqual(["FailureTarget/BackoffLimitExceeded", "Failed/BackoffLimitExceeded"]);
     expect(await status()).toMatchObject({ failed: 3 });
+  });
+
+  it("remembers the failures of pods that were deleted", async () => {
+    await start();
+    const waits: number[] = [];
+    for (let round = 0; round < 3; round += 1) {
+      await cluster.client.delete(resources.pods, { ...key, name: pods()[0]?.metadata?.name ?? "" });
+      await cluster.pass(2_000);
+      let seconds = 2;
+      for (; pods().length === 0 && seconds < 100; seconds += 1) await cluster.pass(1_000);
+      waits.push(seconds);
+    }
+    expect(waits).toEqual([10, 20, 40]);
+  });
+
+  it("forgets the failures after a success, also if that pod is deleted", async () => {
+    await start({ completions: 2 });
+    await end(() => 1, 11_000);
+    await end(() => 0);
+    await cluster.client.delete(resources.pods, { ...key, name: pods("Succeeded")[0]?.metadata?.name ?? "" });
+    await end(() => 1, 11_000);
+    expect(pods("Pending")).toHaveLength(1);
+  });
+
+  it("tries a refused pod again at least once a minute, and shows meanwhile that it was resumed", async () => {
+    await start({ suspend: true });
+    cluster.client.onCall = ({ verb, resource }) => {
+      if (verb === "create" && resource === "pods") throw new ApiError({ code: 403, reason: "Forbidden", message: "exceeded quota" });
+    };
+    await cluster.client.patch(resources.jobs, key, { type: "merge", body: { spec: { suspend: false } } });
+    await cluster.pass(700_000);
+    expect((await status()).conditions).toMatchObject([{ type: "Suspended", status: "False" }]);
+    cluster.client.onCall = undefined;
+    await cluster.pass(60_000);
+    expect(pods()).toHaveLength(1);
+  });
+
+  it("stores the interim condition before the final one, and adopts nothing afterwards", async () => {
+    await start({ completions: 0 });
+    const stored = cluster.client.calls.filter(({ subresource }) => subresource === "status").map(({ object }) => object as batchv1.Job);
+    expect(stored.map((one) => one.status?.conditions?.length)).toEqual([1, 2]);
+    const { metadata, spec } = stored[0]?.spec?.template ?? {};
+    await cluster.client.create(resources.pods, { metadata: { ...metadata, ...key }, spec } as corev1.Pod);
+    await cluster.pass(2_000);
+    expect(pods()[0]?.metadata?.ownerReferences).toBeUndefined();
+  });
+
+  it("ignores the deletion cost when it has too many pods", async () => {
+    await start({ completions: 5 });
+    const name = pods()[0]?.metadata?.name ?? "";
+    const annotations = { "controller.kubernetes.io/pod-deletion-cost": "-1" };
+    await cluster.client.patch(resources.pods, { ...key, name }, { type: "merge", body: { metadata: { annotations } } });
+    for (const parallelism of [2, 1]) {
+      await cluster.pass(2_000);
+      await cluster.client.patch(resources.jobs, key, { type: "merge", body: { spec: { parallelism } } });
+    }
+    await cluster.pass(2_000);
+    expect(pods().map(({ metadata }) => metadata?.name)).toEqual([name]);
   });
 
   it("gives each pod of an indexed job its number", async () => {
@@ -233,7 +309,7 @@ describe("job controller", () => {
       const details = { causes: [{ reason: "NamespaceTerminating" }] };
       if (verb === "create") throw new ApiError({ code: 403, reason: "Forbidden", message: "the namespace is being terminated", details });
     };
-    await end(() => 0, 1_000);
+    await end(() => 0, 2_000);
     expect(await status()).toMatchObject({ succeeded: 2 });
     expect(pods().map(({ metadata }) => metadata?.finalizers ?? [])).toEqual([[], []]);
   });
@@ -250,4 +326,15 @@ describe("job controller", () => {
     expect(pods()).toEqual([]);
     expect(await status()).toEqual({});
   });
+});
+
+it("an expired job is read again before it is deleted, as its time to live may have been extended", async () => {
+  const cluster = await startTestCluster({ controllers: [createTTLAfterFinishedController] });
+  const { client, clock } = cluster;
+  const conditions = [{ type: "Complete", status: "True", lastTransitionTime: new Date(clock.wallMs()).toISOString() }];
+  await client.seed(resources.jobs, { ...job({ ttlSecondsAfterFinished: 5 }), status: { conditions } } as batchv1.Job);
+  await cluster.pass(6_000);
+  const verbs = client.calls.filter(({ name }) => name === key.name).map(({ verb }) => verb);
+  expect(verbs.slice(-2)).toEqual(["get", "delete"]);
+  await cluster.close();
 });

@@ -67,9 +67,10 @@ export function deadlineInMs({ spec, status }: batchv1.Job, nowMs: number): numb
 }
 
 /** Where containers are started again in their pod, the starts count. */
-function restartsExceedLimit({ spec }: batchv1.Job, { active }: Tally): boolean {
+function restartsExceedLimit({ spec }: batchv1.Job, { pods }: Tally): boolean {
   if (spec?.template?.spec?.restartPolicy !== "OnFailure") return false;
-  const restarts = active
+  const restarts = pods
+    .filter(({ status }) => status?.phase === "Running" || status?.phase === "Pending")
     .flatMap(({ status }) => [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])])
     .reduce((sum, { restartCount = 0 }) => sum + restartCount, 0);
   return restarts > 0 && restarts >= (spec.backoffLimit ?? 6);

@@ -6,13 +6,14 @@
 // Source: pkg/controller/job/job_controller.go.
 
 import { formatTime } from "@lenj/apimachinery";
-import { resources } from "@lenj/client";
+import { type KubeObject, resources } from "@lenj/client";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { batchv1, corev1 } from "@lenj/proto/k8s";
 import { type Claims, claimActions } from "../../core/owner.js";
 import { podCreation, podDeletion } from "../../core/pod-reports.js";
 import { isPodReady } from "../../core/pod-state.js";
 import { type Accounts, accountsOf } from "./accounts.js";
+import type { Backoff } from "./backoff.js";
 import { isIndexed } from "./indexes.js";
 import { isTracked, JOB_KIND, jobPod, TRACKING_FINALIZER } from "./job-pods.js";
 import { deadlineInMs, findCompletion, findOutcome, isFinished, type Outcome, withCondition } from "./outcome.js";
@@ -22,6 +23,7 @@ import { type Tally, tallyOf } from "./tally.js";
 export interface ObservedJob {
   readonly object: batchv1.Job;
   readonly pods: Claims<corev1.Pod>;
+  readonly backoff: Backoff;
   readonly nowMs: number;
 }
 
@@ -35,13 +37,14 @@ interface Decision {
   readonly nowMs: number;
 }
 
-export function planJob({ object: job, pods: claims, nowMs }: ObservedJob): Plan {
+export function planJob({ object: job, pods: claims, backoff, nowMs }: ObservedJob): Plan {
   // Another controller's, by the user's wish.
   if ((job.spec?.managedBy ?? "kubernetes.io/job-controller") !== "kubernetes.io/job-controller") return {};
+  if (isFinished(job))
+    return { actions: [...claims.owned, ...claims.release].filter(isTracked).map((pod) => letGo(pod, "its job has finished")) };
   const claiming = claimActions(claims, job, { kind: JOB_KIND, resource: resources.pods, finalizer: TRACKING_FINALIZER });
   if (claiming.length > 0) return { actions: claiming };
-  if (isFinished(job)) return { actions: claims.owned.filter(isTracked).map((pod) => letGo(pod, "its job has finished")) };
-  const decision = decide(job, claims.owned, nowMs);
+  const decision = decide(job, claims.owned, backoff, nowMs);
   const { pods, accounts, outcome } = decision;
   const isSpared = (pod: corev1.Pod): boolean => outcome === undefined && isTracked(pod) && !accounts.done.includes(pod);
   const waits = [deadlineInMs(job, nowMs), pods.waitMs].filter((ms) => ms !== undefined);
@@ -66,26 +69,26 @@ export function planJob({ object: job, pods: claims, nowMs }: ObservedJob): Plan
     ],
     events,
     outcomeEvents: end,
-    status: (failure) => (failure === undefined ? status : statusAfterFailure(decision)),
+    status: (failure, written) => (failure === undefined ? status : statusAfterFailure(decision, written)),
     ...(outcome === undefined && waits.length > 0 && { requeueAfterMs: Math.max(1, Math.min(...waits)) }),
   };
 }
 
-function decide(job: batchv1.Job, owned: readonly corev1.Pod[], nowMs: number): Decision {
+function decide(job: batchv1.Job, owned: readonly corev1.Pod[], backoff: Backoff, nowMs: number): Decision {
   const tally = tallyOf(job, owned);
   const isLeaving = job.metadata?.deletionTimestamp !== undefined;
   const early = findOutcome(job, tally, nowMs);
   const idle: PodsStep = { remove: [], create: [], because: "" };
-  const running = isLeaving ? idle : planJobPods(job, tally, nowMs);
+  const running = isLeaving ? idle : planJobPods(job, tally, backoff, nowMs);
   const pods = early === undefined ? running : { ...idle, remove: tally.active, because: `the job has finished: ${early.reason}` };
   const outcome = early ?? findCompletion(job, tally, tally.active.length - pods.remove.length + pods.create.length);
   return { job, tally, outcome, pods, accounts: accountsOf(job, tally, outcome), nowMs };
 }
 
 export function letGo(pod: corev1.Pod, because: string): Action {
-  const { resourceVersion, finalizers = [] } = pod.metadata ?? {};
-  const body = { metadata: { resourceVersion, finalizers: finalizers.filter((name) => name !== TRACKING_FINALIZER) } };
-  return { verb: "patch", type: "merge", resource: resources.pods, object: pod, body, because };
+  // Without a resource version: the kubelet's last status updates must not delay it.
+  const body = { metadata: { "$deleteFromPrimitiveList/finalizers": [TRACKING_FINALIZER] } };
+  return { verb: "patch", type: "strategic", resource: resources.pods, object: pod, body, because };
 }
 
 interface NextStatus {
@@ -112,7 +115,8 @@ function nextStatus({ job, tally, outcome, pods, accounts, nowMs }: Decision): N
   const { isSuccess, reason, message } = outcome;
   const said = { status: "True", reason, message } as const;
   const interim = withCondition(conditions, { type: isSuccess ? "SuccessCriteriaMet" : "FailureTarget", ...said }, nowMs);
-  if (!isSettled || terminating > 0) return { status: { ...status, conditions: [...interim] }, events, end: [] };
+  // The interim condition is always stored first, on its own.
+  if (!isSettled || terminating > 0 || interim !== conditions) return { status: { ...status, conditions: [...interim] }, events, end: [] };
   const final = withCondition(interim, { type: isSuccess ? "Complete" : "Failed", ...said }, nowMs);
   const tooMany = !isIndexed(job) && (counted.succeeded ?? 0) > (job.spec?.completions ?? Number.POSITIVE_INFINITY);
   return {
@@ -149,14 +153,20 @@ function suspensionOf(
 }
 
 /** What is true whatever was refused: ends that are on record now. The next try settles the rest. */
-function statusAfterFailure({ job, tally, outcome, accounts, nowMs }: Decision): batchv1.JobStatus | undefined {
+function statusAfterFailure(
+  { job, tally, outcome, accounts, nowMs }: Decision,
+  written: readonly KubeObject[],
+): batchv1.JobStatus | undefined {
   if (outcome !== undefined) return undefined;
+  const known = new Set(tally.pods.map(({ metadata }) => metadata?.uid));
+  const { conditions, startTime } = suspensionOf(job, outcome, nowMs);
   return {
     ...job.status,
     ...accounts.before.status,
-    active: tally.active.length,
+    active: tally.active.length + written.filter(({ metadata }) => !known.has(metadata?.uid)).length,
     ready: tally.active.filter(isPodReady).length,
     terminating: tally.terminating.length,
-    startTime: job.status?.startTime ?? (job.spec?.suspend === true ? undefined : formatTime(nowMs)),
+    startTime,
+    conditions: [...conditions],
   };
 }

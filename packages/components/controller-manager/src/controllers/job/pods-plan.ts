@@ -1,8 +1,9 @@
 // Which pods a running Job makes and which it takes away. Pure. Source: pkg/controller/job/job_controller.go manageJob.
 import type { batchv1, corev1 } from "@lenj/proto/k8s";
-import { compareForDeletion } from "../../core/deletion-rank.js";
+import { compareByProgress } from "../../core/deletion-rank.js";
+import { type Backoff, delayMs, indexBackoff } from "./backoff.js";
 import { IndexSet, indexesOf, indexOf, isIndexed } from "./indexes.js";
-import { type IndexedPod, indexDelayMs, jobDelayMs, waitsForEnd } from "./job-pods.js";
+import { type IndexedPod, waitsForEnd } from "./job-pods.js";
 import { hasPlace, type Tally } from "./tally.js";
 
 /** Pods made or deleted in one reconcile. */
@@ -19,25 +20,25 @@ export interface PodsStep {
 
 const nothing: PodsStep = { remove: [], create: [], because: "" };
 
-export function planJobPods(job: batchv1.Job, tally: Tally, nowMs: number): PodsStep {
+export function planJobPods(job: batchv1.Job, tally: Tally, backoff: Backoff, nowMs: number): PodsStep {
   const { spec } = job;
   const { active, succeeded } = tally;
   if (spec?.suspend === true) return { ...nothing, remove: active.slice(0, BURST_MAX), because: "the job is suspended" };
   const parallelism = spec?.parallelism ?? 1;
   const oneIsEnough = succeeded > 0 ? active.length : parallelism;
   const wanted = spec?.completions === undefined ? oneIsEnough : Math.max(0, Math.min(parallelism, spec.completions - succeeded));
-  const remove = surplusOf(job, active, { count: active.length - wanted, nowMs }).slice(0, BURST_MAX);
+  const remove = surplusOf(job, active, active.length - wanted).slice(0, BURST_MAX);
   // Never both at once: what is too much goes first.
   if (remove.length > 0) return { ...nothing, remove, because: `${active.length} pods are active, ${wanted} desired` };
   const lacking = Math.min(wanted - active.length - (waitsForEnd(job) ? tally.terminating.length : 0), BURST_MAX);
   if (lacking <= 0) return nothing;
   const because = `${active.length} pods are active, ${wanted} desired`;
   const isLimitedByIndex = spec?.backoffLimitPerIndex !== undefined;
-  const waitMs = isLimitedByIndex ? 0 : jobDelayMs(job, tally.pods, nowMs);
+  const waitMs = isLimitedByIndex ? 0 : delayMs(backoff, nowMs);
   if (waitMs > 0) return { ...nothing, waitMs };
   if (!isIndexed(job)) return { ...nothing, because, create: Array.from({ length: lacking }, () => undefined) };
   const pending = pendingIndexes(job, tally, lacking).map((index) => ({ index, replaces: tally.waitingForSuccessor.get(index) }));
-  const delays = pending.map(({ replaces }) => (isLimitedByIndex ? indexDelayMs(replaces, nowMs) : 0));
+  const delays = pending.map(({ replaces }) => (isLimitedByIndex ? delayMs(indexBackoff(replaces), nowMs) : 0));
   const waits = delays.filter((delay) => delay > 0);
   return {
     ...nothing,
@@ -54,13 +55,9 @@ function pendingIndexes(job: batchv1.Job, tally: Tally, count: number): number[]
 }
 
 /** At least `count` pods, and every one whose number another has or the job does not know. */
-function surplusOf(
-  job: batchv1.Job,
-  active: readonly corev1.Pod[],
-  { count, nowMs }: { readonly count: number; readonly nowMs: number },
-): corev1.Pod[] {
+function surplusOf(job: batchv1.Job, active: readonly corev1.Pod[], count: number): corev1.Pod[] {
   // The last of this order is the furthest: it keeps the number.
-  const ordered = [...active].sort(compareForDeletion(new Map(), nowMs));
+  const ordered = [...active].sort(compareByProgress);
   const keepers = new Map(ordered.map((pod) => [indexOf(pod), pod]));
   const misplaced = isIndexed(job) ? ordered.filter((pod) => !hasPlace(job, pod) || keepers.get(indexOf(pod)) !== pod) : [];
   const others = ordered.filter((pod) => !misplaced.includes(pod));

@@ -47,10 +47,10 @@ export function createReplicasController<T extends KubeObject>(context: Controll
   const ownerIndex = addControllerIndex(owners);
   const selectorOf = (owner: T): Selector => compileLabelSelector(asReplicaSet(owner).spec?.selector);
 
-  /** Pods of this owner and of its siblings under the same Deployment, counted a node. */
+  /** Pods of this owner and of its siblings under the same Deployment, counted a node. Without a Deployment, crowding does not count. */
   function relatedPodsByNode(object: T): Map<string, number> {
     const owner = controllerOf(object);
-    const family = owner === undefined ? [object] : ownerIndex.ofController(owner.uid);
+    const family = owner === undefined ? [] : ownerIndex.ofController(owner.uid);
     const counts = new Map<string, number>();
     for (const pod of family.flatMap((member) => podIndex.ofController(member.metadata?.uid ?? ""))) {
       const node = pod.spec?.nodeName ?? "";

@@ -80,6 +80,12 @@ describe("planReplicaSet()", () => {
       expect(plan(1, pods, crowd)).toMatchObject({ verb: "deletePods", pods: [{ metadata: { name: "b-first" } }] });
   });
 
+  it("takes pods that are ready for 18 to 34 seconds as equally old, and then chooses by uid", () => {
+    const first = (a: number, b: number): unknown => plan(1, [pod("b", { readyFor: b, restarts: 9 }), pod("a", { readyFor: a })]);
+    expect(first(34, 18)).toMatchObject({ pods: [{ metadata: { name: "a" } }] });
+    expect(first(35, 34)).toMatchObject({ pods: [{ metadata: { name: "b" } }] });
+  });
+
   it("takes an invalid deletion cost for none", () => {
     expect(plan(1, [pod("b", { cost: "+1" }), pod("a", { cost: "007" })])).toMatchObject({ pods: [{ metadata: { name: "a" } }] });
   });

@@ -1,6 +1,6 @@
 // Everything that is to do for a ReplicaSet or ReplicationController: claims, pods, status, and when to look again. Pure.
 //
-// RP1. The status counts what this step makes and takes away, so that it need not be written again when the cache shows it.
+// RP1. The status counts the pods that were observed, so `observedGeneration` is current before `replicas` is.
 // Source: pkg/controller/replicaset/replica_set.go syncReplicaSet.
 import { type KubeObject, resources } from "@lenj/client";
 import { isPodFinished } from "@lenj/client/object-state";
@@ -25,7 +25,7 @@ export interface ObservedReplicas {
 }
 
 export interface PodsPlan extends Plan {
-  readonly status: (failure: ActionFailure | undefined, written?: readonly KubeObject[]) => appsv1.ReplicaSetStatus;
+  readonly status: (failure: ActionFailure | undefined) => appsv1.ReplicaSetStatus;
 }
 
 export function planPods(observed: ObservedReplicas): PodsPlan {
@@ -35,28 +35,14 @@ export function planPods(observed: ObservedReplicas): PodsPlan {
   const terminatingPods = pods.filter((pod) => pod.metadata?.deletionTimestamp !== undefined && !isPodFinished(pod));
   const isLeaving = object.metadata?.deletionTimestamp !== undefined;
   const step = isLeaving ? [] : podActions({ ...observed, activePods });
-  const removed = new Set(step.flatMap((action) => (action.verb === "delete" ? [action.object as corev1.Pod] : [])));
+  // A pod that has ended or is being deleted keeps its owner, whatever its labels are.
+  const claiming = claimActions({ ...claims, release: claims.release.filter(isPodActive) }, object, { kind, resource: resources.pods });
   return {
-    actions: [...claimActions(claims, object, { kind, resource: resources.pods }), ...step],
-    status: (failure, written = []) => {
-      const known = new Set(pods.map(({ metadata }) => metadata?.uid));
-      const created = (written as readonly corev1.Pod[]).filter(({ metadata }) => !known.has(metadata?.uid));
-      // Which of them are gone after a refusal only the cache will tell.
-      const gone = failure === undefined ? removed : new Set<corev1.Pod>();
-      return replicaSetStatus({
-        replicaSet,
-        nowMs,
-        failure: failureOf(failure),
-        activePods: [...activePods.filter((pod) => !gone.has(pod)), ...created],
-        terminatingPods: [...terminatingPods, ...[...gone].filter(isEndingSlowly)],
-      });
-    },
+    actions: [...claiming, ...step],
+    status: (failure) => replicaSetStatus({ replicaSet, nowMs, failure: failureOf(failure), activePods, terminatingPods }),
     requeueAfterMs: nextAvailableInMs(activePods, replicaSet.spec?.minReadySeconds ?? 0, nowMs),
   };
 }
-
-/** Its kubelet has to let it end; others vanish when they are deleted. */
-const isEndingSlowly = ({ spec }: corev1.Pod): boolean => Boolean(spec?.nodeName) && spec?.terminationGracePeriodSeconds !== 0;
 
 function podActions(observed: ObservedReplicas & { readonly activePods: readonly corev1.Pod[] }): Action[] {
   const { object, kind, replicaSet } = observed;
@@ -77,5 +63,7 @@ function podActions(observed: ObservedReplicas & { readonly activePods: readonly
 
 function failureOf(failure: ActionFailure | undefined): ReplicaSetStatusInput["failure"] {
   const reason = failure?.action.report?.failed?.reason;
-  return reason === "FailedCreate" || reason === "FailedDelete" ? { reason, message: failure?.error.message ?? "" } : undefined;
+  const message = failure?.error.message ?? "";
+  if (reason === "FailedDelete") return { reason, message: `unable to delete pods: ${message}` };
+  return reason === "FailedCreate" ? { reason, message } : undefined;
 }

@@ -68,6 +68,40 @@ describe.each(kinds)("$kind controller", ({ kind, create, resource, selector }) 
     await cluster.close();
   });
 
+  it("reports the new generation with the pods that it found, before it counts those that it made", async () => {
+    const cluster = await start(2);
+    const stored = cluster.client.calls.filter(({ subresource }) => subresource === "status");
+    expect(stored.map(({ object }) => (object as appsv1.ReplicaSet).status?.replicas ?? 0)).toEqual([0, 2]);
+    await cluster.close();
+  });
+
+  it("keeps a pod that has ended, whatever its labels become", async () => {
+    const cluster = await start(1);
+    const pod = { ...key, name: pods(cluster)[0]?.metadata?.name ?? "" };
+    await cluster.client.patch(resources.pods, pod, { type: "merge", body: { status: { phase: "Failed" } } }, { subresource: "status" });
+    await cluster.client.patch(resources.pods, pod, { type: "merge", body: { metadata: { labels: { app: "x" } } } });
+    await cluster.pass(1_000);
+    expect(pods(cluster).map(({ metadata }) => metadata?.ownerReferences?.length)).toEqual([1, 1]);
+    await cluster.close();
+  });
+
+  it("without a Deployment, deletes the youngest pod, however crowded the other nodes are", async () => {
+    const on = (name: string, nodeName: string, creationTimestamp: string): corev1.Pod => ({
+      metadata: { ...key, name, labels: { app: "web" }, creationTimestamp },
+      spec: { ...template.spec, nodeName, terminationGracePeriodSeconds: 0 },
+    });
+    const cluster = await start(3, [
+      on("a", "n1", "2020-01-01T00:00:00Z"),
+      on("b", "n1", "2020-01-01T00:00:00Z"),
+      on("c", "n2", "2025-12-31T00:00:00Z"),
+    ]);
+    await cluster.client.patch(resource, key, { type: "merge", body: { spec: { replicas: 2 } } });
+    cluster.writes();
+    await cluster.pass(1_000);
+    expect(cluster.client.calls.filter(({ verb }) => verb === "delete").map(({ name }) => name)).toEqual(["c"]);
+    await cluster.close();
+  });
+
   it("says in its status that pods are refused, and takes it back when they are not", async () => {
     let isRefusing = true;
     const cluster = await startTestCluster({ controllers: [create] });

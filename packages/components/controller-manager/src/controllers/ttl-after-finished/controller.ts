@@ -1,5 +1,6 @@
 // Deletes finished Jobs when their time is up. Source: pkg/controller/ttlafterfinished.
-import { resources } from "@lenj/client";
+import { ignoring } from "@lenj/base";
+import { isNotFound, resources } from "@lenj/client";
 import { defineController, itself, type Plan, watch } from "@lenj/controller-runtime";
 import type { batchv1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
@@ -15,9 +16,15 @@ export function createTTLAfterFinishedController(context: ControllerContext): Co
     resource: resources.jobs,
     workers: context.config.concurrentTTLAfterFinishedSyncs,
     watches: [watch(jobs, itself, { predicate: (_, after) => after?.spec?.ttlSecondsAfterFinished !== undefined })],
-    observe: (name) => {
-      const object = jobs.lister.getByKey(name);
-      return object === undefined ? undefined : { object, nowMs: context.clock.wallMs() };
+    observe: async (key, signal) => {
+      const cached = jobs.lister.getByKey(key);
+      if (cached === undefined) return undefined;
+      const observed = { object: cached, nowMs: context.clock.wallMs() };
+      if (planExpiry(observed).actions === undefined) return observed;
+      // The time to live may have been extended since.
+      const { namespace = "", name = "" } = cached.metadata ?? {};
+      const object = await context.client.get<batchv1.Job>(resources.jobs, { namespace, name }, { signal }).catch(ignoring(isNotFound));
+      return object === undefined ? undefined : { ...observed, object };
     },
     plan: planExpiry,
   });
