@@ -46,7 +46,7 @@ describe.each(aliases)("%s", (alias) => {
 const unusedPermissions: Readonly<Record<string, readonly string[]>> = {
   "cronjob-controller": ["update cronjobs", "update jobs", "delete pods"],
   "daemon-set-controller": ["create pods/binding"],
-  "deployment-controller": ["update deployments", "update pods"],
+  "deployment-controller": ["update pods"],
   "job-controller": ["update jobs"],
   "namespace-controller": ["delete namespaces"],
   "node-controller": ["delete nodes"],

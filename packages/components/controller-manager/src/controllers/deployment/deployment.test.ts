@@ -253,10 +253,10 @@ describe("deployment controller", () => {
     expect(condition(cluster, "Progressing")).toMatchObject({
       status: "False",
       reason: "ReplicaSetCreateError",
-      message: "exceeded quota",
+      message: expect.stringMatching(/^Failed to create new replica set "web-\w+": exceeded quota$/),
     });
     const events = cluster.client.objects<corev1.Event>(resources.events).map(({ message }) => message);
-    expect(events).toContain("Failed to create new replica set: exceeded quota");
+    expect(events).toContain(condition(cluster, "Progressing")?.message);
     cluster.client.onCall = undefined;
     await rollOut(cluster);
     expect(get(cluster).status?.availableReplicas).toBe(3);
@@ -275,6 +275,44 @@ describe("deployment controller", () => {
     await cluster.pass(1_000);
     expect(get(cluster).metadata?.annotations).toMatchObject({ "deployment.kubernetes.io/revision": "3546343826724305833" });
     await cluster.close();
+  });
+
+  it("rolls back to the revision that the old annotation names", async () => {
+    const cluster = await start();
+    const askFor = async (revision: string): Promise<void> => {
+      const annotations = { "deprecated.deployment.rollback.to": revision };
+      await cluster.client.patch(resources.deployments, key, { type: "merge", body: { metadata: { annotations } } });
+      await rollOut(cluster);
+    };
+    await cluster.client.create(resources.deployments, deployment());
+    await rollOut(cluster);
+    await cluster.client.patch(resources.deployments, key, setImage("web:2"));
+    await rollOut(cluster);
+    for (const revision of ["9", "2", "0"]) await askFor(revision);
+    expect(sizes(cluster)).toContainEqual(["web:1", 3, "3"]);
+    expect(get(cluster).metadata?.annotations).toEqual({ "deployment.kubernetes.io/revision": "3" });
+    expect(cluster.client.objects<corev1.Event>(resources.events).map(({ reason }) => reason)).toEqual(
+      expect.arrayContaining(["DeploymentRollbackRevisionNotFound", "DeploymentRollbackTemplateUnchanged", "DeploymentRollback"]),
+    );
+    await cluster.close();
+  });
+
+  it("deletes history only after its status has shown the rollout as complete", async () => {
+    const cluster = await start();
+    await cluster.client.create(resources.deployments, deployment({ revisionHistoryLimit: 0 }));
+    await rollOut(cluster);
+    await cluster.client.patch(resources.deployments, key, setImage("web:2"));
+    const reasons: unknown[] = [];
+    cluster.client.onCall = ({ verb, resource }) => {
+      if (verb === "delete" && resource === "replicasets") reasons.push(condition(cluster, "Progressing")?.reason);
+    };
+    await rollOut(cluster);
+    expect(reasons).toEqual(["NewReplicaSetAvailable"]);
+    await cluster.close();
+  });
+
+  it("cuts a long name so that its ReplicaSet's is valid", () => {
+    expect(newReplicaSet({ ...deployment(), metadata: { name: "n".repeat(253) } }).metadata?.name).toHaveLength(253);
   });
 
   it("writes nothing once everything is as wanted", async () => {

@@ -84,7 +84,9 @@ export function planDeployment(observed: ObservedDeployment): DeploymentPlan {
   if (isRolling(observed.deployment)) planRolling(draft);
   else planRecreate(draft);
   const status = rolloutStatus(draft);
-  return finish(draft, status, isComplete(observed.deployment, status) ? surplusReplicaSets(draft) : []);
+  // History is deleted only after the status has shown the rollout as complete.
+  const isStored = isComplete(observed.deployment, observed.deployment.status ?? {});
+  return finish(draft, status, isStored ? surplusReplicaSets(draft) : []);
 }
 
 function startDraft(observed: ObservedDeployment): Draft {
@@ -143,7 +145,7 @@ function planRecreate(draft: Draft): void {
   if (hasOldPods(draft)) return;
   const current = ensureCurrent(draft);
   const replicas = desiredReplicas(draft.deployment);
-  resize(current, replicas, draft.deployment, `spec.replicas is ${replicas}`);
+  if (current.replicas !== replicas) resize(current, replicas, draft.deployment, `spec.replicas is ${replicas}`);
 }
 
 /** Pods of old ReplicaSets that may still run; only finished ones do not count. */

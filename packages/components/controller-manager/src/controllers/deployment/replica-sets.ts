@@ -8,19 +8,25 @@ import { controllerReference } from "../../core/owner.js";
 import { templateHash } from "../../core/template-hash.js";
 
 export const DEPLOYMENT_KIND = { apiVersion: "apps/v1", kind: "Deployment" } as const;
-const HASH_LABEL = "pod-template-hash";
+export const HASH_LABEL = "pod-template-hash";
 export const REVISION = "deployment.kubernetes.io/revision";
 const REVISION_HISTORY = "deployment.kubernetes.io/revision-history";
 const DESIRED_REPLICAS = "deployment.kubernetes.io/desired-replicas";
 const MAX_REPLICAS = "deployment.kubernetes.io/max-replicas";
+export const ROLLBACK_TO = "deprecated.deployment.rollback.to";
+const NAME_LENGTH_MAX = 253;
+const HISTORY_LENGTH_MAX = 2_000;
 const notInherited = new Set([
   "kubectl.kubernetes.io/last-applied-configuration",
   REVISION,
   REVISION_HISTORY,
   DESIRED_REPLICAS,
   MAX_REPLICAS,
-  "deprecated.deployment.rollback.to",
+  ROLLBACK_TO,
 ]);
+
+/** Whether a Deployment passes this annotation on to its current ReplicaSet. */
+export const isInherited = (key: string): boolean => !notInherited.has(key);
 
 /** What a reconcile makes of one ReplicaSet; it differs from `object` where something is to be written. */
 export interface ReplicaSetDraft {
@@ -126,7 +132,7 @@ export function newReplicaSet(deployment: appsv1.Deployment): appsv1.ReplicaSet 
     apiVersion: "apps/v1",
     kind: "ReplicaSet",
     metadata: {
-      name: `${name}-${hash}`,
+      name: `${name.slice(0, NAME_LENGTH_MAX - 1 - hash.length)}-${hash}`,
       ...(namespace !== undefined && { namespace }),
       labels,
       ownerReferences: [controllerReference(deployment, DEPLOYMENT_KIND)],
@@ -144,20 +150,19 @@ export function newReplicaSet(deployment: appsv1.Deployment): appsv1.ReplicaSet 
 export function applyRevision(draft: ReplicaSetDraft, deployment: appsv1.Deployment, revision: bigint): void {
   const current = draft.annotations[REVISION];
   for (const [key, value] of Object.entries(deployment.metadata?.annotations ?? {})) {
-    if (!notInherited.has(key)) draft.annotations[key] = value;
+    if (isInherited(key)) draft.annotations[key] = value;
   }
   if (parseRevision(current) < revision) {
     if (current !== undefined && !draft.isNew) {
       const history = draft.annotations[REVISION_HISTORY];
-      const entries = history === undefined || history === "" ? [] : history.split(",");
-      draft.annotations[REVISION_HISTORY] = [...entries, current].slice(-HISTORY_ENTRIES_MAX).join(",");
+      const entries = [...(history ? history.split(",") : []), current];
+      while (entries.join(",").length > HISTORY_LENGTH_MAX) entries.shift();
+      draft.annotations[REVISION_HISTORY] = entries.join(",");
     }
     draft.annotations[REVISION] = String(revision);
   }
   if (draft.isNew) applySizeAnnotations(draft, deployment);
 }
-
-const HISTORY_ENTRIES_MAX = 100;
 
 /** Records for which size of the Deployment this ReplicaSet was scaled: a later difference means the Deployment was resized. */
 export function applySizeAnnotations(draft: ReplicaSetDraft, deployment: appsv1.Deployment): void {

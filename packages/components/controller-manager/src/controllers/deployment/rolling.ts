@@ -36,7 +36,9 @@ export function rollNew(deployment: appsv1.Deployment, all: readonly ReplicaSetD
   if (current.replicas === replicas) return false;
   if (current.replicas > replicas) return resize(current, replicas, deployment, `spec.replicas is ${replicas}`);
   const size = newReplicaSetSize(deployment, all, current);
-  return resize(current, size, deployment, `${sumReplicas(all)} pods of at most ${replicas + maxSurge(deployment)}`);
+  return (
+    size !== current.replicas && resize(current, size, deployment, `${sumReplicas(all)} pods of at most ${replicas + maxSurge(deployment)}`)
+  );
 }
 
 /** How many pods of a ReplicaSet serve. */

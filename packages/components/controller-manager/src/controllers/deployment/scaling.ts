@@ -89,7 +89,7 @@ function proportion(deployment: appsv1.Deployment, draft: ReplicaSetDraft, toAdd
 function fractionOf(deployment: appsv1.Deployment, draft: ReplicaSetDraft): number {
   const replicas = desiredReplicas(deployment);
   if (replicas === 0) return -draft.replicas;
-  const before = annotatedSize(draft).max ?? deployment.status?.replicas ?? 0;
+  const before = annotatedSize(draft).max || (deployment.status?.replicas ?? 0);
   if (before === 0) return 0;
   return Math.round((draft.replicas * (replicas + maxSurge(deployment))) / before) - draft.replicas;
 }

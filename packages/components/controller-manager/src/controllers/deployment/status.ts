@@ -169,6 +169,8 @@ function withReplicaFailure(
   const failure = failureOf(current) ?? old.map(failureOf).find((candidate) => candidate !== undefined);
   const rest = without(conditions, "ReplicaFailure");
   if (failure === undefined) return rest;
+  const known = findCondition(conditions, "ReplicaFailure");
+  if (known?.status === failure.status && known.reason === failure.reason) return [...conditions];
   return [
     ...rest,
     {

@@ -10,6 +10,7 @@ import type { appsv1 } from "@lenj/proto/k8s";
 import { type Claims, claimActions } from "../../core/owner.js";
 import { type DeploymentAction, type ObservedDeployment, planDeployment } from "./plan.js";
 import { DEPLOYMENT_KIND, findNewReplicaSet, REVISION } from "./replica-sets.js";
+import { planRollback } from "./rollback.js";
 import { deadlineSeconds, withCondition } from "./status.js";
 
 export interface ObservedRollout extends Pick<ObservedDeployment, "podsOf" | "nowMs"> {
@@ -31,6 +32,8 @@ export function planRollout(observed: ObservedRollout): Plan {
   if (compileLabelSelector(deployment.spec?.selector).isEverything) return selectsAll;
   const claiming = claimActions(claims, deployment, { kind: DEPLOYMENT_KIND, resource });
   if (claiming.length > 0) return { actions: claiming };
+  const rollback = planRollback(deployment, claims.owned);
+  if (rollback !== undefined) return rollback;
   const plan = planDeployment({ deployment, replicaSets: claims.owned, podsOf, nowMs });
   return {
     actions: plan.actions.map(writeFor),
@@ -45,7 +48,7 @@ function writeFor(action: DeploymentAction): Action {
   if (action.verb === "deleteReplicaSet") return { verb: "delete", resource, object, because, propagationPolicy: "Background" };
   if (action.verb === "updateReplicaSet")
     return { verb: "update", resource, object, because, report: scalingReport(object, action.previousReplicas) };
-  const failed = { reason: "ReplicaSetCreateError", text: "Failed to create new replica set: " };
+  const failed = { reason: "ReplicaSetCreateError", text: `Failed to create new replica set "${object.metadata?.name ?? ""}": ` };
   return { verb: "create", resource, object, because, report: { ...scalingReport(object, 0), failed } };
 }
 
@@ -61,6 +64,7 @@ function statusAfter({ action, error }: ActionFailure, observed: ObservedRollout
   const { object: deployment, replicaSetNamed, nowMs } = observed;
   const { status } = deployment;
   if (action.verb !== "create" || !isApiError(error)) return undefined;
+  const message = `${action.report?.failed?.text ?? ""}${error.message}`;
   if (isAlreadyExists(error)) {
     const existing = replicaSetNamed(action.object.metadata?.name ?? "");
     const isOurs =
@@ -69,7 +73,6 @@ function statusAfter({ action, error }: ActionFailure, observed: ObservedRollout
     return existing === undefined || isOurs ? undefined : { ...status, collisionCount: (status?.collisionCount ?? 0) + 1 };
   }
   if (deadlineSeconds(deployment) === undefined) return undefined;
-  const { message } = error;
   const condition = { type: "Progressing", status: "False", reason: "ReplicaSetCreateError", message } as const;
   return { ...status, conditions: withCondition(status?.conditions ?? [], condition, nowMs) };
 }

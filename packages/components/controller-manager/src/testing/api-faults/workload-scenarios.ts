@@ -58,7 +58,12 @@ export const workloadScenarios: Readonly<Record<string, Scenario>> = {
     beside: ["replicaset"],
     others: runPods,
     stepMs: 150_000,
-    steps: [workload(deployments, { replicas: 1, revisionHistoryLimit: 0 }), orphan(replicaSets), patch(deployments, web, image("app:2"))],
+    steps: [
+      workload(deployments, { replicas: 1, revisionHistoryLimit: 0 }),
+      orphan(replicaSets),
+      patch(deployments, web, image("app:2")),
+      patch(deployments, web, { metadata: { annotations: { "deprecated.deployment.rollback.to": "1" } } }),
+    ],
     later: scale(deployments, 2),
   },
   daemonset: {
