@@ -3,6 +3,7 @@
 // SS1. Ordered sets do one thing at a time: nothing is made, replaced or deleted while a pod with a lower number is not available.
 // SS2. Scaling comes before updates; the highest number goes first.
 // SS3. A pod that ended is deleted, whatever its exit code; the next look makes it anew.
+// SS4. Without `rollingUpdate`, `status.currentReplicas` is the partition: a pod that an update has not reached comes back unchanged.
 // Source: pkg/controller/statefulset/stateful_set_control.go.
 import { resources } from "@lenj/client";
 import { isPodFinished } from "@lenj/client/object-state";
@@ -35,6 +36,8 @@ interface Steps {
   readonly pods: Action[];
   readonly events: PlannedEvent[];
   problem: string | undefined;
+  /** How many of the pods are deleted to be updated. */
+  replaced: number;
 }
 
 export function planStatefulSet(observed: ObservedStatefulSet): Plan {
@@ -48,7 +51,7 @@ export function planStatefulSet(observed: ObservedStatefulSet): Plan {
   const pods = observed.pods.owned;
   const isLeaving = set.metadata?.deletionTimestamp !== undefined;
   const revisions = planRevisions(set, observed.revisions.owned, pods);
-  const steps: Steps = { claims: [], pods: [], events: [], problem: undefined };
+  const steps: Steps = { claims: [], pods: [], events: [], problem: undefined, replaced: 0 };
   if (!isLeaving) planMembers(observed, revisions, steps);
   return {
     actions: isLeaving ? [] : [...revisions.actions, ...steps.claims, ...steps.pods, ...revisions.forget],
@@ -59,6 +62,7 @@ export function planStatefulSet(observed: ObservedStatefulSet): Plan {
         pods,
         current: revisions.current.name,
         update: revisions.update.name,
+        replaced: failure?.action.resource === resources.pods ? 0 : steps.replaced,
         collisionCount:
           (set.status?.collisionCount ?? 0) + (isRevisionCollision(failure, set.spec?.template ?? {}, observed.revisionNamed) ? 1 : 0),
         nowMs,
@@ -74,11 +78,14 @@ function planMembers(observed: ObservedStatefulSet, revisions: SetRevisions, ste
   const isAvailable = (pod: corev1.Pod): boolean => isRunningAndReady(pod) && isPodAvailable(pod, set.spec?.minReadySeconds ?? 0, nowMs);
   const isUnavailable = ({ pod }: Member): boolean => !isAvailable(pod) || pod.metadata?.deletionTimestamp !== undefined;
   const members = membersOf(observed, revisions);
-  for (const member of members) {
+  for (const [position, member] of members.entries()) {
     const isSettled = planMember(observed, member, steps) && !isUnavailable(member);
     if (!isSettled && isOrdered) return;
     if (!isOrdered || isSettled) correct(observed, member, steps);
+    // Parallel sets work in batches of 1, 2, 4 and so on, and stop after one with a failure.
+    if (steps.problem !== undefined && Number.isInteger(Math.log2(position + 2))) return;
   }
+  if (steps.problem !== undefined) return;
   const surplus = observed.pods.owned.filter((pod) => !isWanted(set, ordinalOf(pod))).sort((a, b) => ordinalOf(b) - ordinalOf(a));
   for (const pod of surplus) correctClaims(observed, pod, steps);
   const broken = [...members, ...[...surplus].reverse().map((pod) => ({ pod, isNew: false }))].find(isUnavailable)?.pod;
@@ -90,14 +97,16 @@ function planMembers(observed: ObservedStatefulSet, revisions: SetRevisions, ste
   }
   // Where pods are to be made or deleted first, updating waits for them.
   if (steps.pods.some(({ verb }) => verb !== "update")) return;
-  for (const pod of podsToReplace(set, members, { update: revisions.update.name, isUnavailable }))
-    steps.pods.push(deletion(set, pod, "the pod template changed"));
+  const outdated = podsToReplace(set, members, { update: revisions.update.name, isUnavailable });
+  steps.pods.push(...outdated.map((pod) => deletion(set, pod, "the pod template changed")));
+  steps.replaced = outdated.length;
 }
 
 /** By number; those that are missing as they are to be made. */
 function membersOf({ object: set, pods }: ObservedStatefulSet, { current, update }: SetRevisions): Member[] {
   const start = set.spec?.ordinals?.start ?? 0;
-  const partition = set.spec?.updateStrategy?.rollingUpdate?.partition ?? 0;
+  const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
+  const partition = (type === "RollingUpdate" && rollingUpdate === undefined ? set.status?.currentReplicas : rollingUpdate?.partition) ?? 0;
   const byOrdinal = new Map(pods.owned.map((pod) => [ordinalOf(pod), pod]));
   return Array.from({ length: replicasOf(set) }, (_, position) => {
     const pod = byOrdinal.get(start + position);
@@ -114,78 +123,74 @@ function planMember(observed: ObservedStatefulSet, { pod, isNew }: Member, steps
     if (pod.metadata?.deletionTimestamp === undefined) steps.pods.push(deletion(set, pod, `it terminated (${pod.status?.phase})`));
     return false;
   }
-  if (isNew) {
-    if (planClaims(observed, pod, steps))
-      steps.pods.push({
-        verb: "create",
-        resource: resources.pods,
-        object: pod,
-        because: "it is missing",
-        report: podReport("Create", set, pod),
-      });
-    return false;
-  }
-  if (pod.status?.phase === "Pending") planClaims(observed, pod, steps);
-  return true;
+  if (isNew && hasLeavingClaim(observed, pod)) return false;
+  if (!isNew && pod.status?.phase !== "Pending") return true;
+  const problem = planClaims(observed, pod, steps);
+  steps.problem ??= problem;
+  if (problem === undefined) correctClaims(observed, pod, steps, { warnsAlways: true });
+  if (!isNew) return problem === undefined;
+  const report = podReport("Create", set, pod);
+  if (problem === undefined) steps.pods.push({ verb: "create", resource: resources.pods, object: pod, because: "it is missing", report });
+  else steps.events.push({ type: "Warning", reason: report.failed.reason, message: `${report.failed.text}${problem}` });
+  return false;
 }
 
-/** Makes what is missing. False: a claim is on its way out, and the pod has to wait for that. */
-function planClaims(observed: ObservedStatefulSet, pod: corev1.Pod, steps: Steps): boolean {
-  const { object: set, claimNamed } = observed;
-  const by = { set, pod };
+function existingClaims({ object: set, claimNamed }: ObservedStatefulSet, pod: corev1.Pod): corev1.PersistentVolumeClaim[] {
+  return [...claimsOf(set, ordinalOf(pod)).values()].flatMap(({ metadata }) => claimNamed(metadata?.name ?? "") ?? []);
+}
+
+/** The pod has to wait until that claim is gone. */
+function hasLeavingClaim(observed: ObservedStatefulSet, pod: corev1.Pod): boolean {
+  return existingClaims(observed, pod).some((claim) => isLeavingWithPod(claim, { set: observed.object, pod }));
+}
+
+/** Makes what is missing. The result says which claims are being deleted. */
+function planClaims({ object: set, claimNamed }: ObservedStatefulSet, pod: corev1.Pod, steps: Steps): string | undefined {
+  const problems: string[] = [];
   for (const claim of claimsOf(set, ordinalOf(pod)).values()) {
     const name = claim.metadata?.name ?? "";
     const existing = claimNamed(name);
-    if (existing === undefined) {
-      const object = withRightOwners(claim, by) ?? claim;
-      const because = `${pod.metadata?.name ?? ""} needs it`;
-      steps.claims.push({
-        verb: "create",
-        resource: resources.persistentVolumeClaims,
-        object,
-        because,
-        report: claimCreation(set, pod, claim),
-      });
-    } else if (isLeavingWithPod(existing, by)) return false;
-    else if (existing.metadata?.deletionTimestamp !== undefined) {
-      steps.problem = `pvc ${name} is being deleted`;
-      const { failed } = podReport("Create", set, pod);
-      steps.events.push({ type: "Warning", reason: failed.reason, message: `${failed.text}${steps.problem}` });
-      return false;
-    }
+    if (existing?.metadata?.deletionTimestamp !== undefined) problems.push(`pvc ${name} is being deleted`);
+    if (existing !== undefined) continue;
+    steps.claims.push({
+      verb: "create",
+      resource: resources.persistentVolumeClaims,
+      object: withRightOwners(claim, { set, pod }) ?? claim,
+      because: `${pod.metadata?.name ?? ""} needs it`,
+      report: claimCreation(set, pod, claim),
+    });
   }
-  return true;
+  return problems.length > 1 ? `[${problems.join(", ")}]` : problems[0];
 }
 
 function correct(observed: ObservedStatefulSet, { pod, isNew }: Member, steps: Steps): void {
   if (isNew || isPodFinished(pod)) return;
   const { object: set } = observed;
-  const corrected = withIdentity(set, pod);
-  if (corrected !== pod)
-    steps.pods.push({
-      verb: "update",
-      resource: resources.pods,
-      object: corrected,
-      because: "its labels or volumes do not match its ordinal",
-      report: podReport("Update", set, pod),
-    });
-  correctClaims(observed, pod, steps);
+  const object = withIdentity(set, pod);
+  // The claims of a pending pod were corrected when they were looked for.
+  const hasNewOwners = pod.status?.phase !== "Pending" && correctClaims(observed, pod, steps);
+  if (object === pod && !hasNewOwners) return;
+  // Upstream also sends the unchanged pod, and records its event, after it changed only the claims.
+  const because = object === pod ? "the owners of its claims changed" : "its labels or volumes do not match its ordinal";
+  steps.pods.push({ verb: "update", resource: resources.pods, object, because, report: podReport("Update", set, pod) });
 }
 
-function correctClaims({ object: set, claimNamed }: ObservedStatefulSet, pod: corev1.Pod, steps: Steps): void {
-  for (const { metadata } of claimsOf(set, ordinalOf(pod)).values()) {
-    const claim = claimNamed(metadata?.name ?? "");
-    const corrected = claim === undefined ? undefined : withRightOwners(claim, { set, pod });
-    if (claim === undefined || corrected === undefined) continue;
-    if (hasOtherController(claim, { set, pod }))
+/** True if a claim gets other owners. */
+function correctClaims(observed: ObservedStatefulSet, pod: corev1.Pod, steps: Steps, { warnsAlways = false } = {}): boolean {
+  const by = { set: observed.object, pod };
+  const before = steps.claims.length;
+  for (const claim of existingClaims(observed, pod)) {
+    const object = withRightOwners(claim, by);
+    if ((warnsAlways || object !== undefined) && hasOtherController(claim, by))
       steps.events.push({
         type: "Warning",
         reason: "ConflictingController",
-        message: `PersistentVolumeClaim ${metadata?.name ?? ""} has a conflicting OwnerReference that acts as a manging controller, the retention policy is ignored for this claim`,
+        message: `PersistentVolumeClaim ${claim.metadata?.name ?? ""} has a conflicting OwnerReference that acts as a manging controller, the retention policy is ignored for this claim`,
       });
     const because = "persistentVolumeClaimRetentionPolicy determines its owner";
-    steps.claims.push({ verb: "update", resource: resources.persistentVolumeClaims, object: corrected, because });
+    if (object !== undefined) steps.claims.push({ verb: "update", resource: resources.persistentVolumeClaims, object, because });
   }
+  return steps.claims.length > before;
 }
 
 function deletion(set: appsv1.StatefulSet, pod: corev1.Pod, because: string): Action {

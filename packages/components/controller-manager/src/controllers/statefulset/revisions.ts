@@ -27,7 +27,7 @@ export interface Revision {
 }
 
 export interface SetRevisions {
-  /** What pods below the partition have. */
+  /** What pods have that are not updated yet. */
   readonly current: Revision;
   readonly update: Revision;
   /** Brings about what `update` names. */
@@ -49,7 +49,8 @@ export function planRevisions(
   const used = new Set([current.name, update.name, ...pods.map((pod) => pod.metadata?.labels?.[REVISION_LABEL] ?? "")]);
   const isUsed = ({ metadata }: appsv1.ControllerRevision): boolean => used.has(metadata?.name ?? "");
   const idle = sorted.filter((revision) => !isUsed(revision)).length;
-  return { current, update, actions, forget: forgetRevisions(sorted, idle - (set.spec?.revisionHistoryLimit ?? 10), isUsed) };
+  const limit = set.spec?.revisionHistoryLimit ?? 10;
+  return { current, update, actions, forget: limit < 0 ? [] : forgetRevisions(sorted, idle - limit, isUsed) };
 }
 
 function updateRevision(

@@ -157,6 +157,56 @@ describe("StatefulSet controller", () => {
     await cluster.close();
   });
 
+  it("without rollingUpdate, brings a pod back unchanged that the update has not reached", async () => {
+    const cluster = await startReady({ updateStrategy: { type: "RollingUpdate" } });
+    await setImage(cluster, "web:2");
+    await rounds(cluster, 2, ({ spec }) => spec?.containers[0]?.image === "web:1");
+    await cluster.client.delete(resources.pods, { ...key, name: "web-0" }, { gracePeriodSeconds: 0 });
+    await rounds(cluster, 2);
+    expect(images(cluster).sort()).toEqual([
+      ["web-0", "web:1"],
+      ["web-1", "web:1"],
+      ["web-2", "web:2"],
+    ]);
+    await cluster.close();
+  });
+
+  it("keeps all templates with a negative limit", async () => {
+    const cluster = await startReady({ revisionHistoryLimit: -1 });
+    await setImage(cluster, "web:2");
+    await rounds(cluster, 5);
+    expect(revisions(cluster)).toHaveLength(2);
+    await cluster.close();
+  });
+
+  it("takes over an existing claim before its pod is ready, and reports a later change of the owners", async () => {
+    const cluster = await startReady({
+      replicas: 0,
+      volumeClaimTemplates: [data],
+      persistentVolumeClaimRetentionPolicy: { whenDeleted: "Delete" },
+    });
+    await cluster.client.create(resources.persistentVolumeClaims, { ...data, metadata: { ...key, name: "data-web-0" } });
+    await change(cluster, { replicas: 1 });
+    await cluster.pass(1_000);
+    expect(claims(cluster)[0]?.metadata?.ownerReferences).toMatchObject([{ kind: "StatefulSet" }]);
+    await rounds(cluster, 2);
+    await change(cluster, { persistentVolumeClaimRetentionPolicy: { whenDeleted: "Retain" } });
+    await cluster.pass(1_000);
+    expect(cluster.client.objects<corev1.Event>(resources.events).map(({ reason }) => reason)).toContain("SuccessfulUpdate");
+    await cluster.close();
+  });
+
+  it("creates no later batch of parallel pods while a claim of an earlier one is being deleted", async () => {
+    const cluster = await startReady({ replicas: 0, podManagementPolicy: "Parallel", volumeClaimTemplates: [data] });
+    const claim = { ...key, name: "data-web-1" };
+    await cluster.client.create(resources.persistentVolumeClaims, { ...data, metadata: { ...claim, finalizers: ["example.com/hold"] } });
+    await cluster.client.delete(resources.persistentVolumeClaims, claim);
+    await change(cluster, { replicas: 5 });
+    await rounds(cluster, 2);
+    expect(images(cluster).map(([name]) => name)).toEqual(["web-0", "web-2"]);
+    await cluster.close();
+  });
+
   it("replaces as many at once as may be unavailable, and none of its own accord with OnDelete", async () => {
     const cluster = await startReady({
       replicas: 5,

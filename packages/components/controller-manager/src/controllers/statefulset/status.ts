@@ -10,12 +10,14 @@ export interface StatefulSetStatusInput {
   /** Names of revisions. */
   readonly current: string;
   readonly update: string;
+  /** Pods that were just deleted to be updated. */
+  readonly replaced: number;
   readonly collisionCount: number;
   readonly nowMs: number;
 }
 
 export function statefulSetStatus(input: StatefulSetStatusInput): appsv1.StatefulSetStatus {
-  const { set, pods, current, update, collisionCount, nowMs } = input;
+  const { set, pods, current, update, replaced, collisionCount, nowMs } = input;
   const wanted = replicasOf(set);
   const staying = pods.filter((pod) => pod.metadata?.deletionTimestamp === undefined);
   const countAt = (revision: string): number => staying.filter((pod) => pod.metadata?.labels?.[REVISION_LABEL] === revision).length;
@@ -28,7 +30,7 @@ export function statefulSetStatus(input: StatefulSetStatusInput): appsv1.Statefu
     replicas: pods.length,
     readyReplicas: ready.length,
     availableReplicas: ready.filter((pod) => isPodAvailable(pod, set.spec?.minReadySeconds ?? 0, nowMs)).length,
-    currentReplicas: isComplete ? updatedReplicas : countAt(current),
+    currentReplicas: isComplete ? updatedReplicas : Math.max(0, countAt(current) - replaced),
     updatedReplicas,
     currentRevision: isComplete ? update : current,
     updateRevision: update,
