@@ -7,6 +7,8 @@ import { REVISION_LABEL } from "../../core/template-revisions.js";
 
 export const DAEMON_SET_KIND = { apiVersion: "apps/v1", kind: "DaemonSet" } as const;
 const NAME_FIELD = "metadata.name";
+const GENERATION_LABEL = "pod-template-generation";
+const GENERATION_ANNOTATION = "deprecated.daemonset.template.generation";
 
 const tolerated = (name: string, effect: "NoExecute" | "NoSchedule"): corev1.Toleration => ({
   key: `node.kubernetes.io/${name}`,
@@ -21,9 +23,23 @@ function withTolerations(spec: corev1.PodSpec): corev1.PodSpec {
     ...["disk-pressure", "memory-pressure", "pid-pressure", "unschedulable"].map((name) => tolerated(name, "NoSchedule")),
     ...(spec.hostNetwork === true ? [tolerated("network-unavailable", "NoSchedule")] : []),
   ];
-  const isReplaced = (given: corev1.Toleration): boolean =>
-    wanted.some(({ key, effect }) => given.key === key && given.effect === effect && given.operator === "Exists" && !given.value);
-  return { ...spec, tolerations: [...(spec.tolerations ?? []).filter((given) => !isReplaced(given)), ...wanted] };
+  const given = spec.tolerations ?? [];
+  const replacementOf = (own: corev1.Toleration): corev1.Toleration =>
+    wanted.find(({ key, effect }) => own.key === key && own.effect === effect && own.operator === "Exists" && !own.value) ?? own;
+  const replaced = given.map(replacementOf);
+  return { ...spec, tolerations: [...replaced, ...wanted.filter((toleration) => !replaced.includes(toleration))] };
+}
+
+/** The labels that tell which template a pod was made from. */
+function revisionLabels({ metadata }: appsv1.DaemonSet, hash: string): Record<string, string> {
+  const generation = metadata?.annotations?.[GENERATION_ANNOTATION];
+  return { [REVISION_LABEL]: hash, ...(generation !== undefined && { [GENERATION_LABEL]: generation }) };
+}
+
+/** Either of its labels is enough. */
+export function isUpdatedPod(set: appsv1.DaemonSet, hash: string): (pod: corev1.Pod) => boolean {
+  const labels = Object.entries(revisionLabels(set, hash));
+  return ({ metadata }) => labels.some(([key, value]) => metadata?.labels?.[key] === value);
 }
 
 export interface Fit {
@@ -59,7 +75,7 @@ export function daemonPod(set: appsv1.DaemonSet, nodeName: string, hash: string)
   };
   return {
     ...pod,
-    metadata: { ...pod.metadata, labels: { ...pod.metadata?.labels, [REVISION_LABEL]: hash } },
+    metadata: { ...pod.metadata, labels: { ...pod.metadata?.labels, ...revisionLabels(set, hash) } },
     spec: { ...spec, affinity: { ...affinity, nodeAffinity } },
   };
 }

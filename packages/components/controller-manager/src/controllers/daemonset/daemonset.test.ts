@@ -1,4 +1,4 @@
-import { resources } from "@lenj/client";
+import { ApiError, resources } from "@lenj/client";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { runPods } from "../../testing/run-pods.js";
 import { startTestCluster, type TestCluster } from "../../testing/test-cluster.js";
@@ -153,6 +153,33 @@ describe("DaemonSet controller", () => {
     await runPods(cluster.client, isHealthy);
     await cluster.pass(1_000);
   };
+
+  it("labels pods with the generation of the template, and replaces a toleration in its place", async () => {
+    const unreachable = { key: "node.kubernetes.io/unreachable", operator: "Exists", effect: "NoExecute" } as const;
+    const cluster = await start(daemonSet({ tolerations: [{ ...unreachable, tolerationSeconds: 5 }] }));
+    expect(pods(cluster)[0]?.metadata?.labels).toMatchObject({ "pod-template-generation": "1" });
+    expect(pods(cluster)[0]?.spec?.tolerations?.[0]).toEqual(unreachable);
+    await cluster.close();
+  });
+
+  it("deletes pods while it cannot create others, and keeps conditions that others wrote", async () => {
+    const cluster = await start();
+    const conditions = [{ type: "Checked", status: "True" }];
+    await cluster.client.patch(resources.daemonSets, key, { type: "merge", body: { status: { conditions } } }, { subresource: "status" });
+    cluster.client.onCall = ({ verb, resource }) => {
+      if (verb === "create" && resource === "pods") throw new ApiError({ code: 403, reason: "Forbidden", message: "exceeded quota" });
+    };
+    await cluster.client.create(resources.nodes, node("d"));
+    await cluster.client.patch(
+      resources.nodes,
+      { name: "a" },
+      { type: "merge", body: { spec: { taints: [{ key: "own", effect: "NoExecute" }] } } },
+    );
+    await step(cluster);
+    expect(pods(cluster).map(nodeOf)).toEqual(["b"]);
+    expect(status(cluster)).toMatchObject({ desiredNumberScheduled: 2, conditions });
+    await cluster.close();
+  });
 
   it("runs one pod on each node that fits, and follows the nodes", async () => {
     const cluster = await start();

@@ -10,8 +10,8 @@ import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { type Claims, claimActions } from "../../core/owner.js";
 import { podCreation, podDeletion } from "../../core/pod-reports.js";
 import { nextAvailableInMs } from "../../core/pod-state.js";
-import { isRevisionCollision, REVISION_LABEL } from "../../core/template-revisions.js";
-import { DAEMON_SET_KIND, daemonPod, fitsOf, nodeOf } from "./daemon-pods.js";
+import { isRevisionCollision } from "../../core/template-revisions.js";
+import { DAEMON_SET_KIND, daemonPod, fitsOf, isUpdatedPod, nodeOf } from "./daemon-pods.js";
 import { type NodeRules, type NodeState, planNode } from "./nodes.js";
 import { planRevisions } from "./revisions.js";
 import { daemonSetStatus } from "./status.js";
@@ -51,7 +51,7 @@ export function planDaemonSet(observed: ObservedDaemonSet): Plan {
   const rules: NodeRules = {
     allowsSurge: surgeOf(set, 1) > 0,
     minReadySeconds: set.spec?.minReadySeconds ?? 0,
-    isUpdated: ({ metadata }) => metadata?.labels?.[REVISION_LABEL] === revisions.hash,
+    isUpdated: isUpdatedPod(set, revisions.hash),
     failedDueMs: observed.failedDueMs,
     nowMs,
   };
@@ -112,7 +112,9 @@ function podActions(
   const resource = resources.pods;
   return [
     ...create.nodes.slice(0, BURST_MAX).map((node): Action => {
-      return { verb: "create", resource, object: daemonPod(set, node, hash), because: `${create.because}: ${node}`, report: podCreation };
+      const because = `${create.because}: ${node}`;
+      // The deletions may free the quota that a creation lacks.
+      return { verb: "create", resource, object: daemonPod(set, node, hash), because, report: podCreation, onFailure: "continue" };
     }),
     ...remove.pods.slice(0, BURST_MAX).map((object): Action => {
       return { verb: "delete", resource, object, because: remove.because, report: podDeletion };

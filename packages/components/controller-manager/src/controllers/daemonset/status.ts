@@ -13,6 +13,7 @@ export function daemonSetStatus(
   const pods = wanted.flatMap((node): corev1.Pod[] => [...node.pods].sort(byAge).slice(0, 1));
   const numberAvailable = pods.filter((pod) => isPodAvailable(pod, minReadySeconds, nowMs)).length;
   return {
+    ...set.status,
     observedGeneration: set.metadata?.generation ?? 0,
     desiredNumberScheduled: wanted.length,
     currentNumberScheduled: pods.length,
@@ -21,6 +22,5 @@ export function daemonSetStatus(
     updatedNumberScheduled: pods.filter(isUpdated).length,
     numberAvailable,
     numberUnavailable: wanted.length - numberAvailable,
-    ...(set.status?.collisionCount !== undefined && { collisionCount: set.status.collisionCount }),
   };
 }
