@@ -4,7 +4,7 @@ import { objectName, resources } from "@lenj/client";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { corev1, policyv1 } from "@lenj/proto/k8s";
 import { type Controller, type ControllerContext, joinControllers } from "../../controller-context.js";
-import { planBudget } from "./plan.js";
+import { isByScale, planBudget } from "./plan.js";
 import { ScaleReader } from "./pod-scale.js";
 import { createStaleDisruptionController } from "./stale-condition.js";
 
@@ -41,7 +41,7 @@ function createBudgetController(context: ControllerContext): Controller {
         object,
         pods: selected,
         sharedPods: isAlone ? [] : selected.filter(isFirst),
-        ...(await scales.read(selected, signal)),
+        ...(await scales.read(isByScale(object) ? selected : [], signal)),
         nowMs: context.clock.wallMs(),
       };
     },

@@ -1,6 +1,7 @@
-import { type KubeObject, resources } from "@lenj/client";
+import { ApiError, type KubeObject, resources } from "@lenj/client";
 import type { appsv1, corev1, policyv1 } from "@lenj/proto/k8s";
 import { startTestCluster, type TestCluster } from "../../testing/test-cluster.js";
+import { testResources } from "../../testing/test-resources.js";
 import { createDisruptionController } from "./controller.js";
 import { DELETION_TIMEOUT_MS, type ObservedBudget, planBudget } from "./plan.js";
 import { planStaleDisruption } from "./stale-condition.js";
@@ -72,6 +73,13 @@ describe("planBudget()", () => {
     expect(planBudget(later).events).toEqual([expect.objectContaining({ reason: "NotDeleted" })]);
   });
 
+  it("names its selector as upstream does when pods have no controller", () => {
+    const { events } = planBudget({ ...observe(budget({ maxUnavailable: 1 }), three), unmanagedPods: three });
+    expect(events?.[0]?.message).toContain(
+      "(selector: &LabelSelector{MatchLabels:map[string]string{app: web,},MatchExpressions:[]LabelSelectorRequirement{},})",
+    );
+  });
+
   it("allows nothing when nobody knows how many pods there should be, and says why", () => {
     const error = "jobs.batch does not implement the scale subresource";
     const status = statusOf({
@@ -94,6 +102,27 @@ describe("planStaleDisruption()", () => {
 });
 
 describe("disruption controller", () => {
+  it.each<[Partial<policyv1.PodDisruptionBudgetSpec>, string]>([
+    [{ maxUnavailable: 1 }, "SyncFailed"],
+    [{ minAvailable: 0 }, "SufficientPods"],
+  ])("with %j and an owner whose scale cannot be read, says %s", async (spec, reason) => {
+    const discover = () => ({
+      ...testResources,
+      resources: testResources.resources.map((entry) => ({ ...entry, subresources: ["scale"] })),
+    });
+    const cluster = await startTestCluster({ controllers: [createDisruptionController], discover });
+    const { client } = cluster;
+    client.onCall = ({ subresource }) => {
+      if (subresource === "scale") throw new ApiError({ code: 500, reason: "InternalError", message: "no replicas" });
+    };
+    await client.seed(resources.pods, pod("a", true, { apiVersion: "apps/v1", kind: "Deployment", metadata: { name: "web", uid: "1" } }));
+    await client.seed(resources.podDisruptionBudgets, budget(spec));
+    await cluster.pass(1_000);
+    const [condition] = client.objects<policyv1.PodDisruptionBudget>(resources.podDisruptionBudgets)[0]?.status?.conditions ?? [];
+    expect(condition).toMatchObject({ reason, ...(reason === "SyncFailed" && { message: "no replicas" }) });
+    await cluster.close();
+  });
+
   it("asks a Deployment for the size of its ReplicaSets, and follows its pods", async () => {
     const cluster: TestCluster = await startTestCluster({ controllers: [createDisruptionController] });
     const { client } = cluster;

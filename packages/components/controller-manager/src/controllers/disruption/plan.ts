@@ -9,6 +9,7 @@ import type { Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { corev1, metav1, policyv1 } from "@lenj/proto/k8s";
 import { resolveIntOrPercent } from "../../core/int-or-percent.js";
 import { isPodReady } from "../../core/pod-state.js";
+import { formatSelectorStruct } from "../../core/selector-text.js";
 
 /** An evicted pod that is not being deleted after this time will not be. */
 export const DELETION_TIMEOUT_MS = 120_000;
@@ -36,8 +37,7 @@ export function planBudget(observed: ObservedBudget): Plan {
     events.push({ type: "Warning", reason: "CalculateExpectedPodCountFailed", message });
     return { events, status: () => failedStatus(budget, expected.error, nowMs) };
   }
-  if (expected.isByScale && observed.unmanagedPods.length > 0)
-    events.push({ type: "Warning", reason: "UnmanagedPods", message: unmanagedText(budget) });
+  if (observed.unmanagedPods.length > 0) events.push({ type: "Warning", reason: "UnmanagedPods", message: unmanagedText(budget) });
   const disrupted = disruptedPods(observed);
   events.push(...disrupted.expired.map((pod) => aboutPod(pod, "NotDeleted", notDeletedText(budget))));
   const healthy = pods.filter(
@@ -67,18 +67,21 @@ export function planBudget(observed: ObservedBudget): Plan {
   return { events, status: () => status, requeueAfterMs: disrupted.recheckAfterMs };
 }
 
-type Expected = { readonly count: number; readonly healthy: number; readonly isByScale: boolean } | { readonly error: string };
+type Expected = { readonly count: number; readonly healthy: number } | { readonly error: string };
 
-function expectedPods({ object: { spec }, pods, scale }: ObservedBudget): Expected {
-  const { maxUnavailable, minAvailable } = spec ?? {};
-  if (maxUnavailable === undefined && typeof minAvailable !== "string")
-    return minAvailable === undefined
-      ? { count: 0, healthy: 0, isByScale: false }
-      : { count: pods.length, healthy: minAvailable, isByScale: false };
+/** Whether the number of expected pods is what their owners want. */
+export function isByScale({ spec }: policyv1.PodDisruptionBudget): boolean {
+  return spec?.maxUnavailable !== undefined || typeof spec?.minAvailable === "string";
+}
+
+function expectedPods({ object, pods, scale }: ObservedBudget): Expected {
+  const { maxUnavailable, minAvailable } = object.spec ?? {};
+  if (!isByScale(object))
+    return typeof minAvailable === "number" ? { count: pods.length, healthy: minAvailable } : { count: 0, healthy: 0 };
   if ("error" in scale) return scale;
   const total = scale.replicas;
   const share = resolveIntOrPercent(maxUnavailable ?? minAvailable, { total, roundUp: true, fallback: 0 });
-  return { count: total, healthy: maxUnavailable === undefined ? share : Math.max(0, total - share), isByScale: true };
+  return { count: total, healthy: maxUnavailable === undefined ? share : Math.max(0, total - share) };
 }
 
 function disruptedPods({ object, pods, nowMs }: ObservedBudget): {
@@ -138,13 +141,14 @@ function sharedText(pod: corev1.Pod, budget: policyv1.PodDisruptionBudget): stri
   return `Pod "${namespace}"/"${name}" matches multiple PodDisruptionBudgets.  Chose "${budget.metadata?.name ?? ""}" arbitrarily.`;
 }
 
+/** Upstream prints the namespace twice. */
 function notDeletedText({ metadata }: policyv1.PodDisruptionBudget): string {
-  return `Pod was expected by PDB ${metadata?.namespace ?? ""}/${metadata?.name ?? ""} to be deleted but it wasn't`;
+  return `Pod was expected by PDB ${metadata?.namespace ?? ""}/${metadata?.namespace ?? ""} to be deleted but it wasn't`;
 }
 
 function unmanagedText({ spec }: policyv1.PodDisruptionBudget): string {
   return (
-    `Pods selected by this PodDisruptionBudget (selector: ${JSON.stringify(spec?.selector ?? {})}) were found to be unmanaged. ` +
+    `Pods selected by this PodDisruptionBudget (selector: ${formatSelectorStruct(spec?.selector)}) were found to be unmanaged. ` +
     "As a result, the status of the PDB cannot be calculated correctly, which may result in undefined behavior. " +
     'To account for these pods please set ".spec.minAvailable" field of the PDB to an integer value.'
   );

@@ -16,7 +16,7 @@ export interface PodScale {
   readonly unmanagedPods: readonly corev1.Pod[];
 }
 
-/** Reads the owners known to every cluster from caches, and others by their scale subresource. */
+/** Reads the owners known to every cluster from caches, and others, or those that the caches lack, by their scale subresource. */
 export class ScaleReader {
   readonly caches: readonly Informer<KubeObject>[];
   readonly #client: ApiClient;
@@ -57,14 +57,16 @@ export class ScaleReader {
     namespace: string,
     signal: AbortSignal,
   ): Promise<{ readonly uid: string; readonly replicas: number } | string | undefined> {
+    return this.#findCached(owner, namespace) ?? (await this.#readScale(owner, namespace, signal));
+  }
+
+  #findCached(owner: metav1.OwnerReference, namespace: string): { readonly uid: string; readonly replicas: number } | undefined {
     const cache = ["v1", "apps/v1"].includes(owner.apiVersion) ? this.#byKind.get(owner.kind) : undefined;
-    if (cache === undefined) return this.#readScale(owner, namespace, signal);
-    const object = cache.lister.get(namespace, owner.name);
+    const object = cache?.lister.get(namespace, owner.name);
     if (object?.metadata?.uid !== owner.uid) return undefined;
     // A Deployment says how many pods its ReplicaSets have together.
     const above = owner.kind === "ReplicaSet" ? controllerOf(object) : undefined;
-    if (above?.kind === "Deployment") return this.#find(above, namespace, signal);
-    return { uid: owner.uid, replicas: object.spec?.replicas ?? 1 };
+    return above?.kind === "Deployment" ? this.#findCached(above, namespace) : { uid: owner.uid, replicas: object.spec?.replicas ?? 1 };
   }
 
   async #readScale(owner: metav1.OwnerReference, namespace: string, signal: AbortSignal) {
@@ -81,7 +83,8 @@ export class ScaleReader {
       return scale.metadata?.uid === owner.uid ? { uid: owner.uid, replicas: scale.spec?.replicas ?? 0 } : undefined;
     } catch (error) {
       if (isNotFound(error)) return undefined;
-      throw error;
+      if (signal.aborted) throw error;
+      return (error as Error).message;
     }
   }
 }

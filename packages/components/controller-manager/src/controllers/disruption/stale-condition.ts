@@ -32,7 +32,12 @@ export function planStaleDisruption({ object, nowMs }: { readonly object: corev1
   if (condition === undefined) return {};
   const leftMs = Date.parse(condition.lastTransitionTime ?? "") + STALE_AFTER_MS - nowMs;
   if (leftMs > 0) return { requeueAfterMs: leftMs };
-  const cleared: corev1.PodCondition = { type: "DisruptionTarget", status: "False", lastTransitionTime: formatTime(nowMs) };
+  const cleared: corev1.PodCondition = {
+    type: "DisruptionTarget",
+    status: "False",
+    lastTransitionTime: formatTime(nowMs),
+    observedGeneration: object.metadata?.generation,
+  };
   const conditions = (object.status?.conditions ?? []).map((known) => (known.type === cleared.type ? cleared : known));
   return { status: () => ({ ...object.status, conditions }) };
 }

@@ -240,6 +240,27 @@ describe("planAutoscaler()", () => {
     expect(outcome(observed({ pods: [pod("a"), young], readings: [samples({ a: 110, b: 500 })] })).size).toBeUndefined();
   });
 
+  it("shows only the usage of the pods that count", () => {
+    const { status } = outcome(observed({ pods: [pod("a"), pod("b", { phase: "Pending" })], readings: [samples({ a: 50, b: 500 })] }));
+    expect(status.currentMetrics?.[0]?.resource?.current).toEqual({ averageUtilization: 50, averageValue: "50m" });
+  });
+
+  it("desires no number while no metric answers, and says why in upstream's words", () => {
+    const of = observed({ readings: [{ error: "no answer" }] });
+    expect(outcome(of).status).toMatchObject({ currentReplicas: 2, desiredReplicas: 0 });
+    expect(planAutoscaler(of).events?.map(({ message }) => message)).toEqual([
+      "failed to get cpu utilization: no answer",
+      "invalid metrics (1 invalid out of 1), first error is: failed to get cpu resource metric value: failed to get cpu utilization: no answer",
+    ]);
+  });
+
+  it("takes the containers' requests for a resource that the pod's own requests lack", () => {
+    const pods = ["a", "b"].map(
+      (name) => ({ ...pod(name), spec: { ...pod(name).spec, resources: { requests: { memory: "1Gi" } } } }) as corev1.Pod,
+    );
+    expect(outcome(observed({ pods, readings: [samples({ a: 90, b: 90 })] })).size).toEqual({ replicas: 4 });
+  });
+
   it("takes pods that cannot say for busy when it shrinks", () => {
     expect(outcome(observed({ readings: [samples({ a: 10 })] })).size).toBeUndefined();
     expect(outcome(observed({ readings: [samples({ a: 10, b: 10 })] })).size).toEqual({ replicas: 1 });
@@ -327,7 +348,9 @@ describe("horizontal pod autoscaler", () => {
         metrics: [{ type: "Resource", resource: { name: "cpu", target: { type: "Utilization", averageUtilization: 50 } } }],
       },
     } as KubeObject);
-    await cluster.pass(1_000);
+    await cluster.pass(14_000);
+    expect(client.calls.filter(({ subresource }) => subresource === "scale")).toEqual([]);
+    await cluster.pass(2_000);
     const replicas = async (): Promise<unknown> => (await client.get<appsv1.Deployment>(resources.deployments, key)).spec?.replicas;
     expect(await replicas()).toBe(1);
     cpu = "150m";
@@ -359,7 +382,7 @@ describe("horizontal pod autoscaler", () => {
       } as KubeObject);
     }
     const ambiguous = async (): Promise<unknown> => {
-      await cluster.pass(16_000);
+      await cluster.pass(31_000);
       const { items } = await client.list<autoscalingv2.HorizontalPodAutoscaler>(resources.horizontalPodAutoscalers);
       return items.flatMap(({ status }) => status?.conditions?.find(({ reason }) => reason === "AmbiguousSelector")?.message ?? []).sort();
     };

@@ -1,5 +1,5 @@
 // HorizontalPodAutoscaler controller: keeps the number of pods in step with their work.
-import { parseLabelSelector, semanticEqual } from "@lenj/apimachinery";
+import { parseLabelSelector } from "@lenj/apimachinery";
 import { qualifiedResource, resources } from "@lenj/client";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { autoscalingv1, autoscalingv2, corev1 } from "@lenj/proto/k8s";
@@ -34,7 +34,7 @@ export function createHorizontalPodAutoscaler(context: ControllerContext): Contr
     try {
       const entry = await find(reference, signal);
       if (entry === undefined)
-        return { error: `no matches for kind "${reference.kind}" in group "${reference.apiVersion?.split("/")[0] ?? ""}"` };
+        return { error: `no matches for kind "${reference.kind}" in group "${/^(.*)\//.exec(reference.apiVersion ?? "")?.[1] ?? ""}"` };
       const { group, version, resource } = entry;
       const of = { group, version, resource };
       const key = { namespace: metadata?.namespace ?? "", name: reference.name };
@@ -52,9 +52,10 @@ export function createHorizontalPodAutoscaler(context: ControllerContext): Contr
     component: "horizontal-pod-autoscaler",
     resource: resources.horizontalPodAutoscalers,
     workers: config.concurrentHorizontalPodAutoscalerSyncs,
+    retryDelay: { baseMs: settings.syncPeriodMs, maxMs: settings.syncPeriodMs },
     watches: [
-      // Its own status is no reason to look again: that is done by the clock.
-      watch(autoscalers, itself, { predicate: (before, after) => !semanticEqual(before?.spec, after?.spec) }),
+      // Only the clock starts a reconcile: a new autoscaler waits for one period, and a change for the next. Source: enqueueHPA.
+      watch(autoscalers, itself, { batchMs: settings.syncPeriodMs }),
       watch(pods),
     ],
     observe: async (name, signal) => {
@@ -87,7 +88,7 @@ export function createHorizontalPodAutoscaler(context: ControllerContext): Contr
         object,
         target,
         pods: selected,
-        rivals: findRivals(object, selected, neighbours),
+        rivals: findRivals(selected, neighbours),
         readings:
           selector === "" ? [] : await Promise.all((object.spec?.metrics ?? []).map((metric) => readMetric(client, scope, metric, signal))),
         history: memory.of(uid, "scale" in target ? (target.scale.spec?.replicas ?? 0) : 0, nowMs),
@@ -102,7 +103,8 @@ export function createHorizontalPodAutoscaler(context: ControllerContext): Contr
       return {
         ...plan,
         status: (failure, written) => {
-          if (failure === undefined && plan.rescale !== undefined) memory.onRescaled(uid, plan.rescale, observed.nowMs);
+          if (failure === undefined && plan.rescale !== undefined && observed.object.spec?.behavior !== undefined)
+            memory.onRescaled(uid, plan.rescale, observed.nowMs);
           return plan.status?.(failure, written);
         },
       };

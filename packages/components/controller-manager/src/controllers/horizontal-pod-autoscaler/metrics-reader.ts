@@ -3,6 +3,7 @@
 import { compileLabelSelector } from "@lenj/apimachinery";
 import type { ApiClient, GroupVersionResource, KubeObject } from "@lenj/client";
 import type { autoscalingv2 } from "@lenj/proto/k8s";
+import { formatSelectorStruct } from "../../core/selector-text.js";
 import { parseTime } from "../../core/time.js";
 import { milliOf, type Reading } from "./metrics.js";
 import type { Sample } from "./usage.js";
@@ -49,7 +50,7 @@ export async function readMetric(
     const resource = spec.resource ?? spec.containerResource;
     if (resource !== undefined) {
       const { items } = await client.list<PodMetrics>(podMetrics, { namespace, labelSelector: selector, signal });
-      if (items.length === 0) throw new Error("no metrics returned from resource metrics API");
+      if (items.length === 0) return failed(spec, namespace, "no metrics returned from resource metrics API");
       return { samples: samplesOf(items, resource.name, spec.containerResource?.container) };
     }
     if (spec.external !== undefined) {
@@ -60,14 +61,33 @@ export async function readMetric(
         labelSelector: compileLabelSelector(wanted ?? {}).toString(),
         signal,
       });
-      if (items.length === 0) throw new Error("no metrics returned from external metrics API");
+      if (items.length === 0) return failed(spec, namespace, "no metrics returned from external metrics API");
       return { total: items.reduce((sum, { value }) => sum + milliOf(value), 0) };
     }
     return await readCustom(client, { namespace, selector, resourceOf }, spec, signal);
   } catch (error) {
     if (signal.aborted) throw error;
-    return { error: `unable to get metrics: ${(error as Error).message}` };
+    const api = spec.external !== undefined ? "external" : (spec.pods ?? spec.object) !== undefined ? "custom" : "resource";
+    return failed(spec, namespace, `unable to fetch metrics from ${api} metrics API: ${(error as Error).message}`);
   }
+}
+
+/** In the words of pkg/controller/podautoscaler/replica_calculator.go, which people search for. */
+function failed(
+  { resource, containerResource, pods, object, external }: autoscalingv2.MetricSpec,
+  namespace: string,
+  cause: string,
+): Reading {
+  if (pods !== undefined) return { error: `unable to get metric ${pods.metric.name}: ${cause}` };
+  if (object !== undefined)
+    return {
+      error: `unable to get metric ${object.metric.name}: ${object.describedObject.kind} on ${namespace} ${object.describedObject.name}/${cause}`,
+    };
+  if (external !== undefined)
+    return {
+      error: `unable to get external metric ${namespace}/${external.metric.name}/${formatSelectorStruct(external.metric.selector)}: ${cause}`,
+    };
+  return { error: `unable to get metrics for resource ${(resource ?? containerResource)?.name}: ${cause}` };
 }
 
 async function readCustom(
@@ -93,7 +113,7 @@ async function readCustom(
         { namespace, name: described?.name ?? "*" },
         { subresource: metric.name, query, signal },
       ));
-  if (items.length === 0) throw new Error("no metrics returned from custom metrics API");
+  if (items.length === 0) return failed(spec, namespace, "no metrics returned from custom metrics API");
   if (described !== undefined) return { total: milliOf(items[0]?.value) };
   return {
     samples: new Map(

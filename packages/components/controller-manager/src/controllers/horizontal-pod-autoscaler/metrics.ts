@@ -2,7 +2,9 @@
 // Source: pkg/controller/podautoscaler/horizontal.go computeReplicasForMetric.
 import { Quantity } from "@lenj/apimachinery";
 import type { autoscalingv2 } from "@lenj/proto/k8s";
+import { formatSelectorStruct } from "../../core/selector-text.js";
 import {
+  countedValues,
   type Measure,
   type PodsQuestion,
   replicasForPods,
@@ -30,6 +32,8 @@ export interface Proposal {
 export interface MetricFailure {
   readonly reason: string;
   readonly message: string;
+  /** As the event FailedComputeMetricsReplicas quotes it. */
+  readonly summary: string;
 }
 
 export interface MetricQuestion extends Omit<PodsQuestion, "samples" | "isCPU"> {
@@ -41,21 +45,32 @@ export function propose(spec: autoscalingv2.MetricSpec, reading: Reading, questi
     if ("error" in reading) throw new Error(reading.error);
     return proposalOf(spec, reading, question);
   } catch (error) {
-    const { message } = error as Error;
-    const { name = "" } = spec.resource ?? spec.containerResource ?? {};
-    switch (spec.type) {
-      case "Resource":
-        return { reason: "FailedGetResourceMetric", message: `failed to get ${name} utilization: ${message}` };
-      case "ContainerResource":
-        return { reason: "FailedGetContainerResourceMetric", message: `failed to get ${name} utilization: ${message}` };
-      case "Pods":
-      case "Object":
-      case "External":
-        return { reason: `FailedGet${spec.type}Metric`, message };
-      default:
-        return { reason: "InvalidMetricSourceType", message: `unknown metric source type ${JSON.stringify(spec.type)}` };
-    }
+    return failureOf(spec, (error as Error).message);
   }
+}
+
+function failureOf(spec: autoscalingv2.MetricSpec, cause: string): MetricFailure {
+  const reason = `FailedGet${spec.type}Metric`;
+  const failure = (subject: string, message: string): MetricFailure => ({
+    reason,
+    message,
+    summary: `failed to get ${subject} metric value: ${message}`,
+  });
+  const resource = spec.resource ?? spec.containerResource;
+  if (resource !== undefined) {
+    const subject = spec.containerResource === undefined ? `${resource.name} resource` : `${spec.containerResource.container} container`;
+    return failure(
+      subject,
+      `failed to get ${resource.name} ${resource.target.averageValue === undefined ? "utilization" : "usage"}: ${cause}`,
+    );
+  }
+  if (spec.pods !== undefined) return failure("pods", cause);
+  const { metric, target } = spec.object ?? spec.external ?? {};
+  const isShared = target?.averageValue !== undefined;
+  if (spec.object !== undefined)
+    return { ...failure("object", isShared ? `failed to get ${metric?.name} object metric: ${cause}` : cause), message: cause };
+  const asked = isShared ? `${metric?.name} external metric` : `external metric ${metric?.name}`;
+  return { ...failure(`${metric?.name} external`, `failed to get ${asked}: ${cause}`), message: cause };
 }
 
 function proposalOf(spec: autoscalingv2.MetricSpec, reading: Exclude<Reading, { error: string }>, question: MetricQuestion): Proposal {
@@ -66,7 +81,7 @@ function proposalOf(spec: autoscalingv2.MetricSpec, reading: Exclude<Reading, { 
     const source = { name: resource.name, current, ...(container !== undefined && { container }) };
     const key = container === undefined ? "resource" : "containerResource";
     const status = { type: spec.type, [key]: source } as autoscalingv2.MetricStatus;
-    const of = container === undefined ? "" : "container ";
+    const of = container === undefined || current.averageUtilization === undefined ? "" : "container ";
     return {
       replicas,
       status,
@@ -76,9 +91,9 @@ function proposalOf(spec: autoscalingv2.MetricSpec, reading: Exclude<Reading, { 
   if (spec.pods !== undefined) {
     const { metric, target } = spec.pods;
     const wanted = milliOf(target.averageValue);
-    const samples = samplesOf(reading);
-    const replicas = replicasForPods({ ...question, samples, isCPU: false }, averageMeasure(wanted));
-    const current = { averageValue: textOf(averageOf(samples)) };
+    const pods: PodsQuestion = { ...question, samples: samplesOf(reading), isCPU: false };
+    const replicas = replicasForPods(pods, averageMeasure(wanted));
+    const current = { averageValue: textOf(averageOf(countedValues(pods))) };
     return { replicas, name: `pods metric ${metric.name}`, status: { type: spec.type, pods: { metric, current } } };
   }
   const { metric, target } = spec.object ?? spec.external ?? { metric: { name: "" }, target: { type: "" } };
@@ -88,12 +103,14 @@ function proposalOf(spec: autoscalingv2.MetricSpec, reading: Exclude<Reading, { 
     ? replicasForShare(total, milliOf(target.averageValue), question.statusReplicas, question.tolerance)
     : replicasForTotal(total / milliOf(target.value), question);
   const current = isShared ? { averageValue: textOf(Math.ceil(total / Math.max(1, question.statusReplicas))) } : { value: textOf(total) };
+  const external = `external metric ${metric.name}(${formatSelectorStruct("selector" in metric ? metric.selector : undefined)})`;
   if (spec.object !== undefined) {
     const { describedObject } = spec.object;
-    const name = `${describedObject.kind} metric ${metric.name}`;
+    // Upstream calls an object's average an external metric.
+    const name = isShared ? external : `${describedObject.kind} metric ${metric.name}`;
     return { replicas, name, status: { type: spec.type, object: { metric, describedObject, current } } };
   }
-  return { replicas, name: `external metric ${metric.name}`, status: { type: spec.type, external: { metric, current } } };
+  return { replicas, name: external, status: { type: spec.type, external: { metric, current } } };
 }
 
 function proposeForResource(
@@ -103,7 +120,8 @@ function proposeForResource(
   question: MetricQuestion,
 ): { readonly replicas: number; readonly current: autoscalingv2.MetricValueStatus } {
   const pods: PodsQuestion = { ...question, samples, isCPU: name === "cpu" };
-  const averageValue = textOf(averageOf(samples), name === "memory" ? "BinarySI" : "DecimalSI");
+  const counted = countedValues(pods);
+  const averageValue = textOf(averageOf(counted), name === "memory" ? "BinarySI" : "DecimalSI");
   if (target.averageValue !== undefined)
     return { replicas: replicasForPods(pods, averageMeasure(milliOf(target.averageValue))), current: { averageValue } };
   const percentage = target.averageUtilization;
@@ -119,8 +137,7 @@ function proposeForResource(
     ratioOf: (values) => utilization(values) / percentage,
     missingOnScaleDown: (pod) => ((requests.get(pod) ?? 0) * Math.max(100, percentage)) / 100,
   });
-  const known = new Map([...samples].filter(([pod]) => requests.has(pod)).map(([pod, { value }]) => [pod, value]));
-  return { replicas, current: { averageUtilization: utilization(known), averageValue } };
+  return { replicas, current: { averageUtilization: utilization(counted), averageValue } };
 }
 
 function samplesOf(reading: Exclude<Reading, { error: string }>): ReadonlyMap<string, Sample> {
@@ -128,11 +145,11 @@ function samplesOf(reading: Exclude<Reading, { error: string }>): ReadonlyMap<st
 }
 
 function averageMeasure(target: number): Measure {
-  return { ratioOf: (values) => Math.floor(sumOf(values.values()) / values.size) / target, missingOnScaleDown: () => target };
+  return { ratioOf: (values) => averageOf(values) / target, missingOnScaleDown: () => target };
 }
 
-function averageOf(samples: ReadonlyMap<string, Sample>): number {
-  return samples.size === 0 ? 0 : Math.floor(sumOf([...samples.values()].map(({ value }) => value)) / samples.size);
+function averageOf(values: ReadonlyMap<string, number>): number {
+  return Math.floor(sumOf(values.values()) / values.size);
 }
 
 function sumOf(values: Iterable<number>): number {

@@ -12,14 +12,10 @@ export interface Neighbour {
   readonly selector: Selector | undefined;
 }
 
-const targetOf = ({ spec }: Autoscaler): string => `${spec?.scaleTargetRef.kind}/${spec?.scaleTargetRef.name}`;
-
-/** Names of all in its namespace that have the target of `object` or select one of its `pods`, itself included; none where it is alone. */
-export function findRivals(object: Autoscaler, pods: readonly corev1.Pod[], neighbours: readonly Neighbour[]): string[] {
+/** Names of all in the namespace that select one of `pods`; none where only one does. */
+export function findRivals(pods: readonly corev1.Pod[], neighbours: readonly Neighbour[]): string[] {
   const rivals = neighbours.filter(
-    ({ autoscaler, selector }) =>
-      targetOf(autoscaler) === targetOf(object) ||
-      (selector !== undefined && pods.some(({ metadata }) => selector.matches(metadata?.labels))),
+    ({ selector }) => selector !== undefined && pods.some(({ metadata }) => selector.matches(metadata?.labels)),
   );
   return rivals.length > 1 ? rivals.map(({ autoscaler }) => objectName(autoscaler)).sort() : [];
 }

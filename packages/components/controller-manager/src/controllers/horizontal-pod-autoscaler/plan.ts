@@ -50,6 +50,8 @@ interface Choice {
   readonly metrics: readonly autoscalingv2.MetricStatus[];
   readonly events: readonly PlannedEvent[];
   readonly recommendation?: number;
+  /** The metrics gave no number: `desiredReplicas` stays as it is. */
+  readonly isUndecided?: boolean;
 }
 
 export function planAutoscaler(observed: ObservedAutoscaler): AutoscalerPlan {
@@ -85,12 +87,12 @@ export function planAutoscaler(observed: ObservedAutoscaler): AutoscalerPlan {
       if (failure !== undefined) {
         const message = `the HPA controller was unable to update the target scale: ${failure.error.message}`;
         const unable = { type: "AbleToScale", status: "False", reason: "FailedUpdateScale", message } as const;
-        return statusWith([...choice.conditions, unable], common);
+        return statusWith([able, ...choice.conditions, unable], common);
       }
       const done = ableToScale("SucceededRescale", `the HPA controller was able to update the target scale to ${choice.replicas}`);
       return statusWith([able, ...choice.conditions, ...(change === 0 ? [] : [done])], {
         ...common,
-        desiredReplicas: choice.replicas,
+        ...(choice.isUndecided !== true && { desiredReplicas: choice.replicas }),
         ...(change !== 0 && { lastScaleTime: formatTime(nowMs) }),
       });
     },
@@ -105,7 +107,7 @@ function choose(observed: ObservedAutoscaler, current: number): Choice {
     why,
     conditions,
     events: [],
-    metrics: observed.object.status?.currentMetrics ?? [],
+    metrics: [],
   });
   if (current === 0 && min !== 0) {
     const message = "scaling is disabled since the replica count of the target is zero";
@@ -126,6 +128,7 @@ function chooseByMetrics(
   const inactive = (reason: string, message: string, events: readonly PlannedEvent[], statuses: Choice["metrics"] = []): Choice => ({
     replicas: current,
     why: "",
+    isUndecided: true,
     conditions: [{ type: "ScalingActive", status: "False", reason, message }],
     metrics: statuses,
     events,
@@ -133,10 +136,14 @@ function chooseByMetrics(
   if (!scale?.status?.selector)
     return inactive("InvalidSelector", "the HPA target's scale is missing a selector", [
       warning("SelectorRequired", "selector is required"),
+      warning("FailedComputeMetricsReplicas", "selector is required"),
     ]);
   if (rivals.length > 0) {
     const message = `pods by selector ${scale.status.selector} are controlled by multiple HPAs: [${rivals.join(" ")}]`;
-    return inactive("AmbiguousSelector", message, [warning("AmbiguousSelector", message)]);
+    return inactive("AmbiguousSelector", message, [
+      warning("AmbiguousSelector", message),
+      warning("FailedComputeMetricsReplicas", message),
+    ]);
   }
   const answers = metrics.map((metric, position) =>
     propose(metric, readings[position] ?? { error: "no metrics returned" }, {
@@ -161,7 +168,7 @@ function chooseByMetrics(
   const [failure] = failures;
   // Part of the metrics is enough to grow by, not to shrink by.
   if (failure !== undefined && (best === undefined || best.replicas < current)) {
-    const summary = `invalid metrics (${failures.length} invalid out of ${metrics.length}), first error is: ${failure.message}`;
+    const summary = `invalid metrics (${failures.length} invalid out of ${metrics.length}), first error is: ${failure.summary}`;
     return inactive(
       failure.reason,
       `the HPA was unable to compute the replica count: ${failure.message}`,
@@ -201,7 +208,8 @@ function rescaling(scale: autoscalingv1.Scale, resource: GroupVersionResource, {
     verb: "update",
     resource,
     subresource: "scale",
-    object: changed(scale, { spec: { replicas } }),
+    // Without a version, as upstream repeats the update after each conflict.
+    object: changed(scale, { metadata: { resourceVersion: null }, spec: { replicas } }),
     because: why,
     report: { done: { reason: "SuccessfulRescale", message: text }, failed: { reason: "FailedRescale", text: `${text}; error: ` } },
   };

@@ -38,13 +38,19 @@ export interface Measure {
   readonly missingOnScaleDown: (pod: string) => number;
 }
 
+/** By pod name: the samples of pods that are ready and not being deleted. Throws an Error if there are none. */
+export function countedValues(question: PodsQuestion): Map<string, number> {
+  const { ready } = groupPods(question);
+  if (question.pods.length === 0) throw new Error("no pods returned by selector while calculating replica count");
+  if (ready.length === 0) throw new Error("did not receive metrics for targeted pods (pods might be unready)");
+  return new Map(ready.map((name) => [name, question.samples.get(name)?.value ?? 0]));
+}
+
 /** Throws an Error where nothing can be said. */
 export function replicasForPods(question: PodsQuestion, measure: Measure): number {
-  const { pods, samples, currentReplicas, tolerance } = question;
+  const { currentReplicas, tolerance } = question;
   const groups = groupPods(question);
-  const known = new Map(groups.ready.map((name) => [name, samples.get(name)?.value ?? 0]));
-  if (pods.length === 0) throw new Error("no pods returned by selector while calculating replica count");
-  if (known.size === 0) throw new Error("did not receive metrics for targeted pods (pods might be unready)");
+  const known = countedValues(question);
   const ratio = measure.ratioOf(known);
   const growsBesideUnready = groups.unready.length > 0 && ratio > 1;
   if (!growsBesideUnready && groups.missing.length === 0)
@@ -118,9 +124,10 @@ export function requestsOf(pods: readonly corev1.Pod[], resource: string, contai
       const name = pod.metadata?.name ?? "";
       const whole = pod.spec?.resources?.requests;
       if (container === undefined && whole !== undefined && Object.keys(whole).length > 0) {
-        const request = milli(whole[resource]);
+        const own = lastingContainers(pod).flatMap(({ resources }) => milli(resources?.requests?.[resource]) ?? []);
+        const request = milli(whole[resource]) ?? (own.length === 0 ? undefined : own.reduce((sum, part) => sum + part));
         if (request === undefined) throw new Error(`missing pod-level request for ${resource} in Pod ${name}`);
-        return [name, request];
+        return [name, request + (milli(pod.spec?.overhead?.[resource]) ?? 0)];
       }
       const all = lastingContainers(pod);
       const counted = all.filter((candidate) => container === undefined || candidate.name === container);
