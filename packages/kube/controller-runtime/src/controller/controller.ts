@@ -103,7 +103,7 @@ export function defineController<Observed extends { readonly object: KubeObject 
         },
         onDeleted: (action) => horizon.onDeleted(key, action.resource, action.object),
         onUnconfirmed: (action) => horizon.onUnconfirmed(key, action.resource, action.object),
-        onReport: (type, reason, message) => recorder.event(own, type, reason, message),
+        onReport: record,
       },
       signal,
     );

@@ -18,7 +18,7 @@ import {
   qualifiedResource,
 } from "@lenj/client";
 import { slowStartBatch } from "../actions/batches.js";
-import type { Action, ActionFailure } from "./plan.js";
+import type { Action, ActionFailure, PlannedEvent } from "./plan.js";
 
 export interface ExecutionPorts {
   readonly client: ApiClient;
@@ -30,7 +30,7 @@ export interface ExecutionPorts {
   /** The write may or may not have taken effect. */
   readonly onUnconfirmed: (action: Action) => void;
   /** Records one event of an action's report. */
-  readonly onReport: (type: "Normal" | "Warning", reason: string, message: string) => void;
+  readonly onReport: (event: PlannedEvent) => void;
 }
 
 export interface Execution {
@@ -80,16 +80,17 @@ async function execute(action: Action, ports: ExecutionPorts, signal: AbortSigna
   const { report, resource, because } = action;
   invariant(because !== "", () => `${action.verb} of ${qualifiedResource(resource)} without a reason`);
   ports.logger.debug("Executing", { verb: action.verb, resource: qualifiedResource(resource), object: objectName(action.object), because });
+  const record = (type: PlannedEvent["type"], reason: string, message: string): void =>
+    ports.onReport({ type, reason, message, ...(report?.about !== undefined && { about: report.about }) });
   try {
     const written = await send(action, ports, signal);
     const done = report?.done;
-    if (done !== undefined)
-      ports.onReport("Normal", done.reason, "message" in done ? done.message : `${done.text}${written.metadata?.name ?? ""}`);
+    if (done !== undefined) record("Normal", done.reason, "message" in done ? done.message : `${done.text}${written.metadata?.name ?? ""}`);
   } catch (error) {
     if (isNotFound(error) && action.verb !== "create") return;
     if (action.verb !== "delete" && isUnconfirmed(error)) ports.onUnconfirmed(action);
     if (report?.failed !== undefined && isApiError(error) && !isNamespaceTerminating(error) && !isAlreadyExists(error))
-      ports.onReport("Warning", report.failed.reason, `${report.failed.text}${(error as Error).message}`);
+      record("Warning", report.failed.reason, `${report.failed.text}${(error as Error).message}`);
     throw error;
   }
 }

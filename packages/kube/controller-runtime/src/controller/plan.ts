@@ -3,6 +3,8 @@ import type { EventType, GroupVersionResource, KubeObject } from "@lenj/client";
 
 /** Events to record on the reconciled object about one action. */
 export interface ActionReport {
+  /** The events' involved object. Default: the reconciled object. */
+  readonly about?: PlannedEvent["about"];
   /** A Normal event on success. The written object's name is appended to `text`; `message` is used as is. */
   readonly done?: { readonly reason: string } & ({ readonly text: string } | { readonly message: string });
   /** A Warning event on failure, except for AlreadyExists. The error message is appended to `text`. */

@@ -1,19 +1,25 @@
 // The Endpoints object of a Service, for clients that have not moved to EndpointSlices. Pure.
-// Source: pkg/controller/endpoint/endpoints_controller.go, pkg/api/v1/endpoints RepackSubsets.
-import { getOrInsert } from "@lenj/base";
-import { type KubeObject, resources } from "@lenj/client";
+// Source: pkg/controller/endpoint/endpoints_controller.go.
+import { type KubeObject, objectName, resources } from "@lenj/client";
 import { isPodFinished } from "@lenj/client/object-state";
 import type { Plan } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
 import { isSameJSON } from "../../core/canonical-json.js";
+import { changed } from "../../core/changed.js";
 import { isPodReady } from "../../core/pod-state.js";
-import { addressOf, hostnameFor, portsFor } from "../endpointslice/endpoint.js";
+import { addressOf, addressTypes, hostnameFor, portsFor, selectsPods } from "../endpointslice/endpoint.js";
+import { TRIGGER_TIME } from "../endpointslice/trigger-times.js";
+import { countAddresses, repackSubsets, truncateSubsets } from "./subsets.js";
 
 /** More addresses than this are cut off, and an annotation says so. */
 const ADDRESSES_MAX = 1_000;
 const OVER_CAPACITY = "endpoints.kubernetes.io/over-capacity";
-export const MANAGED_BY_LABEL = "endpoints.kubernetes.io/managed-by";
+const MANAGED_BY_LABEL = "endpoints.kubernetes.io/managed-by";
 const HEADLESS_LABEL = "service.kubernetes.io/headless";
+
+/** Endpoints objects once held the leases of leaders. */
+export const isLeaderLock = ({ metadata }: corev1.Endpoints): boolean =>
+  metadata?.annotations?.["control-plane.alpha.kubernetes.io/leader"] !== undefined;
 
 export interface ObservedEndpoints {
   /** The Service, or its name when it is gone. */
@@ -23,48 +29,41 @@ export interface ObservedEndpoints {
   /** Those that it selects. */
   readonly pods: readonly corev1.Pod[];
   readonly existing: corev1.Endpoints | undefined;
+  readonly triggerTime: string | undefined;
 }
 
-export function planEndpointsWrite({ service, pods, existing }: ObservedEndpoints): Plan {
-  const write = (verb: "create" | "update" | "delete", object: corev1.Endpoints, because: string): Plan => ({
-    actions: [{ verb, resource: resources.endpoints, object, because }],
-  });
+export function planEndpointsWrite({ service, pods, existing, triggerTime }: ObservedEndpoints): Plan {
+  const resource = resources.endpoints;
   if (service === undefined) {
-    const isOurs = existing?.metadata?.labels?.[MANAGED_BY_LABEL] !== undefined;
-    return isOurs ? write("delete", existing, "its Service is gone") : {};
+    // Whoever wrote them.
+    const isLeft = existing !== undefined && existing.metadata?.deletionTimestamp === undefined;
+    return isLeft ? { actions: [{ verb: "delete", resource, object: existing, because: "there is no Service of its name" }] } : {};
   }
-  // Without a selector somebody else says where the Service is.
-  if (Object.keys(service.spec?.selector ?? {}).length === 0) return {};
+  if (!selectsPods(service)) return {};
   const wanted = planEndpoints(service, pods);
-  if (existing === undefined) return write("create", wanted, "the Service has no Endpoints");
-  const { subsets = [], metadata } = wanted;
-  if (isSameJSON(existing.subsets ?? [], subsets) && isSameJSON(existing.metadata?.labels, metadata?.labels)) return {};
-  return write("update", { ...existing, metadata: { ...existing.metadata, ...metadata }, subsets }, "the Service or its pods changed");
+  const capacity = wanted.metadata?.annotations?.[OVER_CAPACITY];
+  const annotations = { [OVER_CAPACITY]: capacity ?? null, [TRIGGER_TIME]: triggerTime ?? null };
+  const write = (verb: "create" | "update", base: corev1.Endpoints, because: string, reason: string, failure: string): Plan => {
+    const object = changed(base, { metadata: { annotations } });
+    const failed = { reason, text: `${failure} ${objectName(service)}: ` };
+    return { actions: [{ verb, resource, object, because, report: { about: { object, apiVersion: "v1", kind: "Endpoints" }, failed } }] };
+  };
+  if (existing === undefined)
+    return write("create", wanted, "the Service has no Endpoints", "FailedToCreateEndpoint", "Failed to create endpoint for service");
+  const { subsets = [], metadata: { labels = {} } = {} } = wanted;
+  const isCurrent =
+    isSameJSON(repackSubsets(existing.subsets ?? []), subsets) &&
+    isSameJSON(existing.metadata?.labels, labels) &&
+    existing.metadata?.annotations?.[OVER_CAPACITY] === capacity;
+  if (isCurrent) return {};
+  const next = { ...existing, metadata: { ...existing.metadata, labels }, subsets };
+  return write("update", next, "the Service or its pods changed", "FailedToUpdateEndpoint", "Failed to update endpoint");
 }
 
 export function planEndpoints(service: corev1.Service, pods: readonly corev1.Pod[]): corev1.Endpoints {
-  const withUnready = service.spec?.publishNotReadyAddresses === true;
-  const subsets = new Map<
-    string,
-    { ports: corev1.EndpointPort[]; addresses: corev1.EndpointAddress[]; notReadyAddresses: corev1.EndpointAddress[] }
-  >();
-  const usable = pods.filter(
-    (pod) => addressOf(pod, "IPv4") !== undefined && !isPodFinished(pod) && (pod.metadata?.deletionTimestamp === undefined || withUnready),
-  );
-  for (const pod of [...usable].sort(byName).slice(0, ADDRESSES_MAX)) {
-    const ports = portsFor(service, pod).map(
-      ({ name, port, protocol, appProtocol }): corev1.EndpointPort => ({
-        ...(name ? { name } : {}),
-        port: port ?? 0,
-        protocol: protocol ?? "TCP",
-        ...(appProtocol === undefined ? {} : { appProtocol }),
-      }),
-    );
-    if (ports.length === 0 && service.spec?.ports?.length) continue;
-    const key = JSON.stringify(ports);
-    const subset = getOrInsert(subsets, key, () => ({ ports, addresses: [], notReadyAddresses: [] }));
-    (withUnready || isPodReady(pod) ? subset.addresses : subset.notReadyAddresses).push(addressFor(pod, service));
-  }
+  const subsets = repackSubsets(pods.flatMap((pod) => subsetFor(pod, service) ?? []));
+  const isOverCapacity = countAddresses(subsets, "addresses") + countAddresses(subsets, "notReadyAddresses") > ADDRESSES_MAX;
+  const { [HEADLESS_LABEL]: _, ...inherited } = service.metadata?.labels ?? {};
   const isHeadless = service.spec?.clusterIP === "None";
   return {
     apiVersion: "v1",
@@ -72,27 +71,33 @@ export function planEndpoints(service: corev1.Service, pods: readonly corev1.Pod
     metadata: {
       name: service.metadata?.name ?? "",
       namespace: service.metadata?.namespace ?? "",
-      labels: { ...service.metadata?.labels, [MANAGED_BY_LABEL]: "endpoint-controller", ...(isHeadless ? { [HEADLESS_LABEL]: "" } : {}) },
-      ...(usable.length > ADDRESSES_MAX ? { annotations: { [OVER_CAPACITY]: "truncated" } } : {}),
+      labels: { ...inherited, [MANAGED_BY_LABEL]: "endpoint-controller", ...(isHeadless && { [HEADLESS_LABEL]: "" }) },
+      ...(isOverCapacity && { annotations: { [OVER_CAPACITY]: "truncated" } }),
     },
-    subsets: [...subsets.entries()]
-      .sort(([a], [b]) => (a < b ? -1 : 1))
-      .map(([, { ports, addresses, notReadyAddresses }]) => ({
-        ...(addresses.length === 0 ? {} : { addresses }),
-        ...(notReadyAddresses.length === 0 ? {} : { notReadyAddresses }),
-        ports,
-      })),
+    subsets: isOverCapacity ? truncateSubsets(subsets, ADDRESSES_MAX) : subsets,
   };
 }
 
-const byName = (a: corev1.Pod, b: corev1.Pod): number => ((a.metadata?.name ?? "") < (b.metadata?.name ?? "") ? -1 : 1);
-
-function addressFor(pod: corev1.Pod, service: corev1.Service): corev1.EndpointAddress {
+/** Undefined if the pod is not listed. Endpoints have addresses of the Service's primary family only. */
+function subsetFor(pod: corev1.Pod, service: corev1.Service): corev1.EndpointSubset | undefined {
+  const withUnready = service.spec?.publishNotReadyAddresses === true;
+  const ip = addressOf(pod, addressTypes(service)[0] ?? "IPv4");
+  if (ip === undefined || isPodFinished(pod) || (pod.metadata?.deletionTimestamp !== undefined && !withUnready)) return undefined;
+  const ports = portsFor(service, pod).map(
+    ({ name, port, protocol, appProtocol }): corev1.EndpointPort => ({
+      ...(name ? { name } : {}),
+      port: port ?? 0,
+      protocol: protocol ?? "TCP",
+      ...(appProtocol === undefined ? {} : { appProtocol }),
+    }),
+  );
+  if (ports.length === 0 && service.spec?.ports?.length) return undefined;
   const hostname = hostnameFor(pod, service);
-  return {
-    ip: addressOf(pod, "IPv4") ?? "",
+  const address: corev1.EndpointAddress = {
+    ip,
     ...(hostname === undefined ? {} : { hostname }),
     ...(pod.spec?.nodeName ? { nodeName: pod.spec.nodeName } : {}),
     targetRef: { kind: "Pod", namespace: pod.metadata?.namespace ?? "", name: pod.metadata?.name ?? "", uid: pod.metadata?.uid ?? "" },
   };
+  return withUnready || isPodReady(pod) ? { addresses: [address], ports } : { notReadyAddresses: [address], ports };
 }

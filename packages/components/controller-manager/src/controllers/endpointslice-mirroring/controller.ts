@@ -3,12 +3,11 @@ import { objectName, parseObjectName, resources } from "@lenj/client";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
+import { isLeaderLock } from "../endpoints/plan.js";
 import { MANAGED_BY_LABEL, SERVICE_NAME_LABEL } from "../endpointslice/plan.js";
 import { MIRROR, planMirror } from "./plan.js";
 
 const SKIP_LABEL = "endpointslice.kubernetes.io/skip-mirror";
-/** Endpoints objects once held the leases of leaders. */
-const LEADER_ANNOTATION = "control-plane.alpha.kubernetes.io/leader";
 
 export function createEndpointSliceMirroringController(context: ControllerContext): Controller {
   const endpoints = context.informers.informer<corev1.Endpoints>(resources.endpoints);
@@ -22,9 +21,9 @@ export function createEndpointSliceMirroringController(context: ControllerContex
   function reasonAgainst(name: string): string | undefined {
     const object = endpoints.lister.getByKey(name);
     const service = services.lister.getByKey(name);
-    if (object === undefined || object.metadata?.deletionTimestamp !== undefined) return "the Endpoints object is gone";
+    if (object === undefined) return "the Endpoints object is gone";
     if (object.metadata?.labels?.[SKIP_LABEL] === "true") return `the Endpoints object has the label ${SKIP_LABEL}`;
-    if (object.metadata?.annotations?.[LEADER_ANNOTATION] !== undefined) return "the Endpoints object is a leader election lock";
+    if (isLeaderLock(object)) return "the Endpoints object is a leader election lock";
     if (service === undefined) return "there is no Service of this name";
     return Object.keys(service.spec?.selector ?? {}).length > 0 ? "the Service has a selector" : undefined;
   }

@@ -23,12 +23,17 @@ describe("planMirror()", () => {
     expect(
       made.map(({ addressType, ports, endpoints }) => [addressType, ports?.map(({ port }) => port), endpoints.map((e) => e.addresses[0])]),
     ).toEqual([
-      ["IPv4", [80, 81], ["10.1.2.3"]],
+      ["IPv4", [80], ["10.1.2.3", "10.1.2.4"]],
       ["IPv6", [80], ["fd00::1"]],
-      ["IPv4", [80], ["10.1.2.4"]],
+      ["IPv4", [81], ["10.1.2.3"]],
     ]);
-    expect(made[2]?.endpoints[0]?.conditions).toEqual({ ready: false });
+    expect(made[0]?.endpoints[1]?.conditions).toEqual({ ready: false });
     expect(made[0]?.metadata).toMatchObject({ generateName: "db-", labels: { team: "a", "kubernetes.io/service-name": "db" } });
+  });
+
+  it("mirrors an address that is listed as both ready and not ready as not ready", () => {
+    const { actions } = plan(endpoints([subset(["10.0.0.1"], 80), subset([], 80, ["10.0.0.1"])]));
+    expect(actions).toMatchObject([{ object: { endpoints: [{ conditions: { ready: false } }] } }]);
   });
 
   it("says what it leaves out", () => {

@@ -1,25 +1,24 @@
 // The EndpointSlices that show a hand-made Endpoints object to proxies. Pure.
 //
 // EM1. One slice for each address type and list of ports; addresses beyond the limit are left out, and an event says so.
-// EM2. An address stands once with all its ports, however many subsets name it; it is ready if one of them says so.
+// EM2. The subsets are repacked first, so each port is in one slice of an address type. Ready addresses are mirrored first.
 // Source: pkg/controller/endpointslicemirroring, pkg/api/v1/endpoints RepackSubsets.
-import { canonicalJSON, parseIP } from "@lenj/base";
+import { parseIP } from "@lenj/base";
 import { resources } from "@lenj/client";
 import { controllerOf } from "@lenj/client/object-state";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import { isSameJSON } from "../../core/canonical-json.js";
 import { controllerReference } from "../../core/owner.js";
+import { repackSubsets } from "../endpoints/subsets.js";
 import type { AddressType } from "../endpointslice/endpoint.js";
 import { MANAGED_BY_LABEL, SERVICE_NAME_LABEL } from "../endpointslice/plan.js";
+import { TRIGGER_TIME } from "../endpointslice/trigger-times.js";
 
 export const MIRROR = "endpointslicemirroring-controller.k8s.io";
 const ENDPOINTS = { apiVersion: "v1", kind: "Endpoints" } as const;
 /** Annotations that are about the Endpoints object alone. */
-const OWN_ANNOTATIONS: ReadonlySet<string> = new Set([
-  "endpoints.kubernetes.io/last-change-trigger-time",
-  "kubectl.kubernetes.io/last-applied-configuration",
-]);
+const OWN_ANNOTATIONS: ReadonlySet<string> = new Set([TRIGGER_TIME, "kubectl.kubernetes.io/last-applied-configuration"]);
 
 export interface ObservedEndpoints {
   readonly object: corev1.Endpoints;
@@ -60,41 +59,26 @@ export function planMirror(observed: ObservedEndpoints): Plan {
     if (reused !== undefined) spare.delete(reused);
     const because = "addresses of the Endpoints object are in no slice";
     if (reused !== undefined) actions.push(replacement(reused, wanted));
-    else actions.push({ verb: "create", resource: resources.endpointSlices, object: wanted, because });
+    else if (object.metadata?.deletionTimestamp === undefined)
+      actions.push({ verb: "create", resource: resources.endpointSlices, object: wanted, because });
   }
   actions.push(...[...spare].map((slice) => removal(slice, "it has no address of the Endpoints object")));
   return { actions, events: limitEvents(invalidCount, skippedCount, endpointsPerSubsetMax) };
 }
 
 function groupAddresses({ subsets = [] }: corev1.Endpoints): { groups: Group[]; invalidCount: number } {
-  const byAddress = new Map<string, { address: corev1.EndpointAddress; isReady: boolean; ports: Map<string, discoveryv1.EndpointPort> }>();
-  const invalid = new Set<string>();
-  for (const { addresses = [], notReadyAddresses = [], ports = [] } of subsets) {
-    for (const address of [...addresses, ...notReadyAddresses]) {
-      if (parseIP(address.ip) === undefined) {
-        invalid.add(address.ip);
-        continue;
-      }
-      const key = `${address.ip}|${address.targetRef?.uid ?? ""}`;
-      const entry = byAddress.get(key) ?? { address, isReady: false, ports: new Map() };
-      entry.isReady ||= addresses.includes(address);
-      for (const port of ports.map(slicePort)) entry.ports.set(canonicalJSON(port), port);
-      byAddress.set(key, entry);
+  const groups: Group[] = [];
+  let invalidCount = 0;
+  for (const { addresses = [], notReadyAddresses = [], ports = [] } of repackSubsets(subsets)) {
+    const all = [...addresses.map((one) => endpointOf(one, true)), ...notReadyAddresses.map((one) => endpointOf(one, false))];
+    const valid = all.filter(({ addresses: [ip = ""] }) => parseIP(ip) !== undefined);
+    invalidCount += all.length - valid.length;
+    for (const type of ["IPv4", "IPv6"] as const) {
+      const endpoints = valid.filter(({ addresses: [ip = ""] }) => ip.includes(":") === (type === "IPv6"));
+      if (endpoints.length > 0) groups.push({ type, ports: ports.map(slicePort), endpoints });
     }
   }
-  const groups = new Map<string, Group>();
-  for (const { address, isReady, ports } of byAddress.values()) {
-    const type = address.ip.includes(":") ? "IPv6" : "IPv4";
-    const key = [type, ...[...ports.keys()].sort()].join("|");
-    const group = groups.get(key) ?? {
-      type,
-      ports: [...ports].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, port]) => port),
-      endpoints: [],
-    };
-    group.endpoints.push(endpointOf(address, isReady));
-    groups.set(key, group);
-  }
-  return { groups: [...groups.values()], invalidCount: invalid.size };
+  return { groups, invalidCount };
 }
 
 function slicePort({ name, port, protocol, appProtocol }: corev1.EndpointPort): discoveryv1.EndpointPort {

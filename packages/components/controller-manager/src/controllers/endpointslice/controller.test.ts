@@ -19,7 +19,14 @@ const pod = (name: string, ip: string): corev1.Pod => ({
   status: { phase: "Running", podIPs: [{ ip }], conditions: [{ type: "Ready", status: "True" }] },
 });
 
-const start = (): Promise<TestCluster> => startTestCluster({ controllers: [createEndpointSliceController, createEndpointsController] });
+const start = (...endpoints: corev1.Endpoints[]): Promise<TestCluster> =>
+  startTestCluster({
+    controllers: [createEndpointSliceController, createEndpointsController],
+    seed: async (client) => {
+      await client.seed(resources.nodes, { metadata: { name: "n1" } });
+      await client.seed(resources.endpoints, ...endpoints);
+    },
+  });
 const slicesOf = ({ client }: TestCluster): discoveryv1.EndpointSlice[] =>
   client.objects<discoveryv1.EndpointSlice>(resources.endpointSlices);
 const addressesOf = (cluster: TestCluster): unknown[] =>
@@ -70,4 +77,90 @@ describe("endpoint slices and endpoints of a Service", () => {
     );
     await cluster.close();
   });
+});
+
+describe("Endpoints", () => {
+  const key = { namespace: "shop", name: "web" };
+  const byHand = (metadata: object = {}): corev1.Endpoints => ({
+    metadata: { ...key, ...metadata },
+    subsets: [{ addresses: [{ ip: "192.0.2.7" }], ports: [{ port: 80 }] }],
+  });
+
+  it("may be created before a Service without a selector, and are deleted with it", async () => {
+    const cluster = await start();
+    await cluster.client.create(resources.endpoints, byHand());
+    await cluster.pass(1_000);
+    await cluster.client.create<corev1.Service>(resources.services, { ...service, spec: { ports: [{ port: 80 }] } });
+    await cluster.pass(1_000);
+    expect(listed(cluster)).toEqual(["192.0.2.7"]);
+    await cluster.client.delete(resources.services, key);
+    await cluster.pass(1_000);
+    expect(listed(cluster)).toEqual([]);
+    await cluster.close();
+  });
+
+  it("without a Service are deleted when the controller starts, unless they are a leader election lock", async () => {
+    const cluster = await start(byHand(), byHand({ name: "lock", annotations: { "control-plane.alpha.kubernetes.io/leader": "{}" } }));
+    await cluster.pass(1_000);
+    expect(cluster.client.objects(resources.endpoints).filter(({ metadata }) => metadata?.namespace === "shop")).toMatchObject([
+      { metadata: { name: "lock" } },
+    ]);
+    await cluster.close();
+  });
+
+  it("are not created for an ExternalName Service with a selector", async () => {
+    const cluster = await start();
+    await cluster.client.create<corev1.Service>(resources.services, {
+      ...service,
+      spec: { ...service.spec, type: "ExternalName", externalName: "example.com" },
+    });
+    await cluster.pass(1_000);
+    expect(cluster.writes()).toEqual(["create services/web"]);
+    await cluster.close();
+  });
+
+  it("keep an edit until a pod changes, and carry the time of that change, as the slice does", async () => {
+    const cluster = await start();
+    const { client } = cluster;
+    const times = (): unknown[] =>
+      [...client.objects(resources.endpoints), ...slicesOf(cluster)].map(
+        ({ metadata }) => metadata?.annotations?.["endpoints.kubernetes.io/last-change-trigger-time"],
+      );
+    const createdAt = (await client.create(resources.services, service)).metadata?.creationTimestamp;
+    await cluster.pass(1_000);
+    expect(times()).toEqual([createdAt, createdAt]);
+    await client.patch(resources.endpoints, key, { type: "merge", body: { subsets: byHand().subsets } });
+    await cluster.pass(10_000);
+    expect(listed(cluster)).toEqual(["192.0.2.7"]);
+    const lastTransitionTime = "2030-01-01T00:00:00Z";
+    const ready = pod("a", "10.1.0.1");
+    await client.seed(resources.pods, {
+      ...ready,
+      status: { ...ready.status, conditions: [{ type: "Ready", status: "True", lastTransitionTime }] },
+    } as corev1.Pod);
+    await cluster.pass(1_000);
+    expect([listed(cluster), times()]).toEqual([["10.1.0.1"], [lastTransitionTime, lastTransitionTime]]);
+    await client.delete(resources.pods, { ...key, name: "a" }, { gracePeriodSeconds: 0 });
+    await cluster.pass(1_000);
+    expect(times()).toEqual([undefined, undefined]);
+    await cluster.close();
+  });
+});
+
+it("a slice lists a pod only once its node exists, and keeps its name meanwhile", async () => {
+  const cluster = await start();
+  const { client } = cluster;
+  await client.delete(resources.nodes, { name: "n1" });
+  await client.create(resources.services, service);
+  await client.seed(resources.pods, pod("a", "10.1.0.1"));
+  await cluster.pass(1_000);
+  const name = slicesOf(cluster)[0]?.metadata?.name;
+  expect([addressesOf(cluster), listed(cluster)]).toEqual([[], ["10.1.0.1"]]);
+  expect(client.objects<corev1.Event>(resources.events)).toMatchObject([
+    { message: "Error updating Endpoint Slices for Service shop/web: skipping Pod a for Service shop/web: Node n1 Not Found" },
+  ]);
+  await client.create(resources.nodes, { metadata: { name: "n1" } });
+  await cluster.pass(1_000);
+  expect(slicesOf(cluster)).toMatchObject([{ metadata: { name }, endpoints: [{ addresses: ["10.1.0.1"] }] }]);
+  await cluster.close();
 });

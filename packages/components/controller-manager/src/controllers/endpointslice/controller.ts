@@ -6,9 +6,11 @@ import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
 import { isSameJSON } from "../../core/canonical-json.js";
-import { hasEndpointChanged } from "./endpoint.js";
+import { addNodeIndex } from "../../observe/index-names.js";
+import { hasEndpointChanged, selectsPods } from "./endpoint.js";
 import { MANAGED_BY, MANAGED_BY_LABEL, planSliceWrites, SERVICE_NAME_LABEL } from "./plan.js";
 import { processorShares, wantsTopologyHints } from "./topology-hints.js";
+import { TriggerTimes } from "./trigger-times.js";
 
 const BY_SERVICE = "service";
 /** Changes of many pods of one Service are taken together. */
@@ -22,6 +24,8 @@ export function createEndpointSliceController(context: ControllerContext): Contr
   const nodes = context.informers.informer<corev1.Node>(resources.nodes);
   const slices = context.informers.informer<discoveryv1.EndpointSlice>(resources.endpointSlices);
   slices.addIndex(BY_SERVICE, (slice) => [serviceNameOf(slice)]);
+  const podsOf = addNodeIndex(pods);
+  const triggerTimes = new TriggerTimes();
   const servicesOf = (pod: corev1.Pod): readonly string[] =>
     services.lister
       .list(pod.metadata?.namespace)
@@ -39,7 +43,8 @@ export function createEndpointSliceController(context: ControllerContext): Contr
       watch(pods, servicesOf, { predicate: hasEndpointChanged, batchMs: BATCH_MS }),
       // Somebody else's write to one of our slices must be undone.
       watch(slices, (slice) => (isManaged(slice) ? [serviceNameOf(slice)] : [])),
-      watch(nodes, () => services.lister.list().map(objectName), { predicate: hasMoved }),
+      // Pods are left out while their node is missing. As upstream, a new zone label shows only at the Service's next reconcile.
+      watch(nodes, (node) => podsOf(objectName(node)).flatMap(servicesOf), { predicate: (before) => before === undefined }),
       watch(nodes, () => services.lister.list().filter(wantsTopologyHints).map(objectName), {
         predicate: hasOtherShare,
         batchMs: SHARE_BATCH_MS,
@@ -47,14 +52,15 @@ export function createEndpointSliceController(context: ControllerContext): Contr
     ],
     observe: (name) => {
       const object = services.lister.getByKey(name);
-      const { selector, type } = object?.spec ?? {};
-      if (object === undefined || type === "ExternalName" || selector === undefined || Object.keys(selector).length === 0) return undefined;
       // The garbage collector deletes the slices: the Service owns them.
-      if (object.metadata?.deletionTimestamp !== undefined) return undefined;
-      const matcher = compileLabelMap(selector);
+      if (object === undefined) triggerTimes.forget(name);
+      if (object === undefined || !selectsPods(object)) return undefined;
+      const matcher = compileLabelMap(object.spec?.selector);
+      const selected = pods.lister.list(object.metadata?.namespace).filter((pod) => matcher.matches(pod.metadata?.labels));
       return {
         object,
-        pods: pods.lister.list(object.metadata?.namespace).filter((pod) => matcher.matches(pod.metadata?.labels)),
+        pods: selected,
+        triggerTime: triggerTimes.earliest(object, selected),
         slices: slices.lister
           .byIndex(BY_SERVICE, name)
           .filter((slice) => isManaged(slice) && slice.metadata?.deletionTimestamp === undefined),
@@ -64,6 +70,9 @@ export function createEndpointSliceController(context: ControllerContext): Contr
       };
     },
     plan: planSliceWrites,
+    onReconciled: ({ object, pods: selected }, { isSuccess }) => {
+      if (isSuccess) triggerTimes.onPublished(object, selected);
+    },
   });
 }
 
@@ -73,14 +82,10 @@ function serviceNameOf(slice: discoveryv1.EndpointSlice): string {
   return `${slice.metadata?.namespace ?? ""}/${slice.metadata?.labels?.[SERVICE_NAME_LABEL] ?? ""}`;
 }
 
-/** Endpoints name the zone of their node. */
-function hasMoved(before: corev1.Node | undefined, after: corev1.Node | undefined): boolean {
-  return before !== undefined && after !== undefined && !isSameJSON(before.metadata?.labels, after.metadata?.labels);
-}
-
 /** What a zone has of all processors depends on its ready nodes. */
 function hasOtherShare(before: corev1.Node | undefined, after: corev1.Node | undefined): boolean {
   const shareOf = (node: corev1.Node | undefined): unknown => [
+    node?.metadata?.labels,
     node?.status?.allocatable?.["cpu"],
     node?.status?.conditions?.find(({ type }) => type === "Ready")?.status,
   ];

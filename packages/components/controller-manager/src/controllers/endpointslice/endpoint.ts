@@ -7,6 +7,17 @@ import { isPodReady } from "../../core/pod-state.js";
 
 const ZONE_LABEL = "topology.kubernetes.io/zone";
 
+/** Without a selector, and for an ExternalName, the endpoints are left to others. */
+export const selectsPods = ({ spec }: corev1.Service): boolean =>
+  spec?.type !== "ExternalName" && Object.keys(spec?.selector ?? {}).length > 0;
+
+/** The primary type is first. */
+export function addressTypes(service: corev1.Service): AddressType[] {
+  const families = service.spec?.ipFamilies;
+  if (families !== undefined && families.length > 0) return families.map((family) => (family === "IPv6" ? "IPv6" : "IPv4"));
+  return (service.spec?.clusterIP ?? "").includes(":") ? ["IPv6"] : ["IPv4"];
+}
+
 /** Undefined: the pod has no address of this type, or is done. */
 export function endpointFor(
   pod: corev1.Pod,
@@ -19,7 +30,7 @@ export function endpointFor(
   const isTerminating = pod.metadata?.deletionTimestamp !== undefined;
   const isServing = isPodReady(pod);
   const nodeName = pod.spec?.nodeName ?? "";
-  const zone = node?.metadata?.labels?.[ZONE_LABEL];
+  const zone = node?.metadata?.labels?.[ZONE_LABEL] || undefined;
   const hostname = hostnameFor(pod, service);
   const isReady = service.spec?.publishNotReadyAddresses === true || (isServing && !isTerminating);
   const hints = isReady ? hintsFor(service.spec?.trafficDistribution, nodeName, zone) : undefined;

@@ -110,12 +110,27 @@ describe("planEndpointSlices()", () => {
     expect(create[0]?.endpoints?.[0]?.conditions).toEqual(conditions);
   });
 
-  it("keeps full slices, fills those with room, and makes a new one only then", () => {
+  it("writes as few slices as possible for new endpoints", () => {
     const before = kept(planEndpointSlices(observe([pod("a"), pod("bb"), pod("ccc")])).create);
     expect(addresses(before)).toEqual([["10.1.0.1", "10.1.0.2"], ["10.1.0.3"]]);
     const pods = [pod("a"), pod("bb"), pod("ccc"), pod("dddd"), pod("eeeee")];
     const { create, update, remove } = planEndpointSlices(observe(pods, { slices: before }));
-    expect([addresses(create), addresses(update), remove]).toEqual([[["10.1.0.5"]], [["10.1.0.3", "10.1.0.4"]], []]);
+    expect([addresses(create), addresses(update), remove]).toEqual([[["10.1.0.4", "10.1.0.5"]], [], []]);
+    const one = planEndpointSlices(observe(pods.slice(0, 4), { slices: before }));
+    expect([one.create, addresses(one.update)]).toEqual([[], [["10.1.0.3", "10.1.0.4"]]]);
+  });
+
+  it("replaces the slices of an earlier Service of the same name", () => {
+    const slices = kept(planEndpointSlices(observe([pod("a")])).create);
+    const { create, update, remove } = planEndpointSlices(observe([pod("a")], { slices, service: service({}, { uid: "later" }) }));
+    expect([addresses(create), update, remove]).toEqual([[["10.1.0.1"]], [], slices]);
+  });
+
+  it("updates the slices of a terminating Service, but creates none", () => {
+    const slices = kept(planEndpointSlices(observe([pod("a")])).create);
+    const terminating = service({}, { deletionTimestamp: "2026-01-01T00:00:00Z" });
+    const { create, update } = planEndpointSlices(observe([pod("bb"), pod("ccc"), pod("dddd")], { slices, service: terminating }));
+    expect([create, addresses(update)]).toEqual([[], [["10.1.0.4"]]]);
   });
 
   it("changes nothing where everything is as it should be, whatever the order", () => {
@@ -200,7 +215,7 @@ describe("resolveTargetPort()", () => {
 });
 
 describe("planEndpoints()", () => {
-  it("lists ready and other pods apart, by name, without those that end", () => {
+  it("lists ready and other pods apart, without those that end", () => {
     const pods = [pod("bb", { ready: false }), pod("a"), pod("ccc", { deleting: true }), pod("dddd", { phase: "Failed" })];
     const { subsets, metadata } = planEndpoints(service(), pods);
     expect(metadata).toMatchObject({
@@ -220,6 +235,30 @@ describe("planEndpoints()", () => {
   it("leaves out a pod that has none of the named ports, but not if the Service has no ports", () => {
     expect(planEndpoints(service({ ports: [{ port: 80, targetPort: "http" }] }), [pod("a")]).subsets).toEqual([]);
     expect(planEndpoints(service({ clusterIP: "None", ports: [] }), [pod("a")]).subsets).toHaveLength(1);
+  });
+
+  it("lists the addresses of the Service's primary family, sorted by IP", () => {
+    const pods = [pod("a", { ips: ["10.1.0.9", "fd00::9"] }), pod("b", { ips: ["10.1.0.8", "fd00::8"] })];
+    const { subsets } = planEndpoints(service({ ipFamilies: ["IPv6", "IPv4"] }), pods);
+    expect(subsets).toMatchObject([{ addresses: [{ ip: "fd00::8" }, { ip: "fd00::9" }] }]);
+  });
+
+  it("has each port in one subset", () => {
+    const ports = [
+      { name: "admin", port: 81, targetPort: "admin" },
+      { name: "web", port: 80 },
+    ];
+    const admin = pod("a", { spec: { containers: [{ name: "c", ports: [{ name: "admin", containerPort: 9 }] }] } });
+    expect(planEndpoints(service({ ports }), [admin, pod("bb")]).subsets).toMatchObject([
+      { addresses: [{ ip: "10.1.0.1" }], ports: [{ port: 9 }] },
+      { addresses: [{ ip: "10.1.0.1" }, { ip: "10.1.0.2" }], ports: [{ port: 80 }] },
+    ]);
+  });
+
+  it("cuts off addresses that are not ready first", () => {
+    const many = Array.from({ length: 1_002 }, (_, at) => pod(`p${at}`, { ready: at >= 5 }));
+    const [subset] = planEndpoints(service(), many).subsets ?? [];
+    expect([subset?.addresses?.length, subset?.notReadyAddresses?.length]).toEqual([997, 3]);
   });
 
   it("publishes all where the Service says so, and cuts off at a thousand", () => {

@@ -1,24 +1,27 @@
 // Decides the EndpointSlices of a Service.
 //
-// ES1. Every pod that the selector finds and that has an address is in exactly one slice of each address type the Service has.
-// ES2. Slices are changed as little as possible: existing ones keep what still holds, fill up with what is missing, and
-//      only then a new one is made. A slice that ends up empty is deleted unless it is the only one of its type.
+// ES1. Every selected pod that has an address and an existing node is in exactly one slice of each address type the Service has.
+// ES2. As few slices as possible are written. New endpoints go into slices that change anyway, then into one that can take all of
+//      them, and else into a new one. A slice that is no longer needed is reused instead of creating another.
 // ES3. All endpoints of one slice share one list of ports; pods whose named ports resolve differently get slices of their own.
+// ES4. A terminating Service keeps its slices up to date, but gets no new one.
 // Source: pkg/controller/endpointslice, staging/endpointslice/reconciler.go.
 
 import { canonicalJSON } from "@lenj/base";
-import { resources } from "@lenj/client";
+import { objectName, resources } from "@lenj/client";
+import { isPodFinished } from "@lenj/client/object-state";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import { isSameJSON } from "../../core/canonical-json.js";
-import { type AddressType, endpointFor, portsFor } from "./endpoint.js";
+import { changed } from "../../core/changed.js";
+import { type AddressType, addressOf, addressTypes, endpointFor, portsFor } from "./endpoint.js";
 import { planHints, wantsTopologyHints } from "./topology-hints.js";
+import { TRIGGER_TIME } from "./trigger-times.js";
 
 export const MANAGED_BY = "endpointslice-controller.k8s.io";
 export const MANAGED_BY_LABEL = "endpointslice.kubernetes.io/managed-by";
 export const SERVICE_NAME_LABEL = "kubernetes.io/service-name";
 const HEADLESS_LABEL = "service.kubernetes.io/headless";
-const TRIGGER_TIME = "endpoints.kubernetes.io/last-change-trigger-time";
 
 export interface ObservedService {
   readonly service: corev1.Service;
@@ -26,6 +29,7 @@ export interface ObservedService {
   readonly slices: readonly discoveryv1.EndpointSlice[];
   readonly nodes: Pick<ReadonlyMap<string, corev1.Node>, "get">;
   readonly endpointsPerSliceMax: number;
+  readonly triggerTime?: string | undefined;
   /** Of all processors, by zone: for Services that want their endpoints told apart by it. */
   readonly processorShares?: ReadonlyMap<string, number> | undefined;
 }
@@ -41,27 +45,71 @@ export interface SlicePlan {
 export function planEndpointSlices(observed: ObservedService): SlicePlan {
   const plan: SliceChanges = { create: [], update: [], remove: [] };
   const types = addressTypes(observed.service);
-  for (const slice of observed.slices) if (!types.includes(slice.addressType as AddressType)) plan.remove.push(slice);
-  for (const type of types) planAddressType(observed, type, plan);
-  return plan;
+  const { uid, deletionTimestamp } = observed.service.metadata ?? {};
+  // An earlier Service of this name may have left slices.
+  const isUsable = ({ addressType, metadata }: discoveryv1.EndpointSlice): boolean =>
+    types.includes(addressType as AddressType) && metadata?.ownerReferences?.some((owner) => owner.uid === uid) === true;
+  const slices = observed.slices.filter(isUsable);
+  const pods = observed.pods.filter((pod) => !lacksNode(pod, observed));
+  for (const type of types) planAddressType({ ...observed, slices, pods }, type, plan);
+  reuseSlices(plan);
+  plan.remove.push(...observed.slices.filter((slice) => !isUsable(slice)));
+  const stamp = (slice: discoveryv1.EndpointSlice): discoveryv1.EndpointSlice => withTriggerTime(slice, observed.triggerTime);
+  return { ...plan, create: deletionTimestamp === undefined ? plan.create.map(stamp) : [], update: plan.update.map(stamp) };
+}
+
+function withTriggerTime(slice: discoveryv1.EndpointSlice, time: string | undefined): discoveryv1.EndpointSlice {
+  if (slice.metadata?.annotations?.[TRIGGER_TIME] === time) return slice;
+  return { ...slice, ...changed({ metadata: slice.metadata ?? {} }, { metadata: { annotations: { [TRIGGER_TIME]: time ?? null } } }) };
+}
+
+function lacksNode(pod: corev1.Pod, { service, nodes }: Pick<ObservedService, "service" | "nodes">): boolean {
+  return service.spec?.publishNotReadyAddresses !== true && nodes.get(pod.spec?.nodeName ?? "") === undefined;
+}
+
+/** Turns each pair of a deletion and a creation into an update. */
+function reuseSlices({ create, update, remove }: SliceChanges): void {
+  for (const old of [...remove]) {
+    const at = create.findLastIndex(({ addressType }) => addressType === old.addressType);
+    const [wanted] = at < 0 ? [] : create.splice(at, 1);
+    if (wanted === undefined) continue;
+    remove.splice(remove.indexOf(old), 1);
+    update.push({ ...wanted, metadata: { ...old.metadata, ...wanted.metadata } });
+  }
 }
 
 /** The plan as writes. */
-export function planSliceWrites(observed: Omit<ObservedService, "service"> & { readonly object: corev1.Service }): Plan {
-  const { create, update, remove, hintProblems = [] } = planEndpointSlices({ ...observed, service: observed.object });
+export function planSliceWrites({
+  object: service,
+  ...rest
+}: Omit<ObservedService, "service"> & { readonly object: corev1.Service }): Plan {
+  const observed = { ...rest, service };
+  const { create, update, remove, hintProblems = [] } = planEndpointSlices(observed);
+  const types = addressTypes(service);
   const hadHints = observed.slices.some(({ endpoints }) => endpoints?.some(({ hints }) => hints !== undefined));
+  const name = objectName(service);
+  const [reason, prefix] = ["FailedToUpdateEndpointSlices", `Error updating Endpoint Slices for Service ${name}: `];
   const write =
     (verb: "create" | "update" | "delete", because: string) =>
-    (object: discoveryv1.EndpointSlice): Action => ({ verb, resource: resources.endpointSlices, object, because });
+    (object: discoveryv1.EndpointSlice): Action => {
+      const what = verb === "create" ? verb : `${verb} ${object.metadata?.name ?? ""}`;
+      const failed = { reason, text: `${prefix}failed to ${what} EndpointSlice for Service ${name}: ` };
+      return { verb, resource: resources.endpointSlices, object, because, report: { failed } };
+    };
+  const skipped = observed.pods
+    .filter((pod) => lacksNode(pod, observed) && !isPodFinished(pod) && types.some((type) => addressOf(pod, type) !== undefined))
+    .map(({ metadata, spec }) => `skipping Pod ${metadata?.name ?? ""} for Service ${name}: Node ${spec?.nodeName ?? ""} Not Found`);
+  const skippedText = skipped.length > 1 ? `[${skipped.join(", ")}]` : skipped[0];
+  const events: PlannedEvent[] = skippedText === undefined ? [] : [{ type: "Warning", reason, message: `${prefix}${skippedText}` }];
+  if (create.length + update.length > 0)
+    events.push(...hintProblems.flatMap((problem, position) => hintEvent(problem, types[position] ?? "", hadHints)));
   return {
     actions: [
       ...create.map(write("create", "the Service needs a new slice for its endpoints")),
       ...update.map(write("update", "the Service or its pods changed")),
       ...remove.map(write("delete", "it has no endpoint of the Service left")),
     ],
-    ...(create.length + update.length > 0 && {
-      events: hintProblems.flatMap((problem, position) => hintEvent(problem, addressTypes(observed.object)[position] ?? "", hadHints)),
-    }),
+    events,
   };
 }
 
@@ -80,12 +128,6 @@ interface SliceChanges {
   hintProblems?: string[];
 }
 
-function addressTypes(service: corev1.Service): AddressType[] {
-  const families = service.spec?.ipFamilies;
-  if (families !== undefined && families.length > 0) return families.map((family) => (family === "IPv6" ? "IPv6" : "IPv4"));
-  return (service.spec?.clusterIP ?? "").includes(":") ? ["IPv6"] : ["IPv4"];
-}
-
 interface PortGroup {
   readonly ports: discoveryv1.EndpointPort[];
   /** By pod uid. */
@@ -98,7 +140,7 @@ function planAddressType(observed: ObservedService, type: AddressType, plan: Sli
   if (wantsTopologyHints(observed.service)) (plan.hintProblems ??= []).push(addHints(groups, existing, observed.processorShares));
   const used = new Set<discoveryv1.EndpointSlice>();
   for (const group of groups) {
-    const candidates = existing.filter((slice) => isSameJSON(slice.ports ?? [], group.ports));
+    const candidates = existing.filter((slice) => portsKey(slice.ports ?? []) === portsKey(group.ports));
     for (const slice of candidates) used.add(slice);
     planGroup(observed, type, group, candidates, plan);
   }
@@ -114,13 +156,20 @@ function planAddressType(observed: ObservedService, type: AddressType, plan: Sli
   else pushIfChanged(observed, keep, [], [], plan.update);
 }
 
+/** The order of ports has no meaning. */
+const portsKey = (ports: readonly discoveryv1.EndpointPort[]): string =>
+  ports
+    .map((port) => canonicalJSON(port))
+    .sort()
+    .join();
+
 function groupByPorts(observed: ObservedService, type: AddressType): PortGroup[] {
   const groups = new Map<string, PortGroup>();
   for (const pod of observed.pods) {
     const endpoint = endpointFor(pod, observed.service, observed.nodes.get(pod.spec?.nodeName ?? ""), type);
     if (endpoint === undefined) continue;
     const ports = portsFor(observed.service, pod);
-    const key = canonicalJSON(ports);
+    const key = portsKey(ports);
     const group = groups.get(key) ?? { ports, endpoints: new Map() };
     group.endpoints.set(pod.metadata?.uid ?? "", endpoint);
     groups.set(key, group);
@@ -168,19 +217,20 @@ function planGroup(
       missing.delete(uid);
       endpoints.push(isSameJSON(wanted, endpoint) ? endpoint : wanted);
     }
-    return { slice, endpoints };
+    return { slice, endpoints, isChanged: !isSameJSON(slice.endpoints ?? [], endpoints) };
   });
-  // The fullest first, so that slices with room stay few.
-  for (const entry of [...kept].sort((a, b) => b.endpoints.length - a.endpoints.length))
-    fill(entry.endpoints, missing, observed.endpointsPerSliceMax);
+  const max = observed.endpointsPerSliceMax;
+  const fullestFirst = kept.toSorted((a, b) => b.endpoints.length - a.endpoints.length);
+  for (const { endpoints, isChanged } of fullestFirst) if (isChanged && endpoints.length > 0) fill(endpoints, missing, max);
+  while (missing.size > 0) {
+    const taker = fullestFirst.find(({ endpoints, isChanged }) => !isChanged && endpoints.length + missing.size <= max);
+    const endpoints = taker?.endpoints ?? [];
+    fill(endpoints, missing, max);
+    if (taker === undefined) plan.create.push(newSlice(observed, type, group.ports, endpoints));
+  }
   for (const { slice, endpoints } of kept) {
     if (endpoints.length === 0) plan.remove.push(slice);
     else pushIfChanged(observed, slice, group.ports, endpoints, plan.update);
-  }
-  while (missing.size > 0) {
-    const endpoints: discoveryv1.Endpoint[] = [];
-    fill(endpoints, missing, observed.endpointsPerSliceMax);
-    plan.create.push(newSlice(observed, type, group.ports, endpoints));
   }
 }
 
@@ -202,7 +252,7 @@ function pushIfChanged(
   const labels = sliceLabels(observed.service);
   const isSame =
     isSameJSON(slice.endpoints ?? [], endpoints) &&
-    isSameJSON(slice.ports ?? [], ports) &&
+    portsKey(slice.ports ?? []) === portsKey(ports) &&
     isSameJSON(slice.metadata?.labels ?? {}, labels);
   if (!isSame) updates.push({ ...slice, metadata: { ...slice.metadata, labels }, ports, endpoints });
 }
@@ -214,7 +264,6 @@ function newSlice(
   endpoints: discoveryv1.Endpoint[],
 ): discoveryv1.EndpointSlice {
   const { name = "", namespace, uid = "" } = service.metadata ?? {};
-  const trigger = service.metadata?.annotations?.[TRIGGER_TIME];
   return {
     apiVersion: "discovery.k8s.io/v1",
     kind: "EndpointSlice",
@@ -222,7 +271,6 @@ function newSlice(
       generateName: `${name}-`,
       ...(namespace !== undefined && { namespace }),
       labels: sliceLabels(service),
-      ...(trigger !== undefined && { annotations: { [TRIGGER_TIME]: trigger } }),
       ownerReferences: [{ apiVersion: "v1", kind: "Service", name, uid, controller: true, blockOwnerDeletion: true }],
     },
     addressType,

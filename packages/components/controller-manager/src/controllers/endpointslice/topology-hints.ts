@@ -8,7 +8,8 @@ import { Quantity } from "@lenj/apimachinery";
 import { isReady } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
 
-const ANNOTATIONS = ["service.kubernetes.io/topology-mode", "service.kubernetes.io/topology-aware-hints"];
+/** The deprecated one takes precedence. */
+const ANNOTATIONS = ["service.kubernetes.io/topology-aware-hints", "service.kubernetes.io/topology-mode"];
 const ZONE_LABEL = "topology.kubernetes.io/zone";
 const controlPlaneLabels = ["node-role.kubernetes.io/control-plane", "node-role.kubernetes.io/master"];
 /** By so much more than its share a zone's endpoints may have to do. */
