@@ -21,4 +21,11 @@ export class ResourceCatalog {
     const group = apiVersion.includes("/") ? apiVersion.slice(0, apiVersion.indexOf("/")) : "";
     return this.#byKind.get(`${group}/${kind}`);
   }
+
+  /** Like client-go's RESTMapper for one version: that version must be served, and the kind may be in lower case. */
+  findServed(apiVersion: string, kind: string): CatalogEntry | undefined {
+    const [version = "", group = ""] = apiVersion.split("/").reverse();
+    const entry = this.findByKind(apiVersion, kind) ?? this.entries.find((one) => one.group === group && one.kind.toLowerCase() === kind);
+    return entry?.version === version || entry?.otherVersions?.includes(version) === true ? entry : undefined;
+  }
 }

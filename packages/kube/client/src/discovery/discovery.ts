@@ -8,6 +8,8 @@ export interface ServedResource extends GroupVersionResource {
   readonly verbs: readonly string[];
   readonly subresources: readonly string[];
   readonly shortNames?: readonly string[];
+  /** The versions in which it is served as well. */
+  readonly otherVersions?: readonly string[];
 }
 
 export interface Discovery {
@@ -54,7 +56,11 @@ export function parseDiscovery(documents: readonly GroupDiscoveryList[]): Discov
         if (freshness === "Stale") stale.push(group === "" ? version : `${group}/${version}`);
         for (const { resource, responseKind, scope, verbs = [], subresources = [], shortNames } of resources) {
           const id = `${group}/${resource}`;
-          if (found.has(id)) continue;
+          const preferred = found.get(id);
+          if (preferred !== undefined) {
+            found.set(id, { ...preferred, otherVersions: [...(preferred.otherVersions ?? []), version] });
+            continue;
+          }
           found.set(id, {
             group,
             version,

@@ -67,6 +67,62 @@ describe("garbage collector", () => {
     await cluster.close();
   });
 
+  it("reports a reference to an owner in another namespace, also from a cluster-scoped object", async () => {
+    const cluster = await chain();
+    const uid = cluster.client.objects(resources.deployments)[0]?.metadata?.uid ?? "";
+    const ownerReferences = [{ apiVersion: "apps/v1", kind: "Deployment", name: "web", uid }];
+    await cluster.client.create(resources.pods, podNamed("stray", { namespace: "default", ownerReferences }));
+    await cluster.client.create(resources.nodes, { metadata: { name: "tall", ownerReferences } });
+    await cluster.pass(1_000);
+    const event = (name: string, namespace: string): object => ({
+      involvedObject: { name },
+      reason: "OwnerRefInvalidNamespace",
+      message: `ownerRef [apps/v1/Deployment, namespace: ${namespace}, name: web, uid: ${uid}] does not exist in namespace "${namespace}"`,
+    });
+    expect(cluster.client.objects(resources.events)).toMatchObject([event("stray", "default"), event("tall", "")]);
+    await cluster.close();
+  });
+
+  it.each([
+    ["apps/v1beta2", "Deployment", 1],
+    ["apps/v1", "deployment", 0],
+  ])("of the dependents of a missing %s %s, leaves %d", async (apiVersion, kind, count) => {
+    const cluster = await startTestCluster({ controllers: [createGarbageCollector] });
+    await cluster.client.create(resources.pods, podNamed("p", { ownerReferences: [{ apiVersion, kind, name: "web", uid: "gone" }] }));
+    await cluster.pass(60_000);
+    expect(cluster.client.objects(resources.pods)).toHaveLength(count);
+    await cluster.close();
+  });
+
+  it("orphans dependents that it has yet to see when it starts", async () => {
+    let finishList = (): void => {};
+    const listed = new Promise<void>((resolve) => {
+      finishList = resolve;
+    });
+    const cluster = await startTestCluster({
+      controllers: [createGarbageCollector],
+      between: (client) =>
+        new Proxy(client, {
+          get: (target, verb: "list" | "get") =>
+            verb === "list"
+              ? async (...args: Parameters<typeof client.list>) => {
+                  if (args[0].resource === "replicasets") await listed;
+                  return target.list(...args);
+                }
+              : target[verb].bind(target),
+        }),
+      seed: async (client) => {
+        await create(client, "replicaSets", "web-1", await client.create(resources.deployments, deployment));
+        await client.delete(resources.deployments, key, { propagationPolicy: "Orphan" });
+      },
+    });
+    await cluster.pass(1_000);
+    finishList();
+    await cluster.pass(1_000);
+    expect(left(cluster)).toEqual([0, 1, 0]);
+    await cluster.close();
+  });
+
   it("keeps a cluster-scoped object that names a namespaced owner", async () => {
     const cluster = await chain();
     const uid = cluster.client.objects(resources.deployments)[0]?.metadata?.uid ?? "";

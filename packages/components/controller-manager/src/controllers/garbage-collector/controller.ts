@@ -4,13 +4,24 @@
 // GC2. Every delete and patch carries the uid it was decided for, and a delete on the word of a watch the version as well.
 // GC3. What the watches say of owners that live on is enough to leave an object alone; most changes ask nobody anything.
 // GC4. An owner in foreground deletion goes when no dependent with blockOwnerDeletion is left.
+// GC5. The finalizers orphan and foregroundDeletion stay until the watches have synced: a dependent may not have been seen yet.
 // No defineController: it works on uids of every resource there is, and each step hangs on what the api-server answers to the last.
 // Source: pkg/controller/garbagecollector.
 import { ignoring } from "@lenj/base";
-import { type Informer, isConflict, isNotFound, type KubeObject, objectName, qualifiedResource, resources } from "@lenj/client";
+import {
+  type EventRecorder,
+  type Informer,
+  isConflict,
+  isNotFound,
+  type KubeObject,
+  objectName,
+  qualifiedResource,
+  resources,
+} from "@lenj/client";
 import type { WriteCause } from "@lenj/client/cause";
 import type { metav1 } from "@lenj/proto/k8s";
 import { type Controller, type ControllerContext, joinControllers } from "../../controller-context.js";
+import { isSameJSON } from "../../core/canonical-json.js";
 import { type CatalogEntry, ResourceCatalog } from "../../core/resource-catalog.js";
 import { makeLoop, makePeriodicLoop } from "../../make-loop.js";
 import { metadataOnly } from "../../observe/metadata-only.js";
@@ -18,6 +29,9 @@ import { FOREGROUND, type GraphNode, isInCircle, ORPHAN, OwnerGraph, type OwnerS
 
 /** Resources come and go with CustomResourceDefinitions. */
 const RENEWAL_MS = 30_000;
+/** A resource that cannot be listed holds up finalizers for no longer than this. */
+const SYNC_WAIT_MS = 30_000;
+const SYNC_POLL_MS = 100;
 /** Owners that are remembered as absent; the oldest are forgotten. */
 const absentMax = 500;
 const builtIn: ReadonlySet<string> = new Set(Object.values(resources).map(qualifiedResource));
@@ -27,7 +41,7 @@ export function createGarbageCollector(context: ControllerContext): Controller {
   const loop = makeLoop(context, {
     name: "garbage_collector",
     workers: context.config.concurrentGCSyncs,
-    // Owners are looked up live, so nothing hangs on complete caches.
+    // Owners are looked up live, so only finalizers wait for complete caches (GC5).
     caches: [],
     objectOf: (uid) => collector.objectOf(uid),
     reconcile: (uid, signal, revisions = []) => collector.reconcile(uid, { signal, cause: { revisions } }),
@@ -53,7 +67,11 @@ const withReason = ({ signal, cause }: Call, because: string): Call => ({ signal
 class GarbageCollector {
   readonly #graph = new OwnerGraph();
   readonly #context: ControllerContext;
-  readonly #watched = new Map<string, { readonly entry: CatalogEntry; readonly informer: Informer<KubeObject> }>();
+  readonly #watched = new Map<
+    string,
+    { readonly entry: CatalogEntry; readonly informer: Informer<KubeObject>; readonly sinceMs: number }
+  >();
+  readonly #recorder: EventRecorder;
   /** Objects whose owners are of a kind that nobody knew. */
   readonly #undecided = new Set<string>();
   /** Owners that the api-server did not have. */
@@ -63,6 +81,7 @@ class GarbageCollector {
 
   constructor(context: ControllerContext) {
     this.#context = context;
+    this.#recorder = context.recorder("garbage-collector-controller");
   }
 
   /** Watches what is new, and forgets what is served no more together with its objects. */
@@ -82,7 +101,7 @@ class GarbageCollector {
     for (const [id, entry] of collectable) {
       if (this.#watched.has(id)) continue;
       const informer = informers.existing(gvrOf(entry)) ?? informers.informer(gvrOf(entry), { transform: metadataOnly });
-      this.#watched.set(id, { entry, informer });
+      this.#watched.set(id, { entry, informer, sinceMs: this.#context.clock.monotonicMs() });
       informer.addHandler({
         onAdd: (object) => this.onPut(entry, object),
         onUpdate: (_, object) => this.onPut(entry, object),
@@ -106,9 +125,27 @@ class GarbageCollector {
       const isBlocked = node.owners.some((owner) => owner.uid === uid && owner.blockOwnerDeletion === true);
       if (blockOwnerDeletion === true && !isBlocked && this.#graph.get(uid)?.isDeleting === true) this.enqueue(uid);
     }
+    for (const owner of node.owners)
+      if (before?.owners.some(({ uid }) => uid === owner.uid) !== true) this.#reportInvalidNamespace(node, owner);
+    if (before === undefined)
+      for (const dependent of this.#graph.dependentsOf(node.uid))
+        for (const owner of dependent.owners) if (owner.uid === node.uid) this.#reportInvalidNamespace(dependent, owner);
     if (isNews(before, node) && !this.#isSettled(node)) this.enqueue(node.uid);
     if (node.isDeleting && node.finalizers.includes(FOREGROUND))
       for (const dependent of this.#graph.dependentsOf(node.uid)) this.enqueue(dependent.uid);
+  }
+
+  /** For a reference to a namespaced owner from outside its namespace. */
+  #reportInvalidNamespace(dependent: GraphNode, { apiVersion, kind, name, uid }: metav1.OwnerReference): void {
+    const namespace = dependent.namespace ?? "";
+    if ((this.#graph.get(uid)?.namespace ?? namespace) === namespace) return;
+    const { group, version, kind: ownKind } = dependent.resource;
+    this.#recorder.event(
+      { apiVersion: group === "" ? version : `${group}/${version}`, kind: ownKind, ...keyOf(dependent), uid: dependent.uid },
+      "Warning",
+      "OwnerRefInvalidNamespace",
+      `ownerRef [${apiVersion}/${kind}, namespace: ${namespace}, name: ${name}, uid: ${uid}] does not exist in namespace "${namespace}"`,
+    );
   }
 
   onDelete(uid: string): void {
@@ -118,8 +155,10 @@ class GarbageCollector {
     for (const owner of node?.owners ?? []) if (this.#graph.get(owner.uid)?.isDeleting === true) this.enqueue(owner.uid);
   }
 
-  async reconcile(uid: string, call: Call): Promise<void> {
+  async reconcile(uid: string, call: Call): Promise<{ requeueAfterMs: number; keepsCauses: true } | void> {
     const node = this.#graph.get(uid);
+    const awaitsDependents = node?.isDeleting === true && node.finalizers.some((name) => name === ORPHAN || name === FOREGROUND);
+    if (awaitsDependents && this.#isSyncing()) return { requeueAfterMs: SYNC_POLL_MS, keepsCauses: true };
     // GC3: at a start many are seen before their owners.
     if (node === undefined || this.#isSettled(node) || (await this.#collectAsSeen(node, call))) return;
     const latest = await this.#read(node.resource, node.namespace, node.name, call);
@@ -150,12 +189,18 @@ class GarbageCollector {
         call,
       );
     } else if (decision.verb === "delete") {
-      if (isInCircle(states, dependents)) {
+      const isUnblocking = isInCircle(states, dependents);
+      if (isUnblocking) {
         const unblocked = ownerReferences.map((owner) => ({ ...owner, blockOwnerDeletion: false }));
         await this.#patchMetadata(node, { resourceVersion: latest.metadata.resourceVersion, ownerReferences: unblocked }, call);
       }
-      await this.#delete(node, decision.policy, decision.because, call);
+      await this.#delete(node, isUnblocking ? undefined : latest, decision.policy, withReason(call, decision.because));
     }
+  }
+
+  #isSyncing(): boolean {
+    const nowMs = this.#context.clock.monotonicMs();
+    return [...this.#watched.values()].some(({ informer, sinceMs }) => !informer.hasSynced && nowMs - sinceMs < SYNC_WAIT_MS);
   }
 
   /**
@@ -195,14 +240,14 @@ class GarbageCollector {
     return known.name === name && known.resource.kind === kind && (known.namespace ?? dependent.namespace) === dependent.namespace;
   }
 
-  /** Undefined: an owner is of a kind nobody here knows, so the object is left alone. */
+  /** Undefined: an owner cannot be looked up, so the object is left alone. */
   async #ownerStates(node: GraphNode, owners: readonly metav1.OwnerReference[], call: Call): Promise<Map<string, OwnerState> | undefined> {
     const states = new Map<string, OwnerState>();
     for (const owner of owners) {
-      const entry = this.#catalog.findByKind(owner.apiVersion, owner.kind);
-      if (entry === undefined) return undefined;
+      const entry = this.#catalog.findServed(owner.apiVersion, owner.kind);
       // A cluster-scoped object cannot name a namespaced owner. As upstream, it is then never collected.
-      if (this.#isSolid(node, owner) || (entry.namespaced && node.namespace === undefined)) {
+      if (entry === undefined || (entry.namespaced && node.namespace === undefined)) return undefined;
+      if (this.#isSolid(node, owner)) {
         states.set(owner.uid, "solid");
         continue;
       }
@@ -256,11 +301,25 @@ class GarbageCollector {
     await this.#context.client.patch(gvrOf(node.resource), keyOf(node), { type: "merge", body }, call).catch(ignoring(isNotFound));
   }
 
-  async #delete(node: GraphNode, propagationPolicy: "Foreground" | "Background" | "Orphan", because: string, call: Call): Promise<void> {
+  /** An object that has changed since it was `seen` is deleted only if its owners are the same: it may have been adopted. */
+  async #delete(
+    node: GraphNode,
+    seen: KubeObject | undefined,
+    propagationPolicy: "Foreground" | "Background" | "Orphan",
+    call: Call,
+  ): Promise<void> {
+    const { because } = call.cause;
     this.#context.logger.debug("Deleting item", { resource: node.resource.resource, object: node.name, propagationPolicy, because });
-    await this.#context.client
-      .delete(gvrOf(node.resource), keyOf(node), { preconditions: { uid: node.uid }, propagationPolicy, ...withReason(call, because) })
-      .catch(ignoring(isNotFound)); // After a conflict, the retry finds out whether the object is another one now.
+    const { resourceVersion, ownerReferences } = seen?.metadata ?? {};
+    const preconditions = { uid: node.uid, ...(resourceVersion !== undefined && { resourceVersion }) };
+    try {
+      await this.#context.client.delete(gvrOf(node.resource), keyOf(node), { preconditions, propagationPolicy, ...call });
+    } catch (error) {
+      if (isNotFound(error)) return;
+      const live = seen !== undefined && isConflict(error) ? await this.#read(node.resource, node.namespace, node.name, call) : undefined;
+      if (live?.metadata?.uid !== node.uid || !isSameJSON(live.metadata.ownerReferences, ownerReferences)) throw error;
+      await this.#delete(node, undefined, propagationPolicy, call);
+    }
   }
 
   async #read(entry: CatalogEntry, namespace: string | undefined, name: string, call: Call): Promise<KubeObject | undefined> {
