@@ -2,58 +2,74 @@
 //
 // N1. Pods go first; everything else only when no pod is left, so that running programs keep what protects them.
 // N2. The finalizer is removed only after every resource was listed and found empty.
+// N3. A resource that cannot be emptied, as when a webhook denies the deletion, is reported in a condition and does not spare the others.
 // No defineController: what is left is known only from the answers to its own deletions, so there is no plan to make before them.
 // Source: pkg/controller/namespace/deletion.
 
 import { formatTime } from "@lenj/apimachinery";
-import { ignoring } from "@lenj/base";
+import { ignoring, messageOf } from "@lenj/base";
 import { type CallOptions, type GroupVersionResource, isApiError, isNotFound, type KubeObject, resources } from "@lenj/client";
-import { PlanProblem } from "@lenj/controller-runtime";
+import { isPodFinished } from "@lenj/client/object-state";
+import { ExponentialRateLimiter, PlanProblem } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
+import { isSameJSON } from "../../core/canonical-json.js";
 import type { CatalogEntry } from "../../core/resource-catalog.js";
 import { makeLoop } from "../../make-loop.js";
+import { type Left, namespaceConditions, type Remaining } from "./conditions.js";
 
 const FINALIZER = "kubernetes";
-/** Other api-servers learn within this time that the namespace is closing and refuse new content. */
-const SETTLE_MS = 500;
+/** The content stays for this long, so that all api-servers refuse new content first. Upstream's namespaceDeletionGracePeriod. */
+const SETTLE_MS = 5_000;
 /** Kinds of a namespace that are deleted at the same time: enough to be quick, few enough to leave the api-server to others. */
 const PARALLEL_DELETES_MAX = 8;
 const RETRY_MS = 1_000;
+const BACKOFF = { baseMs: 5, maxMs: 60_000 };
 /** So old a look at what there is was taken after the namespace closed, when nothing new could come into it. */
-const CATALOG_AGE_MAX_MS = SETTLE_MS;
+const CATALOG_AGE_MAX_MS = 500;
 
-interface Remaining {
-  /** "deployments.apps", "pods." as upstream writes the core group. */
-  readonly resource: string;
-  readonly count: number;
-  readonly finalizers: ReadonlyMap<string, number>;
+/** The result of emptying one resource. */
+interface Outcome {
+  readonly remaining?: Remaining;
+  /** For the condition. */
+  readonly failure?: string;
+  /** Of a request. */
+  readonly error?: unknown;
 }
 
 export function createNamespaceController(context: ControllerContext): Controller {
   const { client, clock } = context;
   const namespaces = context.informers.informer<corev1.Namespace>(resources.namespaces);
   const pods = context.informers.informer<corev1.Pod>(resources.pods);
+  /** Namespaces whose grace period is over. */
+  const started = new Set<string>();
   const loop: ReturnType<typeof makeLoop> = makeLoop(context, {
     name: "namespace",
     workers: context.config.concurrentNamespaceSyncs,
     caches: [namespaces],
+    rateLimiter: new ExponentialRateLimiter(BACKOFF),
     objectOf: (object) => ({ kind: "Namespace", object }),
     reconcile: async (name, signal, revisions = []) => {
       const call = { signal, cause: { revisions, because: "the namespace is terminating" } };
       if (namespaces.lister.getByKey(name)?.metadata?.deletionTimestamp === undefined) return undefined;
       const namespace = await client.get<corev1.Namespace>(resources.namespaces, { name }, call).catch(ignoring(isNotFound));
-      if (namespace?.metadata?.deletionTimestamp === undefined || !(namespace.spec?.finalizers ?? []).includes(FINALIZER)) return undefined;
-      const remainingPods = await empty(resources.pods, name, call);
+      if (namespace?.metadata?.deletionTimestamp === undefined || (namespace.spec?.finalizers ?? []).length === 0) return undefined;
+      started.add(name);
+      const ofPods = await empty(resources.pods, namespace, call);
       const catalog = await context.catalog.read({ maxAgeMs: CATALOG_AGE_MAX_MS, signal });
-      const remaining = remainingPods === undefined ? await emptyAll(name, catalog.entries.filter(isContent), call) : [remainingPods];
-      const updated = await writeConditions(namespace, { remaining, stale: catalog.stale }, call);
+      const others = ofPods.remaining === undefined ? await emptyAll(namespace, catalog.entries.filter(isContent), call) : [];
+      const outcomes = [ofPods, ...others];
+      // As upstream, the conditions do not count the pods that the rest waits for.
+      const remaining = others.flatMap((outcome) => outcome.remaining ?? []);
+      const failures = outcomes.flatMap(({ failure }) => failure ?? []);
+      const updated = await writeConditions(namespace, { remaining, failures, stale: catalog.stale }, call);
+      for (const { error } of outcomes) if (error !== undefined) throw error;
       if (catalog.stale.length > 0) {
         // An extension server is often back long before the back-off ends.
         loop.queue.addAfter(name, RETRY_MS);
         throw new PlanProblem(`discovery fails for ${catalog.stale.join(", ")}: repair or delete the APIService`);
       }
-      if (remaining.length > 0) return { requeueAfterMs: RETRY_MS, keepsCauses: true };
+      if (outcomes.some((outcome) => outcome.remaining !== undefined)) return { requeueAfterMs: RETRY_MS, keepsCauses: true };
       const finalizers = (updated.spec?.finalizers ?? []).filter((finalizer) => finalizer !== FINALIZER);
       await client
         .update(resources.namespaces, { ...updated, spec: { ...updated.spec, finalizers } }, { subresource: "finalize", ...call })
@@ -62,43 +78,49 @@ export function createNamespaceController(context: ControllerContext): Controlle
     },
   });
 
-  /** Deletes everything in a namespace; what is left afterwards. */
-  async function emptyAll(namespace: string, contents: readonly CatalogEntry[], call: CallOptions): Promise<Remaining[]> {
-    const remaining: Remaining[] = [];
+  async function emptyAll(namespace: corev1.Namespace, contents: readonly CatalogEntry[], call: CallOptions): Promise<Outcome[]> {
+    const outcomes: Outcome[] = [];
     for (let first = 0; first < contents.length; first += PARALLEL_DELETES_MAX) {
       const batch = contents.slice(first, first + PARALLEL_DELETES_MAX);
-      const left = await Promise.all(batch.map((resource) => empty(resource, namespace, call)));
-      remaining.push(...left.filter((entry) => entry !== undefined));
+      outcomes.push(...(await Promise.all(batch.map((resource) => empty(resource, namespace, call)))));
     }
-    return remaining;
+    return outcomes;
   }
 
-  /** Deletes all objects of a resource; what is left afterwards, undefined when nothing is. */
-  async function empty(gvr: GroupVersionResource, namespace: string, call: CallOptions): Promise<Remaining | undefined> {
+  /** Deletes all objects of a resource. */
+  async function empty(gvr: GroupVersionResource, { metadata }: corev1.Namespace, call: CallOptions): Promise<Outcome> {
+    const { name: namespace = "", deletionTimestamp = "" } = metadata ?? {};
     const resource = { group: gvr.group, version: gvr.version, resource: gvr.resource };
     try {
       const before = await client.list<KubeObject>(resource, { namespace, ...call });
-      if (before.items.length === 0) return undefined;
+      if (before.items.length === 0) return {};
       await client.deleteCollection(resource, { namespace }, { propagationPolicy: "Background", ...call }).catch(async (error: unknown) => {
         if (!isApiError(error) || error.code !== 405) throw error;
         for (const item of before.items)
-          await client.delete(resource, { namespace, name: item.metadata?.name ?? "" }, { propagationPolicy: "Background", ...call });
+          await client
+            .delete(resource, { namespace, name: item.metadata?.name ?? "" }, { propagationPolicy: "Background", ...call })
+            .catch(ignoring(isNotFound));
       });
       const { items } = await client.list<KubeObject>(resource, { namespace, ...call });
       const finalizers = new Map<string, number>();
       for (const finalizer of items.flatMap((item) => item.metadata?.finalizers ?? []))
         finalizers.set(finalizer, (finalizers.get(finalizer) ?? 0) + 1);
-      return items.length === 0 ? undefined : { resource: `${gvr.resource}.${gvr.group}`, count: items.length, finalizers };
+      if (items.length === 0) return {};
+      const remaining = { resource: `${gvr.resource}.${gvr.group}`, count: items.length, finalizers };
+      const graceMs = gvr === resources.pods ? longestGraceMs(items as corev1.Pod[]) : 0;
+      if (finalizers.size > 0 || clock.wallMs() < Date.parse(deletionTimestamp) + graceMs) return { remaining };
+      const where = `${namespace} for gvr: ${gvr.group}/${gvr.version}, Resource=${gvr.resource}`;
+      return { remaining, failure: `unexpected items still remain in namespace: ${where}` };
     } catch (error) {
       // Not served by this api-server, so nothing can be stored in it.
-      if (isNotFound(error) || (isApiError(error) && error.code === 405)) return undefined;
-      throw error;
+      if (isNotFound(error) || (isApiError(error) && error.code === 405)) return {};
+      return { error, failure: messageOf(error) };
     }
   }
 
   async function writeConditions(namespace: corev1.Namespace, left: Left, call: CallOptions): Promise<corev1.Namespace> {
     const conditions = namespaceConditions(namespace, left, formatTime(clock.wallMs()));
-    const isSame = namespace.status?.phase === "Terminating" && JSON.stringify(namespace.status.conditions) === JSON.stringify(conditions);
+    const isSame = namespace.status?.phase === "Terminating" && isSameJSON(namespace.status.conditions, conditions);
     if (isSame) return namespace;
     return client.update<corev1.Namespace>(
       resources.namespaces,
@@ -110,11 +132,14 @@ export function createNamespaceController(context: ControllerContext): Controlle
   const enqueue = (namespace: corev1.Namespace): void => {
     if (namespace.metadata?.deletionTimestamp !== undefined) loop.queue.addAfter(namespace.metadata.name ?? "", SETTLE_MS);
   };
-  namespaces.addHandler({ onAdd: enqueue, onUpdate: (_, namespace) => enqueue(namespace) });
+  namespaces.addHandler({
+    onAdd: enqueue,
+    onUpdate: (_, namespace) => enqueue(namespace),
+    onDelete: ({ metadata }) => started.delete(metadata?.name ?? ""),
+  });
   pods.addHandler({
-    onDelete: (pod) => {
-      const namespace = namespaces.lister.getByKey(pod.metadata?.namespace ?? "");
-      if (namespace?.metadata?.deletionTimestamp !== undefined) loop.queue.addAfter(namespace.metadata.name ?? "", 100);
+    onDelete: ({ metadata: { namespace = "" } = {} }) => {
+      if (started.has(namespace)) loop.queue.addAfter(namespace, 100);
     },
   });
   return loop;
@@ -125,63 +150,6 @@ function isContent({ group, resource, namespaced, verbs }: CatalogEntry): boolea
   return namespaced && verbs.includes("delete") && verbs.includes("list") && !(group === "" && resource === "pods");
 }
 
-interface Left {
-  readonly remaining: readonly Remaining[];
-  readonly stale: readonly string[];
-}
-
-function namespaceConditions(namespace: corev1.Namespace, { remaining, stale }: Left, now: string): corev1.NamespaceCondition[] {
-  const finalizers = new Map<string, number>();
-  for (const entry of remaining) for (const [name, count] of entry.finalizers) finalizers.set(name, (finalizers.get(name) ?? 0) + count);
-  const contentText = remaining
-    .map(({ resource, count }) => `${resource} has ${count} resource instances`)
-    .sort()
-    .join(", ");
-  const finalizerText = [...finalizers]
-    .map(([name, count]) => `${name} in ${count} resource instances`)
-    .sort()
-    .join(", ");
-  const wanted: readonly [string, boolean, string, string][] = [
-    [
-      "NamespaceDeletionDiscoveryFailure",
-      stale.length > 0,
-      stale.length > 0 ? "DiscoveryFailed" : "ResourcesDiscovered",
-      stale.length > 0
-        ? `Discovery failed for some groups, ${stale.length} failing: unable to retrieve the complete list of server APIs: ${stale.map((name) => `${name}: stale GroupVersion discovery: ${name}`).join(", ")}`
-        : "All resources successfully discovered",
-    ],
-    ["NamespaceDeletionGroupVersionParsingFailure", false, "ParsedGroupVersions", "All legacy kube types successfully parsed"],
-    [
-      "NamespaceDeletionContentFailure",
-      false,
-      "ContentDeleted",
-      remaining.length > 0 ? "All content successfully deleted, may be waiting on finalization" : "All content successfully deleted",
-    ],
-    [
-      "NamespaceContentRemaining",
-      remaining.length > 0,
-      remaining.length > 0 ? "SomeResourcesRemain" : "ContentRemoved",
-      remaining.length > 0 ? `Some resources are remaining: ${contentText}` : "All content successfully removed",
-    ],
-    [
-      "NamespaceFinalizersRemaining",
-      finalizers.size > 0,
-      finalizers.size > 0 ? "SomeFinalizersRemain" : "ContentHasNoFinalizers",
-      finalizers.size > 0
-        ? `Some content in the namespace has finalizers remaining: ${finalizerText}`
-        : "All content-preserving finalizers finished",
-    ],
-  ];
-  return wanted.map(([type, isTrue, reason, message]) => {
-    const status = isTrue ? "True" : "False";
-    const current = namespace.status?.conditions?.find((condition) => condition.type === type);
-    const isSame = current?.status === status && current.reason === reason && current.message === message;
-    return {
-      type,
-      status,
-      lastTransitionTime: isSame ? (current.lastTransitionTime ?? now) : now,
-      reason,
-      message,
-    } as corev1.NamespaceCondition;
-  });
+function longestGraceMs(pods: readonly corev1.Pod[]): number {
+  return pods.reduce((max, pod) => Math.max(max, isPodFinished(pod) ? 0 : (pod.spec?.terminationGracePeriodSeconds ?? 0) * 1_000), 0);
 }

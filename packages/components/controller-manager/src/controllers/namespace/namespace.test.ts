@@ -1,4 +1,4 @@
-import { resources } from "@lenj/client";
+import { type ApiClient, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { startTestCluster, type TestCluster } from "../../testing/test-cluster.js";
 import { createNamespaceController } from "./controller.js";
@@ -18,9 +18,14 @@ const inShop = (kind: string, name: string, about: object = {}): object => ({
   ...(kind === "Pod" && { spec: { containers: [{ name: "main", image: "shop:1" }] } }),
 });
 
-const start = (seed: Record<"pods" | "configMaps" | "secrets", object[]>, namespace = ending): Promise<TestCluster> =>
+const start = (
+  seed: Record<"pods" | "configMaps" | "secrets", object[]>,
+  namespace = ending,
+  between = (client: ApiClient) => client,
+): Promise<TestCluster> =>
   startTestCluster({
     controllers: [createNamespaceController],
+    between,
     seed: async (client) => {
       await client.seed(resources.namespaces, namespace);
       for (const name of ["pods", "configMaps", "secrets"] as const) await client.seed(resources[name], ...seed[name]);
@@ -41,22 +46,13 @@ describe("namespace controller", () => {
     await cluster.close();
   });
 
-  it("keeps the rest until no pod is left, and says what it waits for", async () => {
+  it("keeps the rest until no pod is left", async () => {
     const stuck = inShop("Pod", "p", { finalizers: ["example.com/hold"] });
     const cluster = await start({ pods: [stuck], configMaps: [inShop("ConfigMap", "c")], secrets: [] });
     await cluster.pass(10_000);
     expect(cluster.client.objects(resources.configMaps)).toHaveLength(1);
     expect(namespaceOf(cluster)).toMatchObject({ status: { phase: "Terminating" }, spec: { finalizers: ["kubernetes"] } });
-    expect(condition(cluster, "NamespaceContentRemaining")).toMatchObject({
-      status: "True",
-      reason: "SomeResourcesRemain",
-      message: "Some resources are remaining: pods. has 1 resource instances",
-    });
-    expect(condition(cluster, "NamespaceFinalizersRemaining")).toMatchObject({
-      status: "True",
-      reason: "SomeFinalizersRemain",
-      message: "Some content in the namespace has finalizers remaining: example.com/hold in 1 resource instances",
-    });
+    expect(condition(cluster, "NamespaceContentRemaining")).toMatchObject({ status: "False" });
     await cluster.client.patch(
       resources.pods,
       { namespace: "shop", name: "p" },
@@ -64,6 +60,49 @@ describe("namespace controller", () => {
     );
     await cluster.pass(10_000);
     expect([namespaceOf(cluster).spec?.finalizers ?? [], cluster.client.objects(resources.configMaps)]).toEqual([[], []]);
+    await cluster.close();
+  });
+
+  it("leaves the content for five seconds, and then says what it waits for", async () => {
+    const stuck = inShop("ConfigMap", "c", { finalizers: ["example.com/hold"] });
+    const foreign = { type: "Audited", status: "True" } as unknown as corev1.NamespaceCondition;
+    const cluster = await start(
+      { pods: [], configMaps: [stuck], secrets: [inShop("Secret", "s")] },
+      { ...ending, status: { conditions: [foreign] } },
+    );
+    await cluster.pass(4_900);
+    expect(cluster.client.objects(resources.secrets)).toHaveLength(1);
+    await cluster.pass(200);
+    expect(condition(cluster, "NamespaceContentRemaining")).toMatchObject({
+      status: "True",
+      reason: "SomeResourcesRemain",
+      message: "Some resources are remaining: configmaps. has 1 resource instances",
+    });
+    expect(condition(cluster, "NamespaceFinalizersRemaining")).toMatchObject({
+      status: "True",
+      reason: "SomeFinalizersRemain",
+      message: "Some content in the namespace has finalizers remaining: example.com/hold in 1 resource instances",
+    });
+    expect(condition(cluster, "Audited")).toBeDefined();
+    await cluster.close();
+  });
+
+  it("reports a resource that it may not delete, and deletes the others", async () => {
+    const between = (client: ApiClient): ApiClient =>
+      new Proxy(client, {
+        get: (target, verb: "deleteCollection" | "get") =>
+          verb === "deleteCollection"
+            ? (...args: Parameters<ApiClient["deleteCollection"]>) =>
+                args[0].resource === "pods" ? Promise.reject(new Error("denied")) : target.deleteCollection(...args)
+            : target[verb].bind(target),
+      });
+    const cluster = await start({ pods: [inShop("Pod", "p")], configMaps: [], secrets: [inShop("Secret", "s")] }, ending, between);
+    await cluster.pass(6_000);
+    expect([cluster.client.objects(resources.secrets), namespaceOf(cluster).spec?.finalizers]).toEqual([[], ["kubernetes"]]);
+    expect(condition(cluster, "NamespaceDeletionContentFailure")).toMatchObject({
+      status: "True",
+      message: "Failed to delete all resource types, 1 remaining: denied",
+    });
     await cluster.close();
   });
 
