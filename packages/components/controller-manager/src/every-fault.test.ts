@@ -50,7 +50,7 @@ const unusedPermissions: Readonly<Record<string, readonly string[]>> = {
   "job-controller": ["update jobs"],
   "namespace-controller": ["delete namespaces"],
   "node-controller": ["delete nodes"],
-  "persistent-volume-binder": ["create persistentvolumes", "delete persistentvolumes", "create pods", "delete pods"],
+  "persistent-volume-binder": ["create persistentvolumes", "create pods", "delete pods"],
   "pvc-protection-controller": ["update persistentvolumeclaims/status"],
   "replicaset-controller": ["update replicasets"],
   "replication-controller": ["update replicationcontrollers"],

@@ -2,6 +2,7 @@
 //
 // PC1. The volume names its claim before the claim names the volume: two claims never share one, and any half of it is finished later.
 // PC2. A claim that was bound is never bound anew: its data would be somebody else's. It is Lost.
+// PC3. A claim is Bound only after its volume is.
 // Source: pkg/controller/volume/persistentvolume/pv_controller.go.
 import {
   bindCompleted,
@@ -19,7 +20,20 @@ import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import { changed } from "../../core/changed.js";
 
 const BETA_PROVISIONER = "volume.beta.kubernetes.io/storage-provisioner";
-const NO_PROVISIONER = "kubernetes.io/no-provisioner";
+/** On a volume whose file system still has to grow. */
+const PRE_RESIZE_CAPACITY = "volume.alpha.kubernetes.io/pre-resize-capacity";
+/** The default of --pvclaimbinder-sync-period, at which a pending claim's event is repeated. */
+const RESYNC_MS = 15_000;
+/** The CSI drivers that replace in-tree provisioners. Source: staging/csi-translation-lib. */
+const migratedProvisioners: ReadonlyMap<string, string> = new Map([
+  ["kubernetes.io/aws-ebs", "ebs.csi.aws.com"],
+  ["kubernetes.io/azure-disk", "disk.csi.azure.com"],
+  ["kubernetes.io/azure-file", "file.csi.azure.com"],
+  ["kubernetes.io/cinder", "cinder.csi.openstack.org"],
+  ["kubernetes.io/gce-pd", "pd.csi.storage.gke.io"],
+  ["kubernetes.io/portworx-volume", "pxd.portworx.com"],
+  ["kubernetes.io/vsphere-volume", "csi.vsphere.vmware.com"],
+]);
 
 export interface ObservedClaim {
   readonly object: corev1.PersistentVolumeClaim;
@@ -54,7 +68,13 @@ function planBound(claim: Claim, volume: Volume | undefined): Plan {
     claim.status?.phase === "Lost"
       ? {}
       : {
-          status: () => ({ ...claim.status, phase: "Lost", accessModes: undefined, capacity: undefined }),
+          status: () => ({
+            ...claim.status,
+            phase: "Lost",
+            accessModes: undefined,
+            capacity: undefined,
+            currentVolumeAttributesClassName: undefined,
+          }),
           outcomeEvents: [warning(reason, message)],
         };
   if (!claim.spec?.volumeName) return lost("ClaimLost", "Bound claim has lost reference to PersistentVolume. Data on the volume is lost!");
@@ -93,31 +113,32 @@ function planUnbound({ object: claim, volumes, classNamed, defaultClass, waiting
     });
   if (storageClass === undefined)
     return pending(claim, warning("ProvisioningFailed", `storageclass.storage.k8s.io ${JSON.stringify(className)} not found`));
-  const provisioner = storageClass.provisioner ?? "";
-  if (provisioner === NO_PROVISIONER)
-    return pending(claim, warning("ProvisioningFailed", `no volume plugin matched name: ${NO_PROVISIONER}`));
-  if (annotations[storageProvisioner] === provisioner) return pending(claim);
-  const body = { metadata: { annotations: { [storageProvisioner]: provisioner, [BETA_PROVISIONER]: provisioner } } };
-  return {
-    actions: [changeClaim(claim, body, "no volume matches, so the provisioner of its StorageClass must create one")],
-    events: [
-      {
-        type: "Normal",
-        reason: "ExternalProvisioning",
-        message: `Waiting for a volume to be created either by the external provisioner '${provisioner}' or manually by the system administrator. If volume creation is delayed, please verify that the provisioner is running and correctly registered.`,
-      },
-    ],
-  };
+  return planProvisioning(claim, storageClass.provisioner ?? "");
+}
+
+function planProvisioning(claim: Claim, named: string): Plan {
+  const provisioner = migratedProvisioners.get(named) ?? named;
+  if (provisioner.startsWith("kubernetes.io/"))
+    return pending(claim, warning("ProvisioningFailed", `no volume plugin matched name: ${provisioner}`));
+  if (claim.metadata?.annotations?.[storageProvisioner] !== provisioner) {
+    const body = { metadata: { annotations: { [storageProvisioner]: provisioner, [BETA_PROVISIONER]: provisioner } } };
+    return { actions: [changeClaim(claim, body, "no volume matches, so the provisioner of its StorageClass must create one")] };
+  }
+  return pending(claim, {
+    type: "Normal",
+    reason: "ExternalProvisioning",
+    message: `Waiting for a volume to be created either by the external provisioner '${provisioner}' or manually by the system administrator. If volume creation is delayed, please verify that the provisioner is running and correctly registered.`,
+  });
 }
 
 /** What is missing to the bond, in the order of PC1; the status when nothing is. */
 function bind(claim: Claim, volume: Volume): Plan {
-  const { namespace, name, uid, annotations = {} } = claim.metadata ?? {};
+  const { namespace, name, uid, resourceVersion, annotations = {} } = claim.metadata ?? {};
   const volumeName = volume.metadata?.name ?? "";
   const actions: Action[] = [];
   if (volume.spec?.claimRef?.uid !== uid || volume.spec?.claimRef === undefined) {
     const chosen = volume.spec?.claimRef === undefined ? { annotations: { [boundByController]: "yes" } } : {};
-    const claimRef = { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name, uid };
+    const claimRef = { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name, uid, resourceVersion };
     actions.push({
       verb: "update",
       resource: resources.persistentVolumes,
@@ -132,6 +153,8 @@ function bind(claim: Claim, volume: Volume): Plan {
   }
   if (actions.length > 0) return { actions };
   const isNew = claim.status?.phase !== "Bound";
+  if (isNew && volume.status?.phase !== "Bound") return {};
+  const storage = volume.metadata?.annotations?.[PRE_RESIZE_CAPACITY];
   return {
     status: () => ({
       ...claim.status,
@@ -139,7 +162,7 @@ function bind(claim: Claim, volume: Volume): Plan {
       accessModes: volume.spec?.accessModes,
       // Later the two may differ while a file system grows.
       ...(isNew && {
-        capacity: volume.spec?.capacity,
+        capacity: storage === undefined ? volume.spec?.capacity : { storage },
         ...(volume.spec?.volumeAttributesClassName && { currentVolumeAttributesClassName: volume.spec.volumeAttributesClassName }),
       }),
     }),
@@ -151,7 +174,10 @@ function changeClaim(claim: Claim, change: { readonly metadata?: object; readonl
 }
 
 function pending(claim: Claim, event?: PlannedEvent): Plan {
-  return { status: () => ({ ...claim.status, phase: "Pending" }), ...(event !== undefined && { events: [event] }) };
+  return {
+    status: () => ({ ...claim.status, phase: "Pending" }),
+    ...(event !== undefined && { events: [event], requeueAfterMs: RESYNC_MS }),
+  };
 }
 
 const warning = (reason: string, message: string): PlannedEvent => ({ type: "Warning", reason, message });

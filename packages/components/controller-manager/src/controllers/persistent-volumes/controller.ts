@@ -8,7 +8,8 @@ import { type Controller, type ControllerContext, joinControllers } from "../../
 import { planClaim } from "./claim-plan.js";
 import { planVolume } from "./volume-plan.js";
 
-const DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class";
+const DEFAULT_CLASS = ["storageclass.kubernetes.io/is-default-class", "storageclass.beta.kubernetes.io/is-default-class"];
+const BY_VOLUME = "binder-volume";
 
 export function createPersistentVolumeBinder(context: ControllerContext): Controller {
   const { client, informers } = context;
@@ -16,6 +17,7 @@ export function createPersistentVolumeBinder(context: ControllerContext): Contro
   const volumes = informers.informer<corev1.PersistentVolume>(resources.persistentVolumes);
   const classes = informers.informer<storagev1.StorageClass>(resources.storageClasses);
   const pods = informers.informer<corev1.Pod>(resources.pods);
+  claims.addIndex(BY_VOLUME, ({ spec }) => (spec?.volumeName ? [spec.volumeName] : []));
   const component = "persistentvolume-controller";
 
   const isWaiting = ({ spec, status }: corev1.PersistentVolumeClaim): boolean => !spec?.volumeName && status?.phase !== "Bound";
@@ -30,14 +32,15 @@ export function createPersistentVolumeBinder(context: ControllerContext): Contro
     resource: resources.persistentVolumeClaims,
     watches: [
       watch(claims, itself),
-      watch(volumes, (volume) =>
-        volume.spec?.claimRef === undefined
+      watch(volumes, (volume) => [
+        ...claims.lister.byIndex(BY_VOLUME, objectName(volume)).map(objectName),
+        ...(volume.spec?.claimRef === undefined
           ? claims.lister
               .list()
               .filter((claim) => isWaiting(claim) && storageClassOf(claim) === storageClassOf(volume))
               .map(objectName)
-          : [claimNameOf(volume)],
-      ),
+          : [claimNameOf(volume)]),
+      ]),
       watch(classes, () => claims.lister.list().filter(isWaiting).map(objectName)),
       watch(pods),
     ],
@@ -86,8 +89,12 @@ export function createPersistentVolumeBinder(context: ControllerContext): Contro
 
   /** The newest of those that are marked. */
   function defaultClass(): storagev1.StorageClass | undefined {
-    const marked = classes.lister.list().filter(({ metadata }) => metadata?.annotations?.[DEFAULT_CLASS] === "true");
-    return marked.sort((a, b) => compareStrings(b.metadata?.creationTimestamp ?? "", a.metadata?.creationTimestamp ?? ""))[0];
+    const marked = classes.lister.list().filter(({ metadata }) => DEFAULT_CLASS.some((name) => metadata?.annotations?.[name] === "true"));
+    return marked.sort(
+      (a, b) =>
+        compareStrings(b.metadata?.creationTimestamp ?? "", a.metadata?.creationTimestamp ?? "") ||
+        compareStrings(objectName(a), objectName(b)),
+    )[0];
   }
 
   /** A volume whose claim only a stale cache lacks must not be released: the api-server is asked. */

@@ -149,6 +149,33 @@ describe("claims and volumes", () => {
     expect(volumes()).toEqual(["foreign Failed a"]);
   });
 
+  it("deletes a released hostPath volume below /tmp", async () => {
+    const scratch = volume("scratch", "5Gi", { persistentVolumeReclaimPolicy: "Delete", hostPath: { path: "/tmp/scratch" } });
+    await start(scratch, claim("a", "1Gi", { storageClassName: "" }));
+    await cluster.client.delete(resources.persistentVolumeClaims, key("a"));
+    await cluster.pass(500);
+    expect(volumes()).toEqual([]);
+  });
+
+  it("binds a reserved volume of another class", async () => {
+    await start(volume("mine", "5Gi", { claimRef: key("a") }), claim("a", "1Gi", { storageClassName: "fast" }));
+    expect([claimNamed("a")?.status?.phase, volumes()]).toEqual(["Bound", ["mine Bound a"]]);
+  });
+
+  it("binds a claim that names its volume when that volume appears", async () => {
+    await start(claim("a", "1Gi", { storageClassName: "", volumeName: "late" }), volume("late", "5Gi"));
+    expect(volumes()).toEqual(["late Bound a"]);
+  });
+
+  it("repeats the event of a claim that waits for a provisioner, which replaces an in-tree one", async () => {
+    await start({ ...standard, provisioner: "kubernetes.io/aws-ebs" }, claim("data", "1Gi"));
+    const event = (): corev1.Event | undefined =>
+      cluster.client.objects<corev1.Event>(resources.events).find(({ reason }) => reason === "ExternalProvisioning");
+    const before = event()?.count ?? 0;
+    await cluster.pass(15_000);
+    expect(event()).toMatchObject({ count: before + 1, message: expect.stringContaining("'ebs.csi.aws.com'") });
+  });
+
   it("binds nothing of a class that waits for the first pod", async () => {
     const waiting = { ...standard, volumeBindingMode: "WaitForFirstConsumer" as const };
     await start(waiting, volume("idle", "5Gi", { storageClassName: "standard" }), claim("data", "1Gi"));

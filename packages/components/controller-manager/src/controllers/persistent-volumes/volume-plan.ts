@@ -1,6 +1,6 @@
 // In which phase a PersistentVolume is, and what happens when its claim is gone. Pure.
 //
-// PV1. Nobody's data is thrown away here: what was provisioned is deleted by its provisioner, the rest is kept.
+// PV1. Nobody's data is thrown away here: what was provisioned is deleted by its provisioner, and the data of the rest is kept.
 // Source: pkg/controller/volume/persistentvolume/pv_controller.go syncVolume.
 import { boundByController, provisionedBy } from "@lenj/api/volume-matching";
 import { resources } from "@lenj/client";
@@ -22,26 +22,52 @@ export function planVolume({ object: volume, claim }: ObservedVolume): Plan {
   if (!spec?.claimRef?.uid) return inPhase("Available");
   const isProvisioned = metadata?.annotations?.[provisionedBy] !== undefined;
   const isUnwanted = claim?.spec?.volumeName !== undefined && claim.spec.volumeName !== metadata?.name;
-  if (claim !== undefined && !isUnwanted) return claim.spec?.volumeName ? inPhase("Bound") : {};
+  if (claim !== undefined && !isUnwanted) return claim.spec?.volumeName ? inPhase("Bound") : { events: modeMismatch(volume, claim) };
   if (isUnwanted && !(isProvisioned && spec.persistentVolumeReclaimPolicy === "Delete")) {
     const chosen = metadata?.annotations?.[boundByController] !== undefined;
     const change = {
       ...(chosen && { metadata: { annotations: { [boundByController]: null } } }),
-      spec: { claimRef: chosen ? null : { uid: null, resourceVersion: null } },
+      spec: { claimRef: chosen ? null : { uid: null } },
     };
     const because = `its PVC is bound to the volume ${claim?.spec?.volumeName ?? ""}`;
     return { actions: [{ verb: "update", resource: resources.persistentVolumes, object: changed(volume, change), because }] };
   }
+  if (status?.phase !== "Released" && status?.phase !== "Failed") return inPhase("Released");
   const policy = spec.persistentVolumeReclaimPolicy ?? "Retain";
   // A storage driver deletes its volumes, whoever made them.
   const hasDeleter = isProvisioned || (policy === "Delete" && spec.csi !== undefined);
-  if (status?.phase === "Failed" || policy === "Retain" || hasDeleter) return status?.phase === "Failed" ? {} : inPhase("Released");
-  const [reason, message] =
-    policy === "Delete"
-      ? [
-          "VolumeFailedDelete",
-          `error getting deleter volume plugin for volume ${JSON.stringify(metadata?.name ?? "")}: no volume plugin matched`,
-        ]
-      : ["VolumeFailedRecycle", "No recycler plugin found for the volume!"];
-  return inPhase("Failed", message, [{ type: "Warning", reason, message }]);
+  if (policy === "Retain" || hasDeleter) return {};
+  const fail = (reason: string, message: string): Plan => inPhase("Failed", message, [{ type: "Warning", reason, message }]);
+  if (policy === "Recycle") return fail("VolumeFailedRecycle", "No recycler plugin found for the volume!");
+  const problem = deletionProblem(volume);
+  if (problem !== undefined) return fail("VolumeFailedDelete", problem);
+  if (metadata?.deletionTimestamp !== undefined) return {};
+  const because = "its PVC is gone, and its reclaim policy is Delete";
+  return { actions: [{ verb: "delete", resource: resources.persistentVolumes, object: volume, because }] };
+}
+
+/**
+ * Upstream's only built-in deleter is for a hostPath below /tmp. It removes that path in the controller manager's own container, so the
+ * node keeps the data. Source: pkg/volume/hostpath.
+ */
+function deletionProblem({ metadata, spec }: corev1.PersistentVolume): string | undefined {
+  const path = spec?.hostPath?.path;
+  if (path !== undefined)
+    return /\/tmp\/.+/.test(path) ? undefined : `host_path deleter only supports /tmp/.+ but received provided ${path}`;
+  const cause = spec?.nfs === undefined ? "no volume plugin matched" : "no deletable volume plugin matched";
+  return `error getting deleter volume plugin for volume ${JSON.stringify(metadata?.name ?? "")}: ${cause}`;
+}
+
+function modeMismatch(volume: corev1.PersistentVolume, claim: corev1.PersistentVolumeClaim): PlannedEvent[] {
+  if ((volume.spec?.volumeMode ?? "Filesystem") === (claim.spec?.volumeMode ?? "Filesystem")) return [];
+  const event = (text: string): PlannedEvent => ({
+    type: "Warning",
+    reason: "VolumeMismatch",
+    message: `Cannot bind PersistentVolume ${text} due to incompatible volumeMode.`,
+  });
+  const about = { object: claim, apiVersion: "v1", kind: "PersistentVolumeClaim" };
+  return [
+    event(`to requested PersistentVolumeClaim "${claim.metadata?.name ?? ""}"`),
+    { ...event(`"${volume.metadata?.name ?? ""}" to requested PersistentVolumeClaim`), about },
+  ];
 }

@@ -62,8 +62,12 @@ const allocate: Step = async (server) => {
 
 export const storageScenarios: Readonly<Record<string, Scenario>> = {
   "persistentvolume-binder": {
-    steps: [volume(), claim(), remove(claims, data)],
-    later: all(patch(volumes, "disk", { spec: { claimRef: null } }), claim()),
+    steps: [
+      volume({ csi: undefined, hostPath: { path: "/tmp/disk" }, persistentVolumeReclaimPolicy: "Delete" }),
+      claim(),
+      remove(claims, data),
+    ],
+    later: all(volume(), claim()),
   },
   "volume-folder-provisioner": {
     beside: ["persistentvolume-binder"],

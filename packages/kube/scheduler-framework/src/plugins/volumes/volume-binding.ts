@@ -1,6 +1,6 @@
 // Puts pods where their volumes are, and has volumes chosen or made where the pod is to run.
 // Source: pkg/scheduler/framework/plugins/volumebinding.
-import { boundByController, findVolume, isReachableFrom, selectedNode } from "@lenj/api/volume-matching";
+import { boundByController, findVolumeOn, isReachableFrom, selectedNode } from "@lenj/api/volume-matching";
 import { compileLabelSelector, Quantity } from "@lenj/apimachinery";
 import { resources } from "@lenj/client";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
@@ -45,7 +45,7 @@ function chooseVolumes(node: NodeInfo, { waiting, view }: State): (corev1.Persis
     const wanted = claim.metadata?.annotations?.[selectedNode];
     if (wanted !== undefined && wanted !== node.name) return undefined;
     const free = view.volumes().filter(({ metadata }) => !taken.has(metadata?.name));
-    const volume = wanted === undefined ? findVolume(claim, free, (candidate) => isReachableFrom(candidate, node)) : undefined;
+    const volume = wanted === undefined ? findVolumeOn(node, claim, free) : undefined;
     if (volume === undefined && !canProvision(storageClass, node)) return undefined;
     taken.add(volume?.metadata?.name);
     chosen.push(volume);
@@ -63,7 +63,7 @@ function canProvision({ provisioner, allowedTopologies = [] }: storagev1.Storage
 /** Where the driver tells of its room. A claim that finds a volume which is there needs none. */
 function hasStorageCapacity({ claim, storageClass }: WaitingClaim, node: NodeInfo, view: VolumeView): boolean {
   if (view.csiDriver?.(storageClass.provisioner ?? "")?.spec?.storageCapacity !== true) return true;
-  if (findVolume(claim, view.volumes(), (candidate) => isReachableFrom(candidate, node)) !== undefined) return true;
+  if (findVolumeOn(node, claim, view.volumes()) !== undefined) return true;
   const size = Quantity.parse(claim.spec?.resources?.requests?.["storage"] ?? "0");
   return (view.capacities?.() ?? []).some(({ storageClassName, nodeTopology, maximumVolumeSize, capacity }) => {
     const room = maximumVolumeSize ?? capacity;

@@ -1,5 +1,5 @@
 import type { corev1 } from "@lenj/proto/k8s";
-import { findMismatch, findVolume, isReachableFrom, isReservedFor } from "./matching.js";
+import { findMismatch, findVolume, findVolumeOn, isReachableFrom, isReservedFor } from "./matching.js";
 
 const volume = (spec: corev1.PersistentVolumeSpec = {}, metadata = {}): corev1.PersistentVolume => ({
   metadata,
@@ -34,6 +34,19 @@ it("gives a claim a volume with the labels that it selects", () => {
   const volumes = [volume({}, { name: "a" }), volume({}, { name: "b", labels: { tier: "gold" } })];
   expect(findVolume(claim(), volumes)?.metadata?.name).toBe("a");
   expect(findVolume(claim({ selector: { matchLabels: { tier: "gold" } } }), volumes)?.metadata?.name).toBe("b");
+});
+
+it("gives a claim the volume that is reserved for it, whatever its class", () => {
+  const reserved = volume({ claimRef: { namespace: "shop", name: "data" } });
+  expect(findVolume(claim({ storageClassName: "standard" }), [reserved])).toBe(reserved);
+});
+
+it("gives the scheduler the smallest volume whatever its modes, and none if the reserved one is out of reach", () => {
+  const node = { name: "n1", labels: {} };
+  const [large, small] = [volume({ capacity: { storage: "9Gi" } }), volume({ accessModes: ["ReadWriteOnce", "ReadOnlyMany"] })];
+  expect([findVolume(claim(), [large, small]), findVolumeOn(node, claim(), [large, small])]).toEqual([large, small]);
+  const nodeAffinity = { required: { nodeSelectorTerms: [{ matchExpressions: [{ key: "zone", operator: "Exists" as const }] }] } };
+  expect(findVolumeOn(node, claim(), [small, volume({ claimRef: { namespace: "shop", name: "data" }, nodeAffinity })])).toBeUndefined();
 });
 
 it("is reachable from the nodes that its affinity selects", () => {

@@ -32,12 +32,12 @@ export function isReservedFor({ spec }: corev1.PersistentVolume, { metadata }: c
   return !claimRef.uid || claimRef.uid === metadata?.uid;
 }
 
-/** Why the volume is no good for the claim; undefined: it will do. */
+/** Why the volume is no good for the claim; undefined: it will do. A volume that is reserved for the claim may have any StorageClass. */
 export function findMismatch(volume: corev1.PersistentVolume, claim: corev1.PersistentVolumeClaim): string | undefined {
   if (volume.metadata?.deletionTimestamp !== undefined)
     return `the volume is marked for deletion ${JSON.stringify(volume.metadata.name ?? "")}`;
   if (sizeOf(volume).compare(requestOf(claim)) < 0) return "requested PV is too small";
-  if (storageClassOf(volume) !== storageClassOf(claim)) return "storageClassName does not match";
+  if (storageClassOf(volume) !== storageClassOf(claim) && !isReservedFor(volume, claim)) return "storageClassName does not match";
   if ((volume.spec?.volumeAttributesClassName ?? "") !== (claim.spec?.volumeAttributesClassName ?? ""))
     return "volumeAttributesClassName does not match";
   if ((volume.spec?.volumeMode ?? "Filesystem") !== (claim.spec?.volumeMode ?? "Filesystem")) return "incompatible volumeMode";
@@ -50,26 +50,38 @@ export function isReachableFrom({ spec }: corev1.PersistentVolume, node: Selecta
   return terms === undefined || terms.some((term) => matchesNodeSelectorTerm(term, node));
 }
 
-/** The volume reserved for the claim, else the one with the fewest modes too many, else the smallest. */
+/** The binder's choice. Among the volumes with the fewest access modes, it is the one reserved for the claim, or else the smallest. */
 export function findVolume(
   claim: corev1.PersistentVolumeClaim,
   volumes: readonly corev1.PersistentVolume[],
-  isReachable: (volume: corev1.PersistentVolume) => boolean = () => true,
 ): corev1.PersistentVolume | undefined {
-  const fitting = volumes.filter((volume) => findMismatch(volume, claim) === undefined && isReachable(volume));
-  const reserved = fitting.find((volume) => isReservedFor(volume, claim));
-  if (reserved !== undefined) return reserved;
-  const selector = claim.spec?.selector === undefined ? undefined : compileLabelSelector(claim.spec.selector);
   const modeCount = ({ spec }: corev1.PersistentVolume): number => new Set(spec?.accessModes).size;
-  return fitting
+  return candidatesFor(claim, volumes).sort((a, b) => modeCount(a) - modeCount(b))[0];
+}
+
+/** The scheduler's choice: the volume reserved for the claim, or else the smallest. A reserved volume that the node cannot reach rules out all. */
+export function findVolumeOn(
+  node: SelectableNode,
+  claim: corev1.PersistentVolumeClaim,
+  volumes: readonly corev1.PersistentVolume[],
+): corev1.PersistentVolume | undefined {
+  const ofClass = volumes.filter((volume) => storageClassOf(volume) === storageClassOf(claim));
+  const chosen = candidatesFor(claim, ofClass).find((volume) => isReservedFor(volume, claim) || isReachableFrom(volume, node));
+  return chosen !== undefined && isReachableFrom(chosen, node) ? chosen : undefined;
+}
+
+/** Reserved volumes first, and then the available ones by size. */
+function candidatesFor(claim: corev1.PersistentVolumeClaim, volumes: readonly corev1.PersistentVolume[]): corev1.PersistentVolume[] {
+  const selector = claim.spec?.selector === undefined ? undefined : compileLabelSelector(claim.spec.selector);
+  const fits = (volume: corev1.PersistentVolume): boolean => findMismatch(volume, claim) === undefined;
+  const available = volumes
     .filter(
       ({ metadata, spec, status }) =>
         spec?.claimRef === undefined && status?.phase === "Available" && selector?.matches(metadata?.labels) !== false,
     )
-    .sort(
-      (a, b) =>
-        modeCount(a) - modeCount(b) || sizeOf(a).compare(sizeOf(b)) || ((a.metadata?.name ?? "") < (b.metadata?.name ?? "") ? -1 : 1),
-    )[0];
+    .filter(fits)
+    .sort((a, b) => sizeOf(a).compare(sizeOf(b)) || ((a.metadata?.name ?? "") < (b.metadata?.name ?? "") ? -1 : 1));
+  return [...volumes.filter((volume) => isReservedFor(volume, claim) && fits(volume)), ...available];
 }
 
 function sizeOf({ spec }: corev1.PersistentVolume): Quantity {
