@@ -72,6 +72,20 @@ describe("secrets of type kubernetes.io/service-account-token", () => {
   });
   const decoded = (text: unknown): string => Buffer.from(String(text), "base64").toString("utf8");
 
+  it("are removed from their account's list when they are deleted", async () => {
+    const cluster = await start(namespace("a"));
+    const { client } = cluster;
+    await cluster.pass(1_000);
+    const body = { secrets: [{ name: "token" }, { name: "later" }] };
+    await client.patch(resources.serviceAccounts, { namespace: "a", name: "default" }, { type: "merge", body });
+    await client.create(resources.secrets, secret("token", "default"));
+    await cluster.pass(1_000);
+    await client.delete(resources.secrets, { namespace: "a", name: "token" });
+    await cluster.pass(1_000);
+    expect(client.objects<corev1.ServiceAccount>(resources.serviceAccounts)[0]?.secrets).toEqual([{ name: "later" }]);
+    await cluster.close();
+  });
+
   it("get a token of the account that they name, and go with it", async () => {
     const cluster = await start(namespace("a"));
     const { client } = cluster;

@@ -98,6 +98,35 @@ describe("node lifecycle controller", () => {
     await cluster.close();
   });
 
+  it("leaves the pods of a node that reports NotReady itself ready, and dates its taints", async () => {
+    const cluster = await start({ n0: "a", n1: "a" });
+    const { client } = cluster;
+    await client.seed(resources.pods, {
+      metadata: { namespace: "shop", name: "p" },
+      spec: { nodeName: "n0", containers: [] },
+      status: { phase: "Running", conditions: [{ type: "Ready", status: "True" }] },
+    } as corev1.Pod);
+    const body = { status: { conditions: [{ type: "Ready", status: "False" }] } };
+    await client.patch(resources.nodes, { name: "n0" }, { type: "strategic", body }, { subresource: "status" });
+    await live(cluster, ["n0", "n1"], 10);
+    expect(client.objects<corev1.Node>(resources.nodes)[0]?.spec?.taints?.map(({ timeAdded }) => timeAdded !== undefined)).toEqual([
+      true,
+      true,
+    ]);
+    expect(client.objects<corev1.Pod>(resources.pods)[0]?.status?.conditions).toMatchObject([{ type: "Ready", status: "True" }]);
+    await cluster.close();
+  });
+
+  it("does not count an excluded node as a sign of life, and mirrors its OS label", async () => {
+    const cluster = await start({ n0: "a", n1: "a" });
+    const labels = { "node.kubernetes.io/exclude-disruption": "", "kubernetes.io/os": "linux" };
+    await cluster.client.patch(resources.nodes, { name: "n1" }, { type: "merge", body: { metadata: { labels } } });
+    await live(cluster, ["n1"], 75);
+    expect([unready(cluster), evicting(cluster)]).toEqual([["n0"], []]);
+    expect(cluster.client.objects(resources.nodes)[1]?.metadata?.labels?.["beta.kubernetes.io/os"]).toBe("linux");
+    await cluster.close();
+  });
+
   it("stops emptying a small zone of which most is down", async () => {
     const all = names(5);
     const cluster = await start({ ...Object.fromEntries(all.map((name) => [name, "a"])), other: "b" });

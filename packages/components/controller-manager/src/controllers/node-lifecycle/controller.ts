@@ -12,10 +12,12 @@ import type { Controller, ControllerContext } from "../../controller-context.js"
 import { addNodeIndex } from "../../observe/index-names.js";
 import { type Evictions, planNode } from "./plan.js";
 import { planNodeWrites } from "./writes.js";
-import { EvictionLimiter, evictionRate, isAllDisrupted, type Zone, zoneLabelOf, zoneOf, zoneStates } from "./zones.js";
+import { EvictionLimiter, evictionRate, isAllDisrupted, isExcluded, type Zone, zoneLabelOf, zoneOf, zoneStates } from "./zones.js";
 
 const NODE = { apiVersion: "v1", kind: "Node" };
 const LEASE_NAMESPACE = "kube-node-lease";
+
+const readyOf = ({ status }: corev1.Node): corev1.NodeCondition | undefined => status?.conditions?.find(({ type }) => type === "Ready");
 
 export function createNodeLifecycleController(context: ControllerContext): Controller {
   const { clock, config, logger } = context;
@@ -30,13 +32,13 @@ export function createNodeLifecycleController(context: ControllerContext): Contr
   const listen = (name: string): void => {
     const node = nodes.lister.get(undefined, name);
     if (node === undefined) return;
-    const heartbeat = (node.status?.conditions ?? []).find((condition) => condition.type === "Ready")?.lastHeartbeatTime ?? "";
-    const mark = `${leases.lister.get(LEASE_NAMESPACE, name)?.spec?.renewTime ?? ""} ${heartbeat}`;
+    const ready = readyOf(node);
+    const mark = `${leases.lister.get(LEASE_NAMESPACE, name)?.spec?.renewTime ?? ""} ${ready && (ready.lastHeartbeatTime ?? "")}`;
     if (heard.get(name)?.mark === mark) return;
     heard.set(name, {
       mark,
       atMs: clock.monotonicMs(),
-      graceMs: heartbeat === "" ? config.nodeStartupGracePeriodMs : config.nodeMonitorGracePeriodMs,
+      graceMs: ready === undefined ? config.nodeStartupGracePeriodMs : config.nodeMonitorGracePeriodMs,
     });
   };
 
@@ -62,8 +64,8 @@ export function createNodeLifecycleController(context: ControllerContext): Contr
   const evictionsFor = (node: corev1.Node, isSilent: boolean, zones: ReadonlyMap<string, Zone>): Evictions => {
     const name = objectName(node);
     const { awaitsEviction } = planNode({ node, isSilent, evictions: isAllDown ? "lifted" : "held", now: formatTime(clock.wallMs()) });
-    const zone = zones.get(zoneOf(node));
-    if (!awaitsEviction || zone === undefined) granted.delete(name);
+    const zone = zones.get(zoneOf(node)) ?? { state: "Normal", size: 0 };
+    if (!awaitsEviction) granted.delete(name);
     else if (!granted.has(name) && limiter.tryTake(zoneOf(node), evictionRate(zone, config), clock.monotonicMs())) {
       logger.info("Evicting the pods of a node that is not ready", { node: name, isSilent });
       granted.add(name);
@@ -81,16 +83,24 @@ export function createNodeLifecycleController(context: ControllerContext): Contr
       config,
     );
 
+  /**
+   * Nodes whose pods have yet to be marked as not ready. As upstream, that happens only when a Ready node falls silent: the pods of a node
+   * that reports NotReady itself stay in their Services.
+   */
+  const marking = new Set<string>();
+
   nodes.addHandler({
-    onAdd: (node, isInInitialList) => {
+    onAdd: (node) => {
       saidZones = undefined;
       const name = objectName(node);
-      if (!isInInitialList)
-        recorder.event(referenceTo(node, NODE), "Normal", "RegisteredNode", `Node ${name} event: Registered Node ${name} in Controller`);
+      // The previous leader may have stopped halfway.
+      if (readyOf(node)?.reason === "NodeStatusUnknown") marking.add(name);
+      recorder.event(referenceTo(node, NODE), "Normal", "RegisteredNode", `Node ${name} event: Registered Node ${name} in Controller`);
       listen(name);
     },
     onUpdate: (before, node) => {
-      if (isReady(before) !== isReady(node) || zoneOf(before) !== zoneOf(node)) saidZones = undefined;
+      if (isReady(before) !== isReady(node) || zoneOf(before) !== zoneOf(node) || isExcluded(before) !== isExcluded(node))
+        saidZones = undefined;
       listen(objectName(node));
     },
     onDelete: (node) => {
@@ -98,6 +108,7 @@ export function createNodeLifecycleController(context: ControllerContext): Contr
       const name = objectName(node);
       heard.delete(name);
       granted.delete(name);
+      marking.delete(name);
       recorder.event(referenceTo(node, NODE), "Normal", "RemovingNode", `Node ${name} event: Removing Node ${name} from Controller`);
     },
   });
@@ -115,11 +126,23 @@ export function createNodeLifecycleController(context: ControllerContext): Contr
       listen(name);
       const last = heard.get(name);
       const isSilent = last !== undefined && clock.monotonicMs() - last.atMs > last.graceMs;
+      if (isReady(object) && isSilent) marking.add(name);
+      else if (isReady(object)) marking.delete(name);
       saidZones ??= zonesWithout(undefined);
       const zones = isSilent && isReady(object) ? zonesWithout(name) : saidZones;
       noteDisruption(isAllDisrupted(zones));
       const silentInMs = last === undefined ? 0 : last.atMs + last.graceMs + 1 - clock.monotonicMs();
-      return { object, isSilent, evictions: evictionsFor(object, isSilent, zones), pods: podsOf(name), nowMs: clock.wallMs(), silentInMs };
+      return {
+        object,
+        isSilent,
+        evictions: evictionsFor(object, isSilent, zones),
+        pods: marking.has(name) ? podsOf(name) : [],
+        nowMs: clock.wallMs(),
+        silentInMs,
+      };
+    },
+    onReconciled: ({ object }, { isSuccess }) => {
+      if (isSuccess) marking.delete(objectName(object));
     },
     // A node that is well needs no look before it can have fallen silent: what it says itself is heard at once.
     plan: ({ silentInMs, ...observed }) => ({

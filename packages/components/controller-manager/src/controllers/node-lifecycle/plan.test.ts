@@ -92,6 +92,11 @@ describe("planNode()", () => {
     ]);
   });
 
+  it("does not evict from a node that has yet to report", () => {
+    const plan = planNode({ node: { metadata: { name: "n1" } }, isSilent: false, evictions: "held", now });
+    expect(plan).toMatchObject({ taints: undefined, awaitsEviction: false });
+  });
+
   it("taints a cordoned node", () => {
     const cordoned: corev1.Node = { ...node("True"), spec: { unschedulable: true } };
     expect(keys(planNode({ node: cordoned, isSilent: false, evictions: "held", now }).taints)).toEqual([

@@ -57,22 +57,22 @@ export interface NodePlan {
 export function planNode(observed: ObservedNode): NodePlan {
   const { node, isSilent, evictions, now } = observed;
   const current = node.status?.conditions ?? [];
-  const conditions = isSilent ? silentConditions(current, now) : current;
-  const ready = conditions.find((condition) => condition.type === "Ready")?.status ?? "Unknown";
+  const conditions = isSilent ? silentConditions(current, node.metadata?.creationTimestamp ?? now, now) : current;
+  const ready = conditions.find((condition) => condition.type === "Ready")?.status;
   const taints = desiredTaints(node, conditions, { ready, evictions, now });
   return {
     conditions: conditions === current ? undefined : conditions,
     taints: isSameTaints(node.spec?.taints ?? [], taints) ? undefined : taints,
     isReady: ready === "True",
-    awaitsEviction: evictions === "held" && ready !== "True" && !taints.some(isEvicting),
-    because: isSilent ? "the kubelet stopped posting node status" : `the node's Ready condition is ${ready}`,
+    awaitsEviction: evictions === "held" && ready !== undefined && ready !== "True" && !taints.some(isEvicting),
+    because: isSilent ? "the kubelet stopped posting node status" : `the node's Ready condition is ${ready ?? "missing"}`,
   };
 }
 
 /** Returns `current` itself when nothing changes. */
-function silentConditions(current: readonly corev1.NodeCondition[], now: string): readonly corev1.NodeCondition[] {
+function silentConditions(current: readonly corev1.NodeCondition[], createdAt: string, now: string): readonly corev1.NodeCondition[] {
   const unknown = (type: string, known: corev1.NodeCondition | undefined): corev1.NodeCondition => ({
-    ...(known ?? { lastHeartbeatTime: now }),
+    ...(known ?? { lastHeartbeatTime: createdAt }),
     type,
     status: "Unknown",
     reason: known === undefined ? "NodeStatusNeverUpdated" : "NodeStatusUnknown",
@@ -94,16 +94,20 @@ function silentConditions(current: readonly corev1.NodeCondition[], now: string)
 function desiredTaints(
   node: corev1.Node,
   conditions: readonly corev1.NodeCondition[],
-  state: { ready: string; evictions: Evictions; now: string },
+  state: { ready: string | undefined; evictions: Evictions; now: string },
 ): corev1.Taint[] {
   const current = node.spec?.taints ?? [];
   const noSchedule = new Set(conditions.flatMap((condition) => CONDITION_TAINTS[condition.type ?? ""]?.[condition.status ?? ""] ?? []));
   if (node.spec?.unschedulable === true) noSchedule.add(UNSCHEDULABLE);
-  const evicts = state.ready !== "True" && (state.evictions === "allowed" || (state.evictions === "held" && current.some(isEvicting)));
+  const evicts =
+    state.ready !== undefined &&
+    state.ready !== "True" &&
+    (state.evictions === "allowed" || (state.evictions === "held" && current.some(isEvicting)));
   const noExecute = new Set(evicts ? [state.ready === "False" ? NOT_READY : UNREACHABLE] : []);
   const isWanted = (taint: corev1.Taint): boolean => {
     if (taint.effect === "NoSchedule" && OWN_NO_SCHEDULE.has(taint.key ?? "")) return noSchedule.has(taint.key ?? "");
-    return !isEvicting(taint) || noExecute.has(taint.key ?? "");
+    // A node that has yet to report is neither tainted nor relieved.
+    return !isEvicting(taint) || state.ready === undefined || noExecute.has(taint.key ?? "");
   };
   const kept = current.filter(isWanted);
   const has = (key: string, effect: string): boolean => kept.some((taint) => taint.key === key && taint.effect === effect);
@@ -111,7 +115,7 @@ function desiredTaints(
     ...kept,
     ...[...noSchedule]
       .filter((key) => !has(key, "NoSchedule"))
-      .map((key): corev1.Taint => ({ key, effect: "NoSchedule", ...(key === UNSCHEDULABLE ? { timeAdded: state.now } : {}) })),
+      .map((key): corev1.Taint => ({ key, effect: "NoSchedule", timeAdded: state.now })),
     ...[...noExecute]
       .filter((key) => !has(key, "NoExecute"))
       .map((key): corev1.Taint => ({ key, effect: "NoExecute", timeAdded: state.now })),

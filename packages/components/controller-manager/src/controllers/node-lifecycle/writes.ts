@@ -1,9 +1,11 @@
 // What is written about a node and its pods. Pure.
 //
-// NW1. Taints go first: they are a list that others change, too, and only the version that the plan was made on may be replaced.
+// NW1. A node is written once per reconcile, on the version that was planned from: its conditions first, and its taints once those show.
+// Source: pkg/controller/nodelifecycle, pkg/controller/util/node.
 
 import { formatTime } from "@lenj/apimachinery";
 import { objectName, resources } from "@lenj/client";
+import { isReady } from "@lenj/client/object-state";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
 import { readyCondition } from "../../core/pod-state.js";
@@ -13,33 +15,44 @@ export interface ObservedNodeWithPods {
   readonly object: corev1.Node;
   readonly isSilent: boolean;
   readonly evictions: Evictions;
-  /** Those bound to it. */
+  /** Those to mark as not ready. */
   readonly pods: readonly corev1.Pod[];
   readonly nowMs: number;
 }
 
 export function planNodeWrites({ object: node, isSilent, evictions, pods, nowMs }: ObservedNodeWithPods): Plan {
   const now = formatTime(nowMs);
-  const { conditions, taints, isReady, because } = planNode({ node, isSilent, evictions, now });
+  const { conditions, taints, because } = planNode({ node, isSilent, evictions, now });
   const target = { resource: resources.nodes, because } as const;
   const actions: Action[] = [];
-  if (taints !== undefined) {
-    const tainted: corev1.Node = { ...node, spec: { ...node.spec, taints: [...taints] } };
-    actions.push({ ...target, verb: "update", object: tainted });
-  }
+  const labels = betaLabels(node);
   if (conditions !== undefined) {
-    const report = { done: { reason: "NodeNotReady", message: `Node ${objectName(node)} status is now: NodeNotReady` } };
+    const done = { reason: "NodeNotReady", message: `Node ${objectName(node)} status is now: NodeNotReady` };
+    const body = { metadata: { resourceVersion: node.metadata?.resourceVersion }, status: { conditions } };
     actions.push({
       ...target,
       verb: "patch",
       type: "strategic",
       subresource: "status",
       object: node,
-      body: { status: { conditions } },
-      report,
+      body,
+      ...(isReady(node) && { report: { done } }),
+    });
+  } else if (taints !== undefined) {
+    const tainted: corev1.Node = { ...node, spec: { ...node.spec, taints: [...taints] } };
+    actions.push({ ...target, verb: "update", object: tainted });
+  } else if (labels.length > 0) {
+    const body = { metadata: { labels: Object.fromEntries(labels) } };
+    actions.push({
+      ...target,
+      verb: "patch",
+      type: "strategic",
+      object: node,
+      body,
+      because: "its beta labels differ from the stable ones",
     });
   }
-  const stillReady = isReady ? [] : pods.filter((pod) => readyCondition(pod)?.status === "True");
+  const stillReady = pods.filter((pod) => (readyCondition(pod)?.status ?? "False") !== "False");
   return {
     actions: [...actions, ...stillReady.map((pod) => markNotReady(pod, now))],
     // While the API server is unreachable, every node seems silent.
@@ -52,6 +65,14 @@ export function planNodeWrites({ object: node, isSilent, evictions, pods, nowMs 
       }),
     ),
   };
+}
+
+/** The deprecated labels of the OS and the architecture that do not mirror the stable ones yet. */
+function betaLabels({ metadata }: corev1.Node): [string, string][] {
+  return ["kubernetes.io/os", "kubernetes.io/arch"].flatMap((key): [string, string][] => {
+    const value = metadata?.labels?.[key];
+    return value === undefined || metadata?.labels?.[`beta.${key}`] === value ? [] : [[`beta.${key}`, value]];
+  });
 }
 
 function markNotReady(pod: corev1.Pod, now: string): Action {

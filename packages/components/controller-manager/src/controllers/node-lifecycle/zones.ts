@@ -29,8 +29,13 @@ const disruptedNodesMin = 3;
 /** Nodes without zone labels are a zone, too. */
 export function zoneOf(node: corev1.Node): string {
   const labels = node.metadata?.labels ?? {};
-  return `${labels["topology.kubernetes.io/region"] ?? ""}/${labels["topology.kubernetes.io/zone"] ?? ""}`;
+  const named = (level: string): string =>
+    labels[`failure-domain.beta.kubernetes.io/${level}`] ?? labels[`topology.kubernetes.io/${level}`] ?? "";
+  return `${named("region")}/${named("zone")}`;
 }
+
+/** The node does not count towards the health of its zone. */
+export const isExcluded = ({ metadata }: corev1.Node): boolean => metadata?.labels?.["node.kubernetes.io/exclude-disruption"] !== undefined;
 
 /** How upstream's metrics call it. */
 export function zoneLabelOf(node: corev1.Node): string {
@@ -44,6 +49,7 @@ export function zoneStates(
 ): ReadonlyMap<string, Zone> {
   const counts = new Map<string, { size: number; down: number }>();
   for (const { node, isReady } of nodes) {
+    if (isExcluded(node)) continue;
     const zone = zoneOf(node);
     const { size, down } = counts.get(zone) ?? { size: 0, down: 0 };
     counts.set(zone, { size: size + 1, down: down + (isReady ? 0 : 1) });

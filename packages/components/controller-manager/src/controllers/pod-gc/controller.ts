@@ -30,6 +30,9 @@ export function createPodGCController(context: ControllerContext): Controller {
       if (!isNotFound(error)) throw error;
     }
   };
+  /** The watch may have stalled for longer than the quarantine. */
+  const isGone = (name: string, signal: AbortSignal): Promise<boolean> =>
+    client.get(resources.nodes, { name }, { signal }).then(() => false, isNotFound);
   return makePeriodicLoop(context, {
     name: "gc_pods",
     periodMs: PERIOD_MS,
@@ -44,9 +47,9 @@ export function createPodGCController(context: ControllerContext): Controller {
       const missing = missingNodes(observed);
       for (const name of missingSinceMs.keys()) if (!missing.has(name)) missingSinceMs.delete(name);
       for (const name of missing) if (!missingSinceMs.has(name)) missingSinceMs.set(name, clock.monotonicMs());
-      const goneNodes = new Set(
-        [...missingSinceMs].filter(([, sinceMs]) => clock.monotonicMs() - sinceMs >= QUARANTINE_MS).map(([name]) => name),
-      );
+      const goneNodes = new Set<string>();
+      for (const [name, sinceMs] of missingSinceMs)
+        if (clock.monotonicMs() - sinceMs >= QUARANTINE_MS && (await isGone(name, signal))) goneNodes.add(name);
       const collected = planCollection({ ...observed, goneNodes });
       // One pod that cannot be deleted must not keep the others.
       const errors: unknown[] = [];

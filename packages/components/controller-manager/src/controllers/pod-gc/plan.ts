@@ -4,7 +4,7 @@
 // Source: pkg/controller/podgc/gc_controller.go.
 
 import { formatTime } from "@lenj/apimachinery";
-import { compareStrings } from "@lenj/base";
+import { compareStrings, defined } from "@lenj/base";
 import { isPodFinished, isReady } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
 
@@ -25,21 +25,23 @@ export interface Collected {
   readonly pod: corev1.Pod;
   readonly because: string;
   /** PG1. Undefined: it has ended. */
-  readonly status?: Pick<corev1.PodStatus, "phase" | "conditions">;
+  readonly status?: corev1.PodStatus;
 }
 
 export function planCollection({ pods, nodes, goneNodes, terminatedMax, nowMs }: ObservedPods): Collected[] {
   const excess = terminatedMax > 0 ? [...pods.filter(isPodFinished)].sort(compareForRemoval).slice(0, -terminatedMax) : [];
   const isTerminating = ({ metadata }: corev1.Pod): boolean => metadata?.deletionTimestamp !== undefined;
   const collected = new Map<corev1.Pod, Collected>();
-  const collect = (some: readonly corev1.Pod[], because: string, conditions?: corev1.PodCondition[]): void => {
-    for (const pod of some)
-      if (!collected.has(pod))
-        collected.set(pod, {
-          pod,
-          because,
-          ...(!isPodFinished(pod) && { status: { phase: "Failed", ...(conditions && { conditions }) } }),
-        });
+  const collect = (some: readonly corev1.Pod[], because: string, condition?: corev1.PodCondition): void => {
+    for (const pod of some) {
+      const generation = defined({ observedGeneration: pod.metadata?.generation });
+      const status = {
+        phase: "Failed",
+        ...generation,
+        ...(condition && { conditions: [{ ...condition, ...generation }] }),
+      } satisfies corev1.PodStatus;
+      if (!collected.has(pod)) collected.set(pod, { pod, because, ...(!isPodFinished(pod) && { status }) });
+    }
   };
   collect(excess, `more than ${terminatedMax} pods have finished`);
   collect(
@@ -49,15 +51,13 @@ export function planCollection({ pods, nodes, goneNodes, terminatedMax, nowMs }:
   collect(
     pods.filter((pod) => goneNodes.has(pod.spec?.nodeName ?? "")),
     "its node is gone",
-    [
-      {
-        type: "DisruptionTarget",
-        status: "True",
-        reason: "DeletionByPodGC",
-        message: "PodGC: node no longer exists",
-        lastTransitionTime: formatTime(nowMs),
-      },
-    ],
+    {
+      type: "DisruptionTarget",
+      status: "True",
+      reason: "DeletionByPodGC",
+      message: "PodGC: node no longer exists",
+      lastTransitionTime: formatTime(nowMs),
+    },
   );
   collect(
     pods.filter((pod) => isTerminating(pod) && !pod.spec?.nodeName),

@@ -51,7 +51,7 @@ function planPublication({ object, published, rootCA }: ObservedPublication): Pl
     };
     return { actions: [{ verb: "create", resource, object: made, because: "the namespace has none" }] };
   }
-  if (isSameJSON(published.data, data)) return {};
+  if (isSameJSON(published.data, data) && published.metadata?.annotations?.["kubernetes.io/description"]) return {};
   const metadata = { ...published.metadata, annotations: { ...published.metadata?.annotations, ...annotations } };
   const mended: corev1.ConfigMap = { ...published, data, metadata };
   return { actions: [{ verb: "update", resource, object: mended, because: "its content differs from the root CA bundle" }] };

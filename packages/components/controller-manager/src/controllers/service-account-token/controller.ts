@@ -1,12 +1,12 @@
 // Token controller: fills Secrets of type kubernetes.io/service-account-token and removes them with their ServiceAccount.
 // Source: pkg/controller/serviceaccount/tokens_controller.go.
 import { ignoring } from "@lenj/base";
-import { isNotFound, objectName, resources } from "@lenj/client";
+import { type Informer, isNotFound, objectName, resources } from "@lenj/client";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
 import { LegacyTokenSigner } from "#signing";
-import type { Controller, ControllerContext } from "../../controller-context.js";
-import { ACCOUNT_NAME, planTokenSecret } from "./plan.js";
+import { type Controller, type ControllerContext, joinControllers } from "../../controller-context.js";
+import { ACCOUNT_NAME, ACCOUNT_UID, planTokenSecret } from "./plan.js";
 
 const TYPE = "kubernetes.io/service-account-token";
 
@@ -29,7 +29,7 @@ export function createTokenController(context: ControllerContext): Controller {
       .filter((secret) => secret.metadata?.annotations?.[ACCOUNT_NAME] === metadata?.name)
       .map(objectName);
 
-  return defineController(context, {
+  const tokens = defineController(context, {
     name: "serviceaccount_tokens_secret",
     component: "serviceaccount-token-controller",
     resource: resources.secrets,
@@ -47,5 +47,43 @@ export function createTokenController(context: ControllerContext): Controller {
       return { object, account, rootCA: config.rootCA, sign };
     },
     plan: planTokenSecret,
+  });
+  return joinControllers(tokens.name, [tokens, createReferenceCleaner(context, accounts, secrets)]);
+}
+
+/** Removes a deleted token Secret from the `secrets` of its ServiceAccount. A reference to a Secret that has yet to be created stays. */
+function createReferenceCleaner(
+  context: ControllerContext,
+  accounts: Informer<corev1.ServiceAccount>,
+  secrets: Informer<corev1.Secret>,
+): Controller {
+  /** By the Secret's key, until its reference is gone. */
+  const deleted = new Map<string, corev1.Secret>();
+  secrets.addHandler({ onDelete: (secret) => deleted.set(objectName(secret), secret) });
+  return defineController(context, {
+    name: "serviceaccount_tokens_service",
+    component: "serviceaccount-token-controller",
+    resource: resources.serviceAccounts,
+    apiVersion: "v1",
+    kind: "ServiceAccount",
+    watches: [watch(accounts), watch(secrets, itself, { predicate: (_, after) => after === undefined })],
+    observe: (key) => {
+      const { namespace, name, annotations = {} } = deleted.get(key)?.metadata ?? {};
+      const object = accounts.lister.get(namespace, annotations[ACCOUNT_NAME] ?? "");
+      const isOwner = !annotations[ACCOUNT_UID] || annotations[ACCOUNT_UID] === object?.metadata?.uid;
+      const isListed = object?.secrets?.some((reference) => reference.name === name) === true;
+      if (object !== undefined && isOwner && isListed && secrets.lister.getByKey(key) === undefined) return { object, key, name };
+      deleted.delete(key);
+      return undefined;
+    },
+    plan: ({ object, name }) => {
+      const cleaned = { ...object, secrets: object.secrets?.filter((reference) => reference.name !== name) ?? [] };
+      return {
+        actions: [{ verb: "update", resource: resources.serviceAccounts, object: cleaned, because: "one of its token Secrets is gone" }],
+      };
+    },
+    onReconciled: ({ key }, { isSuccess }) => {
+      if (isSuccess) deleted.delete(key);
+    },
   });
 }

@@ -6,7 +6,7 @@ import type { Plan } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
 
 export const ACCOUNT_NAME = "kubernetes.io/service-account.name";
-const ACCOUNT_UID = "kubernetes.io/service-account.uid";
+export const ACCOUNT_UID = "kubernetes.io/service-account.uid";
 
 export interface ObservedTokenSecret {
   readonly object: corev1.Secret;
@@ -23,14 +23,14 @@ export function planTokenSecret({ object, account, rootCA, sign }: ObservedToken
   const uid = account?.metadata?.uid ?? "";
   const remove = (because: string): Plan => ({ actions: [{ verb: "delete", resource, object, because }] });
   if (account === undefined) return remove("it names no ServiceAccount that exists");
-  if (annotations[ACCOUNT_UID] !== undefined && annotations[ACCOUNT_UID] !== uid) return remove("its ServiceAccount is gone");
+  if (annotations[ACCOUNT_UID] && annotations[ACCOUNT_UID] !== uid) return remove("its ServiceAccount is gone");
   const base64 = (text: string): string => encodeBase64(text);
   const data: Record<string, string> = {
     ...(rootCA !== "" && { "ca.crt": base64(rootCA) }),
-    namespace: base64(namespace),
-    token: object.data?.["token"] ?? base64(sign(account)),
+    namespace: object.data?.["namespace"] || base64(namespace),
+    token: object.data?.["token"] || base64(sign(account)),
   };
-  const isComplete = annotations[ACCOUNT_UID] === uid && Object.entries(data).every(([field, value]) => object.data?.[field] === value);
+  const isComplete = Object.entries(data).every(([field, value]) => object.data?.[field] === value);
   if (isComplete) return {};
   const metadata = { ...object.metadata, annotations: { ...annotations, [ACCOUNT_UID]: uid } };
   const filled = { ...object, metadata, data: { ...object.data, ...data } };

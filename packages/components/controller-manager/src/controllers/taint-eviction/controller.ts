@@ -10,7 +10,7 @@ export function createTaintEvictionController(context: ControllerContext): Contr
   const nodes = context.informers.informer<corev1.Node>(resources.nodes);
   const pods = context.informers.informer<corev1.Pod>(resources.pods);
   const podsOf = addNodeIndex(pods);
-  /** Since when pods wait for their end, by uid; those that are gone are forgotten with them. */
+  /** The deadlines of pods, by uid; those that are gone are forgotten with them. */
   const waiting = new Map<string, number>();
   pods.addHandler({ onDelete: (pod) => waiting.delete(pod.metadata?.uid ?? "") });
   const taintsOf = (nodeName: string): readonly corev1.Taint[] =>
@@ -31,14 +31,14 @@ export function createTaintEvictionController(context: ControllerContext): Contr
     observe: (name) => {
       const object = pods.lister.getByKey(name);
       const nodeName = object?.spec?.nodeName ?? "";
-      if (object === undefined || nodeName === "" || object.metadata?.deletionTimestamp !== undefined) return undefined;
-      return { object, taints: taintsOf(nodeName), waitsSinceMs: waiting.get(object.metadata?.uid ?? ""), nowMs: context.clock.wallMs() };
+      if (object === undefined || nodeName === "") return undefined;
+      return { object, taints: taintsOf(nodeName), deadlineMs: waiting.get(object.metadata?.uid ?? ""), nowMs: context.clock.wallMs() };
     },
     plan: (observed) => {
       const plan = planTaintEviction(observed);
       const uid = observed.object.metadata?.uid ?? "";
-      if (plan.waitsSinceMs === undefined) waiting.delete(uid);
-      else waiting.set(uid, plan.waitsSinceMs);
+      if (plan.deadlineMs === undefined) waiting.delete(uid);
+      else waiting.set(uid, plan.deadlineMs);
       return plan;
     },
   });

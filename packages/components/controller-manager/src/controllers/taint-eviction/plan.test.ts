@@ -13,19 +13,18 @@ const tolerating = (tolerationSeconds?: number, key = ""): corev1.Toleration => 
   ...(tolerationSeconds !== undefined && { effect: "NoExecute" as const, tolerationSeconds }),
 });
 
-function pod(tolerations: corev1.Toleration[], scheduledAt = "2025-12-31T00:00:00Z"): corev1.Pod {
+function pod(tolerations: corev1.Toleration[]): corev1.Pod {
   return {
     metadata: { name: "a", namespace: "shop", uid: "a" },
     spec: { nodeName: "n1", containers: [{ name: "a", image: "a" }], tolerations },
-    status: { conditions: [{ type: "PodScheduled", status: "True", lastTransitionTime: scheduledAt }] },
   };
 }
 
 /** How many seconds are left; 0: goes now; undefined: stays. */
-function leftSeconds(object: corev1.Pod, taints: corev1.Taint[], afterSeconds: number, waitsSinceSeconds?: number): number | undefined {
+function leftSeconds(object: corev1.Pod, taints: corev1.Taint[], afterSeconds: number, deadlineSeconds?: number): number | undefined {
   const nowMs = startMs + afterSeconds * 1_000;
-  const waitsSinceMs = waitsSinceSeconds === undefined ? undefined : startMs + waitsSinceSeconds * 1_000;
-  const plan = planTaintEviction({ object, taints, waitsSinceMs, nowMs });
+  const deadlineMs = deadlineSeconds === undefined ? undefined : startMs + deadlineSeconds * 1_000;
+  const plan = planTaintEviction({ object, taints, deadlineMs, nowMs });
   if ((plan.actions ?? []).length > 0) return 0;
   return plan.requeueAfterMs === undefined ? undefined : plan.requeueAfterMs / 1_000;
 }
@@ -35,17 +34,16 @@ describe("planTaintEviction()", () => {
     ["evicts at once what tolerates nothing", 0, leftSeconds(pod([]), [byHand], 0)],
     ["lets stay what tolerates without end", undefined, leftSeconds(pod([tolerating()]), [byHand], 0)],
     ["does not care for other effects", undefined, leftSeconds(pod([]), [{ ...byHand, effect: "NoSchedule" }], 0)],
-    ["counts from the taint's own time, which a restart does not change", 20, leftSeconds(pod([tolerating(30)]), [unreachable], 10)],
-    ["gives a pod that came later its whole time", 30, leftSeconds(pod([tolerating(30)], "2026-01-01T01:00:00Z"), [unreachable], 3_600)],
-    ["counts from the first sight where the taint has no time", 30, leftSeconds(pod([tolerating(30)]), [byHand], 99)],
-    ["and goes on from there", 10, leftSeconds(pod([tolerating(30)]), [byHand], 119, 99)],
-    ["until the time is up", 0, leftSeconds(pod([tolerating(30)]), [byHand], 129, 99)],
+    ["counts from the first sight, whatever the taint's time is", 30, leftSeconds(pod([tolerating(30)]), [unreachable], 10)],
+    ["and goes on from there", 10, leftSeconds(pod([tolerating(30)]), [byHand], 119, 129)],
+    ["even if the toleration is shortened", 10, leftSeconds(pod([tolerating(1)]), [byHand], 119, 129)],
+    ["until the time is up", 0, leftSeconds(pod([tolerating(30)]), [byHand], 129, 129)],
     ["uses the first toleration that fits a taint", 300, leftSeconds(pod([tolerating(300, "maintenance"), tolerating(30)]), [byHand], 0)],
     ["and the shortest over all taints", 30, leftSeconds(pod([tolerating(300, "maintenance"), tolerating(30)]), [byHand, unreachable], 0)],
   ])("%s", (_rule, expected, actual) => expect(actual).toBe(expected));
 
   it("marks the pod before it deletes it, and says when it does not", () => {
-    const { actions } = planTaintEviction({ object: pod([]), taints: [byHand], waitsSinceMs: undefined, nowMs: startMs });
+    const { actions } = planTaintEviction({ object: pod([]), taints: [byHand], deadlineMs: undefined, nowMs: startMs });
     expect(actions).toMatchObject([
       {
         verb: "patch",
@@ -54,12 +52,25 @@ describe("planTaintEviction()", () => {
       },
       { verb: "delete" },
     ]);
-    const spared = planTaintEviction({ object: pod([]), taints: [], waitsSinceMs: startMs, nowMs: startMs });
+    const spared = planTaintEviction({ object: pod([]), taints: [], deadlineMs: startMs + 1, nowMs: startMs });
     expect(spared.events).toMatchObject([{ message: "Cancelling deletion of Pod shop/a" }]);
   });
 });
 
 describe("taint eviction controller", () => {
+  it("marks a pod that is terminating already, once", async () => {
+    const { client, pass, close } = await startTestCluster({ controllers: [createTaintEvictionController] });
+    await client.create(resources.pods, pod([]));
+    await client.delete(resources.pods, { namespace: "shop", name: "a" });
+    await client.create<corev1.Node>(resources.nodes, { metadata: { name: "n1" }, spec: { taints: [byHand] } });
+    await pass(10_000);
+    expect(client.objects<corev1.Pod>(resources.pods)[0]?.status?.conditions).toMatchObject([
+      { type: "DisruptionTarget", observedGeneration: 2 },
+    ]);
+    expect(client.objects(resources.events)).toMatchObject([{ count: 1 }]);
+    await close();
+  });
+
   it("waits out tolerationSeconds after a taint that was put by hand, unless it is taken back", async () => {
     const { client, pass, close } = await startTestCluster({ controllers: [createTaintEvictionController] });
     await client.create(resources.nodes, { metadata: { name: "n1" } });
