@@ -3,7 +3,7 @@
 // BD1. A pod is bound after its volumes and devices: they are chosen or made for its node, and no other pod waits for that.
 // BD2. At most BINDINGS_MAX bindings are under way: more would only wait at the api-server, until their time is up.
 // BD3. What a binding that fails had taken is free again before `bind` returns.
-import { type Clock, delay, type Logger } from "@lenj/base";
+import { type Clock, delay, type Logger, messageOf } from "@lenj/base";
 import { type ApiClient, isConflict, isNotFound, objectName, resources } from "@lenj/client";
 import type { WriteCause } from "@lenj/client/cause";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
@@ -23,7 +23,7 @@ export interface BinderPorts {
   readonly logger: Logger;
   readonly cache: ClusterCache;
   /** Called when a binding fails for a pod that still needs a node. */
-  readonly onFailure: (pod: corev1.Pod, message: string) => void;
+  readonly onFailure: (queued: QueuedPod, message: string) => void;
 }
 
 export class Binder {
@@ -41,18 +41,20 @@ export class Binder {
 
   /** `write` makes the binding where it is not the api-server's `binding` that does. False: the pod has no node after all. */
   async bind(
-    { pod, causes = [] }: QueuedPod,
+    queued: QueuedPod,
     node: string,
     preparations: readonly Preparation[],
     stop: AbortSignal,
     write: (binding: corev1.Binding) => Promise<unknown> = (binding) =>
-      this.#create(binding, { revisions: causes, because: `assigned to ${node}` }),
+      this.#create(binding, { revisions: queued.causes ?? [], because: `assigned to ${node}` }),
   ): Promise<boolean> {
     const { cache, logger } = this.#ports;
+    const { pod, causes = [] } = queued;
     const { namespace = "", name = "", uid } = pod.metadata ?? {};
     try {
+      if (preparations.length > 0) await this.#announce(pod, node, stop);
       for (const preparation of preparations)
-        await this.#prepare(preparation, stop, { revisions: causes, because: `pod ${name} needs it on ${node}` });
+        await this.#prepare(pod, preparation, stop, { revisions: causes, because: `pod ${name} needs it on ${node}` });
       this.#underWay += 1;
       try {
         await write({
@@ -75,14 +77,27 @@ export class Binder {
       if (isNotFound(error) || isConflict(error)) return false;
       const { message } = error as Error;
       logger.warn("Failed to bind pod", { pod: objectName(pod), node, error: message });
-      if (!stop.aborted) this.#ports.onFailure(pod, message);
+      if (!stop.aborted && cache.pod(objectName(pod))?.metadata?.uid === uid) this.#ports.onFailure(queued, message);
       return false;
     }
   }
 
   async #create(binding: corev1.Binding, cause: WriteCause): Promise<void> {
     const { namespace = "", name = "" } = binding.metadata ?? {};
-    await this.#ports.client.create(resources.pods, binding, { namespace, name, subresource: "binding", cause });
+    await this.#ports.client.create(resources.pods, binding, { namespace, name, subresource: "binding", cause }).catch((error: unknown) => {
+      if (isNotFound(error) || isConflict(error)) throw error;
+      throw new Error(`running Bind plugin "DefaultBinder": ${messageOf(error)}`, { cause: error });
+    });
+  }
+
+  /** Tells node autoscalers where a pod will run while it waits for volumes or devices. The binding does not depend on it. */
+  async #announce({ metadata }: corev1.Pod, nominatedNodeName: string, signal: AbortSignal): Promise<void> {
+    const { client, logger } = this.#ports;
+    const { namespace = "", name = "", uid } = metadata ?? {};
+    const body = { metadata: { uid }, status: { nominatedNodeName } };
+    await client
+      .patch(resources.pods, { namespace, name }, { type: "merge", body }, { subresource: "status", signal })
+      .catch((error: unknown) => logger.debug("Failed to nominate node", { pod: `${namespace}/${name}`, error: messageOf(error) }));
   }
 
   /** The kubelet finds the claim by the pod's status. What a failure leaves behind, the next try gives back. */
@@ -98,6 +113,7 @@ export class Binder {
 
   /** BD1. */
   async #prepare(
+    pod: corev1.Pod,
     { writes, claimWrites, newClaim, isReady, waitMaxMs = PREPARE_MAX_MS }: Preparation,
     stop: AbortSignal,
     cause: WriteCause,
@@ -108,6 +124,7 @@ export class Binder {
     for (const write of claimWrites ?? []) await writeClaim(this.#ports, write, stop);
     const deadlineMs = clock.monotonicMs() + waitMaxMs;
     while (!isReady(cache.volumes)) {
+      if (cache.pod(objectName(pod))?.metadata?.uid !== pod.metadata?.uid) throw new Error("pod does not exist any more");
       if (clock.monotonicMs() > deadlineMs) throw new Error("binding volumes: timed out waiting for the condition");
       await delay(clock, PREBIND_POLL_MS, stop);
     }

@@ -1,7 +1,7 @@
 // Carries a preemption out: keeps the room for the pod, tells the victims why, and ends them.
 //
 // PE1. A pod is told once that its victims are gone, or that they will not go; until then nobody else is evicted for it.
-import { type Clock, type Logger, TaskGroup } from "@lenj/base";
+import { type Clock, defined, type Logger, TaskGroup } from "@lenj/base";
 import { type ApiClient, type EventRecorder, isConflict, isNotFound, objectName, referenceTo, resources } from "@lenj/client";
 import type { WriteCause } from "@lenj/client/cause";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -13,10 +13,9 @@ export interface PreemptorPorts {
   readonly cache: ClusterCache;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly recorder: EventRecorder;
-  readonly schedulerName: string;
+  readonly recorder: (schedulerName: string) => EventRecorder;
   /** The pod is worth another try: its victims are gone, one of them stays, or its room went to another. */
-  readonly onSettled: (key: string) => void;
+  readonly onSettled: (key: string, hasFailed: boolean) => void;
 }
 
 interface Eviction {
@@ -68,7 +67,7 @@ export class Preemptor {
       await this.#releaseLesser(pod, plan.node);
       const areGoing = await Promise.all(plan.victims.map((victim) => this.#evict(pod, plan.node, victim, cause)));
       eviction.isBeingWritten = false;
-      if (eviction.victims.size === 0 || areGoing.includes(false)) this.#settle(key, eviction);
+      if (eviction.victims.size === 0 || areGoing.includes(false)) this.#settle(key, eviction, areGoing.includes(false));
     });
   }
 
@@ -86,9 +85,9 @@ export class Preemptor {
     return this.#tasks.close();
   }
 
-  #settle(key: string, eviction: Eviction | undefined = this.#evictions.get(key)): void {
+  #settle(key: string, eviction: Eviction | undefined = this.#evictions.get(key), hasFailed = false): void {
     if (eviction !== undefined && this.#evictions.get(key) === eviction) this.#evictions.delete(key);
-    this.#ports.onSettled(key);
+    this.#ports.onSettled(key, hasFailed);
   }
 
   /** False: the victim stays, for now at least. */
@@ -96,8 +95,9 @@ export class Preemptor {
     const { client, recorder, logger } = this.#ports;
     const { namespace = "", name = "", uid, deletionTimestamp } = victim.metadata ?? {};
     if (deletionTimestamp !== undefined) return true;
+    const schedulerName = pod.spec?.schedulerName ?? "default-scheduler";
     try {
-      await this.#markPreempted(victim, cause);
+      await this.#markPreempted(victim, schedulerName, cause);
       await client.delete(resources.pods, { namespace, name }, { cause, ...(uid !== undefined && { preconditions: { uid } }) });
     } catch (error) {
       // Gone, or another of its name by now.
@@ -105,19 +105,25 @@ export class Preemptor {
       logger.warn("Failed to preempt pod", { victim: objectName(victim), error: (error as Error).message });
       return false;
     }
-    recorder.event(referenceTo(victim, podKind), "Normal", "Preempted", `Preempted by pod ${pod.metadata?.uid} on node ${node}`);
+    recorder(schedulerName).event(
+      referenceTo(victim, podKind),
+      "Normal",
+      "Preempted",
+      `Preempted by pod ${pod.metadata?.uid} on node ${node}`,
+    );
     logger.info("Preempted pod", { pod: objectName(pod), victim: objectName(victim), node });
     return true;
   }
 
   /** Says in the pod's status why it goes, for its owner. */
-  async #markPreempted(victim: corev1.Pod, cause: WriteCause): Promise<void> {
-    const { client, clock, schedulerName } = this.#ports;
+  async #markPreempted(victim: corev1.Pod, schedulerName: string, cause: WriteCause): Promise<void> {
+    const { client, clock } = this.#ports;
     const { namespace = "", name = "", uid } = victim.metadata ?? {};
     const condition: corev1.PodCondition = {
       type: "DisruptionTarget",
       status: "True",
       reason: PREEMPTED,
+      ...defined({ observedGeneration: victim.metadata?.generation }),
       message: `${schedulerName}: preempting to accommodate a higher priority pod`,
       lastTransitionTime: timestamp(clock.wallMs()),
     };

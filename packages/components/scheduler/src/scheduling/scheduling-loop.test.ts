@@ -81,8 +81,6 @@ describe("scheduling loop", () => {
     await client.seed(resources.pods, pod("greedy", 50));
     await client.delete(resources.pods, { namespace: "shop", name: "low" }, { gracePeriodSeconds: 0 });
     await pass(0);
-    expect([read("greedy")?.spec?.nodeName, read("urgent")?.spec?.nodeName]).toEqual([undefined, undefined]);
-    await pass(1_000);
     expect([read("greedy")?.spec?.nodeName, read("urgent")?.spec?.nodeName]).toEqual([undefined, "n1"]);
     expect(events.filter((event) => event.startsWith("Preempted"))).toEqual(["Preempted low"]);
     await close();
@@ -121,6 +119,68 @@ describe("scheduling loop", () => {
     await client.delete(resources.pods, { namespace: "shop", name: "urgent" }, { gracePeriodSeconds: 0 });
     await pass(2_000);
     expect(read("next")?.spec?.nodeName).toBe("n1");
+    await close();
+  });
+
+  it("clears a nomination once preemption cannot help", async () => {
+    const { client, pass, close, read } = await start(["n1"]);
+    await client.seed(
+      resources.pods,
+      { ...pod("huge", 100, "2"), status: { nominatedNodeName: "n1" } } as corev1.Pod,
+      pod("small", 1, "100m"),
+    );
+    await pass(0);
+    await pass(0);
+    expect([read("huge")?.status?.nominatedNodeName, read("small")?.spec?.nodeName]).toEqual([undefined, "n1"]);
+    await close();
+  });
+
+  it("gives the room of a pod that has shrunk to another, and keeps none for a resize that is infeasible", async () => {
+    const { client, pass, close, read } = await start(["n1"]);
+    const holding = (cpu: string) => ({
+      containerStatuses: [{ name: "c", ready: true, restartCount: 0, image: "c", imageID: "", resources: { requests: { cpu } } }],
+    });
+    const conditions = [{ type: "PodResizePending", status: "True", reason: "Infeasible" }];
+    await client.seed(resources.pods, {
+      ...pod("old", 0, "9", { nodeName: "n1" }),
+      status: { conditions, ...holding("800m") },
+    } as corev1.Pod);
+    await client.seed(resources.pods, pod("new", 0));
+    await pass(0);
+    expect(read("new")?.spec?.nodeName).toBeUndefined();
+    const body = { status: holding("100m") };
+    await client.patch(resources.pods, { namespace: "shop", name: "old" }, { type: "merge", body }, { subresource: "status" });
+    await pass(0);
+    expect(read("new")?.spec?.nodeName).toBe("n1");
+    await close();
+  });
+
+  it("nominates the node while a volume is provisioned, and starts again if the provisioner takes the node back", async () => {
+    const { client, pass, close, read } = await start(["n1"]);
+    const key = { namespace: "shop", name: "data" };
+    await client.seed(resources.storageClasses, {
+      metadata: { name: "late" },
+      provisioner: "example.com/disk",
+      volumeBindingMode: "WaitForFirstConsumer",
+    } as object);
+    await client.create<corev1.PersistentVolumeClaim>(resources.persistentVolumeClaims, {
+      metadata: key,
+      spec: { storageClassName: "late", accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
+    });
+    await pass(0);
+    await client.seed(resources.pods, pod("db", 0, "100m", { volumes: [{ name: "v", persistentVolumeClaim: { claimName: "data" } }] }));
+    await pass(0);
+    expect(read("db")?.status?.nominatedNodeName).toBe("n1");
+    await client.patch(resources.persistentVolumeClaims, key, { type: "merge", body: { metadata: { annotations: null } } });
+    await pass(100);
+    expect(read("db")?.status?.nominatedNodeName).toBeUndefined();
+    expect(read("db")?.status?.conditions).toMatchObject([
+      { reason: "SchedulerError", message: 'running PreBind plugin "VolumeBinding": binding volumes: provisioning failed for PVC "data"' },
+    ]);
+    await pass(1_000);
+    expect(client.objects(resources.persistentVolumeClaims)[0]?.metadata?.annotations).toEqual({
+      "volume.kubernetes.io/selected-node": "n1",
+    });
     await close();
   });
 

@@ -20,6 +20,7 @@ import {
   type PlacedPod,
   type PluginScores,
   placePod,
+  preemptionFailures,
   preemptionObstacle,
   type QueuedPod,
   Ranking,
@@ -80,7 +81,6 @@ export class SchedulingLoop {
     const { clock, informers, metrics, profiles, initialBackoffMs, maxBackoffMs } = options;
     const names = profiles.map(({ schedulerName }) => schedulerName);
     const plugins = profiles.flatMap((profile) => profile.plugins);
-    const [schedulerName = ""] = names;
     const onIncoming: SchedulingQueueOptions["onIncoming"] = (place, cause) => this.#metrics.onIncoming(place, cause);
     this.#queue = new SchedulingQueue({ clock, plugins, initialBackoffMs, maxBackoffMs, unschedulableMaxMs, onIncoming });
     this.#cache = new ClusterCache(informers, new Set(names), {
@@ -90,13 +90,11 @@ export class SchedulingLoop {
     });
     this.journal = new AttemptJournal(clock);
     this.#extenders = new Extenders(options.extenders ?? [], options.logger);
-    const onFailure = (pod: corev1.Pod, message: string): void =>
-      options.recorder(this.#profileOf(pod).schedulerName).event(referenceTo(pod, podKind), "Warning", "FailedScheduling", message);
+    const onFailure = (queued: QueuedPod, message: string): void => this.#reportError(queued, message);
     this.#binder = new Binder({ ...options, cache: this.#cache, onFailure });
     this.#reporter = new StatusReporter({ ...options, podOf: (key) => this.#cache.pod(key) });
-    const onSettled = (key: string): void => this.#touch(() => this.#queue.onPreempted(key));
-    const recorder = options.recorder(schedulerName);
-    this.#preemptor = new Preemptor({ ...options, schedulerName, recorder, cache: this.#cache, onSettled });
+    const onSettled = (key: string, hasFailed: boolean): void => this.#touch(() => this.#queue.onPreempted(key, hasFailed));
+    this.#preemptor = new Preemptor({ ...options, cache: this.#cache, onSettled });
     this.#metrics = new SchedulerMetrics(metrics, this.#queue);
   }
 
@@ -202,9 +200,15 @@ export class SchedulingLoop {
     const { message } = error as Error;
     this.#metrics.onDecision("error", schedulerName, 0);
     this.options.logger.warn("Failed to schedule pod", { pod: key, error });
-    this.options.recorder(schedulerName).event(referenceTo(pod, podKind), "Warning", "FailedScheduling", message);
     this.#queue.requeueFailed(key);
-    this.#reporter.report(queued, message, undefined, "SchedulerError");
+    this.#reportError(queued, message);
+  }
+
+  #reportError(queued: QueuedPod, message: string): void {
+    const { pod } = queued;
+    this.options.recorder(this.#profileOf(pod).schedulerName).event(referenceTo(pod, podKind), "Warning", "FailedScheduling", message);
+    this.#cache.clearNomination(pod);
+    this.#reporter.report(queued, message, null, "SchedulerError");
   }
 
   async #bind(queued: QueuedPod, node: string, preparations: readonly Preparation[], stop: AbortSignal): Promise<void> {
@@ -213,6 +217,8 @@ export class SchedulingLoop {
     const { clock, recorder: recorderOf, logger } = this.options;
     const startedMs = clock.monotonicMs();
     const { schedulerName } = this.#profileOf(pod);
+    const reporting = this.#reporter.withdraw(key);
+    if (reporting !== undefined) await reporting;
     const isBound = await this.#binder.bind(queued, node, preparations, stop, extender && ((binding) => extender.bind(binding)));
     this.#metrics.onExtensionPoint("Bind", schedulerName, (clock.monotonicMs() - startedMs) / 1_000, isBound ? "Success" : "Error");
     if (isBound) {
@@ -245,9 +251,15 @@ export class SchedulingLoop {
     const seconds = (clock.monotonicMs() - startedMs) / 1_000;
     if (obstacle === undefined)
       this.#metrics.onExtensionPoint("PostFilter", schedulerName, seconds, plan === undefined ? "Unschedulable" : "Success");
-    const unhelpful = plan === undefined ? (obstacle ?? formatPreemptionMessage(snapshot.nodes.length, rejections)) : undefined;
+    const unhelpful =
+      plan === undefined
+        ? (obstacle ?? formatPreemptionMessage(snapshot.nodes.length, preemptionFailures(placePod(pod), snapshot, rejections, plugins)))
+        : undefined;
     const message = formatFitMessage(snapshot.nodes.length, rejections, unhelpful, this.#releaseClaim(pod, plugins, snapshot));
     const rejectedBy = new Set([...rejections.values()].map((rejection) => rejection.plugin));
+    // Preemption cannot help any more, so the room that was kept for the pod is free.
+    const isHopeless = plan === undefined && (obstacle === undefined || !isPreempting);
+    if (isHopeless) this.#cache.clearNomination(pod);
     this.#queue.requeueRejected(queued.key, rejectedBy, plan !== undefined || this.#preemptor.isEvictingFor(queued.key));
     logger.info("Unable to schedule pod", { verb: "wait", pod: queued.key, reason: message });
     recorder.event(referenceTo(pod, podKind), "Warning", "FailedScheduling", message);
@@ -255,7 +267,7 @@ export class SchedulingLoop {
       this.#metrics.onPreemption(plan.victims.length);
       this.#preemptor.preempt(queued, plan);
     }
-    this.#reporter.report(queued, message, plan?.node);
+    this.#reporter.report(queued, message, isHopeless ? null : plan?.node);
   }
 
   /** What became of the pod's devices, in upstream's words. */

@@ -2,6 +2,7 @@
 //
 // SR1. Of several reports about one pod the newest is written; an older one that still waits is dropped.
 // SR2. At most LANES writes are under way, and never two about one pod.
+// SR3. A pod is bound only after its last report is written or dropped: a later write would undo its PodScheduled condition.
 import { type Clock, type Logger, TaskGroup } from "@lenj/base";
 import { type ApiClient, isNotFound, objectName, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -22,27 +23,38 @@ interface Report {
   readonly pod: corev1.Pod;
   readonly causes: readonly number[];
   readonly message: string;
-  readonly nominatedNodeName: string | undefined;
+  readonly nominatedNodeName: string | null | undefined;
   readonly reason: string;
 }
 
 export class StatusReporter {
   readonly #ports: StatusReporterPorts;
   readonly #waiting = new Map<string, Report>();
-  readonly #busy = new Set<string>();
+  readonly #busy = new Map<string, Promise<void>>();
   readonly #tasks = new TaskGroup();
 
   constructor(ports: StatusReporterPorts) {
     this.#ports = ports;
   }
 
-  /** `reason`: "Unschedulable", or "SchedulerError" where no decision was made. */
-  report({ pod, causes = [] }: QueuedPod, message: string, nominatedNodeName: string | undefined, reason = "Unschedulable"): void {
+  /** `reason`: "Unschedulable", or "SchedulerError" where no decision was made. `nominatedNodeName`: undefined keeps it, and null clears it. */
+  report({ pod, causes = [] }: QueuedPod, message: string, nominatedNodeName: string | null | undefined, reason = "Unschedulable"): void {
     const key = objectName(pod);
-    const known = this.#ports.podOf(key)?.status?.conditions?.find((condition) => condition.type === "PodScheduled");
-    if (known?.status === "False" && known.message === message && nominatedNodeName === undefined) return;
-    this.#waiting.set(key, { pod, causes, message, nominatedNodeName, reason });
+    const { status } = this.#ports.podOf(key) ?? {};
+    const known = status?.conditions?.find((condition) => condition.type === "PodScheduled");
+    const isKnown = known?.status === "False" && known.message === message && known.observedGeneration === pod.metadata?.generation;
+    const isNominationKnown = nominatedNodeName === undefined || (nominatedNodeName === null && status?.nominatedNodeName === undefined);
+    if (isKnown && isNominationKnown && !this.#waiting.has(key) && !this.#busy.has(key)) return;
+    // A report that is dropped (SR1) hands on its nomination.
+    const nomination = nominatedNodeName === undefined ? this.#waiting.get(key)?.nominatedNodeName : nominatedNodeName;
+    this.#waiting.set(key, { pod, causes, message, nominatedNodeName: nomination, reason });
     this.#next();
+  }
+
+  /** SR3. Undefined if no write is under way. */
+  withdraw(key: string): Promise<void> | undefined {
+    this.#waiting.delete(key);
+    return this.#busy.get(key);
   }
 
   /** Drops what is not written yet. */
@@ -56,9 +68,10 @@ export class StatusReporter {
       if (this.#busy.size >= LANES) return;
       if (this.#busy.has(key)) continue;
       this.#waiting.delete(key);
-      this.#busy.add(key);
+      const written = this.#write(key, report);
+      this.#busy.set(key, written);
       this.#tasks.run(`report ${key}`, async () => {
-        await this.#write(key, report);
+        await written;
         this.#busy.delete(key);
         this.#next();
       });
@@ -78,7 +91,10 @@ export class StatusReporter {
       lastProbeTime: null,
       lastTransitionTime: known?.status === "False" ? known.lastTransitionTime : now,
     };
-    const body = { status: { conditions: [condition], ...(nominatedNodeName === undefined ? {} : { nominatedNodeName }) } };
+    const body = {
+      metadata: { uid: pod.metadata?.uid },
+      status: { conditions: [condition], ...(nominatedNodeName === undefined ? {} : { nominatedNodeName }) },
+    };
     const { namespace = "", name = "" } = pod.metadata ?? {};
     try {
       await client.patch(

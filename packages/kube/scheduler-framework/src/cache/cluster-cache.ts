@@ -7,6 +7,7 @@ import { isPodFinished } from "@lenj/client/object-state";
 import type { corev1, policyv1 } from "@lenj/proto/k8s";
 import type { ClusterEvent, EventSubject } from "../core/framework.js";
 import { type NodeSnapshot, type PlacedPod, placePod } from "../core/node-snapshot.js";
+import { podRequests } from "../core/pod-resources.js";
 import { hasCapacity } from "./capacity.js";
 import { DeviceCache } from "./device-cache.js";
 import { NodeTable } from "./node-table.js";
@@ -45,7 +46,10 @@ export class ClusterCache {
     this.#nodes.addHandler({
       onAdd: (node) => this.#onNode(undefined, node),
       onUpdate: (before, node) => this.#onNode(before, node),
-      onDelete: (node) => this.#table.removeNode(node.metadata?.name ?? ""),
+      onDelete: (node) => {
+        this.#table.removeNode(node.metadata?.name ?? "");
+        handlers.onEvent("NodeDelete");
+      },
     });
     this.#pods.addHandler({
       onAdd: (pod) => this.#onPod(undefined, pod),
@@ -77,6 +81,10 @@ export class ClusterCache {
 
   nominatedNode(key: string): string | undefined {
     return this.#nominated.nodeOf(key);
+  }
+
+  clearNomination(pod: corev1.Pod): void {
+    this.#dropNomination(objectName(pod), pod);
   }
 
   /** Pods that wait for a node, less important than `priority`: their room may go to another. */
@@ -141,12 +149,14 @@ export class ClusterCache {
     }
     const nominated = pod.status?.nominatedNodeName;
     if (nodeName || pod.metadata?.deletionTimestamp !== undefined) this.#dropNomination(key, pod, nodeName);
-    else if (nominated) this.nominate(pod, nominated);
+    // An assumed pod counts on its node already.
+    else if (nominated && this.#table.placedNode(key) === undefined) this.nominate(pod, nominated);
     else if (before?.status?.nominatedNodeName) this.#dropNomination(key, pod);
     if (nodeName) {
       this.handlers.onPodGone(key);
       this.#table.place(key, nodeName, pod);
       if (!before?.spec?.nodeName || !sameLabels(before, pod)) this.handlers.onEvent("PodLabel", { pod });
+      if (before?.spec?.nodeName && hasShrunk(before, pod)) this.#onCapacityFreed(pod, nodeName);
       return;
     }
     if (!this.schedulerNames.has(pod.spec?.schedulerName ?? "default-scheduler") || pod.metadata?.deletionTimestamp !== undefined) {
@@ -180,6 +190,11 @@ export class ClusterCache {
     };
     this.handlers.onEvent("PodDelete", { pod, hasRoomFor });
   }
+}
+
+function hasShrunk(before: corev1.Pod, pod: corev1.Pod): boolean {
+  const [old, now] = [podRequests(before).actual, podRequests(pod).actual];
+  return now.milliCPU < old.milliCPU || now.memoryBytes < old.memoryBytes;
 }
 
 const sameLabels = (a: corev1.Pod, b: corev1.Pod): boolean => JSON.stringify(a.metadata?.labels) === JSON.stringify(b.metadata?.labels);

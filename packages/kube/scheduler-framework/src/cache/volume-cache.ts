@@ -5,6 +5,8 @@ import { type Informer, type InformerFactory, resources } from "@lenj/client";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import type { VolumeView } from "../core/node-snapshot.js";
 
+const BY_NODE = "attachedNode";
+
 export class VolumeCache implements VolumeView {
   readonly #claims: Informer<corev1.PersistentVolumeClaim>;
   readonly #volumes: Informer<corev1.PersistentVolume>;
@@ -12,6 +14,7 @@ export class VolumeCache implements VolumeView {
   readonly #nodes: Informer<storagev1.CSINode>;
   readonly #drivers: Informer<storagev1.CSIDriver>;
   readonly #capacities: Informer<storagev1.CSIStorageCapacity>;
+  readonly #attachments: Informer<storagev1.VolumeAttachment>;
   readonly #taken = new Set<string>();
 
   constructor(informers: InformerFactory, onChange: () => void) {
@@ -21,8 +24,11 @@ export class VolumeCache implements VolumeView {
     this.#nodes = informers.informer<storagev1.CSINode>({ group: "storage.k8s.io", version: "v1", resource: "csinodes" });
     this.#drivers = informers.informer<storagev1.CSIDriver>(resources.csiDrivers);
     this.#capacities = informers.informer<storagev1.CSIStorageCapacity>(resources.csiStorageCapacities);
-    for (const informer of [this.#claims, this.#volumes, this.#classes, this.#capacities])
+    for (const informer of [this.#claims, this.#volumes, this.#classes, this.#capacities, this.#nodes, this.#drivers])
       informer.addHandler({ onAdd: onChange, onUpdate: onChange });
+    this.#attachments = informers.informer<storagev1.VolumeAttachment>(resources.volumeAttachments);
+    this.#attachments.addIndex(BY_NODE, ({ spec }) => [spec.nodeName]);
+    this.#attachments.addHandler({ onDelete: onChange });
   }
 
   get caches(): readonly Pick<Informer<corev1.PersistentVolume>, "whenSynced" | "hasSynced">[] {
@@ -50,6 +56,10 @@ export class VolumeCache implements VolumeView {
 
   csiNode(name: string): storagev1.CSINode | undefined {
     return this.#nodes.lister.get(undefined, name);
+  }
+
+  attachmentsOn(node: string): readonly storagev1.VolumeAttachment[] {
+    return this.#attachments.lister.byIndex(BY_NODE, node);
   }
 
   csiDriver(name: string): storagev1.CSIDriver | undefined {

@@ -5,7 +5,7 @@ import { node, pod, snapshotOf } from "../testing/cluster.js";
 import { schedulePod } from "./cycle.js";
 import { formatFitMessage, formatPreemptionMessage } from "./fit-message.js";
 import { type NodeSnapshot, placePod } from "./node-snapshot.js";
-import { planPreemption, preemptionObstacle } from "./preemption.js";
+import { planPreemption, preemptionFailures, preemptionObstacle } from "./preemption.js";
 
 function decide(about: corev1.Pod, snapshot: NodeSnapshot): ReturnType<typeof schedulePod> {
   return schedulePod(placePod(about), snapshot, defaultPlugins, { random: new SeededRandom(1), startOffset: 0 });
@@ -18,7 +18,11 @@ function failure(about: corev1.Pod, snapshot: NodeSnapshot): string {
   const { rejections } = decision;
   const obstacle = preemptionObstacle(about, false);
   const plan = obstacle === undefined ? planPreemption(placePod(about), snapshot, rejections, defaultPlugins) : undefined;
-  const unhelpful = plan === undefined ? (obstacle ?? formatPreemptionMessage(snapshot.nodes.length, rejections)) : undefined;
+  const unhelpful =
+    plan === undefined
+      ? (obstacle ??
+        formatPreemptionMessage(snapshot.nodes.length, preemptionFailures(placePod(about), snapshot, rejections, defaultPlugins)))
+      : undefined;
   return formatFitMessage(snapshot.nodes.length, rejections, unhelpful);
 }
 
@@ -85,6 +89,13 @@ describe("FailedScheduling", () => {
     );
     expect(failure(pod({ requests: { cpu: "500m" } }), nodes)).toBe(
       "0/2 nodes are available: 1 Insufficient cpu, 1 node(s) were unschedulable. no new claims to deallocate, preemption: 0/2 nodes are available: 1 No preemption victims found for incoming pod, 1 Preemption is not helpful for scheduling.",
+    );
+  });
+
+  it("tells what still stands in the way once all possible victims are gone", () => {
+    const pods = [pod({ name: "high", priority: 99, requests: { cpu: "800m" } }), pod({ name: "low", requests: { cpu: "100m" } })];
+    expect(failure(pod({ priority: 10, requests: { cpu: "500m" } }), snapshotOf([node("full", { pods })]))).toContain(
+      "preemption: 0/1 nodes are available: 1 Insufficient cpu.",
     );
   });
 

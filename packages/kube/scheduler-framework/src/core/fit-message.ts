@@ -16,10 +16,7 @@ export function formatFitMessage(
 }
 
 /** Why preemption did not help, counted the same way. */
-export function formatPreemptionMessage(nodeCount: number, rejections: ReadonlyMap<string, Rejection>): string {
-  const reasons = [...rejections.values()].map((rejection) =>
-    rejection.isResolvable ? "No preemption victims found for incoming pod" : "Preemption is not helpful for scheduling",
-  );
+export function formatPreemptionMessage(nodeCount: number, reasons: readonly string[]): string {
   return `0/${nodeCount} nodes are available: ${formatCounts(reasons)}.`;
 }
 

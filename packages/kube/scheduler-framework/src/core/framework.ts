@@ -59,7 +59,17 @@ export interface Preparation {
 
 /** Changes in the cluster that may make a rejected pod schedulable. */
 export type ClusterEvent =
-  "NodeAdd" | "NodeAllocatable" | "NodeLabel" | "NodeTaint" | "PodDelete" | "PodLabel" | "PodUpdate" | "ResourceClaim" | "Volume" | "Other";
+  | "NodeAdd"
+  | "NodeAllocatable"
+  | "NodeDelete"
+  | "NodeLabel"
+  | "NodeTaint"
+  | "PodDelete"
+  | "PodLabel"
+  | "PodUpdate"
+  | "ResourceClaim"
+  | "Volume"
+  | "Other";
 
 /** What an event is about: the node as it is now, or the pod that came, changed or went. */
 export interface EventSubject {

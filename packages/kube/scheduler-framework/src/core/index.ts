@@ -7,6 +7,6 @@ export { formatFitMessage, formatPreemptionMessage } from "./fit-message.js";
 export type { ClaimWrite, ClusterEvent, EventSubject, NewClaim, Plugin, PreemptionPlan, Preparation, Rejection } from "./framework.js";
 export { createNodeInfo, type DeviceUse, type NodeInfo, type NodeSnapshot, type PlacedPod, placePod } from "./node-snapshot.js";
 export { podLimits, podRequests, type ResourceAmounts } from "./pod-resources.js";
-export { choosePreemption, findPreemptions, planPreemption, preemptionObstacle, priorityOf } from "./preemption.js";
+export { choosePreemption, findPreemptions, planPreemption, preemptionFailures, preemptionObstacle, priorityOf } from "./preemption.js";
 export { Ranking } from "./ranking.js";
 export { type QueuedPod, SchedulingQueue, type SchedulingQueueOptions } from "./scheduling-queue.js";

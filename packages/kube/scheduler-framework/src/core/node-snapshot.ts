@@ -94,6 +94,7 @@ export interface VolumeView {
   storageClass(name: string): storagev1.StorageClass | undefined;
   /** What CSI drivers say of a node. */
   csiNode?(name: string): storagev1.CSINode | undefined;
+  attachmentsOn?(node: string): readonly storagev1.VolumeAttachment[];
   csiDriver?(name: string): storagev1.CSIDriver | undefined;
   /** The storage capacity that CSI drivers report. */
   capacities?(): readonly storagev1.CSIStorageCapacity[];

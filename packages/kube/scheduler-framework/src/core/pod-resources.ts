@@ -77,12 +77,7 @@ export function podRequests(pod: corev1.Pod): PodRequests {
 const knownRequests = new WeakMap<corev1.Pod, PodRequests>();
 
 function countRequests(pod: corev1.Pod): PodRequests {
-  const held = heldByContainer(pod);
-  const actual = sumRequests(pod, (container) => {
-    const wanted = parseResources(container.resources?.requests);
-    const now = held?.get(container.name);
-    return now === undefined ? wanted : maxResources(wanted, now);
-  });
+  const actual = sumRequests(pod, (container) => effectiveRequests(pod, container));
   const scored = sumRequests(pod, (container) => {
     const requests = container.resources?.requests;
     const amounts = parseResources(requests);
@@ -95,10 +90,15 @@ function countRequests(pod: corev1.Pod): PodRequests {
   return { actual, scored: { milliCPU: scored.milliCPU, memoryBytes: scored.memoryBytes } };
 }
 
-/** A container that is being resized takes the larger of what it has and what it is to have. Undefined: none is. */
-function heldByContainer({ status }: corev1.Pod): ReadonlyMap<string, ResourceAmounts> | undefined {
-  if (status?.conditions?.some(({ type }) => type === "PodResizePending" || type === "PodResizeInProgress") !== true) return undefined;
-  return new Map((status.containerStatuses ?? []).map(({ name, resources }) => [name, parseResources(resources?.requests)]));
+/** During a resize, a container takes the larger of what it has and what it is to have, unless the node has refused that for good. */
+function effectiveRequests({ spec, status }: corev1.Pod, container: corev1.Container): ResourceAmounts {
+  const wanted = parseResources(container.resources?.requests);
+  const isSidecar = container.restartPolicy === "Always" && spec?.initContainers?.includes(container) === true;
+  const now = (isSidecar ? status?.initContainerStatuses : status?.containerStatuses)?.find(({ name }) => name === container.name);
+  if (now?.resources === undefined) return wanted;
+  const held = maxResources(parseResources(now.resources.requests), parseResources(now.allocatedResources));
+  const isInfeasible = status?.conditions?.some(({ type, reason }) => type === "PodResizePending" && reason === "Infeasible");
+  return isInfeasible === true ? held : maxResources(wanted, held);
 }
 
 /** What a pod may take at most, for resources that all say a limit of. Upstream: component-helpers resource.PodLimits. */

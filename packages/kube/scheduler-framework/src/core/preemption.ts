@@ -76,6 +76,29 @@ export function findPreemptions(
   return plans;
 }
 
+/** Why evicting from the node does not help, in upstream's words. */
+function obstaclesOn(known: Filters, node: NodeInfo): readonly string[] {
+  const own = priorityOf(known.pod.pod);
+  const lesser = node.pods.filter((placed) => priorityOf(placed.pod) < own);
+  if (lesser.length === 0) return ["No preemption victims found for incoming pod"];
+  const supposed = lesser.reduce((filters, placed) => supposePod(filters, placed, node, -1), known);
+  const rest = node.pods.filter((placed) => priorityOf(placed.pod) >= own);
+  return rejectionBesideNominated(supposed, withPods(node, rest))?.reasons ?? [];
+}
+
+/** The reasons of all nodes, for a pod that preemption cannot help. */
+export function preemptionFailures(
+  pod: PlacedPod,
+  snapshot: NodeSnapshot,
+  rejections: ReadonlyMap<string, Rejection>,
+  plugins: readonly Plugin[],
+): string[] {
+  const known = prepareFilters(pod, snapshot, plugins);
+  return snapshot.nodes.flatMap((node) =>
+    rejections.get(node.name)?.isResolvable === true ? obstaclesOn(known, node) : ["Preemption is not helpful for scheduling"],
+  );
+}
+
 /** The least important pods of a node whose going makes room; undefined: no set of them does. */
 function chooseVictims(known: Filters, node: NodeInfo, budgets: readonly policyv1.PodDisruptionBudget[]): PreemptionPlan | undefined {
   const own = priorityOf(known.pod.pod);

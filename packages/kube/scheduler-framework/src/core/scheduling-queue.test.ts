@@ -84,12 +84,30 @@ describe("SchedulingQueue", () => {
     expect(places(queue)).toEqual({ backoff: 1 });
   });
 
-  it("doubles the back-off from one second to ten", () => {
+  it("tries a woken pod during its back-off, but only after the active ones", () => {
+    const { queue, put, reject } = queueOf();
+    put("woken", pod({ priority: 10 }));
+    reject("Fit");
+    queue.onEvent("NodeAdd");
+    put("new");
+    expect([queue.take()?.key, queue.take()?.key]).toEqual(["new", "woken"]);
+  });
+
+  it("puts a pod that failed behind those that were queued meanwhile", () => {
     const { queue, clock, put, reject } = queueOf();
+    put("old");
+    put("young");
+    reject("Fit");
+    clock.advance(1_000);
+    queue.onEvent("NodeAdd");
+    expect([queue.take()?.key, queue.take()?.key]).toEqual(["young", "old"]);
+  });
+
+  it("doubles the back-off after errors from one second to ten", () => {
+    const { queue, clock, put } = queueOf();
     put("p");
     const waits = Array.from({ length: 6 }, () => {
-      reject("Fit");
-      queue.onEvent("NodeAdd");
+      queue.requeueFailed(queue.take()?.key ?? "");
       const waitMs = queue.nextDueInMs() ?? 0;
       clock.advance(waitMs - 1);
       expect(queue.take()).toBeUndefined();

@@ -1,8 +1,9 @@
 // Pods waiting for a node: to be tried now, after a back-off, or when something in the cluster changed.
 //
 // Q1. A pod is in exactly one place: active, backing off, unschedulable, gated or in flight.
-// Q2. Active pods leave by priority, then by the time they were first queued.
+// Q2. Active pods leave by priority, then by the time they were queued or last failed.
 // Q3. An event that arrives while a pod is in flight counts for it: had it come a moment later it would have woken the pod.
+// Q4. While no pod is active, a rejected pod that was woken need not wait for its back-off. After an error, it must.
 // Upstream: pkg/scheduler/backend/queue.
 import type { Clock } from "@lenj/base";
 import { eventRevision, withRevision } from "@lenj/client/cause";
@@ -18,7 +19,7 @@ export interface QueuedPod {
   readonly key: string;
   pod: corev1.Pod;
   readonly queuedAtMs: number;
-  readonly sequence: number;
+  sequence: number;
   attempts: number;
   /** Names of the plugins that rejected it last. */
   rejectedBy: ReadonlySet<string>;
@@ -49,6 +50,9 @@ interface Entry {
   place: Place;
   /** When it leaves back-off. */
   dueMs: number;
+  /** Errors since it was last rejected. */
+  errors: number;
+  rejections: number;
 }
 
 interface Happening {
@@ -67,7 +71,12 @@ export class SchedulingQueue {
   };
   /** In the order in which they are tried. */
   readonly #active = new BTree<Entry, undefined>(undefined, compareActive);
-  readonly #backingOff = new BTree<Entry, undefined>(undefined, (a, b) => a.dueMs - b.dueMs || a.queued.sequence - b.queued.sequence);
+  readonly #backingOff = new BTree<Entry, undefined>(undefined, compareBackingOff);
+  /** Those of them that may leave early (Q4). Back-offs that end within the same second go by priority. */
+  readonly #early = new BTree<Entry, undefined>(
+    undefined,
+    (a, b) => Math.floor(a.dueMs / 1_000) - Math.floor(b.dueMs / 1_000) || compareActive(a, b),
+  );
   /** The one that failed first comes first. */
   readonly #unschedulable = new Set<Entry>();
   readonly #plugins: ReadonlyMap<string, { readonly plugin: Plugin; readonly wakesOn: ReadonlySet<ClusterEvent> }>;
@@ -108,7 +117,7 @@ export class SchedulingQueue {
         isPreempting: false,
         causes: withRevision([], eventRevision()),
       };
-      const entry: Entry = { queued, place: "gated", dueMs: 0 };
+      const entry: Entry = { queued, place: "gated", dueMs: 0, errors: 0, rejections: 0 };
       this.#entries.set(key, entry);
       this.#places.gated += 1;
       if (isGated) this.options.onIncoming?.("gated", "PodAdd");
@@ -134,7 +143,7 @@ export class SchedulingQueue {
   /** The next pod to try, now in flight; undefined when none is due. */
   take(): QueuedPod | undefined {
     this.#promoteDue();
-    const entry = this.#active.minKey();
+    const entry = this.#active.minKey() ?? this.#early.minKey();
     if (entry === undefined) return undefined;
     this.#move(entry, "inFlight", "");
     entry.queued.attempts += 1;
@@ -154,6 +163,9 @@ export class SchedulingQueue {
     if (entry?.place !== "inFlight") return;
     entry.queued.isPreempting = isPreempting;
     entry.queued.rejectedBy = rejectedBy;
+    entry.queued.sequence = this.#sequence++;
+    entry.errors = 0;
+    entry.rejections += 1;
     entry.queued.failedAtMs = this.options.clock.monotonicMs();
     if (this.#missed.some((happening) => this.#isWokenBy(entry.queued, happening))) this.#wake(entry, failure);
     else this.#move(entry, "unschedulable", failure);
@@ -164,15 +176,18 @@ export class SchedulingQueue {
     const entry = this.#entries.get(key);
     if (entry?.place !== "inFlight") return;
     entry.queued.rejectedBy = new Set();
+    entry.queued.sequence = this.#sequence++;
+    entry.errors += 1;
     entry.queued.failedAtMs = this.options.clock.monotonicMs();
     this.#backOff(entry, failure);
   }
 
-  /** There is nobody left to wait for. */
-  onPreempted(key: string): void {
+  /** There is nobody left to wait for. `hasFailed`: a victim could not be evicted. */
+  onPreempted(key: string, hasFailed = false): void {
     const entry = this.#entries.get(key);
     if (entry === undefined) return;
     entry.queued.isPreempting = false;
+    if (hasFailed) entry.errors = entry.queued.attempts;
     if (entry.place === "unschedulable") this.#wake(entry, "PodDelete");
   }
 
@@ -185,7 +200,7 @@ export class SchedulingQueue {
 
   /** Milliseconds until a waiting pod becomes due by time alone; undefined: none will. */
   nextDueInMs(): number | undefined {
-    if (this.#active.size > 0) return 0;
+    if (this.#active.size + this.#early.size > 0) return 0;
     const dueMs = [this.#backingOff.minKey()?.dueMs, this.#firstFlushMs()].filter((one) => one !== undefined);
     return dueMs.length === 0 ? undefined : Math.max(0, Math.min(...dueMs) - this.options.clock.monotonicMs());
   }
@@ -207,13 +222,13 @@ export class SchedulingQueue {
 
   /** Tried again now, or when its back-off is over. */
   #wake(entry: Entry, cause: string): void {
-    if (this.options.clock.monotonicMs() >= this.#backoffEndsMs(entry.queued)) this.#move(entry, "active", cause);
+    if (this.options.clock.monotonicMs() >= this.#backoffEndsMs(entry)) this.#move(entry, "active", cause);
     else this.#backOff(entry, cause);
   }
 
   #backOff(entry: Entry, cause: string): void {
     this.#leave(entry);
-    entry.dueMs = this.#backoffEndsMs(entry.queued);
+    entry.dueMs = this.#backoffEndsMs(entry);
     this.#enter(entry, "backoff", cause);
   }
 
@@ -224,6 +239,7 @@ export class SchedulingQueue {
 
   #leave(entry: Entry): void {
     this.#places[entry.place] -= 1;
+    if (entry.place === "backoff") this.#early.delete(entry);
     if (entry.place === "active") this.#active.delete(entry);
     else if (entry.place === "backoff") this.#backingOff.delete(entry);
     else if (entry.place === "unschedulable") this.#unschedulable.delete(entry);
@@ -235,14 +251,15 @@ export class SchedulingQueue {
     if (revision !== undefined) entry.queued.causes = withRevision(entry.queued.causes?.slice(0, 1) ?? [], revision);
     entry.place = place;
     this.#places[place] += 1;
+    if (place === "backoff" && entry.errors === 0 && entry.queued.rejectedBy.size > 0) this.#early.set(entry, undefined);
     if (place === "active") this.#active.set(entry, undefined);
     else if (place === "backoff") this.#backingOff.set(entry, undefined);
     else if (place === "unschedulable") this.#unschedulable.add(entry);
   }
 
-  #backoffEndsMs(queued: QueuedPod): number {
+  #backoffEndsMs({ queued, errors, rejections }: Entry): number {
     const { initialBackoffMs, maxBackoffMs } = this.options;
-    return queued.failedAtMs + Math.min(maxBackoffMs, initialBackoffMs * 2 ** Math.max(0, queued.attempts - 1));
+    return queued.failedAtMs + Math.min(maxBackoffMs, initialBackoffMs * 2 ** Math.max(0, (errors || rejections) - 1));
   }
 
   #isWokenBy({ pod, rejectedBy, isPreempting }: QueuedPod, { event, subject }: Happening): boolean {
@@ -263,6 +280,10 @@ export class SchedulingQueue {
     }
     return undefined;
   }
+}
+
+function compareBackingOff(a: Entry, b: Entry): number {
+  return a.dueMs - b.dueMs || a.queued.sequence - b.queued.sequence;
 }
 
 function compareActive({ queued: a }: Entry, { queued: b }: Entry): number {

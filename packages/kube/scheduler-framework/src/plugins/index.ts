@@ -34,9 +34,9 @@ export const defaultPlugins: readonly Plugin[] = [
   nodeVolumeLimits as Plugin,
   volumeBinding as Plugin,
   volumeZone as Plugin,
-  dynamicResources as Plugin,
   podTopologySpread as Plugin,
   interPodAffinity as Plugin,
+  dynamicResources as Plugin,
   nodeResourcesBalancedAllocation,
   imageLocality as Plugin,
 ];

@@ -44,7 +44,7 @@ export function createPodTopologySpread(defaults: readonly corev1.TopologySpread
   return {
     name: "PodTopologySpread",
     weight: 2,
-    wakesOn: ["NodeAdd", "NodeLabel", "NodeTaint", "PodDelete", "PodLabel", "PodUpdate"],
+    wakesOn: ["NodeAdd", "NodeDelete", "NodeLabel", "NodeTaint", "PodDelete", "PodLabel", "PodUpdate"],
     preFilter: (pod, snapshot) => {
       const constraints = compileConstraints(pod.pod, constraintsOf(pod.pod, snapshot, "DoNotSchedule"));
       if (constraints.length === 0) return "skip";

@@ -1,5 +1,6 @@
 // What a pod's claims stand for, as volume plugins see them. Pure.
 import { bindCompleted, claimNamesOf, ownerProblem, storageClassOf } from "@lenj/api/volume-matching";
+import { Quantity } from "@lenj/apimachinery";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import type { VolumeView } from "../../core/node-snapshot.js";
 
@@ -13,7 +14,7 @@ export interface ClaimedVolumes {
   readonly problem?: string;
   readonly claims: readonly corev1.PersistentVolumeClaim[];
   readonly bound: readonly corev1.PersistentVolume[];
-  /** They are bound to something that the pod's node can reach. */
+  /** They are bound to something that the pod's node can reach. The smallest is first, and chooses first. */
   readonly waiting: readonly WaitingClaim[];
 }
 
@@ -30,6 +31,9 @@ export function readClaims(pod: corev1.Pod, view: VolumeView): ClaimedVolumes | 
   }
   return { claims, ...sortClaims(claims, view) };
 }
+
+export const requestOf = ({ spec }: corev1.PersistentVolumeClaim): Quantity =>
+  Quantity.parse(spec?.resources?.requests?.["storage"] ?? "0");
 
 /** Why the claim can be no pod's volume. */
 function problemOf(claim: corev1.PersistentVolumeClaim | undefined, name: string, isEphemeral: boolean): string | undefined {
@@ -55,6 +59,7 @@ function sortClaims(claims: readonly corev1.PersistentVolumeClaim[], view: Volum
     } else if (storageClass?.volumeBindingMode === "WaitForFirstConsumer" && !volumeName) waiting.push({ claim, storageClass });
     else isEarly = true;
   }
+  waiting.sort((a, b) => requestOf(a.claim).compare(requestOf(b.claim)));
   if (isEarly) return { problem: "pod has unbound immediate PersistentVolumeClaims", bound, waiting };
   return { ...(missing !== undefined && { problem: `persistentvolume ${JSON.stringify(missing)} not found` }), bound, waiting };
 }

@@ -27,3 +27,9 @@ it.each([
     Object.fromEntries(refusing.map((name) => [name, ["node(s) exceed max volume count"]])),
   );
 });
+
+it("NodeVolumeLimits counts a volume that is attached although no pod uses it", () => {
+  const attachmentsOn = (nodeName: string) => [{ spec: { attacher: driver, nodeName, source: { persistentVolumeName: "old" } } }];
+  const snapshot = { ...snapshotOf([node("n", { pods: [using("a")] })]), volumes: { ...volumes, attachmentsOn } };
+  expect(reasonsOf(nodeVolumeLimits, using("b"), snapshot)).toEqual({ n: ["node(s) exceed max volume count"] });
+});

@@ -6,7 +6,7 @@ import { resources } from "@lenj/client";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import { type Plugin, PodRefusal, type Preparation } from "../../core/framework.js";
 import type { NodeInfo, VolumeView } from "../../core/node-snapshot.js";
-import { type ClaimedVolumes, readClaims, type WaitingClaim } from "./claimed-volumes.js";
+import { type ClaimedVolumes, readClaims, requestOf, type WaitingClaim } from "./claimed-volumes.js";
 
 interface State extends ClaimedVolumes {
   readonly view: VolumeView;
@@ -64,7 +64,7 @@ function canProvision({ provisioner, allowedTopologies = [] }: storagev1.Storage
 function hasStorageCapacity({ claim, storageClass }: WaitingClaim, node: NodeInfo, view: VolumeView): boolean {
   if (view.csiDriver?.(storageClass.provisioner ?? "")?.spec?.storageCapacity !== true) return true;
   if (findVolumeOn(node, claim, view.volumes()) !== undefined) return true;
-  const size = Quantity.parse(claim.spec?.resources?.requests?.["storage"] ?? "0");
+  const size = requestOf(claim);
   return (view.capacities?.() ?? []).some(({ storageClassName, nodeTopology, maximumVolumeSize, capacity }) => {
     const room = maximumVolumeSize ?? capacity;
     return (
@@ -80,6 +80,7 @@ function hasStorageCapacity({ claim, storageClass }: WaitingClaim, node: NodeInf
 function preparationOf(node: NodeInfo, state: State): Preparation | undefined {
   const chosen = chooseVolumes(node, state);
   if (chosen === undefined) return undefined;
+  const checks = state.waiting.map(({ claim }, position) => bindingCheck(claim, chosen[position], node));
   return {
     volumes: chosen.flatMap((volume) => volume?.metadata?.name ?? []),
     writes: state.waiting.map(({ claim }, position) => {
@@ -94,12 +95,36 @@ function preparationOf(node: NodeInfo, state: State): Preparation | undefined {
       const body = { metadata: { resourceVersion: volume.metadata?.resourceVersion, annotations }, spec: { claimRef } };
       return { resource: resources.persistentVolumes, key: { name: volume.metadata?.name ?? "" }, body };
     }),
-    isReady: (view) =>
-      state.waiting.every(({ claim }) => {
-        const { namespace = "", name = "", uid } = claim.metadata ?? {};
-        const now = view.claim(namespace, name);
-        if (now?.metadata?.uid !== uid) throw new Error(`persistentvolumeclaim ${JSON.stringify(name)} is gone`);
-        return now?.status?.phase === "Bound";
-      }),
+    isReady: (view) => checks.map((check) => check(view)).every(Boolean),
+  };
+}
+
+/**
+ * Whether the claim is bound by now. It throws once the binding cannot succeed on this node, as when a provisioner removes the selected node
+ * to ask for another. `chosen` is undefined where a volume is to be provisioned. Source: checkBindings in binder.go.
+ */
+function bindingCheck(
+  claim: corev1.PersistentVolumeClaim,
+  chosen: corev1.PersistentVolume | undefined,
+  node: NodeInfo,
+): (view: VolumeView) => boolean {
+  const { namespace = "", name = "", uid, resourceVersion } = claim.metadata ?? {};
+  const fail = (reason: string): never => {
+    throw new Error(`running PreBind plugin "VolumeBinding": binding volumes: ${reason}`);
+  };
+  // The scheduler's own write has the version that it saw as a precondition, so any other version comes after that write.
+  return (view) => {
+    const now = view.claim(namespace, name);
+    if (now === undefined || now.metadata?.uid !== uid) return fail(`persistentvolumeclaim "${name}" not found`);
+    const volume = view.volume(chosen?.metadata?.name ?? now.spec?.volumeName ?? "");
+    const volumeName = volume?.metadata?.name ?? "";
+    if (chosen === undefined) {
+      const isTakenBack = now.metadata?.resourceVersion !== resourceVersion && now.metadata?.annotations?.[selectedNode] !== node.name;
+      if (isTakenBack) fail(`provisioning failed for PVC "${name}"`);
+    } else if (volume?.metadata?.resourceVersion !== chosen.metadata?.resourceVersion && !volume?.spec?.claimRef?.uid)
+      fail(`ClaimRef got reset for pv "${chosen.metadata?.name ?? ""}"`);
+    if (volume !== undefined && !isReachableFrom(volume, node))
+      fail(`pv "${volumeName}" node affinity doesn't match node "${node.name}": no matching NodeSelectorTerms`);
+    return volume !== undefined && now.status?.phase === "Bound";
   };
 }

@@ -29,7 +29,7 @@ export const volumeRestrictions: Plugin<State> = {
       ? undefined
       : {
           isResolvable: true,
-          reasons: ["node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode"],
+          reasons: ["node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by another pod"],
         },
 };
 

@@ -30,7 +30,8 @@ export const volumeZone: Plugin<readonly Place[]> = {
   filter: (_, { labels }, places) => {
     // Where a node knows no zones, nobody meant any.
     const hasZone = zoneLabels.some((label) => labels[label] !== undefined);
-    return !hasZone || places.every(({ label, values }) => values.includes(labels[label] ?? ""))
+    return !hasZone ||
+      places.every(({ label, values }) => values.includes(labels[label] ?? labels[label.replace("failure-domain.beta", "topology")] ?? ""))
       ? undefined
       : { isResolvable: false, reasons: ["node(s) had no available volume zone"] };
   },

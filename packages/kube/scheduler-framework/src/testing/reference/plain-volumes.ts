@@ -60,7 +60,9 @@ export function volumeRefusals(pod: corev1.Pod, node: corev1.Node, now: Situatio
   ];
   return {
     ...(isShared && {
-      VolumeRestrictions: ["node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode"],
+      VolumeRestrictions: [
+        "node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by another pod",
+      ],
     }),
     ...(conflicts.length > 0 && { VolumeBinding: conflicts }),
     ...(isElsewhere && { VolumeZone: ["node(s) had no available volume zone"] }),
