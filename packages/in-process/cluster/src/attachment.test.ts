@@ -103,10 +103,19 @@ describe("a volume that another node waits for", () => {
     expect(await hasMoved()).toBe(true);
   });
 
+  it("leaves a deleted node only six minutes after its pod is gone", async () => {
+    cluster.powerOff("node-2");
+    await cluster.client.delete(resources.nodes, { name: "node-2" });
+    await remove("old", { gracePeriodSeconds: 0 });
+    await cluster.advance("355s");
+    expect(await hasMoved()).toBe(false);
+    await cluster.advance("20s");
+    expect(await hasMoved()).toBe(true);
+  });
+
   const taints = [{ key: "node.kubernetes.io/out-of-service", effect: "NoExecute" }];
   it.each<[string, () => unknown]>([
     ["is out of service", () => cluster.client.patch(resources.nodes, { name: "node-2" }, { type: "merge", body: { spec: { taints } } })],
-    ["is deleted", () => cluster.client.delete(resources.nodes, { name: "node-2" })],
     ["returns without the pod", () => remove("old", { gracePeriodSeconds: 0 }).then(() => cluster.powerOn("node-2"))],
   ])("leaves a lost node that %s", async (_, act) => {
     cluster.powerOff("node-2");

@@ -3,7 +3,6 @@
 import { claimNamesOf, ownerProblem } from "@lenj/api/volume-matching";
 import { defined } from "@lenj/base";
 import { objectName, resources } from "@lenj/client";
-import { controllerOf } from "@lenj/client/object-state";
 import { type Action, defineController, itself, type Plan, watch } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
@@ -27,7 +26,7 @@ export function planEphemeralClaims({ object: pod, claimNamed }: ObservedPodVolu
     const existing = claimNamed(claim);
     if (existing !== undefined) {
       const problem = ownerProblem(existing, pod);
-      if (problem !== undefined) problems.push(problem);
+      if (problem !== undefined) problems.push(`ephemeral volume ${volume}: ${problem}`);
       continue;
     }
     const { labels, annotations } = template.metadata ?? {};
@@ -69,10 +68,12 @@ export function createEphemeralVolumeController(context: ControllerContext): Con
       watch(pods, itself, { predicate: (before, after) => before === undefined && isConcerned(after) }),
       watch(
         claims,
-        (claim) => {
-          const owner = controllerOf(claim);
-          return owner?.kind === "Pod" ? [objectName({ metadata: { namespace: claim.metadata?.namespace, name: owner.name } })] : [];
-        },
+        // Also the claim of another owner, which was in the way.
+        ({ metadata }) =>
+          pods.lister
+            .list(metadata?.namespace)
+            .filter((pod) => claimNamesOf(pod).some(({ claim, isEphemeral }) => isEphemeral && claim === metadata?.name))
+            .map(objectName),
         { predicate: (_, after) => after === undefined },
       ),
     ],

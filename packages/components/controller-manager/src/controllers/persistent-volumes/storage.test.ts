@@ -182,6 +182,19 @@ describe("claims and volumes", () => {
     expect([claimNamed("data")?.status?.phase, volumes()]).toEqual(["Pending", ["idle Available -"]]);
   });
 
+  it("tells a pod that another's claim has the name of its own, and creates its own once that is gone", async () => {
+    await start(claim("user-scratch", "1Gi"));
+    const volumes = [{ name: "scratch", ephemeral: { volumeClaimTemplate: { spec: claim("", "1Gi").spec ?? {} } } }];
+    await create({ apiVersion: "v1", kind: "Pod", metadata: key("user"), spec: { containers: [], volumes } });
+    expect(cluster.client.objects<corev1.Event>(resources.events).map(({ message }) => message)).toContain(
+      "ephemeral volume scratch: PVC default/user-scratch was not created for pod default/user (pod is not owner)",
+    );
+    await cluster.pass(100_000);
+    await cluster.client.delete(resources.persistentVolumeClaims, key("user-scratch"));
+    await cluster.pass(500);
+    expect(claimNamed("user-scratch")?.metadata?.ownerReferences).toMatchObject([{ name: "user" }]);
+  });
+
   it("makes the claims of a pod's own volumes", async () => {
     await start(standard);
     const volumeClaimTemplate = { metadata: { labels: { app: "x" } }, spec: claim("", "1Gi").spec ?? {} };

@@ -1,5 +1,6 @@
 // Makes the claims of devices that pods ask for by a template, and gives devices back that nobody uses.
-import { type GroupVersionResource, objectName, resources } from "@lenj/client";
+import { ignoring } from "@lenj/base";
+import { type GroupVersionResource, isNotFound, objectName, resources } from "@lenj/client";
 import { controllerOf, isPodFinished } from "@lenj/client/object-state";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
@@ -8,6 +9,7 @@ import { addControllerIndex } from "../../observe/index-names.js";
 import { planClaim, planPodClaims, resourceClaims } from "./plan.js";
 
 const templatesResource: GroupVersionResource = { ...resourceClaims, resource: "resourceclaimtemplates" };
+const BY_CLAIM = "boundResourceClaim";
 
 const asksByTemplate = (pod: corev1.Pod | undefined): boolean =>
   pod?.spec?.resourceClaims?.some(({ resourceClaimTemplateName }) => resourceClaimTemplateName !== undefined) === true;
@@ -18,6 +20,7 @@ export function createResourceClaimController(context: ControllerContext): Contr
   const claims = informers.informer<resourcev1.ResourceClaim>(resourceClaims);
   const templates = informers.informer<resourcev1.ResourceClaimTemplate>(templatesResource);
   const { ofController } = addControllerIndex(claims);
+  pods.addIndex(BY_CLAIM, (pod) => (pod.spec?.nodeName ? claimNamesOf(pod).map((name) => `${pod.metadata?.namespace}/${name}`) : []));
   const named = (namespace: string | undefined, name = ""): string => objectName({ metadata: { namespace, name } });
 
   const makers = defineController(context, {
@@ -62,12 +65,23 @@ export function createResourceClaimController(context: ControllerContext): Contr
     watches: [
       watch(claims, itself),
       watch(pods, (pod) => claimNamesOf(pod).map((name) => named(pod.metadata?.namespace, name)), {
-        predicate: (_, after) => after === undefined || after.status?.phase === "Succeeded" || after.status?.phase === "Failed",
+        predicate: (_, after) => after === undefined || after.spec?.resourceClaims !== undefined || isPodFinished(after),
       }),
     ],
-    observe: (name) => {
+    observe: async (name, signal) => {
       const object = claims.lister.getByKey(name);
-      return object === undefined ? undefined : { object, pod: (wanted: string) => pods.lister.get(object.metadata?.namespace, wanted) };
+      if (object === undefined) return undefined;
+      const { namespace = "" } = object.metadata ?? {};
+      // The cache may lack a pod that has just been given the devices.
+      const live = new Map<string, corev1.Pod | undefined>();
+      for (const { resource, name: user = "" } of object.status?.reservedFor ?? [])
+        if (resource === "pods" && pods.lister.get(namespace, user) === undefined)
+          live.set(
+            user,
+            await context.client.get<corev1.Pod>(resources.pods, { namespace, name: user }, { signal }).catch(ignoring(isNotFound)),
+          );
+      const pod = (wanted: string): corev1.Pod | undefined => pods.lister.get(namespace, wanted) ?? live.get(wanted);
+      return { object, pod, boundPods: pods.lister.byIndex(BY_CLAIM, name) };
     },
     plan: planClaim,
   });

@@ -2,6 +2,7 @@
 //
 // RC1. A claim that was made for a pod is written into the pod's status, and only that one counts.
 // RC2. Devices are given back when the last pod that reserved them is done.
+// RC3. A pod that got its node without the scheduler is added to the users of its allocated claims.
 // Source: pkg/controller/resourceclaim.
 import { defined } from "@lenj/base";
 import type { GroupVersionResource, KubeObject } from "@lenj/client";
@@ -9,7 +10,6 @@ import { resources } from "@lenj/client";
 import { controllerOf, isPodFinished } from "@lenj/client/object-state";
 import type { Action, Plan } from "@lenj/controller-runtime";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
-import { controllerReference } from "../../core/owner.js";
 
 export const resourceClaims: GroupVersionResource = { group: "resource.k8s.io", version: "v1", resource: "resourceclaims" };
 export const CLAIM_ANNOTATION = "resource.kubernetes.io/pod-claim-name";
@@ -17,6 +17,7 @@ const FINALIZER = "resource.kubernetes.io/delete-protection";
 const POD_KIND = { apiVersion: "v1", kind: "Pod" } as const;
 /** Five random letters and a hyphen fit behind it. */
 const baseLengthMax = 57;
+const RESERVED_FOR_MAX = 256;
 
 export interface ObservedPodClaims {
   readonly object: corev1.Pod;
@@ -38,13 +39,16 @@ export function planPodClaims({ object: pod, claims, template }: ObservedPodClai
     }
     const source = template(resourceClaimTemplateName);
     if (source === undefined)
-      problems.push(`PodResourceClaim ${name}: resource claim template ${JSON.stringify(resourceClaimTemplateName)} not found`);
+      problems.push(
+        `PodResourceClaim ${name}: resource claim template "${resourceClaimTemplateName}": resourceclaimtemplate.resource.k8s.io "${resourceClaimTemplateName}" not found`,
+      );
     else
       actions.push({
         verb: "create",
         resource: resourceClaims,
         object: claimFor(pod, name, source),
         because: `the pod's resource claim ${name} needs it`,
+        report: { failed: { reason: "FailedResourceClaimCreation", text: `PodResourceClaim ${name}: create ResourceClaim : ` } },
       });
   }
   const known = new Map((pod.status?.resourceClaimStatuses ?? []).map(({ name, resourceClaimName }) => [name, resourceClaimName]));
@@ -60,7 +64,7 @@ export function planPodClaims({ object: pod, claims, template }: ObservedPodClai
 }
 
 function claimFor(pod: corev1.Pod, name: string, { spec }: resourcev1.ResourceClaimTemplate): KubeObject {
-  const { namespace, name: podName = "" } = pod.metadata ?? {};
+  const { namespace, name: podName = "", uid = "" } = pod.metadata ?? {};
   const whole = `${podName}-${name}-`;
   const cut = (text: string): string => text.slice(0, Math.floor((text.length * baseLengthMax) / whole.length));
   const { labels, annotations } = spec?.metadata ?? {};
@@ -71,7 +75,7 @@ function claimFor(pod: corev1.Pod, name: string, { spec }: resourcev1.ResourceCl
       generateName: whole.length > baseLengthMax ? `${cut(podName)}-${cut(name)}` : whole,
       ...defined({ namespace, labels }),
       annotations: { ...annotations, [CLAIM_ANNOTATION]: name },
-      ownerReferences: [controllerReference(pod, POD_KIND)],
+      ownerReferences: [{ ...POD_KIND, name: podName, uid, controller: true }],
     },
     spec: spec?.spec,
   } as KubeObject;
@@ -81,11 +85,13 @@ export interface ObservedClaim {
   readonly object: resourcev1.ResourceClaim;
   /** Undefined: there is none of this name. */
   readonly pod: (name: string) => corev1.Pod | undefined;
+  /** The pods with a node that name the claim. */
+  readonly boundPods: readonly corev1.Pod[];
 }
 
 const isDone = (pod: corev1.Pod): boolean => isPodFinished(pod) || (pod.metadata?.deletionTimestamp !== undefined && !pod.spec?.nodeName);
 
-export function planClaim({ object: claim, pod }: ObservedClaim): Plan {
+export function planClaim({ object: claim, pod, boundPods }: ObservedClaim): Plan {
   const { finalizers = [], deletionTimestamp, resourceVersion } = claim.metadata ?? {};
   const { reservedFor = [], allocation } = claim.status ?? {};
   const uses = ({ apiGroup = "", resource, name = "", uid }: resourcev1.ResourceClaimConsumerReference): boolean => {
@@ -102,6 +108,15 @@ export function planClaim({ object: claim, pod }: ObservedClaim): Plan {
     // The answer leads back here, for the finalizer.
     return { status: () => ({ ...(isFree ? rest : claim.status), reservedFor: remaining }) };
   }
+  const unlisted = boundPods
+    .filter(
+      (one) =>
+        !isPodFinished(one) && one.metadata?.deletionTimestamp === undefined && !reservedFor.some(({ uid }) => uid === one.metadata?.uid),
+    )
+    .slice(0, Math.max(0, RESERVED_FOR_MAX - reservedFor.length))
+    .map(({ metadata }) => ({ resource: "pods", name: metadata?.name ?? "", uid: metadata?.uid ?? "" }));
+  if (allocation !== undefined && unlisted.length > 0)
+    return { status: () => ({ ...claim.status, reservedFor: [...reservedFor, ...unlisted] }) };
   // While somebody may still want it the finalizer stays: the scheduler sets it before it allocates.
   if (isOurs && deletionTimestamp !== undefined && allocation === undefined && remaining.length === 0) {
     const body = { metadata: { resourceVersion, finalizers: finalizers.filter((name) => name !== FINALIZER) } };

@@ -22,7 +22,9 @@ it("pods get claims from their template, which go back with the devices when the
   await client.create(resources.pods, pod("train"));
   await pass(1_000);
   const events = (await client.list<corev1.Event>(resources.events, { namespace: "default" })).items.map(({ message }) => message);
-  expect(events).toContain('PodResourceClaim gpu: resource claim template "one-gpu" not found');
+  expect(events).toContain(
+    'PodResourceClaim gpu: resource claim template "one-gpu": resourceclaimtemplate.resource.k8s.io "one-gpu" not found',
+  );
 
   const template = { apiVersion: "resource.k8s.io/v1", kind: "ResourceClaimTemplate", metadata: { namespace: "default", name: "one-gpu" } };
   await client.create({ ...resourceClaims, resource: "resourceclaimtemplates" }, {
@@ -50,3 +52,18 @@ it("pods get claims from their template, which go back with the devices when the
   expect(await claims()).toEqual([]);
   await cluster.close();
 }, 60_000);
+
+it("reserves an allocated claim for a pod that names its node", async () => {
+  const { client, pass, close } = await startTestCluster({ controllers: [createResourceClaimController] });
+  const metadata = { namespace: "default", name: "shared" };
+  await client.seed(resourceClaims, { metadata, spec: { devices }, status: { allocation: {} } } as resourcev1.ResourceClaim);
+  const { spec } = pod("direct");
+  const resourceClaimsOfPod = [{ name: "gpu", resourceClaimName: "shared" }];
+  await client.create(resources.pods, {
+    ...pod("direct"),
+    spec: { ...spec, nodeName: "n1", resourceClaims: resourceClaimsOfPod },
+  } as corev1.Pod);
+  await pass(1_000);
+  expect(client.objects<resourcev1.ResourceClaim>(resourceClaims)[0]?.status?.reservedFor).toMatchObject([{ name: "direct" }]);
+  await close();
+});

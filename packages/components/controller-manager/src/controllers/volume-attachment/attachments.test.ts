@@ -100,6 +100,18 @@ describe("attach and detach controller", () => {
     await close();
   });
 
+  it("tells the pod what the attacher reports", async () => {
+    const cluster = await start();
+    const body = { status: { attachError: { message: "no such disk" } } };
+    const name = attachments(cluster)[0]?.metadata?.name ?? "";
+    await cluster.client.patch(resources.volumeAttachments, { name }, { type: "merge", body }, { subresource: "status" });
+    await cluster.pass(1_000);
+    expect(cluster.client.objects(resources.events)).toMatchObject([
+      { message: 'AttachVolume.Attach failed for volume "pv" : no such disk' },
+    ]);
+    await cluster.close();
+  });
+
   it("takes the volume from a node that is gone, and leaves drivers alone that attach nothing", async () => {
     const cluster = await start();
     await cluster.client.delete(resources.nodes, { name: "n1" });

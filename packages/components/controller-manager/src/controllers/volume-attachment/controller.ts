@@ -8,7 +8,17 @@ import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
 import { addNodeIndex } from "../../observe/index-names.js";
 import { AttachmentLedger } from "./ledger.js";
-import { findUnwanted, type ObservedNodeVolumes, planAttachments, reportedBy, uniqueName, type WantedVolume, waitKey } from "./plan.js";
+import {
+  DETACH_AFTER_MS,
+  findUnwanted,
+  isOutOfService,
+  type ObservedNodeVolumes,
+  planAttachments,
+  reportedBy,
+  uniqueName,
+  type WantedVolume,
+  waitKey,
+} from "./plan.js";
 
 const BY_NODE = "attachedTo";
 const BY_VOLUME = "persistentVolume";
@@ -24,6 +34,16 @@ export function createVolumeAttachmentController(context: ControllerContext): Co
   const attachments = informers.informer<storagev1.VolumeAttachment>(resources.volumeAttachments);
   const podsOf = addNodeIndex(pods);
   const ledger = new AttachmentLedger(clock);
+  /** Deleted nodes as they were last seen, but not ready, until they have lost the volumes that they were using (VA2). */
+  const lost = new Map<string, corev1.Node>();
+  nodes.addHandler({
+    onAdd: (node) => lost.delete(objectName(node)),
+    onDelete: (node) => {
+      const { volumesInUse = [], volumesAttached = [] } = node.status ?? {};
+      const status = { volumesInUse, volumesAttached: volumesAttached.filter(({ name }) => volumesInUse.includes(name)) };
+      if (volumesInUse.length > 0 && !isOutOfService(node)) lost.set(objectName(node), { ...node, status });
+    },
+  });
   attachments.addIndex(BY_NODE, ({ spec }) => [spec.nodeName]);
   attachments.addIndex(BY_VOLUME, ({ spec }) => [spec.source.persistentVolumeName ?? ""]);
   nodes.addIndex(BY_VOLUME, (node) => reportedBy(node).filter(isFolderName));
@@ -53,6 +73,7 @@ export function createVolumeAttachmentController(context: ControllerContext): Co
     const holders = new Set([
       ...attachments.lister.byIndex(BY_VOLUME, volume.metadata?.name ?? "").map(({ spec }) => spec.nodeName),
       ...nodes.lister.byIndex(BY_VOLUME, uniqueName(volume)).map(objectName),
+      ...[...lost.values()].filter((node) => reportedBy(node).includes(uniqueName(volume))).map(objectName),
       ...ledger.nodesPromised(uniqueName(volume)),
     ]);
     if (holders.size === 0 || holders.has(nodeName)) return undefined;
@@ -63,7 +84,7 @@ export function createVolumeAttachmentController(context: ControllerContext): Co
   }
 
   function observe(name: string): ObservedNodeVolumes | undefined {
-    const node = nodes.lister.getByKey(name);
+    const node = nodes.lister.getByKey(name) ?? lost.get(name);
     const users = node === undefined ? [] : [...usersOn(name)];
     const wanted = users.map(([volume, its]) => ({ volume, pods: its, blockedBy: findBlockers(volume, name) }));
     const state = { object: node ?? { metadata: { name } }, wanted, attachments: attachments.lister.byIndex(BY_NODE, name) };
@@ -74,11 +95,12 @@ export function createVolumeAttachmentController(context: ControllerContext): Co
         blockedBy === undefined ? [] : its.map((pod) => waitKey(pod, volume)),
       ),
     });
+    if (wanted.length === 0 && [...history.unwantedMs.values()].every((ms) => ms >= DETACH_AFTER_MS)) lost.delete(name);
     if (state.attachments.length + wanted.length + reportedBy(state.object).length === 0) return undefined;
     return {
       ...state,
       ...history,
-      isGone: node === undefined,
+      isGone: nodes.lister.getByKey(name) === undefined,
       volumeOf: ({ spec }) => volumes.lister.get(undefined, spec.source.persistentVolumeName ?? ""),
     };
   }

@@ -2,8 +2,8 @@
 // A volume of Lenj's provisioner is attached by listing it in the node's volumesAttached, for which the kubelet waits.
 //
 // VA1. A volume that one node may have at a time is attached to the next only when it is detached from the other.
-// VA2. A volume is detached when no pod of the node uses it and the node has released it. A node that is not ready has six minutes for
-//      that, and one that is out of service or deleted has none.
+// VA2. A volume is detached when no pod of the node uses it and the node has released it. A node that is not ready or is deleted has six
+//      minutes for that, and one that is out of service has none.
 // VA3. Attachments that somebody else made are theirs to delete.
 // Source: pkg/controller/volume/attachdetach reconciler, pkg/volume/csi/csi_attacher.go.
 import { attachedFolderName, attachedVolumeName, attachmentName, isFolderName } from "@lenj/api/volume-attachment";
@@ -28,7 +28,7 @@ export interface WantedVolume {
 }
 
 export interface NodeVolumes {
-  /** A node that is gone has only its name. */
+  /** A node that is gone has its last known volumes, or only its name. */
   readonly object: corev1.Node;
   readonly wanted: readonly WantedVolume[];
   readonly attachments: readonly storagev1.VolumeAttachment[];
@@ -45,6 +45,8 @@ export const uniqueName = (volume: corev1.PersistentVolume): string =>
   attachedFolderName(volume) ?? attachedVolumeName(volume.spec?.csi?.volumeHandle ?? "", volume.spec?.csi?.driver ?? "");
 
 export const reportedBy = (node: corev1.Node): string[] => node.status?.volumesAttached?.map(({ name }) => name) ?? [];
+
+export const isOutOfService = ({ spec }: corev1.Node): boolean => spec?.taints?.some(({ key }) => key === OUT_OF_SERVICE) === true;
 
 export const waitKey = (pod: corev1.Pod, volume: corev1.PersistentVolume): string => `${pod.metadata?.uid} ${volume.metadata?.name}`;
 
@@ -67,7 +69,7 @@ export function planAttachments(observed: ObservedNodeVolumes): Plan {
   const isFolder = ({ volume }: WantedVolume): boolean => attachedFolderName(volume) !== undefined;
   const missing = granted.filter((one) => !isFolder(one) && !byName.has(attachmentNameOf(one.volume, node)));
   const attached = granted.filter((one) => isFolder(one) || byName.get(attachmentNameOf(one.volume, node))?.status?.attached === true);
-  const fresh = attached.filter(({ volume }) => !reportedBy(node).includes(uniqueName(volume)));
+  const fresh = attached.filter(({ volume }) => !isGone && !reportedBy(node).includes(uniqueName(volume)));
   const waitsMs = [
     ...(granted.length < wanted.length ? [BUSY_RETRY_MS] : []),
     ...(isReady(node) ? [] : kept.map(([, forMs]) => DETACH_AFTER_MS - forMs)),
@@ -82,7 +84,7 @@ export function planAttachments(observed: ObservedNodeVolumes): Plan {
     ],
     events: wanted.flatMap(({ volume, pods, blockedBy }) =>
       blockedBy === undefined
-        ? []
+        ? attachFailures(pods, volume, byName.get(attachmentNameOf(volume, node)))
         : pods.filter((pod) => !known.has(waitKey(pod, volume))).map((pod) => multiAttach(pod, volume, blockedBy)),
     ),
     outcomeEvents: fresh.flatMap(({ volume, pods }) =>
@@ -101,11 +103,11 @@ export function planAttachments(observed: ObservedNodeVolumes): Plan {
 
 /** VA2 */
 function mayDetach(
-  { object: node, isGone, volumeOf }: ObservedNodeVolumes,
+  { object: node, volumeOf }: ObservedNodeVolumes,
   attachment: storagev1.VolumeAttachment | string,
   unwantedMs: number,
 ): boolean {
-  if (isGone || node.spec?.taints?.some(({ key }) => key === OUT_OF_SERVICE) === true) return true;
+  if (isOutOfService(node)) return true;
   if (!isReady(node) && unwantedMs >= DETACH_AFTER_MS) return true;
   const inUse = node.status?.volumesInUse ?? [];
   if (typeof attachment === "string") return !inUse.includes(attachment);
@@ -141,6 +143,18 @@ function report(node: corev1.Node, names: readonly string[]): Action[] {
   };
   const because = "its attached volumes changed";
   return [{ verb: "patch", type: "merge", subresource: "status", resource: resources.nodes, object: node, body, because }];
+}
+
+/** What the driver's attacher has reported. */
+function attachFailures(
+  pods: readonly corev1.Pod[],
+  volume: corev1.PersistentVolume,
+  attachment: storagev1.VolumeAttachment | undefined,
+): PlannedEvent[] {
+  const { attached, attachError } = attachment?.status ?? {};
+  if (attached === true || attachError === undefined) return [];
+  const message = `AttachVolume.Attach failed for volume ${JSON.stringify(volume.metadata?.name)} : ${attachError.message ?? ""}`;
+  return pods.map((pod) => about(pod, "Warning", "FailedAttachVolume", message));
 }
 
 function multiAttach(pod: corev1.Pod, volume: corev1.PersistentVolume, users: readonly string[]): PlannedEvent {
