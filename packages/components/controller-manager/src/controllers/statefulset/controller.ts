@@ -1,6 +1,6 @@
 // StatefulSet controller: pods with names and storage of their own, made and replaced in order.
 import { compileLabelSelector, type Selector } from "@lenj/apimachinery";
-import { objectName, resources } from "@lenj/client";
+import { resources } from "@lenj/client";
 import { controllerOf } from "@lenj/client/object-state";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
@@ -8,7 +8,7 @@ import type { Controller, ControllerContext } from "../../controller-context.js"
 import { observeClaims } from "../../observe/claims.js";
 import { addControllerIndex } from "../../observe/index-names.js";
 import { ownerNames } from "../../observe/owner-names.js";
-import { isClaimName, isMember, STATEFUL_SET_KIND as KIND } from "./identity.js";
+import { isMember, STATEFUL_SET_KIND as KIND } from "./identity.js";
 import { planStatefulSet } from "./plan.js";
 
 export function createStatefulSetController(context: ControllerContext): Controller {
@@ -23,13 +23,6 @@ export function createStatefulSetController(context: ControllerContext): Control
   const selectorOf = ({ spec }: appsv1.StatefulSet): Selector => compileLabelSelector(spec?.selector);
   const ownersOf = ownerNames(sets, KIND.kind, selectorOf);
 
-  /** A pod may wait for the claim of an earlier one to go. */
-  const setsWaitingFor = ({ metadata }: corev1.PersistentVolumeClaim): string[] =>
-    sets.lister
-      .list(metadata?.namespace)
-      .filter((set) => isClaimName(set, metadata?.name ?? ""))
-      .map(objectName);
-
   return defineController(context, {
     ...KIND,
     name: "statefulset",
@@ -40,7 +33,8 @@ export function createStatefulSetController(context: ControllerContext): Control
       watch(sets, itself),
       watch(pods, ownersOf),
       watch(revisions, ownersOf, { predicate: (before, after) => before !== undefined || controllerOf(after ?? {}) === undefined }),
-      watch(claims, setsWaitingFor, { predicate: (_, after) => after === undefined }),
+      // As upstream, claims start no reconcile: a pod that waits for the claim of an earlier one to go also waits for the next event.
+      watch(claims),
     ],
     observe: async (name, signal) => {
       const object = sets.lister.getByKey(name);

@@ -62,12 +62,6 @@ export function claimsOf(set: appsv1.StatefulSet, ordinal: number): ReadonlyMap<
   );
 }
 
-/** Whether a claim of this name would be one of the set's, whatever its number. */
-export function isClaimName(set: appsv1.StatefulSet, claimName: string): boolean {
-  const prefix = parseMemberName(claimName)?.set;
-  return (set.spec?.volumeClaimTemplates ?? []).some(({ metadata }) => prefix === `${metadata?.name ?? ""}-${set.metadata?.name ?? ""}`);
-}
-
 export function memberPod(
   set: appsv1.StatefulSet,
   ordinal: number,

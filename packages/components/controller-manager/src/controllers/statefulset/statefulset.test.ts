@@ -245,7 +245,7 @@ describe("StatefulSet controller", () => {
     await cluster.close();
   });
 
-  it("gives a claim to the pod that is scaled away, and makes no new pod before the claim is gone", async () => {
+  it("gives a claim to the pod that is scaled away, and makes no new pod before the claim is gone and the set changes", async () => {
     const cluster = await startReady({
       volumeClaimTemplates: [data],
       persistentVolumeClaimRetentionPolicy: { whenScaled: "Delete", whenDeleted: "Delete" },
@@ -260,6 +260,9 @@ describe("StatefulSet controller", () => {
     cluster.writes();
     expect(await rounds(cluster, 1)).toEqual([[]]);
     await cluster.client.delete(resources.persistentVolumeClaims, { ...key, name: "data-web-2" });
+    cluster.writes();
+    expect(await rounds(cluster, 1)).toEqual([[]]);
+    await change(cluster, { revisionHistoryLimit: 9 });
     cluster.writes();
     expect(await rounds(cluster, 1)).toEqual([["create persistentvolumeclaims/data-web-2", "create pods/web-2"]]);
     await cluster.close();
