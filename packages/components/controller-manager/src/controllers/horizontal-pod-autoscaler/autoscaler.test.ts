@@ -286,6 +286,7 @@ describe("planAutoscaler()", () => {
 
   it.each<[string, Partial<ObservedAutoscaler>, string]>([
     ["its target is not there", { target: { error: 'deployments.apps "web" not found' } }, "AbleToScale=False FailedGetScale"],
+    ["its selector is invalid", { selectorError: "unable to parse requirement" }, "ScalingActive=False InvalidSelector"],
     ["another counts the same pods", { rivals: ["default/a", "default/b"] }, "ScalingActive=False AmbiguousSelector"],
     [
       "somebody switched the target off",

@@ -1,5 +1,5 @@
 // HorizontalPodAutoscaler controller: keeps the number of pods in step with their work.
-import { parseLabelSelector } from "@lenj/apimachinery";
+import { parseLabelSelector, type Selector } from "@lenj/apimachinery";
 import { qualifiedResource, resources } from "@lenj/client";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { autoscalingv1, autoscalingv2, corev1 } from "@lenj/proto/k8s";
@@ -11,6 +11,15 @@ import { findRivals } from "./overlaps.js";
 import { planAutoscaler, type ScaleTarget } from "./plan.js";
 
 const CATALOG_AGE_MAX_MS = 30_000;
+
+/** A custom resource may have any text as its selector. */
+function parseSelector(text: string): { readonly parsed?: Selector; readonly selectorError?: string } {
+  try {
+    return text === "" ? {} : { parsed: parseLabelSelector(text) };
+  } catch (error) {
+    return { selectorError: (error as Error).message };
+  }
+}
 
 export function createHorizontalPodAutoscaler(context: ControllerContext): Controller {
   const { client, informers, catalog, clock, config } = context;
@@ -67,7 +76,7 @@ export function createHorizontalPodAutoscaler(context: ControllerContext): Contr
       const { namespace = "", uid = "" } = object.metadata ?? {};
       const target = await readTarget(object, signal);
       const selector = "scale" in target ? (target.scale.status?.selector ?? "") : "";
-      const parsed = selector === "" ? undefined : parseLabelSelector(selector);
+      const { parsed, selectorError } = parseSelector(selector);
       memory.onTargetRead(uid, parsed);
       const names = new Map<autoscalingv2.CrossVersionObjectReference, string>();
       for (const described of (object.spec?.metrics ?? []).flatMap((metric) => metric.object?.describedObject ?? [])) {
@@ -87,10 +96,13 @@ export function createHorizontalPodAutoscaler(context: ControllerContext): Contr
       return {
         object,
         target,
+        selectorError,
         pods: selected,
         rivals: findRivals(selected, neighbours),
         readings:
-          selector === "" ? [] : await Promise.all((object.spec?.metrics ?? []).map((metric) => readMetric(client, scope, metric, signal))),
+          parsed === undefined
+            ? []
+            : await Promise.all((object.spec?.metrics ?? []).map((metric) => readMetric(client, scope, metric, signal))),
         history: memory.of(uid, "scale" in target ? (target.scale.spec?.replicas ?? 0) : 0, nowMs),
         settings,
         nowMs,

@@ -22,6 +22,8 @@ export type ScaleTarget = { readonly error: string } | { readonly scale: autosca
 export interface ObservedAutoscaler {
   readonly object: autoscalingv2.HorizontalPodAutoscaler;
   readonly target: ScaleTarget;
+  /** Why the target's selector cannot be parsed. */
+  readonly selectorError?: string | undefined;
   /** Of the target. */
   readonly pods: readonly corev1.Pod[];
   /** Names of other autoscalers that count the same pods. */
@@ -138,13 +140,12 @@ function chooseByMetrics(
       warning("SelectorRequired", "selector is required"),
       warning("FailedComputeMetricsReplicas", "selector is required"),
     ]);
-  if (rivals.length > 0) {
-    const message = `pods by selector ${scale.status.selector} are controlled by multiple HPAs: [${rivals.join(" ")}]`;
-    return inactive("AmbiguousSelector", message, [
-      warning("AmbiguousSelector", message),
-      warning("FailedComputeMetricsReplicas", message),
-    ]);
-  }
+  const refused = (reason: string, message: string): Choice =>
+    inactive(reason, message, [warning(reason, message), warning("FailedComputeMetricsReplicas", message)]);
+  if (observed.selectorError !== undefined)
+    return refused("InvalidSelector", `couldn't convert selector into a corresponding internal selector object: ${observed.selectorError}`);
+  if (rivals.length > 0)
+    return refused("AmbiguousSelector", `pods by selector ${scale.status.selector} are controlled by multiple HPAs: [${rivals.join(" ")}]`);
   const answers = metrics.map((metric, position) =>
     propose(metric, readings[position] ?? { error: "no metrics returned" }, {
       pods,

@@ -2,8 +2,8 @@
 import { canonicalJSON, compareStrings } from "@lenj/base";
 import type { KubeObject } from "@lenj/client";
 
-/** As upstream, an autoscaler does not write `lastScaleTime` again if that status update fails. */
-const incidental: ReadonlySet<string> = new Set(["resourceVersion", "managedFields", "lastScaleTime"]);
+/** As upstream, an autoscaler does not write `lastScaleTime` again if that status update fails, nor `desiredReplicas` while it has no metrics. */
+const incidental: ReadonlySet<string> = new Set(["resourceVersion", "managedFields", "lastScaleTime", "desiredReplicas"]);
 const varying: ReadonlySet<string> = new Set(["token", "creationTime", "nodePort", "clusterIP", "clusterIPs"]);
 const time = /\d{4}-\d\d-\d\dT[\d:.]+Z/g;
 const uid = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;

@@ -110,6 +110,8 @@ export const workloadScenarios: Readonly<Record<string, Scenario>> = {
     later: all(patch(jobs, web, { metadata: { finalizers: null } }), finishedJob({ ttlSecondsAfterFinished: 1 })),
   },
   horizontalpodautoscaling: {
+    // It waits for one period before its first attempt, and after each further one.
+    stepMs: 150_000,
     steps: [
       all(
         workload(deployments, { replicas: 1 }),
