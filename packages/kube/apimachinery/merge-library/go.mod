@@ -3,7 +3,7 @@ module lenj/merge-library
 go 1.27.0
 
 // The version of Kubernetes 1.36.0, whose behaviour Lenj has.
-require sigs.k8s.io/structured-merge-diff/v6 v6.3.2
+require sigs.k8s.io/structured-merge-diff/v6 v6.3.3
 
 require (
 	github.com/json-iterator/go v1.1.12 // indirect
