@@ -281,12 +281,12 @@ export class Cluster implements AsyncDisposable {
     return declaration.gvk.kind === "CustomResourceDefinition" ? this.#established(gvr, name) : applied;
   }
 
-  /** Waits until a CRD is established or its names are refused: the next objects are usually of its kind. */
+  /** Waits until a CRD is established or cannot be: the next objects are usually of its kind. */
   async #established(gvr: GroupVersionResource, name: string): Promise<KubeObject> {
     for (;;) {
       const definition = await this.client.get<apiextensionsv1.CustomResourceDefinition>(gvr, { name });
       const conditions = definition.status?.conditions ?? [];
-      if (conditions.some(({ type, status }) => (type === "Established") === (status === "True"))) return definition;
+      if (conditions.some(({ type, reason }) => type === "Established" && reason !== "Installing")) return definition;
       await delay(this.#parts.pace.clock, crdPollMs);
     }
   }

@@ -190,6 +190,8 @@ export function findKind(group: string, version: string, kind: string): Resource
 }
 
 // For the kubelet, whose static pods no api-server defaults and validates.
+export { approvalOf } from "./apiextensions/v1/custom-resource-definition/approval.js";
+export { caBundleProblem } from "./apiextensions/v1/custom-resource-definition/ca-bundle.js";
 export { setPodDefaults } from "./core/v1/pod/defaults.js";
 export { podQOSClass } from "./core/v1/pod/qos.js";
 export { validatePodAsStored } from "./core/v1/pod/validation.js";

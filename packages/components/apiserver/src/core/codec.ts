@@ -28,8 +28,8 @@ export interface ObjectCodec {
    * or is of another kind or version.
    */
   decode(bytes: Uint8Array, encoding: BodyEncoding, kind: GroupVersionKind, parsed?: ParsedYAML): DecodedObject;
-  /** The same for data that was parsed already, such as the result of a patch. */
-  normalize(data: KubernetesObject, kind: GroupVersionKind): DecodedObject;
+  /** The same for data that was parsed already, such as the result of a patch. See DecodeOptions for `keepsNulls`. */
+  normalize(data: KubernetesObject, kind: GroupVersionKind, options?: { readonly keepsNulls: boolean }): DecodedObject;
   /** An object of the server's own making, shown as it will be when it was read back. Not a copy where that changes nothing. */
   settle(object: KubernetesObject, kind: GroupVersionKind, asStored?: boolean): KubernetesObject;
   /** What strategic merge patch needs to know of the kind; undefined where that patch does not exist (custom resources). */

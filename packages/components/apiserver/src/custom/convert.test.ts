@@ -131,6 +131,19 @@ describe("a conversion webhook", () => {
     });
   });
 
+  it.each([
+    [{ "a b": "c" }, 'returned invalid metadata: metadata.labels: Invalid value: "a b"'],
+    [{ a: 1 }, "returned invalid metadata: metadata.labels[a] must be a string, but is int64 in converted object"],
+  ])("may not set the labels %j", async (labels, message) => {
+    converter.spoil = ({ convertedObjects }) => {
+      for (const { metadata } of convertedObjects) Object.assign(metadata as object, { labels });
+    };
+    expect((await front.request("POST", url("v2"), { body: v2("a", "x") })).document).toMatchObject({
+      code: 500,
+      message: expect.stringContaining(`conversion webhook for example.com/v2, Kind=Endpoint ${message}`),
+    });
+  });
+
   it("may change labels and no other metadata", async () => {
     converter.spoil = ({ convertedObjects }) => {
       for (const { metadata } of convertedObjects) Object.assign(metadata as object, { labels: { by: "webhook" }, finalizers: ["x/y"] });

@@ -1,12 +1,24 @@
 // Objects of a custom resource from one version into another.
 //
-// C1. Strategy None changes the version's name alone; what the other version does not know is pruned, and its defaults are filled in.
+// C1. Strategy None changes only apiVersion.
 // C2. A webhook gets all objects of a batch in one review. It may change labels and annotations; all other metadata stays.
-// C3. What comes back is in the normal form of the version asked for.
+// C3. Nothing is pruned or defaulted here (see versions.ts).
+// C4. An object in a version that the definition no longer has cannot be converted.
 // Source: k8s.io/apiextensions-apiserver pkg/apiserver/conversion.
-import { cloneJSON, formatAPIVersion, type GroupVersionKind, isJSONObject, type KubernetesObject, newPlainError } from "@lenj/apimachinery";
+import {
+  cloneJSON,
+  FieldPath,
+  formatAPIVersion,
+  formatFieldError,
+  type GroupVersionKind,
+  isJSONObject,
+  type KubernetesObject,
+  newPlainError,
+  validateAnnotations,
+  validateLabels,
+} from "@lenj/apimachinery";
+import { equalJSON } from "@lenj/base";
 import type { apiextensionsv1 } from "@lenj/proto/k8s";
-import type { ObjectCodec } from "../core/codec.js";
 import type { WebhookCaller } from "../core/webhook.js";
 import type { Awaitable } from "../resources/version-form.js";
 
@@ -20,21 +32,26 @@ export type ConvertAll = (
 /** Source: k8s.io/apiserver pkg/util/webhook (client without a timeout of its own: 30 seconds). */
 const webhookTimeoutMs = 30_000;
 
-export function convertByName(codec: ObjectCodec): ConvertAll {
-  return (objects, to) => {
-    const apiVersion = formatAPIVersion(to.group, to.version);
-    return objects.map((object) => (object.apiVersion === apiVersion ? object : codec.normalize({ ...object, apiVersion }, to).object));
+export const convertByName: ConvertAll = (objects, to) => {
+  const apiVersion = formatAPIVersion(to.group, to.version);
+  return objects.map((object) => (object.apiVersion === apiVersion ? object : { ...object, apiVersion }));
+};
+
+export function convertOnlyFrom(apiVersions: ReadonlySet<string | undefined>, convert: ConvertAll): ConvertAll {
+  return (objects, to, signal) => {
+    const lost = objects.find(({ apiVersion }) => !apiVersions.has(apiVersion));
+    if (lost !== undefined) throw newPlainError(`request to convert CR from an invalid group/version: ${lost.apiVersion ?? ""}`);
+    return convert(objects, to, signal);
   };
 }
 
 export interface WebhookConversion {
   readonly webhook: apiextensionsv1.WebhookConversion;
   readonly caller: WebhookCaller;
-  readonly codec: ObjectCodec;
   readonly newUID: () => string;
 }
 
-export function convertByWebhook({ webhook, caller, codec, newUID }: WebhookConversion): ConvertAll {
+export function convertByWebhook({ webhook, caller, newUID }: WebhookConversion): ConvertAll {
   const reviewVersion = (webhook.conversionReviewVersions ?? []).find((version) => version === "v1" || version === "v1beta1");
   const convert = async (objects: readonly KubernetesObject[], to: GroupVersionKind, signal?: AbortSignal): Promise<KubernetesObject[]> => {
     if (reviewVersion === undefined) throw new Error("no supported conversion review versions");
@@ -47,10 +64,7 @@ export function convertByWebhook({ webhook, caller, codec, newUID }: WebhookConv
     };
     const answer = await caller.call(webhook.clientConfig ?? {}, review, { timeoutMs: webhookTimeoutMs, signal });
     const converted = convertedObjects(answer, { uid, reviewVersion, count: objects.length });
-    return converted.map((object, position) => {
-      const restored = restoreMetadata(objects[position] as KubernetesObject, object, desiredAPIVersion);
-      return codec.normalize(restored, to).object;
-    });
+    return converted.map((object, position) => restoreMetadata(objects[position] as KubernetesObject, object, desiredAPIVersion));
   };
   return (objects, to, signal) => {
     const apiVersion = formatAPIVersion(to.group, to.version);
@@ -64,11 +78,15 @@ export function convertByWebhook({ webhook, caller, codec, newUID }: WebhookConv
       },
       (error: Error) => {
         signal?.throwIfAborted();
-        throw newPlainError(`conversion webhook for ${first.apiVersion}, Kind=${to.kind} failed: ${error.message}`);
+        const what = error instanceof InvalidResult ? "returned" : "failed:";
+        throw newPlainError(`conversion webhook for ${first.apiVersion}, Kind=${to.kind} ${what} ${error.message}`);
       },
     );
   };
 }
+
+/** The webhook reported success, but its objects cannot be used. */
+class InvalidResult extends Error {}
 
 function convertedObjects(answer: unknown, expected: { uid: string; reviewVersion: string; count: number }): KubernetesObject[] {
   const { apiVersion, kind, response } = (isJSONObject(answer) ? answer : {}) as Record<string, unknown>;
@@ -84,24 +102,52 @@ function convertedObjects(answer: unknown, expected: { uid: string; reviewVersio
   const { status, message } = (isJSONObject(result) ? result : {}) as { status?: string; message?: string };
   if (status !== "Success") throw new Error(message || `response.result.status was '${status ?? ""}', not 'Success'`);
   const objects = Array.isArray(convertedObjects) ? (convertedObjects as KubernetesObject[]) : [];
-  if (objects.length !== expected.count) throw new Error(`returned ${objects.length} objects, expected ${expected.count}`);
+  if (objects.length !== expected.count) throw new InvalidResult(`${objects.length} objects, expected ${expected.count}`);
   return objects;
 }
 
 function restoreMetadata(original: KubernetesObject, converted: KubernetesObject, apiVersion: string): KubernetesObject {
-  if (typeof converted !== "object" || converted === null) throw new Error("returned invalid converted object");
-  if (converted.apiVersion !== apiVersion)
-    throw new Error(`returned invalid object: invalid groupVersion (expected ${apiVersion}, received ${converted.apiVersion ?? ""})`);
-  if (converted.kind !== original.kind)
-    throw new Error(`returned invalid object: invalid kind (expected ${original.kind ?? ""}, received ${converted.kind ?? ""})`);
-  if (typeof converted.metadata !== "object" || converted.metadata === null)
-    throw new Error("returned invalid metadata: missing metadata in converted object");
+  const given: KubernetesObject = isJSONObject(converted) ? converted : {};
+  if (given.apiVersion !== apiVersion)
+    throw new InvalidResult(`invalid object at index 0: invalid groupVersion (expected ${apiVersion}, received ${given.apiVersion ?? ""})`);
+  if (given.kind !== original.kind)
+    throw new InvalidResult(`invalid object at index 0: invalid kind (expected ${original.kind ?? ""}, received ${given.kind ?? ""})`);
   for (const field of ["name", "namespace", "uid"] as const) {
-    const [before, after] = [original.metadata?.[field] ?? "", converted.metadata[field] ?? ""];
+    const [before, after] = [original.metadata?.[field] ?? "", given.metadata?.[field] ?? ""];
     const shown = field === "uid" ? "UID" : field;
-    if (before !== after) throw new Error(`returned invalid object: must have the same ${shown}: ${before} != ${after}`);
+    if (before !== after) throw new InvalidResult(`invalid object: must have the same ${shown}: ${before} != ${after}`);
   }
-  const { labels, annotations } = converted.metadata;
-  const { labels: _labels, annotations: _annotations, ...kept } = cloneJSON(original.metadata ?? {});
-  return { ...converted, metadata: { ...kept, ...(labels && { labels }), ...(annotations && { annotations }) } };
+  if (!isJSONObject(given.metadata)) throw new InvalidResult("invalid metadata: missing metadata in converted object");
+  const metadata = cloneJSON(original.metadata ?? {});
+  for (const field of ["labels", "annotations"] as const) {
+    const value: unknown = given.metadata[field];
+    if (value === undefined || value === null) delete metadata[field];
+    else if (!equalJSON(value, metadata[field])) metadata[field] = checkedStrings(field, value);
+  }
+  return { ...given, metadata };
+}
+
+function checkedStrings(field: "labels" | "annotations", value: unknown): Record<string, string> {
+  if (!isJSONObject(value))
+    throw new InvalidResult(`invalid metadata: invalid metadata.${field} of type ${goTypeOf(value)} in converted object`);
+  for (const [key, text] of Object.entries(value))
+    if (typeof text !== "string")
+      throw new InvalidResult(`invalid metadata: metadata.${field}[${key}] must be a string, but is ${goTypeOf(text)} in converted object`);
+  const strings = value as Record<string, string>;
+  // Upstream's path has the singular.
+  const errors =
+    field === "labels"
+      ? validateLabels(strings, FieldPath.of("metadata", "labels"))
+      : validateAnnotations(strings, FieldPath.of("metadata", "annotation"));
+  const texts = [...new Set(errors.map(formatFieldError))];
+  if (texts.length > 0) throw new InvalidResult(`invalid metadata: ${texts.length === 1 ? texts[0] : `[${texts.join(", ")}]`}`);
+  return strings;
+}
+
+function goTypeOf(value: unknown): string {
+  if (value === null) return "<nil>";
+  if (typeof value === "object") return Array.isArray(value) ? "[]interface {}" : "map[string]interface {}";
+  if (typeof value === "string") return "string";
+  if (typeof value === "boolean") return "bool";
+  return typeof value === "bigint" || Number.isInteger(value) ? "int64" : "float64";
 }

@@ -14,11 +14,11 @@ import {
   type ScalePaths,
   type SelectableField,
   scaleSubresource,
-  semanticEqual,
   statusSubresource,
   withStatus,
 } from "@lenj/apimachinery";
 import { type CustomResourceRules, finalizerWarnings, stringifyExactJSON, withoutBigints } from "@lenj/apimachinery/schema";
+import { equalJSON } from "@lenj/base";
 import { encodeBase64 } from "@lenj/base/bytes";
 import { createHash } from "@lenj/base/hash";
 import type { apiextensionsv1 } from "@lenj/proto/k8s";
@@ -51,7 +51,8 @@ export function declareVersion(definition: Definition, version: DefinitionVersio
     storage: { prefix: `${group}/${names.plural}`, gvk: stored },
     storageVersionHash: storageVersionHash(stored),
     hasGeneration: true,
-    generationChanges: (object, old) => !semanticEqual(withoutMetadata(object), withoutMetadata(old)),
+    // Unlike in a built-in kind, an empty list or a null differs from an absent field.
+    generationChanges: (object, old) => !equalJSON(withoutMetadata(object), withoutMetadata(old)),
     allowUnconditionalUpdate: false,
     strategy: status === undefined ? strategy : withStatus(strategy),
     subresources: [
@@ -60,7 +61,9 @@ export function declareVersion(definition: Definition, version: DefinitionVersio
         : [
             statusSubresource(gvk, {
               keepMetadata: "all",
-              validateUpdate: (object: KubernetesObject, old: KubernetesObject) => rules().validateStatusUpdate(object, old),
+              validateUpdate: (object: KubernetesObject, old: KubernetesObject) =>
+                rules().validateStatusUpdate(object, old, notes.taker(object)),
+              warningsOnUpdate: (object: KubernetesObject) => [...notes.of(object)],
             }),
           ]),
       ...(scale === undefined ? [] : [scaleSubresource(scalePaths(scale))]),

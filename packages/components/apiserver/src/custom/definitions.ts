@@ -5,7 +5,15 @@
 // D2. Caches and watches of a resource last as long as neither its spec nor its names change.
 // D3. A definition ends after its last instance. Until then nobody makes new ones.
 // Source: k8s.io/apiextensions-apiserver pkg/controller/{status,establish,finalizer}.
-import { beforeDelete, cloneJSON, isStatusError, type ResourceDeclaration, semanticEqual } from "@lenj/apimachinery";
+import {
+  beforeDelete,
+  cloneJSON,
+  type DeleteOptions,
+  isStatusError,
+  newConflict,
+  type ResourceDeclaration,
+  semanticEqual,
+} from "@lenj/apimachinery";
 import { type Clock, type Logger, Notifier, pause, type TaskGroup } from "@lenj/base";
 import type { apiextensionsv1 } from "@lenj/proto/k8s";
 import type { ObjectReader } from "../auth/ports.js";
@@ -78,7 +86,7 @@ export class CustomResources {
       live.replace(memberOf(former), []);
       return;
     }
-    if (former?.metadata?.uid === definition.metadata?.uid && isServedAlike(former as Definition, definition)) return;
+    if (former !== undefined && former.metadata?.uid === definition.metadata?.uid && isServedAlike(former, definition)) return;
     this.#served.set(name, definition);
     try {
       live.replace(
@@ -208,17 +216,35 @@ function isServedAlike(a: Definition, b: Definition): boolean {
   return semanticEqual(a.spec, b.spec) && semanticEqual(a.status?.acceptedNames, b.status?.acceptedNames);
 }
 
+/** Source: pkg/registry/customresourcedefinition/etcd.go Delete. */
+function checkPreconditions({ metadata = {} }: Definition, { preconditions }: DeleteOptions): void {
+  for (const [field, shown] of [
+    ["uid", "UID"],
+    ["resourceVersion", "ResourceVersion"],
+  ] as const) {
+    const [wanted, actual] = [preconditions?.[field], metadata[field]];
+    if (wanted === undefined || wanted === actual) continue;
+    const why = `Precondition failed: ${shown} in precondition: ${wanted}, ${shown} in object meta: ${actual}`;
+    throw newConflict(resource, metadata.name ?? "", why);
+  }
+}
+
 /** How definitions end: they wait for their instances. */
 export function definitionExtension(declaration: ResourceDeclaration): ResourceExtension {
   return {
     beforeDelete(object, options, context) {
       const definition = object as Definition;
       const meta = (definition.metadata ??= {});
+      checkPreconditions(definition, options);
+      // Admission sees these options.
+      options.preconditions = { ...options.preconditions, uid: meta.uid };
       if (meta.deletionTimestamp) return beforeDelete(declaration, object, options, context);
       if (meta.finalizers?.includes(finalizer) !== true) meta.finalizers = [...(meta.finalizers ?? []), finalizer];
       const { generation } = meta;
+      // Upstream marks a definition by its own code, which sets the timestamp alone and ignores the propagation policy.
+      const finalizers = [...meta.finalizers];
       const outcome = beforeDelete(declaration, object, options, context);
-      // Upstream marks a definition by its own code, which sets the timestamp alone.
+      meta.finalizers = finalizers;
       meta.generation = generation;
       delete meta.deletionGracePeriodSeconds;
       definition.status = withCondition(

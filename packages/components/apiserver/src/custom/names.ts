@@ -1,5 +1,6 @@
 // Which names a definition gets, and what its conditions say of it. Names are unique within a group; whoever was first keeps them.
-// Source: k8s.io/apiextensions-apiserver pkg/controller/{status,establish}, pkg/apihelpers.
+// Source: k8s.io/apiextensions-apiserver pkg/controller/{status,establish,apiapproval}, pkg/apihelpers.
+import { approvalOf, caBundleProblem } from "@lenj/api";
 import { formatTime, semanticEqual } from "@lenj/apimachinery";
 import type { apiextensionsv1 } from "@lenj/proto/k8s";
 import type { Definition } from "./declaration.js";
@@ -31,6 +32,12 @@ export function withCondition(status: Status, condition: Omit<Condition, "lastTr
 /** The status that `definition` should have next, among all of its group; undefined: it has it. */
 export function planStatus(definition: Definition, group: readonly Definition[], nowMs: number): Status | undefined {
   const status = definition.status ?? ({} as Status);
+  const approval = approvalOf(definition);
+  if (approval !== undefined) {
+    const conformant = approval.reason === "ApprovedAnnotation" ? "True" : "False";
+    const next = withCondition(status, { type: "KubernetesAPIApprovalPolicyConformant", status: conformant, ...approval }, nowMs);
+    if (!semanticEqual(next, status)) return next;
+  }
   if (!semanticEqual(definition.spec.names, status.acceptedNames)) {
     const { names, condition } = acceptNames(definition, group);
     let next = withCondition({ ...status, acceptedNames: names }, condition, nowMs);
@@ -45,13 +52,15 @@ export function planStatus(definition: Definition, group: readonly Definition[],
     if (!semanticEqual(next, status)) return next;
   }
   // A resource is served once its names are accepted, so whoever reads this can use it at once.
-  if (isTrue(definition, "NamesAccepted") && !isTrue(definition, "Established"))
-    return withCondition(
-      status,
-      { type: "Established", status: "True", reason: "InitialNamesAccepted", message: "the initial names have been accepted" },
-      nowMs,
-    );
-  return undefined;
+  if (!isTrue(definition, "NamesAccepted") || isTrue(definition, "Established")) return undefined;
+  const next = withCondition(
+    status,
+    caBundleProblem(definition) === undefined
+      ? { type: "Established", status: "True", reason: "InitialNamesAccepted", message: "the initial names have been accepted" }
+      : { type: "Established", status: "False", reason: "InvalidCABundle", message: "The conversion webhook CABundle is invalid" },
+    nowMs,
+  );
+  return semanticEqual(next, status) ? undefined : next;
 }
 
 function acceptNames(

@@ -1,18 +1,27 @@
 // What a definition of custom resources makes the server serve: a declaration, a codec and a way to and from the store for each version.
-import { type GroupVersionKind, type KubernetesObject, newForbidden } from "@lenj/apimachinery";
+//
+// V1. A read applies the defaults of the version in which the object is stored, and no others.
+// V2. On the way to and from the store, a converted object is pruned. Admission and field ownership see it as it was converted.
+// V3. A write returns the object as the next read will.
+// Source: k8s.io/apiextensions-apiserver pkg/apiserver/customresource_handler.go crdConversionRESTOptionsGetter.
+import { formatAPIVersion, type GroupVersionKind, type KubernetesObject, newForbidden } from "@lenj/apimachinery";
 import {
   createCustomResourceRules,
   type JSONSchemaProps,
+  parseExactJSON,
   type SchemaRegistry,
   type StructSchema,
   structuralSchema,
 } from "@lenj/apimachinery/schema";
+import { equalJSON } from "@lenj/base";
+import { decodeUTF8 } from "@lenj/base/bytes";
 import type { WebhookCaller } from "../core/webhook.js";
 import { nothingToFinish, type ResourceExtension } from "../handlers/extension.js";
 import { SchemaCodec } from "../resources/schema-codec.js";
 import type { Awaitable, VersionForm, VersionSource } from "../resources/version-form.js";
-import { type ConvertAll, convertByName, convertByWebhook } from "./convert.js";
+import { type ConvertAll, convertByName, convertByWebhook, convertOnlyFrom } from "./convert.js";
 import { type Definition, type DefinitionVersion, declareVersion } from "./declaration.js";
+import { withoutDefaults } from "./pruning.js";
 
 export interface CustomTools {
   /** Of the built-in kinds. */
@@ -32,30 +41,21 @@ const objectMetaType = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
 export function customVersions(definition: Definition, tools: CustomTools & CustomState): VersionSource[] {
   const { group, versions, conversion } = definition.spec;
   const { kind } = definition.status?.acceptedNames ?? definition.spec.names;
-  const objectMeta = tools.schemas.type(objectMetaType) as StructSchema;
-  // Schemas can be huge, and of most versions nobody ever asks for an object: everything made of them is made when it is needed.
-  const schemas = new Map(
-    versions.map((version) => {
-      const gvk = { group, version: version.name, kind };
-      return [version.name, once(() => structuralSchema(schemaOf(version), { gvk, objectMeta }))] as const;
-    }),
-  );
-  const isOwn = (gvk: GroupVersionKind): boolean => gvk.group === group && gvk.kind === kind;
-  const codec = new SchemaCodec({
-    schemas: {
-      type: (name) => tools.schemas.type(name),
-      kind: (gvk) => (isOwn(gvk) ? schemas.get(gvk.version)?.() : tools.schemas.kind(gvk)),
-      kinds: () => [...schemas.values()].map((make) => make()).values(),
-    },
-    storageMediaType: "application/json",
-    defaultsOf: () => undefined,
-  });
+  const codec = codecOf(definition, tools.schemas, (schema) => schema);
+  const pruner = codecOf(definition, tools.schemas, withoutDefaults);
   const { webhook } = conversion ?? {};
-  const convertAll =
+  const convertAll = convertOnlyFrom(
+    new Set(versions.map(({ name }) => formatAPIVersion(group, name))),
     conversion?.strategy === "Webhook" && webhook !== undefined
-      ? convertByWebhook({ webhook, codec, caller: tools.webhooks, newUID: tools.newUID })
-      : convertByName(codec);
+      ? convertByWebhook({ webhook, caller: tools.webhooks, newUID: tools.newUID })
+      : convertByName,
+  );
+  const convertAndPrune: ConvertAll = (objects, to, signal) =>
+    after(convertAll(objects, to, signal), (converted) =>
+      converted.map((object, position) => (object === objects[position] ? object : pruner.normalize(object, to).object)),
+    );
   const stored = { group, version: versions.find(({ storage }) => storage)?.name ?? "", kind };
+  const formOf = formsOf(codec, stored, convertAndPrune);
   const extension = refusingLateComers(definition, tools);
   return versions
     .filter(({ served }) => served)
@@ -66,7 +66,7 @@ export function customVersions(definition: Definition, tools: CustomTools & Cust
         declaration,
         codec,
         extension,
-        form: formOf(codec, { served: declaration.gvk, stored, convertAll }),
+        form: formOf(declaration.gvk),
         convert: (object, to, signal) => after(convertAll([object], to, signal), ([converted]) => converted as KubernetesObject),
       };
     });
@@ -87,22 +87,50 @@ function schemaOf(version: DefinitionVersion): JSONSchemaProps | undefined {
   return version.schema?.openAPIV3Schema as JSONSchemaProps | undefined;
 }
 
-function formOf(
-  codec: SchemaCodec,
-  { served, stored, convertAll }: { served: GroupVersionKind; stored: GroupVersionKind; convertAll: ConvertAll },
-): VersionForm {
-  const storedVersion = `${stored.group}/${stored.version}`;
-  return {
-    read: (value) => codec.decodeStored(value),
+function codecOf(definition: Definition, builtin: SchemaRegistry, adapt: (schema: JSONSchemaProps) => JSONSchemaProps): SchemaCodec {
+  const { group, versions } = definition.spec;
+  const { kind } = definition.status?.acceptedNames ?? definition.spec.names;
+  const objectMeta = builtin.type(objectMetaType) as StructSchema;
+  // Schemas can be huge, and of most versions nobody ever asks for an object: everything made of them is made when it is needed.
+  const schemas = new Map(
+    versions.map((version) => {
+      const gvk = { group, version: version.name, kind };
+      const schema = schemaOf(version);
+      return [version.name, once(() => structuralSchema(schema && adapt(schema), { gvk, objectMeta }))] as const;
+    }),
+  );
+  return new SchemaCodec({
+    schemas: {
+      type: (name) => builtin.type(name),
+      kind: (gvk) => (gvk.group === group && gvk.kind === kind ? schemas.get(gvk.version)?.() : builtin.kind(gvk)),
+      kinds: () => [...schemas.values()].map((make) => make()).values(),
+    },
+    storageMediaType: "application/json",
+    defaultsOf: () => undefined,
+  });
+}
+
+function formsOf(codec: SchemaCodec, stored: GroupVersionKind, convertAll: ConvertAll): (served: GroupVersionKind) => VersionForm {
+  const storedVersion = formatAPIVersion(stored.group, stored.version);
+  /** Read objects that differ from their record by a default or a pruned field. An update that changes nothing stores that. */
+  const amended = new WeakSet<KubernetesObject>();
+  const read = (value: Uint8Array): KubernetesObject => {
+    const object = codec.decodeStored(value);
+    if (!equalJSON(object, parseExactJSON(decodeUTF8(value)))) amended.add(object);
+    return object;
+  };
+  return (served) => ({
+    read,
     toServed: (objects, signal) => convertAll(objects, served, signal),
     write: (object, signal) =>
       after(convertAll([object], stored, signal), ([written]) => {
         const value = codec.encodeStored(written as KubernetesObject, stored);
-        if (written === object) return { value, object };
-        return after(convertAll([written as KubernetesObject], served, signal), ([back]) => ({ value, object: back as KubernetesObject }));
+        const reread = codec.decodeStored(value);
+        return after(convertAll([reread], served, signal), ([back]) => ({ value, object: back as KubernetesObject }));
       }),
-    isOutdated: (read) => read.apiVersion !== storedVersion,
-  };
+    // A write in another version may lose the amendment again, and would then never be without effect.
+    isOutdated: (object) => object.apiVersion !== storedVersion || (served.version === stored.version && amended.has(object)),
+  });
 }
 
 /** At once where nothing has to be waited for. */

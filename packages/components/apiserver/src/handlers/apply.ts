@@ -61,7 +61,8 @@ export async function appliedObject(
   noteStrictProblems(call, options, request.strictProblems ?? []);
   let object: KubernetesObject;
   try {
-    object = await context.slicer.stage(merged, () => call.endpoint.resource.codec.normalize(merged, gvk).object);
+    // Upstream does not decode the merged object, so validation sees a null that other writes lose.
+    object = await context.slicer.stage(merged, () => call.endpoint.resource.codec.normalize(merged, gvk, { keepsNulls: true }).object);
   } catch (error) {
     if (!isSchemaError(error)) throw error;
     if (error.code === "OUT_OF_RANGE") throw newInvalidPatch(request.text, error);

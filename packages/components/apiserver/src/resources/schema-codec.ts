@@ -1,10 +1,12 @@
 // The codec of the handlers on the schemas of the built-in kinds (and of those added at run time).
 import {
+  field,
   formatAPIVersion,
   type GroupVersionKind,
   type KubernetesObject,
   newBadRequest,
   newInternalError,
+  newInvalid,
   newUnsupportedMediaType,
   type PatchSchema,
   parseAPIVersion,
@@ -69,9 +71,9 @@ export class SchemaCodec implements ObjectCodec {
     return this.#decoded(kind, undefined, (schema) => decodeJSON(schema, text, strict));
   }
 
-  normalize(data: KubernetesObject, kind: GroupVersionKind): DecodedObject {
+  normalize(data: KubernetesObject, kind: GroupVersionKind, options?: { readonly keepsNulls: boolean }): DecodedObject {
     const schema = this.#schemaOf(kind);
-    const { object, strictErrors } = decode(schema, data, strict);
+    const { object, strictErrors } = decode(schema, data, { ...strict, ...options });
     return this.#finished(object, kind, strictErrors);
   }
 
@@ -123,7 +125,7 @@ export class SchemaCodec implements ObjectCodec {
     const object = parseExactJSON(decodeUTF8(buffer)) as KubernetesObject;
     const kind = { ...parseAPIVersion(object.apiVersion ?? ""), kind: object.kind ?? "" };
     const schema = this.#schemas.kind(kind);
-    return schema === undefined ? object : (decode(schema, object).object as KubernetesObject);
+    return schema === undefined ? object : (decode(schema, object, { repairsMetadata: true }).object as KubernetesObject);
   }
 
   #decoded(kind: GroupVersionKind, data: unknown, read: (schema: StructSchema, data: unknown) => Decoded): DecodedObject {
@@ -139,7 +141,7 @@ export class SchemaCodec implements ObjectCodec {
         );
       throw cannotBeHandled(kind, kind, error.message);
     }
-    checkKind(decoded.object as KubernetesObject, kind);
+    checkKind(decoded.object as KubernetesObject, kind, schema.custom !== undefined);
     return this.#finished(decoded.object, kind, decoded.strictErrors);
   }
 
@@ -183,13 +185,18 @@ const deleteOptionsType = "io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions";
 /** Options are spoken in every group's version; eviction in two. */
 const freeOfVersion: ReadonlySet<string> = new Set(["DeleteOptions", "Eviction"]);
 
-function checkKind(found: Pick<KubernetesObject, "apiVersion" | "kind">, expected: GroupVersionKind): void {
+function checkKind(found: KubernetesObject, expected: GroupVersionKind, isCustom = false): void {
   if (freeOfVersion.has(expected.kind)) return;
   const apiVersion = formatAPIVersion(expected.group, expected.version);
-  if (found.apiVersion !== undefined && found.apiVersion !== "" && found.apiVersion !== apiVersion) {
+  if (found.apiVersion && found.apiVersion !== apiVersion && found.apiVersion !== `${expected.group}/${expected.version}`) {
     throw newBadRequest(`the API version in the data (${found.apiVersion}) does not match the expected API version (${apiVersion})`);
   }
   if (found.kind !== undefined && found.kind !== "" && found.kind !== expected.kind) {
+    // Upstream decodes a custom resource of any kind, and refuses it in validation.
+    if (isCustom)
+      throw newInvalid({ ...expected, kind: found.kind }, found.metadata?.name ?? "", [
+        field.invalid("kind", found.kind, `must be ${expected.kind}`),
+      ]);
     throw cannotBeHandled(
       { ...expected, kind: found.kind },
       expected,

@@ -101,7 +101,7 @@ export class RESTFront {
       (name !== "" || !spansNamespaces(request.verb)) &&
       declaration.storage !== undefined
     )
-      throw methodNotAllowed();
+      throw declaration.definition === undefined ? methodNotAllowed() : unknownPath();
     // What a server behind a proxy is asked is its own affair: OPTIONS, for one.
     if (request.verb === "" && request.subresource !== "proxy")
       throw newMethodNotSupported({ group: request.apiGroup, resource: request.resource }, exchange.method.toLowerCase());

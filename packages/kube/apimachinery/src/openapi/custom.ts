@@ -12,10 +12,13 @@ export function customName({ group, version, kind }: GroupVersionKind): string {
 
 /** The kind and its list, by component name. */
 export function customDefinitions(resource: OpenAPIResource): Record<string, OpenAPISchema> {
-  const { gvk, listKind, definition = {} } = resource;
+  const { gvk, listKind, definition = {}, selectableFields = [] } = resource;
   const own = customName(gvk);
   const listGVK = { ...gvk, kind: listKind };
   const properties = (definition["properties"] ?? {}) as Record<string, unknown>;
+  const selectable = selectableFields.length > 0 && {
+    "x-kubernetes-selectable-fields": selectableFields.map(({ label }) => ({ fieldPath: label })),
+  };
   const object = {
     ...definition,
     type: "object",
@@ -28,6 +31,7 @@ export function customDefinitions(resource: OpenAPIResource): Record<string, Ope
       },
     },
     "x-kubernetes-group-version-kind": [kindEntry(gvk)],
+    ...selectable,
   };
   const list = {
     description: `A list of ${gvk.kind} objects.`,
@@ -39,6 +43,7 @@ export function customDefinitions(resource: OpenAPIResource): Record<string, Ope
       metadata: { allOf: [{ $ref: `#/components/schemas/${metaPackage}.ListMeta` }] },
     },
     "x-kubernetes-group-version-kind": [kindEntry(listGVK)],
+    ...selectable,
   };
   return { [own]: object, [customName(listGVK)]: list };
 }

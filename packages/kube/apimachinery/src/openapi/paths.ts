@@ -29,6 +29,8 @@ export interface OpenAPIResource {
   readonly returnsDeletedObject?: boolean;
   /** Custom resources: the schema of their definition. Such resources know neither strategic merge patches nor protobuf. */
   readonly definition?: Readonly<Record<string, unknown>> | undefined;
+  /** Published only for custom resources. */
+  readonly selectableFields?: readonly { readonly label: string }[];
 }
 
 export interface OpenAPISubresource {

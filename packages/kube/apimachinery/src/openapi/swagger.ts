@@ -35,7 +35,12 @@ export function swaggerTail(parameters: ReadonlyMap<string, Tree>): Tree {
 export function component(schema: OpenAPISchema): OpenAPISchema {
   const kinds = schema["x-kubernetes-group-version-kind"];
   if (kinds === undefined || schema["x-kubernetes-preserve-unknown-fields"] !== true) return definition(schema);
-  return { type: "object", "x-kubernetes-group-version-kind": kinds };
+  const selectable = schema["x-kubernetes-selectable-fields"];
+  return {
+    type: "object",
+    "x-kubernetes-group-version-kind": kinds,
+    ...(selectable !== undefined && { "x-kubernetes-selectable-fields": selectable }),
+  };
 }
 
 /** A schema of v3 in the terms of v2. */

@@ -20,6 +20,10 @@ export interface DecodeOptions {
   readonly unknownFields?: boolean;
   /** Fill in declared defaults. Default false. */
   readonly defaults?: boolean;
+  /** Custom resources: keep a null that the schema does not allow, so that validation reports it. Default false. */
+  readonly keepsNulls?: boolean;
+  /** Custom resources: drop metadata of a wrong type, and begin a missing generation at 1. Default false. */
+  readonly repairsMetadata?: boolean;
 }
 
 export interface Decoded {

@@ -13,10 +13,14 @@ export function describeSyntaxError(text: string): string {
   return "invalid JSON";
 }
 
+/** Each level costs stack. */
+const depthMax = 1_000;
+
 class SyntaxFault extends Error {}
 
 class SyntaxWalk {
   #at = 0;
+  #depth = 0;
 
   constructor(private readonly text: string) {}
 
@@ -28,14 +32,20 @@ class SyntaxWalk {
   value(context: string): void {
     this.#space();
     const first = this.text[this.#at];
-    if (first === "{") return this.#object();
-    if (first === "[") return this.#array();
+    if (first === "{") return this.#nested(() => this.#object());
+    if (first === "[") return this.#nested(() => this.#array());
     if (first === '"') return this.#string();
     if (first === "t") return this.#literal("true");
     if (first === "f") return this.#literal("false");
     if (first === "n") return this.#literal("null");
     if (first !== undefined && /[-0-9]/.test(first)) return this.#number();
     this.#fail(context);
+  }
+
+  #nested(walk: () => void): void {
+    if (++this.#depth > depthMax) this.#fail("exceeded max depth");
+    walk();
+    this.#depth--;
   }
 
   #object(): void {

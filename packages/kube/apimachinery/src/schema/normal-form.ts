@@ -8,6 +8,6 @@ import type { StructSchema } from "./types.js";
  */
 export function decode(schema: StructSchema, value: unknown, options: DecodeOptions = {}): Decoded {
   if (schema.custom === undefined) return decodeDeclared(schema, value, options);
-  const decoded = decodeCustom(schema.custom, value);
+  const decoded = decodeCustom(schema.custom, value, options);
   return options.unknownFields === true ? decoded : { ...decoded, strictErrors: [] };
 }

@@ -37,9 +37,21 @@ export class Correlated {
     });
   }
 
+  /** The order of a list map does not count. An object with a field that no schema describes always counts as changed. */
   get isUnchanged(): boolean {
-    this.#isUnchanged ??= equalJSON(this.value, this.old);
+    this.#isUnchanged ??= this.#compare();
     return this.#isUnchanged;
+  }
+
+  #compare(): boolean {
+    const { value, old } = this;
+    if (isJSONObject(value) && isJSONObject(old)) {
+      const names = Object.keys(value);
+      return names.length === Object.keys(old).length && names.every((name) => this.field(name)?.isUnchanged === true);
+    }
+    if (Array.isArray(value) && Array.isArray(old) && this.props["x-kubernetes-list-type"] === "map")
+      return value.length === old.length && value.every((_, position) => this.element(position)?.isUnchanged === true);
+    return equalJSON(value, old);
   }
 
   #child(key: string | number, make: () => Correlated | undefined): Correlated | undefined {

@@ -84,6 +84,37 @@ describe("decode() of custom resources", () => {
     expect(() => decodeSpec(props, { ...pod, metadata: { name: 5 } })).toThrow("spec.metadata: Invalid value");
   });
 
+  it("applies defaults to embedded metadata, and only those that metadata has a field for", () => {
+    const embedded = (metadata: JSONSchemaProps): JSONSchemaProps => ({
+      type: "object",
+      "x-kubernetes-embedded-resource": true,
+      properties: { metadata },
+    });
+    const fields = { name: { type: "string", default: "x" }, other: { type: "string", default: "y" }, labels: { type: "object" } };
+    expect(decodeSpec(embedded({ type: "object", properties: fields }), { metadata: { labels: { a: "b" } } })).toEqual({
+      spec: { metadata: { name: "x", labels: { a: "b" } } },
+      unknown: [],
+    });
+    expect(decodeSpec(embedded({ type: "object", default: { name: "x", other: "y" } }), {})).toEqual({
+      spec: { metadata: { name: "x" } },
+      unknown: [],
+    });
+  });
+
+  it("repairs the metadata of a stored object", () => {
+    const schema = schemaOf({ type: "object", "x-kubernetes-embedded-resource": true });
+    const metadata = { name: "a", annotations: { count: 1 } };
+    expect(decode(schema, { ...head, metadata, spec: { kind: 5, metadata } }, { repairsMetadata: true }).object).toEqual({
+      ...head,
+      metadata: { name: "a", generation: 1 },
+      spec: { metadata: { name: "a" } },
+    });
+  });
+
+  it("refuses text that opens lists without end", () => {
+    expect(() => decodeJSON(schemaOf({ type: "object" }), "[".repeat(100_000))).toThrow("invalid character '[' exceeded max depth");
+  });
+
   it("keeps integers beyond 2^53 exact", () => {
     const text = `{"apiVersion":"shop.example.com/v1","kind":"Widget","spec":{"n":9007199254740993,"f":1.5}}`;
     const schema = schemaOf({ type: "object", properties: { n: { type: "integer", format: "int64" }, f: { type: "number" } } });

@@ -6,8 +6,10 @@
 // C2. Keys come sorted. The result shares nothing with the input.
 // C3. decode(decode(x)) equals decode(x).
 // Source: k8s.io/apiextensions-apiserver pkg/apiserver/schema/{pruning,defaulting,objectmeta}, customresource_handler.go.
+import { succeeds } from "@lenj/base";
 import { formatBadValue } from "../../field/field-error.js";
-import { type Decoded, decodeDeclared } from "../decode.js";
+import { isJSONObject } from "../../meta/json.js";
+import { type Decoded, type DecodeOptions, decodeDeclared } from "../decode.js";
 import { isSchemaError, SchemaError } from "../errors.js";
 import type { CustomForm } from "../types.js";
 import { setKey, sortedKeys } from "../values.js";
@@ -18,7 +20,7 @@ const depthMax = 1_000;
 const unknownFieldsMax = 100;
 
 /** Throws SchemaError TYPE_MISMATCH for an object without form or metadata that cannot be read, TOO_DEEP. */
-export function decodeCustom(form: CustomForm, value: unknown): Decoded {
+export function decodeCustom(form: CustomForm, value: unknown, options: DecodeOptions): Decoded {
   if (typeof value !== "object" || value === null || Array.isArray(value)) {
     const shown = Array.isArray(value) ? "array" : value === null ? "null" : typeof value;
     throw new SchemaError("TYPE_MISMATCH", `json: cannot unmarshal ${shown} into Go value of type map[string]interface {}`);
@@ -28,8 +30,11 @@ export function decodeCustom(form: CustomForm, value: unknown): Decoded {
     const given = input[name];
     if (given !== undefined && typeof given !== "string") throw new SchemaError("TYPE_MISMATCH", accessorError(name, given, "string"));
   }
-  const pass = new CustomPass(form);
+  const pass = new CustomPass(form, options);
   const object = pass.root(input);
+  const { metadata } = object;
+  if (options.repairsMetadata === true && isJSONObject(metadata) && !metadata["generation"])
+    object["metadata"] = decodeDeclared(form.objectMeta, { ...metadata, generation: 1 }, {}).object;
   return { object, strictErrors: pass.strictErrors() };
 }
 
@@ -54,8 +59,13 @@ class CustomPass {
   #depth = 0;
   /** Above zero inside a default: what it holds is not the client's mistake. */
   #silent = 0;
+  /** Above zero inside metadata, which the schema gives defaults but does not prune. */
+  #insideMeta = 0;
 
-  constructor(private readonly form: CustomForm) {}
+  constructor(
+    private readonly form: CustomForm,
+    private readonly options: DecodeOptions,
+  ) {}
 
   root(input: Record<string, unknown>): Record<string, unknown> {
     const props = { ...(this.form.props ?? preserving), "x-kubernetes-embedded-resource": true };
@@ -94,16 +104,18 @@ class CustomPass {
       const given = Object.hasOwn(input, key) ? input[key] : undefined;
       const property = propertyOf(props, key);
       const schema = property ?? additionalOf(props);
-      if (given === undefined || (given === null && schema !== undefined && schema.nullable !== true)) {
-        // Null for a field that may not be null says the same as nothing.
+      // Null for a field that may not be null says the same as nothing.
+      const isUnset = given === undefined || (given === null && schema !== undefined && schema.nullable !== true);
+      if (isEmbedded && metaFields.has(key)) {
+        const meta = this.#metaField(key, isUnset ? (property?.default ?? undefined) : given, property, { path, isDefault: isUnset });
+        if (meta !== undefined) setKey(out, key, meta);
+      } else if (isUnset) {
         const filled = given === null ? schema : property;
         if (hasDefault(filled)) setKey(out, key, this.#default(filled, path));
-      } else if (isEmbedded && metaFields.has(key)) {
-        const meta = this.#metaField(key, given, path);
-        if (meta !== undefined) setKey(out, key, property === undefined ? meta : this.#value(meta, property, { path, mode: "keep" }));
+        else if (given === null && this.options.keepsNulls === true) setKey(out, key, null);
       } else if (property !== undefined || !isClosed) {
         setKey(out, key, this.#value(given, schema, { path, mode: "prune" }));
-      } else if (at.mode === "keep") {
+      } else if (at.mode === "keep" || this.#insideMeta > 0) {
         setKey(out, key, this.#value(given, undefined, { path, mode: "keep" }));
       } else if (this.#silent === 0) {
         this.#unknown.add(path);
@@ -120,20 +132,41 @@ class CustomPass {
   }
 
   /** Metadata is typed like that of every object, at the root and in embedded resources. */
-  #metaField(key: string, given: unknown, path: string): unknown {
+  #metaField(key: string, given: unknown, props: JSONSchemaProps | undefined, at: { path: string; isDefault: boolean }): unknown {
+    const { path } = at;
+    if (given === undefined) return undefined;
     if (key !== "metadata") {
       if (typeof given === "string") return given;
+      if (this.options.repairsMetadata === true) return undefined;
       throw new SchemaError("TYPE_MISMATCH", `${path}: Invalid value: ${formatBadValue(given)}: must be a string`);
     }
     if (given === null) return undefined;
+    const isRepaired = this.options.repairsMetadata === true;
+    if (isRepaired && path !== "metadata" && !isJSONObject(given)) return given;
+    const metadata = this.#objectMeta(given, path, at.isDefault);
+    if (props?.properties === undefined) return metadata;
+    this.#insideMeta++;
+    const defaulted = this.#value(metadata, props, { path, mode: "keep" });
+    this.#insideMeta--;
+    // A default for a field that metadata does not have has no effect.
+    return this.#objectMeta(defaulted, path, true);
+  }
+
+  #objectMeta(given: unknown, path: string, isSilent: boolean): Record<string, unknown> {
+    const { objectMeta } = this.form;
     try {
-      const { object, strictErrors } = decodeDeclared(this.form.objectMeta, given, { unknownFields: true });
+      const { object, strictErrors } = decodeDeclared(objectMeta, given, { unknownFields: true });
       if (object["creationTimestamp"] === null) delete object["creationTimestamp"];
-      if (this.#silent === 0)
+      if (this.#silent === 0 && !isSilent)
         for (const error of strictErrors) this.#metaUnknown.push(`${path}.${error.slice('unknown field "'.length, -1)}`);
       return object;
     } catch (error) {
-      if (path === "metadata" || !(isSchemaError(error, "TYPE_MISMATCH") || isSchemaError(error, "OUT_OF_RANGE"))) throw error;
+      if (!(isSchemaError(error, "TYPE_MISMATCH") || isSchemaError(error, "OUT_OF_RANGE"))) throw error;
+      if (this.options.repairsMetadata === true && isJSONObject(given)) {
+        const sound = Object.entries(given).filter(([name, value]) => succeeds(() => decodeDeclared(objectMeta, { [name]: value }, {})));
+        return this.#objectMeta(Object.fromEntries(sound), path, true);
+      }
+      if (path === "metadata") throw error;
       throw new SchemaError("TYPE_MISMATCH", `${path}: Invalid value: ${formatBadValue(given)}: ${error.message}`, { cause: error });
     }
   }

@@ -8,6 +8,22 @@ const objectOf = (spec: unknown): KubernetesObject =>
   ({ apiVersion: "g/v1", kind: "K", metadata: { name: "a" }, spec }) as KubernetesObject;
 const create = (spec: JSONSchemaProps, value: unknown): string[] => rulesOf(spec).validateCreate(objectOf(value)).map(formatFieldError);
 
+describe("an update of an invalid value", () => {
+  const update = (spec: JSONSchemaProps, value: unknown, old: unknown): string[] =>
+    rulesOf(spec).validateUpdate(objectOf(value), objectOf(old)).map(formatFieldError);
+
+  it("may reorder a list map", () => {
+    const items = { type: "object", properties: { name: { type: "string" } } };
+    const spec = { type: "array", maxItems: 1, items, "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["name"] };
+    expect(update(spec, [{ name: "b" }, { name: "a" }], [{ name: "a" }, { name: "b" }])).toEqual([]);
+  });
+
+  it("is refused if the value has a field that the schema does not describe", () => {
+    const spec = { type: "object", minProperties: 2, "x-kubernetes-preserve-unknown-fields": true };
+    expect(update(spec, { a: 1 }, { a: 1 })).toEqual([expect.stringContaining("should have at least 2 properties")]);
+  });
+});
+
 describe("createCustomResourceRules()", () => {
   it.each<[string, JSONSchemaProps, unknown, string[]]>([
     ["another type", { type: "string" }, 5, ['spec: Invalid value: "integer": spec in body must be of type string: "integer"']],

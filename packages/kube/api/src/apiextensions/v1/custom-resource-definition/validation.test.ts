@@ -36,6 +36,24 @@ describe("validateDefinition()", () => {
     expect(errorsOf(() => undefined)).toEqual([]);
   });
 
+  it("restricts the root of a shared schema if any version has the status subresource", () => {
+    const schema = { openAPIV3Schema: { type: "object", minProperties: 1 } };
+    const versions = [
+      { name: "v1", served: true, storage: true, schema },
+      { name: "v2", served: true, storage: false, schema, subresources: { status: {} } },
+    ];
+    expect(errorsOf(({ spec }) => Object.assign(spec, { versions }))).toEqual([
+      expect.stringContaining("if the status subresource is enabled"),
+    ]);
+  });
+
+  it("lets a field whose name begins with metadata be selectable", () => {
+    const schema = { openAPIV3Schema: { type: "object", properties: { metadataURL: { type: "string" } } } };
+    expect(
+      errorsOf(({ spec }) => Object.assign(spec.versions[0] as object, { schema, selectableFields: [{ jsonPath: ".metadataURL" }] })),
+    ).toEqual([]);
+  });
+
   it.each<[string, (definition: Definition) => void, string]>([
     [
       "a name of another resource",

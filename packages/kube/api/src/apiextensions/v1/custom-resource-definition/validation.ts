@@ -19,6 +19,8 @@ import { finishSteps, type Steps } from "@lenj/base";
 import type { apiextensionsv1 } from "@lenj/proto/k8s";
 import { checkEach } from "../../../validation/checks.js";
 import { checkWebhookService, checkWebhookURL } from "../../../validation/webhook.js";
+import { validateApproval } from "./approval.js";
+import { caBundleProblem } from "./ca-bundle.js";
 
 type Definition = apiextensionsv1.CustomResourceDefinition;
 type Version = apiextensionsv1.CustomResourceDefinitionVersion;
@@ -62,7 +64,7 @@ function* allErrors(object: Definition, old?: Definition): Steps<FieldError[]> {
   const errors =
     name === wanted || name === "" || old !== undefined ? [] : [invalid("metadata.name", name, 'must be spec.names.plural+"."+spec.group')];
   errors.push(...(yield* validateSpec(spec, old?.spec)));
-  if (old !== undefined) errors.push(...validateImmutables(object, old));
+  if (old !== undefined) errors.push(...validateCABundle(object, old), ...validateImmutables(object, old));
   errors.push(...validateNames(status?.acceptedNames, FieldPath.of("status", "acceptedNames")));
   errors.push(...validateStoredVersions(status?.storedVersions ?? [], spec.versions ?? []), ...validateApproval(object, old));
   if (spec.preserveUnknownFields === true && old?.spec.preserveUnknownFields !== true) {
@@ -72,11 +74,22 @@ function* allErrors(object: Definition, old?: Definition): Steps<FieldError[]> {
   return errors;
 }
 
+function isEstablished({ status }: Definition): boolean {
+  return status?.conditions?.some(({ type, status }) => type === "Established" && status === "True") === true;
+}
+
+/** An update may not break the bundle of a resource that is in use. */
+function validateCABundle(object: Definition, old: Definition): FieldError[] {
+  const { strategy, webhook } = object.spec.conversion ?? {};
+  const problem = strategy === "Webhook" && isEstablished(old) ? caBundleProblem(object) : undefined;
+  if (problem === undefined || caBundleProblem(old) !== undefined) return [];
+  return [invalid(specPath.child("conversion", "webhookClientConfig", "caBundle"), webhook?.clientConfig?.caBundle, problem)];
+}
+
 function validateImmutables({ spec }: Definition, old: Definition): FieldError[] {
-  const isEstablished = old.status?.conditions?.some(({ type, status }) => type === "Established" && status === "True") === true;
   return [
-    ...(isEstablished ? validateImmutable(spec.scope, old.spec.scope, specPath.child("scope")) : []),
-    ...(isEstablished ? validateImmutable(spec.names.kind, old.spec.names.kind, specPath.child("names", "kind")) : []),
+    ...(isEstablished(old) ? validateImmutable(spec.scope, old.spec.scope, specPath.child("scope")) : []),
+    ...(isEstablished(old) ? validateImmutable(spec.names.kind, old.spec.names.kind, specPath.child("names", "kind")) : []),
     ...validateImmutable(spec.group, old.spec.group, specPath.child("group")),
     ...validateImmutable(spec.names.plural, old.spec.names.plural, specPath.child("names", "plural")),
   ];
@@ -163,7 +176,8 @@ function* validateVersion(version: Version, path: FieldPath, { versions, old }: 
   else if (schemaPath !== undefined) {
     const before = old?.versions?.find(({ name }) => name === version.name)?.schema;
     const isUnchanged = before !== undefined && semanticEqual(before, version.schema);
-    const hasStatus = version.subresources?.status !== undefined;
+    const users = versions.every((other) => semanticEqual(other.schema, version.schema)) ? versions : [version];
+    const hasStatus = users.some(({ subresources }) => subresources?.status !== undefined);
     errors.push(...(yield* validateDefinitionSchemaInSteps(schema, schemaPath.child("openAPIV3Schema"), { hasStatus, isUnchanged })));
   }
   const subresources = placeOf("subresources");
@@ -258,7 +272,7 @@ function validateSelectableFields(fields: Version["selectableFields"], schema: J
     known.add(found.path);
     const kindRule = "must point to a field of type string, boolean or integer. Enum string fields and strings with formats are allowed.";
     return [
-      ...(found.path.startsWith("metadata") ? wrong("must not point to fields in metadata") : []),
+      ...(/^metadata($|[.[])/.test(found.path) ? wrong("must not point to fields in metadata") : []),
       ...(isScalar ? [] : wrong(kindRule)),
       ...(isKnown
         ? [
@@ -321,25 +335,4 @@ function validateStoredVersions(stored: readonly string[], versions: readonly Ve
     errors.push(invalid(path.index(i), name, why));
   }
   return errors;
-}
-
-const approvalName = "api-approved.kubernetes.io";
-
-/** Groups of the Kubernetes project need a word from there. */
-function validateApproval(object: Definition, old: Definition | undefined): FieldError[] {
-  if (!/(^|\.)(k8s|kubernetes)\.io$/.test(object.spec.group ?? "")) return [];
-  const state = approvalOf(object);
-  if (state === "given" || (old !== undefined && approvalOf(old) === state)) return [];
-  const path = FieldPath.of("metadata", "annotations").key(approvalName);
-  const see = "see https://github.com/kubernetes/enhancements/pull/1111";
-  const rule = `protected groups must have approval annotation "${approvalName}"`;
-  if (state === "missing") return [required(path, `${rule}, ${see}`)];
-  const value = object.metadata?.annotations?.[approvalName];
-  return [invalid(path, value, `${rule} with either a URL or a reason starting with "unapproved", ${see}`)];
-}
-
-function approvalOf({ metadata }: Definition): "missing" | "given" | "invalid" {
-  const text = metadata?.annotations?.[approvalName] ?? "";
-  if (text === "") return "missing";
-  return text.startsWith("unapproved") || /^[a-zA-Z][a-zA-Z0-9+.-]*:\/\/[^/]/.test(text) ? "given" : "invalid";
 }

@@ -1,0 +1,202 @@
+// What is stored of a custom resource and what each version shows of it; a definition's conditions and deletion.
+import { builtinResources } from "@lenj/api";
+import type { KubernetesObject } from "@lenj/apimachinery";
+import { startTestAssembly, type TestAssembly } from "../testing/test-assembly.js";
+import { type TestAnswer, TestFront } from "../testing/test-front.js";
+
+let test: TestAssembly;
+let front: TestFront;
+beforeEach(async () => {
+  test = await startTestAssembly({ declarations: builtinResources });
+  front = new TestFront(test);
+});
+afterEach(() => test.close());
+
+const definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
+const definition = `${definitions}/plans.example.com`;
+const plans = (version: string): string => `/apis/example.com/${version}/plans`;
+const text = { type: "string" };
+
+function versionOf(name: string, spec: object, status: object = { type: "object" }): object {
+  const openAPIV3Schema = { type: "object", properties: { spec: { type: "object", properties: spec }, status } };
+  return { name, served: true, storage: name === "v1", schema: { openAPIV3Schema }, subresources: { status: {} } };
+}
+
+async function until(isSo: () => Promise<boolean>): Promise<void> {
+  for (let turn = 0; turn < 2_000; turn += 1) {
+    if (await isSo()) return;
+    await new Promise<void>((resolve) => setImmediate(resolve));
+  }
+  throw new Error("The condition never held");
+}
+
+async function post(versions: object[], { group = "example.com", metadata = {}, spec = {} } = {}): Promise<void> {
+  const body = {
+    apiVersion: "apiextensions.k8s.io/v1",
+    kind: "CustomResourceDefinition",
+    metadata: { name: `plans.${group}`, ...metadata },
+    spec: { group, scope: "Cluster", names: { plural: "plans", kind: "Plan" }, versions, ...spec },
+  };
+  expect((await front.request("POST", definitions, { body })).code).toBe(201);
+}
+
+async function hasCondition(url: string, wanted: string): Promise<boolean> {
+  const { status } = (await front.request("GET", url)).document as { status: { conditions?: Record<string, string>[] } };
+  return (status.conditions ?? []).some(({ type, status, reason }) => `${type}=${status} ${reason}` === wanted);
+}
+
+async function define(...versions: object[]): Promise<void> {
+  await post(versions);
+  await until(() => hasCondition(definition, "Established=True InitialNamesAccepted"));
+}
+
+const merge = (url: string, patch: object): Promise<TestAnswer> =>
+  front.request("PATCH", url, { headers: { "content-type": "application/merge-patch+json" }, body: JSON.stringify(patch) });
+
+type Plan = KubernetesObject & { spec?: object; status?: object };
+
+async function create(version: string, spec: object): Promise<Plan> {
+  const body = { apiVersion: `example.com/${version}`, kind: "Plan", metadata: { name: "a" }, spec };
+  return (await front.request("POST", plans(version), { body })).document as Plan;
+}
+
+const read = async (version: string): Promise<Plan> => (await front.request("GET", `${plans(version)}/a`)).document as Plan;
+
+async function stored(): Promise<Plan> {
+  const { record } = await test.storage.get("/registry/example.com/plans/a");
+  return JSON.parse(Buffer.from(record?.value ?? []).toString()) as Plan;
+}
+
+describe("defaults", () => {
+  it("of the requested version are not applied on a read", async () => {
+    await define(versionOf("v1", { tier: text, old: text }), versionOf("v2", { tier: text, size: { type: "integer", default: 3 } }));
+    await create("v1", { tier: "gold", old: "x" });
+    expect((await read("v2")).spec).toEqual({ tier: "gold" });
+  });
+
+  it("of the storage version are applied on a read, and are not stored by a write in another version", async () => {
+    await define(versionOf("v1", { tier: { ...text, default: "basic" } }), versionOf("v2", { tier: text }));
+    expect((await create("v2", {})).spec).toEqual({ tier: "basic" });
+    expect((await stored()).spec).toEqual({});
+  });
+
+  it("that were added later are stored by an update that changes nothing, once", async () => {
+    await define(versionOf("v1", {}));
+    await create("v1", {});
+    await merge(definition, { spec: { versions: [versionOf("v1", { tier: { ...text, default: "basic" } })] } });
+    await until(async () => JSON.stringify((await read("v1")).spec ?? {}).includes("basic"));
+    const first = (await merge(`${plans("v1")}/a`, {})).document as Plan;
+    expect((await stored()).spec).toEqual({ tier: "basic" });
+    expect(((await merge(`${plans("v1")}/a`, {})).document as Plan).metadata).toEqual(first.metadata);
+  });
+});
+
+describe("a custom resource", () => {
+  it("gets a new generation for an empty list that it did not have", async () => {
+    await define(versionOf("v1", { zones: { type: "array", items: text } }));
+    await create("v1", {});
+    await merge(`${plans("v1")}/a`, { spec: { zones: [] } });
+    expect(await read("v1")).toMatchObject({ metadata: { generation: 2 }, spec: { zones: [] } });
+  });
+
+  it("is refused with another kind, and is not found with a namespace missing", async () => {
+    await post([versionOf("v1", {})], { spec: { scope: "Namespaced" } });
+    await until(() => hasCondition(definition, "Established=True InitialNamesAccepted"));
+    const body = { apiVersion: "example.com/v1", kind: "Other", metadata: { name: "a" } };
+    expect((await front.request("POST", plans("v1/namespaces/default"), { body })).document).toMatchObject({
+      code: 422,
+      message: 'Other.example.com "a" is invalid: kind: Invalid value: "Other": must be Plan',
+    });
+    expect((await front.request("POST", plans("v1"), { body: { ...body, kind: "Plan" } })).code).toBe(404);
+  });
+
+  it("takes an applied null as a value, also where the applier had fields", async () => {
+    const inner = { type: "object", properties: { a: text } };
+    await define(versionOf("v1", { open: { ...inner, nullable: true }, closed: inner }));
+    const apply = async (spec: object): Promise<unknown> => {
+      const body = JSON.stringify({ apiVersion: "example.com/v1", kind: "Plan", metadata: { name: "a" }, spec });
+      const headers = { "content-type": "application/apply-patch+yaml" };
+      return (await front.request("PATCH", `${plans("v1")}/a?fieldManager=m`, { headers, body })).document;
+    };
+    await apply({ open: { a: "1" }, closed: { a: "1" } });
+    expect(await apply({ open: null, closed: { a: "1" } })).toHaveProperty("spec.open", null);
+    expect(await apply({ closed: null })).toMatchObject({ code: 422, message: expect.stringContaining("must be of type object") });
+  });
+
+  it("has its selectable fields in the OpenAPI document", async () => {
+    await define({ ...versionOf("v1", { tier: text }), selectableFields: [{ jsonPath: ".spec.tier" }] });
+    const { document } = await front.request("GET", "/openapi/v3/apis/example.com/v1");
+    const path = ["components", "schemas", "com.example.v1.Plan", "x-kubernetes-selectable-fields"];
+    expect(document).toHaveProperty(path, [{ fieldPath: "spec.tier" }]);
+  });
+
+  it("cannot be read after the version in which it is stored was removed", async () => {
+    await define(versionOf("v1", {}));
+    await create("v1", {});
+    const v2 = { ...versionOf("v2", {}), storage: true };
+    await merge(definition, { spec: { versions: [{ ...versionOf("v1", {}), storage: false }, v2] } });
+    await merge(`${definition}/status`, { status: { storedVersions: ["v2"] } });
+    await merge(definition, { spec: { versions: [v2] } });
+    await until(async () => (await front.request("GET", plans("v1"))).code === 404);
+    expect(await read("v2")).toMatchObject({ code: 500, message: "request to convert CR from an invalid group/version: example.com/v1" });
+  });
+
+  it("warns of a rule that its unchanged status breaks", async () => {
+    const status = (rules: object[]): object => ({
+      type: "object",
+      properties: { a: { ...text, "x-kubernetes-validations": rules }, b: text },
+    });
+    await define(versionOf("v1", {}, status([])));
+    await create("v1", {});
+    await merge(`${plans("v1")}/a/status`, { status: { a: "x" } });
+    await merge(definition, { spec: { versions: [versionOf("v1", {}, status([{ rule: "self == 'y'" }]))] } });
+    await until(async () =>
+      String((await merge(`${plans("v1")}/a/status`, { status: { b: "z" } })).headers["warning"]).includes("failed rule"),
+    );
+  });
+});
+
+it("reads the apiVersion /v1 as v1", async () => {
+  const body = { apiVersion: "/v1", kind: "ConfigMap", metadata: { name: "a" } };
+  expect((await front.request("POST", "/api/v1/namespaces/default/configmaps", { body })).document).toMatchObject({ apiVersion: "v1" });
+});
+
+describe("a definition", () => {
+  it("in a group of the Kubernetes project reports its approval", async () => {
+    const url = `${definitions}/plans.example.k8s.io`;
+    const approved = (value: string): object => ({ annotations: { "api-approved.kubernetes.io": value } });
+    await post([versionOf("v1", {})], { group: "example.k8s.io", metadata: approved("unapproved, a trial") });
+    await until(() => hasCondition(url, "KubernetesAPIApprovalPolicyConformant=False UnapprovedAnnotation"));
+    await merge(url, { metadata: approved("https://example.com/1") });
+    await until(() => hasCondition(url, "KubernetesAPIApprovalPolicyConformant=True ApprovedAnnotation"));
+  });
+
+  it("is not established with a placeholder for its CA bundle, and cannot get one later", async () => {
+    const bundle = (caBundle: string | null): object => ({
+      conversion: {
+        strategy: "Webhook",
+        webhook: { conversionReviewVersions: ["v1"], clientConfig: { url: "https://127.0.0.1:1", caBundle } },
+      },
+    });
+    await post([versionOf("v1", {})], { spec: bundle("Cg==") });
+    await until(() => hasCondition(definition, "Established=False InvalidCABundle"));
+    await merge(definition, { spec: bundle(null) });
+    await until(() => hasCondition(definition, "Established=True InitialNamesAccepted"));
+    expect((await merge(definition, { spec: bundle("Cg==") })).document).toMatchObject({
+      code: 422,
+      message: expect.stringContaining(
+        'caBundle: Invalid value: "Cg==": unable to load root certificates: unable to parse bytes as PEM block',
+      ),
+    });
+  });
+
+  it("is deleted without regard to the propagation policy, but with preconditions", async () => {
+    await define(versionOf("v1", {}));
+    expect((await front.request("DELETE", definition, { body: { preconditions: { uid: "other" } } })).document).toMatchObject({
+      code: 409,
+      message: expect.stringContaining('"plans.example.com": Precondition failed: UID in precondition: other, UID in object meta: '),
+    });
+    const { document } = await front.request("DELETE", definition, { body: { propagationPolicy: "Foreground" } });
+    expect((document as Plan).metadata?.finalizers).toEqual(["customresourcecleanup.apiextensions.k8s.io"]);
+  });
+});
