@@ -3,6 +3,8 @@ import { boolFlag, durationFlag, type FlagValues, stringFlag } from "@lenj/compo
 import { familyOf } from "./core/ip-family.js";
 import { isRange } from "./core/ip-ranges.js";
 
+export const defaultMetricsAddress = "127.0.0.1:10249";
+
 /** Flags of the proxy; names and defaults are kube-proxy's, but for the sync periods, which a lab wants short. */
 export const proxyFlags = {
   kubeconfig: stringFlag("Path to the kubeconfig for the api-server"),
@@ -22,7 +24,7 @@ export const proxyFlags = {
     3_600_000,
   ),
   "healthz-bind-address": stringFlag("Address and port of the health and metrics server; empty for none", "0.0.0.0:10256"),
-  "metrics-bind-address": stringFlag("Address and port of a second metrics server; empty for none", ""),
+  "metrics-bind-address": stringFlag("Address and port of the server for metrics and /proxyMode; empty for none", defaultMetricsAddress),
 } as const;
 
 export type ProxyOptions = FlagValues<typeof proxyFlags>;

@@ -65,7 +65,15 @@ describeLab("every process", () => {
             return (await run("nsenter", [`--target=${pid}`, "--net", "--", ...curl])).stdout.replace("\n", "");
           };
           const [healthz, livez, readyz, metrics] = await Promise.all(["/healthz", "/livez", "/readyz", "/metrics"].map(ask));
-          return { name, healthz, livez, readyz, metrics: /^process_resident_memory_bytes \d+/m.test(metrics ?? "") };
+          // kube-proxy responds with a document.
+          const short = (text = ""): string => (kind === "proxy" ? text.replace(/^\{.*"healthy":true\}/, "ok") : text);
+          return {
+            name,
+            healthz: short(healthz),
+            livez: short(livez),
+            readyz,
+            metrics: /^process_resident_memory_bytes \d+/m.test(metrics ?? ""),
+          };
         }),
       );
     const healthy = all.map(({ name }) => ({ name, healthz: "ok 200", livez: "ok 200", readyz: "ok 200", metrics: true }));

@@ -135,7 +135,7 @@ describeLab("a node of another machine", () => {
       `--root-dir=${folder}/kubelet`,
       "--hostname-override=own",
     ];
-    const serving = ["--rotate-server-certificates", "--port=10249", "--register-node=false"];
+    const serving = ["--rotate-server-certificates", "--port=10260", "--register-node=false"];
     const kubelet = far.spawn(process.execPath, `${repository}dist/programs/kubelet.js`, ...flags, ...serving);
     await eventually("the kubelet to have a name", () => Promise.resolve(existsSync(kubeconfig)));
     // People decide about what its server shows.
@@ -144,7 +144,7 @@ describeLab("a node of another machine", () => {
       async () => /^(csr-\S+) .*kubelet-serving +system:node:own .*Pending$/m.exec(await kubectl("get", "csr", "--no-headers"))?.[1],
     );
     await kubectl("certificate", "approve", asked);
-    const show = `require("tls").connect({ port: 10249, rejectUnauthorized: false }, function () { console.log(this.getPeerCertificate().issuer.CN); this.destroy(); })`;
+    const show = `require("tls").connect({ port: 10260, rejectUnauthorized: false }, function () { console.log(this.getPeerCertificate().issuer.CN); this.destroy(); })`;
     await eventually("its server to show it", async () => (await far.run(process.execPath, "-e", show)).stdout.trim() === "kubernetes");
     await stop(kubelet);
     const {

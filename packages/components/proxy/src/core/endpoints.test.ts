@@ -139,3 +139,11 @@ describe("ranges", () => {
     expect(parseRanges(["10.0.0.0/8", "0.0.0.0/0"])).toEqual([]);
   });
 });
+
+it.each([
+  [{ ready: false, serving: true }, 0],
+  [{ ready: false, terminating: true }, 1],
+])("falls back to an endpoint only if it is terminating: %j", (conditions, count) => {
+  const only = { ...slice([]), endpoints: [{ addresses: ["10.244.0.1"], conditions }] };
+  expect(observeServicePorts([service], [only], "n1")[0]?.clusterEndpoints).toHaveLength(count);
+});

@@ -19,7 +19,7 @@ function slice(endpoints: { ip: string; node?: string; ready?: boolean; serving?
     endpoints: endpoints.map(({ ip, node, ready, serving }) => ({
       addresses: [ip],
       nodeName: node ?? "node-1",
-      conditions: { ready: ready ?? true, serving: serving ?? ready ?? true },
+      conditions: { ready: ready ?? true, serving: serving ?? ready ?? true, terminating: serving === true },
     })),
   };
 }

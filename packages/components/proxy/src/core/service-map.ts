@@ -52,6 +52,8 @@ export interface ProxiedNode {
 
 interface Candidate extends Endpoint, Hinted {
   readonly serving: boolean;
+  /** Serving and terminating. */
+  readonly isDraining: boolean;
 }
 
 const serviceNameLabel = "kubernetes.io/service-name";
@@ -159,6 +161,7 @@ function collectCandidates(
         isLocal: endpoint.nodeName === nodeName,
         ready,
         serving: endpoint.conditions?.serving ?? ready,
+        isDraining: endpoint.conditions?.terminating === true && endpoint.conditions.serving !== false,
         zones: (endpoint.hints?.forZones ?? []).map((zone) => zone.name ?? ""),
         nodes: (endpoint.hints?.forNodes ?? []).map((node) => node.name ?? ""),
       };
@@ -172,7 +175,7 @@ function collectCandidates(
 
 function chooseEndpoints(candidates: readonly Candidate[]): Endpoint[] {
   const ready = candidates.filter((candidate) => candidate.ready);
-  const chosen = ready.length > 0 ? ready : candidates.filter((candidate) => candidate.serving);
+  const chosen = ready.length > 0 ? ready : candidates.filter((candidate) => candidate.isDraining);
   return chosen.map(plainEndpoint).sort((a, b) => (`${a.ip}:${a.port}` < `${b.ip}:${b.port}` ? -1 : 1));
 }
 

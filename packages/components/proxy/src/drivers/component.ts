@@ -7,13 +7,13 @@ import {
   createClientMetrics,
   NftTables,
   type RunningComponent,
-  serveHealth,
 } from "@lenj/component-base";
 import { systemPeersOf } from "../core/policy/system-peers.js";
-import { listOf, type ProxyOptions, parseBindAddress, proxyFlags, validateProxyOptions } from "../options.js";
+import { defaultMetricsAddress, listOf, type ProxyOptions, parseBindAddress, proxyFlags, validateProxyOptions } from "../options.js";
 import { kernelFamilies } from "./kernel-families.js";
 import { removeServiceRules } from "./kernel-rules.js";
 import { PolicyKeeper } from "./policy-keeper.js";
+import { serveStatus } from "./status-server.js";
 import { SyncLoop } from "./sync-loop.js";
 import { monitorTables } from "./table-monitor.js";
 
@@ -55,12 +55,18 @@ async function start(options: ProxyOptions, context: ComponentContext): Promise<
   health.register("rules-synced", () => {
     if (!loop.hasSynced) throw new Error("The kernel's rules are not up to date");
   }, ["readyz", "healthz"]);
-  const servers = await Promise.all(
-    [options.healthzBindAddress, options.metricsBindAddress].flatMap((text) => {
-      const bind = parseBindAddress(text);
-      return bind === undefined ? [] : [serveHealth({ ...bind, health, metrics })];
-    }),
-  );
+  const serve = async (role: "health" | "metrics", text: string): Promise<{ close(): Promise<void> } | undefined> => {
+    const bind = parseBindAddress(text);
+    return bind && serveStatus({ ...bind, role, clock, health, metrics, mode: options.proxyMode, state: () => loop.state });
+  };
+  // The proxy that programs Services needs the default port. As with kube-proxy, a metrics port that is taken is not fatal.
+  const leavesPort = options.proxyMode === "routes" && options.metricsBindAddress === defaultMetricsAddress;
+  const servers = await Promise.all([
+    serve("health", options.healthzBindAddress),
+    serve("metrics", leavesPort ? "" : options.metricsBindAddress).catch(
+      (error: unknown) => void logger.warn("Failed to start the metrics server", { error }),
+    ),
+  ]);
   const tasks = new TaskGroup();
   informers.start();
   tasks.run("sync loop", (signal) => loop.run(signal));
@@ -75,7 +81,7 @@ async function start(options: ProxyOptions, context: ComponentContext): Promise<
       await policies.close();
       await informers.close();
       await client.close();
-      await Promise.all(servers.map((server) => server.close()));
+      await Promise.all(servers.map((server) => server?.close()));
     },
   };
 }

@@ -7,6 +7,7 @@ import { defined, delay, Notifier } from "@lenj/base";
 import { type Informer, type InformerFactory, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { Counter, Gauge, Histogram, type Registry } from "prom-client";
+import { type ProxyState, removalTaint } from "../core/proxy-health.js";
 import { planRoutes } from "../core/route-plan.js";
 import { rememberHalfClosed } from "./conntrack-timeouts.js";
 import { PodNetwork } from "./pod-network.js";
@@ -37,6 +38,7 @@ export class SyncLoop {
   readonly #changes = new Notifier();
   #syncedOnce = false;
   #isFailing = false;
+  #lastSyncMs = 0;
   /** What the next sync must not assume to be in the kernel. */
   #doubt: "routes" | "tables" | undefined;
 
@@ -69,6 +71,10 @@ export class SyncLoop {
   /** True once the kernel was brought to a complete state, except while the latest sync has failed. */
   get hasSynced(): boolean {
     return this.#syncedOnce && !this.#isFailing;
+  }
+
+  get state(): ProxyState {
+    return { hasSynced: this.hasSynced, lastSyncMs: this.#lastSyncMs, node: this.#nodes.lister.get(undefined, this.options.nodeName) };
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -119,7 +125,8 @@ export class SyncLoop {
     const routesChanged = await this.#podNetwork.sync(planRoutes(nodes, nodeName));
     const tookMs = clock.monotonicMs() - startedMs;
     this.#durations.observe(tookMs / 1_000);
-    this.#lastSync.set(clock.wallMs() / 1_000);
+    this.#lastSyncMs = clock.wallMs();
+    this.#lastSync.set(this.#lastSyncMs / 1_000);
     if (!this.#syncedOnce || services?.rulesChanged === true || routesChanged)
       logger.info("Synced", { ...services, routesChanged, tookMs: Math.round(tookMs) });
     this.#syncedOnce = true;
@@ -128,13 +135,17 @@ export class SyncLoop {
 
 /** Nodes change every few seconds in ways the proxy does not care for; what it keeps is small. */
 function keepNetworkOfNode(node: corev1.Node): corev1.Node {
-  const { name, uid, resourceVersion } = node.metadata ?? {};
+  const { name, uid, resourceVersion, deletionTimestamp } = node.metadata ?? {};
   return {
     metadata: {
-      ...defined({ name, uid, resourceVersion }),
+      ...defined({ name, uid, resourceVersion, deletionTimestamp }),
       labels: node.metadata?.labels ?? {},
     },
-    spec: defined({ podCIDR: node.spec?.podCIDR, podCIDRs: node.spec?.podCIDRs }),
+    spec: defined({
+      podCIDR: node.spec?.podCIDR,
+      podCIDRs: node.spec?.podCIDRs,
+      taints: node.spec?.taints?.filter(({ key }) => key === removalTaint),
+    }),
     status: { addresses: node.status?.addresses ?? [] },
   };
 }

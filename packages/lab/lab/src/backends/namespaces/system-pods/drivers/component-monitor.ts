@@ -65,7 +65,8 @@ export class ComponentMonitor {
     const hasReadyz = kind === "store" || kind === "apiserver" || kind === "dns";
     const endpoint = hasReadyz ? { address, port: Number(this.spec.health.split(":")[1]) } : healthEndpointOf(this.component);
     if (endpoint === undefined) return undefined;
-    const path = hasReadyz ? "/readyz" : "/healthz";
+    // A proxy's /healthz also fails while its node is being removed.
+    const path = hasReadyz || kind === "proxy" ? "/readyz" : "/healthz";
     const tls = kind === "apiserver" ? () => readAdminCredentials(this.paths) : !["store", "dns", "proxy"].includes(kind);
     const code = await probeHealth(connectDirectly, endpoint, path, tls);
     // A server that refuses anonymous requests, or lacks that path, has at least responded.
