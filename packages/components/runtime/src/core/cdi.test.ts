@@ -18,7 +18,7 @@ const spec: CDISpec = {
   ],
 };
 const wanting = (...names: string[]): ContainerConfig =>
-  ContainerConfig.fromPartial({ envs: [{ key: "A", value: "1" }], CDIDevices: names.map((name) => ({ name })) });
+  ContainerConfig.fromPartial({ envs: [{ key: "A", value: Buffer.from("1") }], CDIDevices: names.map((name) => ({ name })) });
 
 it("gives a container what its devices bring along, and their file's own part once", () => {
   const { envs, devices, mounts } = withNamedDevices(wanting("example.com/gpu=0", "example.com/gpu=0"), [spec]);

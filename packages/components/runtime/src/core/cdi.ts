@@ -1,5 +1,7 @@
 // Devices by name, as the Container Device Interface describes them: files of vendors say what a container gets with each. Pure.
 // Source: github.com/cncf-tags/container-device-interface, SPEC.md.
+import { cut } from "@lenj/base";
+import { encodeUTF8 } from "@lenj/base/bytes";
 import type { ContainerConfig } from "@lenj/proto/cri";
 import { RuntimeError } from "./errors.js";
 
@@ -74,7 +76,7 @@ const plainMount: Omit<ContainerConfig["mounts"][number], "hostPath" | "containe
   imageSubPath: "",
 };
 
-function splitVariable(text: string): { key: string; value: string } {
-  const at = text.indexOf("=");
-  return at < 0 ? { key: text, value: "" } : { key: text.slice(0, at), value: text.slice(at + 1) };
+function splitVariable(text: string): ContainerConfig["envs"][number] {
+  const [key, value = ""] = cut(text, "=");
+  return { key, value: encodeUTF8(value) };
 }

@@ -61,7 +61,7 @@ describe("command and arguments", () => {
 
 describe("environment", () => {
   it("is the image's under the container's, with PATH, HOME and HOSTNAME", () => {
-    const { env } = plan({ envs: [{ key: "B", value: "own" }] as never }, { Cmd: ["sh"], Env: ["A=1", "B=image", "EMPTY"] });
+    const { env } = plan({ envs: [{ key: "B", value: Buffer.from("own") }] as never }, { Cmd: ["sh"], Env: ["A=1", "B=image", "EMPTY"] });
     expect(env).toEqual([
       "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
       "HOSTNAME=pod",
@@ -78,7 +78,7 @@ describe("executables", () => {
   it.each([
     ["/bin/x", {}, ["/bin/x"]],
     ["./x", { workingDir: "/w" }, ["/w/./x"]],
-    ["x", { envs: [{ key: "PATH", value: "/a:/b/:relative" }] }, ["/a/x", "/b/x"]],
+    ["x", { envs: [{ key: "PATH", value: Buffer.from("/a:/b/:relative") }] }, ["/a/x", "/b/x"]],
   ])("%s is looked for", (command, config, paths) => {
     expect(plan({ command: [command], ...config } as Partial<ContainerConfig>).executables).toEqual(paths);
   });

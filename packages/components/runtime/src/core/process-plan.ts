@@ -1,6 +1,7 @@
 // A container's command, user and privileges: the CRI container config merged over the image config.
 // Upstream: containerd's CRI plugin (container_create, spec_opts), runc's defaults.
 import { describeIDLimit } from "@lenj/base";
+import { decodeLossless } from "@lenj/base/bytes";
 import type { ContainerConfig, LinuxContainerSecurityContext } from "@lenj/proto/cri";
 import type { Architecture } from "@lenj/syscalls";
 import { type Account, type AccountFiles, resolveUser } from "./accounts.js";
@@ -141,8 +142,11 @@ function planEnvironment(inputs: ProcessInputs, account: Account): string[] {
     const equals = entry.indexOf("=");
     env.set(equals < 0 ? entry : entry.slice(0, equals), equals < 0 ? "" : entry.slice(equals + 1));
   }
-  for (const { key, value } of config.envs) env.set(key, value);
+  for (const { key, value } of config.envs) env.set(key, decodeLossless(value));
   if (!env.has("HOME")) env.set("HOME", account.home);
+  const [invalid] = [...env].find(([, value]) => value.includes("\0")) ?? [];
+  if (invalid !== undefined)
+    throw new RuntimeError("UNKNOWN", `invalid environment variable ${JSON.stringify(invalid)}: value contains nul byte (\\x00)`);
   return [...env].map(([name, value]) => `${name}=${value}`);
 }
 

@@ -3,7 +3,9 @@
 // Owns:  its clock and its listeners; destroy() ends them.
 // C1. Signals and exits are delivered by timers, never during the call that causes them.
 // C2. As on Linux, the first process ignores SIGTERM unless it has a handler.
+
 import { delay, type Random } from "@lenj/base";
+import { decodeLossless } from "@lenj/base/bytes";
 import type { Exit, Workload } from "@lenj/fake-nodes/parts";
 import { annotations, type cri, type Draft } from "@lenj/kubelet";
 import { childController, untilAborted } from "@lenj/shell/cancellation";
@@ -72,7 +74,9 @@ export class Container implements Workload, System {
     this.log = new ContainerLog(clock);
     this.#kernelClock = new ContainerClock(clock);
     this.#cpu = new CPU(clock);
-    const variables = Object.fromEntries((config.envs ?? []).map(({ key = "", value = "" }) => [key, value]));
+    const variables = Object.fromEntries(
+      (config.envs ?? []).map(({ key = "", value }) => [key, value === undefined ? "" : decodeLossless(value)]),
+    );
     this.#inherited = {
       env: { PATH: "/usr/local/bin:/usr/bin:/bin", HOSTNAME: hostname, HOME: "/root", ...image.env, ...variables },
       cwd: workingDirOf(config, image),

@@ -1,6 +1,7 @@
 // One container on a virtual node that has no kubelet.
+
 import { SeededRandom } from "@lenj/base";
-import { decodeUTF8 } from "@lenj/base/bytes";
+import { decodeUTF8, encodeUTF8 } from "@lenj/base/bytes";
 import { ManualClock } from "@lenj/base/testing";
 import { settle } from "@lenj/client/testing";
 import { VirtualPods } from "../virtual-pods.js";
@@ -19,7 +20,7 @@ export async function startContainer(image: string, { source = "", env = {} as R
   await runtime.updateRuntimeConfig("10.244.1.0/24");
   const dnsConfig = { servers: ["127.0.0.1"], searches: ["default.svc.cluster.local", "svc.cluster.local"] };
   const sandboxID = await finish(runtime.runPodSandbox({ dnsConfig }, ""));
-  const envs = Object.entries(env).map(([key, value]) => ({ key, value }));
+  const envs = Object.entries(env).map(([key, value]) => ({ key, value: encodeUTF8(value) }));
   const id = await runtime.createContainer(sandboxID, { image: { userSpecifiedImage: image }, envs });
   await finish(runtime.startContainer(id));
   const found = runtime.find(id) as NonNullable<ReturnType<typeof runtime.find>>;

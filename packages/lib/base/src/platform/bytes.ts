@@ -2,6 +2,7 @@
 import { Buffer, isUtf8 } from "node:buffer";
 
 export * from "./integers.js";
+export * from "./lossless-text.js";
 
 /** A Buffer on Node.js and a plain Uint8Array in browsers, so portable code calls none of Buffer's own methods. */
 export type Bytes = Buffer;

@@ -1,5 +1,6 @@
 // The functions of bytes.ts, for browsers.
 export * from "./integers.js";
+export * from "./lossless-text.js";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });

@@ -1,4 +1,5 @@
 // ContainerConfig of a container. Upstream: kuberuntime_container.go generateContainerConfig, labels.go.
+import { asBytes, encodeLossless } from "@lenj/base/bytes";
 import type { corev1 } from "@lenj/proto/k8s";
 import { containerSettings, oomScoreAdj } from "../../cgroups/core/cgroup.js";
 import { swapLimitBytes } from "../../cgroups/core/swap.js";
@@ -45,7 +46,7 @@ export function containerConfig(input: ContainerConfigInput): Draft<cri.Containe
     command: (container.command ?? []).map((word) => expand(word, lookup)),
     args: (container.args ?? []).map((word) => expand(word, lookup)),
     workingDir: container.workingDir ?? "",
-    envs: [...input.environment].map(([key, value]) => ({ key, value })),
+    envs: [...input.environment].map(([key, value]) => ({ key, value: asBytes(encodeLossless(value)) })),
     mounts:
       input.users === undefined ? input.mounts : input.mounts.map((mount) => ({ ...mount, uidMappings: mappings, gidMappings: mappings })),
     devices: input.devices,

@@ -2,6 +2,7 @@
 //
 // The order is that of runc's init: bounding set, then identity with kept capabilities, then the final sets; the
 // filter goes in early when it needs CAP_SYS_ADMIN and as late as possible under no_new_privs.
+import { encodeLossless } from "@lenj/base/bytes";
 import {
   AT_FDCWD,
   CAPABILITY_VERSION_3,
@@ -74,7 +75,7 @@ export function emitProcess(program: Program, spec: ProcessSpec, diesWithParent:
   if (spec.noNewPrivileges) emitSeccomp(program, spec.seccompFilter);
   emitCloseOnExec(program, 3);
   const argv = program.textArray(spec.argv);
-  const env = program.textArray(spec.env);
+  const env = program.words([...spec.env.map((entry) => program.bytes(encodeLossless(`${entry}\0`))), 0]);
   for (const [position, executable] of spec.executables.entries()) {
     const isLast = position === spec.executables.length - 1;
     const next = program.label();

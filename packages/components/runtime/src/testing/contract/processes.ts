@@ -34,7 +34,7 @@ export function describeProcesses(node: () => ContractNode): void {
 
     it("runs as the container does", async () => {
       const id = await node().start(await node().run(), ["sleep", "1000"], {
-        envs: [{ key: "WORD", value: "known" }],
+        envs: [{ key: "WORD", value: Buffer.from("known") }],
         workingDir: "/etc",
         linux: { securityContext: { ...own, runAsUser: { value: 1000n } } },
       });
@@ -57,8 +57,8 @@ export function describeProcesses(node: () => ContractNode): void {
     it("have the image's environment under their own", async () => {
       const { text } = await node().output("echo $FROM_IMAGE $OVER $MORE; echo $HOME; pwd", {
         envs: [
-          { key: "OVER", value: "own" },
-          { key: "MORE", value: "a b=c" },
+          { key: "OVER", value: Buffer.from("own") },
+          { key: "MORE", value: Buffer.from("a b=c") },
         ],
       });
       expect(text).toBe("yes own a b=c\n/root\n/tmp");
