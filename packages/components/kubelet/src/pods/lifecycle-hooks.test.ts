@@ -1,10 +1,12 @@
 import { ManualClock } from "@lenj/base/testing";
 import type { corev1 } from "@lenj/proto/k8s";
+import { PlainHTTPError } from "../probes/http-get.js";
+import { pod } from "../testing/pod-fixtures.js";
 import { runHook } from "./lifecycle-hooks.js";
 import type { PodPorts } from "./pod-ports.js";
 
 const container: corev1.Container = { name: "app" };
-const input = { containerID: "c1", container, podIP: "10.0.0.1", timeoutMs: 30_000 };
+const input = { pod: pod({}), containerID: "c1", container, podIP: "10.0.0.1", timeoutMs: 30_000 };
 
 describe("runHook()", () => {
   const asked: string[] = [];
@@ -26,7 +28,7 @@ describe("runHook()", () => {
   it("runs a command, and says how it failed", async () => {
     const cri = { execSync: async () => ({ exitCode: 3, stdout: Buffer.from("too "), stderr: Buffer.from("early") }) };
     await expect(runHook({ ...ports, cri } as never, { exec: { command: ["drain", "all"] } }, input)).rejects.toThrow(
-      `Exec lifecycle hook (drain all) for Container "app" failed - error: command 'drain all' exited with 3: too early`,
+      `Exec lifecycle hook ([drain all]) for Container "app" in Pod "web_shop(u1)" failed - error: command 'drain all' exited with 3: early, message: "too early"`,
     );
   });
 
@@ -40,6 +42,19 @@ describe("runHook()", () => {
     await slept;
   });
 
-  it("takes a tcpSocket for a hook that does nothing", () =>
-    expect(runHook(ports, { tcpSocket: { port: 80 } }, input)).resolves.toBeUndefined());
+  it("fails for a tcpSocket", () => expect(runHook(ports, { tcpSocket: { port: 80 } }, input)).rejects.toThrow("invalid handler"));
+
+  it("needs a host in the node's network", async () => {
+    await expect(runHook(ports, { httpGet: { port: 80 } }, { ...input, podIP: "" })).rejects.toThrow("failed to find networking container");
+    await runHook(ports, { httpGet: { port: 80, host: "127.0.0.1" } }, { ...input, podIP: "" });
+  });
+
+  it("repeats an HTTPS request to a plain server over HTTP, without credentials, and records that", async () => {
+    const getHTTP = jest.fn().mockRejectedValueOnce(new PlainHTTPError("plain")).mockResolvedValue({ code: 200 });
+    const events = { record: jest.fn() };
+    const httpHeaders = ["Authorization", "X-Role"].map((name) => ({ name, value: "a" }));
+    await runHook({ ...ports, getHTTP, events }, { httpGet: { port: 80, scheme: "HTTPS", httpHeaders } }, input);
+    expect(getHTTP.mock.calls[1][0]).toEqual({ port: 80, scheme: "HTTP", httpHeaders: [{ name: "X-Role", value: "a" }] });
+    expect(events.record.mock.calls[0][2]).toBe("LifecycleHTTPFallback");
+  });
 });

@@ -4,53 +4,71 @@ import { concatBytes, decodeUTF8 } from "@lenj/base/bytes";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { CommandResult } from "../cri/container-runtime.js";
 import { describeCRIError } from "../cri/core/errors.js";
+import { formatHost, PlainHTTPError, resolvePort } from "../probes/http-get.js";
+import { formatPod } from "./core/identity.js";
 import type { PodPorts } from "./pod-ports.js";
 
 export interface HookInput {
+  readonly pod: corev1.Pod;
   readonly containerID: string;
   readonly container: corev1.Container;
+  /** As the runtime reports it. A sandbox in the host's network has none, so its HTTP hooks need a `host`. */
   readonly podIP: string;
   /** Upper bound; 0: none. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Runs one hook to its end. Rejects with an Error whose message belongs into an Event. */
-export async function runHook(
-  ports: Pick<PodPorts, "cri" | "clock" | "getHTTP">,
-  handler: corev1.LifecycleHandler,
-  input: HookInput,
-): Promise<void> {
-  if (handler.exec !== undefined) {
-    const command = handler.exec.command ?? [];
-    let response: CommandResult;
-    try {
-      response = await ports.cri.execSync(input.containerID, command, input.timeoutMs / 1000, { signal: input.signal });
-    } catch (error) {
-      throw new Error(
-        `Exec lifecycle hook (${command.join(" ")}) for Container ${JSON.stringify(input.container.name)} failed - error: ${describeCRIError(error)}`,
-        { cause: error },
-      );
-    }
-    if (response.exitCode === 0) return;
-    const output = decodeUTF8(concatBytes([response.stdout, response.stderr]));
-    throw new Error(
-      `Exec lifecycle hook (${command.join(" ")}) for Container ${JSON.stringify(input.container.name)} failed - error: command '${command.join(" ")}' exited with ${response.exitCode}: ${output}`,
-    );
-  }
-  if (handler.httpGet !== undefined) {
-    // Any HTTP response counts as success, as upstream.
-    await ports.getHTTP(handler.httpGet, input, {
-      timeoutMs: input.timeoutMs === 0 ? 60_000 : input.timeoutMs,
-      userAgent: `kube-lifecycle/${emulatedRelease()}`,
+type HookPorts = Pick<PodPorts, "cri" | "clock" | "getHTTP" | "events">;
+
+/** Runs one hook to its end. Rejects with an Error whose message is the container's waiting message. */
+export async function runHook(ports: HookPorts, handler: corev1.LifecycleHandler, input: HookInput): Promise<void> {
+  const { exec, httpGet, sleep } = handler;
+  if (exec !== undefined) return runCommand(ports, exec.command ?? [], input);
+  if (httpGet !== undefined)
+    return sendRequest(ports, httpGet, input).catch((error: Error) => {
+      throw new Error(`HTTP ${describeFailure(httpGet.path ?? "", input, error.message)}`, { cause: error });
     });
-    return;
+  // The API accepts a tcpSocket, but no kubelet runs it.
+  if (sleep === undefined) throw new Error(`Cannot run handler: invalid handler: ${JSON.stringify(handler)}`);
+  const sleepMs = sleep.seconds * 1000;
+  await delay(ports.clock, input.timeoutMs === 0 ? sleepMs : Math.min(sleepMs, input.timeoutMs), input.signal);
+}
+
+const describeFailure = (subject: string, { pod, container }: HookInput, why: string): string =>
+  `lifecycle hook (${subject}) for Container ${JSON.stringify(container.name)} in Pod ${JSON.stringify(formatPod(pod))} failed - error: ${why}`;
+
+async function runCommand({ cri }: HookPorts, command: readonly string[], input: HookInput): Promise<void> {
+  const line = command.join(" ");
+  const describe = (why: string, output: string): string =>
+    `Exec ${describeFailure(`[${line}]`, input, why)}, message: ${JSON.stringify(output)}`;
+  let response: CommandResult;
+  try {
+    response = await cri.execSync(input.containerID, command, input.timeoutMs / 1000, { signal: input.signal });
+  } catch (error) {
+    throw new Error(describe(describeCRIError(error), ""), { cause: error });
   }
-  if (handler.sleep !== undefined) {
-    const sleepMs = handler.sleep.seconds * 1000;
-    await delay(ports.clock, input.timeoutMs === 0 ? sleepMs : Math.min(sleepMs, input.timeoutMs), input.signal);
-    return;
+  const { exitCode, stdout, stderr } = response;
+  if (exitCode !== 0)
+    throw new Error(
+      describe(`command '${line}' exited with ${exitCode}: ${decodeUTF8(stderr)}`, decodeUTF8(concatBytes([stdout, stderr]))),
+    );
+}
+
+/** Any HTTP response counts as success. */
+async function sendRequest(ports: HookPorts, action: corev1.HTTPGetAction, input: HookInput): Promise<void> {
+  const host = action.host || input.podIP;
+  if (host === "") throw new Error("failed to find networking container: the sandbox has no IP address, and the hook names no host");
+  const options = { timeoutMs: input.timeoutMs, userAgent: `kube-lifecycle/${emulatedRelease()}`, signal: input.signal };
+  try {
+    await ports.getHTTP(action, input, options);
+  } catch (error) {
+    if (!(error instanceof PlainHTTPError)) throw error;
+    // Kubelets once ignored the scheme, so they repeat the request over HTTP, without credentials.
+    const httpHeaders = (action.httpHeaders ?? []).filter(({ name }) => name.toLowerCase() !== "authorization");
+    await ports.getHTTP({ ...action, scheme: "HTTP", httpHeaders }, input, options).catch(() => Promise.reject(error));
+    const address = `${formatHost(host)}:${resolvePort(action.port, input.container)}`;
+    const message = `request to HTTPS lifecycle hook ${address} got HTTP response, retry with HTTP succeeded`;
+    ports.events.record(input.pod, "Warning", "LifecycleHTTPFallback", message);
   }
-  if (handler.tcpSocket !== undefined) return;
-  throw new Error("invalid handler: must specify exec, httpGet or sleep");
 }

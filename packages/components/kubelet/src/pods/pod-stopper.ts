@@ -48,7 +48,7 @@ async function runPreStop(ports: PodPorts, input: StopContainerInput): Promise<v
   const handler = container?.lifecycle?.preStop;
   if (pod === undefined || container === undefined || handler === undefined || input.graceSeconds <= 0) return;
   try {
-    await runHook(ports, handler, { containerID, container, podIP, timeoutMs: input.graceSeconds * 1000, signal });
+    await runHook(ports, handler, { pod, containerID, container, podIP, timeoutMs: input.graceSeconds * 1000, signal });
   } catch (error) {
     if (signal?.aborted === true) throw error;
     ports.events.record(pod, "Warning", "FailedPreStopHook", `PreStopHook failed`, input.name);

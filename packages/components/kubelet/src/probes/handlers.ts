@@ -11,7 +11,17 @@ import type { ProbeNetwork, ProbeOutcome, ProbeTarget } from "./prober.js";
 
 type Commands = Pick<ContainerRuntime, "execSync">;
 
-export async function runProbe(
+/** Of a probe that has no result. Upstream: maxProbeRetries. */
+const attemptsMax = 3;
+
+export async function runProbe(...call: Parameters<typeof probeOnce>): Promise<ProbeOutcome> {
+  for (let attempt = 1; ; attempt += 1) {
+    const outcome = await probeOnce(...call);
+    if (outcome.result !== "error" || attempt === attemptsMax) return outcome;
+  }
+}
+
+async function probeOnce(
   network: ProbeNetwork,
   cri: Commands,
   handler: corev1.ProbeHandler,

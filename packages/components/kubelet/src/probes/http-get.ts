@@ -1,6 +1,7 @@
 // One GET as probes and hooks make it. Upstream: pkg/probe/http.
 import { startDeadline } from "@lenj/base";
 import type { corev1, IntOrString } from "@lenj/proto/k8s";
+import { type Header, requestHeaders, requestTarget } from "./core/http-request.js";
 import type { ProbeNetwork, ProbeReply } from "./prober.js";
 
 /** The most that is read of a response body, which may be endless. */
@@ -13,10 +14,8 @@ export function resolvePort(port: IntOrString, container: corev1.Container): num
   if (typeof port === "number") return port;
   const named = (container.ports ?? []).find((candidate) => candidate.name === port);
   if (named !== undefined) return named.containerPort;
-  const number = Number(port);
-  if (!Number.isInteger(number) || number < 1 || number > 65535)
-    throw new Error(`couldn't find port: ${JSON.stringify(port)} in container ports`);
-  return number;
+  // The API accepts only names with a letter, so upstream's attempt to read one as a number fails.
+  throw new Error(`strconv.Atoi: parsing ${JSON.stringify(port)}: invalid syntax`);
 }
 
 export interface GetTarget {
@@ -32,30 +31,39 @@ export async function getHTTP(
   network: ProbeNetwork,
   action: corev1.HTTPGetAction,
   target: GetTarget,
-  options: { timeoutMs: number; userAgent: string },
+  options: { timeoutMs: number; userAgent: string; signal?: AbortSignal | undefined },
 ): Promise<{ code: number; body: string }> {
   const scheme = (action.scheme ?? "HTTP").toLowerCase();
-  const host = action.host === undefined || action.host === "" ? target.podIP : action.host;
-  const port = resolvePort(action.port, target.container);
-  const path = action.path === undefined || action.path === "" ? "/" : action.path.startsWith("/") ? action.path : `/${action.path}`;
-  const first = `${scheme}://${formatHost(host)}:${port}${path}`;
-  const headers: Record<string, string> = { "user-agent": options.userAgent, accept: "*/*", connection: "close" };
-  for (const header of action.httpHeaders ?? []) {
-    if (header.value === "" && ["user-agent", "accept"].includes(header.name.toLowerCase())) delete headers[header.name.toLowerCase()];
-    else headers[header.name.toLowerCase()] = header.value;
-  }
-  const deadline = startDeadline(network.clock, options.timeoutMs);
-  return await follow(first, (url) => getOnce(network, url, headers, deadline.signal)).finally(() => deadline.cancel());
+  const authority = `${formatHost(action.host || target.podIP)}:${resolvePort(action.port, target.container)}`;
+  const first = { origin: `${scheme}://${authority}`, path: requestTarget(action.path ?? "") };
+  const headers = requestHeaders(action.httpHeaders ?? [], options.userAgent);
+  const deadline = options.timeoutMs === 0 ? undefined : startDeadline(network.clock, options.timeoutMs, options.signal);
+  const signal = deadline?.signal ?? options.signal ?? new AbortController().signal;
+  return await follow({ ...first, headers }, (hop) => getOnce(network, hop, signal)).finally(() => deadline?.cancel());
 }
 
-async function follow(first: string, get: (url: string) => Promise<ProbeReply>): Promise<ProbeReply> {
-  let url = first;
+/** An HTTPS request reached a server that speaks plain HTTP. */
+export class PlainHTTPError extends Error {
+  override readonly name = "PlainHTTPError";
+}
+
+/** One request of a chain of redirects. The path is apart from the origin, because a URL would normalize it. */
+interface Hop {
+  readonly origin: string;
+  readonly path: string;
+  readonly headers: readonly Header[];
+}
+
+async function follow(first: Hop, get: (hop: Hop) => Promise<ProbeReply>): Promise<ProbeReply> {
+  let hop = first;
   for (let redirects = 0; ; redirects += 1) {
-    const reply = await get(url);
-    const next = redirectOf(url, reply);
-    if (next === undefined || next.hostname !== new URL(first).hostname) return reply;
+    const reply = await get(hop);
+    const next = redirectOf(hop.origin + hop.path, reply);
+    if (next === undefined || next.hostname !== new URL(first.origin).hostname) return reply;
     if (redirects + 1 >= redirectsMax) throw new Error(`Get ${JSON.stringify(next.href)}: stopped after ${redirectsMax} redirects`);
-    url = next.href;
+    // Only a relative redirect keeps a custom Host.
+    const headers = URL.canParse(reply.location ?? "") ? hop.headers.filter(([name]) => name !== "Host") : hop.headers;
+    hop = { origin: next.origin, path: next.pathname + next.search, headers };
   }
 }
 
@@ -69,22 +77,24 @@ function redirectOf(url: string, reply: ProbeReply): URL | undefined {
   }
 }
 
-async function getOnce(
-  network: ProbeNetwork,
-  url: string,
-  headers: Readonly<Record<string, string>>,
-  signal: AbortSignal,
-): Promise<ProbeReply> {
-  const { protocol, hostname, port: given, pathname, search } = new URL(url);
+/** How TLS libraries report a response that is no TLS record. */
+const notTLS = /wrong.version.number|packet.length.too.long|record.layer.failure/i;
+
+async function getOnce(network: ProbeNetwork, { origin, path, headers: own }: Hop, signal: AbortSignal): Promise<ProbeReply> {
+  const { protocol, hostname, port: given } = new URL(origin);
   const host = hostname.replace(/^\[|\]$/g, "");
   const port = given === "" ? (protocol === "https:" ? 443 : 80) : Number(given);
+  const headers: readonly Header[] = own[0]?.[0] === "Host" ? own : [["Host", origin.slice(`${protocol}//`.length)], ...own];
   try {
-    return await network.get({ protocol, host, port, path: `${pathname}${search}`, headers, signal });
+    return await network.get({ protocol, host, port, path, headers, signal });
   } catch (error) {
+    const request = `Get ${JSON.stringify(origin + path)}`;
+    if (notTLS.test((error as Error).message))
+      throw new PlainHTTPError(`${request}: http: server gave HTTP response to HTTPS client`, { cause: error });
     const why = signal.aborted
       ? "context deadline exceeded (Client.Timeout exceeded while awaiting headers)"
       : describeConnectError(error as Error, host, port);
-    throw new Error(`Get ${JSON.stringify(url)}: ${why}`, { cause: error });
+    throw new Error(`${request}: ${why}`, { cause: error });
   }
 }
 

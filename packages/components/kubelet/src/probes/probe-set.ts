@@ -3,6 +3,9 @@
 // Owns:  the timers and the state machines (core/probe-worker.ts).
 // Q1. One probe of a container runs at a time; a slow one delays its next, not others.
 // Q2. `onChange` is called after the new verdict can be read.
+// Q3. A probe runs only at its period, counted from the pod's first sync: an initial delay lasts until the next tick. Only a readiness
+//     probe ticks as soon as its container has started, and counts from then.
+// Source: pkg/kubelet/prober/worker.go, UpdatePodStatus in prober_manager.go.
 
 import type { Clock, Logger, Random, Timer } from "@lenj/base";
 import { getOrInsert } from "@lenj/base";
@@ -30,8 +33,8 @@ interface Running {
   readonly worker: ProbeWorker;
   readonly container: corev1.Container;
   timer: Timer | undefined;
-  /** The container that it was last run on. */
-  probedID?: string;
+  /** The container whose start last triggered it (Q3). */
+  triggeredID?: string;
   busy: boolean;
   closed: boolean;
 }
@@ -67,8 +70,9 @@ export class ProbeSet implements PodProbes {
           closed: false,
         };
         running.set(key, entry);
-        // Spread, so that pods that started together are not probed together for ever.
-        this.#schedule(uid, entry, this.options.random.next() * Math.min(1_000, periodMs(probe)));
+        // After a restart of the kubelet, the probes of running containers are spread.
+        const isKnown = this.#subject(uid, entry) !== undefined;
+        this.#schedule(uid, entry, isKnown ? this.options.random.next() * Math.min(1_000, periodMs(probe)) : periodMs(probe));
       }
     }
   }
@@ -88,12 +92,13 @@ export class ProbeSet implements PodProbes {
 
   poke(uid: string): void {
     for (const entry of this.#pods.get(uid)?.values() ?? []) {
-      // Shows a new container to the state machine at once. The probe keeps its schedule unless it has never run.
       const subject = this.#subject(uid, entry);
-      if (subject === undefined || subject.containerID === entry.probedID || entry.worker.verdict(subject.containerID) !== "unknown")
-        continue;
+      if (subject === undefined) continue;
       // Before the caller reports: a container that passed under the kubelet before this one is ready still.
-      entry.worker.tick(subject, this.options.clock.wallMs());
+      if (entry.worker.verdict(subject.containerID) === "unknown") entry.worker.tick(subject, this.options.clock.wallMs());
+      // Q3.
+      if (entry.worker.kind !== "readiness" || !subject.running || !subject.started || subject.containerID === entry.triggeredID) continue;
+      entry.triggeredID = subject.containerID;
       this.#schedule(uid, entry, 0);
     }
   }
@@ -122,11 +127,10 @@ export class ProbeSet implements PodProbes {
     const subject = this.#subject(uid, entry);
     const tick = entry.worker.tick(subject, clock.wallMs());
     if (tick.verb === "wait") {
-      this.#schedule(uid, entry, waitMs(entry.worker.probe, subject, clock.wallMs()));
+      this.#schedule(uid, entry, periodMs(entry.worker.probe));
       return;
     }
     entry.busy = true;
-    entry.probedID = tick.containerID;
     const startedMs = clock.monotonicMs();
     // A prober does not reject.
     void this.#probe(uid, entry, tick.containerID).finally(() => {
@@ -144,7 +148,7 @@ export class ProbeSet implements PodProbes {
     this.counts.add(entry.pod, container.name, worker.kind, result[outcome.result]);
     if (outcome.result !== "success") {
       const name = `${worker.kind.charAt(0).toUpperCase()}${worker.kind.slice(1)}`;
-      const verb = { warning: "warning", failure: "failed", error: "errored" }[outcome.result];
+      const verb = { warning: "warning", failure: "failed", error: "errored and resulted in unknown state" }[outcome.result];
       this.options.onUnhealthy(
         uid,
         container.name,
@@ -160,12 +164,4 @@ export class ProbeSet implements PodProbes {
 
 function periodMs(probe: corev1.Probe): number {
   return (probe.periodSeconds ?? probeDefaults.periodSeconds) * 1000;
-}
-
-// Until the initial delay is over there is nothing to do but wait for exactly that.
-function waitMs(probe: corev1.Probe, subject: ProbeSubject | undefined, nowMs: number): number {
-  const period = periodMs(probe);
-  if (subject === undefined || !subject.running) return Math.min(period, 1_000);
-  const delayLeft = subject.startedAtMs + (probe.initialDelaySeconds ?? 0) * 1000 - nowMs;
-  return delayLeft > 0 ? delayLeft : Math.min(period, 1_000);
 }

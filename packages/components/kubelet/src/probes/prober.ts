@@ -1,5 +1,6 @@
 import type { Clock } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
+import type { Header } from "./core/http-request.js";
 
 /** `warning` counts as success and is recorded as an event; `error` means that the probe had no result. */
 export interface ProbeOutcome {
@@ -22,7 +23,8 @@ export interface ProbeRequest {
   readonly host: string;
   readonly port: number;
   readonly path: string;
-  readonly headers: Readonly<Record<string, string>>;
+  /** All that are sent, in their order. */
+  readonly headers: readonly Header[];
   readonly signal: AbortSignal;
 }
 

@@ -3,7 +3,7 @@ import { configOf, contentSources, fakeMeter, inertPorts, type NodeSettings } fr
 import { Kubelet, ObjectSource, type ObservedRuntime, PodVolumes, watchCluster } from "@lenj/kubelet";
 import { getHTTP, type ProbeNetwork, runProbe } from "@lenj/kubelet/containers";
 import { type ComponentPorts, clusterDomain } from "../network/components.js";
-import { connect, fetchHTTP } from "../network/http.js";
+import { connect, fetchHTTP, headersOf } from "../network/http.js";
 import { podFiles, volumePlace } from "./disk.js";
 import type { VirtualRuntime } from "./runtime.js";
 
@@ -55,7 +55,8 @@ function probeNetwork({ host, disk }: VirtualRuntime, { clock }: ComponentPorts)
   return {
     clock,
     connect: async (...call) => void (await connect(client, ...call)),
-    async get({ protocol, host, port, path, ...options }) {
+    async get({ protocol, host, port, path, headers: sent, signal }) {
+      const options = { headers: headersOf(sent), signal };
       const { status, body, headers } = await fetchHTTP(client, `${protocol}//${host}:${port}${path}`, options);
       return { code: status, body, location: headers["location"] };
     },

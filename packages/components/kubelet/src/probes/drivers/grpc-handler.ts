@@ -7,12 +7,19 @@ import type { ProbeOutcome } from "../prober.js";
 /** HealthCheckResponse.ServingStatus. */
 const serving = 1;
 
-export function probeGRPC(host: string, port: number, service: string, timeoutMs: number): Promise<ProbeOutcome> {
+export async function probeGRPC(host: string, port: number, service: string, timeoutMs: number): Promise<ProbeOutcome> {
   const client = new Client(`${host}:${port}`, credentials.createInsecure(), {
     "grpc.enable_retries": 0,
     "grpc.enable_http_proxy": 0,
     "grpc.primary_user_agent": `kube-probe/${emulatedRelease()}`,
   });
+  // A refused connection is tried again until the timeout.
+  const deadline = Date.now() + timeoutMs;
+  if ((await new Promise<Error | undefined>((resolve) => client.waitForReady(deadline, resolve))) !== undefined) {
+    client.close();
+    const output = `timeout: failed to connect service "${host}:${port}" within ${timeoutMs / 1000}s: context deadline exceeded`;
+    return { result: "failure", output };
+  }
   return new Promise((resolve) => {
     const finish = (outcome: ProbeOutcome): void => {
       client.close();
@@ -24,7 +31,7 @@ export function probeGRPC(host: string, port: number, service: string, timeoutMs
       (bytes: Buffer) => decodeStatus(bytes),
       service,
       new Metadata(),
-      { deadline: Date.now() + timeoutMs },
+      { deadline },
       (error, response) => {
         if (error === null) {
           if (response === serving) finish({ result: "success", output: "service healthy" });

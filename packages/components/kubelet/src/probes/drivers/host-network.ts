@@ -17,8 +17,8 @@ export const hostNetwork: ProbeNetwork = {
   probeGRPC: async (...call) => (await import("./grpc-handler.js")).probeGRPC(...call),
 };
 
-async function get({ protocol, ...target }: ProbeRequest): Promise<ProbeReply> {
-  const options: RequestOptions = { ...target, agent: false, insecureHTTPParser: true };
+async function get({ protocol, headers, ...target }: ProbeRequest): Promise<ProbeReply> {
+  const options: RequestOptions = { ...target, headers: headers.flat(), agent: false, insecureHTTPParser: true };
   // Probes do not verify certificates: a pod's certificate is its own affair.
   const response = await responseTo(protocol === "https:" ? requestHTTPS({ ...options, rejectUnauthorized: false }) : requestHTTP(options));
   const body = await readStart(response, bodyBytesMax - 1);

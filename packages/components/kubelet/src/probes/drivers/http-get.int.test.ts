@@ -21,6 +21,7 @@ describe("HTTP probes", () => {
       const redirect = (location: string): void => void response.writeHead(302, { location }).end("moved");
       if (request.url === "/ok") response.end(`agent ${request.headers["user-agent"]}`);
       else if (request.url === "/host") response.end(`${request.headers.host} ${request.headers["x-tenant"]}`);
+      else if (request.url === "/a/../raw") response.end(request.rawHeaders.join(" "));
       else if (request.url === "/broken") response.writeHead(500).end();
       else if (request.url === "/to-ok") redirect("/ok");
       else if (request.url === "/to-broken") redirect("broken");
@@ -58,7 +59,22 @@ describe("HTTP probes", () => {
       return runProbe(hostNetwork, undefined as unknown as CRIClient, { httpGet }, { ...target, podIP }, 10_000);
     };
     expect(await ask({ host: "127.0.0.1" }, "127.0.0.2")).toEqual({ result: "success", output: "shop.example.com a" });
-    expect((await ask({ scheme: "HTTPS" }, "127.0.0.1")).result).toBe("failure");
+    expect(await ask({ scheme: "HTTPS" }, "127.0.0.1")).toEqual({
+      result: "failure",
+      output: `Get "https://127.0.0.1:${port}/host": http: server gave HTTP response to HTTPS client`,
+    });
+  });
+
+  it("sends the path as it is written, and a repeated header twice", async () => {
+    const httpHeaders = ["a", "b"].map((value) => ({ name: "x-role", value }));
+    const { body } = await getHTTP(hostNetwork, { port, path: "/a/../raw", httpHeaders }, target, { timeoutMs: 0, userAgent: "t" });
+    expect(body).toBe(`Host 127.0.0.1:${port} User-Agent t Accept */* X-Role a X-Role b Connection close`);
+  });
+
+  it("tries a command three times if the runtime cannot run it", async () => {
+    const execSync = jest.fn().mockRejectedValue(new Error("no such file"));
+    expect((await runProbe(hostNetwork, { execSync }, { exec: { command: ["check"] } }, target, 2_000)).result).toBe("error");
+    expect(execSync).toHaveBeenCalledTimes(3);
   });
 
   it("runs a command in the container, and takes its exit code for the answer", async () => {
@@ -95,6 +111,9 @@ describe("HTTP probes", () => {
     } finally {
       grpcServer.forceShutdown();
     }
+    expect((await hostNetwork.probeGRPC("127.0.0.1", grpcPort, "", 100)).output).toBe(
+      `timeout: failed to connect service "127.0.0.1:${grpcPort}" within 0.1s: context deadline exceeded`,
+    );
   });
 
   it("gives up on a circle", async () => {

@@ -1,0 +1,16 @@
+import { requestHeaders, requestTarget } from "./http-request.js";
+
+it.each([
+  ["", "/"],
+  ["ready", "/ready"],
+  ["/a/../ready", "/a/../ready"],
+  ["/a b/ü?full=1&x=%20#part", "/a%20b/%C3%BC?full=1&x=%20"],
+  ["//health/ready", "/ready"],
+  ["http://localhost:8080/ready", "/ready"],
+  ["/100%?x", "/100%25%3Fx"],
+])("the path %j requests %j", (path, target) => expect(requestTarget(path)).toBe(target));
+
+it("drops the default headers that are set to nothing", () => {
+  const empty = ["accept", "user-agent"].map((name) => ({ name, value: "" }));
+  expect(requestHeaders(empty, "probe")).toEqual([["Connection", "close"]]);
+});
