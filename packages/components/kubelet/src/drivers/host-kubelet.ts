@@ -48,6 +48,7 @@ import { connectSystemPods } from "../system-pods/drivers/lab-socket.js";
 import { volumePlugin } from "../volumes/core/plan.js";
 import { CSIVolumes } from "../volumes/csi/csi-volumes.js";
 import { StorageDrivers } from "../volumes/csi/storage-drivers.js";
+import { refreshVolumeLimits } from "../volumes/csi/volume-limits.js";
 import { openCSIDisk } from "../volumes/drivers/csi-disk.js";
 import { openVolumeDisk } from "../volumes/drivers/volume-disk.js";
 import { PodVolumes } from "../volumes/pod-volumes.js";
@@ -215,6 +216,7 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
   }
   plugins.start(tasks);
   deviceSlices.start(tasks);
+  tasks.run("volume limits", (signal) => refreshVolumeLimits({ drivers: storageDrivers, objects, clock, logger }, signal));
   tasks.run("dangling log symlinks", () =>
     removeDeadLogLinks(containerLogRoot).catch((error: unknown) => logger.warn("Failed to remove dangling log symlinks", { error })),
   );

@@ -74,12 +74,12 @@ describeNeeding(nodeNeeds("lenj"), "drivers beside the kubelet", () => {
       apiVersion: "v1",
       kind: "PersistentVolume",
       metadata: { name },
-      spec: { capacity: { storage: "1Gi" }, accessModes: ["ReadWriteOnce"], ...spec },
+      spec: { capacity: { storage: "1Gi" }, accessModes: ["ReadWriteOnce"], claimRef: { uid: `uid-${name}` }, ...spec },
     } as corev1.PersistentVolume);
     await node.create("persistentVolumeClaims", {
       apiVersion: "v1",
       kind: "PersistentVolumeClaim",
-      metadata: { name, namespace: "default" },
+      metadata: { name, namespace: "default", uid: `uid-${name}` },
       spec: { volumeName: name, volumeMode },
       status: { phase: "Bound", capacity: { storage: "1Gi" } },
     } as corev1.PersistentVolumeClaim);

@@ -45,3 +45,17 @@ it.each<[string, corev1.PersistentVolumeSpec, string]>([
   ["a directory for a device", { hostPath: { path: "/srv" }, volumeMode: "Block" }, "/srv is not a block device"],
   ["storage that nothing here mounts", { nfs: { server: "files", path: "/" } }, 'no volume plugin matched for persistent volume "pv"'],
 ])("refuses %s", (_, spec, message) => expect(setUp(spec)).rejects.toThrow(message));
+
+it("refuses a volume that is bound to another claim", () =>
+  expect(setUp({ local: { path: "/disk" }, claimRef: { uid: "other" } })).rejects.toThrow("does not point to claim.UID"));
+
+it("records the new size of a local directory in the claim", async () => {
+  const patch = jest.fn();
+  const spec = { local: { path: "/disk" }, capacity: { storage: "0" } };
+  const { recheck } = await setUp(spec, { machine: { client: { patch } } });
+  await recheck?.(new AbortController().signal);
+  expect(patch).not.toHaveBeenCalled();
+  spec.capacity.storage = "2Gi";
+  await recheck?.(new AbortController().signal);
+  expect(patch.mock.calls[0][2].body.status).toEqual({ capacity: { storage: "2Gi" }, conditions: [], allocatedResourceStatuses: null });
+});

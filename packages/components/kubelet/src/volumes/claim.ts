@@ -3,9 +3,9 @@ import { limitCapacity, ownerProblem, volatileVolume } from "@lenj/api/volume-ma
 import { type ApiClient, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { wholeUnits } from "../cgroups/core/amount.js";
-import { criErrorCode, isRefusal } from "../cri/core/errors.js";
 import { podName, podNamespace } from "../pods/core/identity.js";
 import type { APIObjects, ReadyVolume } from "../pods/pod-ports.js";
+import { isToExpand, reportExpanded, reportPending, reportRefused } from "./claim-expansion.js";
 import { type CSISource, persistentSource } from "./core/csi/source.js";
 import type { CSIVolumes } from "./csi/csi-volumes.js";
 import type { FileSystems, FileSystemVolume, VolumeGroup } from "./file-systems.js";
@@ -79,13 +79,21 @@ async function setUpOwn(
   const hasBegun = request.facts.pod.status?.containerStatuses?.some(({ containerID }) => containerID) === true;
   const isBound = local !== undefined && !wantsDevice && (mountOptions.length > 0 || (groupOf(request) !== undefined && !hasBegun));
   const kind = isDisk ? "device" : isLimited ? "limited" : isBound ? "directory" : undefined;
-  if (ports.host !== undefined && kind !== undefined) {
-    await setUpFileSystem(ports.host, request, claim, volume, { path, kind });
-    return { path: request.directory, isReadOnly: isReadOnly(request), isAlive: kind !== "directory" };
+  const { host } = ports;
+  // A local directory or raw device has no file system to grow, so its expansion is done once the volume is larger.
+  const recheck = async (signal: AbortSignal): Promise<void> => {
+    const now = await readBound(ports.objects, { ...request, signal });
+    const capacity = now.volume.spec?.capacity?.["storage"];
+    if (host !== undefined && isToExpand(now.claim, capacity)) await reportExpanded(host.client, now.claim, capacity, signal);
+  };
+  const expansion = host !== undefined && local !== undefined && !isDisk && !isLimited && !isReadOnly(request) && { recheck };
+  if (host !== undefined && kind !== undefined) {
+    await setUpFileSystem(host, request, claim, volume, { path, kind });
+    return { path: request.directory, isReadOnly: isReadOnly(request), isAlive: kind !== "directory", ...expansion };
   }
   if (mountOptions.length > 0 && kind === undefined) throw new Error("mount options are not supported for this volume type");
   if (wantsDevice && !isDevice) throw new Error(`persistent volume ${name} has volumeMode Block, but ${path} is not a block device`);
-  return { path, isReadOnly: isReadOnly(request), isDevice: wantsDevice };
+  return { path, isReadOnly: isReadOnly(request), isDevice: wantsDevice, ...expansion };
 }
 
 async function readBound(
@@ -104,6 +112,11 @@ async function readBound(
   if (claim.status?.phase !== "Bound" || claim.spec?.volumeName === undefined) throw new Error(`PVC ${namespace}/${name} is not bound`);
   const bound = await objects.get<corev1.PersistentVolume>(resources.persistentVolumes, undefined, claim.spec.volumeName, signal);
   if (bound === undefined) throw new Error(`error getting PV ${JSON.stringify(claim.spec.volumeName)}: not found`);
+  const owner = bound.spec?.claimRef?.uid;
+  if (owner !== claim.metadata?.uid)
+    throw new Error(
+      `found PV object ${claim.spec.volumeName} but its pv.Spec.ClaimRef.UID ${owner ?? ""} does not point to claim.UID ${claim.metadata?.uid}`,
+    );
   return { claim, volume: bound };
 }
 
@@ -116,9 +129,9 @@ async function setUpDriven(
 ): Promise<ReadyVolume> {
   const ready = await volumes.setUp(source, pod, signal);
   const sizeBytes = wholeUnits(source.capacity);
-  if (source.isReadOnly || sizeBytes <= wholeUnits(claim.status?.capacity?.["storage"])) return ready;
+  if (source.isReadOnly || !isToExpand(claim, source.capacity)) return ready;
   const hasGrown = await volumes.expand(source, pod, sizeBytes, signal).catch(async (error: Error) => {
-    await reportRefused(client, claim, error, signal);
+    await reportRefused(client, claim, source.capacity, error, signal);
     throw error;
   });
   if (hasGrown) await reportExpanded(client, claim, source.capacity, signal);
@@ -153,45 +166,4 @@ async function setUpFileSystem(
 function groupOf(request: VolumeRequest): VolumeGroup | undefined {
   const { fsGroup: id, fsGroupChangePolicy } = request.facts.pod.spec?.securityContext ?? {};
   return id === undefined || isReadOnly(request) ? undefined : { id, always: fsGroupChangePolicy !== "OnRootMismatch" };
-}
-
-async function reportPending(client: ApiClient, claim: corev1.PersistentVolumeClaim, problem: string, signal: AbortSignal): Promise<void> {
-  const { conditions = [] } = claim.status ?? {};
-  if (conditions.some(({ type }) => type === "FileSystemResizePending")) return;
-  const message = `The volume will be expanded at the next pod start after all pods that use it have terminated: ${problem}`;
-  await patchStatus(client, claim, { conditions: [...conditions, { type: "FileSystemResizePending", status: "True", message }] }, signal);
-}
-
-/** InvalidArgument, NotFound, OutOfRange: asking again will not help, and the resizer lets the claim ask for less. */
-const infeasibleCodes = [3, 5, 11];
-
-async function reportRefused(
-  client: ApiClient,
-  claim: corev1.PersistentVolumeClaim,
-  { cause, message }: Error,
-  signal: AbortSignal,
-): Promise<void> {
-  if (!isRefusal(cause)) return;
-  const others = (claim.status?.conditions ?? []).filter(({ type }) => type !== "NodeResizeError");
-  const storage = infeasibleCodes.includes(criErrorCode(cause) ?? 0) ? "NodeResizeInfeasible" : "NodeResizeInProgress";
-  const conditions = [...others, { type: "NodeResizeError", status: "True", message }];
-  await patchStatus(client, claim, { conditions, allocatedResourceStatuses: { storage } }, signal);
-}
-
-function reportExpanded(
-  client: ApiClient,
-  claim: corev1.PersistentVolumeClaim,
-  storage: string | undefined,
-  signal: AbortSignal,
-): Promise<void> {
-  const conditions = (claim.status?.conditions ?? []).filter(
-    ({ type }) => !["FileSystemResizePending", "Resizing", "NodeResizeError"].includes(type),
-  );
-  return patchStatus(client, claim, { capacity: { storage }, conditions, allocatedResourceStatuses: null }, signal);
-}
-
-async function patchStatus(client: ApiClient, claim: corev1.PersistentVolumeClaim, status: object, signal: AbortSignal): Promise<void> {
-  const { namespace = "", name = "", resourceVersion } = claim.metadata ?? {};
-  const patch = { type: "merge" as const, body: { metadata: { resourceVersion }, status } };
-  await client.patch(resources.persistentVolumeClaims, { namespace, name }, patch, { subresource: "status", signal });
 }

@@ -52,7 +52,9 @@ export class PodVolumes implements PodVolumesPort {
       }
     };
     await Promise.all(Array.from({ length: Math.min(volumesAtOnceMax, steps.length) }, work));
-    if (missing[0] !== undefined) throw missing[0];
+    if (missing[0] !== undefined) throw Object.assign(missing[0], { others: missing.slice(1) });
+    // Not awaited: containers restart without the API server. The next sync repeats what failed.
+    for (const volume of ready.values()) void volume.recheck?.(signal).catch(() => undefined);
     return { volumes: ready, stale };
   }
 

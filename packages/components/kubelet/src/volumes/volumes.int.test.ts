@@ -82,10 +82,10 @@ describeEachRuntime(
       const annotations = { "pv.beta.kubernetes.io/gid": "77" };
       await node.create<corev1.PersistentVolume>("persistentVolumes", {
         metadata: { name: "disk", annotations },
-        spec: { local: { path }, mountOptions: ["noexec"] },
+        spec: { local: { path }, mountOptions: ["noexec"], claimRef: { uid: "uid-disk" } },
       });
       await node.create<corev1.PersistentVolumeClaim>("persistentVolumeClaims", {
-        metadata: { name: "stranger-disk", namespace: "default" },
+        metadata: { name: "stranger-disk", namespace: "default", uid: "uid-disk" },
         spec: { volumeName: "disk" },
         status: { phase: "Bound" },
       });

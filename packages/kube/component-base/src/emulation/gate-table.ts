@@ -179,7 +179,7 @@ MaxUnavailableStatefulSet 00001 api
 MemoryManager TTTTT on
 MemoryQoS 00001 off
 MultiCIDRServiceAllocator 1TTTT on
-MutableCSINodeAllocatableCount 001TT off
+MutableCSINodeAllocatableCount 001TT api
 MutablePodResourcesForSuspendedJobs ..011 on
 MutablePVNodeAffinity ..000 off
 MutableSchedulingDirectivesForSuspendedJobs ..011 on

@@ -19,20 +19,12 @@ export function isRecursiveReadOnly(mount: corev1.VolumeMount, isSupported: bool
 }
 
 /** The container's mounts as its status shows them: the API alone knows the names of volumes. */
-export function mountStatuses(
-  container: corev1.Container,
-  isSupported: boolean,
-  mountedImages: Readonly<Record<string, string>> = {},
-): corev1.VolumeMountStatus[] {
-  return (container.volumeMounts ?? []).map((mount) => {
-    const imageRef = mountedImages[mount.mountPath.startsWith("/") ? mount.mountPath : `/${mount.mountPath}`];
-    return {
-      name: mount.name,
-      mountPath: mount.mountPath,
-      ...(mount.readOnly === true ? { readOnly: true, recursiveReadOnly: modeInUse(mount, isSupported) } : {}),
-      ...(imageRef !== undefined && { volumeStatus: { image: { imageRef } } }),
-    };
-  });
+export function mountStatuses(container: corev1.Container, isSupported: boolean): corev1.VolumeMountStatus[] {
+  return (container.volumeMounts ?? []).map((mount) => ({
+    name: mount.name,
+    mountPath: mount.mountPath,
+    ...(mount.readOnly === true ? { readOnly: true, recursiveReadOnly: modeInUse(mount, isSupported) } : {}),
+  }));
 }
 
 function modeInUse(mount: corev1.VolumeMount, isSupported: boolean): "Enabled" | "Disabled" {

@@ -3,6 +3,9 @@ import type { corev1 } from "@lenj/proto/k8s";
 import { expand } from "../../pods/core/env/expand.js";
 import { KubeletCoreError } from "../../pods/core/errors.js";
 
+/** A relative path in a container starts at its root, not at its working directory. */
+export const absolutePath = (path: string): string => (path.startsWith("/") ? path : `/${path}`);
+
 /** Relative path within the volume; empty: all of it. Throws KubeletCoreError "CONFIG" for one that cannot be used. */
 export function mountedSubPath(mount: corev1.VolumeMount, environment: ReadonlyMap<string, string>): string {
   const path = (mount.subPathExpr ?? "") === "" ? (mount.subPath ?? "") : expandSubPath(mount.subPathExpr ?? "", environment);

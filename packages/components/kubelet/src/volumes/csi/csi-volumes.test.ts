@@ -74,6 +74,7 @@ function start(
       }),
     },
     drivers: {
+      refresh: async () => void story.push("refresh"),
       get: (name) => {
         if (!isHere) throw new Error(`no ${name}`);
         return driver;
@@ -202,4 +203,17 @@ it("lets go of a volume when the last pod that waited for its attachment is gone
   expect(volumes.inUse).toHaveLength(1);
   await volumes.tearDown("b", signal);
   expect(volumes.inUse).toEqual([]);
+});
+
+it.each([
+  [{ nodeAllocatableUpdatePeriodSeconds: 10 }, "AttachLimitError", ["refresh"]],
+  [{}, "Error", []],
+])("with the driver %j, an attachment that the node has no room for ends in %s after two minutes", async (spec, name, expected) => {
+  const { volumes, story, pass } = start(spec);
+  const status = { attached: false, attachError: { errorCode: 8, message: "full" } };
+  jest.spyOn(volumes.options.client, "get").mockResolvedValue({ status } as never);
+  await expect(volumes.setUp(source, named("a"), signal)).rejects.toMatchObject({ name: "Error", message: "full" });
+  await pass(123_000);
+  await expect(volumes.setUp(source, named("a"), signal)).rejects.toMatchObject({ name });
+  expect(story).toEqual(expected);
 });

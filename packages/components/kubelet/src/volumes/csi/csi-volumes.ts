@@ -8,7 +8,7 @@
 // Source: pkg/volume/csi.
 import { createHash } from "node:crypto";
 import { attachedVolumeName, attachmentName } from "@lenj/api/volume-attachment";
-import { type Clock, delay, ignoring, KeyedLock, type Logger, type TaskGroup } from "@lenj/base";
+import { type Clock, delay, getOrInsert, ignoring, KeyedLock, type Logger, type TaskGroup } from "@lenj/base";
 import { type ApiClient, isNotFound, resources } from "@lenj/client";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import type { csi } from "@lenj/proto/plugins";
@@ -18,6 +18,7 @@ import { podUID } from "../../pods/core/identity.js";
 import type { APIObjects, PodTokens, ReadyVolume } from "../../pods/pod-ports.js";
 import type { FileSystemUsage } from "../../stats/core/usage.js";
 import { accessModeNumber, type CSISource, isToOwn, lifecycleProblem, volumeContext } from "../core/csi/source.js";
+import { AttachLimitError } from "../core/volume-error.js";
 import { type CSIAbility, type CSIClient, csiTimeoutMs } from "./csi-client.js";
 import type { CSIDisk, PublishedVolume, StagedVolume } from "./csi-disk.js";
 
@@ -30,12 +31,15 @@ export interface CSIVolumesOptions {
   readonly tasks: TaskGroup;
   readonly objects: APIObjects;
   readonly tokens: Pick<PodTokens, "grant">;
-  readonly drivers: { get(name: string): CSIClient };
+  readonly drivers: { get(name: string): CSIClient; refresh(name: string, signal: AbortSignal): Promise<void> };
   readonly disk: CSIDisk;
 }
 
 /** Polling interval while a volume is being attached. */
 const attachPollMs = 500;
+/** A pod waits this long for its volumes before a full node fails it. Upstream: podAttachAndMountTimeout. */
+const attachLimitWaitMs = 123_000;
+const resourceExhausted = 8;
 /** After a failure, twice as long each time. */
 const [unstageRetryMsMin, unstageRetryMsMax] = [500, 120_000];
 
@@ -60,6 +64,8 @@ export class CSIVolumes {
   readonly #inUse = new Set<string>();
   /** Pod UID → volumes that were taken into use for it, though nothing of them may be on the disk yet. */
   readonly #wanted = new Map<string, Set<string>>();
+  /** Pod UID → when it first wanted such a volume. */
+  readonly #wantedSinceMs = new Map<string, number>();
   /** By this kubelet. What one before it staged is staged again, which changes nothing but after a reboot. */
   readonly #staged = new Set<string>();
   /** Volumes that may be staged and that no pod has, by name. */
@@ -98,7 +104,7 @@ export class CSIVolumes {
     const isAttached = !source.isInline && needsAttaching(driver);
     if (isAttached) this.#use(source, pod);
     // Not in turn with others: it may take minutes.
-    const publishContext = isAttached ? await this.#waitForAttachment(source, signal) : {};
+    const publishContext = isAttached ? await this.#waitForAttachment(source, pod, signal) : {};
     return this.#inTurn(source, async () => {
       const use = { ...(await this.#open(source, pod, signal)), driver, publishContext };
       await disk.preparePublishing(source, podUID(pod));
@@ -150,6 +156,7 @@ export class CSIVolumes {
   async tearDown(uid: string, signal: AbortSignal): Promise<void> {
     const own = await this.options.disk.published(uid);
     for (const volume of own) await this.#inTurn(volume, () => this.#takeDown(volume, signal));
+    this.#wantedSinceMs.delete(uid);
     if (!this.#wanted.delete(uid) && own.length === 0) return;
     await this.#releaseUnused();
   }
@@ -288,13 +295,14 @@ export class CSIVolumes {
   #use(source: CSISource, pod: corev1.Pod): void {
     const name = nameOf(source);
     this.#wanted.set(podUID(pod), (this.#wanted.get(podUID(pod)) ?? new Set<string>()).add(name));
+    getOrInsert(this.#wantedSinceMs, podUID(pod), () => this.options.clock.monotonicMs());
     if (this.#inUse.has(name)) return;
     this.#inUse.add(name);
     this.onChange();
   }
 
   /** Resolves with the attacher's publish context. */
-  async #waitForAttachment(source: CSISource, signal: AbortSignal): Promise<Readonly<Record<string, string>>> {
+  async #waitForAttachment(source: CSISource, pod: corev1.Pod, signal: AbortSignal): Promise<Readonly<Record<string, string>>> {
     const { driver, volumeHandle } = source;
     const { client, clock, nodeName } = this.options;
     const name = attachmentName(volumeHandle, driver, nodeName);
@@ -305,13 +313,33 @@ export class CSIVolumes {
         .catch(ignoring(isNotFound));
       if (attachment?.metadata?.deletionTimestamp !== undefined) throw new Error("volume attachment is being deleted");
       if (attachment?.status?.attached === true) return attachment.status.attachmentMetadata ?? {};
-      if (attachment?.status?.attachError !== undefined) throw new Error(attachment.status.attachError.message ?? "");
+      if (attachment?.status?.attachError !== undefined)
+        throw await this.#attachFailure(source, pod, attachment.status.attachError, signal);
       // Drivers may say late that they do without.
       if (!needsAttaching(await this.#driver(source, signal))) return {};
       if (clock.monotonicMs() >= deadlineMs)
         throw new Error(`timed out waiting for external-attacher of ${driver} CSI driver to attach volume ${volumeHandle}`);
       await delay(clock, attachPollMs, signal);
     }
+  }
+
+  /** A driver whose limit can change has it read again, so that the scheduler stops sending pods. Upstream: VerifyExhaustedResource. */
+  async #attachFailure(
+    source: CSISource,
+    pod: corev1.Pod,
+    { errorCode, message = "" }: storagev1.VolumeError,
+    signal: AbortSignal,
+  ): Promise<Error> {
+    const { clock, drivers, logger } = this.options;
+    const waitedMs = clock.monotonicMs() - (this.#wantedSinceMs.get(podUID(pod)) ?? Number.POSITIVE_INFINITY);
+    if (errorCode !== resourceExhausted || waitedMs < attachLimitWaitMs) return new Error(message);
+    if (!(await this.#driver(source, signal))?.spec?.nodeAllocatableUpdatePeriodSeconds) return new Error(message);
+    await drivers
+      .refresh(source.driver, signal)
+      .catch((error: unknown) =>
+        logger.warn("Failed to update the volume limit of a CSI driver", { driver: source.driver, error: describeCRIError(error) }),
+      );
+    return new AttachLimitError(message);
   }
 
   async #secret(reference: corev1.SecretReference | undefined, field: string, signal: AbortSignal): Promise<Record<string, string>> {

@@ -37,10 +37,7 @@ export class StorageDrivers implements PluginKind {
       );
     const driver = this.options.connect(endpoint);
     try {
-      const { nodeId, maxVolumesPerNode, accessibleTopology } = await driver.getInfo(signal);
-      if (nodeId === "") throw new Error("error adding CSI driver node info: driverNodeID must not be empty");
-      const topology = accessibleTopology?.segments ?? {};
-      await this.#announce({ name, nodeID: nodeId, volumesMax: Number(maxVolumesPerNode), topology }, signal);
+      await this.#announce(name, driver, signal);
     } catch (error) {
       driver.close();
       throw new Error(`plugin registration failed with err: ${describeCRIError(error)}`, { cause: error });
@@ -65,7 +62,20 @@ export class StorageDrivers implements PluginKind {
     this.#drivers.clear();
   }
 
-  async #announce(driver: StorageDriver, signal: AbortSignal): Promise<void> {
+  /** Reads a driver's volume limit again. */
+  async refresh(name: string, signal: AbortSignal): Promise<void> {
+    await this.#announce(name, this.get(name), signal);
+  }
+
+  get names(): string[] {
+    return [...this.#drivers.keys()];
+  }
+
+  async #announce(name: string, client: CSIClient, signal: AbortSignal): Promise<void> {
+    const { nodeId, maxVolumesPerNode, accessibleTopology } = await client.getInfo(signal);
+    if (nodeId === "") throw new Error("error adding CSI driver node info: driverNodeID must not be empty");
+    const topology = accessibleTopology?.segments ?? {};
+    const driver: StorageDriver = { name, nodeID: nodeId, volumesMax: Number(maxVolumesPerNode), topology };
     const metadata = driverMetadata(await this.#node(signal), driver);
     if (metadata !== undefined) await this.#patchNode(metadata, signal);
     await this.#editDrivers((drivers) => withDriver(drivers, driver), signal);

@@ -8,6 +8,7 @@ import { constants } from "node:fs";
 import { chmod, type FileHandle, lstat, mkdir, open, readFile, readlink, realpath, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
 import { hasCode, ignoring } from "@lenj/base";
+import { decodeLossless } from "@lenj/base/bytes";
 import { bindDescriptor, isMountPoint, openPath, unmount } from "./mounts.js";
 
 /** Mounts `volume/subPath` at `target`. A sub-path that does not exist becomes a directory with the volume's own mode. */
@@ -36,7 +37,7 @@ export async function readVolumeFile(volume: string, path: string): Promise<stri
     const status = await stat(`/proc/self/fd/${handle.fd}`);
     if (!status.isFile() || status.size > volumeFileBytesMax)
       throw new Error(`${JSON.stringify(path)} is not a regular file of at most ${volumeFileBytesMax} bytes`);
-    return await readFile(`/proc/self/fd/${handle.fd}`, "utf8");
+    return decodeLossless(await readFile(`/proc/self/fd/${handle.fd}`));
   } finally {
     await handle.close();
   }

@@ -8,6 +8,8 @@ it("makes what it may make, and refuses what is something else", async () => {
   try {
     const file = join(baseDirectory, "a", "file");
     const volume = { name: "v", hostPath: { path: file, type: "FileOrCreate" } };
+    await expect(hostPathPlugin.setUp({ volume } as never)).rejects.toThrow(`open ${file}: no such file or directory`);
+    await prepareHostPath(join(baseDirectory, "a"), "DirectoryOrCreate");
     expect(await hostPathPlugin.setUp({ volume } as never)).toEqual({ path: file });
     await prepareHostPath(file, "File");
     await expect(prepareHostPath(file, "Directory")).rejects.toThrow(`hostPath type check failed: ${file} is not a directory`);

@@ -1,7 +1,6 @@
 // Files and directories of the node itself.
 import type { Stats } from "node:fs";
 import { mkdir, stat, writeFile } from "node:fs/promises";
-import { dirname } from "node:path";
 import type { VolumePlugin } from "../../plugin.js";
 
 const checks: Readonly<Record<string, readonly [(status: Stats) => boolean, string]>> = {
@@ -32,8 +31,10 @@ export async function prepareHostPath(path: string, type: string | undefined): P
     await mkdir(path, { recursive: true, mode: 0o755 });
     status = await stat(path);
   } else if (status === undefined && type === "FileOrCreate") {
-    await mkdir(dirname(path), { recursive: true, mode: 0o755 });
-    await writeFile(path, "", { flag: "a", mode: 0o644 });
+    // Its directory is not created. Source: makeFile in pkg/volume/hostpath.
+    await writeFile(path, "", { flag: "a", mode: 0o644 }).catch((error: NodeJS.ErrnoException) => {
+      throw new Error(`open ${path}: ${/^\w+: ([^,]+)/.exec(error.message)?.[1] ?? error.message}`, { cause: error });
+    });
     status = await stat(path);
   }
   if (status === undefined || !check[0](status)) throw new Error(`hostPath type check failed: ${path} is not ${check[1]}`);

@@ -45,8 +45,8 @@ export const csiDriver = defineResource<storagev1.CSIDriver>({
 
 /** What a driver may ask for and gets from nobody. */
 function idleFieldWarnings({ spec }: storagev1.CSIDriver): string[] {
-  const { seLinuxMount, preventPodSchedulingIfMissing, nodeAllocatableUpdatePeriodSeconds } = spec ?? {};
-  const fields = { seLinuxMount, preventPodSchedulingIfMissing, nodeAllocatableUpdatePeriodSeconds };
+  const { seLinuxMount, preventPodSchedulingIfMissing } = spec ?? {};
+  const fields = { seLinuxMount, preventPodSchedulingIfMissing };
   return Object.entries(fields).flatMap(([field, value]) => (value ? `spec.${field}: the field has no effect` : []));
 }
 
