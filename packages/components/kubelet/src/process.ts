@@ -14,6 +14,7 @@ import { bootstrapIdentity, keepIdentity, keepServingCertificate } from "./ident
 import { ReplaceableClient } from "./identity/replaceable-client.js";
 import { delayShutdown } from "./node/drivers/logind.js";
 import { onPowerSignal } from "./node/drivers/power-signal.js";
+import { nameProcess } from "./node/drivers/process-name.js";
 import type { KubeletOptions } from "./options.js";
 import { Gate } from "./server/drivers/caller.js";
 import { type KubeletServer, startKubeletServer } from "./server/drivers/kubelet-server.js";
@@ -26,6 +27,7 @@ export async function startProcess(given: KubeletOptions, context: ComponentCont
   for (const [signal, amount] of splitThresholds(`${given.evictionHard},${given.evictionSoft}`))
     if (isIdle(signal, amount)) logger.warn("Ignoring an unsupported eviction threshold", { signal, amount });
   const config = decideConfig(options);
+  nameProcess();
   await bootstrapIdentity(options, context);
   const { metrics } = context;
   const onRequest = createClientMetrics(metrics);
@@ -113,6 +115,7 @@ export async function startServer(
       findContainer: (id) =>
         [...observer.all().flatMap((pod) => pod.containers), ...(kubelet.systemPods?.containers ?? [])].find((one) => one.id === id),
       streamRefusalOf: (uid) => kubelet.systemPods?.refusalOf(uid),
+      addressOf: (uid) => kubelet.systemPods?.addressOf(uid),
       nowMs,
       // /var/log, unless the pods' logs were put elsewhere.
       logRoot: dirname(kubelet.config.podLogRoot),

@@ -81,6 +81,9 @@ describeEachRuntime("streams of pods", (runtime, image) => {
     return node.call("command", { ...request, tls, url: `${base}/exec/default/p/c?${query}` });
   };
 
+  it("authenticates a request for /healthz like any other", async () =>
+    expect((await node.run("curl", "--silent", "--insecure", `${base}/healthz`)).text).toContain("Unauthorized"));
+
   it.each(transports)("tells exit codes, every time, over %s %s", async (transport, protocol) => {
     for (let round = 0; round < 5; round += 1) {
       const { stdout, stderr, status } = await command({ transport, protocol }, "sh", "-c", "echo out; echo err >&2; exit 3");

@@ -58,12 +58,18 @@ export class SystemPods {
     return [...this.#entries.values()].flatMap(({ pod, state }) => (state ? usageOf(this.options.mirrors.of(pod) ?? pod, state) : []));
   }
 
-  /** Why exec, attach and port-forward cannot enter the pod. Undefined for an ordinary pod. */
+  /** Where port-forward reaches the pod's component. One in the node's network may listen only on loopback. */
+  addressOf(uid: string): string | undefined {
+    const address = this.#entries.get(uid)?.state?.address;
+    return address !== undefined && this.options.nodeIPs.includes(address) ? "127.0.0.1" : address;
+  }
+
+  /** Why exec and attach cannot enter the pod. Undefined for an ordinary pod. */
   refusalOf(uid: string): string | undefined {
     const entry = this.#entries.get(uid);
     if (entry === undefined) return undefined;
     const { process = "a component", address = "its pod IP" } = entry.state ?? {};
-    return `pod ${entry.pod.metadata?.name} has no container to enter: it stands for ${process}, which the lab runs itself. Use \`kubectl logs\`, or connect to ${address} from another pod`;
+    return `pod ${entry.pod.metadata?.name} has no container to enter: it stands for ${process}, which the lab runs itself. Use \`kubectl logs\` or \`kubectl port-forward\`, or connect to ${address} from another pod`;
   }
 
   /** Returns false for an ordinary pod. A pod stays what it was when the kubelet first saw it. */

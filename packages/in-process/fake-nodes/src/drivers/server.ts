@@ -42,9 +42,9 @@ export async function serveFakeNodes(
 
   async function respond(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const path = pathOf(request);
-    if (path === "/healthz") return sendText(response, 200, "ok");
     const admitted = await admit(request);
     if (!("node" in admitted)) return sendText(response, admitted.code, admitted.text);
+    if (path === "/healthz") return sendText(response, 200, "ok");
     const document = documents.get(path);
     if (document === undefined) {
       const { code, text } = explain(path);

@@ -67,6 +67,22 @@ export async function readWorkingSet(memoryBytes: number): Promise<number> {
   return Math.max(memoryBytes - available, 0);
 }
 
+/** From the node's cgroup, or else from the host. In cgroup v1, the counters with "total_" include those of child groups. */
+export async function readMemoryCounters(): Promise<{ rssBytes: number; pageFaults: number; majorPageFaults: number }> {
+  const files = [`${cgroupRoot}/memory/memory.stat`, `${cgroupRoot}/memory.stat`, "/proc/vmstat"];
+  const text = (await Promise.all(files.map(readText))).find((found) => found !== undefined) ?? "";
+  const counter = (name: string): number | undefined => {
+    const found = new RegExp(`^total_${name} (\\d+)`, "m").exec(text) ?? new RegExp(`^${name} (\\d+)`, "m").exec(text);
+    return found === null ? undefined : Number(found[1]);
+  };
+  const anonymousBytes = Number(/^AnonPages:\s+(\d+)/m.exec((await readText("/proc/meminfo")) ?? "")?.[1] ?? 0) * 1024;
+  return {
+    rssBytes: counter("rss") ?? counter("anon") ?? anonymousBytes,
+    pageFaults: counter("pgfault") ?? 0,
+    majorPageFaults: counter("pgmajfault") ?? 0,
+  };
+}
+
 /** Nanoseconds of CPU used by everything of the node; undefined where its cgroup does not say. */
 export async function readCPUUsage(): Promise<number | undefined> {
   const legacy = await readNumber("cpuacct/cpuacct.usage");

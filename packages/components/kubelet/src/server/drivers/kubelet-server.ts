@@ -1,7 +1,7 @@
 // The kubelet's HTTPS server, used by the api-server, metrics collectors and other authenticated clients.
 //
 // Owns:  the listening socket and every connection; close() ends them.
-// S1. Every request except /healthz is authenticated and authorized first.
+// S1. Every request is authenticated and authorized first.
 // Source: pkg/kubelet/server/server.go, auth.go.
 
 import { once } from "node:events";
@@ -22,6 +22,7 @@ import type { CRIClient } from "../../cri/drivers/cri-client.js";
 import { podNamespace, podUID } from "../../pods/core/identity.js";
 import type { Gate } from "./caller.js";
 import { type DocumentPorts, serveDocument } from "./documents.js";
+import { forwardToAddress } from "./forward-address.js";
 import { type LogHandlerPorts, serveContainerLogs } from "./log-handler.js";
 import { sendText } from "./responses.js";
 import { forwardedPorts, Upgrades } from "./upgrades.js";
@@ -32,8 +33,10 @@ export interface KubeletServerPorts extends LogHandlerPorts, DocumentPorts {
   readonly health: HealthChecks;
   readonly metrics: Registry;
   readonly gate: Pick<Gate, "refusal">;
-  /** Why exec, attach and port-forward cannot enter the pod with this UID. */
+  /** Why exec and attach cannot enter the pod with this UID. */
   readonly streamRefusalOf?: (uid: string) => string | undefined;
+  /** Where port-forward connects to for a pod that has no sandbox. */
+  readonly addressOf?: (uid: string) => string | undefined;
 }
 
 export interface KubeletServerOptions {
@@ -107,10 +110,6 @@ export class KubeletServer {
 
   async #reply(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const url = requestURL(request);
-    if (url.pathname === "/healthz") {
-      await answerHealth(request, response, this.ports.health, this.ports.metrics);
-      return;
-    }
     const refusal = await this.ports.gate.refusal(request, url.pathname);
     if (refusal !== undefined) return sendText(response, refusal.code, refusal.text);
     const [, first, namespace, name, container] = url.pathname.split("/").map(decodeURIComponent);
@@ -137,16 +136,18 @@ export class KubeletServer {
     const uid = isForward ? rest[0] : rest.length > 1 ? rest[0] : undefined;
     const { cri } = this.ports;
     const pod = this.#pod(namespace ?? "", name, uid);
-    const obstacle = pod && this.ports.streamRefusalOf?.(podUID(pod));
-    if (obstacle !== undefined) return refuseUpgrade(socket, 400, obstacle);
     if (isForward) {
       const ports = forwardedPorts(upgrade, query);
       if ("problem" in ports) return refuseUpgrade(socket, 400, ports.problem);
       if (pod === undefined) return refuseUpgrade(socket, 404, "pod does not exist");
+      const address = this.ports.addressOf?.(podUID(pod));
+      if (address !== undefined) return forwardToAddress(upgrade, ports.ports, address);
       const sandbox = this.ports.runtimeOf(podUID(pod))?.sandboxes.find(({ ready }) => ready);
       if (sandbox === undefined) return refuseUpgrade(socket, 500, `pod not found (${JSON.stringify(`${name}_${namespace}`)})`);
       return this.#upgrades.servePortForward(upgrade, () => cri.portForward(sandbox.id, ports.ports));
     }
+    const obstacle = pod && this.ports.streamRefusalOf?.(podUID(pod));
+    if (obstacle !== undefined) return refuseUpgrade(socket, 400, obstacle);
     const isOn = (key: string): boolean => queryBoolean(query, key) ?? false;
     const tty = isOn("tty");
     const wanted = { stdin: isOn("input"), stdout: isOn("output"), stderr: isOn("error") && !tty, tty };

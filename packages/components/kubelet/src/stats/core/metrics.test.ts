@@ -97,3 +97,8 @@ it("summary() tells how full the claims of a pod are", () => {
     pods: [{ volume: [{ time: "1970-01-01T00:00:00Z", name: "disk", pvcRef: claim, capacityBytes: 100, usedBytes: 25 }] }],
   });
 });
+
+it("gives the node and its system containers every figure that upstream's resource monitor reads", () => {
+  const figures = { cpu: { usageNanoCores: expect.any(Number) }, memory: { rssBytes: expect.any(Number) } };
+  expect(summary(node, [pod])).toMatchObject({ node: { ...figures, systemContainers: [{ name: "pods", ...figures }] } });
+});

@@ -6,9 +6,10 @@ export function summary(node: NodeUsage, pods: readonly PodUsage[]): unknown {
   return {
     node: {
       nodeName: node.name,
+      systemContainers: systemContainers(node, pods),
       startTime: time(node.bootedAtMs),
       cpu: cpu(node.cpu),
-      memory: memory(node.memory),
+      memory: memory({ rssBytes: node.memory.workingSetBytes, ...node.memory }),
       ...network(node.cpu.atMs, node.links, node.defaultLink),
       ...(node.fs !== undefined && { fs: fileSystem(node.fs) }),
       ...(node.imageFs !== undefined && { runtime: { imageFs: fileSystem(node.imageFs), containerFs: fileSystem(node.imageFs) } }),
@@ -36,6 +37,23 @@ export function summary(node: NodeUsage, pods: readonly PodUsage[]): unknown {
       }),
     })),
   };
+}
+
+/** Clients read every figure of these without checking that it is present. */
+function systemContainers({ kubelet, bootedAtMs, cpu: { atMs } }: NodeUsage, pods: readonly PodUsage[]): unknown[] {
+  const sum = (of: (pod: PodUsage) => number | undefined): number => pods.reduce((total, pod) => total + (of(pod) ?? 0), 0);
+  const fields = ["usageBytes", "workingSetBytes", "rssBytes", "pageFaults", "majorPageFaults"] as const;
+  const all = {
+    startedAtMs: bootedAtMs,
+    cpu: { atMs, totalNanoSeconds: sum((pod) => pod.cpu?.totalNanoSeconds), nanoCores: sum((pod) => pod.cpu?.nanoCores) },
+    memory: { atMs, ...Object.fromEntries(fields.map((field) => [field, sum((pod) => pod.memory?.[field])])) },
+  };
+  return Object.entries({ ...(kubelet && { kubelet }), pods: all }).map(([name, usage]) => ({
+    name,
+    startTime: time(usage.startedAtMs),
+    cpu: cpu({ ...usage.cpu, nanoCores: usage.cpu.nanoCores ?? 0 }),
+    memory: memory(usage.memory),
+  }));
 }
 
 function cpu({ atMs, nanoCores, totalNanoSeconds }: CPUUsage): unknown {

@@ -102,6 +102,8 @@ export interface NodeUsage {
   readonly memoryBytes: number;
   readonly cpu: CPUUsage;
   readonly memory: MemoryUsage;
+  /** The kubelet's own process. */
+  readonly kubelet?: { readonly startedAtMs: number; readonly cpu: CPUUsage; readonly memory: MemoryUsage } | undefined;
   readonly links: readonly LinkUsage[];
   /** Name of the link that holds the default route, or of the first one. */
   readonly defaultLink: string | undefined;

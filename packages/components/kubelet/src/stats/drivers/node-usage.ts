@@ -1,8 +1,8 @@
 // Measures the node itself: its cgroup where it has one, else the host.
 import { readdir, readFile, statfs } from "node:fs/promises";
 import { availableParallelism } from "node:os";
-import { readCPUUsage, readWorkingSet } from "../../node/drivers/host-info.js";
-import type { FileSystemUsage, LinkUsage, NodeUsage } from "../core/usage.js";
+import { readCPUUsage, readMemoryCounters, readWorkingSet } from "../../node/drivers/host-info.js";
+import type { CPUUsage, FileSystemUsage, LinkUsage, NodeUsage } from "../core/usage.js";
 
 export interface NodeUsagePorts {
   readonly nodeName: string;
@@ -18,15 +18,17 @@ const tickNanoSeconds = 10_000_000;
 const rateIntervalMsMin = 1_000;
 
 export class NodeUsageReader {
-  #previous: { readonly atMs: number; readonly nanoSeconds: number; readonly nanoCores: number | undefined } | undefined;
+  readonly #nodeRate = new CPURate();
+  readonly #ownRate = new CPURate();
 
   constructor(readonly ports: NodeUsagePorts) {}
 
   async read(): Promise<NodeUsage> {
     const { nodeName, memoryBytes, rootDirectory, nowMs } = this.ports;
-    const [nanoSeconds, workingSetBytes, links, defaultLink, fs, uptime, processes] = await Promise.all([
+    const [nanoSeconds, workingSetBytes, counters, links, defaultLink, fs, uptime, processes] = await Promise.all([
       readCPUUsage().then((value) => value ?? readHostCPU()),
       readWorkingSet(memoryBytes),
+      readMemoryCounters(),
       readLinks("/proc/net/dev"),
       readDefaultLink(),
       readFileSystem(rootDirectory, nowMs()),
@@ -39,8 +41,15 @@ export class NodeUsageReader {
       bootedAtMs: atMs - Number(uptime.split(" ")[0]) * 1000,
       cores: availableParallelism(),
       memoryBytes,
-      cpu: { atMs, totalNanoSeconds: nanoSeconds, nanoCores: this.#rate(atMs, nanoSeconds) },
-      memory: { atMs, usageBytes: workingSetBytes, workingSetBytes, availableBytes: Math.max(memoryBytes - workingSetBytes, 0) },
+      cpu: this.#nodeRate.measure(atMs, nanoSeconds),
+      memory: {
+        atMs,
+        usageBytes: workingSetBytes,
+        workingSetBytes,
+        availableBytes: Math.max(memoryBytes - workingSetBytes, 0),
+        ...counters,
+      },
+      kubelet: this.#readOwn(atMs),
       links,
       defaultLink,
       fs,
@@ -49,13 +58,28 @@ export class NodeUsageReader {
     };
   }
 
-  #rate(atMs: number, nanoSeconds: number): number | undefined {
+  #readOwn(atMs: number): NodeUsage["kubelet"] {
+    const { userCPUTime, systemCPUTime, minorPageFault, majorPageFault } = process.resourceUsage();
+    const rssBytes = process.memoryUsage.rss();
+    const faults = { pageFaults: minorPageFault + majorPageFault, majorPageFaults: majorPageFault };
+    return {
+      startedAtMs: atMs - process.uptime() * 1000,
+      cpu: this.#ownRate.measure(atMs, (userCPUTime + systemCPUTime) * 1000),
+      memory: { atMs, usageBytes: rssBytes, workingSetBytes: rssBytes, rssBytes, ...faults },
+    };
+  }
+}
+
+class CPURate {
+  #previous: CPUUsage | undefined;
+
+  measure(atMs: number, totalNanoSeconds: number): CPUUsage {
     const previous = this.#previous;
     const elapsedMs = atMs - (previous?.atMs ?? atMs);
-    if (previous !== undefined && elapsedMs < rateIntervalMsMin) return previous.nanoCores;
-    const nanoCores = previous === undefined ? undefined : Math.round(((nanoSeconds - previous.nanoSeconds) * 1000) / elapsedMs);
-    this.#previous = { atMs, nanoSeconds, nanoCores };
-    return nanoCores;
+    if (previous !== undefined && elapsedMs < rateIntervalMsMin) return { atMs, totalNanoSeconds, nanoCores: previous.nanoCores };
+    const nanoCores = previous && Math.round(((totalNanoSeconds - previous.totalNanoSeconds) * 1000) / elapsedMs);
+    this.#previous = { atMs, totalNanoSeconds, nanoCores };
+    return this.#previous;
   }
 }
 

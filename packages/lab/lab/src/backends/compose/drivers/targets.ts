@@ -174,7 +174,7 @@ export class Targets {
 
   async #findPid({ Id }: Container, target: string): Promise<string | undefined> {
     const running = await this.engine.docker("exec", Id, "ps", "-eo", "pid,args");
-    return new RegExp(`^ *(\\d+) node (?:-\\S+ )*dist/programs/${componentOf(target)}\\.js`, "m").exec(running)?.[1];
+    return new RegExp(`^ *(\\d+) (?:node|kubelet) (?:-\\S+ )*\\S*dist/programs/${componentOf(target)}\\.js`, "m").exec(running)?.[1];
   }
 
   #shell({ Id }: Container, script: string): Promise<string> {
