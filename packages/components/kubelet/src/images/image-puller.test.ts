@@ -95,3 +95,20 @@ it.each([
     expect({ found, pulls, reasons }).toMatchObject({ found: { id: `sha256:${copies + 1}` }, pulls: copies, reasons: ["Pulled"] });
   },
 );
+
+it("names the image of a failed pull as the pod does, in the runtime's words, and then backs off", async () => {
+  const messages: string[] = [];
+  const puller = new ImagePuller({
+    clock: new ManualClock(),
+    random: new SeededRandom(1),
+    serialize: true,
+    objects: {} as never,
+    records: {} as never,
+    cri: { imageStatus: async () => undefined, pullImage: () => Promise.reject({ code: 2, details: "denied" }) } as never,
+  });
+  const wanted = { pod: pod({}), container: container("app", { image: "web" }), sandboxConfig: {}, signal: new AbortController().signal };
+  const ensure = () => puller.ensure({ ...wanted, event: (_type, _reason, message) => void messages.push(message) });
+  expect(await ensure()).toEqual({ reason: "ErrImagePull", message: "denied" });
+  expect(await ensure()).toMatchObject({ reason: "ImagePullBackOff" });
+  expect(messages).toEqual(['Pulling image "web"', 'Failed to pull image "web": denied', 'Back-off pulling image "web"']);
+});

@@ -14,7 +14,7 @@ import { createHash } from "@lenj/base/hash";
 import { resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ImageService } from "../cri/container-runtime.js";
-import { describeCRIError } from "../cri/core/errors.js";
+import { describeCRIError, describePullError } from "../cri/core/errors.js";
 import type { cri as wire } from "../cri/core/messages.js";
 import { Backoff } from "../pods/core/backoff.js";
 import { isKubeletCoreError } from "../pods/core/errors.js";
@@ -81,7 +81,7 @@ export class ImagePuller implements PodImages {
     }
     const policy = pullPolicyOf(image, container.imagePullPolicy);
     const usePresent = (found: wire.Image): PulledImage => {
-      event("Normal", "Pulled", `Container image ${JSON.stringify(image)} already present on machine and can be accessed by the pod`);
+      event("Normal", "Pulled", `Container image ${quoted(input)} already present on machine and can be accessed by the pod`);
       return toPulled(found);
     };
     let present: wire.Image | undefined;
@@ -114,7 +114,7 @@ export class ImagePuller implements PodImages {
     if (present !== undefined && policy !== "Always" && (preloaded !== undefined || (await this.#mayUse(image, present.id, input))))
       return usePresent(present);
     if (policy === "Never") {
-      const message = `Container image ${JSON.stringify(image)} is not present with pull policy of Never`;
+      const message = `Container image ${quoted(input)} is not present with pull policy of Never`;
       event("Warning", "ErrImageNeverPull", message);
       return { reason: "ErrImageNeverPull", message };
     }
@@ -128,7 +128,7 @@ export class ImagePuller implements PodImages {
     const failedAtMs = this.#failedAtMs.get(key);
     const untilMs = failedAtMs === undefined ? undefined : this.#backoff.blockedUntilMs(key, failedAtMs, clock.monotonicMs());
     if (untilMs !== undefined) {
-      const message = `Back-off pulling image ${JSON.stringify(image)}`;
+      const message = `Back-off pulling image ${quoted(input)}`;
       input.event("Normal", "BackOff", message);
       const cause = this.#failure.get(key);
       return {
@@ -138,7 +138,7 @@ export class ImagePuller implements PodImages {
       };
     }
     const queuedAtMs = clock.monotonicMs();
-    input.event("Normal", "Pulling", `Pulling image ${JSON.stringify(image)}`);
+    input.event("Normal", "Pulling", `Pulling image ${quoted(input)}`);
     try {
       const pulled = await this.#inOrder(async () => {
         const startedAtMs = clock.monotonicMs();
@@ -148,7 +148,7 @@ export class ImagePuller implements PodImages {
         input.event(
           "Normal",
           "Pulled",
-          `Successfully pulled image ${JSON.stringify(image)} in ${formatSpan(nowMs - startedAtMs)} (${formatSpan(nowMs - queuedAtMs)} including waiting).${sizes}`,
+          `Successfully pulled image ${quoted(input)} in ${formatSpan(nowMs - startedAtMs)} (${formatSpan(nowMs - queuedAtMs)} including waiting).${sizes}`,
         );
         return status === undefined ? { id, user: { uid: undefined, username: "" } } : toPulled(status);
       });
@@ -158,12 +158,13 @@ export class ImagePuller implements PodImages {
     } catch (error) {
       if (input.signal.aborted) throw error;
       const nowMs = clock.monotonicMs();
-      const cause = describeCRIError(error);
+      const cause = describePullError(error);
       this.#backoff.next(key, failedAtMs ?? nowMs, nowMs);
       this.#failedAtMs.set(key, nowMs);
       this.#failure.set(key, cause);
-      input.event("Warning", "Failed", `Failed to pull image ${JSON.stringify(image)}: ${cause}`);
-      return { reason: "ErrImagePull", message: cause, retryAtMs: nowMs + this.#backoff.delayMs(key) };
+      input.event("Warning", "Failed", `Failed to pull image ${quoted(input)}: ${cause}`);
+      // The next sync comes at the usual retry, and shows ImagePullBackOff for the rest of the delay.
+      return { reason: "ErrImagePull", message: cause };
     }
   }
   readonly #failedAtMs = new Map<string, number>();
@@ -260,6 +261,9 @@ export class ImagePuller implements PodImages {
     return result;
   }
 }
+
+/** Events name the image as the pod does, without a default tag. */
+const quoted = ({ container }: EnsureInput): string => JSON.stringify(container.image ?? "");
 
 const isCopyOf = ({ digest }: PreloadedImage, image: wire.Image | undefined): boolean =>
   image !== undefined && (digest === undefined || image.repoDigests.some((name) => name.endsWith(`@${digest}`)));

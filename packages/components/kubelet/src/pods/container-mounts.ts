@@ -3,7 +3,7 @@ import type { corev1 } from "@lenj/proto/k8s";
 import { type Draft, mountPropagation } from "../cri/core/draft.js";
 import type { cri } from "../cri/core/messages.js";
 import { isRecursiveReadOnly } from "../volumes/core/recursive-read-only.js";
-import { mountedSubPath } from "../volumes/core/sub-path.js";
+import { absolutePath, mountedSubPath } from "../volumes/core/sub-path.js";
 import { KubeletCoreError } from "./core/errors.js";
 import { podUID } from "./core/identity.js";
 import type { PodPorts, ReadyVolume } from "./pod-ports.js";
@@ -27,7 +27,7 @@ export async function containerMounts(ports: PodPorts, input: MountsInput): Prom
   const handler = ports.runtimeHandler(pod.spec?.runtimeClassName);
   const hasRecursiveReadOnly = ports.runtimeFeatures(handler).recursiveReadOnlyMounts === true;
   for (const [position, mount] of (container.volumeMounts ?? []).entries()) {
-    const containerPath = mount.mountPath.startsWith("/") ? mount.mountPath : `/${mount.mountPath}`;
+    const containerPath = absolutePath(mount.mountPath);
     const image = imageVolumes.get(mount.name);
     if (image !== undefined) {
       mounts.push({ containerPath, image: { image }, imageSubPath: mountedSubPath(mount, environment), readonly: true });
@@ -37,7 +37,7 @@ export async function containerMounts(ports: PodPorts, input: MountsInput): Prom
     if (volume === undefined)
       throw new KubeletCoreError(
         "CONFIG",
-        `mount cannot be satisfied for container ${JSON.stringify(container.name)}, because the volume is missing or the volume mounter is nil: ${JSON.stringify(mount.name)}`,
+        `cannot find volume ${JSON.stringify(mount.name)} to mount into container ${JSON.stringify(container.name)}`,
       );
     if (volume.isDevice === true)
       throw new KubeletCoreError("CONFIG", `volume ${mount.name} has volumeMode Block, but is specified in volumeMounts`);
@@ -54,8 +54,8 @@ export async function containerMounts(ports: PodPorts, input: MountsInput): Prom
   const isMounted = (path: string): boolean => mounts.some((mount) => mount.containerPath === path);
   if (!isMounted("/etc/hosts")) mounts.push({ containerPath: "/etc/hosts", hostPath: input.hostsFile });
   const messagePath = container.terminationMessagePath ?? "/dev/termination-log";
-  if (messagePath !== "" && !isMounted(messagePath))
-    mounts.push({ containerPath: messagePath, hostPath: await ports.files.makeTerminationLog(uid, container.name) });
+  if (messagePath !== "" && !isMounted(absolutePath(messagePath)))
+    mounts.push({ containerPath: absolutePath(messagePath), hostPath: await ports.files.makeTerminationLog(uid, container.name) });
   return mounts;
 }
 
@@ -65,8 +65,9 @@ export function containerDevices({ volumeDevices = [] }: corev1.Container, volum
     const volume = volumes.get(name);
     if (volume === undefined)
       throw new KubeletCoreError("CONFIG", `device cannot be satisfied: the volume ${JSON.stringify(name)} is missing`);
+    if (!devicePath?.startsWith("/")) throw new KubeletCoreError("CONFIG", `error DevicePath \`${devicePath}\` must be an absolute path`);
     if (volume.isDevice !== true)
       throw new KubeletCoreError("CONFIG", `volume ${name} has volumeMode Filesystem, but is specified in volumeDevices`);
-    return { containerPath: devicePath ?? "", hostPath: volume.path, permissions: volume.isReadOnly === true ? "r" : "mrw" };
+    return { containerPath: devicePath, hostPath: volume.path, permissions: volume.isReadOnly === true ? "r" : "mrw" };
   });
 }

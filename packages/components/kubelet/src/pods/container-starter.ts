@@ -1,12 +1,12 @@
 // Starting one container: image, configuration, create, start, postStart hook. Upstream: startContainer in kuberuntime_container.go.
 
-import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
+import { decodeBase64, decodeLossless } from "@lenj/base/bytes";
 import { resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { formatCPUSet } from "../cpu-manager/core/cpu-set.js";
 import { containerConfig } from "../cri/core/container-config.js";
 import type { Draft } from "../cri/core/draft.js";
-import { describeCRIError } from "../cri/core/errors.js";
+import { criErrorMessage, describeCRIError } from "../cri/core/errors.js";
 import type { cri as wire } from "../cri/core/messages.js";
 import { latestContainer, type PodRuntimeState } from "../cri/core/runtime-state.js";
 import { containerDeviceIDs, type PreparedDevice } from "../devices/core/claims.js";
@@ -19,7 +19,7 @@ import type { DownwardFacts } from "./core/env/field-ref.js";
 import { serviceVariables } from "./core/env/service-variables.js";
 import { isKubeletCoreError, KubeletCoreError } from "./core/errors.js";
 import { podIdentity, podNamespace, podUID } from "./core/identity.js";
-import { graceSeconds } from "./core/termination.js";
+import { probeGraceSeconds } from "./core/termination.js";
 import type { UserRange } from "./core/user-range.js";
 import { runHook } from "./lifecycle-hooks.js";
 import type { PodPorts, PulledImage, ReadyVolume } from "./pod-ports.js";
@@ -92,7 +92,7 @@ export async function startContainer(ports: PodPorts, input: StartInput): Promis
     containerID = await ports.cri.createContainer(input.sandboxID, config, input.sandboxConfig, { signal });
   } catch (error) {
     if (signal.aborted) throw error;
-    const message = describeCRIError(error);
+    const message = criErrorMessage(error);
     record("Warning", "Failed", `Error: ${message}`);
     return { reason: "CreateContainerError", message };
   }
@@ -115,8 +115,9 @@ async function launch(
     // From here on an abort must not leave a container half started: the call itself is short.
     await ports.cri.startContainer(containerID);
   } catch (error) {
-    const message = describeCRIError(error);
-    ports.events.record(pod, "Warning", "Failed", `Error: ${message}`, container.name);
+    const message = criErrorMessage(error);
+    // Without the ID, the Events of repeated attempts are counted as one.
+    ports.events.record(pod, "Warning", "Failed", `Error: ${message.replaceAll(containerID, container.name)}`, container.name);
     return { reason: "RunContainerError", message };
   }
   ports.events.record(pod, "Normal", "Started", "Container started", container.name);
@@ -149,6 +150,7 @@ async function configure(
   const targetID = target === undefined || target === "" ? undefined : latestContainer(input.runtime, target)?.id;
   if (target !== undefined && target !== "" && targetID === undefined)
     throw new KubeletCoreError("CONFIG", `unable to find target container ${JSON.stringify(target)}`);
+  if (imageVolumes.size > 0) ports.files.recordImageVolumes?.(podUID(facts.pod), container.name, imageVolumes);
   await ports.files.prepareLog(podIdentity(facts.pod), container.name);
   return containerConfig({
     pod: facts.pod,
@@ -193,7 +195,7 @@ async function readEnvironment(ports: PodPorts, input: StartInput): Promise<Map<
     file: (volumeName, path) => files.get(`${volumeName}/${path}`),
     configMap: (name) => configMaps.get(name),
     secret: (name) => secrets.get(name),
-    decodeBase64: (text) => decodeUTF8(decodeBase64(text)),
+    decodeBase64: (text) => decodeLossless(decodeBase64(text)),
     serviceVariables: serviceVariables(ports.services(), namespace, facts.pod.spec?.enableServiceLinks !== false),
   });
 }
@@ -202,8 +204,9 @@ async function runPostStart(ports: PodPorts, input: StartInput, containerID: str
   const { container, facts, signal } = input;
   const handler = container.lifecycle?.postStart;
   if (handler === undefined) return undefined;
+  const podIP = input.runtime.sandboxes[0]?.ips[0] ?? "";
   try {
-    await runHook(ports, handler, { containerID, container, podIP: facts.podIPs[0] ?? "", timeoutMs: 0, signal });
+    await runHook(ports, handler, { pod: facts.pod, containerID, container, podIP, timeoutMs: 0, signal });
     return undefined;
   } catch (error) {
     if (signal.aborted) throw error;
@@ -215,9 +218,9 @@ async function runPostStart(ports: PodPorts, input: StartInput, containerID: str
       container,
       containerID,
       name: container.name,
-      graceSeconds: graceSeconds(facts.pod, undefined),
+      graceSeconds: probeGraceSeconds(facts.pod, container, "unknown"),
       message: "FailedPostStartHook",
-      podIP: facts.podIPs[0] ?? "",
+      podIP,
       hooked: input.hooked,
       signal,
     }).catch((cause: unknown) => {

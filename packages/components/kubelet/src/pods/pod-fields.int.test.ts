@@ -60,6 +60,33 @@ describeEachRuntime("fields of pods", (runtime, image) => {
     expect(message(ended)).toMatch(/x deep blue on db\.example\.com\n$/);
   });
 
+  // containerd 1.6 takes only UTF-8.
+  if (runtime === "lenj")
+    it("passes the bytes of a Secret into a variable, and reads a termination message from a relative path", async () => {
+      await node.create<corev1.Secret>("secrets", { metadata: { name: "binary", namespace: "default" }, data: { key: "Qf/+gEI=" } });
+      const env = [{ name: "KEY", valueFrom: { secretKeyRef: { name: "binary", key: "key" } } }];
+      const script = 'echo -n "$KEY" | busybox base64 > /tmp/message';
+      await create("binary", { containers: [shell("app", script, { env, terminationMessagePath: "tmp/message" })] });
+      expect(message(await until("binary", (pod) => pod.status?.phase === "Succeeded"))).toBe("Qf/+gEI=\n");
+    });
+
+  it("fails a running pod at the kubelet's restart if the node no longer has its label", async () => {
+    const label = async (labels: Record<string, string>): Promise<void> => {
+      const known = await node.until(
+        () => node.get<corev1.Node>("nodes", "", "n1"),
+        (one) => one !== undefined,
+      );
+      const { resourceVersion: _, ...metadata } = known?.metadata ?? {};
+      await node.call("update", "nodes", { ...known, metadata: { ...metadata, labels: { ...metadata.labels, ...labels } } });
+    };
+    await label({ disk: "ssd" });
+    await create("picky", { nodeSelector: { disk: "ssd" }, containers: [shell("app", "busybox sleep 1000")] });
+    await until("picky", (pod) => pod.status?.phase === "Running");
+    await label({ disk: "hdd" });
+    await node.call("restart", "--sync-frequency=1s");
+    expect((await until("picky", (pod) => pod.status?.phase === "Failed")).status?.reason).toBe("NodeAffinity");
+  });
+
   it("tells a pod names of hosts and Services as it wishes", async () => {
     await node.create<corev1.Service>("services", {
       metadata: { name: "shop", namespace: "default" },

@@ -45,6 +45,8 @@ export interface ReadyVolume {
   readonly isDevice?: boolean;
   /** It may grow, or change, while it is mounted. */
   readonly isAlive?: boolean;
+  /** Called at each sync, for work that no container waits for. */
+  readonly recheck?: (signal: AbortSignal) => Promise<void>;
   /** A group that the pod's processes get in order to use it. */
   readonly groupID?: number;
   /** Of a claim. `obstacle` says why a power-off cannot drop its unsynced writes. */
@@ -107,6 +109,8 @@ export interface PodFiles {
   writeHosts(uid: string, text: string): Promise<string>;
   /** Path of a fresh file for the last words of a container that is about to start. */
   makeTerminationLog(uid: string, containerName: string): Promise<string>;
+  /** Image IDs by volume name. No status shows them, and a lab's snapshot needs them. */
+  recordImageVolumes?(uid: string, containerName: string, ids: ReadonlyMap<string, string>): void;
   prepareLog(pod: PodIdentity, containerName: string): Promise<void>;
   /** Lets log collectors find the log of a container by its ID. */
   linkLog(pod: PodIdentity, container: { readonly name: string; readonly id: string; readonly attempt: number }): Promise<void>;
@@ -221,11 +225,11 @@ export interface PodEventRecorder {
   record(pod: corev1.Pod, type: "Normal" | "Warning", reason: string, message: string, containerName?: string): void;
 }
 
-/** One GET of a hook; rejects in Go's words. */
+/** One GET of a hook; rejects in Go's words. A timeout of 0 is none. */
 export type HookRequest = (
   action: corev1.HTTPGetAction,
   target: { readonly container: corev1.Container; readonly podIP: string },
-  options: { readonly timeoutMs: number; readonly userAgent: string },
+  options: { readonly timeoutMs: number; readonly userAgent: string; readonly signal?: AbortSignal | undefined },
 ) => Promise<{ readonly code: number }>;
 
 export interface PodPorts {

@@ -100,7 +100,8 @@ export class PodSyncer {
         `MountVolume.SetUp failed for volume ${JSON.stringify(error.volume)} : ${error.message}`,
       );
     const { volumes, stale } = await ports.volumes.prepare(facts, signal).catch((error: unknown) => {
-      if (error instanceof VolumeError && !(error.cause instanceof NotAttachedError)) failedMount(error);
+      for (const one of error instanceof VolumeError ? [error, ...error.others] : [])
+        if (!(one.cause instanceof NotAttachedError)) failedMount(one);
       throw error;
     });
     for (const error of stale) failedMount(error);
@@ -373,12 +374,13 @@ export class PodSyncer {
 
   #sandboxConfig(pod: corev1.Pod, attempt: number, users: UserRange | undefined): Draft<wire.PodSandboxConfig> {
     const { settings, events } = this.ports;
-    const { dns, problem } = podDNS(pod, {
+    const { dns, problem, omissions } = podDNS(pod, {
       clusterDNS: settings.clusterDNS,
       clusterDomain: settings.clusterDomain,
       node: this.ports.nodeDNS(),
     });
     if (problem !== undefined) events.record(pod, "Warning", "MissingClusterDNS", problem);
+    for (const message of omissions ?? []) events.record(pod, "Warning", "DNSConfigForming", message);
     return sandboxConfig({
       pod,
       attempt,

@@ -12,6 +12,7 @@
 import { Notifier, pause } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { emptyRuntimeState, hasEndedBetween, type PodRuntimeState } from "../cri/core/runtime-state.js";
+import { attachLimitVerdict } from "../volumes/core/volume-error.js";
 import { Backoff } from "./core/backoff.js";
 import type { WaitingReason } from "./core/container-status.js";
 import { hasDesiredStateChanged } from "./core/desired-state.js";
@@ -24,6 +25,7 @@ import { activeDeadlineMs, graceSeconds } from "./core/termination.js";
 import type { PodPorts } from "./pod-ports.js";
 import { stopPod } from "./pod-stopper.js";
 import { PodSyncer } from "./pod-syncer.js";
+import { ResizeEvents } from "./resize-events.js";
 
 type Stage =
   | { readonly name: "running" }
@@ -43,6 +45,7 @@ const quickStopMs = 1_000;
 export class PodWorker {
   readonly uid: string;
   readonly #syncer: PodSyncer;
+  readonly #resizeEvents: ResizeEvents;
   readonly #backoff = new Backoff();
   readonly #hooked = new Set<string>();
   readonly #applied: Map<string, corev1.ResourceRequirements>;
@@ -75,6 +78,7 @@ export class PodWorker {
     this.#pod = pod;
     this.uid = podUID(pod);
     this.#syncer = new PodSyncer(ports);
+    this.#resizeEvents = new ResizeEvents(ports.events);
     if (isTerminalPhase(pod.status?.phase)) this.#stage = { name: "stopping", verdict: undefined, graceSeconds: 1 };
     else if (pod.metadata?.deletionTimestamp !== undefined)
       this.#stage = { name: "stopping", verdict: undefined, graceSeconds: graceSeconds(pod, undefined) };
@@ -170,12 +174,23 @@ export class PodWorker {
         await this.#wake.wait(clock, waitMs, this.#close.signal);
       } catch (error) {
         if (this.#close.signal.aborted) return;
+        this.#failAtAttachLimit(error);
         if (this.#interrupt.signal.aborted) continue;
         this.#logFailure((error as Error).message);
         await this.#retry.wait(clock, this.#retryMs, this.#close.signal);
         this.#retryMs = Math.min(this.#retryMs * 2, maxRetryMs);
       }
     }
+  }
+
+  #failAtAttachLimit(error: unknown): void {
+    const verdict = attachLimitVerdict(error);
+    if (verdict === undefined || this.#stage.name !== "running") return;
+    this.ports.events.record(this.#pod, "Warning", verdict.reason, verdict.message);
+    this.stop({
+      verdict: { ...verdict, message: `Pod was rejected: ${verdict.message}` },
+      graceSeconds: graceSeconds(this.#pod, undefined),
+    });
   }
 
   #logFailure(error: string): void {
@@ -245,6 +260,8 @@ export class PodWorker {
     if (target === this.#pod) this.#resize = outcome.resize;
     const latest = observer.get(this.uid) ?? emptyRuntimeState(this.uid, "", "");
     const after = this.#report(latest);
+    if (this.#resize !== undefined) this.#resizeEvents.onProblem(this.#pod, this.#resize);
+    else if (!isResizing(this.#pod, latest, this.#applied)) this.#resizeEvents.onSettled(this.#pod);
     probes.poke(this.uid);
     // K6.
     if (this.#isOver(after) || hasEndedBetween(runtime, latest)) return 0;
@@ -267,6 +284,7 @@ export class PodWorker {
     if (!isResized(this.#pod, this.#applied)) return this.#pod;
     const before = withApplied(this.#pod, this.#applied);
     this.#resize = this.resizeProblem(this.#pod, before);
+    if (this.#resize === undefined) this.#resizeEvents.onStarted(this.#pod);
     return this.#resize === undefined ? this.#pod : before;
   }
 

@@ -1,7 +1,7 @@
 // All pods of the node: admission, one worker per pod, and cleanup of orphaned pods.
 //
 // Owns:  the workers; the verdict on pods that are refused.
-// W1. A pod is admitted once, before anything of it is made; one that already runs here (after a restart) was admitted before.
+// W1. A pod is admitted before anything of it is made. After a restart, one that already runs here must still match the node's labels and taints.
 // W2. Nothing in the runtime, on disk or in the cgroups is treated as left over before all sources were read once, but what is a static pod's.
 // W3. A pod that left its source ends with its own grace period, and no longer counts when others are admitted.
 // W4. A static pod starts only when the one of the same name before it has ended; one whose file came back, when nothing of it is left.
@@ -9,7 +9,7 @@
 import type { corev1 } from "@lenj/proto/k8s";
 import { ignoreGone } from "../cri/core/errors.js";
 import { hasEndedBetween, type PodRuntimeState } from "../cri/core/runtime-state.js";
-import { type AdmitInput, admitPod, resizeProblem } from "../node/core/admit.js";
+import { type AdmitInput, admitPod, placementProblem, resizeProblem } from "../node/core/admit.js";
 import { choosePreempted, preempted } from "../node/core/preemption.js";
 import { planGarbage } from "./core/garbage.js";
 import { isStaticPod, podKey, podUID } from "./core/identity.js";
@@ -214,9 +214,10 @@ export class PodWorkers {
 
   #admit(pod: corev1.Pod): PodVerdict | undefined {
     if (isTerminalPhase(pod.status?.phase) || pod.metadata?.deletionTimestamp !== undefined) return undefined;
-    // W1.
-    if ((this.ports.observer.get(podUID(pod))?.containers.length ?? 0) > 0) return undefined;
     const input = { ...this.admission(), pod, others: this.active() };
+    // W1. A static pod may come before the Node is known.
+    if ((this.ports.observer.get(podUID(pod))?.containers.length ?? 0) > 0)
+      return isStaticPod(pod) ? undefined : placementProblem({ ...input, others: [] });
     const victims = choosePreempted(input);
     const verdict = admitPod(victims.length === 0 ? input : { ...input, others: input.others.filter((other) => !victims.includes(other)) });
     for (const victim of verdict === undefined ? victims : []) {

@@ -37,6 +37,16 @@ export function describeCRIError(error: unknown): string {
   return `rpc error: code = ${codeNames[code] ?? `Code(${code})`} desc = ${details ?? message}`;
 }
 
+/** Only the runtime's own words, as in the waiting message of a container that did not start. */
+export function criErrorMessage(error: unknown): string {
+  return (error as Partial<CodedError> | undefined)?.details ?? messageOf(error);
+}
+
+/** Upstream's CRI client drops the code Unknown from a failed pull. */
+export function describePullError(error: unknown): string {
+  return codeNames[criErrorCode(error) ?? 0] === "Unknown" ? criErrorMessage(error) : describeCRIError(error);
+}
+
 const codeNames = [
   "OK",
   "Canceled",

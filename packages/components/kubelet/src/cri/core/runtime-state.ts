@@ -33,8 +33,6 @@ export interface ContainerRecord {
   /** As the pod asked for it. */
   readonly image: string;
   readonly imageID: string;
-  /** The IDs of the images that it mounts as volumes, by absolute path in the container. */
-  readonly mountedImages?: Readonly<Record<string, string>>;
   readonly restartCount: number;
   /** Hash of the container definition it was created from; empty when the annotation is missing. */
   readonly hash: string;

@@ -3,6 +3,7 @@ import type * as wire from "@lenj/proto/cri";
 import { NamespaceMode, PodSandboxState, ContainerState as WireState } from "@lenj/proto/cri";
 import { readEnd, readLogTail } from "../../logs/drivers/log-tail.js";
 import { annotations, labels } from "../../pods/core/identity.js";
+import { absolutePath } from "../../volumes/core/sub-path.js";
 import type { ContainerRecord, ContainerState, SandboxRecord } from "../core/runtime-state.js";
 
 const maxTerminationMessageBytes = 4096;
@@ -36,7 +37,6 @@ export async function readContainerRecord(item: wire.Container, status: wire.Con
   const state = containerStateOf(status.state);
   const own = status.annotations;
   const user = status.user?.linux;
-  const images = status.mounts.flatMap(({ containerPath, image }) => (image?.image ? [[containerPath, image.image] as const] : []));
   return {
     id: status.id,
     sandboxID: item.podSandboxId,
@@ -50,7 +50,6 @@ export async function readContainerRecord(item: wire.Container, status: wire.Con
     message: state === "exited" ? await terminationMessage(status) : status.message,
     image: status.image?.userSpecifiedImage || status.image?.image || "",
     imageID: status.imageRef,
-    ...(images.length > 0 && { mountedImages: Object.fromEntries(images) }),
     restartCount: Number(own[annotations.restartCount] ?? status.metadata?.attempt ?? 0),
     hash: own[annotations.containerHash] ?? "",
     logPath: status.logPath,
@@ -63,14 +62,13 @@ export async function readContainerRecord(item: wire.Container, status: wire.Con
 // The message the container left in its file; with FallbackToLogsOnError the end of its log when it failed silently.
 async function terminationMessage(status: wire.ContainerStatus): Promise<string> {
   const path = status.annotations[annotations.terminationMessagePath];
-  const mount = status.mounts.find((candidate) => path !== undefined && candidate.containerPath === path);
+  const mount = status.mounts.find((candidate) => path !== undefined && candidate.containerPath === absolutePath(path));
   // The end says why the program gave up.
   const own = mount === undefined ? "" : (await readEnd(mount.hostPath, maxTerminationMessageBytes)).bytes.toString("utf8");
-  if (own !== "") return status.message === "" ? own : `${status.message}: ${own}`;
   const fallback = status.annotations[annotations.terminationMessagePolicy] === "FallbackToLogsOnError" && status.exitCode !== 0;
-  if (!fallback || status.logPath === "") return status.message;
-  const log = await readLogTail(status.logPath, { lines: fallbackLines, bytes: fallbackBytes });
-  return log === "" ? status.message : log;
+  const isFromLog = own === "" && fallback && status.logPath !== "";
+  const message = isFromLog ? await readLogTail(status.logPath, { lines: fallbackLines, bytes: fallbackBytes }) : own;
+  return [status.message, message].filter((part) => part !== "").join(": ");
 }
 
 function toMs(nanoseconds: bigint): number {

@@ -31,11 +31,24 @@ describe("brokenStorageLimit", () => {
       using({ a: 2 ** 20, b: 2 ** 20 }, { scratch: 1 }),
       "Pod ephemeral local storage usage exceeds the total limit of containers 2Mi. ",
     ],
+    [
+      "within the larger limit of an init container",
+      pod({ initContainers: [limited("fetch", "200Mi")], containers: two }),
+      using({}, { data: 20 * 2 ** 20 }),
+      undefined,
+    ],
+    [
+      "beyond the only limit, which is a sidecar's",
+      pod({ initContainers: [{ ...limited("proxy", "5M"), restartPolicy: "Always" }] }),
+      using({}, { data: 5_000_001 }),
+      "Pod ephemeral local storage usage exceeds the total limit of containers 5M. ",
+    ],
     ["no limit", pod({ containers: [container("a")] }), using({ a: 2 ** 40 }), undefined],
   ])("%s", (_, given, used, message) => expect(brokenStorageLimit(given, used)?.[1]).toBe(message));
 
   it("asks for measuring only where there is a limit", () => {
     expect(hasStorageLimit(pod({ containers: [container("a")], volumes: [{ name: "v", emptyDir: {} }] }))).toBe(false);
     expect(hasStorageLimit(pod({ containers: two }))).toBe(true);
+    expect(hasStorageLimit(pod({ initContainers: two }))).toBe(true);
   });
 });

@@ -1,7 +1,8 @@
 // Limits on what a pod writes to the node's disk: sizeLimit of emptyDir volumes, and ephemeral-storage of containers. Nothing keeps a program
 // from writing more, so a pod beyond a limit is evicted. Upstream: localStorageEviction in pkg/kubelet/eviction.
 import type { corev1 } from "@lenj/proto/k8s";
-import { formatBinary, wholeUnits } from "../../cgroups/core/amount.js";
+import { wholeUnits } from "../../cgroups/core/amount.js";
+import { podTotal } from "../../pods/core/pod-totals.js";
 import type { PodUse } from "./eviction.js";
 
 const resource = "ephemeral-storage";
@@ -12,7 +13,7 @@ const limitedVolumes = (pod: corev1.Pod): corev1.Volume[] =>
 const limitOf = (container: corev1.Container): number => wholeUnits(container.resources?.limits?.[resource]);
 
 export function hasStorageLimit(pod: corev1.Pod): boolean {
-  return limitedVolumes(pod).length > 0 || (pod.spec?.containers ?? []).some((container) => limitOf(container) > 0);
+  return limitedVolumes(pod).length > 0 || podTotal(pod, "limits")[resource] !== undefined;
 }
 
 /** What the pod uses too much of, as upstream's eviction signal and in the words of its eviction; undefined: nothing. */
@@ -23,11 +24,11 @@ export function brokenStorageLimit(pod: corev1.Pod, used: PodUse): [signal: stri
         "emptydirfs.limit",
         `Usage of EmptyDir volume ${JSON.stringify(name)} exceeds the limit ${JSON.stringify(emptyDir?.sizeLimit)}. `,
       ];
-  const containers = pod.spec?.containers ?? [];
-  const total = containers.reduce((sum, container) => sum + limitOf(container), 0);
-  if (total > 0 && used.storageBytes > total)
-    return ["ephemeralpodfs.limit", `Pod ephemeral local storage usage exceeds the total limit of containers ${formatBinary(total)}. `];
-  const greedy = containers.find(
+  const total = podTotal(pod, "limits")[resource];
+  if (total !== undefined && used.storageBytes > wholeUnits(total))
+    return ["ephemeralpodfs.limit", `Pod ephemeral local storage usage exceeds the total limit of containers ${total}. `];
+  // The limit of an init container or sidecar counts only towards the total.
+  const greedy = (pod.spec?.containers ?? []).find(
     (container) => limitOf(container) > 0 && (used.containers.get(container.name)?.storageBytes ?? 0) > limitOf(container),
   );
   if (greedy === undefined) return undefined;

@@ -44,3 +44,12 @@ export function registryOf(name: string): string {
   const first = name.split("/")[0] ?? "";
   return name.includes("/") && (first.includes(".") || first.includes(":") || first === "localhost") ? first : "docker.io";
 }
+
+/** The full name under which runtimes store an image, and which a container's status shows: "docker.io/library/nginx:latest". */
+export function qualifiedName(name: string): string {
+  if (name.startsWith("sha256:")) return name;
+  const registry = registryOf(name);
+  const path = name.startsWith(`${registry}/`) ? name.slice(registry.length + 1) : name;
+  const library = registry === "docker.io" && !path.includes("/") ? "library/" : "";
+  return `${registry}/${library}${path}${path.includes(":") ? "" : ":latest"}`;
+}

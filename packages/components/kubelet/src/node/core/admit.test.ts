@@ -24,6 +24,18 @@ describe("admitPod", () => {
   it.each<[string, corev1.Pod, Partial<AdmitInput>, string | undefined]>([
     ["what fits", cpu("400m"), { others: [cpu("600m")] }, undefined],
     [
+      "not a pod that is labelled for another operating system",
+      pod({}, { labels: { "kubernetes.io/os": "windows" } }),
+      {},
+      "PodOSSelectorNodeLabelDoesNotMatch: Failed to admit pod as the `kubernetes.io/os` label doesn't match node label",
+    ],
+    [
+      "no more of an extended resource than the Node lists",
+      pod({ containers: [container("app", { resources: { limits: { "example.com/dongle": "2" } } })] }),
+      { node: { status: { allocatable: { "example.com/dongle": "1" } } } },
+      "OutOfexample.com/dongle: Node didn't have enough resource: example.com/dongle, requested: 2, used: 0, capacity: 1",
+    ],
+    [
       "not what does not",
       cpu("401m"),
       { others: [cpu("600m")] },

@@ -2,6 +2,7 @@
 import { findUntolerated, matchesRequiredAffinity, tolerates } from "@lenj/api/node-selection";
 import { lastingContainers } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
+import { wholeUnits } from "../../cgroups/core/amount.js";
 import { podRequests, qosClass, type ResourceAmounts } from "../../cgroups/core/pod-resources.js";
 import { isCriticalPod, isStaticPod } from "../../pods/core/identity.js";
 import type { ResizeProblem } from "../../pods/core/resize.js";
@@ -39,6 +40,11 @@ export function admitPod(input: AdmitInput): PodVerdict | undefined {
   if (input.isShuttingDown === true) return { reason: "NodeShutdown", message: "Pod was rejected as the node is shutting down." };
   const pressure = refusedUnderPressure(input);
   if (pressure !== undefined) return pressure;
+  if ((pod.metadata?.labels?.["kubernetes.io/os"] ?? "linux") !== "linux")
+    return {
+      reason: "PodOSSelectorNodeLabelDoesNotMatch",
+      message: "Failed to admit pod as the `kubernetes.io/os` label doesn't match node label",
+    };
   const os = pod.spec?.os?.name;
   if (os !== undefined && os !== "linux")
     return { reason: "PodOSNotSupported", message: "Failed to admit pod as the OS field doesn't match node OS" };
@@ -48,19 +54,22 @@ export function admitPod(input: AdmitInput): PodVerdict | undefined {
   if (sysctl !== undefined) return { reason: "SysctlForbidden", message: sysctl };
   if (input.hasAppArmor !== true && wantsAppArmor(pod))
     return { reason: "AppArmor", message: "Cannot enforce AppArmor: AppArmor is not enabled on the host" };
-  const lacking = resourceShortage(input);
-  if (lacking !== undefined) return lacking;
-  const { name = "", labels = {} } = input.node.metadata ?? {};
-  if (!matchesRequiredAffinity(pod.spec ?? {}, { name, labels }))
-    return { reason: "NodeAffinity", message: "Predicate NodeAffinity failed: node(s) didn't match Pod's node affinity/selector" };
-  const taint = findUntolerated(input.node.spec?.taints ?? [], pod.spec?.tolerations ?? [], ["NoExecute"]);
-  if (taint !== undefined && !isStaticPod(pod))
-    return { reason: "TaintToleration", message: "Predicate TaintToleration failed: node(s) had taints that the pod didn't tolerate" };
-  const conflict = hostPortConflict(pod, input.others);
-  if (conflict)
-    return { reason: "NodePorts", message: "Predicate NodePorts failed: node(s) didn't have free ports for the requested pod ports" };
+  const unfit = resourceShortage(input) ?? placementProblem(input);
+  if (unfit !== undefined) return unfit;
   const problem = input.assignCPUs?.(pod, input.others) ?? input.giveMemory?.(pod, input.others);
   return problem === undefined ? undefined : { reason: "UnexpectedAdmissionError", message: problem };
+}
+
+/** Why the node's labels, host ports or taints do not allow the pod; undefined: they do. */
+export function placementProblem({ pod, node, others }: AdmitInput): PodVerdict | undefined {
+  const { name = "", labels = {} } = node.metadata ?? {};
+  if (!matchesRequiredAffinity(pod.spec ?? {}, { name, labels }))
+    return { reason: "NodeAffinity", message: "Predicate NodeAffinity failed: node(s) didn't match Pod's node affinity/selector" };
+  if (hostPortConflict(pod, others))
+    return { reason: "NodePorts", message: "Predicate NodePorts failed: node(s) didn't have free ports for the requested pod ports" };
+  if (findUntolerated(node.spec?.taints ?? [], pod.spec?.tolerations ?? [], ["NoExecute"]) === undefined || isStaticPod(pod))
+    return undefined;
+  return { reason: "TaintToleration", message: "Predicate TaintToleration failed: node(s) had taints that the pod didn't tolerate" };
 }
 
 /** Why the pod does not fit beside the others; undefined: it does. */
@@ -123,12 +132,13 @@ function lackingResource(input: AdmitInput, wanted = podRequests(input.pod)): Po
     for (const [name, amount] of Object.entries(podRequests(other))) used[name] = (used[name] ?? 0) + amount;
   }
   const devices = new Set(input.pod.status?.extendedResourceClaimStatus?.requestMappings?.map(({ resourceName }) => resourceName));
-  for (const [name, amount] of Object.entries(wanted)) {
+  for (const name of new Set(["cpu", "memory", "ephemeral-storage", ...Object.keys(wanted)])) {
     // A claim has its devices.
     if (devices.has(name)) continue;
-    // What others added to the node's status is nothing that the kubelet manages; the scheduler has counted it.
-    if (input.allocatable[name] === undefined && isExtendedResource(name)) continue;
-    const capacity = input.allocatable[name] ?? 0;
+    // An extended resource that the Node does not list may belong to the whole cluster.
+    const advertised = isExtendedResource(name) ? input.node.status?.allocatable?.[name] : 0;
+    if (input.allocatable[name] === undefined && advertised === undefined) continue;
+    const [amount, capacity] = [wanted[name] ?? 0, input.allocatable[name] ?? wholeUnits(advertised)];
     const taken = used[name] ?? 0;
     if (amount > 0 && taken + amount > capacity) {
       return {

@@ -3,7 +3,7 @@ import { defined } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { restartingAllContainers } from "./container-status.js";
 import { isRestartableInit } from "./containers.js";
-import type { PodPhase } from "./phase.js";
+import { isTerminalPhase, type PodPhase } from "./phase.js";
 import type { ResizeState } from "./resize.js";
 
 type Condition = Pick<corev1.PodCondition, "type" | "status"> & { readonly reason?: string; readonly message?: string };
@@ -74,17 +74,18 @@ export function podConditions(input: ConditionsInput): corev1.PodCondition[] {
 }
 
 /** Only of pods with a rule that restarts all containers. */
-function restartingConditions({ pod, statuses }: ConditionsInput): Condition[] {
+function restartingConditions({ pod, phase, statuses }: ConditionsInput): Condition[] {
   const rules = [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])].flatMap((one) => one.restartPolicyRules ?? []);
   if (!rules.some(({ action }) => action === "RestartAllContainers")) return [];
   const type = "AllContainersRestarting";
+  if (isTerminalPhase(phase)) return [{ type, status: "False", reason: phase === "Failed" ? "PodFailed" : "PodCompleted" }];
+  const message = "container exited with restart policy rule";
   const isRestarting = statuses.some(({ state }) => state?.waiting?.reason === restartingAllContainers);
-  return [isRestarting ? { type, status: "True", reason: "RestartAllContainersStarted" } : { type, status: "False" }];
+  return [isRestarting ? { type, status: "True", reason: "RestartAllContainersStarted", message } : { type, status: "False" }];
 }
 
 function initializedCondition(input: ConditionsInput): Condition {
   const inits = input.pod.spec?.initContainers ?? [];
-  if (inits.length === 0) return { type: "Initialized", status: "True" };
   const unknown: string[] = [];
   const incomplete: string[] = [];
   for (const container of inits) {
@@ -96,7 +97,9 @@ function initializedCondition(input: ConditionsInput): Condition {
   // Containers that have started prove that initialisation is over, whatever became of the init containers' remains.
   if (input.statuses.some(({ state }) => state?.running !== undefined || state?.terminated !== undefined))
     return { type: "Initialized", status: "True" };
-  if (unknown.length === 0 && incomplete.length === 0) return { type: "Initialized", status: "True" };
+  // It stays true while init containers run again, in a new sandbox or after a restart of all containers.
+  const wasInitialized = input.current.some(({ type, status }) => type === "Initialized" && status === "True");
+  if (wasInitialized || (unknown.length === 0 && incomplete.length === 0)) return { type: "Initialized", status: "True" };
   return {
     type: "Initialized",
     status: "False",

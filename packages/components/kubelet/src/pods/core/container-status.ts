@@ -1,10 +1,12 @@
 // API status of each container from what the runtime holds. Upstream: convertToAPIContainerStatuses.
 
 import { formatTime } from "@lenj/apimachinery";
+import { decodeUTF8, encodeUTF8, utf8Length } from "@lenj/base/bytes";
 import type { corev1 } from "@lenj/proto/k8s";
 import { type ContainerRecord, formatContainerID, type PodRuntimeState } from "../../cri/core/runtime-state.js";
+import { qualifiedName } from "../../images/core/image-name.js";
 import { mountStatuses } from "../../volumes/core/recursive-read-only.js";
-import { type ContainerRole, shouldStart } from "./containers.js";
+import { type ContainerRole, podContainers, shouldStart } from "./containers.js";
 import type { ContainerFindings } from "./plan-draft.js";
 import type { AppliedResources } from "./resize.js";
 
@@ -42,18 +44,31 @@ export function containerStatus(role: ContainerRole, container: corev1.Container
   const previous = input.previous.find((candidate) => candidate.name === container.name);
   const latest = records[0];
   const status = latest === undefined ? unseen(container, previous, input) : seen(container, latest, records[1], previous, input);
+  const bytesMax = Math.floor(podMessageBytesMax / podContainers(input.pod).length);
+  status.state = withShortMessage(status.state ?? {}, bytesMax);
+  status.lastState = withShortMessage(status.lastState ?? {}, bytesMax);
   if (role === "init") status.started = latest?.state === "running";
   else if (role !== "ephemeral") status.started = hasStarted(container, latest, input);
   status.ready = isReady(role, container, latest, status, input);
-  if ((container.volumeMounts ?? []).length > 0)
-    status.volumeMounts = mountStatuses(container, input.hasRecursiveReadOnly, latest?.mountedImages);
+  if ((container.volumeMounts ?? []).length > 0) status.volumeMounts = mountStatuses(container, input.hasRecursiveReadOnly);
   const resources = input.applied.get(container.name) ?? container.resources;
-  // An empty one, too, once it has run: by that upstream's api-server knows a node that can resize.
-  if (resources !== undefined && (latest !== undefined || Object.keys(resources).length > 0) && role !== "ephemeral") {
+  // Only of a container that was created. An empty one counts too: by that upstream's api-server knows a node that can resize.
+  if (resources !== undefined && status.containerID !== undefined && role !== "ephemeral") {
     status.resources = resources;
     if (resources.requests !== undefined) status.allocatedResources = resources.requests;
   }
   return status;
+}
+
+/** The termination messages of a pod's containers share this. Upstream: normalizeStatus in pkg/kubelet/status. */
+const podMessageBytesMax = 12 * 1024;
+
+function withShortMessage(state: corev1.ContainerState, bytesMax: number): corev1.ContainerState {
+  const { terminated } = state;
+  if (terminated?.message === undefined || utf8Length(terminated.message) <= bytesMax) return state;
+  // A character that is cut in two would grow again as U+FFFD.
+  const message = decodeUTF8(encodeUTF8(terminated.message), 0, bytesMax).replace(/\ufffd$/, "");
+  return { terminated: { ...terminated, message } };
 }
 
 function seen(
@@ -72,7 +87,7 @@ function seen(
     lastState: {},
     ready: false,
     restartCount: latest.restartCount,
-    image: latest.image === "" ? (container.image ?? "") : latest.image,
+    image: latest.image === "" ? (container.image ?? "") : qualifiedName(latest.image),
     imageID: latest.imageID,
     containerID: formatContainerID(input.runtimeName, latest.id),
   };

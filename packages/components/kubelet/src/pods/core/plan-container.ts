@@ -30,7 +30,8 @@ export function planContainer(draft: PlanDraft, role: ContainerRole, container: 
   }
   const isWanted = fault.reason === "changed" || fault.reason === "resize";
   const restart = isWanted || restartsAfterKill(pod, container);
-  const because = restart ? `${fault.because}, will be restarted` : fault.because;
+  const because =
+    role === "sidecar" ? fault.because.replace("Container", "Init container") : `${fault.because}${restart ? ", will be restarted" : ""}`;
   draft.kill.push({ containerID: latest.id, name: container.name, reason: fault.reason, because });
   if (restart) draft.wantStart(role, container, because);
 }

@@ -14,6 +14,11 @@ const killed = (result: PodPlan): string[] => result.kill.map((step) => `${step.
 const up = [sandbox()];
 const sidecar = container("side", { restartPolicy: "Always" });
 
+it("calls a sidecar that is killed an init container", () => {
+  const result = plan(pod({ initContainers: [sidecar] }), runtimeState(up, [record("side")]), { liveness: () => "failure" });
+  expect(result.kill[0]?.because).toBe("Init container side failed liveness probe");
+});
+
 describe("planPod: the sandbox", () => {
   it("makes the first one and starts every container", () => {
     const result = plan(pod({ containers: [container("a"), container("b")] }), runtimeState([]));

@@ -275,3 +275,53 @@ describe("addresses and class", () => {
     });
   });
 });
+
+describe("as upstream reports it", () => {
+  it("keeps fractions of a byte and decimal units in the pod's resources", () => {
+    const resources = { requests: { cpu: "10m", memory: "64m" } };
+    expect(statusOf(pod({ resources }), up(record("app"))).allocatedResources).toEqual(resources.requests);
+    const sized = container("app", { resources: { requests: { memory: "128M" }, limits: { memory: "1G" } } });
+    const wanted = pod({ containers: [sized, container("open")], overhead: { memory: "1M" } });
+    expect(statusOf(wanted, up()).resources).toEqual({ requests: { memory: "129M" }, limits: { memory: "1001M" } });
+    expect(statusOf(wanted, up(record("app"), record("open"))).resources).toEqual({ requests: { memory: "129M" } });
+    expect(statusOf(wanted, up()).containerStatuses?.[0]).not.toHaveProperty("resources");
+  });
+
+  it.each([
+    ["nginx", "docker.io/library/nginx:latest"],
+    ["team/web:1", "docker.io/team/web:1"],
+    ["localhost:5000/web", "localhost:5000/web:latest"],
+  ])("shows the image %s of a created container as %s", (image, shown) =>
+    expect(statusOf(pod({}), up(record("app", { image }))).containerStatuses?.[0]?.image).toBe(shown),
+  );
+
+  it("withholds an eviction until the containers have stopped", () => {
+    const verdict = { reason: "Evicted", message: "low", isDisruption: true };
+    const outcome = (status: corev1.PodStatus): unknown[] => [status.phase, status.reason, condition(status, "DisruptionTarget")?.status];
+    expect(outcome(statusOf(pod({}), up(record("app")), { stage: "stopping", verdict }))).toEqual(["Running", undefined, undefined]);
+    expect(outcome(statusOf(pod({}), up(exited("app", 137)), { stage: "stopped", verdict }))).toEqual(["Failed", "Evicted", "True"]);
+  });
+
+  it("has the node's address before the sandbox, in the node's network", () =>
+    expect(statusOf(pod({ hostNetwork: true }), runtimeState([])).podIP).toBe("192.168.0.1"));
+
+  it("stays Initialized while init containers run again", () => {
+    const wanted = pod({ initContainers: [container("init")] });
+    const previous = statusOf(wanted, up(exited("init", 0)));
+    expect(condition(statusOf(wanted, up(record("init")), { previous }), "Initialized")?.status).toBe("True");
+  });
+
+  it("gives Initialized the reason PodCompleted without init containers too", () =>
+    expect(condition(statusOf(pod({ restartPolicy: "Never" }), up(exited("app", 0))), "Initialized")?.reason).toBe("PodCompleted"));
+
+  it("terminates the first init container of a pod that stopped before it ran", () => {
+    const status = statusOf(pod({ initContainers: [container("first"), container("second")] }), up(), { stage: "stopped" });
+    expect(status.initContainerStatuses?.map(({ state }) => state?.terminated?.exitCode)).toEqual([137, undefined]);
+  });
+
+  it("shares 12 KiB among the termination messages", () => {
+    const wanted = pod({ containers: ["a", "b", "c", "d"].map((name) => container(name)) });
+    const status = statusOf(wanted, up(exited("a", 1, { message: "x".repeat(4096) })));
+    expect(status.containerStatuses?.[0]?.state?.terminated?.message).toHaveLength(3072);
+  });
+});

@@ -4,16 +4,16 @@
 // T2. lastTransitionTime of a condition moves only with its status.
 // Source: generateAPIPodStatus in kubelet_pods.go.
 
-import { canonicalQuantity, formatTime } from "@lenj/apimachinery";
+import { formatTime } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
-import { formatBinary, formatMilliCPU } from "../../cgroups/core/amount.js";
-import { podRequests, qosClass } from "../../cgroups/core/pod-resources.js";
+import { qosClass } from "../../cgroups/core/pod-resources.js";
 import type { PodRuntimeState } from "../../cri/core/runtime-state.js";
 import { podConditions } from "./conditions.js";
 import { type ContainerStatusInput, containerStatus, type WaitingReason } from "./container-status.js";
 import { isRestartableInit } from "./containers.js";
 import { inOrderOfNode } from "./network/address-order.js";
 import { isTerminalPhase, type PodPhase, podPhase } from "./phase.js";
+import { podResources } from "./pod-totals.js";
 import { type AppliedResources, type ResizeState, withApplied } from "./resize.js";
 
 /** The kubelet's own verdict on the whole pod: evicted, over its deadline, not admitted. */
@@ -86,15 +86,16 @@ export function podStatus(input: PodStatusInput): corev1.PodStatus {
   const now = formatTime(input.nowMs);
   const sandbox = input.runtime.sandboxes[0];
   const ips =
-    pod.spec?.hostNetwork === true && sandbox !== undefined
+    pod.spec?.hostNetwork === true
       ? input.hostIPs
       : sandbox?.ready === true || (sandbox?.ips.length ?? 0) > 0
         ? inOrderOfNode(sandbox?.ips ?? [], input.hostIPs)
         : [];
   const podIPs = ips.length > 0 ? ips : (previous.podIPs ?? []).map((entry) => entry.ip ?? "");
+  // Controllers read the reason and DisruptionTarget as the pod's outcome, so both wait for the terminal phase. Upstream: mergePodStatus.
+  const outcome = isTerminalPhase(phase) ? input.verdict : undefined;
   const verdict =
-    input.verdict ??
-    (terminalBefore && previous.reason !== undefined ? { reason: previous.reason, message: previous.message ?? "" } : undefined);
+    outcome ?? (terminalBefore && previous.reason !== undefined ? { reason: previous.reason, message: previous.message ?? "" } : undefined);
   return {
     ...(pod.metadata?.generation === undefined ? {} : { observedGeneration: pod.metadata.generation }),
     phase,
@@ -107,7 +108,7 @@ export function podStatus(input: PodStatusInput): corev1.PodStatus {
       sandboxReady: sandbox?.ready === true,
       now,
       resize: input.resize,
-      disruption: input.verdict?.isDisruption === true ? input.verdict.message : undefined,
+      disruption: outcome?.isDisruption === true ? outcome.message : undefined,
     }),
     ...(verdict === undefined ? {} : { reason: verdict.reason, message: verdict.message }),
     ...(input.hostIPs[0] === undefined ? {} : { hostIP: input.hostIPs[0], hostIPs: input.hostIPs.map((ip) => ({ ip })) }),
@@ -117,27 +118,16 @@ export function podStatus(input: PodStatusInput): corev1.PodStatus {
     containerStatuses: byName(statuses),
     ...(ephemeral.length > 0 ? { ephemeralContainerStatuses: byName(ephemeral) } : {}),
     qosClass: previous.qosClass ?? qosClass(pod),
-    ...podResources(withApplied(pod, base.applied)),
+    ...podResources(withApplied(pod, base.applied), phase),
   };
 }
 
 const byName = (statuses: readonly corev1.ContainerStatus[]): corev1.ContainerStatus[] =>
   [...statuses].sort((left, right) => (left.name < right.name ? -1 : 1));
 
-/** What the node has set aside for the whole pod, and the pod's own bounds where it has any. */
-function podResources(pod: corev1.Pod): Pick<corev1.PodStatus, "resources" | "allocatedResources"> {
-  const requests = Object.entries(podRequests(pod)).map(
-    ([name, amount]) => [name, canonicalQuantity(name === "cpu" ? formatMilliCPU(amount) : formatBinary(amount))] as const,
-  );
-  return {
-    ...(requests.length > 0 && { allocatedResources: Object.fromEntries(requests) }),
-    ...(pod.spec?.resources !== undefined && { resources: pod.spec.resources }),
-  };
-}
-
 /**
  * Names of the containers that the pod came to: all of them once it was initialised, else the init containers up to the last
- * that shows a trace of having run. Upstream: hasPodInitialized, initializedContainers.
+ * that shows a trace of having run, and at least the first. Upstream: hasPodInitialized, initializedContainers.
  */
 function reachedContainers({ pod, runtime, previous }: PodStatusInput): Set<string> {
   const inits = pod.spec?.initContainers ?? [];
@@ -158,7 +148,7 @@ function reachedContainers({ pod, runtime, previous }: PodStatusInput): Set<stri
     containers.some(hasTrace) ||
     runtime.containers.some((record) => record.name === last.name && record.state === "exited" && record.exitCode === 0) ||
     before.some((status) => status.name === last.name && status.state?.terminated?.exitCode === 0);
-  const reachedInits = inits.slice(0, inits.findLastIndex(hasTrace) + 1);
+  const reachedInits = inits.slice(0, Math.max(inits.findLastIndex(hasTrace), 0) + 1);
   return new Set([...reachedInits, ...(initialised ? [...inits, ...containers] : [])].map((container) => container.name));
 }
 

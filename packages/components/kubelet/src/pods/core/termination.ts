@@ -50,14 +50,14 @@ export function graceSeconds(pod: corev1.Pod | undefined, override: number | und
   return Math.max(seconds, 1);
 }
 
-/** Seconds a container gets after its probe failed: the probe's own period, else the pod's. */
+/** Seconds a container gets after its probe failed: the probe's own period, else the pod's. With 0, its preStop hook does not run. */
 export function probeGraceSeconds(
   pod: corev1.Pod,
   container: corev1.Container | undefined,
   reason: "liveness" | "startup" | "changed" | "resize" | "unknown",
 ): number {
   const probe = reason === "liveness" ? container?.livenessProbe : reason === "startup" ? container?.startupProbe : undefined;
-  return Math.max(probe?.terminationGracePeriodSeconds ?? pod.spec?.terminationGracePeriodSeconds ?? 30, 1);
+  return probe?.terminationGracePeriodSeconds ?? pod.spec?.terminationGracePeriodSeconds ?? 30;
 }
 
 /** When the pod has run for its active deadline, in epoch milliseconds; undefined when it has none or has not started. */

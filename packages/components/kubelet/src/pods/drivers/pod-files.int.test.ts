@@ -24,6 +24,11 @@ it("writes the hosts file anew, however large a container has made it", async ()
   expect(readFileSync(path, "utf8")).toBe("127.0.0.1 localhost\n");
 });
 
+it("records the images of a container's volumes where a snapshot reads them", () => {
+  files.recordImageVolumes?.(pod.uid, "c", new Map([["model", "sha256:2"]]));
+  expect(readFileSync(`${root}/pods/u/image-volumes-c.json`, "utf8")).toBe('{"model":"sha256:2"}');
+});
+
 it("removes a container's log with its link and its rotated parts, and no other's", async () => {
   const directory = `${root}/logs/default_web_u/c`;
   for (const name of ["1.log", "1.log.20260101-000000", "1.log.20251231-000000.gz", "10.log"]) writeFileSync(`${directory}/${name}`, "");

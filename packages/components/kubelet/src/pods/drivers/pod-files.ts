@@ -4,6 +4,7 @@ import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, 
 import { readdir, readFile, readlink, rm } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import type { Logger } from "@lenj/base";
+import { writeDurably } from "@lenj/base/durable";
 import { removeFile, removeTree } from "@lenj/component-base";
 import { containerLogPath } from "../../cri/core/container-config.js";
 import { podLogDirectory } from "../core/identity.js";
@@ -52,6 +53,9 @@ export function openPodFiles({ rootDirectory, podLogRoot, containerLogRoot, logg
       chmodSync(path, 0o666);
       return path;
     },
+
+    recordImageVolumes: (uid, containerName, ids) =>
+      writeDurably(join(directoryOf(uid), `image-volumes-${containerName}.json`), JSON.stringify(Object.fromEntries(ids))),
 
     prepareLog: async (pod, containerName) => void mkdirSync(join(logsOf(pod), containerName), { recursive: true, mode: 0o755 }),
 

@@ -3,7 +3,7 @@
 // A node may run an image that the registry no longer has under that tag, or at all.
 import { existsSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { isDamaged, makeDirectory, writeAllDurably, writeDurably } from "@lenj/base/durable";
+import { isDamaged, makeDirectory, readStateFile, writeAllDurably, writeDurably } from "@lenj/base/durable";
 import type { corev1 } from "@lenj/proto/k8s";
 import { holdTrees, imageIndexOf, releaseTrees, treesNamedBy, treesOf } from "@lenj/runtime/image-holds";
 import { type Lab, readLabPid } from "../../state/drivers/lab-state.js";
@@ -31,24 +31,23 @@ export async function saveNodeImages(hosts: string, target: string, snapshot: st
 /** A tag may have been replaced since a container started. The kubelet reads this file: see its restored-images.ts. */
 export function saveRunningImages(pods: readonly corev1.Pod[], target: string): void {
   for (const node of namesIn(target).filter((node) => existsSync(`${target}/${node}/kubelet`))) {
-    const entries = pods.filter(({ spec }) => spec?.nodeName === node).flatMap(imagesOf);
+    const entries = pods.filter(({ spec }) => spec?.nodeName === node).flatMap((pod) => imagesOf(pod, `${target}/${node}/kubelet`));
     writeDurably(`${target}/${node}/kubelet/restored-images.json`, JSON.stringify(Object.fromEntries(entries)));
   }
 }
 
-function imagesOf({ metadata, spec, status }: corev1.Pod): [key: string, id: string][] {
+function imagesOf({ metadata, spec, status }: corev1.Pod, kubeletRoot: string): [key: string, id: string][] {
   const entry = (name: string, image: string | undefined, id: string | undefined): [string, string][] =>
     id ? [[`${metadata?.uid}/${name}/${image}`, id]] : [];
   const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
-  return [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].flatMap(
-    ({ name, imageID, volumeMounts = [] }) => [
+  return [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].flatMap(({ name, imageID }) => {
+    // See the kubelet's pod-files.ts.
+    const volumeIDs = readStateFile<Record<string, string>>(`${kubeletRoot}/pods/${metadata?.uid}/image-volumes-${name}.json`, "") ?? {};
+    return [
       ...entry(name, containers.find((container) => container.name === name)?.image, imageID),
-      ...volumeMounts.flatMap((mount) => {
-        const reference = spec?.volumes?.find((volume) => volume.name === mount.name)?.image?.reference;
-        return entry(`${name}:${mount.name}`, reference, mount.volumeStatus?.image?.imageRef);
-      }),
-    ],
-  );
+      ...(spec?.volumes ?? []).flatMap((volume) => entry(`${name}:${volume.name}`, volume.image?.reference, volumeIDs[volume.name])),
+    ];
+  });
 }
 
 export const releaseNodeImages = (hosts: string, snapshot: string): void => releaseTrees(`${hosts}/images`, holderOf(snapshot));

@@ -78,3 +78,10 @@ describe("hosts files", () => {
     );
   });
 });
+
+it("reports the name servers that do not fit", () => {
+  const node = { servers: ["1.0.0.1", "1.0.0.2", "1.0.0.3", "1.0.0.4"], searches: [], options: [] };
+  expect(podDNS(pod({ dnsPolicy: "Default" }), { clusterDNS: [], clusterDomain: "", node }).omissions).toEqual([
+    "Nameserver limits were exceeded, some nameservers have been omitted, the applied nameserver line is: 1.0.0.1 1.0.0.2 1.0.0.3",
+  ]);
+});

@@ -32,8 +32,11 @@ export interface DNSInput {
   readonly node: DNSSettings;
 }
 
-/** The pod's settings. `problem` is the message of the Event to record when the policy could not be honoured. */
-export function podDNS(pod: corev1.Pod, input: DNSInput): { readonly dns: DNSSettings; readonly problem?: string } {
+/** The pod's settings. `problem` and `omissions` are messages of Events: the policy could not be honoured, or a limit was exceeded. */
+export function podDNS(
+  pod: corev1.Pod,
+  input: DNSInput,
+): { readonly dns: DNSSettings; readonly problem?: string; readonly omissions?: readonly string[] } {
   const policy = effectivePolicy(pod);
   let dns: DNSSettings;
   let problem: string | undefined;
@@ -54,9 +57,17 @@ export function podDNS(pod: corev1.Pod, input: DNSInput): { readonly dns: DNSSet
     dns.searches = [...new Set([...dns.searches, ...(config.searches ?? [])])];
     dns.options = mergeOptions(dns.options, config.options ?? []);
   }
-  dns.servers = dns.servers.slice(0, maxServers);
-  dns.searches = limitSearches(dns.searches);
-  return problem === undefined ? { dns } : { dns, problem };
+  const [servers, searches] = [dns.servers.slice(0, maxServers), limitSearches(dns.searches)];
+  const omissions: string[] = [];
+  if (servers.length < dns.servers.length)
+    omissions.push(
+      `Nameserver limits were exceeded, some nameservers have been omitted, the applied nameserver line is: ${servers.join(" ")}`,
+    );
+  if (searches.length < dns.searches.length)
+    omissions.push(
+      `Search Line limits were exceeded, some search paths have been omitted, the applied search line is: ${searches.join(" ")}`,
+    );
+  return { dns: { ...dns, servers, searches }, ...(problem !== undefined && { problem }), ...(omissions.length > 0 && { omissions }) };
 }
 
 function effectivePolicy(pod: corev1.Pod): "None" | "Default" | "ClusterFirst" {
