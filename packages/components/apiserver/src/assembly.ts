@@ -18,6 +18,7 @@ import { registerAvailabilityMetrics } from "./aggregation/availability-metrics.
 import { noAuditor } from "./audit/auditor.js";
 import { StartupAuthorizer } from "./auth/authorization/startup.js";
 import type { ObjectReader } from "./auth/ports.js";
+import { setTokenDefaults } from "./auth/service-accounts/token-requests.js";
 import { startBackground } from "./background.js";
 import { apiServicesHook, followDefinitions } from "./bootstrap/api-services.js";
 import { clusterAuthenticationHook } from "./bootstrap/cluster-authentication.js";
@@ -104,7 +105,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
   const codec = new SchemaCodec({
     schemas,
     storageMediaType: settings.storageMediaType,
-    defaultsOf: (kind) => live.current.byKind(kind)?.declaration.defaults,
+    defaultsOf: (kind) => (kind.kind === "TokenRequest" ? setTokenDefaults : live.current.byKind(kind)?.declaration.defaults),
   });
   const feed = new StoreFeed({ storage, clock, logger, keyRoot });
   const slicer = new TimeSlicer(clock);
@@ -144,7 +145,9 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     admission: new AdmissionChain(settings.admission.plugins ?? admission.plugins),
     managedFields: new ManagedFieldsTracker({ resources, clock }),
     reviews: auth.reviews,
-    actions: actionHandlers,
+    actions: actionHandlers((budget, signal) =>
+      writer.update({ group: "policy", resource: "poddisruptionbudgets" }, budget.metadata?.namespace, budget, signal, "status"),
+    ),
     computed: new Map([
       ["/componentstatuses", componentStatuses(settings.components ?? new Map())],
       ["metrics.k8s.io/nodes", usage.nodes],
@@ -152,7 +155,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     ]),
     proxies: createProxies(reader, settings.kubelets, relay),
   };
-  const writer = new DirectWriter(handlerContext);
+  const writer: DirectWriter = new DirectWriter(handlerContext);
   const ranges = new ServiceRanges(settings.serviceRanges, reader);
   const allocators: ServiceAllocators = {
     addresses: settings.serviceRanges.map(({ family }) => new AddressAllocator(family, { ranges, reader, writer, random })),
@@ -162,7 +165,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
   const definitions = live.current.preferred("apiextensions.k8s.io", "customresourcedefinitions");
   live.extend(
     new Map([
-      ["/services", createServiceExtension(allocators)],
+      ["/services", createServiceExtension(allocators, { writer, logger })],
       ...(namespaces === undefined ? [] : [["/namespaces", createNamespaceExtension(namespaces.declaration)] as const]),
       ...(definitions === undefined
         ? []

@@ -46,6 +46,7 @@ export {
 } from "./resource/define.js";
 export {
   beforeDelete,
+  checkDeletePreconditions,
   type DeleteOptions,
   type DeleteOutcome,
   isReadyForRemoval,

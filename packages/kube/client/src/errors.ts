@@ -88,6 +88,9 @@ export const isNotFound = (error: unknown): error is ApiError => hasReason(error
 export const isAlreadyExists = (error: unknown): error is ApiError => hasReason(error, "AlreadyExists");
 /** The object changed since it was read, or a precondition did not hold. */
 export const isConflict = (error: unknown): error is ApiError => hasReason(error, "Conflict");
+/** A conflict, or a patch whose `metadata.uid` is that of an earlier object of the same name, which the server refuses as invalid. */
+export const isOutdatedWrite = (error: unknown): error is ApiError =>
+  isConflict(error) || (isInvalid(error) && (error.status.details?.causes ?? []).some(({ field }) => field === "metadata.uid"));
 /** The resource version or continue token is older than what the server keeps. */
 export const isExpired = (error: unknown): error is ApiError => hasReason(error, "Expired", "Gone");
 export const isForbidden = (error: unknown): error is ApiError => hasReason(error, "Forbidden");

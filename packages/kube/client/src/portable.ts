@@ -33,6 +33,7 @@ export {
   isInvalid,
   isNamespaceTerminating,
   isNotFound,
+  isOutdatedWrite,
   isTooManyRequests,
   isUnavailable,
   unavailableError,

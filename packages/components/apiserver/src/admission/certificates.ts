@@ -1,10 +1,10 @@
 // Who may approve and sign certificate requests, and what nobody may ask for: a right for each signer, besides the right to write.
 // Source: plugin/pkg/admission/certificates, pkg/certauthorization.
-import { newForbidden } from "@lenj/apimachinery";
 import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
 import type { certificatesv1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../auth/ports.js";
 import type { AdmissionAttributes, AdmissionDependencies, AdmissionPlugin } from "./ports.js";
+import { forbid } from "./refusal.js";
 
 type CSR = KubeObject & certificatesv1.CertificateSigningRequest;
 
@@ -61,10 +61,10 @@ export const certificateSubjectRestriction: AdmissionPlugin = {
     if (!isAbout(write, "") || spec?.signerName !== CLIENT_SIGNER) return;
     const { parseSigningRequest } = await import("@lenj/component-base/pki");
     const request = await parseSigningRequest(decodeUTF8(decodeBase64(spec.request))).catch((error: Error) => {
-      throw newForbidden(write.resource, write.name, `failed to parse CSR: ${error.message}`);
+      throw forbid(write, `failed to parse CSR: ${error.message}`);
     });
     if (request.organizations.includes("system:masters"))
-      throw newForbidden(write.resource, write.name, `use of ${CLIENT_SIGNER} signer with system:masters group is not allowed`);
+      throw forbid(write, `use of ${CLIENT_SIGNER} signer with system:masters group is not allowed`);
   },
 };
 
@@ -93,5 +93,5 @@ async function checkSigner(
     );
     if (result?.decision === "allow") return;
   }
-  throw newForbidden(write.resource, write.name, `user not permitted to ${verb} requests with signerName ${JSON.stringify(signerName)}`);
+  throw forbid(write, `user not permitted to ${verb} requests with signerName ${JSON.stringify(signerName)}`);
 }

@@ -21,6 +21,7 @@ export function defaultStorageClass({ reader }: AdmissionDependencies): Admissio
       const name = newestDefault(
         reader.list({ group: "storage.k8s.io", resource: "storageclasses" }),
         "storageclass.kubernetes.io/is-default-class",
+        "storageclass.beta.kubernetes.io/is-default-class",
       );
       if (name !== undefined) claim.spec = { ...claim.spec, storageClassName: name };
     },
@@ -45,7 +46,7 @@ export function defaultIngressClass({ reader }: AdmissionDependencies): Admissio
   };
 }
 
-function newestDefault(all: readonly KubeObject[], annotation: string): string | undefined {
-  const marked = all.filter((candidate) => candidate.metadata?.annotations?.[annotation] === "true");
+function newestDefault(all: readonly KubeObject[], ...annotations: string[]): string | undefined {
+  const marked = all.filter(({ metadata }) => annotations.some((annotation) => metadata?.annotations?.[annotation] === "true"));
   return marked.sort((a, b) => compareStrings(b.metadata?.creationTimestamp ?? "", a.metadata?.creationTimestamp ?? ""))[0]?.metadata?.name;
 }

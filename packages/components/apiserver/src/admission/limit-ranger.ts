@@ -1,38 +1,39 @@
 // Fills in what a namespace's limit ranges say by default, and refuses what is beyond their bounds.
 // Source: plugin/pkg/admission/limitranger.
 import { type Amounts, parseAmounts, sumContainers } from "@lenj/api/quota";
-import { newForbidden, Quantity } from "@lenj/apimachinery";
+import { Quantity } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../auth/ports.js";
 import type { AdmissionAttributes, AdmissionDependencies, AdmissionPlugin } from "./ports.js";
+import { aggregate, forbid } from "./refusal.js";
 
 type LimitRange = KubeObject & corev1.LimitRange;
 type Pod = KubeObject & corev1.Pod;
 
 export function limitRanger({ reader }: AdmissionDependencies): AdmissionPlugin {
-  const items = (namespace: string): corev1.LimitRangeItem[] =>
-    reader.list<LimitRange>({ group: "", resource: "limitranges" }, namespace).flatMap((range) => range.spec?.limits ?? []);
+  const ranges = (namespace: string): (readonly corev1.LimitRangeItem[])[] =>
+    reader.list<LimitRange>({ group: "", resource: "limitranges" }, namespace).map((range) => range.spec?.limits ?? []);
   return {
     name: "LimitRanger",
     handles: (operation) => operation === "CREATE" || operation === "UPDATE",
     admit: (write) => {
       if (!isAbout(write, "pods")) return;
-      const set = items(write.namespace)
-        .filter(({ type }) => type === "Container")
-        .flatMap((item) => fillInAll(write.object as Pod, item));
-      if (set.length === 0) return;
-      const metadata = ((write.object as Pod).metadata ??= {});
-      metadata.annotations = { ...metadata.annotations, "kubernetes.io/limit-ranger": `LimitRanger plugin set: ${set.join("; ")}` };
+      for (const items of ranges(write.namespace)) {
+        const set = items.filter(({ type }) => type === "Container").flatMap((item) => fillInAll(write.object as Pod, item));
+        if (set.length === 0) continue;
+        const metadata = ((write.object as Pod).metadata ??= {});
+        metadata.annotations = { ...metadata.annotations, "kubernetes.io/limit-ranger": `LimitRanger plugin set: ${set.join("; ")}` };
+      }
     },
     validate: (write) => {
-      const problems = isAbout(write, "pods")
-        ? items(write.namespace).flatMap((item) => podProblems(write.object as Pod, item))
-        : isAbout(write, "persistentvolumeclaims")
-          ? items(write.namespace).flatMap((item) => claimProblems(write.object as corev1.PersistentVolumeClaim, item))
-          : [];
-      if (problems.length === 0) return;
-      const text = problems.length === 1 ? (problems[0] as string) : `[${problems.join(", ")}]`;
-      throw newForbidden(write.resource, write.name || (write.object?.metadata?.name ?? ""), text);
+      const isPod = isAbout(write, "pods");
+      if (!isPod && !isAbout(write, "persistentvolumeclaims")) return;
+      for (const items of ranges(write.namespace)) {
+        const problems = items.flatMap((item) =>
+          isPod ? podProblems(write.object as Pod, item) : claimProblems(write.object as corev1.PersistentVolumeClaim, item),
+        );
+        if (problems.length > 0) throw forbid(write, aggregate(problems));
+      }
     },
   };
 }
@@ -104,13 +105,18 @@ function violations({ requests, limits }: { readonly requests: Amounts; readonly
   }
   for (const [name, text] of Object.entries(maxLimitRequestRatio)) {
     const rule = `${name} max limit to request ratio per ${type} is ${text}`;
-    const [request, limit] = [requests.get(name)?.toNumber() ?? 0, limits.get(name)?.toNumber() ?? 0];
+    const [request, limit] = [millisOf(requests.get(name)), millisOf(limits.get(name))];
     if (request === 0) problems.push(`${rule}, but no request is specified or request is 0`);
     else if (limit === 0) problems.push(`${rule}, but no limit is specified or limit is 0`);
-    else if (limit / request > Quantity.parse(text).toNumber())
+    else if ((limit / request) * 1_000 > millisOf(Quantity.parse(text)))
       problems.push(`${rule}, but provided ratio is ${(limit / request).toFixed(6)}`);
   }
   return problems;
+}
+
+/** In whole numbers, 2100m is exactly three times 700m. */
+function millisOf(amount: Quantity | undefined): number {
+  return Math.round((amount?.toNumber() ?? 0) * 1_000);
 }
 
 function claimProblems({ spec }: corev1.PersistentVolumeClaim, { type, min = {}, max = {} }: corev1.LimitRangeItem): string[] {

@@ -1,8 +1,8 @@
 // Service accounts may name the secrets that their pods use, and hold them to that.
 // Source: plugin/pkg/admission/serviceaccount limitSecretReferences.
-import { newForbidden } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../auth/ports.js";
+import { forbidPod } from "./refusal.js";
 
 const annotation = "kubernetes.io/enforce-mountable-secrets";
 const truths = new Set(["1", "t", "T", "true", "TRUE", "True"]);
@@ -14,7 +14,7 @@ export function checkSecrets(pod: KubeObject & corev1.Pod, account: KubeObject &
   const allowed = new Set((account.secrets ?? []).map(({ name }) => name));
   const by = `because service account ${account.metadata?.name} does not reference that`;
   const refuse = (what: string, kind = "secret"): never => {
-    throw newForbidden({ group: "", resource: "pods" }, pod.metadata?.name ?? "", `${what} is not allowed ${by} ${kind}`);
+    throw forbidPod(pod, `${what} is not allowed ${by} ${kind}`);
   };
   const check = (what: string, { name: container, env = [], envFrom = [] }: corev1.Container): void => {
     for (const { name, valueFrom } of env) {

@@ -192,6 +192,16 @@ const refused: [text: string, facts: WriteFacts][] = [
     },
   ],
   [
+    'node "n1" is not allowed to modify ownerReferences',
+    {
+      operation: "UPDATE",
+      of: "/nodes",
+      namespace: "",
+      object: { metadata: { name: "n1", ownerReferences: [{ apiVersion: "v1", kind: "Node", name: "gone", uid: "1" }] } },
+      old: node("n1"),
+    },
+  ],
+  [
     'node "n1" is not allowed to modify taints',
     {
       operation: "UPDATE",

@@ -1,7 +1,7 @@
 // Keeps a node to itself: its own Node, Lease and CSINode, the pods that are bound to it, and labels that steer no pods.
 // The authorizer has looked at the request's address already; here the bodies are looked at.
 // Source: plugin/pkg/admission/noderestriction.
-import { newForbidden, newNotFound, semanticEqual } from "@lenj/apimachinery";
+import { newNotFound, semanticEqual } from "@lenj/apimachinery";
 import type { authenticationv1, corev1, resourcev1 } from "@lenj/proto/k8s";
 import { leaseNamespace, nodeOf } from "../auth/node/authorizer.js";
 import { mirrorAnnotation } from "../auth/node/graph.js";
@@ -11,6 +11,7 @@ import { checkNodeCSR } from "./node-csr.js";
 import { forbiddenLabels } from "./node-labels.js";
 import { podUsesAudience } from "./node-token-audience.js";
 import type { AdmissionAttributes, AdmissionDependencies, AdmissionPlugin } from "./ports.js";
+import { forbid } from "./refusal.js";
 
 type Pod = KubeObject & corev1.Pod;
 type Node = KubeObject & corev1.Node;
@@ -52,8 +53,8 @@ export function nodeRestriction({ reader, authorizer }: AdmissionDependencies): 
   };
 }
 
-function refuse({ resource, name }: AdmissionAttributes, why: string): never {
-  throw newForbidden(resource, name, why);
+function refuse(write: AdmissionAttributes, why: string): never {
+  throw forbid(write, why);
 }
 
 async function checkPod(write: NodeWrite): Promise<void> {
@@ -136,6 +137,9 @@ function checkNode(write: NodeWrite): void {
     refuse(write, `node "${node}" is not allowed to update configSource to a new non-nil configSource`);
   // Taints and labels decide which pods come: a node that could change them would draw pods, and their secrets, to itself.
   if (!semanticEqual(after?.spec?.taints, before.spec?.taints)) refuse(write, `node "${node}" is not allowed to modify taints`);
+  // An owner that is gone would let the node delete itself.
+  if (!semanticEqual(after?.metadata?.ownerReferences, before.metadata?.ownerReferences))
+    refuse(write, `node "${node}" is not allowed to modify ownerReferences`);
   const labels = forbiddenLabels(after?.metadata?.labels, before.metadata?.labels);
   if (labels.length > 0) refuse(write, `is not allowed to modify labels: ${labels.join(", ")}`);
 }

@@ -4,11 +4,11 @@ import { newForbidden } from "@lenj/apimachinery";
 import type { corev1, schedulingv1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../auth/ports.js";
 import type { AdmissionDependencies, AdmissionPlugin } from "./ports.js";
+import { forbidPod } from "./refusal.js";
 
 type PriorityClass = KubeObject & schedulingv1.PriorityClass;
 type Pod = KubeObject & corev1.Pod;
 const classes = { group: "scheduling.k8s.io", resource: "priorityclasses" };
-const pods = { group: "", resource: "pods" };
 
 export function priority({ reader }: AdmissionDependencies): AdmissionPlugin {
   const all = (): readonly PriorityClass[] => reader.list<PriorityClass>(classes);
@@ -17,7 +17,7 @@ export function priority({ reader }: AdmissionDependencies): AdmissionPlugin {
     if (!name) return defaultClass(all());
     const found =
       reader.get<PriorityClass>(classes, undefined, name) ?? (await reader.getFresh<PriorityClass>(classes, undefined, name, signal));
-    if (found === undefined) throw newForbidden(pods, pod.metadata?.name ?? "", `no PriorityClass with name ${name} was found`);
+    if (found === undefined) throw forbidPod(pod, `no PriorityClass with name ${name} was found`);
     return found;
   };
   return {
@@ -43,12 +43,12 @@ export function priority({ reader }: AdmissionDependencies): AdmissionPlugin {
   };
 }
 
-function settle({ metadata }: Pod, spec: corev1.PodSpec, found: PriorityClass | undefined): void {
+function settle(pod: Pod, spec: corev1.PodSpec, found: PriorityClass | undefined): void {
   const value = found?.value ?? 0;
   const policy = found?.preemptionPolicy ?? "PreemptLowerPriority";
   const refuse = (what: string, given: unknown, computed: unknown): never => {
     const why = `must not be provided in pod spec; priority admission controller computed ${computed} from the given PriorityClass name`;
-    throw newForbidden(pods, metadata?.name ?? "", `${what} (${given}) ${why}`);
+    throw forbidPod(pod, `${what} (${given}) ${why}`);
   };
   if (spec.priority !== undefined && spec.priority !== value) refuse("the integer value of priority", spec.priority, value);
   if (spec.preemptionPolicy !== undefined && spec.preemptionPolicy !== policy)

@@ -1,9 +1,10 @@
 // A pod that names a RuntimeClass takes over what the class costs and where it runs; a class that does not exist lets no pod in.
 // Source: plugin/pkg/admission/runtimeclass.
-import { newForbidden, semanticEqual } from "@lenj/apimachinery";
+import { semanticEqual } from "@lenj/apimachinery";
 import type { corev1, nodev1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../auth/ports.js";
 import type { AdmissionAttributes, AdmissionDependencies, AdmissionPlugin } from "./ports.js";
+import { forbid } from "./refusal.js";
 import { mergedTolerations } from "./tolerations.js";
 
 type Pod = KubeObject & corev1.Pod;
@@ -52,8 +53,8 @@ function isPod({ resource, subresource }: AdmissionAttributes): boolean {
   return resource.group === "" && resource.resource === "pods" && subresource === "";
 }
 
-function refuse({ resource, name }: AdmissionAttributes, why: string): never {
-  throw newForbidden(resource, name, why);
+function refuse(write: AdmissionAttributes, why: string): never {
+  throw forbid(write, why);
 }
 
 function setScheduling(write: AdmissionAttributes, spec: corev1.PodSpec, { nodeSelector = {}, tolerations = [] }: nodev1.Scheduling): void {

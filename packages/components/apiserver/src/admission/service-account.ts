@@ -1,6 +1,5 @@
 // Gives every pod its service account, and its containers the account's token.
 // Source: plugin/pkg/admission/serviceaccount.
-import { newForbidden } from "@lenj/apimachinery";
 import { delay, type Random } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { mirrorAnnotation } from "../auth/node/graph.js";
@@ -8,6 +7,7 @@ import { visitReferences } from "../auth/node/pod-references.js";
 import type { KubeObject } from "../auth/ports.js";
 import { checkSecrets } from "./mountable-secrets.js";
 import type { AdmissionDependencies, AdmissionPlugin, AdmissionTools } from "./ports.js";
+import { forbidPod } from "./refusal.js";
 
 type Pod = KubeObject & corev1.Pod;
 type Account = KubeObject & corev1.ServiceAccount;
@@ -16,7 +16,6 @@ const volumePrefix = "kube-api-access-";
 /** One hour and seven seconds: tells a token made here from one that somebody asked for with a round number. */
 const expirationSeconds = 3_607;
 const suffixAlphabet = "bcdfghjklmnpqrstvwxz2456789";
-const pods = { group: "", resource: "pods" };
 const serviceAccounts = { group: "", resource: "serviceaccounts" };
 
 /** The controller makes a namespace's default account soon after the namespace: looked for this often before it counts as missing. */
@@ -38,11 +37,11 @@ export function serviceAccount({ reader, clock, random }: AdmissionDependencies 
   const accountOf = async (pod: Pod, namespace: string, signal: AbortSignal): Promise<Account> => {
     const { serviceAccountName: name = "" } = pod.spec ?? {};
     const podName = pod.metadata?.name ?? "";
-    if (name === "") throw newForbidden(pods, podName, `no service account specified for pod ${namespace}/${podName}`);
+    if (name === "") throw forbidPod(pod, `no service account specified for pod ${namespace}/${podName}`);
     const account = await find(namespace, name, signal);
     if (account !== undefined) return account;
     const why = `error looking up service account ${namespace}/${name}: serviceaccount ${JSON.stringify(name)} not found`;
-    throw newForbidden(pods, podName, why);
+    throw forbidPod(pod, why);
   };
   return {
     name: "ServiceAccount",
@@ -56,6 +55,7 @@ export function serviceAccount({ reader, clock, random }: AdmissionDependencies 
         return;
       }
       spec.serviceAccountName ||= "default";
+      spec.serviceAccount = spec.serviceAccountName;
       const account = await accountOf(pod, namespace, signal);
       if (spec.automountServiceAccountToken ?? account.automountServiceAccountToken ?? true) mountToken(spec, random);
       if ((spec.imagePullSecrets ?? []).length === 0 && (account.imagePullSecrets ?? []).length > 0)
@@ -75,16 +75,13 @@ export function serviceAccount({ reader, clock, random }: AdmissionDependencies 
 
 /** What the pod would be given is not its maker's to ask for. */
 function checkMirrorPod(pod: Pod): void {
-  const refuse = (why: string): never => {
-    throw newForbidden(pods, pod.metadata?.name ?? "", why);
-  };
-  if (pod.spec?.serviceAccountName) refuse("a mirror pod may not reference service accounts");
+  if (pod.spec?.serviceAccountName) throw forbidPod(pod, "a mirror pod may not reference service accounts");
   visitReferences(pod, (resource) => {
-    if (resource === "secrets") refuse("a mirror pod may not reference secrets");
+    if (resource === "secrets") throw forbidPod(pod, "a mirror pod may not reference secrets");
   });
   for (const { projected } of pod.spec?.volumes ?? []) {
     if ((projected?.sources ?? []).some(({ serviceAccountToken }) => serviceAccountToken !== undefined))
-      refuse("a mirror pod may not use ServiceAccountToken volume projections");
+      throw forbidPod(pod, "a mirror pod may not use ServiceAccountToken volume projections");
   }
 }
 

@@ -66,6 +66,19 @@ describe("the audit log", () => {
     });
   });
 
+  it("identifies the object of an update, and records the options and the Status of a deletion", async () => {
+    const front = audited("[{ level: Request, omitStages: [RequestReceived] }]");
+    const { metadata } = (await front.request("POST", path, { body })).document as { metadata: { uid: string; resourceVersion: string } };
+    await front.request("PUT", `${path}/a`, { body: { metadata } });
+    await front.request("DELETE", `${path}/a`, { body: { propagationPolicy: "Background" } });
+    await front.request("GET", "/api/v1/endpoints");
+    expect(events.slice(1)).toMatchObject([
+      { objectRef: { uid: metadata.uid, resourceVersion: metadata.resourceVersion } },
+      { requestObject: { propagationPolicy: "Background" }, responseStatus: { status: "Success", details: { name: "a" }, code: 200 } },
+      { annotations: { "k8s.io/deprecated": "true" } },
+    ]);
+  });
+
   it("tells of a watch when it begins and when it ends", async () => {
     const watch = audited("[{ level: Metadata }]", "omitStages: [RequestReceived]").watch(`${path}?watch=true`);
     await settled();

@@ -3,7 +3,7 @@
 // AU1. All events of a request have its audit id; annotations grow from stage to stage.
 // AU2. Objects are noted as they are when they come in and go out: what changes them later does not change the log.
 // Source: k8s.io/apiserver pkg/endpoints/filters/audit.go, pkg/audit/request.go.
-import { formatMicroTime, isStatusError, type Status } from "@lenj/apimachinery";
+import { cloneJSON, formatMicroTime, isStatusError, type KubernetesObject, type Status } from "@lenj/apimachinery";
 import { parseExactJSON, stringifyExactJSON } from "@lenj/apimachinery/schema";
 import type { Clock } from "@lenj/base";
 import type { UserInfo } from "../auth/ports.js";
@@ -43,8 +43,8 @@ class Trail implements AuditTrail {
   readonly #annotations: Record<string, string> = {};
   #requestObject: unknown;
   #responseObject: unknown;
-  /** The URL of a create has no name. */
-  #nameInBody = "";
+  #responseStatus: Status | undefined;
+  #metadataInBody: NonNullable<KubernetesObject["metadata"]> = {};
 
   constructor(
     readonly record: RequestRecord,
@@ -60,9 +60,17 @@ class Trail implements AuditTrail {
   }
 
   requestObject(object: () => unknown): void {
-    const body = object() as { metadata?: { name?: string } } | undefined;
-    this.#nameInBody = body?.metadata?.name ?? "";
+    const body = object() as KubernetesObject;
+    this.#metadataInBody = { ...body.metadata };
     if (this.detail.level !== "Metadata") this.#requestObject = this.#copy(body);
+  }
+
+  requestPatch(patch: unknown): void {
+    if (this.detail.level !== "Metadata") this.#requestObject = cloneJSON(patch);
+  }
+
+  responseStatus(status: Status): void {
+    this.#responseStatus = status;
   }
 
   responseObject(object: () => unknown): void {
@@ -70,7 +78,7 @@ class Trail implements AuditTrail {
   }
 
   complete(problem?: unknown): void {
-    this.#write("ResponseComplete", isStatusError(problem) ? problem.status : undefined);
+    this.#write("ResponseComplete", isStatusError(problem) ? problem.status : this.#responseStatus);
   }
 
   #copy(object: unknown): unknown {
@@ -97,6 +105,7 @@ class Trail implements AuditTrail {
       verb: arrival.info.verb || arrival.method.toLowerCase(),
       user: userOf(record.user),
       ...(impersonation !== undefined && { impersonatedUser: userOf(impersonation.user) }),
+      ...(impersonation?.constraint && { authenticationMetadata: { impersonationConstraint: impersonation.constraint } }),
       sourceIPs: [arrival.remoteAddress],
       ...(arrival.userAgent !== "" && { userAgent: arrival.userAgent }),
       ...(arrival.info.isResourceRequest && { objectRef: this.#objectRef() }),
@@ -110,15 +119,22 @@ class Trail implements AuditTrail {
     options.sink.write(stringifyExactJSON(event));
   }
 
-  #objectRef(): Record<string, string> {
+  #objectRef(): object {
     const { resource, namespace, name, apiGroup, apiVersion, subresource } = this.record.arrival.info;
-    const given = { resource, namespace, name: name || this.#nameInBody, apiGroup, apiVersion, subresource };
-    return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== ""));
+    const body = this.#metadataInBody;
+    const named = { namespace: namespace || body.namespace, name: name || body.name, uid: body.uid };
+    const given = { resource, ...named, apiGroup, apiVersion, resourceVersion: body.resourceVersion, subresource };
+    return Object.fromEntries(Object.entries(given).filter(([, value]) => value));
   }
 }
 
-function userOf({ username, uid, groups, extra }: UserInfo): object {
-  return { ...(username !== "" && { username }), ...(uid && { uid }), ...(groups.length > 0 && { groups }), ...(extra && { extra }) };
+function userOf({ username, uid, groups, extra = {} }: UserInfo): object {
+  return {
+    ...(username !== "" && { username }),
+    ...(uid && { uid }),
+    ...(groups.length > 0 && { groups }),
+    ...(Object.keys(extra).length > 0 && { extra }),
+  };
 }
 
 function statusOf(code: number | undefined, problem: Status | undefined): object {

@@ -131,6 +131,9 @@ export interface ReviewRequest {
   readonly object: KubeObject;
   readonly dryRun: boolean;
   readonly signal: AbortSignal;
+  /** Validating admission, for a handler that completes the object first. Otherwise it runs after the handler. */
+  readonly validate?: (object: KubeObject) => Promise<void>;
+  readonly audit?: { annotate(key: string, value: string): void };
 }
 
 /** Answers POSTs to a resource that is computed, never stored. The result is sent with code 201. */

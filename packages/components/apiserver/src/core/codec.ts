@@ -2,6 +2,7 @@
 import type { GroupVersionKind, KubernetesObject, PatchSchema } from "@lenj/apimachinery";
 import type { Shape } from "@lenj/apimachinery/apply";
 import { parseYAMLDocuments, type YAMLDocument, YAMLError } from "@lenj/apimachinery/yaml";
+import { decodeUTF8 } from "@lenj/base/bytes";
 import type { BodyEncoding } from "./media-type.js";
 
 export interface DecodedObject {
@@ -19,7 +20,24 @@ export type YAMLParser = (body: Uint8Array, signal: AbortSignal) => Promise<Pars
 /** `parsed` is what a YAMLParser made of `body`. Throws YAMLError. */
 export function yamlDocumentsOf(body: Uint8Array, parsed: ParsedYAML | undefined): readonly YAMLDocument[] {
   if (parsed instanceof YAMLError) throw parsed;
-  return parsed ?? parseYAMLDocuments(body, { exactIntegers: true });
+  const documents = parsed ?? parseYAMLDocuments(body, { exactIntegers: true });
+  refuseSurrogateEscapes(decodeUTF8(body));
+  return documents;
+}
+
+/**
+ * Go's YAML parser has no escapes for surrogates, not even in pairs. That hits clients that send ASCII-only JSON to server-side apply.
+ * Only a double-quoted scalar has escapes, so the text has such an escape if it is no YAML with an unknown one in its place.
+ */
+function refuseSurrogateEscapes(text: string): void {
+  const surrogates = /\\u(?=[dD][89a-fA-F])/g;
+  if (text.search(surrogates) < 0) return;
+  try {
+    parseYAMLDocuments(text.replace(surrogates, "\\q"));
+  } catch (error) {
+    if (!(error instanceof YAMLError)) throw error;
+    throw new YAMLError("found invalid Unicode character escape code", error.line === 1 ? undefined : error.line);
+  }
 }
 
 export interface ObjectCodec {
@@ -36,6 +54,8 @@ export interface ObjectCodec {
   patchSchema(kind: GroupVersionKind): PatchSchema | undefined;
   /** What server-side apply needs to know of the kind: its type, and an object in which nobody gave anything. */
   applyType(kind: GroupVersionKind): { readonly shape: Shape; readonly blank: KubernetesObject };
+  /** True also for a version that is defined but not served. */
+  hasKind(kind: GroupVersionKind): boolean;
   hasProtobuf(kind: GroupVersionKind): boolean;
   /** The enveloped protobuf form. */
   encodeProtobuf(object: KubernetesObject, kind: GroupVersionKind): Uint8Array;

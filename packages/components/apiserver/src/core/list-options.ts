@@ -1,6 +1,6 @@
 // What list and watch requests may ask for, and where the answer comes from.
 // Source: k8s.io/apimachinery pkg/apis/meta/internalversion/validation, KEP-2340 and KEP-3157.
-import { type FieldError, forbidden, invalid, newBadRequest, newInvalid, notSupported, queryBoolean } from "@lenj/apimachinery";
+import { type FieldError, forbidden, newBadRequest, newInvalid, notSupported, queryBoolean } from "@lenj/apimachinery";
 import type { CachedObject } from "./cached-object.js";
 import { type ContinueToken, decodeContinueToken } from "./continue-token.js";
 
@@ -81,16 +81,13 @@ function listErrors(options: ListOptions): FieldError[] {
 function watchErrors(options: ListOptions): FieldError[] {
   const { resourceVersionMatch: match, sendInitialEvents } = options;
   const errors: FieldError[] = [];
-  if (sendInitialEvents !== undefined) {
-    if (match === "")
-      errors.push(forbidden("resourceVersionMatch", "sendInitialEvents requires setting resourceVersionMatch to NotOlderThan"));
-    else if (match !== "NotOlderThan") errors.push(notSupported("resourceVersionMatch", match, ["NotOlderThan"]));
-    if (sendInitialEvents && options.resourceVersion !== "" && parseRevision(options.resourceVersion) === undefined) {
-      errors.push(invalid("resourceVersion", options.resourceVersion, "must be a number"));
-    }
-  } else if (match !== "") {
-    errors.push(forbidden("resourceVersionMatch", "resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided"));
-  }
+  const refuse = (why: string): void => void errors.push(forbidden("resourceVersionMatch", why));
+  if (sendInitialEvents !== undefined && match !== "NotOlderThan")
+    refuse("sendInitialEvents requires setting resourceVersionMatch to NotOlderThan");
+  if (match === "") return errors;
+  if (sendInitialEvents === undefined) refuse("resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided");
+  if (match !== "NotOlderThan") errors.push(notSupported("resourceVersionMatch", match, ["NotOlderThan"]));
+  if (options.continue !== "") refuse("resourceVersionMatch is forbidden when continue is provided");
   return errors;
 }
 
@@ -111,7 +108,7 @@ export function planList(options: ListOptions): ListPlan {
     try {
       token = decodeContinueToken(options.continue);
     } catch (error) {
-      throw newBadRequest((error as Error).message);
+      throw newBadRequest(`invalid continue token: ${(error as Error).message}`);
     }
     if (options.resourceVersion !== "" && options.resourceVersion !== "0") {
       throw newBadRequest("specifying resource version is not allowed when using continue");
@@ -121,7 +118,9 @@ export function planList(options: ListOptions): ListPlan {
   }
   if (options.resourceVersion === "") return { from: "cache", freshness: "consistent" };
   const revision = requireRevision(options.resourceVersion);
-  if (options.resourceVersionMatch === "Exact") return { from: "store", revision, token: undefined };
+  // A page of a version is exact unless the client says otherwise, as it was before resourceVersionMatch existed.
+  const isLegacyExact = options.resourceVersionMatch === "" && options.limit > 0 && revision > 0;
+  if (options.resourceVersionMatch === "Exact" || isLegacyExact) return { from: "store", revision, token: undefined };
   return { from: "cache", freshness: "atLeast", revision };
 }
 

@@ -73,8 +73,9 @@ const transformNames = new Set(["Table", "PartialObjectMetadata", "PartialObject
 export function negotiate(accept: string | undefined, offer: Offer): Representation | undefined {
   if (accept === undefined || accept.trim() === "") return jsonObject;
   for (const range of parseAccept(accept)) {
-    const encoding = encodingOf(range, offer);
     const transform = transformOf(range, offer);
+    // Metadata has a protobuf form, whatever it is of.
+    const encoding = encodingOf(range, { ...offer, protobuf: offer.protobuf || transform?.as !== "object" });
     if (encoding === undefined || transform === undefined) continue;
     if (encoding !== "protobuf" || transform.as !== "Table") return { encoding, transform };
   }

@@ -132,6 +132,7 @@ function scalePaths(scale: apiextensionsv1.CustomResourceSubresourceScale): Scal
     return typeof value === "number" ? value : 0;
   };
   return {
+    replicasPath: spec,
     replicas: (object) => countAt(object, spec),
     setReplicas: (object, replicas) => setAt(object as Record<string, unknown>, spec, replicas),
     statusReplicas: (object) => countAt(object, status),

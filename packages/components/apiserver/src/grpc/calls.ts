@@ -13,8 +13,8 @@ import type { HandlerContext } from "../handlers/handler-context.js";
 import type { Pipeline } from "../request/pipeline.js";
 import type { Arrival, RequestRecord } from "../request/record.js";
 import { type Endpoint, endpointOf, findSubresource, type ServedResources } from "../resources/served-resources.js";
-import { unknownPath } from "../rest/front.js";
 import { isExpected, statusOf } from "../rest/respond.js";
+import { unknownPath } from "../rest/routes.js";
 import { type CallFailure, connectionReset, failureOf } from "./service-errors.js";
 
 /** What requests have in common. */

@@ -182,9 +182,7 @@ async function applyPatch(
     "PatchOptions",
     call.userAgent,
   );
-  const read = isApply
-    ? parseConfiguration(wire.bytes, await context.parseLargeYAML?.(wire.bytes, call.signal))
-    : { patch: parsePatch(text) };
+  const read = isApply ? parseConfiguration(wire.bytes, await context.parseLargeYAML?.(wire.bytes, call.signal)) : parsePatch(text);
   // JSON_PATCH is the enum's zero, so it is also what a request without a type has.
   if (type === "json" && !Array.isArray(read.patch))
     throw newBadRequest(

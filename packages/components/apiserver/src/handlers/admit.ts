@@ -8,11 +8,12 @@
 //   validate   plugins judge the final object
 // A1. What a plugin changes belongs to nobody until the next write: ownership is settled before `mutate`.
 // A2. A dry run takes the same way; only the store does not hear of it.
+// A3. Admission sees the endpoint and the kind that the client addressed, whatever is written for it (see RegistryContext).
 // Source: k8s.io/apiserver pkg/endpoints/handlers/{create,update,patch,delete,rest}.go, pkg/admission/plugin/webhook/reinvocation.go.
-import type { GroupVersionKind, KubernetesObject } from "@lenj/apimachinery";
+import type { KubernetesObject } from "@lenj/apimachinery";
 import { replaceContent } from "@lenj/apimachinery";
 import type { AdmissionAttributes, AdmissionOperation, MutatingAttributes } from "../admission/ports.js";
-import type { Call } from "./call.js";
+import { type Call, kindOf, speaksOwnKind } from "./call.js";
 import type { HandlerContext } from "./handler-context.js";
 import { guardManagedFields } from "./managed-fields.js";
 import { dropRepeatedOwners } from "./owner-references.js";
@@ -23,29 +24,31 @@ export interface WriteSubject {
   readonly oldObject: KubernetesObject | undefined;
   readonly dryRun: boolean;
   readonly options?: Readonly<Record<string, unknown>>;
-  /** Kind of `object` where it is not the endpoint's own. */
-  readonly kind?: GroupVersionKind;
-  /** First stage, for objects that are kept. */
+  /** First stage. Absent for deletions and connections. */
   readonly track?: (object: KubernetesObject) => Promise<void>;
 }
 
 export interface AdmittedWrite {
-  /** Last stage. `object` is what will be stored; default: the one that was admitted. Throws StatusError for a rejection. */
-  validate(object?: KubernetesObject): Promise<void>;
+  /** Last stage. `object` is what will be stored; the defaults are the admitted objects. Throws StatusError for a rejection. */
+  readonly validate: (object?: KubernetesObject, oldObject?: KubernetesObject) => Promise<void>;
 }
 
 /** Runs the stages up to `settle`; `subject.object` changes in place. Throws StatusError for a rejection. */
 export async function admitWrite(context: HandlerContext, call: Call, subject: WriteSubject): Promise<AdmittedWrite> {
   const { object, track } = subject;
   if (object !== undefined) await context.slicer.stage(object, () => track?.(object));
+  const name = call.name || (object?.metadata?.name ?? "");
   const owners = object?.metadata?.managedFields;
   await mutate(context, call, subject);
   if (object !== undefined) guardManagedFields(object, owners, call.warnings);
   if (object !== undefined && track !== undefined) {
     dropRepeatedOwners(object, call.warnings, "after admission");
-    call.endpoint.declaration.defaults(object);
+    if (speaksOwnKind(call)) call.endpoint.declaration.defaults(object);
   }
-  return { validate: (final = object) => context.admission.validate(attributesOf(call, { ...subject, object: final })) };
+  return {
+    validate: (final = object, oldObject = subject.oldObject) =>
+      context.admission.validate(attributesOf(call, { ...subject, object: final, oldObject }, name)),
+  };
 }
 
 async function mutate(context: HandlerContext, call: Call, subject: WriteSubject): Promise<void> {
@@ -58,7 +61,7 @@ async function mutate(context: HandlerContext, call: Call, subject: WriteSubject
     },
     replaceObject: (next) => {
       if (subject.object === undefined) return;
-      const { object } = call.endpoint.resource.codec.normalize(next as KubernetesObject, subject.kind ?? kindOf(call));
+      const { object } = call.endpoint.resource.codec.normalize(next as KubernetesObject, kindOf(call));
       replaceContent(subject.object, object);
     },
   };
@@ -66,14 +69,15 @@ async function mutate(context: HandlerContext, call: Call, subject: WriteSubject
   if (isWantedAgain) await context.admission.admit({ ...attributes, isReinvocation: true });
 }
 
-function attributesOf(call: Call, subject: WriteSubject): AdmissionAttributes {
+/** `sentName` stays the name of the request if a plugin renames the object. A generated name is known only at the end. */
+function attributesOf(call: Call, subject: WriteSubject, sentName = call.name): AdmissionAttributes {
   const { declaration, subresource } = call.endpoint;
   const { group, version } = declaration.gvk;
-  const name = call.name !== "" ? call.name : (subject.object?.metadata?.name ?? "");
+  const name = sentName || (subject.object?.metadata?.name ?? "");
   const isNamespace = group === "" && declaration.plural === "namespaces";
   return {
     operation: subject.operation,
-    kind: subject.kind ?? kindOf(call),
+    kind: kindOf(call),
     resource: { group, version, resource: declaration.plural },
     subresource: subresource?.name ?? "",
     namespace: isNamespace ? name : call.namespace,
@@ -89,8 +93,4 @@ function attributesOf(call: Call, subject: WriteSubject): AdmissionAttributes {
     addWarning: (text) => call.warnings.add(text),
     addAuditAnnotation: (key, value) => call.audit.annotate(key, value),
   };
-}
-
-function kindOf({ endpoint: { declaration, subresource } }: Call): GroupVersionKind {
-  return subresource?.gvk ?? declaration.gvk;
 }

@@ -11,24 +11,26 @@ import {
 import { isSchemaError } from "@lenj/apimachinery/schema";
 import { apiVersionOf, checkName, newInvalidPatch } from "./body.js";
 import type { PatchRequest } from "./call.js";
-import { type Call, groupResourceOf, type WriteOptions } from "./call.js";
+import { type Call, groupResourceOf, kindOf, type WriteOptions } from "./call.js";
 import { createObject } from "./create.js";
 import type { HandlerContext } from "./handler-context.js";
-import { type UpdateResult, updateObject } from "./update.js";
+import { isAbsence, type UpdateRequest, type UpdateResult, updateObject } from "./update.js";
 
-export async function applyObject(context: HandlerContext, call: Call, request: PatchRequest): Promise<UpdateResult> {
+/** `update` applies `request` to an object that exists. */
+export async function applyObject(
+  context: HandlerContext,
+  call: Call,
+  request: PatchRequest,
+  update: UpdateRequest,
+): Promise<UpdateResult> {
   const { options } = request;
-  const { declaration, subresource } = call.endpoint;
-  const config = checkedConfig(request, declaration.gvk);
-  const apply = (live: KubernetesObject | undefined): Promise<KubernetesObject> => appliedObject(context, call, { live, config, request });
   for (;;) {
     try {
-      return await updateObject(context, call, { options, hasManagedFields: true, makeNext: apply });
+      return await updateObject(context, call, update);
     } catch (error) {
-      const isAbsent = isStatusError(error, "NotFound") && error.status.details?.name === call.name;
-      if (!isAbsent || subresource !== undefined) throw error;
+      if (!isAbsence(error, call) || call.endpoint.subresource !== undefined) throw error;
     }
-    const object = await apply(undefined);
+    const object = await appliedObject(context, call, undefined, request);
     if (object.metadata?.uid) throw newConflict(groupResourceOf(call), call.name, uidWithoutObject(object.metadata.uid));
     // An exported manifest carries the version that it had in another cluster.
     if (!options.dryRun) delete object.metadata?.resourceVersion;
@@ -42,21 +44,16 @@ export async function applyObject(context: HandlerContext, call: Call, request: 
   }
 }
 
-export interface Application {
-  /** Undefined: does not exist. */
-  readonly live: KubernetesObject | undefined;
-  readonly config: KubernetesObject;
-  readonly request: Pick<PatchRequest, "force" | "options" | "strictProblems" | "text">;
-}
-
-/** The merged object in normal form, with its owners. Throws StatusError Conflict among others. */
+/** The merged object in normal form, with its owners. `live` is undefined if it does not exist. Throws StatusError Conflict among others. */
 export async function appliedObject(
   context: HandlerContext,
   call: Call,
-  { live, config, request }: Application,
+  live: KubernetesObject | undefined,
+  request: PatchRequest,
 ): Promise<KubernetesObject> {
   const { options, force } = request;
-  const { gvk } = call.endpoint.declaration;
+  const gvk = kindOf(call);
+  const config = checkedConfig(request, gvk);
   const merged = await context.slicer.stage([live, config], () => context.managedFields.apply(live, { call, options, config, force }));
   noteStrictProblems(call, options, request.strictProblems ?? []);
   let object: KubernetesObject;
@@ -65,7 +62,7 @@ export async function appliedObject(
     object = await context.slicer.stage(merged, () => call.endpoint.resource.codec.normalize(merged, gvk, { keepsNulls: true }).object);
   } catch (error) {
     if (!isSchemaError(error)) throw error;
-    if (error.code === "OUT_OF_RANGE") throw newInvalidPatch(request.text, error);
+    if (error.code === "OUT_OF_RANGE") throw newInvalidPatch(request.text, error.message);
     const { namespace = "", name = "" } = merged.metadata ?? {};
     throw newPlainError(`failed to convert new object (${namespace}/${name}; ${formatKind(gvk)}) to proper version: ${error.message}`);
   }
@@ -78,11 +75,11 @@ function noteStrictProblems(call: Call, { fieldValidation }: WriteOptions, probl
   if (problems.length === 0 || fieldValidation === "Ignore") return;
   const text = `error converting YAML to JSON: yaml: unmarshal errors:\n  ${problems.join("\n  ")}`;
   if (fieldValidation === "Strict") throw newBadRequest(`error strict decoding YAML: ${text}`);
-  call.warnings.add(text);
+  for (const problem of problems) call.warnings.add(problem);
 }
 
 /** The configuration, when it is one of this endpoint's kind. */
-export function checkedConfig({ patch }: Pick<PatchRequest, "patch">, kind: GroupVersionKind): KubernetesObject {
+function checkedConfig({ patch }: Pick<PatchRequest, "patch">, kind: GroupVersionKind): KubernetesObject {
   if (!isJSONObject(patch)) throw newBadRequest("error decoding YAML: error unmarshaling JSON: json: cannot unmarshal into a map");
   const config = patch as KubernetesObject;
   if (config.apiVersion !== apiVersionOf(kind) || config.kind !== kind.kind) {

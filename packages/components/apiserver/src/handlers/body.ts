@@ -1,8 +1,19 @@
 // Request bodies as objects: decoding, strictness, agreement with the URL.
-import { field, formatAPIVersion, type GroupVersionKind, type KubernetesObject, newBadRequest, newInvalid } from "@lenj/apimachinery";
-import type { DecodedObject, ObjectCodec, ParsedYAML } from "../core/codec.js";
+import {
+  ensureNamespace,
+  field,
+  formatAPIVersion,
+  type GroupVersionKind,
+  isJSONObject,
+  type KubernetesObject,
+  metadataOf,
+  newBadRequest,
+  newInvalid,
+} from "@lenj/apimachinery";
+import { stringifyExactJSON } from "@lenj/apimachinery/schema";
+import type { DecodedObject, ParsedYAML } from "../core/codec.js";
 import type { BodyEncoding } from "../core/media-type.js";
-import type { Call, WriteOptions } from "./call.js";
+import { type Call, kindOf, type PatchRequest, type WriteOptions } from "./call.js";
 
 export interface RequestBody {
   readonly bytes: Uint8Array;
@@ -28,29 +39,38 @@ export function decodeBody(
 }
 
 /** Brings the result of a patch to normal form, with the wording of patches for what a strict decoder minds. */
-export function normalizePatched(
-  call: Call,
-  patched: KubernetesObject,
-  subject: { kind: GroupVersionKind; patchText: string; codec?: ObjectCodec },
-  options: Pick<WriteOptions, "fieldValidation">,
-): KubernetesObject {
-  const { kind, patchText, codec = call.endpoint.resource.codec } = subject;
+export function normalizePatched(call: Call, patched: KubernetesObject, request: PatchRequest): KubernetesObject {
+  const { type, patch, options, strictProblems = [] } = request;
+  const { resource, declaration } = call.endpoint;
+  const kind = kindOf(call);
+  const refuse = (why: string): Error => newInvalidPatch(type === "strategic" ? formatGoValue(patch) : stringifyExactJSON(patched), why);
+  const [apiVersion, kindName] = [patched.apiVersion || apiVersionOf(kind), patched.kind || kind.kind];
+  if (type !== "strategic" && declaration.definition === undefined && (apiVersion !== apiVersionOf(kind) || kindName !== kind.kind))
+    throw refuse(`no kind ${JSON.stringify(kindName)} is registered for version ${JSON.stringify(apiVersion)}`);
   let decoded: DecodedObject;
   try {
-    decoded = codec.normalize(patched, kind);
+    decoded = resource.codec.normalize(patched, kind);
   } catch (error) {
-    throw newInvalidPatch(patchText, error as Error);
+    throw refuse((error as Error).message);
   }
-  checkStrictness(decoded, call, options, (problems) =>
-    newInvalid({ group: kind.group, kind: kind.kind }, call.name, [
-      field.invalid("patch", patchText, `strict decoding error: ${problems}`),
-    ]),
-  );
+  const all = [...strictProblems, ...decoded.strictProblems];
+  checkStrictness({ ...decoded, strictProblems: all }, call, options, (problems) => refuse(`strict decoding error: ${problems}`));
   return decoded.object;
 }
 
+/** As Go's %v prints decoded JSON. */
+function formatGoValue(value: unknown): string {
+  if (value === null) return "<nil>";
+  if (Array.isArray(value)) return `[${value.map(formatGoValue).join(" ")}]`;
+  if (!isJSONObject(value)) return String(value);
+  const members = Object.keys(value)
+    .sort()
+    .map((key) => `${key}:${formatGoValue(value[key])}`);
+  return `map[${members.join(" ")}]`;
+}
+
 /** For a patch whose result cannot be decoded. */
-export function newInvalidPatch(patchText: string, { message }: Error): Error {
+export function newInvalidPatch(patchText: string, message: string): Error {
   return newInvalid({ group: "", kind: "" }, "", [field.invalid("patch", patchText, message)]);
 }
 
@@ -62,17 +82,25 @@ function checkStrictness(
 ): void {
   if (decoded.strictProblems.length === 0 || options.fieldValidation === "Ignore") return;
   if (options.fieldValidation === "Strict") throw refuse(decoded.strictProblems.join(", "));
-  for (const problem of decoded.strictProblems) call.warnings.add(problem);
+  for (const problem of decoded.strictProblems) warnOfStrictProblem(call, problem);
 }
 
-/** The object named in the body must be the one in the URL. Source: handlers/rest.go checkName. */
+/** The YAML decoder lists its problems below one heading; each is a warning of its own. Source: handlers/rest.go parseYAMLWarnings. */
+function warnOfStrictProblem({ warnings }: Call, problem: string): void {
+  for (const line of problem.replace(/^yaml: unmarshal errors:\n/, "").split("\n")) warnings.add(line.trim());
+}
+
+/** Gives the object the namespace of the URL. Throws StatusError BadRequest if it names another. */
+export function adoptNamespace(object: KubernetesObject, call: Call): void {
+  ensureNamespace(metadataOf(object), call.endpoint.declaration, call);
+}
+
+/** The object named in the body must be the one in the URL, whose namespace it gets. Source: handlers/rest.go checkName. */
 export function checkName(object: KubernetesObject, call: Call): void {
-  const { name = "", namespace = "" } = object.metadata ?? {};
+  adoptNamespace(object, call);
+  const { name = "" } = object.metadata ?? {};
   if (name === "") throw newBadRequest(`the name of the object (${call.name} based on URL) was undeterminable: name must be provided`);
   if (name !== call.name) throw newBadRequest(`the name of the object (${name}) does not match the name on the URL (${call.name})`);
-  if (call.namespace !== "" && namespace !== "" && namespace !== call.namespace) {
-    throw newBadRequest(`the namespace of the object (${namespace}) does not match the namespace on the request (${call.namespace})`);
-  }
 }
 
 export function apiVersionOf(kind: GroupVersionKind): string {

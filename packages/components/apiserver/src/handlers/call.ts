@@ -1,6 +1,6 @@
 // One request on its way through the handlers, whichever front it came through.
 
-import type { GroupResource, JSONValue, RequestContext, Verb } from "@lenj/apimachinery";
+import type { GroupResource, GroupVersionKind, JSONValue, RequestContext, Verb } from "@lenj/apimachinery";
 import type { Clock, Logger, Random } from "@lenj/base";
 import { causeHeader } from "@lenj/client/cause";
 import type { AuditNotes } from "../audit/notes.js";
@@ -82,6 +82,16 @@ export function groupResourceOf(call: Pick<Call, "endpoint">): GroupResource {
   return { group: declaration.gvk.group, resource: declaration.plural };
 }
 
+/** The kind of the request's body: a Scale for `deployments/scale`. */
+export function kindOf({ endpoint: { declaration, subresource } }: Call): GroupVersionKind {
+  return subresource?.gvk ?? declaration.gvk;
+}
+
+/** Whether the body is an object of the resource itself. */
+export function speaksOwnKind({ endpoint: { subresource } }: Call): boolean {
+  return subresource === undefined || subresource.strategy !== undefined;
+}
+
 export function contextOf(call: Call, tools: HandlerTools, dryRun: boolean): RequestContext {
   const { user } = call;
   return {
@@ -102,7 +112,7 @@ export interface PatchRequest {
   readonly patch: JSONValue;
   /** As it came, for messages. */
   readonly text: string;
-  /** What a strict decoder minds of a configuration to apply: keys that are there twice. */
+  /** What a strict decoder minds of the document itself, such as keys that are there twice. */
   readonly strictProblems?: readonly string[];
   readonly force: boolean;
   readonly options: WriteOptions;

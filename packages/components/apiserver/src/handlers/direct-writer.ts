@@ -6,15 +6,17 @@ import { unaudited } from "../audit/notes.js";
 import type { GroupResource, KubeObject, ObjectWriter, UserInfo } from "../auth/ports.js";
 import { emptyListOptions } from "../core/list-options.js";
 import { Warnings } from "../core/warnings.js";
+import { deleteEach, deleteStored } from "../registry/delete.js";
 import { type Endpoint, endpointOf, findSubresource, type ServedResource } from "../resources/served-resources.js";
 import type { Call } from "./call.js";
 import { createObject } from "./create.js";
-import { deleteCollection, deleteObject } from "./delete.js";
+import { deleteObject } from "./delete.js";
 import type { HandlerContext } from "./handler-context.js";
+import { listObjects } from "./list.js";
 import { replaceObject } from "./update.js";
 
-const self: UserInfo = { username: "system:apiserver", groups: ["system:masters", "system:authenticated"] };
-const options = { dryRun: false, fieldManager: "lenj-apiserver", fieldValidation: "Ignore" } as const;
+const self: UserInfo = { username: "system:apiserver", groups: ["system:authenticated", "system:masters"] };
+const options = { dryRun: false, fieldManager: "kube-apiserver", fieldValidation: "Ignore" } as const;
 const neverAborted = new AbortController().signal;
 // One listener for each write that is under way is no leak.
 allowListeners(neverAborted);
@@ -50,9 +52,15 @@ export class DirectWriter implements ObjectWriter {
     await deleteObject(this.#context, this.#call(resource, { namespace, name, signal }), {});
   }
 
-  /** All objects there are, in all namespaces; those with finalizers are left to end. */
+  /** As a consequence of another object's deletion: upstream makes no request for it, so admission does not see it. */
+  async deleteAlong(resource: GroupResource, namespace: string, name: string): Promise<void> {
+    await deleteStored(this.#context, this.#call(resource, { namespace, name, signal: undefined }), { options: {} });
+  }
+
+  /** All objects in all namespaces, without admission like `deleteAlong`; those with finalizers are left to end. */
   async deleteAll(resource: ServedResource, signal?: AbortSignal): Promise<void> {
-    await deleteCollection(this.#context, callTo(endpointOf(resource), { signal }), emptyListOptions, {});
+    const call = callTo(endpointOf(resource), { signal });
+    await deleteEach(this.#context, call, (await listObjects(this.#context, call, emptyListOptions)).states, { options: {} });
   }
 
   #normal(call: Call, object: KubeObject): KubernetesObject {

@@ -11,12 +11,28 @@ import type { ObjectStore } from "../resources/object-store.js";
 import { type ServedResources, storeOf } from "../resources/served-resources.js";
 import type { Exchange } from "../rest/exchange.js";
 import type { Answer } from "../rest/respond.js";
-import type { Call, HandlerTools, WriteOptions } from "./call.js";
+import type { Call, HandlerTools } from "./call.js";
 import type { ManagedFieldsTracker } from "./managed-fields.js";
 import type { WriteJournal } from "./write-journal.js";
 
+/**
+ * For src/registry, which writes stored objects by the rules of their kind. It has no admission chain: a handler admits the client's request
+ * and passes in a `Validate`, so an operation that is built from others cannot inherit their admission.
+ */
+export type RegistryContext = Pick<HandlerContext, keyof HandlerTools | "resources" | "slicer" | "journal">;
+
+/** Validating admission of the client's request. Throws StatusError for a rejection. */
+export type Validate = (object: KubernetesObject) => Promise<void>;
+
+export interface Action {
+  readonly body: KubernetesObject;
+  readonly dryRun: boolean;
+  /** To be called before the first write. */
+  readonly validate: Validate;
+}
+
 /** Does something to the object named by the call; returns the document to answer with. */
-export type ActionHandler = (context: HandlerContext, call: Call, body: KubernetesObject, options: WriteOptions) => Promise<object>;
+export type ActionHandler = (context: RegistryContext, call: Call, action: Action) => Promise<object>;
 
 export interface HandlerContext extends HandlerTools {
   /** What is served now. Requests ask once: their call holds what it found. */
@@ -40,7 +56,7 @@ export interface HandlerContext extends HandlerTools {
   readonly computed: ReadonlyMap<string, ComputedSource>;
 }
 
-export function storeOfResource(context: HandlerContext, group: string, name: string): ObjectStore {
+export function storeOfResource(context: RegistryContext, group: string, name: string): ObjectStore {
   const resource = context.resources().preferred(group, name);
   if (resource === undefined) throw newInternalError(new Error(`resource ${name} is not served`));
   return storeOf(resource);

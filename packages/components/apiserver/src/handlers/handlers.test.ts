@@ -107,7 +107,7 @@ describe("replaceObject()", () => {
     const missing = await refusal(() => replaceObject(test.handlerContext, call, { metadata: { name: "l" } }, options));
     expect([isNew, missing.message]).toEqual([
       true,
-      'Lease.coordination.k8s.io "l" is invalid: metadata.resourceVersion: Invalid value: 0: must be specified for an update',
+      'leases.coordination.k8s.io "l" is invalid: metadata.resourceVersion: Invalid value: 0: must be specified for an update',
     ]);
     expect(
       (

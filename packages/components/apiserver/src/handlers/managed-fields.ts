@@ -6,11 +6,11 @@
 import {
   formatAPIVersion,
   formatTime,
+  type GroupVersionKind,
   type KubernetesObject,
   type ManagedFieldsEntry,
   newPlainError,
   parseAPIVersion,
-  type ResourceDeclaration,
   semanticEqual,
   type UpdateStrategy,
 } from "@lenj/apimachinery";
@@ -29,7 +29,7 @@ import { stringifyExactJSON } from "@lenj/apimachinery/schema";
 import { type Clock, getOrInsert } from "@lenj/base";
 import type { Warnings } from "../core/warnings.js";
 import type { ServedResource, ServedResources } from "../resources/served-resources.js";
-import type { Call, WriteOptions } from "./call.js";
+import { type Call, kindOf, speaksOwnKind, type WriteOptions } from "./call.js";
 
 export interface FieldWrite {
   readonly call: Call;
@@ -113,29 +113,44 @@ export class ManagedFieldsTracker {
     }
   }
 
-  #endpointOf({ endpoint: { resource, declaration, subresource } }: Call): EndpointType {
+  #endpointOf(call: Call): EndpointType {
+    const { resource, declaration, subresource } = call.endpoint;
     const known = this.#endpoints.get(resource) ?? new Map<string, EndpointType>();
     this.#endpoints.set(resource, known);
     const name = subresource?.name ?? "";
     return getOrInsert(known, name, () => {
       const strategy = subresource === undefined ? declaration.strategy : subresource.strategy;
-      const type = resource.codec.applyType(declaration.gvk);
-      return { apiVersion: apiVersionOf(declaration), subresource: name, ...type, versions: writtenBy(strategy) };
+      const kind = kindOf(call);
+      const apiVersion = formatAPIVersion(kind.group, kind.version);
+      return { apiVersion, subresource: name, ...resource.codec.applyType(kind), versions: writtenBy(strategy) };
     });
+  }
+
+  /** The endpoint's kind in another version, served or not. Undefined: a built-in version that is gone, whose owners are forgotten. */
+  #kindIn(call: Call, apiVersion: string): GroupVersionKind | undefined {
+    const { resource, declaration } = call.endpoint;
+    if (!speaksOwnKind(call)) return undefined;
+    const kind = { ...parseAPIVersion(apiVersion), kind: declaration.gvk.kind };
+    if (declaration.definition === undefined) {
+      const other = this.#resources().find(kind.group, kind.version, declaration.plural)?.declaration;
+      return other?.storage?.prefix === declaration.storage?.prefix ? other?.gvk : undefined;
+    }
+    if (kind.group === declaration.gvk.group && resource.codec.hasKind(kind)) return kind;
+    // Upstream fails, too (kubernetes#111937): a rehearsed migration has to show that.
+    throw new ConversionFailed("", { cause: newPlainError(`request to convert CR to an invalid group/version: ${apiVersion}`) });
   }
 
   #convert(call: Call, object: Typed, apiVersion: string, answers: ReadonlyMap<string, KubernetesObject>): Typed | undefined {
     if (object.value["apiVersion"] === apiVersion) return object;
-    const { resource, declaration } = call.endpoint;
-    const { group, version } = parseAPIVersion(apiVersion);
-    const other = this.#resources().find(group, version, declaration.plural);
-    if (other === undefined || other.declaration.storage?.prefix !== declaration.storage?.prefix) return undefined;
+    const { resource } = call.endpoint;
+    const kind = this.#kindIn(call, apiVersion);
+    if (kind === undefined) return undefined;
     const question = (): string => `${apiVersion} ${stringifyExactJSON(object.value)}`;
     const answer = answers.size === 0 ? undefined : answers.get(question());
-    const converted = answer ?? resource.convert({ ...object.value } as KubernetesObject, other.declaration.gvk, call.signal);
+    const converted = answer ?? resource.convert({ ...object.value } as KubernetesObject, kind, call.signal);
     if (converted instanceof Promise) throw new ConversionPending(question(), converted);
     const value = { ...converted, apiVersion } as unknown as Typed["value"];
-    return { value, shape: other.codec.applyType(other.declaration.gvk).shape };
+    return { value, shape: resource.codec.applyType(kind).shape };
   }
 }
 
@@ -157,10 +172,6 @@ function writtenBy({ ownedFields, resetFields = [] }: UpdateStrategy = {}): Writ
   if (ownedFields !== undefined) return { written: (fields) => within(fields, ownedFields) };
   const reset = setOfFields(resetFields);
   return resetFields.length === 0 ? {} : { written: (fields) => differenceBelow(fields, reset) };
-}
-
-function apiVersionOf({ gvk: { group, version } }: ResourceDeclaration): string {
-  return formatAPIVersion(group, version);
 }
 
 function describe({ metadata, apiVersion = "", kind = "" }: KubernetesObject): string {

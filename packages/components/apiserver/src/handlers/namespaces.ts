@@ -1,28 +1,54 @@
-// How namespaces end: marked as terminating, emptied by their controller, gone when spec.finalizers and metadata.finalizers are.
+// How namespaces end: first terminating, emptied by their controller, gone when spec.finalizers and metadata.finalizers are.
 // Source: pkg/registry/core/namespace/storage/storage.go.
-import { beforeDelete, isReadyForRemoval, type ResourceDeclaration } from "@lenj/apimachinery";
+import {
+  beforeDelete,
+  type DeleteOptions,
+  formatTime,
+  isReadyForRemoval,
+  metadataOf,
+  newConflict,
+  type ResourceDeclaration,
+} from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
+import { preconditionText } from "../registry/preconditions.js";
 import type { ResourceExtension } from "./extension.js";
 
-/** Stands for "content remains" while the usual steps of a deletion run; never stored. */
-const contentRemains = "lenj.dev/content-remains";
+type ObjectMeta = ReturnType<typeof metadataOf>;
 
 export function createNamespaceExtension(declaration: ResourceDeclaration): ResourceExtension {
   return {
     beforeDelete(object, options, context) {
       const namespace = object as corev1.Namespace;
-      const hasContent = (namespace.spec?.finalizers ?? []).length > 0;
-      if (hasContent) (namespace.metadata ??= {}).finalizers = [...(namespace.metadata.finalizers ?? []), contentRemains];
-      const outcome = beforeDelete(declaration, object, options, context);
-      if (hasContent) delete namespace.metadata?.deletionGracePeriodSeconds;
-      const remaining = (namespace.metadata?.finalizers ?? []).filter((finalizer) => finalizer !== contentRemains);
-      if (namespace.metadata !== undefined) {
-        if (remaining.length === 0) delete namespace.metadata.finalizers;
-        else namespace.metadata.finalizers = remaining;
-      }
+      const meta = metadataOf(object);
+      pinIdentity(meta, options);
+      if (meta.deletionTimestamp) return hasContent(namespace) ? "pending" : beforeDelete(declaration, object, options, context);
+      meta.deletionTimestamp = formatTime(context.clock.wallMs());
       namespace.status = { ...namespace.status, phase: "Terminating" };
-      return outcome;
+      applyPropagation(meta, options);
+      return "update";
     },
-    isReadyForRemoval: (object) => isReadyForRemoval(object) && ((object as corev1.Namespace).spec?.finalizers ?? []).length === 0,
+    isReadyForRemoval: (object) => isReadyForRemoval(object) && !hasContent(object as corev1.Namespace),
   };
+}
+
+function hasContent({ spec }: corev1.Namespace): boolean {
+  return (spec?.finalizers ?? []).length > 0;
+}
+
+function pinIdentity({ name = "", uid, resourceVersion }: ObjectMeta, options: DeleteOptions): void {
+  const wanted = (options.preconditions = { uid, ...options.preconditions });
+  const refuse = (text: string): Error => newConflict({ group: "", resource: "namespaces" }, name, text);
+  if (wanted.uid !== undefined && wanted.uid !== uid) throw refuse(preconditionText("UID", wanted.uid, uid));
+  if (wanted.resourceVersion !== undefined && wanted.resourceVersion !== resourceVersion)
+    throw refuse(preconditionText("ResourceVersion", wanted.resourceVersion, resourceVersion));
+}
+
+/** Unlike for other kinds, `orphanDependents: false` means foreground deletion. */
+function applyPropagation(meta: ObjectMeta, { orphanDependents, propagationPolicy }: DeleteOptions): void {
+  const policy = typeof orphanDependents === "boolean" ? (orphanDependents ? "Orphan" : "Foreground") : propagationPolicy;
+  if (!policy) return;
+  const finalizers = (meta.finalizers ?? []).filter((finalizer) => finalizer !== "orphan" && finalizer !== "foregroundDeletion");
+  if (policy !== "Background") finalizers.push(policy === "Orphan" ? "orphan" : "foregroundDeletion");
+  if (finalizers.length > 0) meta.finalizers = finalizers;
+  else delete meta.finalizers;
 }

@@ -9,50 +9,62 @@ import {
   type JSONObject,
   type JSONValue,
   type KubernetesObject,
-  metadataOf,
   newBadRequest,
   newUnsupportedMediaType,
   PatchError,
   patchErrorToStatus,
 } from "@lenj/apimachinery";
-import { findDuplicateKeys, parseExactJSON } from "@lenj/apimachinery/schema";
-import { applyObject } from "./apply.js";
-import { apiVersionOf, normalizePatched } from "./body.js";
-import type { Call, PatchRequest } from "./call.js";
+import { findDuplicateKeys, parseExactJSON, strictPath } from "@lenj/apimachinery/schema";
+import { invariant } from "@lenj/base";
+import { appliedObject, applyObject } from "./apply.js";
+import { apiVersionOf, checkName, normalizePatched } from "./body.js";
+import { type Call, kindOf, type PatchRequest } from "./call.js";
 import type { HandlerContext } from "./handler-context.js";
-import { type UpdateResult, updateObject } from "./update.js";
+import { type UpdateRequest, type UpdateResult, updateObject } from "./update.js";
+
+const operationKeys: ReadonlySet<string> = new Set(["op", "path", "from", "value"]);
 
 /** A JSON, merge or strategic merge patch. Throws StatusError BadRequest. */
-export function parsePatch(text: string): JSONValue {
+export function parsePatch(text: string): Pick<PatchRequest, "patch" | "strictProblems"> {
   try {
     const patch = parseExactJSON(text) as JSONValue;
-    // Called for its limit on nesting.
-    findDuplicateKeys(text);
-    return patch;
+    const duplicates = [...new Set(findDuplicateKeys(text).map((path) => `duplicate field ${JSON.stringify(strictPath(path))}`))];
+    if (!Array.isArray(patch)) return { patch, strictProblems: duplicates };
+    const unknown = patch.flatMap((operation, position) =>
+      Object.keys(isJSONObject(operation) ? operation : {})
+        .filter((key) => !operationKeys.has(key))
+        .map((key) => `unknown field ${JSON.stringify(`[${position}].${key}`)}`),
+    );
+    return { patch, strictProblems: [...unknown, ...duplicates].map((problem) => `json patch ${problem}`) };
   } catch (error) {
     throw newBadRequest(`error decoding patch: ${(error as Error).message}`);
   }
 }
 
 export async function patchObject(context: HandlerContext, call: Call, request: PatchRequest): Promise<UpdateResult> {
-  call.audit.requestObject(() => request.patch);
-  if (request.type === "apply") return applyObject(context, call, request);
-  return updateObject(context, call, {
-    options: request.options,
-    makeNext: (old) => patched(call, old, request),
-  });
+  const update = patchingBy(context, call, request);
+  return request.type === "apply" ? applyObject(context, call, request, update) : updateObject(context, call, update);
+}
+
+/** The patch as a change of an object of the endpoint's kind. */
+export function patchingBy(context: HandlerContext, call: Call, request: PatchRequest): UpdateRequest {
+  const { options, type } = request;
+  // A custom resource has no strategic merge patch, and its subresources have none either.
+  if (type === "strategic" && call.endpoint.declaration.definition !== undefined)
+    throw newUnsupportedMediaType(["application/json-patch+json", "application/merge-patch+json", "application/apply-patch+yaml"]);
+  call.audit.requestPatch(request.patch);
+  if (type === "apply") return { options, hasManagedFields: true, makeNext: (live) => appliedObject(context, call, live, request) };
+  return { options, makeNext: (old) => patched(call, old, request) };
 }
 
 /** `old` is in served form and the caller's own. */
 function patched(call: Call, old: KubernetesObject, request: PatchRequest): KubernetesObject {
-  const kind = call.endpoint.declaration.gvk;
+  const kind = kindOf(call);
   const document: JSONObject = { ...(old as JSONObject), kind: kind.kind, apiVersion: apiVersionOf(kind) };
   const result = applyPatch(call, document, request);
   if (!isJSONObject(result)) throw newBadRequest("the patched document is not an object");
-  const object = normalizePatched(call, result as KubernetesObject, { kind, patchText: request.text }, request.options);
-  const meta = metadataOf(object);
-  if (meta.name !== call.name)
-    throw newBadRequest(`the name of the object (${meta.name ?? ""}) does not match the name on the URL (${call.name})`);
+  const object = normalizePatched(call, result as KubernetesObject, request);
+  checkName(object, call);
   return object;
 }
 
@@ -65,9 +77,8 @@ function applyPatch(call: Call, document: JSONObject, request: PatchRequest): JS
         if (!isJSONObject(request.patch)) throw new PatchError("MALFORMED", "error decoding patch: json: cannot unmarshal into a map");
         return applyMergePatch(document, request.patch);
       default: {
-        const schema = call.endpoint.resource.codec.patchSchema(call.endpoint.declaration.gvk);
-        if (schema === undefined)
-          throw newUnsupportedMediaType(["application/json-patch+json", "application/merge-patch+json", "application/apply-patch+yaml"]);
+        const schema = call.endpoint.resource.codec.patchSchema(kindOf(call));
+        invariant(schema !== undefined, () => "a built-in kind has no patch schema");
         if (!isJSONObject(request.patch)) throw new PatchError("MALFORMED", "error decoding patch: json: cannot unmarshal into a map");
         return applyStrategicMergePatch(document, request.patch, schema);
       }

@@ -1,35 +1,38 @@
 // The scale subresource: an autoscaling/v1 Scale as a view on a workload. Source: pkg/registry/apps/deployment/storage ScaleREST.
+// Patches, field management and admission work on the Scale. Only its replicas, their owners and its resourceVersion reach the workload.
 import {
   age,
-  applyJSONPatch,
-  applyMergePatch,
-  applyStrategicMergePatch,
   type ColumnDefinition,
+  cloneJSON,
   column,
   defineTable,
   field,
   isJSONObject,
-  type JSONObject,
   type KubernetesObject,
   metadataOf,
   name,
+  nameIsDNSSubdomain,
   newBadRequest,
+  newConflict,
+  newInternalError,
   newInvalid,
   newMethodNotSupported,
-  PatchError,
-  patchErrorToStatus,
+  parseAPIVersion,
   type ScalePaths,
   type TableDefinition,
+  validateObjectMeta,
 } from "@lenj/apimachinery";
+import { ownersOfParent, ownersOfScale, type ReplicasPaths } from "@lenj/apimachinery/apply";
 import type { autoscalingv1 } from "@lenj/proto/k8s";
-import type { CachedObject } from "../core/cached-object.js";
-import { appliedObject, checkedConfig } from "./apply.js";
-import { apiVersionOf, checkName, normalizePatched } from "./body.js";
-import type { PatchRequest } from "./call.js";
-import { type Call, groupResourceOf, type WriteOptions } from "./call.js";
+import { preconditionText } from "../registry/preconditions.js";
+import { updateStored } from "../registry/update.js";
+import { findSubresource } from "../resources/served-resources.js";
+import { apiVersionOf } from "./body.js";
+import { type Call, groupResourceOf, kindOf, type PatchRequest, type WriteOptions } from "./call.js";
 import { getObject } from "./get.js";
 import type { HandlerContext } from "./handler-context.js";
-import { updateObject } from "./update.js";
+import { patchingBy } from "./patch.js";
+import { admitUpdate, replacementBy, type UpdateRequest } from "./update.js";
 
 export type Scale = autoscalingv1.Scale;
 
@@ -43,98 +46,94 @@ export const scaleTable: TableDefinition = defineTable<Scale & KubernetesObject>
   age,
 ]) as TableDefinition;
 
+/** Stands for the replicas of a custom resource that has none. Source: apiextensions-apiserver pkg/registry/customresource/etcd.go. */
+const absentReplicas = -(2 ** 31);
+
 export async function getScale(context: HandlerContext, call: Call): Promise<Scale> {
-  return scaleOf(call, await getObject(context, call));
+  const { object } = await getObject(context, call);
+  if (lacksReplicas(call, object)) throw newInternalError(new Error(`${describeReplicas(call)} does not exist`));
+  return scaleDocument(call, object);
 }
 
 export async function updateScale(context: HandlerContext, call: Call, scale: KubernetesObject, options: WriteOptions): Promise<Scale> {
-  checkName(scale, call);
-  return writeScale(context, call, { options, next: () => scale as Scale });
+  return writeScale(context, call, replacementBy(call, scale, options));
 }
 
 export async function patchScale(context: HandlerContext, call: Call, request: PatchRequest): Promise<Scale> {
-  if (request.type === "apply") return applyScale(context, call, request);
-  return writeScale(context, call, {
-    options: request.options,
-    next: (current) => {
-      const patched = applyTo(context, current as unknown as JSONObject, request);
-      return normalizePatched(call, patched, { kind: scaleKind, patchText: request.text, codec: context.codec }, request.options) as Scale;
-    },
-  });
+  return writeScale(context, call, patchingBy(context, call, request));
 }
 
-/** The number of replicas applied as part of the workload, which knows its owner by the name of this endpoint. */
-async function applyScale(context: HandlerContext, call: Call, request: PatchRequest): Promise<Scale> {
-  const { metadata, spec } = checkedConfig(request, scaleKind) as Scale;
-  const { gvk } = call.endpoint.declaration;
-  const config: KubernetesObject & { spec?: object } = { apiVersion: apiVersionOf(gvk), kind: gvk.kind, ...(metadata && { metadata }) };
-  if (spec?.replicas !== undefined) {
-    // A custom resource's own field may be wider than a Scale's.
-    const subject = { kind: scaleKind, patchText: request.text, codec: context.codec };
-    normalizePatched(call, { spec: { replicas: spec.replicas } } as KubernetesObject, subject, request.options);
-    checkReplicas(call, spec.replicas);
-    config.spec = {};
-    pathsOf(call).setReplicas(config, spec.replicas);
-  }
-  const { state } = await updateObject(context, call, {
-    options: request.options,
-    strategy: call.endpoint.declaration.strategy,
-    hasManagedFields: true,
-    makeNext: (live) => appliedObject(context, call, { live, config, request }),
-  });
-  return scaleOf(call, state);
-}
-
-function checkReplicas(call: Call, replicas: number): void {
-  if (replicas < 0)
-    throw newInvalid(scaleKind, call.name, [field.invalid("spec.replicas", replicas, "must be greater than or equal to 0")]);
-}
-
-const scaleKind = { group: "autoscaling", version: "v1", kind: "Scale" } as const;
-
-interface ScaleWrite {
-  readonly options: WriteOptions;
-  readonly next: (current: Scale) => Scale;
-}
-
-async function writeScale(context: HandlerContext, call: Call, write: ScaleWrite): Promise<Scale> {
-  const { declaration } = call.endpoint;
-  const { state } = await updateObject(context, call, {
-    options: write.options,
-    // The workload's own rules guard the write: a scale may change nothing but the number.
-    strategy: declaration.strategy,
-    makeNext: (old) => {
-      const scale = write.next(scaleDocument(call, old));
-      const replicas = scale.spec?.replicas ?? 0;
-      checkReplicas(call, replicas);
-      pathsOf(call).setReplicas(old, replicas);
-      const meta = metadataOf(old);
+async function writeScale(context: HandlerContext, call: Call, request: UpdateRequest): Promise<Scale> {
+  const paths = replicasPaths(context, call);
+  const state = await updateStored(context, call, {
+    dryRun: request.options.dryRun,
+    expected: request.expected,
+    needsManagedFields: request.hasManagedFields === true,
+    propose: async (parent, oldParent) => {
+      const meta = metadataOf(parent);
+      const old = scaleDocument(call, parent);
+      if (lacksReplicas(call, parent)) old.spec = { replicas: absentReplicas };
+      setOwners(old, ownersOfScale(meta.managedFields, paths));
+      const scale = (await request.makeNext(cloneJSON(old))) as Scale & KubernetesObject;
+      const admitted = await admitUpdate(context, call, { object: scale, old }, request);
+      checkScale(call, scale, meta.uid);
+      pathsOf(call).setReplicas(parent, scale.spec?.replicas ?? 0);
       if (scale.metadata?.resourceVersion) meta.resourceVersion = scale.metadata.resourceVersion;
-      if (scale.metadata?.uid) meta.uid = scale.metadata.uid;
-      return old;
+      setOwners(parent, ownersOfParent(meta.managedFields, scale.metadata?.managedFields, paths));
+      return { object: parent, validate: (final) => admitted.validate(scaleDocument(call, final), scaleDocument(call, oldParent)) };
     },
   });
-  return scaleOf(call, state);
-}
-
-function applyTo(context: HandlerContext, scale: JSONObject, request: PatchRequest): KubernetesObject {
-  try {
-    if (request.type === "json") return applyJSONPatch(scale, request.patch) as KubernetesObject;
-    if (!isJSONObject(request.patch)) throw newBadRequest("the patch is not an object");
-    const schema = context.codec.patchSchema(scaleKind);
-    if (request.type === "merge" || schema === undefined) return applyMergePatch(scale, request.patch) as KubernetesObject;
-    return applyStrategicMergePatch(scale, request.patch, schema) as KubernetesObject;
-  } catch (error) {
-    if (error instanceof PatchError) throw patchErrorToStatus(error);
-    throw error;
-  }
-}
-
-function scaleOf(call: Call, state: CachedObject): Scale {
   return scaleDocument(call, state.object);
 }
 
-function scaleDocument(call: Call, object: KubernetesObject): Scale {
+function setOwners(object: KubernetesObject, entries: ReturnType<typeof ownersOfScale>): void {
+  if (entries.length > 0) metadataOf(object).managedFields = entries;
+  else delete metadataOf(object).managedFields;
+}
+
+function checkScale(call: Call, scale: Scale & KubernetesObject, uid: string | undefined): void {
+  const replicas = scale.spec?.replicas ?? 0;
+  if (call.endpoint.declaration.definition !== undefined) {
+    // The custom resource's own validation does the rest.
+    if (replicas === absentReplicas) throw newBadRequest(`${describeReplicas(call)} cannot be empty`);
+    return;
+  }
+  const meta = metadataOf(scale);
+  const errors = validateObjectMeta(meta, { namespaced: true, validateName: nameIsDNSSubdomain });
+  if (replicas < 0) errors.push(field.invalid("spec.replicas", replicas, "must be greater than or equal to 0"));
+  if (errors.length > 0) throw newInvalid(kindOf(call), call.name, errors);
+  const { group, resource } = groupResourceOf(call);
+  if (meta.uid && meta.uid !== uid)
+    throw newConflict({ group, resource: `${resource}/scale` }, call.name, preconditionText("UID", meta.uid, uid));
+}
+
+function replicasPaths(context: HandlerContext, call: Call): ReplicasPaths {
+  const { declaration } = call.endpoint;
+  return {
+    apiVersion: apiVersionOf(declaration.gvk),
+    of: (apiVersion) => {
+      const { group, version } = parseAPIVersion(apiVersion);
+      const other = context.resources().find(group, version, declaration.plural)?.declaration ?? declaration;
+      const scale = findSubresource(other, "scale")?.scale;
+      return scale && replicasPathOf(scale);
+    },
+  };
+}
+
+function replicasPathOf({ replicasPath = ["spec", "replicas"] }: ScalePaths): readonly string[] {
+  return replicasPath;
+}
+
+function lacksReplicas(call: Call, object: KubernetesObject): boolean {
+  const value = pathsOf(call).replicasPath?.reduce<unknown>((parent, step) => (isJSONObject(parent) ? parent[step] : undefined), object);
+  return call.endpoint.declaration.definition !== undefined && (value === undefined || value === null);
+}
+
+function describeReplicas(call: Call): string {
+  return `the spec replicas field ".${replicasPathOf(pathsOf(call)).join(".")}"`;
+}
+
+function scaleDocument(call: Call, object: KubernetesObject): Scale & KubernetesObject {
   const { name, namespace, uid, resourceVersion, creationTimestamp } = object.metadata ?? {};
   const paths = pathsOf(call);
   const selector = paths.selector(object);
@@ -145,7 +144,7 @@ function scaleDocument(call: Call, object: KubernetesObject): Scale {
     metadata: { name, namespace, uid, resourceVersion, creationTimestamp },
     spec: replicas === 0 ? {} : { replicas },
     status: { replicas: paths.statusReplicas(object), ...(selector !== "" && { selector }) },
-  } as Scale;
+  } as Scale & KubernetesObject;
 }
 
 function pathsOf(call: Call): ScalePaths {

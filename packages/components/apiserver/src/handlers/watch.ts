@@ -47,7 +47,7 @@ export function watchObjects(
     open: (from) => {
       if (from === "initial") store.checkReadable(selection);
       return store.cache.watch(selection, from, {
-        markInitialEventsEnd: options.sendInitialEvents === true && options.allowWatchBookmarks,
+        markInitialEventsEnd: isInitialWanted && options.allowWatchBookmarks,
       });
     },
   });
@@ -132,7 +132,7 @@ async function* staleInitialEvents(context: HandlerContext, call: Call, options:
   const { labelSelector, fieldSelector } = options;
   const { states, revision } = await listObjects(context, call, { ...emptyListOptions, labelSelector, fieldSelector });
   for (const state of states) yield { type: "ADDED", state, event: undefined };
-  if (options.sendInitialEvents === true && options.allowWatchBookmarks) yield { type: "BOOKMARK", revision, endsInitialEvents: true };
+  if (options.allowWatchBookmarks) yield { type: "BOOKMARK", revision, endsInitialEvents: true };
 }
 
 /** Where the watch starts once the caches are far enough; undefined when its time was over before that. */
@@ -143,8 +143,8 @@ async function startOf(call: Call, plan: WatchPlan, timeoutMs: number): Promise<
       throw tooLargeResourceVersion(plan.store, revision);
   };
   if (plan.isInitialWanted) {
-    // Without a resourceVersion a streamed list is as fresh as a list is; a plain watch takes the cache as it is.
-    const revision = plan.after ?? (plan.options.sendInitialEvents === true ? await storage.currentRevision({ signal: call.signal }) : 0);
+    // Without a resourceVersion the initial events are as fresh as a list is.
+    const revision = plan.after ?? (await storage.currentRevision({ signal: call.signal }));
     await wait(revision);
     return "initial";
   }

@@ -47,7 +47,7 @@ export function checkWriteOptions(raw: RawWriteOptions, kind: WriteOptionsKind, 
 
 export function rawWriteOptions(query: URLSearchParams): RawWriteOptions {
   return {
-    dryRun: query.getAll("dryRun").filter((value) => value !== ""),
+    dryRun: query.getAll("dryRun"),
     fieldManager: query.get("fieldManager") ?? "",
     fieldValidation: query.get("fieldValidation") ?? "",
   };

@@ -1,5 +1,5 @@
 // Where a pod's kubelet is and what to ask it. Source: pkg/registry/core/pod/strategy.go (LogLocation, streamLocation), pkg/kubelet/client.
-import { newBadRequest, newNotFound, newPlainError, newServiceUnavailable, queryBoolean } from "@lenj/apimachinery";
+import { newBadRequest, newPlainError, newServiceUnavailable, queryBoolean } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 
 export interface KubeletLocation {
@@ -10,8 +10,7 @@ export interface KubeletLocation {
 const kubeletPort = 10_250;
 
 /** The kubelet of a node by the first of `preferredTypes` that the node has an address of. Throws StatusError. */
-export function kubeletOf(node: corev1.Node | undefined, nodeName: string, preferredTypes: readonly string[]): KubeletLocation {
-  if (node === undefined) throw newNotFound({ group: "", resource: "nodes" }, nodeName);
+export function kubeletOf(node: corev1.Node, preferredTypes: readonly string[]): KubeletLocation {
   const addresses = node.status?.addresses ?? [];
   for (const type of preferredTypes) {
     const address = addresses.find((candidate) => candidate.type === type)?.address;

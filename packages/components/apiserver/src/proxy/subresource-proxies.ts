@@ -1,6 +1,6 @@
 // Subresources that other servers answer: logs, exec, attach and port-forward by kubelets; proxy by pods, services and nodes.
 // Source: pkg/registry/core/{pod,node,service}/rest.
-import { newBadRequest, newGenericServerResponse } from "@lenj/apimachinery";
+import { newBadRequest, newGenericServerResponse, newNotFound } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { serveScriptedExec } from "#network";
 import type { ObjectReader } from "../auth/ports.js";
@@ -32,19 +32,22 @@ export type ProxyHandler = (request: ResourceRequest) => Promise<void>;
 
 /** By `<group>/<resource>/<subresource>`. */
 export function createProxies(reader: ObjectReader, kubelets: KubeletAccess, relay: Relay): ReadonlyMap<string, ProxyHandler> {
-  const kubeletTarget = (nodeName: string, path: string): RelayTarget => {
+  const kubeletTarget = (nodeName: string, path: string, asked = "pods"): RelayTarget => {
     const node = reader.get<corev1.Node>({ group: "", resource: "nodes" }, undefined, nodeName);
-    const { host, port } = kubeletOf(node, nodeName, kubelets.preferredAddressTypes);
+    // Upstream names the resource of the request, although it is the node that is missing.
+    if (node === undefined) throw newNotFound({ group: "", resource: asked }, nodeName);
+    const { host, port } = kubeletOf(node, kubelets.preferredAddressTypes);
     const { cert, key, ca, connectTimeoutMs } = kubelets;
     return { scheme: "https", host, port, path, tls: { cert, key, ca, isVerified: ca !== undefined }, connectTimeoutMs };
   };
   const ofPod =
     (makePath: (pod: corev1.Pod, query: URLSearchParams) => string, script?: ExecScript): ProxyHandler =>
     async (resource) => {
-      if (resource.exchange.upgrade === undefined) throw newBadRequest("Upgrade request required");
+      await admitConnection(resource);
       const pod = await readPod(resource);
       const path = makePath(pod, resource.exchange.query);
       const node = hostOf(pod);
+      if (resource.exchange.upgrade === undefined) throw newBadRequest("Upgrade request required");
       if (script === undefined) await connect(relay, resource, kubeletTarget(node, path));
       else await serveScriptedExec(script, pod, resource.exchange.query, resource.exchange.upgrade);
     };
@@ -79,9 +82,10 @@ export function createProxies(reader: ObjectReader, kubelets: KubeletAccess, rel
     [
       "/nodes/proxy",
       async (resource) => {
+        await admitConnection(resource);
         const { scheme, name, port } = splitName(resource.call.name, "https");
         if (await redirected(resource)) return;
-        const target = kubeletTarget(name, restOf(resource));
+        const target = kubeletTarget(name, restOf(resource), "nodes");
         const addresses = await relay.resolveHost(target.host);
         if (!addresses.every(isGlobalUnicast)) throw newBadRequest("address not allowed");
         await connect(relay, resource, { ...target, scheme, port: port === "" ? target.port : Number(port) });
@@ -90,6 +94,7 @@ export function createProxies(reader: ObjectReader, kubelets: KubeletAccess, rel
     [
       "/pods/proxy",
       async (resource) => {
+        await admitConnection(resource);
         const { scheme, name, port } = splitName(resource.call.name);
         if (await redirected(resource)) return;
         const pod = await readPod({ ...resource, call: { ...resource.call, name } });
@@ -101,6 +106,7 @@ export function createProxies(reader: ObjectReader, kubelets: KubeletAccess, rel
     [
       "/services/proxy",
       async (resource) => {
+        await admitConnection(resource);
         const { scheme, name, port } = splitName(resource.call.name);
         if (await redirected(resource)) return;
         const { host, port: number } = podOfService(reader, resource.call.namespace, name, port);
@@ -115,7 +121,8 @@ async function readPod({ context, call }: ResourceRequest): Promise<corev1.Pod> 
   return (await getObject(context, { ...call, endpoint })).object as corev1.Pod;
 }
 
-async function connect(relay: Relay, resource: ResourceRequest, target: RelayTarget): Promise<void> {
+/** Comes first, also for a target that does not exist. */
+async function admitConnection(resource: ResourceRequest): Promise<void> {
   const { context, call, exchange } = resource;
   const { subresource, declaration } = call.endpoint;
   const proxied = subresource?.name === "proxy" ? pathOf(resource) : undefined;
@@ -124,6 +131,11 @@ async function connect(relay: Relay, resource: ResourceRequest, target: RelayTar
   const object = connectOptions(subresource?.gvk ?? declaration.gvk, asked);
   const connection = { operation: "CONNECT", object, oldObject: undefined, dryRun: false } as const;
   await (await admitWrite(context, call, connection)).validate();
+}
+
+async function connect(relay: Relay, resource: ResourceRequest, target: RelayTarget): Promise<void> {
+  const { call, exchange } = resource;
+  const proxied = call.endpoint.subresource?.name === "proxy" ? pathOf(resource) : undefined;
   if (exchange.upgrade === undefined)
     return relay.request(exchange, target, { signal: call.signal, ...(proxied !== undefined && { pagePrefix: proxied.prefix }) });
   const headers = forwardedHeaders(exchange.headers(), exchange.remoteAddress);

@@ -155,13 +155,13 @@ export class Pipeline {
 
   /** Throws StatusError Forbidden in upstream's words. */
   async #authorize(record: RequestRecord, signal: AbortSignal): Promise<void> {
-    const { info, isUpgrade } = record.arrival;
+    const { info } = record.arrival;
     if (!info.isResourceRequest && this.options.alwaysAllowPaths.some((pattern) => matchesPath(pattern, info.path))) return;
     const attributes = record.attributesFor(record.actor);
     record.authorize = (verb) => this.#decide(record, { ...attributes, verb }, signal);
     await this.#decide(record, attributes, signal);
     // A WebSocket opens with GET, but what runs over it is as powerful as POST. Source: AuthorizePodWebsocketUpgradeCreatePermission.
-    if (isUpgrade && info.verb === "get" && interactiveSubresources.has(info.subresource))
+    if (info.verb === "get" && info.apiGroup === "" && info.resource === "pods" && interactiveSubresources.has(info.subresource))
       await this.#decide(record, { ...attributes, verb: "create" }, signal);
   }
 

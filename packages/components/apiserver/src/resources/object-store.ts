@@ -1,7 +1,7 @@
 // Reads and writes the objects of one served version: encoding, conditional writes with retry, reads from the cache.
 //
 // Owns:  the way from an object to its record and back, and the retry of writes that lost a race.
-// Not:   rules of the resource (see handlers/create.ts, update.ts, delete.ts), filling the cache (see store-feed.ts).
+// Not:   rules of the resource (see registry/), filling the cache (see store-feed.ts).
 // O1. A write is based on one state and succeeds only if that state is still stored.
 // O2. A refusal that was decided on cached state is decided again on stored state before anyone hears of it.
 // O3. A write that changes nothing is not sent to the store, unless the record is of a version that is no longer stored.
@@ -16,6 +16,7 @@ import {
   type StoragePlacement,
   semanticEqual,
 } from "@lenj/apimachinery";
+import { defined, equalJSON } from "@lenj/base";
 import type { Selection } from "../core/cache-event.js";
 import type { CachedObject } from "../core/cached-object.js";
 import type { CacheFreshness } from "../core/feed.js";
@@ -133,9 +134,9 @@ export class ObjectStore {
     return write?.stateAt(outcome.revision) ?? stamp(key, written.object, outcome.revision);
   }
 
-  /** Changes an object by what `mutate` decides. Throws NotFound, or what `mutate` throws. */
-  async update(key: string, mutate: Mutation, signal?: AbortSignal): Promise<ChangeResult> {
-    return this.#guarded(key, signal, async (current) => {
+  /** Changes an object by what `mutate` decides. Throws NotFound, or what `mutate` throws. `known` is tried in place of the cached state. */
+  async update(key: string, mutate: Mutation, signal?: AbortSignal, known?: CachedObject): Promise<ChangeResult> {
+    return this.#guarded(key, known ?? this.cache.get(key), signal, async (current) => {
       const change = await mutate(current);
       if ("remove" in change) {
         const outcome = await this.storage.delete(this.keyPrefix + key, current.revision, { signal });
@@ -148,7 +149,10 @@ export class ObjectStore {
         };
       }
       const isCurrent = !current.isOutdated && this.storage.hasNewKey?.(this.keyPrefix + key, current.revision) !== true;
-      if ("keep" in change || (isCurrent && (await this.#slicer.stage(change, () => isUnchanged(change.write, current.object)))))
+      if (
+        "keep" in change ||
+        (isCurrent && (await this.#slicer.stage(change, () => isUnchanged(this.#declaration, change.write, current.object))))
+      )
         return { done: { state: current, change: "kept" } };
       const { ttlSeconds } = this.#placement;
       const { value, object } = await this.#slicer.stage(change, () => this.#form.write(change.write, signal));
@@ -192,10 +196,11 @@ export class ObjectStore {
 
   async #guarded(
     key: string,
+    first: CachedObject | undefined,
     signal: AbortSignal | undefined,
     attempt: (current: CachedObject) => Promise<{ done: ChangeResult } | { lost: StoredRecord | undefined }>,
   ): Promise<ChangeResult> {
-    let current = this.cache.get(key);
+    let current = first;
     let isFresh = false;
     const refresh = async (): Promise<CachedObject> => {
       isFresh = true;
@@ -238,11 +243,13 @@ function copyShell(object: KubernetesObject): KubernetesObject {
   return { ...object, metadata: { ...object.metadata } };
 }
 
-function isUnchanged(next: KubernetesObject, current: KubernetesObject): boolean {
+function isUnchanged({ definition }: ResourceDeclaration, next: KubernetesObject, current: KubernetesObject): boolean {
   // Kind and version are the resource's, whether the object names them or not.
   const { apiVersion: _nextVersion, kind: _nextKind, metadata: nextMeta, ...nextRest } = next;
   const { apiVersion: _currentVersion, kind: _currentKind, metadata: currentMeta, ...currentRest } = current;
-  if (!semanticEqual(nextRest, currentRest)) return false;
+  // A custom resource is stored as JSON, in which null and an empty list are values.
+  const isSame = definition === undefined ? semanticEqual(nextRest, currentRest) : equalJSON(defined(nextRest), defined(currentRest));
+  if (!isSame) return false;
   const { resourceVersion: _next, ...nextOther } = nextMeta ?? {};
   const { resourceVersion: _current, ...currentOther } = currentMeta ?? {};
   return semanticEqual(nextOther, currentOther);

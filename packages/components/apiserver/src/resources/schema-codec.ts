@@ -92,6 +92,10 @@ export class SchemaCodec implements ObjectCodec {
     return { shape: shapeOf(schema), blank: { ...decode(schema, {}).object, ...named } };
   }
 
+  hasKind(kind: GroupVersionKind): boolean {
+    return this.#schemas.kind(kind) !== undefined;
+  }
+
   hasProtobuf(kind: GroupVersionKind): boolean {
     return this.#schemas.kind(kind)?.hasProtobuf === true;
   }

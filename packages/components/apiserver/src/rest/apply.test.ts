@@ -139,7 +139,9 @@ describe("apply", () => {
   it("works on scale and status, each with owners of its own", async () => {
     await apply(`${deployments}/web`, "alice", deployment(template({ name: "c", image: "i" })));
     const scale = { apiVersion: "autoscaling/v1", kind: "Scale", metadata: { name: "web" }, spec: { replicas: 4 } };
-    expect((await apply(`${deployments}/web/scale`, "scaler", scale)).object.spec).toEqual({ replicas: 4 });
+    // Nobody owns the default, so the Scale has no managed fields yet.
+    expect((await apply(`${deployments}/web/scale`, "scaler", scale)).message).toContain('conflict with "before-first-apply"');
+    expect((await apply(`${deployments}/web/scale`, "scaler", scale, "&force=true")).object.spec).toEqual({ replicas: 4 });
     const status = { ...deployment({ replicas: 9 }), status: { replicas: 3 } };
     const { object } = await apply(`${deployments}/web/status`, "controller", status);
     expect([object.spec.replicas, object.status?.replicas]).toEqual([4, 3]);

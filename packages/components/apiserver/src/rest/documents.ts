@@ -73,8 +73,9 @@ export function createDocumentHandler(options: DocumentOptions): NonResourceHand
     if (path === "/apis" || path === "/apis/") return done(serveDiscovery(exchange, answer, "named"));
     if (path === "/version" || path === "/version/")
       return done(sendBytes(answer, 200, jsonObject, [encodeUTF8(JSON.stringify(versionDocument(options.build), null, 2))]));
-    if (path === "/metrics")
-      return done(options.metrics.metrics().then((text) => exchange.send(200, { "content-type": options.metrics.contentType }, text)));
+    const registry = path === "/metrics" ? options.metrics : path === "/metrics/slis" ? options.health.results : undefined;
+    if (registry !== undefined)
+      return done(registry.metrics().then((text) => exchange.send(200, { "content-type": registry.contentType }, text)));
     if (/^\/(healthz|livez|readyz)(\/|$)/.test(path)) return serveHealth(exchange, options.health);
     if (/^\/openapi\/v3\/?$/.test(path) && options.remote().length > 0) {
       const index = JSON.parse(decodeUTF8(await options.openapi.index())) as object;
@@ -134,6 +135,7 @@ function rootPaths(options: DocumentOptions): string[] {
     "/healthz",
     "/livez",
     "/metrics",
+    "/metrics/slis",
     "/openapi/v2",
     "/openapi/v3",
     "/readyz",

@@ -1,13 +1,12 @@
 // The REST front: reads requests off exchanges, and answers them by what the handlers return.
 
-import { newMethodNotSupported, StatusError } from "@lenj/apimachinery";
 import { attempt } from "@lenj/base";
 import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
 import { parseDuration } from "@lenj/component-base";
 import type { Aggregator } from "../aggregation/aggregator.js";
 import type { Credentials } from "../auth/ports.js";
 import { parseRequestInfo } from "../core/request-info.js";
-import { callOf, spansNamespaces } from "../handlers/call.js";
+import { callOf } from "../handlers/call.js";
 import type { HandlerContext } from "../handlers/handler-context.js";
 import { Overloaded } from "../request/flow-control.js";
 import type { Pipeline } from "../request/pipeline.js";
@@ -16,6 +15,7 @@ import { endpointOf, findSubresource } from "../resources/served-resources.js";
 import type { Exchange } from "./exchange.js";
 import { serveResource } from "./resource-routes.js";
 import { type Answer, isExpected, sendStatus, sendText, statusOf } from "./respond.js";
+import { checkRoute, methodNotAllowed, unknownPath } from "./routes.js";
 import { formatWarnings } from "./warning-header.js";
 
 /** Answers paths outside the resource API; false means 404. */
@@ -95,17 +95,9 @@ export class RESTFront {
     if (request.subresource !== "" && subresource === undefined) throw unknownPath();
     if (declaration.scope === "Cluster" && request.namespace !== "" && declaration.plural !== "namespaces") throw unknownPath();
     const name = request.parts[1] ?? "";
-    if (
-      declaration.scope === "Namespaced" &&
-      request.namespace === "" &&
-      (name !== "" || !spansNamespaces(request.verb)) &&
-      declaration.storage !== undefined
-    )
-      throw declaration.definition === undefined ? methodNotAllowed() : unknownPath();
-    // What a server behind a proxy is asked is its own affair: OPTIONS, for one.
-    if (request.verb === "" && request.subresource !== "proxy")
-      throw newMethodNotSupported({ group: request.apiGroup, resource: request.resource }, exchange.method.toLowerCase());
-    const call = callOf(record, { endpoint: endpointOf(resource, subresource), namespace: request.namespace, name, signal });
+    const endpoint = endpointOf(resource, subresource);
+    checkRoute(request, exchange.method, endpoint);
+    const call = callOf(record, { endpoint, namespace: request.namespace, name, signal });
     await serveResource({ context, call, request, exchange, answer });
   }
 }
@@ -144,32 +136,6 @@ function prepareAnswer(exchange: Exchange, record: RequestRecord): void {
     exchange.setHeader("cache-control", "no-cache, private");
     for (const [name, value] of Object.entries(record.answerHeaders)) exchange.setHeader(name, value);
     if (record.warnings.texts.length > 0) exchange.setHeader("warning", formatWarnings(record.warnings.texts));
-  });
-}
-
-export function unknownPath(): StatusError {
-  return new StatusError({
-    kind: "Status",
-    apiVersion: "v1",
-    metadata: {},
-    status: "Failure",
-    message: "the server could not find the requested resource",
-    reason: "NotFound",
-    details: {},
-    code: 404,
-  });
-}
-
-function methodNotAllowed(): StatusError {
-  return new StatusError({
-    kind: "Status",
-    apiVersion: "v1",
-    metadata: {},
-    status: "Failure",
-    message: "the server does not allow this method on the requested resource",
-    reason: "MethodNotAllowed",
-    details: {},
-    code: 405,
   });
 }
 

@@ -63,7 +63,7 @@ describe.each(["2147483648", "99999999999", "-2147483649", "9223372036854775807"
         merge: await send("PATCH", url, "merge-patch+json", patch, integer),
         strategic: await send("PATCH", url, "strategic-merge-patch+json", patch, integer),
         apply: await send("PATCH", `${url}?fieldManager=m&force=true`, "apply-patch+yaml", { ...object, ...patch }, integer),
-      }).toEqual({ put: 400, yaml: 400, json: 422, merge: 422, strategic: 422, apply: 422 });
+      }).toEqual({ put: 400, yaml: 400, json: 422, merge: 422, strategic: url.startsWith(widgets) ? 415 : 422, apply: 422 });
     });
 
     it("is refused in a new object", async () => {

@@ -29,23 +29,28 @@ function encodingOf(exchange: Exchange): RequestBody["encoding"] {
 }
 
 /** From the body, or from the query where there is none. */
-export async function readDeleteOptions(context: HandlerContext, exchange: Exchange): Promise<DeleteOptions> {
+export async function readDeleteOptions(context: HandlerContext, exchange: Exchange, call: Call): Promise<DeleteOptions> {
   const body = await exchange.readBody(bodyLimitBytes);
   if (body.length > 0) {
     const encoding = encodingOf(exchange);
     const parsed = encoding === "yaml" ? await context.parseLargeYAML?.(body, exchange.signal) : undefined;
     const { object } = context.codec.decode(body, encoding, { group: "", version: "v1", kind: "DeleteOptions" }, parsed);
     if (!isJSONObject(object)) throw newBadRequest("DeleteOptions must be an object");
+    call.audit.requestObject(() => ({ ...object, apiVersion: "meta.k8s.io/__internal" }));
     return object as DeleteOptions;
   }
   const { query } = exchange;
   const grace = parseInteger(query.get("gracePeriodSeconds"));
   const policy = query.get("propagationPolicy");
-  const dryRun = query.getAll("dryRun").filter((value) => value !== "");
+  const dryRun = query.getAll("dryRun");
+  const preconditions = Object.fromEntries(
+    ["uid", "resourceVersion"].flatMap((name) => (query.get(name) ? [[name, query.get(name)]] : [])),
+  );
   return {
     ...(grace !== undefined && { gracePeriodSeconds: grace }),
-    ...(policy !== null && policy !== "" && { propagationPolicy: policy }),
+    ...(policy !== null && { propagationPolicy: policy }),
     ...(query.has("orphanDependents") && { orphanDependents: queryBoolean(query, "orphanDependents") }),
+    ...(Object.keys(preconditions).length > 0 && { preconditions }),
     ...(dryRun.length > 0 && { dryRun }),
   };
 }

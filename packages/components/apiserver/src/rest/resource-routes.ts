@@ -1,9 +1,9 @@
 // Resource requests: from method, path and body to the handlers, and from their results to an answer.
-import { newDeleteSuccess, newMethodNotSupported, type ResourceDeclaration, type Verb } from "@lenj/apimachinery";
+import { newBadRequest, newDeleteSuccess, newMethodNotSupported, queryBoolean } from "@lenj/apimachinery";
 import { parseListOptions } from "../core/list-options.js";
 import { actOn } from "../handlers/act.js";
 import { decodeBody } from "../handlers/body.js";
-import { type Call, groupResourceOf } from "../handlers/call.js";
+import { groupResourceOf } from "../handlers/call.js";
 import { createObject } from "../handlers/create.js";
 import { deleteCollection, deleteObject } from "../handlers/delete.js";
 import { getObject } from "../handlers/get.js";
@@ -20,9 +20,11 @@ import { serveSubresource } from "./subresource-routes.js";
 export async function serveResource(resource: ResourceRequest): Promise<void> {
   const { call, request } = resource;
   const { declaration, subresource } = call.endpoint;
-  if (declaration.deprecationWarning !== undefined) call.warnings.add(declaration.deprecationWarning);
+  if (declaration.deprecationWarning !== undefined) {
+    call.warnings.add(declaration.deprecationWarning);
+    call.audit.annotate("k8s.io/deprecated", "true");
+  }
   if (subresource !== undefined) return serveSubresource(resource);
-  requireVerb(declaration, request.verb as Verb, call);
   switch (request.verb) {
     case "get":
       return serveGet(resource);
@@ -45,13 +47,10 @@ export async function serveResource(resource: ResourceRequest): Promise<void> {
   }
 }
 
-function requireVerb(declaration: ResourceDeclaration, verb: Verb, call: Call): void {
-  if (!declaration.verbs.includes(verb)) throw newMethodNotSupported(groupResourceOf(call), verb);
-}
-
 async function serveGet({ context, call, exchange, answer }: ResourceRequest): Promise<void> {
   const { declaration } = call.endpoint;
   const representation = representationFor(answer, declaration.gvk, true);
+  if (queryBoolean(exchange.query, "export")) throw newBadRequest("the export parameter, deprecated since v1.14, is no longer supported");
   await sendState(answer, 200, declaration, await getObject(context, call, exchange.query.get("resourceVersion") ?? ""), representation);
 }
 
@@ -85,18 +84,18 @@ async function serveUpdate({ context, call, exchange, answer }: ResourceRequest)
 async function serveDelete({ context, call, exchange, answer }: ResourceRequest): Promise<void> {
   const { declaration } = call.endpoint;
   const representation = representationFor(answer, declaration.gvk, true);
-  const options = await readDeleteOptions(context, exchange);
+  const options = await readDeleteOptions(context, exchange, call);
   const { state, isGone } = await deleteObject(context, call, options);
   if (!isGone || declaration.returnsDeletedObject)
-    return sendState(answer, options.orphanDependents === false ? 202 : 200, declaration, state, representation);
+    return sendState(answer, !isGone && options.orphanDependents === false ? 202 : 200, declaration, state, representation);
   const document = newDeleteSuccess(groupResourceOf(call), call.name, state.object.metadata?.uid ?? "");
-  await sendDocument(answer, options.orphanDependents === false ? 202 : 200, document, representation);
+  await sendDocument(answer, 200, document, representation);
 }
 
 async function serveDeleteCollection({ context, call, exchange, answer }: ResourceRequest): Promise<void> {
   const { declaration } = call.endpoint;
   const representation = representationFor(answer, declaration.gvk, true);
-  const options = await readDeleteOptions(context, exchange);
+  const options = await readDeleteOptions(context, exchange, call);
   const select = { ...parseListOptions(exchange.query), watch: false };
   await sendList({ context, call, answer }, await deleteCollection(context, call, select, options), representation);
 }

@@ -98,8 +98,10 @@ export async function sendDocument(
   representation: Representation = jsonObject,
   headers: Readonly<Record<string, string>> = {},
 ): Promise<void> {
+  const object = document as KubernetesObject;
+  answer.audit.responseObject(() => document);
+  if (object.kind === "Status" && object.apiVersion === "v1") answer.audit.responseStatus(document as Status);
   if (representation.encoding === "protobuf") {
-    const object = document as KubernetesObject;
     const gvk = { ...parseAPIVersion(object.apiVersion ?? ""), kind: object.kind ?? "" };
     if (answer.codec.hasProtobuf(gvk)) return sendBytes(answer, code, representation, [answer.codec.encodeProtobuf(object, gvk)], headers);
   }

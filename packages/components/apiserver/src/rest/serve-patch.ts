@@ -44,7 +44,7 @@ export async function readPatch(context: HandlerContext, exchange: Exchange): Pr
   return context.slicer.stage(body, () => ({
     type,
     text,
-    ...(type === "apply" ? parseConfiguration(body, parsed) : { patch: parsePatch(text) }),
+    ...(type === "apply" ? parseConfiguration(body, parsed) : parsePatch(text)),
   }));
 }
 
@@ -54,6 +54,6 @@ export function parseConfiguration(body: Bytes, parsed: ParsedYAML | undefined):
     const { value, duplicates } = onlyDocument(yamlDocumentsOf(body, parsed));
     return { patch: value as JSONValue, strictProblems: duplicates };
   } catch (error) {
-    throw newBadRequest(`error decoding YAML: ${(error as Error).message}`);
+    throw newBadRequest(`error decoding YAML: error converting YAML to JSON: ${(error as Error).message}`);
   }
 }

@@ -1,5 +1,5 @@
 // Parts of objects under their own path: status and its like, scale, and actions such as binding and eviction.
-import { type KubernetesObject, newMethodNotSupported, queryBoolean, type Subresource, type Verb } from "@lenj/apimachinery";
+import { type KubernetesObject, newMethodNotSupported, queryBoolean, type Subresource } from "@lenj/apimachinery";
 import { actOn } from "../handlers/act.js";
 import { decodeBody } from "../handlers/body.js";
 import { groupResourceOf } from "../handlers/call.js";
@@ -13,13 +13,12 @@ import { representationFor, sendDocument, sendObject, sendState } from "./respon
 import { readPatch, servePatch } from "./serve-patch.js";
 
 export async function serveSubresource(resource: ResourceRequest): Promise<void> {
-  const { call, request } = resource;
+  const { call } = resource;
   const subresource = call.endpoint.subresource as Subresource;
   const proxy = resource.context.proxies.get(
     `${call.endpoint.declaration.gvk.group}/${call.endpoint.declaration.plural}/${subresource.name}`,
   );
   if (proxy !== undefined) return proxy(resource);
-  if (!subresource.verbs.includes(request.verb as Verb)) throw newMethodNotSupported(groupResourceOf(call), request.verb);
   if (subresource.scale !== undefined) return serveScale(resource);
   if (subresource.strategy !== undefined) return serveParent(resource);
   return serveAction(resource, subresource);

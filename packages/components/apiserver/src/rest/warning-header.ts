@@ -5,9 +5,9 @@ import { decodeLatin1, encodeUTF8 } from "@lenj/base/bytes";
 const totalLengthMax = 4 * 1024;
 const textLengthMax = 256;
 
-/** One Warning header value a text: `299 - "text"`, with quotes and backslashes escaped and control characters left out. */
+/** One Warning header value a text: `299 - "text"`, with quotes and backslashes escaped. A text with control characters is not sent. */
 export function formatWarnings(texts: readonly string[]): string[] {
-  const all = texts.map((text) => [...text.replace(/\p{Cc}/gu, "")]);
+  const all = texts.filter((text) => !/\p{Cc}/u.test(text)).map((text) => [...text]);
   const isTooLong = all.reduce((sum, text) => sum + text.length, 0) > totalLengthMax;
   const values: string[] = [];
   let sumLength = 0;

@@ -2,9 +2,11 @@
 // Source: pkg/registry/core/service/storage (alloc.go, storage.go).
 
 import { keepServiceAllocations } from "@lenj/api";
-import { type FieldError, field, type KubernetesObject, newInternalError, newInvalid } from "@lenj/apimachinery";
+import { type FieldError, field, isStatusError, type KubernetesObject, newInternalError, newInvalid } from "@lenj/apimachinery";
+import type { Logger } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { parseIP } from "../core/ip-range.js";
+import type { DirectWriter } from "../handlers/direct-writer.js";
 import type { FinishWrite, ResourceExtension } from "../handlers/extension.js";
 import { type AddressAllocator, type AddressOwner, AllocationError } from "./address-allocator.js";
 import { chooseFamilies } from "./ip-families.js";
@@ -20,7 +22,10 @@ type Spec = corev1.ServiceSpec;
 
 const kind = { group: "", kind: "Service" } as const;
 
-export function createServiceExtension(allocators: ServiceAllocators): ResourceExtension {
+export function createServiceExtension(
+  allocators: ServiceAllocators,
+  { writer, logger }: { readonly writer: Pick<DirectWriter, "deleteAlong">; readonly logger: Logger },
+): ResourceExtension {
   const run = async (object: KubernetesObject, old: KubernetesObject | undefined, dryRun: boolean): Promise<FinishWrite> => {
     const service = object as corev1.Service;
     const transaction = new Allocation(allocators, service, (old as corev1.Service | undefined)?.spec, dryRun);
@@ -36,7 +41,11 @@ export function createServiceExtension(allocators: ServiceAllocators): ResourceE
     beginCreate: (object, _call, dryRun) => run(object, undefined, dryRun),
     beginUpdate: (object, old, _call, dryRun) => run(object, old, dryRun),
     afterDelete: async (object) => {
-      const { spec } = object as corev1.Service;
+      const { metadata: { namespace = "", name = "" } = {}, spec } = object as corev1.Service;
+      // Whoever wrote them. The Service is gone already, so a failure is not the client's.
+      await writer.deleteAlong({ group: "", resource: "endpoints" }, namespace, name).catch((error: unknown) => {
+        if (!isStatusError(error, "NotFound")) logger.warn("Cannot delete the Endpoints of a deleted Service", { namespace, name, error });
+      });
       await Promise.all(addressesOf(spec).map((address) => release(allocators, address)));
       await allocators.ports.release(portsOf(spec));
     },

@@ -2,7 +2,7 @@
 //
 // PE1. A pod is told once that its victims are gone, or that they will not go; until then nobody else is evicted for it.
 import { type Clock, defined, type Logger, TaskGroup } from "@lenj/base";
-import { type ApiClient, type EventRecorder, isConflict, isNotFound, objectName, referenceTo, resources } from "@lenj/client";
+import { type ApiClient, type EventRecorder, isNotFound, isOutdatedWrite, objectName, referenceTo, resources } from "@lenj/client";
 import type { WriteCause } from "@lenj/client/cause";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { PreemptionPlan, QueuedPod, Rejection } from "@lenj/scheduler-framework";
@@ -101,7 +101,7 @@ export class Preemptor {
       await client.delete(resources.pods, { namespace, name }, { cause, ...(uid !== undefined && { preconditions: { uid } }) });
     } catch (error) {
       // Gone, or another of its name by now.
-      if (isNotFound(error) || isConflict(error)) return true;
+      if (isNotFound(error) || isOutdatedWrite(error)) return true;
       logger.warn("Failed to preempt pod", { victim: objectName(victim), error: (error as Error).message });
       return false;
     }

@@ -3,6 +3,7 @@ export { type ApplyEndpoint, applyConfiguration, trackUpdate } from "./field-man
 export { differenceBelow, setOfFields, within } from "./field-set.js";
 export { merge } from "./merge.js";
 export { readOwners } from "./owners.js";
+export { ownersOfParent, ownersOfScale, type ReplicasPaths } from "./scale-owners.js";
 export { shapeOf } from "./schema-shape.js";
 export type { Shape } from "./shape.js";
 export { isTypeMismatch, type Typed } from "./values.js";

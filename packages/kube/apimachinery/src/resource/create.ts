@@ -31,7 +31,11 @@ export function initializeNewObject(object: KubernetesObject, context: RequestCo
 }
 
 /** Fills an empty namespace from the URL; a different one is a bad request. */
-export function ensureNamespace(meta: ObjectMeta, declaration: Pick<ResourceDeclaration, "scope">, context: RequestContext): void {
+export function ensureNamespace(
+  meta: ObjectMeta,
+  declaration: Pick<ResourceDeclaration, "scope">,
+  context: Pick<RequestContext, "namespace">,
+): void {
   const expected = declaration.scope === "Namespaced" ? context.namespace : "";
   if ((meta.namespace ?? "") === expected) return;
   if (!meta.namespace) {

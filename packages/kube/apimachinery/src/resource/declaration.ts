@@ -43,6 +43,8 @@ export interface ResourceStrategy<T extends KubernetesObject = KubernetesObject>
 }
 
 export interface ScalePaths<T extends KubernetesObject = KubernetesObject> {
+  /** Of a custom resource; built-in kinds have spec.replicas. */
+  readonly replicasPath?: readonly string[];
   replicas(object: T): number;
   setReplicas(object: T, replicas: number): void;
   statusReplicas(object: T): number;

@@ -17,11 +17,12 @@ export interface DeleteOptions {
 }
 
 /**
- * remove:  take the object out of the store.
- * update:  store the object, which was changed to say that it is being deleted.
- * pending: it is being deleted already and nothing changes; answer with it.
+ * remove:           take the object out of the store.
+ * update:           store the object, which says that it is being deleted.
+ * updateAndRemove:  both, in two writes: watchers of a kind that ends gracefully always see it terminate first.
+ * pending:          its grace period runs already; answer with it, without admission.
  */
-export type DeleteOutcome = "remove" | "update" | "pending";
+export type DeleteOutcome = "remove" | "update" | "updateAndRemove" | "pending";
 
 export function validateDeleteOptions(options: DeleteOptions): FieldError[] {
   const errors: FieldError[] = [];
@@ -39,7 +40,8 @@ export function validateDeleteOptions(options: DeleteOptions): FieldError[] {
 }
 
 /**
- * Applies a delete request to a copy of the stored object, in place. Throws StatusError Invalid for bad options and Conflict for a precondition.
+ * Applies a delete request to a copy of the stored object, in place, and puts the effective grace period into `options`.
+ * Throws StatusError Invalid for bad options and Conflict for a precondition.
  */
 export function beforeDelete<T extends KubernetesObject>(
   declaration: ResourceDeclaration<T>,
@@ -50,17 +52,17 @@ export function beforeDelete<T extends KubernetesObject>(
   const errors = validateDeleteOptions(options);
   if (errors.length > 0) throw newInvalid({ group: "meta.k8s.io", kind: "DeleteOptions" }, "", errors);
   const meta = metadataOf(object);
-  checkPreconditions(declaration, meta, options);
-  const finalizersChanged = applyPropagation(declaration, meta, options);
-  const graceful = applyGracePeriod(declaration, object, options, context);
-  if (graceful === "update") return "update";
-  if (graceful === "pending") return finalizersChanged ? "update" : "pending";
-  if ((meta.finalizers ?? []).length === 0) {
-    // Clients of kinds that end gracefully see in the answer that this was the end.
-    if (declaration.gracefulDeletion !== undefined) markDeleting(meta, context);
-    return "remove";
-  }
-  return markDeleting(meta, context) || finalizersChanged ? "update" : "pending";
+  checkDeletePreconditions(declaration, meta, options);
+  // A negative period means one second.
+  if ((options.gracePeriodSeconds ?? 0) < 0) options.gracePeriodSeconds = 1;
+  const grace = applyGracePeriod(declaration, object, options, context);
+  if (grace === "pending") return "pending";
+  applyPropagation(declaration, meta, options);
+  const hasFinalizers = (meta.finalizers ?? []).length > 0;
+  if (grace === "set") return hasFinalizers || meta.deletionGracePeriodSeconds !== 0 ? "update" : "updateAndRemove";
+  if (!hasFinalizers) return "remove";
+  markDeleting(meta, context);
+  return "update";
 }
 
 /** True when an update left an object that was waiting for its finalizers with none: it is to be removed. Source: store.go deleteWithoutFinalizers. */
@@ -69,7 +71,8 @@ export function isReadyForRemoval(object: KubernetesObject): boolean {
   return Boolean(meta.deletionTimestamp) && (meta.finalizers ?? []).length === 0 && (meta.deletionGracePeriodSeconds ?? 0) === 0;
 }
 
-function checkPreconditions(declaration: Pick<ResourceDeclaration, "gvk">, meta: ObjectMeta, options: DeleteOptions): void {
+/** Throws StatusError Conflict. */
+export function checkDeletePreconditions(declaration: Pick<ResourceDeclaration, "gvk">, meta: ObjectMeta, options: DeleteOptions): void {
   const wanted = options.preconditions;
   if (wanted === undefined || wanted === null) return;
   const subject = { group: declaration.gvk.group, resource: declaration.gvk.kind };
@@ -89,13 +92,9 @@ function checkPreconditions(declaration: Pick<ResourceDeclaration, "gvk">, meta:
   }
 }
 
-/** Sets or takes away the garbage collector's two finalizers; tells whether anything changed. */
-function applyPropagation(
-  declaration: Pick<ResourceDeclaration, "defaultDeletionPolicy">,
-  meta: ObjectMeta,
-  options: DeleteOptions,
-): boolean {
-  if (declaration.defaultDeletionPolicy === "Unsupported") return false;
+/** Sets or takes away the garbage collector's two finalizers. */
+function applyPropagation(declaration: Pick<ResourceDeclaration, "defaultDeletionPolicy">, meta: ObjectMeta, options: DeleteOptions): void {
+  if (declaration.defaultDeletionPolicy === "Unsupported") return;
   const before = meta.finalizers ?? [];
   const orphan = shouldCarry("orphan", declaration.defaultDeletionPolicy, before, options);
   const foreground = shouldCarry("foregroundDeletion", declaration.defaultDeletionPolicy, before, options);
@@ -105,7 +104,6 @@ function applyPropagation(
   const changed = after.length !== before.length || after.some((finalizer) => !before.includes(finalizer));
   if (changed) meta.finalizers = after;
   if (meta.finalizers?.length === 0) delete meta.finalizers;
-  return changed;
 }
 
 function shouldCarry(
@@ -119,41 +117,39 @@ function shouldCarry(
     return finalizer === "orphan" && options.orphanDependents;
   if (options.propagationPolicy !== undefined && options.propagationPolicy !== null) return options.propagationPolicy === policy;
   // What an earlier request asked for stands until another says otherwise.
-  if (present.includes(finalizer)) return true;
+  const earlier = present.find((other) => other === "orphan" || other === "foregroundDeletion");
+  if (earlier !== undefined) return earlier === finalizer;
   return finalizer === "orphan" && byDefault === "Orphan";
 }
 
 /** A grace period is any int64, a bigint among them, but RFC 3339 ends with the year 9999. */
 const latestTimeMs = Date.UTC(9999, 11, 31, 23, 59, 59);
 
+/** Whether this request set a grace period, left a running one as it is, or found none to wait for. */
+type Grace = "set" | "pending" | "none";
+
 function applyGracePeriod<T extends KubernetesObject>(
   declaration: ResourceDeclaration<T>,
   object: T,
   options: DeleteOptions,
   context: RequestContext,
-): DeleteOutcome {
+): Grace {
   const graceful = declaration.gracefulDeletion;
-  if (graceful === undefined) return "remove";
+  if (graceful === undefined) return "none";
   const meta = metadataOf(object);
-  // A negative period means one second.
-  const requested =
-    options.gracePeriodSeconds === undefined || options.gracePeriodSeconds === null
-      ? undefined
-      : options.gracePeriodSeconds < 0
-        ? 1
-        : options.gracePeriodSeconds;
+  const requested = options.gracePeriodSeconds ?? undefined;
   if (meta.deletionTimestamp) return shortenGracePeriod(meta, requested, context);
   const period = graceful.gracePeriodSeconds(object, requested, context);
-  if (period === 0) return "remove";
+  options.gracePeriodSeconds = period;
   meta.deletionTimestamp = formatTime(Math.min(context.clock.wallMs() + Number(period) * 1000, latestTimeMs));
   meta.deletionGracePeriodSeconds = period;
   if (meta.generation) meta.generation += 1;
-  return "update";
+  return "set";
 }
 
-function shortenGracePeriod(meta: ObjectMeta, requested: number | undefined, context: RequestContext): DeleteOutcome {
+function shortenGracePeriod(meta: ObjectMeta, requested: number | undefined, context: RequestContext): Grace {
   const current = meta.deletionGracePeriodSeconds ?? 0;
-  if (current === 0) return "remove";
+  if (current === 0) return "none";
   if (requested === undefined || requested >= current) return "pending";
   let period = requested;
   let deadlineMs = Date.parse(meta.deletionTimestamp ?? "") + (Number(requested) - Number(current)) * 1000;
@@ -162,27 +158,15 @@ function shortenGracePeriod(meta: ObjectMeta, requested: number | undefined, con
     // Whoever runs the object still has to confirm its end, so a graceful request stays graceful.
     if (period !== 0) period = 1;
   }
-  if (period === 0) return "remove";
   meta.deletionTimestamp = formatTime(deadlineMs);
   meta.deletionGracePeriodSeconds = period;
-  return "update";
+  return "set";
 }
 
-function markDeleting(meta: ObjectMeta, context: RequestContext): boolean {
+function markDeleting(meta: ObjectMeta, context: RequestContext): void {
   const nowMs = context.clock.wallMs();
-  let changed = false;
-  if (!meta.deletionTimestamp) {
-    meta.deletionTimestamp = formatTime(nowMs);
-    // Controllers see that the object's desired state changed.
-    if (meta.generation) meta.generation += 1;
-    changed = true;
-  } else if (Date.parse(meta.deletionTimestamp) > nowMs) {
-    meta.deletionTimestamp = formatTime(nowMs);
-    changed = true;
-  }
-  if (meta.deletionGracePeriodSeconds !== 0) {
-    meta.deletionGracePeriodSeconds = 0;
-    changed = true;
-  }
-  return changed;
+  // Controllers see that the object's desired state changed.
+  if (!meta.deletionTimestamp && meta.generation) meta.generation += 1;
+  if (!meta.deletionTimestamp || Date.parse(meta.deletionTimestamp) > nowMs) meta.deletionTimestamp = formatTime(nowMs);
+  meta.deletionGracePeriodSeconds = 0;
 }

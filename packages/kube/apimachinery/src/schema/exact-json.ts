@@ -3,6 +3,7 @@
 
 import { SchemaError } from "./errors.js";
 import { describeSyntaxError } from "./json-syntax.js";
+import { withoutLoneSurrogates } from "./json-text.js";
 import { setKey } from "./values.js";
 
 /** The shortest integer beyond 2^53 has 16 digits. Digits inside names, uids and digests rarely match. */
@@ -11,7 +12,8 @@ const int64Min = -(2n ** 63n);
 const int64Max = 2n ** 63n - 1n;
 
 /** As JSON.parse, with bigints for integers beyond 2^53. Throws SchemaError MALFORMED_JSON, TOO_DEEP. */
-export function parseExactJSON(text: string): unknown {
+export function parseExactJSON(given: string): unknown {
+  const text = withoutLoneSurrogates(given);
   try {
     const plain: unknown = JSON.parse(text);
     return longNumber.test(text) ? new ExactReader(text).value() : plain;

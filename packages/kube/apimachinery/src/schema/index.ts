@@ -18,7 +18,7 @@ export {
   finalizerWarnings,
 } from "./custom/resource-rules.js";
 export { structuralSchema } from "./custom/struct-view.js";
-export type { Decoded } from "./decode.js";
+export { type Decoded, strictPath } from "./decode.js";
 export { decodeJSON } from "./decode-json.js";
 export { isSchemaError, SchemaError } from "./errors.js";
 export { parseExactJSON, stringifyExactJSON, withoutBigints } from "./exact-json.js";

@@ -7,10 +7,20 @@ import { describeSyntaxError } from "./json-syntax.js";
 /** Throws SchemaError MALFORMED_JSON. */
 export function parseJSON(text: string): unknown {
   try {
-    return JSON.parse(text);
+    return JSON.parse(withoutLoneSurrogates(text));
   } catch (error) {
     throw new SchemaError("MALFORMED_JSON", describeSyntaxError(text), { cause: error });
   }
+}
+
+const surrogateEscape = /\\ud[89a-f]/i;
+/** A pair, a lone half, or any other escape, so that an escaped backslash is never taken for the start of one. */
+const escapes = /\\(?:ud[89ab][0-9a-f]{2}\\ud[c-f][0-9a-f]{2}|(ud[89a-f][0-9a-f]{2})|.)/gi;
+
+/** Go reads half of a surrogate pair as U+FFFD. The engine would keep it, and the string would have no UTF-8 form. */
+export function withoutLoneSurrogates(text: string): string {
+  if (!surrogateEscape.test(text)) return text;
+  return text.replace(escapes, (whole, half: string | undefined) => (half?.[0] === "u" ? "\\ufffd" : whole));
 }
 
 export type JSONPath = readonly (string | number)[];
@@ -100,7 +110,7 @@ class DuplicateScan {
   #key(raw: string): void {
     const top = this.#stack.at(-1);
     if (top?.keys === undefined) return;
-    const key = raw.includes("\\") ? (JSON.parse(`"${raw}"`) as string) : raw;
+    const key = raw.includes("\\") ? (parseJSON(`"${raw}"`) as string) : raw;
     top.step = key;
     if (top.keys.has(key)) this.#found.push(this.#stack.map((container) => container.step));
     else top.keys.add(key);

@@ -7,7 +7,7 @@
 import type { Clock, Logger } from "@lenj/base";
 import { messageOf } from "@lenj/base";
 import type { FailingReconcile } from "@lenj/base/journal";
-import { isApiError, isConflict } from "@lenj/client";
+import { isApiError, isOutdatedWrite } from "@lenj/client";
 import { PlanProblem } from "./errors.js";
 
 const ATTEMPTS_MIN = 3;
@@ -63,7 +63,7 @@ export class Failures {
     streak.isClusterFault = isClusterFault(error);
     streak.retryAtMs = retryAtMs;
     streak.waitingSinceMs = undefined;
-    const afterMs = isConflict(error) ? LAGGING_AFTER_MS : FAILING_AFTER_MS;
+    const afterMs = isOutdatedWrite(error) ? LAGGING_AFTER_MS : FAILING_AFTER_MS;
     if (streak.attempts >= ATTEMPTS_MIN && this.clock.monotonicMs() - streak.sinceMs >= afterMs) this.#report(key, streak);
   }
 
@@ -128,7 +128,7 @@ const byAuthorization = /cannot \w+ resource|injected fault/;
 
 function isClusterFault(error: unknown): boolean {
   if (!isApiError(error)) return !(error instanceof PlanProblem);
-  const { code, message, reason } = error;
+  const { code, message } = error;
   if (byExtension.test(message)) return false;
-  return code === 403 ? byAuthorization.test(message) : reason === "Conflict" || [0, 401, 429].includes(code) || code >= 500;
+  return code === 403 ? byAuthorization.test(message) : isOutdatedWrite(error) || [0, 401, 429].includes(code) || code >= 500;
 }

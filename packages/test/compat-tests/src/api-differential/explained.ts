@@ -20,10 +20,6 @@ const explanations: readonly Explanation[] = [
     cases: [[/./, /^verdict: upstream 500 , Lenj 4\d\d /]],
   },
   {
-    reason: "Both refuse a patch with another uid: Lenj as a failed precondition, which its controllers rely on",
-    cases: [[/ (patch|apply) metadata\.uid /, /^verdict: upstream 422 Invalid, Lenj 409/]],
-  },
-  {
     reason: "Lenj reads an empty optional list or map as absent. Upstream does so for protobuf, and tells them apart in JSON",
     cases: [
       [/\.(ports|resizePolicy|restartPolicyRules|claims|policies|sharedCounters) =\[\]$/, /^cause only upstream/],

@@ -96,6 +96,6 @@ export class Matcher {
   }
 }
 
-export function isNamespaceItself({ resource, subresource }: AdmissionAttributes): boolean {
+function isNamespaceItself({ resource, subresource }: AdmissionAttributes): boolean {
   return resource.group === "" && resource.resource === "namespaces" && subresource === "";
 }

@@ -35,6 +35,12 @@ export function matchesRule(rule: MatchRule, { operation, resource, subresource,
 const configurations = /^(Validating|Mutating)(WebhookConfiguration|AdmissionPolicy|AdmissionPolicyBinding)$/;
 
 /** Nobody may lock out the change of what locks out. */
-export function isExempt({ kind }: { readonly kind: { readonly group: string; readonly kind: string } }): boolean {
+export function isExemptFromWebhooks({ kind }: { readonly kind: { readonly group: string; readonly kind: string } }): boolean {
   return kind.group === "admissionregistration.k8s.io" && configurations.test(kind.kind);
+}
+
+/** Policies do see webhook configurations, but no reviews. Source: pkg/kubeapiserver/admission/exclusion. */
+export function isExemptFromPolicies({ resource: { group, resource } }: Pick<RuleSubject, "resource">): boolean {
+  if (group === "admissionregistration.k8s.io") return !resource.endsWith("webhookconfigurations");
+  return group === "authentication.k8s.io" || group === "authorization.k8s.io";
 }

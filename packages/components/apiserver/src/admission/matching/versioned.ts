@@ -31,7 +31,11 @@ export async function versionedObjects(
   write: AdmissionAttributes,
   kind: GroupVersionKind,
 ): Promise<VersionedObjects> {
-  const { object, oldObject } = write;
+  const { resource, oldObject } = write;
+  // Go's types always have their structs, such as the status that a strategy has cleared.
+  const codec = resources().find(resource.group, resource.version, resource.resource)?.codec;
+  const object =
+    write.object && codec?.hasKind(write.kind) === true ? (codec.settle(write.object, write.kind) as KubeObject) : write.object;
   return {
     object: object && (await convertTo(resources, write, object, kind)),
     oldObject: oldObject && (await convertTo(resources, write, oldObject, kind)),

@@ -1,7 +1,7 @@
 // Every start of a container asks the registry: who may not pull a private image cannot use the copy that lies on a node.
 // Source: plugin/pkg/admission/alwayspullimages.
-import { newForbidden } from "@lenj/apimachinery";
 import type { AdmissionAttributes, AdmissionPlugin } from "../ports.js";
+import { forbid } from "../refusal.js";
 import { containersOf, isMadeOrChanged, type Pod, podOf } from "./pod-write.js";
 
 /** The pod whose images have to be asked for: one that brings images which it did not have. */
@@ -32,6 +32,6 @@ export const alwaysPullImages: AdmissionPlugin = {
     ].find(({ policy }) => policy !== "Always");
     if (found === undefined) return;
     const why = `${found.path}: Unsupported value: ${JSON.stringify(found.policy ?? "")}: supported values: "Always"`;
-    throw newForbidden(write.resource, write.name, why);
+    throw forbid(write, why);
   },
 };

@@ -1,7 +1,7 @@
 // Nobody keeps others off a whole zone: required anti-affinity reaches as far as a node.
 // Source: plugin/pkg/admission/antiaffinity.
-import { newForbidden } from "@lenj/apimachinery";
 import type { AdmissionPlugin } from "../ports.js";
+import { forbid } from "../refusal.js";
 import { isMadeOrChanged, podOf } from "./pod-write.js";
 
 const hostname = "kubernetes.io/hostname";
@@ -14,6 +14,6 @@ export const limitAntiAffinity: AdmissionPlugin = {
     const wide = terms.find(({ topologyKey }) => topologyKey !== hostname);
     if (wide === undefined) return;
     const why = `affinity.PodAntiAffinity.RequiredDuringScheduling has TopologyKey ${wide.topologyKey} but only key ${hostname} is allowed`;
-    throw newForbidden(write.resource, write.name, why);
+    throw forbid(write, why);
   },
 };

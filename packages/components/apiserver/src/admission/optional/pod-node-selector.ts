@@ -1,8 +1,9 @@
 // Pods of a namespace run on the nodes that its annotation, or the cluster's default, selects.
 // Source: plugin/pkg/admission/podnodeselector.
-import { isLabelValue, isQualifiedName, newForbidden } from "@lenj/apimachinery";
+import { isLabelValue, isQualifiedName } from "@lenj/apimachinery";
 import type { KubeObject } from "../../auth/ports.js";
 import type { AdmissionAttributes, AdmissionDependencies, AdmissionPlugin } from "../ports.js";
+import { forbid } from "../refusal.js";
 import { namespaceOf } from "./namespace-of.js";
 import { type Pod, podOf } from "./pod-write.js";
 import type { NodeSelectors } from "./rules.js";
@@ -25,8 +26,8 @@ export function readNodeSelectors(value: { readonly podNodeSelectorPluginConfig?
 }
 
 export function podNodeSelector({ reader, nodeSelectors = {} }: Pick<AdmissionDependencies, "reader" | "nodeSelectors">): AdmissionPlugin {
-  const refuse = ({ resource, name }: AdmissionAttributes, why: string): never => {
-    throw newForbidden(resource, name, why);
+  const refuse = (write: AdmissionAttributes, why: string): never => {
+    throw forbid(write, why);
   };
   const wantedBy = (namespace: KubeObject): Labels =>
     parseLabels(namespace.metadata?.annotations?.[annotation] ?? nodeSelectors["clusterDefaultNodeSelector"] ?? "");

@@ -1,10 +1,10 @@
 // Tolerations that pods of a namespace get, and the only ones that they may have.
 // Source: plugin/pkg/admission/podtolerationrestriction.
 import { podQOSClass } from "@lenj/api";
-import { newForbidden } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../../auth/ports.js";
 import type { AdmissionDependencies, AdmissionPlugin } from "../ports.js";
+import { forbid } from "../refusal.js";
 import { covers, mergedTolerations } from "../tolerations.js";
 import { namespaceOf } from "./namespace-of.js";
 import { isMadeOrChanged, podOf } from "./pod-write.js";
@@ -38,7 +38,7 @@ export function podTolerationRestriction({
       if (allowed.length === 0 || tolerations.every((one) => allowed.some((wide) => covers(wide, one)))) return;
       const scope = own === undefined ? "cluster" : "namespace";
       const why = `pod tolerations (possibly merged with namespace default tolerations) conflict with its ${scope} whitelist`;
-      throw newForbidden(write.resource, write.name, why);
+      throw forbid(write, why);
     },
   };
 }

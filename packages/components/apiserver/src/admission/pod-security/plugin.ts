@@ -69,9 +69,14 @@ export function podSecurity({ reader, podSecurity: configuration }: AdmissionDep
       if (of === "/namespaces" && subresource === "")
         checkNamespace(write, defaults, () => (exemptions.namespaces.has(write.name) ? [] : reader.list<Pod>(pods, write.name)));
       else if (of === "/pods" && !harmlessSubresources.has(subresource)) {
-        if (write.operation === "UPDATE" && !hasOtherPrograms(object as Pod, write.oldObject as Pod)) return;
-        if (isExempt(write, (object as Pod).spec)) return;
-        judge(write, policyIn(write, await namespaceOf(write), defaults), factsOf(object as Pod), true);
+        const pod = object as Pod;
+        if (isExempt(write, pod.spec)) return;
+        const isJudged = write.operation === "CREATE" || hasOtherPrograms(pod, write.oldObject as Pod);
+        const namespace = isJudged ? await namespaceOf(write) : reader.get<Namespace>(namespaces, undefined, write.namespace);
+        const policy = policyIn(write, namespace ?? {}, defaults);
+        const isOpen = [policy.enforce, policy.audit, policy.warn].every(({ level }) => level === "privileged");
+        if (isOpen) write.addAuditAnnotation(`${labelPrefix}enforce-policy`, "privileged:latest");
+        else if (isJudged) judge(write, policy, factsOf(pod), true);
       } else if (makersOfPods.has(of) && subresource === "") {
         const template = templateOf(object as KubeObject);
         if (template === undefined || isExempt(write, template.spec)) return;

@@ -4,11 +4,11 @@ import { getOrInsert } from "@lenj/base";
 import type { admissionregistrationv1, metav1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../../auth/ports.js";
 import { requestData } from "../expressions/request-data.js";
-import { isNamespaceItself, type MatchConstraints, Matcher, type Target } from "../matching/matcher.js";
-import { isExempt, type MatchRule } from "../matching/rules.js";
+import { type MatchConstraints, Matcher, type Target } from "../matching/matcher.js";
+import { isExemptFromPolicies, type MatchRule } from "../matching/rules.js";
 import { versionedObjects } from "../matching/versioned.js";
 import type { AdmissionAttributes, AdmissionDependencies, AdmissionTools } from "../ports.js";
-import { findParams } from "./params.js";
+import { findParams, paramResource } from "./params.js";
 
 type Binding = KubeObject & {
   readonly spec?: Pick<
@@ -52,7 +52,7 @@ export class BoundPolicies<P extends Policy> {
   async find(write: AdmissionAttributes): Promise<{ readonly bound: BoundPolicy<P>[]; readonly problems: ConfigurationProblem<P>[] }> {
     const bound: BoundPolicy<P>[] = [];
     const problems: ConfigurationProblem<P>[] = [];
-    if (isExempt(write)) return { bound, problems };
+    if (isExemptFromPolicies(write)) return { bound, problems };
     const group = "admissionregistration.k8s.io";
     const policies = this.#tools.reader.list<P>({ group, resource: `${this.#kind}admissionpolicies` });
     if (policies.length === 0) return { bound, problems };
@@ -62,12 +62,18 @@ export class BoundPolicies<P extends Policy> {
       if (own.length === 0) continue;
       const target = await this.#matcher.find(constraintsOf(policy.spec?.matchConstraints), write);
       if (target === undefined) continue;
+      const { paramKind } = policy.spec ?? {};
+      const params = paramKind && paramResource(this.#tools.resources(), paramKind);
+      if (params instanceof Error) {
+        problems.push({ policy, binding: undefined, problem: `failed to configure policy: ${params.message}` });
+        continue;
+      }
       for (const binding of own) {
         const { matchResources, paramRef } = binding.spec ?? {};
         const isWanted = matchResources === undefined || (await this.#matcher.find(constraintsOf(matchResources), write)) !== undefined;
         if (!isWanted) continue;
         try {
-          const all = findParams(this.#tools.resources(), { paramKind: policy.spec?.paramKind, paramRef }, write.namespace);
+          const all = findParams(params, paramRef, write.namespace);
           bound.push(...all.map((params) => ({ policy, binding, target, params })));
         } catch (error) {
           problems.push({ policy, binding, problem: `failed to configure binding: ${(error as Error).message}` });
@@ -83,7 +89,7 @@ export class BoundPolicies<P extends Policy> {
     write: AdmissionAttributes,
   ): Promise<{ readonly object: KubeObject | undefined; readonly facts: Readonly<Record<string, unknown>> }> {
     const { object, oldObject = null } = await versionedObjects(this.#tools.resources, write, target.kind);
-    const namespace = isNamespaceItself(write) ? undefined : await this.#matcher.namespaceOf(write);
+    const namespace = write.kind.group === "" && write.kind.kind === "Namespace" ? undefined : await this.#matcher.namespaceOf(write);
     return { object, facts: { oldObject, request: requestData(write, target), params, namespaceObject: namespaceData(namespace) } };
   }
 }

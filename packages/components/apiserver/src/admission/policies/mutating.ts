@@ -1,6 +1,6 @@
 // MutatingAdmissionPolicies: expressions that change writes.
 // Source: k8s.io/apiserver pkg/admission/plugin/policy/mutating/dispatcher.go.
-import { newForbidden, StatusError, semanticEqual, withoutKind } from "@lenj/apimachinery";
+import { StatusError, semanticEqual, withoutKind } from "@lenj/apimachinery";
 import { mutationTypes } from "@lenj/apimachinery/cel";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../../auth/ports.js";
@@ -9,6 +9,7 @@ import { type Compiled, type Condition, checkConditions, compileConditions, comp
 import { Rounds } from "../matching/rounds.js";
 import { convertTo } from "../matching/versioned.js";
 import type { AdmissionDependencies, AdmissionPlugin, AdmissionTools, MutatingAttributes } from "../ports.js";
+import { aggregate, forbid } from "../refusal.js";
 import { BoundPolicies, type BoundPolicy, compiledOnce } from "./bound-policies.js";
 import { applyOver, patchObject } from "./mutations.js";
 import { conditionEnvironment, declareVariables, PolicyEvaluation, type PolicyScope } from "./variables.js";
@@ -38,7 +39,7 @@ export function mutatingPolicies(tools: AdmissionDependencies & AdmissionTools):
     const { scope, conditions, mutations } = compile(policy);
     return withAuthorizer(tools.authorizer, write, (authorizer): Mutated => {
       const { isMatch, errors } = checkConditions(conditions, { ...facts, object, authorizer });
-      if (errors.length > 0) return { problem: errors.join(", ") };
+      if (errors.length > 0) return { problem: aggregate(errors) };
       if (!isMatch) return undefined;
       let next = object;
       for (const { isPatch, expression, compiled: program } of mutations) {
@@ -83,7 +84,7 @@ export function mutatingPolicies(tools: AdmissionDependencies & AdmissionTools):
         }
         round.end();
       }
-      if (refusals.length > 0) throw refusal(write, refusals);
+      if (refusals.length > 0) throw refusal(write, refusals, problems.length > 0 ? "Forbidden" : "Invalid");
     },
   };
 }
@@ -107,8 +108,8 @@ function refusalText(policy: KubeObject, binding: KubeObject | undefined, proble
   return `policy '${policy.metadata?.name}'${by} denied request: ${problem}`;
 }
 
-function refusal(write: MutatingAttributes, texts: readonly string[]): StatusError {
-  const { status } = newForbidden(write.resource, write.name || (write.object?.metadata?.name ?? ""), "");
+function refusal(write: MutatingAttributes, texts: readonly string[], reason: string): StatusError {
+  const { status } = forbid(write, "");
   const details = { ...status.details, causes: texts.map((message) => ({ message })) };
-  return new StatusError({ ...status, message: texts[0] ?? "", reason: "Invalid", details } as StatusError["status"]);
+  return new StatusError({ ...status, message: texts[0] ?? "", reason, details } as StatusError["status"]);
 }

@@ -1,23 +1,30 @@
 // The parameters with which a binding runs its policy. Source: k8s.io/apiserver pkg/admission/plugin/policy/generic/policy_dispatcher.go.
-import { compileLabelSelector, parseAPIVersion } from "@lenj/apimachinery";
+import { compileLabelSelector, formatAPIVersion, parseAPIVersion } from "@lenj/apimachinery";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../../auth/ports.js";
-import type { ServedResources } from "../../resources/served-resources.js";
+import { type ServedResource, type ServedResources, storeOf } from "../../resources/served-resources.js";
+
+export function paramResource(
+  resources: ServedResources,
+  { apiVersion = "", kind = "" }: admissionregistrationv1.ParamKind,
+): ServedResource | Error {
+  const { group, version } = parseAPIVersion(apiVersion);
+  const served = resources.byKind({ group, version, kind });
+  return served?.store === undefined
+    ? new Error(`failed to find resource referenced by paramKind: '${group}/${version}, Kind=${kind}'`)
+    : served;
+}
 
 /** One evaluation for each; null: without. Throws Error when the binding makes no sense. */
 export function findParams(
-  resources: ServedResources,
-  {
-    paramKind,
-    paramRef,
-  }: { paramKind?: admissionregistrationv1.ParamKind | undefined; paramRef?: admissionregistrationv1.ParamRef | undefined },
+  served: ServedResource | undefined,
+  paramRef: admissionregistrationv1.ParamRef | undefined,
   namespace: string,
 ): readonly (KubeObject | null)[] {
-  if (paramKind === undefined || paramRef === undefined) return [null];
-  const { apiVersion = "", kind = "" } = paramKind;
-  const served = resources.byKind({ ...parseAPIVersion(apiVersion), kind });
-  const store = served?.store;
-  if (served === undefined || store === undefined) throw new Error(`paramKind kind \`${apiVersion}, Kind=${kind}\` not known`);
+  if (served === undefined || paramRef === undefined) return [null];
+  const { group, version, kind } = served.declaration.gvk;
+  const apiVersion = formatAPIVersion(group, version);
+  const store = storeOf(served);
   const isNamespaced = served.declaration.scope === "Namespaced";
   if (!isNamespaced && paramRef.namespace) throw new Error("paramRef.namespace must not be provided for a cluster-scoped `paramKind`");
   const within = paramRef.namespace || namespace;
@@ -29,9 +36,9 @@ export function findParams(
   return found.map((object) => ({ apiVersion, kind, ...object }));
 
   function find(): readonly KubeObject[] {
-    const cache = (store as NonNullable<typeof store>).cache;
+    const cache = store.cache;
     if (paramRef?.name) {
-      const state = cache.get((store as NonNullable<typeof store>).keyOf(within, paramRef.name));
+      const state = cache.get(store.keyOf(within, paramRef.name));
       return state === undefined ? [] : [state.object as KubeObject];
     }
     const selector = compileLabelSelector((paramRef?.selector ?? {}) as never);

@@ -1,11 +1,12 @@
 // ValidatingAdmissionPolicies: expressions that judge writes, with the consequences that their bindings name.
 // Source: k8s.io/apiserver pkg/admission/plugin/policy/validating/{dispatcher,validator}.go.
-import { newForbidden, StatusError } from "@lenj/apimachinery";
+import { StatusError } from "@lenj/apimachinery";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../../auth/ports.js";
 import { withAuthorizer } from "../expressions/authorizer.js";
 import { type Compiled, type Condition, checkConditions, compileConditions, compileExpression } from "../expressions/conditions.js";
 import type { AdmissionAttributes, AdmissionDependencies, AdmissionPlugin, AdmissionTools } from "../ports.js";
+import { aggregate, forbid } from "../refusal.js";
 import { BoundPolicies, type BoundPolicy, compiledOnce } from "./bound-policies.js";
 import { conditionEnvironment, declareVariables, PolicyEvaluation, type PolicyScope } from "./variables.js";
 
@@ -106,7 +107,7 @@ function judge(policy: Policy, compiled: CompiledPolicy, data: Readonly<Record<s
   const isLenient = policy.spec?.failurePolicy === "Ignore";
   if (conditions.length > 0) {
     const { isMatch, errors } = checkConditions(conditions, data);
-    if (errors.length > 0 && !isLenient) return { ...nothingFound, denials: [{ index: 0, message: errors.join(", "), reason: "" }] };
+    if (errors.length > 0 && !isLenient) return { ...nothingFound, denials: [{ index: 0, message: aggregate(errors), reason: "" }] };
     if (!isMatch) return nothingFound;
   }
   const evaluation = new PolicyEvaluation(scope, data);
@@ -140,7 +141,7 @@ function refusalText(policy: KubeObject, binding: KubeObject | undefined, messag
 }
 
 function refusal(write: AdmissionAttributes, message: string, reason: string): StatusError {
-  const { status } = newForbidden(write.resource, write.name || (write.object?.metadata?.name ?? ""), message);
+  const { status } = forbid(write, message);
   const details = { ...status.details, causes: [...(status.details?.causes ?? []), { message }] };
   return new StatusError({ ...status, reason, code: codes[reason] ?? 422, details } as StatusError["status"]);
 }

@@ -40,15 +40,13 @@ export function mutatingWebhooks(tools: AdmissionDependencies & AdmissionTools):
     return isChanged;
   };
 
-  const patched = async ({ objects, webhook }: Invocation, patch: readonly object[], write: MutatingAttributes): Promise<boolean> => {
+  const patched = async ({ objects }: Invocation, patch: readonly object[], write: MutatingAttributes): Promise<boolean> => {
     const old = cloneJSON(write.object);
     let next: KubeObject;
     try {
       next = applyJSONPatch(cloneJSON(objects.object) as never, patch as never) as KubeObject;
     } catch (error) {
-      throw newInternalError(
-        new Error(`cannot apply the patch of admission webhook ${JSON.stringify(webhook.name)}: ${(error as Error).message}`),
-      );
+      throw newInternalError(error);
     }
     write.replaceObject(await convertTo(tools.resources, write, next, write.kind));
     return !semanticEqual(old, write.object);

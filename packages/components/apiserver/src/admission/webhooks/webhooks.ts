@@ -10,7 +10,7 @@ import { withAuthorizer } from "../expressions/authorizer.js";
 import { type Condition, checkConditions, compileConditions } from "../expressions/conditions.js";
 import { requestData } from "../expressions/request-data.js";
 import { type MatchConstraints, Matcher, type Target } from "../matching/matcher.js";
-import { isExempt } from "../matching/rules.js";
+import { isExemptFromWebhooks } from "../matching/rules.js";
 import { type VersionedObjects, versionedObjects } from "../matching/versioned.js";
 import type { AdmissionAttributes, AdmissionDependencies, AdmissionTools } from "../ports.js";
 import { makeReview, type ReviewResponse, readResponse, rejection } from "./review.js";
@@ -51,7 +51,7 @@ export class Webhooks {
 
   /** In the order in which they are asked. */
   for(write: AdmissionAttributes): readonly ConfiguredWebhook[] {
-    if (isExempt(write)) return [];
+    if (isExemptFromWebhooks(write)) return [];
     const configurations = this.#tools.reader.list<Configuration>({ group: "admissionregistration.k8s.io", resource: this.#resource });
     return configurations.flatMap((configuration) => this.#compile(configuration)).map((webhook, index) => ({ ...webhook, index }));
   }

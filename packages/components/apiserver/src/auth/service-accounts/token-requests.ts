@@ -6,11 +6,18 @@ import type { authenticationv1, corev1 } from "@lenj/proto/k8s";
 import type { KubeObject, ObjectReader, ReviewHandler } from "../ports.js";
 import type { TokenKeys, TokenSettings } from "./token-keys.js";
 
+const defaultSeconds = 3_600;
 const shortestSeconds = 600;
 const longestSeconds = 2 ** 32;
 /** A pod's default token lives on for a year for clients that never reload it, and says when it should have been reloaded. */
 const defaultPodSeconds = 3_607;
 const extendedSeconds = 365 * 24 * 3_600;
+
+/** For decoding: a TokenRequest is no resource, so no declaration has its defaults. */
+export function setTokenDefaults(object: KubeObject): void {
+  const request = object as authenticationv1.TokenRequest;
+  request.spec = { ...request.spec, expirationSeconds: request.spec?.expirationSeconds ?? defaultSeconds };
+}
 
 /** Answers POST serviceaccounts/<name>/token. */
 export function tokenRequestHandler(
@@ -18,7 +25,7 @@ export function tokenRequestHandler(
   settings: TokenSettings,
   { reader, clock, random }: { readonly reader: ObjectReader; readonly clock: Clock; readonly random: Random },
 ): ReviewHandler {
-  return async ({ namespace, name, object, signal }) => {
+  return async ({ namespace, name, object, signal, validate, audit }) => {
     if (keys.signing === undefined) throw newInternalError(new Error("no signing key is set up for service account tokens"));
     const request = object as KubeObject & authenticationv1.TokenRequest;
     checkSubject(request, { namespace, name });
@@ -29,9 +36,13 @@ export function tokenRequestHandler(
       const why = `the UID in the token request (${wantedUID}) does not match the UID of the service account (${accountUID})`;
       throw newConflict({ group: "authentication.k8s.io", resource: "TokenRequest" }, name, why);
     }
-    const asked = request.spec?.expirationSeconds ?? 3_600;
+    const asked = request.spec?.expirationSeconds ?? defaultSeconds;
     if (asked < shortestSeconds) throw invalidDuration(asked, "may not specify a duration less than 10 minutes");
     if (asked > longestSeconds) throw invalidDuration(asked, "may not specify a duration larger than 2^32 seconds");
+    const audiences = (request.spec?.audiences ?? []).length > 0 ? [...(request.spec?.audiences ?? [])] : [...settings.audiences];
+    const metadata = { ...request.metadata, name, namespace, uid: accountUID, creationTimestamp: formatTime(clock.wallMs()) };
+    const completed = { ...request, metadata, spec: { ...request.spec, audiences, expirationSeconds: asked } } as KubeObject;
+    await validate?.(completed);
     // Clients in Go send null for what they leave out.
     const bound = request.spec?.boundObjectRef ?? undefined;
     const target = bound === undefined ? undefined : await readBoundObject(bound, namespace, reader, signal);
@@ -40,7 +51,6 @@ export function tokenRequestHandler(
       throw newBadRequest(
         `cannot bind token for serviceaccount ${JSON.stringify(name)} to pod running with different serviceaccount name.`,
       );
-    const audiences = (request.spec?.audiences ?? []).length > 0 ? [...(request.spec?.audiences ?? [])] : [...settings.audiences];
     const nowSeconds = Math.floor(clock.wallMs() / 1_000);
     // Only for the API's own audience: others may not know that the token was to be reloaded.
     const isExtended =
@@ -53,12 +63,14 @@ export function tokenRequestHandler(
       name: nodeName,
       uid: reader.get({ group: "", resource: "nodes" }, undefined, nodeName)?.metadata?.uid ?? "",
     };
+    const jti = generateUID(random);
+    audit?.annotate("authentication.kubernetes.io/issued-credential-id", `JTI=${jti}`);
     const token = signJWT(keys.signing, {
       aud: audiences,
       exp: expires,
       iat: nowSeconds,
       iss: settings.issuers[0],
-      jti: generateUID(random),
+      jti,
       "kubernetes.io": {
         namespace,
         ...(node && { node }),
@@ -70,11 +82,7 @@ export function tokenRequestHandler(
       sub: `system:serviceaccount:${namespace}:${name}`,
     });
     const expirationTimestamp = formatTime((nowSeconds + asked) * 1_000);
-    return {
-      ...request,
-      spec: { ...request.spec, audiences, expirationSeconds: asked },
-      status: { token, expirationTimestamp },
-    } as KubeObject;
+    return { ...completed, status: { token, expirationTimestamp } } as KubeObject;
   };
 }
 

@@ -1,6 +1,7 @@
 // Reads /stats/summary of a node's kubelet.
 
 import { request } from "node:https";
+import { newNotFound } from "@lenj/apimachinery";
 import { fetchText } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ObjectReader } from "../../auth/ports.js";
@@ -15,7 +16,8 @@ const answerBytesMax = 16 << 20;
 export function kubeletSummaries(reader: ObjectReader, kubelets: KubeletAccess): AskKubelet {
   return async (nodeName, signal) => {
     const node = reader.get<corev1.Node>({ group: "", resource: "nodes" }, undefined, nodeName);
-    const { host, port } = kubeletOf(node, nodeName, kubelets.preferredAddressTypes);
+    if (node === undefined) throw newNotFound({ group: "", resource: "nodes" }, nodeName);
+    const { host, port } = kubeletOf(node, kubelets.preferredAddressTypes);
     const { cert, key, ca } = kubelets;
     const asked = request({ host, port, path: "/stats/summary", cert, key, ca, rejectUnauthorized: ca !== undefined, signal });
     const { code, text } = await fetchText(asked, answerBytesMax);

@@ -11,8 +11,8 @@ import { ignoring } from "@lenj/base";
 import {
   type EventRecorder,
   type Informer,
-  isConflict,
   isNotFound,
+  isOutdatedWrite,
   type KubeObject,
   objectName,
   qualifiedResource,
@@ -224,7 +224,7 @@ class GarbageCollector {
       });
       return true;
     } catch (error) {
-      if (isConflict(error) || isNotFound(error)) return false;
+      if (isOutdatedWrite(error) || isNotFound(error)) return false;
       throw error;
     }
   }
@@ -316,7 +316,8 @@ class GarbageCollector {
       await this.#context.client.delete(gvrOf(node.resource), keyOf(node), { preconditions, propagationPolicy, ...call });
     } catch (error) {
       if (isNotFound(error)) return;
-      const live = seen !== undefined && isConflict(error) ? await this.#read(node.resource, node.namespace, node.name, call) : undefined;
+      const live =
+        seen !== undefined && isOutdatedWrite(error) ? await this.#read(node.resource, node.namespace, node.name, call) : undefined;
       if (live?.metadata?.uid !== node.uid || !isSameJSON(live.metadata.ownerReferences, ownerReferences)) throw error;
       await this.#delete(node, undefined, propagationPolicy, call);
     }

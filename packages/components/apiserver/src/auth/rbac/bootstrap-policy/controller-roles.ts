@@ -167,7 +167,6 @@ export const controllerRoles: readonly BootstrapRole[] = [
       { apiGroups: [""], resources: ["persistentvolumeclaims/status"], verbs: ["patch", "update"] },
       { apiGroups: [""], resources: ["persistentvolumeclaims"], verbs: ["get", "list", "watch"] },
       { apiGroups: ["", "events.k8s.io"], resources: ["events"], verbs: ["create", "patch", "update"] },
-      { apiGroups: [""], resources: ["services"], verbs: ["get"] },
     ],
   },
   {

@@ -1,0 +1,106 @@
+// Stores a new object. Source: k8s.io/apiserver pkg/registry/generic/registry/store.go Create.
+import {
+  beforeCreateInSteps,
+  cloneJSON,
+  initializeNewObject,
+  isStatusError,
+  type KubernetesObject,
+  metadataOf,
+  newAlreadyExists,
+  newGenerateNameConflict,
+  newPlainError,
+  type RequestContext,
+  StatusError,
+} from "@lenj/apimachinery";
+import { CachedObject } from "../core/cached-object.js";
+import { isStorageError } from "../core/storage.js";
+import { type Call, contextOf, groupResourceOf } from "../handlers/call.js";
+import { nothingToFinish } from "../handlers/extension.js";
+import type { RegistryContext, Validate } from "../handlers/handler-context.js";
+import { storeOf } from "../resources/served-resources.js";
+
+/** Tries of a generated name before the client is told. Source: store.go maxNameGenerationCreateAttempts. */
+const generatedNameAttempts = 8;
+
+export interface Creation {
+  readonly dryRun: boolean;
+  readonly validate: Validate;
+  /** Server-side apply: an object that is too large with its managed fields is refused. */
+  readonly needsManagedFields: boolean;
+}
+
+/** Takes `object` over. Returns the stored state; for a dry run the state that would have been stored, with revision 0. */
+export async function createStored(
+  context: RegistryContext,
+  call: Call,
+  object: KubernetesObject,
+  creation: Creation,
+): Promise<CachedObject> {
+  const requestContext = contextOf(call, context, creation.dryRun);
+  const isGenerated = !object.metadata?.name && Boolean(object.metadata?.generateName);
+  const untouched = isGenerated ? cloneJSON(object) : object;
+  for (let attempt = 1; ; attempt += 1) {
+    // Another name for the same admitted object.
+    const candidate = attempt === 1 ? object : cloneJSON(untouched);
+    initializeNewObject(candidate, requestContext);
+    try {
+      const state = await createOnce(context, call, candidate, creation, requestContext);
+      if (!creation.dryRun) context.journal.record(call, "create", { state, change: "written" });
+      return state;
+    } catch (error) {
+      if (!isStatusError(error, "AlreadyExists")) throw error;
+      if (!isGenerated) throw await explainExisting(call, object, error);
+      if (attempt >= generatedNameAttempts) throw newGenerateNameConflict(groupResourceOf(call), candidate.metadata?.name ?? "");
+    }
+  }
+}
+
+async function createOnce(
+  { slicer }: RegistryContext,
+  call: Call,
+  object: KubernetesObject,
+  { validate, needsManagedFields }: Creation,
+  requestContext: RequestContext,
+): Promise<CachedObject> {
+  const { declaration, resource } = call.endpoint;
+  const finish = (await resource.extension?.beginCreate?.(object, call, requestContext.dryRun)) ?? nothingToFinish;
+  let isCommitted = false;
+  try {
+    for (const warning of await slicer.run(object, beforeCreateInSteps(declaration, object, requestContext), call.signal))
+      call.warnings.add(warning);
+    await validate(object);
+    const store = storeOf(resource);
+    const key = store.keyOf(call.namespace, object.metadata?.name ?? "");
+    const stored = asReadBack(call, object);
+    if (requestContext.dryRun) {
+      if ((await store.get(key, call.signal)) !== undefined) throw newAlreadyExists(groupResourceOf(call), object.metadata?.name ?? "");
+      return new CachedObject(key, 0, resource.codec.settle(stored, declaration.gvk, true));
+    }
+    // Upstream finds it when it stores the object, so other errors come first and a dry run passes.
+    if (object.metadata?.resourceVersion) throw newPlainError("resourceVersion should not be set on objects to be created");
+    const created = await store.create(key, stored, call.signal).catch((error: unknown) => {
+      // As upstream, an object that fits only without its managed fields is stored without them.
+      if (needsManagedFields || !isStorageError(error, "TOO_LARGE")) throw error;
+      delete metadataOf(stored).managedFields;
+      return store.create(key, stored, call.signal);
+    });
+    isCommitted = true;
+    return created;
+  } finally {
+    await finish(isCommitted);
+  }
+}
+
+/** A custom resource with the defaults that its strategy removed: every read adds them, the default of `status` among them. */
+function asReadBack({ endpoint: { declaration, resource } }: Call, object: KubernetesObject): KubernetesObject {
+  return declaration.definition === undefined ? object : resource.codec.normalize(object, declaration.gvk).object;
+}
+
+/** Says so if the name is taken by an object that is terminating. */
+async function explainExisting(call: Call, { metadata }: KubernetesObject, error: StatusError): Promise<StatusError> {
+  const store = storeOf(call.endpoint.resource);
+  // The name is taken, whether or not this read succeeds.
+  const existing = await store.get(store.keyOf(call.namespace, metadata?.name ?? ""), call.signal).catch(() => undefined);
+  if (!existing?.object.metadata?.deletionTimestamp) return error;
+  return new StatusError({ ...error.status, message: `object is being deleted: ${error.status.message}` });
+}

@@ -1,0 +1,16 @@
+// Failed preconditions in upstream's words.
+import { newConflict, type StatusError } from "@lenj/apimachinery";
+import { type Call, groupResourceOf } from "../handlers/call.js";
+import { storeOf } from "../resources/served-resources.js";
+
+export function preconditionText(part: "UID" | "ResourceVersion", wanted: string, present = ""): string {
+  return `Precondition failed: ${part} in precondition: ${wanted}, ${part} in object meta: ${present}`;
+}
+
+/** A precondition that upstream checks in its storage layer. Source: k8s.io/apiserver pkg/storage/interfaces.go Preconditions.Check. */
+export function newStoragePreconditionFailed(call: Call, text: string): StatusError {
+  const store = storeOf(call.endpoint.resource);
+  const key = store.keyPrefix + store.keyOf(call.namespace, call.name);
+  const why = `StorageError: invalid object, Code: 4, Key: ${key}, ResourceVersion: 0, AdditionalErrorMsg: ${text}`;
+  return newConflict(groupResourceOf(call), call.name, why);
+}

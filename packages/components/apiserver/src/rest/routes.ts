@@ -1,0 +1,50 @@
+// Which methods a path of a served resource has. Upstream's router answers for built-in kinds, and one handler for all custom resources.
+// Source: k8s.io/apiserver pkg/endpoints/installer.go, k8s.io/apiextensions-apiserver pkg/apiserver/customresource_handler.go.
+import { nameIsPathSegment, newBadRequest, newMethodNotSupported, StatusError, type Verb } from "@lenj/apimachinery";
+import type { RequestInfo } from "../core/request-info.js";
+import { spansNamespaces } from "../handlers/call.js";
+import type { Endpoint } from "../resources/served-resources.js";
+
+/** Throws StatusError for a request that no handler may see. */
+export function checkRoute(request: RequestInfo, method: string, { declaration, subresource }: Endpoint): void {
+  const { verb, namespace, parts } = request;
+  const name = parts[1] ?? "";
+  const isCustom = declaration.definition !== undefined;
+  if (declaration.scope === "Namespaced" && namespace === "" && (name !== "" || !spansNamespaces(verb)))
+    throw isCustom || name !== "" ? unknownPath() : methodNotAllowed();
+  // What a server behind a proxy is asked is its own affair: OPTIONS, for one.
+  if (subresource?.name === "proxy") return;
+  if (parts.length > 3 && !isCustom) throw unknownPath();
+  const isMisplaced = subresource === undefined && (name === "" ? verb === "update" || verb === "patch" : verb === "create");
+  const isKnown = (subresource ?? declaration).verbs.includes(verb as Verb);
+  if (!isCustom && (isMisplaced || !isKnown)) throw methodNotAllowed();
+  if (!isKnown) throw newMethodNotSupported({ group: request.apiGroup, resource: request.resource }, verb || method.toLowerCase());
+  const problems = nameIsPathSegment(name, false);
+  if (problems.length > 0) throw newBadRequest(`Name parameter invalid: ${JSON.stringify(name)}: ${problems.join(";")}`);
+}
+
+export function unknownPath(): StatusError {
+  return new StatusError({
+    kind: "Status",
+    apiVersion: "v1",
+    metadata: {},
+    status: "Failure",
+    message: "the server could not find the requested resource",
+    reason: "NotFound",
+    details: {},
+    code: 404,
+  });
+}
+
+export function methodNotAllowed(): StatusError {
+  return new StatusError({
+    kind: "Status",
+    apiVersion: "v1",
+    metadata: {},
+    status: "Failure",
+    message: "the server does not allow this method on the requested resource",
+    reason: "MethodNotAllowed",
+    details: {},
+    code: 405,
+  });
+}
