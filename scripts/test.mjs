@@ -27,6 +27,7 @@ import { isSlow, needsQuiet, recordTimes, shardsOf, wallSecondsOf } from "./test
 import { stopSharedLab } from "./test/shared-labs.mjs";
 import { formatSummary, formatTimes, resultOf, totalOf } from "./test/summary.mjs";
 import { installSystemPackages } from "./test/system-packages.mjs";
+import { provideUpstream } from "./test/upstream.mjs";
 import { root } from "./workspaces.mjs";
 
 const jest = `${root}node_modules/jest/bin/jest.js`;
@@ -55,6 +56,7 @@ else setUp();
 if (options.full) await installSystemPackages(options.yes);
 if (options.full) await downloadKubectls();
 if (options.full) provideCompose();
+if (options.full) provideUpstream();
 if (options.prepare) process.exit();
 const { results, leftOut, overBudget = [], manual } = isQuick ? await runQuick() : await runSelection();
 const { passed, failed, skipped } = totalOf(results);

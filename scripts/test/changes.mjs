@@ -9,7 +9,7 @@ const recentHours = 4;
 
 /** The files of packages/test/e2e run the built programs, so their imports do not show which packages they are about. */
 export const subjects = {
-  "apps/cli": /^(bad-input|compact|configure|impatient|kind|lab\.|left-intact|manual|oldest-node|smoke|state-directory|install)/,
+  "apps/cli": /^(bad-input|compact|configure|impatient|kind|lab\.|left-intact|manual|oldest-node|smoke|state-directory|install|upstream)/,
   "apps/dashboard": /^dashboard/,
   "apps/playground": /^(playground|site)/,
   "components/apiserver": /^(api-faults|clients|helm|kubectl|manifests|monitoring|throttled|versions)/,
@@ -27,7 +27,7 @@ export const subjects = {
   "lab/chaos-mesh": /^chaos-mesh/,
   "lab/images": /^images/,
   "lab/lab":
-    /fault|^(compose|earlier-state|egress|every-process|failures|fallback|hardships|lab|power|process-backend|readiness|rootless|same-lab|supervisor|two-machines)/,
+    /fault|^(compose|earlier-state|egress|every-process|failures|fallback|hardships|lab|power|process-backend|readiness|rootless|same-lab|supervisor|two-machines|upstream)/,
   "lab/virtual-lab": /^(course.*\.int|playground)/,
   "lib/consistency": /^(chaos-examples|experiment-tools)/,
   "lib/grpc": /^grpc/,

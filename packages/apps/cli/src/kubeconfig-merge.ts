@@ -46,11 +46,11 @@ export function unmergeKubeconfig(text: string, name: string, before: string): s
   return formatLike(text, document);
 }
 
-/** Whether the text has a cluster, user or context called `name` that no lab put there. A lab's cluster has the extension of its gRPC API. */
+/** Whether the text has a cluster, user or context called `name` that no lab put there. A lab's cluster has an extension of Lenj's. */
 export function hasForeignEntry(text: string, name: string): boolean {
   const config = readDocument(text).toJS() as Partial<Kubeconfig>;
   const find = (list: (typeof lists)[number]): Entry | undefined => (config[list] as Entry[] | undefined)?.find((one) => one.name === name);
-  return lists.some((list) => find(list) !== undefined) && !JSON.stringify(find("clusters") ?? {}).includes('"lenj.dev/grpc"');
+  return lists.some((list) => find(list) !== undefined) && !JSON.stringify(find("clusters") ?? {}).includes('"name":"lenj.dev/');
 }
 
 /** The fields of the cluster called `name`, or else of the first. */

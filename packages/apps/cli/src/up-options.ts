@@ -20,11 +20,13 @@ import {
   realGroupsOf,
   realGroupsProblem,
   runsEtcd,
+  type Upstream,
 } from "@lenj/lab";
 import { groupLabel, parseNodeGroup } from "@lenj/node-autoscaler/groups";
 import type { IPFamily } from "./arguments.js";
 import { type EgressHost, planEgress } from "./egress-options.js";
 import { mergeComponents } from "./lab-file/components.js";
+import { checkUpstream, checkUpstreamHost, releaseOfUpstream } from "./upstream-options.js";
 import { checkVersionChange } from "./version-options.js";
 
 export type Backend = "namespaces" | "process" | "compose";
@@ -38,6 +40,8 @@ export interface UpFlags extends ClockOptions {
   /** From `npm start`, for a new lab. */
   readonly runsOnlyExamples?: true;
   readonly kubernetesVersion?: string;
+  /** An absolute path. */
+  readonly upstream?: string;
   readonly systemPods?: boolean;
   /** From `lenj kind`, for a new lab. */
   readonly kind?: KindCluster;
@@ -81,9 +85,13 @@ export interface UpHost extends HostCapacity, EgressHost {
   readonly hasMkfs: boolean;
   readonly canOpenFuse: boolean;
   readonly hasContainerd: boolean;
+  readonly hasCNIPlugins?: boolean;
+  readonly hasCgroupV1?: boolean;
   /** The cgroup controllers that nodes would get. */
   readonly controllers: readonly string[];
   readonly nowMs: number;
+  /** What the directory of `--upstream`, or the remembered one, has now. */
+  readonly upstream?: Upstream | undefined;
 }
 
 export type PlannedConfig = Omit<LabConfig, "id" | "project" | "ports" | "member" | "isGuessed">;
@@ -113,6 +121,12 @@ function differencesOf(flags: UpFlags, config: LabConfig): Record<string, string
     ["fake-pods", flags.backend && true, !config.runsOnlyExamples, "fake nodes that run only the examples"],
     ["nodes", flags.nodes, config.nodes, plural(config.nodes, "node")],
     ["kubernetes-version", flags.kubernetesVersion, version, `Kubernetes ${version}`],
+    [
+      "upstream",
+      flags.upstream,
+      config.upstream?.directory,
+      config.upstream ? `--upstream ${config.upstream.directory}` : "Lenj's components",
+    ],
     ["system-pods", flags.systemPods, config.hasSystemPods ?? false],
     ["store-replicas", flags.storeReplicas, config.storeReplicas, plural(config.storeReplicas, "store replica")],
     ["apiservers", flags.apiservers, apiservers, plural(apiservers, "api-server")],
@@ -146,8 +160,9 @@ function differencesOf(flags: UpFlags, config: LabConfig): Record<string, string
   return Object.fromEntries(different.map(([flag, , , description]) => [flag, description ?? `a different --${flag}`]));
 }
 
-function checkFixed(different: Record<string, string>, { isGuessed }: LabConfig): void {
-  for (const flag of ["backend", "store-replicas", ...(isGuessed ? [] : ["ip-families", "clock", "node-disk"])])
+function checkFixed(different: Record<string, string>, { isGuessed, upstream }: LabConfig): void {
+  const unlessGuessed = ["ip-families", "clock", "node-disk", ...(upstream === undefined ? ["upstream"] : [])];
+  for (const flag of ["backend", "store-replicas", ...(isGuessed ? [] : unlessGuessed)])
     if (flag in different)
       throw new Error(
         `Cannot change --${flag}: this lab was created with ${different[flag]}. To start over, delete it with \`lenj down --purge\`.`,
@@ -194,11 +209,13 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
   const hostPorts = flags.allowHostPort ?? last?.allowedHostPorts ?? [];
   const logins = flags.registryLogin ?? last?.registryLogins ?? [];
   const egress = planEgress(flags.egress, last, backend ?? "namespaces", host);
+  const release = host.upstream && releaseOfUpstream(host.upstream, flags.kubernetesVersion);
   const config = withoutUndefined<PlannedConfig>({
     backend: backend === "process" ? backend : undefined,
     runsOnlyExamples: flags.runsOnlyExamples ?? (flags.backend === undefined ? last?.runsOnlyExamples : undefined),
     containers: backend === "compose" || undefined,
-    kubernetesVersion: unless(kubernetesRelease, flags.kubernetesVersion ?? last?.kubernetesVersion),
+    kubernetesVersion: unless(kubernetesRelease, release ?? flags.kubernetesVersion ?? last?.kubernetesVersion),
+    upstream: host.upstream,
     hasSystemPods: (flags.systemPods ?? last?.hasSystemPods) || undefined,
     kind: last?.kind ?? flags.kind,
     isolateNodes:
@@ -208,7 +225,7 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
     mounts: flags.mount ?? last?.mounts,
     nodes: flags.nodes ?? last?.nodes ?? (backend === "compose" ? 2 : 3),
     storeReplicas: last?.storeReplicas ?? flags.storeReplicas ?? (isCompact ? 1 : 3),
-    containerRuntime: flags.containerRuntime ?? last?.containerRuntime ?? "embedded",
+    containerRuntime: flags.containerRuntime ?? (host.upstream ? "containerd" : (last?.containerRuntime ?? "embedded")),
     nodeMemoryBytes: flags.nodeMemory ?? last?.nodeMemoryBytes,
     nodeCPUs: flags.nodeCpus ?? last?.nodeCPUs,
     nodeDiskBytes: flags.nodeDisk ?? last?.nodeDiskBytes,
@@ -232,10 +249,11 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
     hasIPv6: (flags.ipFamilies?.includes("ipv6") ?? last?.hasIPv6) || undefined,
     joinAddress: last?.joinAddress,
   });
+  if (config.upstream !== undefined) checkUpstream(config);
   if (last !== undefined && !last.isGuessed) checkVersionChange(last.kubernetesVersion, config.kubernetesVersion);
   if (config.hasSystemPods && (backend ?? "namespaces") !== "namespaces")
     throw new Error(`--system-pods needs the namespaces backend, and this lab has the ${backend} backend.`);
-  if (config.kind !== undefined && !(config.hasSystemPods && config.nodes >= config.kind.controlPlanes))
+  if (config.kind !== undefined && !((config.hasSystemPods || config.upstream) && config.nodes >= config.kind.controlPlanes))
     throw new Error(`A kind cluster keeps its system pods and its ${plural(config.kind.controlPlanes, "control plane node")}.`);
   if (last?.hasChaosMesh && !config.hasChaosMesh)
     throw new Error("Cannot turn --chaos-mesh off: its resources need their controller. To start over, run `lenj down --purge`.");
@@ -277,6 +295,7 @@ function checkNodes(config: PlannedConfig, last: LabConfig | undefined, host: Up
     const problem = config[limit.key] === last?.[limit.key] ? undefined : limitProblem(limit, config, host);
     if (problem !== undefined) throw new Error(`Cannot enforce ${limit.flag}: ${problem}. Remove it from the command or the file.`);
   }
+  if (config.upstream !== undefined) checkUpstreamHost(host);
   if (config.containerRuntime === "containerd" && !host.hasContainerd)
     throw new Error("--container-runtime containerd needs the command containerd. Install it, or use --container-runtime embedded.");
 }

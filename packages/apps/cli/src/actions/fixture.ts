@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { existsSync, mkdtempSync, rmdirSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { bridgeLabApi, isUp, type Lab, readOwnLab, readStatus } from "@lenj/lab/drivers";
+import { bridgeLabApi, isUp, type Lab, readOwnLab, readStatus, sdkKubeconfigOf } from "@lenj/lab/drivers";
 
 const self = process.argv.slice(1, 2);
 const stopSignals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
@@ -59,7 +59,7 @@ async function announce(state: string): Promise<Lab> {
   const isRunning = isCompose ? (await readStatus(lab)).processes.some((one) => one.state === "running") : await isUp(lab);
   if (!isRunning) throw new Error(`The lab in ${state} is not running. Start it with \`lenj up\`, or unset LENJ_TEST_STATE.`);
   process.stdout.write(
-    `${JSON.stringify({ state: lab.paths.state, kubeconfig: join(lab.paths.state, "kubeconfig"), labApi: `127.0.0.1:${labApi}` })}\n`,
+    `${JSON.stringify({ state: lab.paths.state, kubeconfig: sdkKubeconfigOf(lab.config, lab.paths), labApi: `127.0.0.1:${labApi}` })}\n`,
   );
   return lab;
 }

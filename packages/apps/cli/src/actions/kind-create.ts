@@ -9,6 +9,7 @@ import { type KindCluster, quoteIfNeeded } from "@lenj/lab";
 import { openMapping, removeNamespaces } from "@lenj/lab/backends";
 import { findLabToStop, type Lab, readUserText, stateOfKindCluster } from "@lenj/lab/drivers";
 import type { Command } from "commander";
+import { findUpstream } from "../drivers/find-upstream.js";
 import { type ConvertedCluster, convertClusterFile } from "../kind/cluster-file.js";
 import { findCluster, type Log, listClusters, nodeNamesOf, withClusterLock } from "../kind/drivers/clusters.js";
 import { findUnusablePorts } from "../kind/drivers/host-ports.js";
@@ -19,6 +20,7 @@ import { describeRefused } from "../lab-file/conversion.js";
 import { honoursFlag, takesText } from "../lab-file/drivers/check-components.js";
 import { NotReadyError, PortInUseError } from "../start-errors.js";
 import type { UpFlags } from "../up-options.js";
+import { releaseOfUpstream } from "../upstream-options.js";
 import { down } from "./down.js";
 import { startLab } from "./up.js";
 import { readUpConfig, withAbsolutePaths } from "./up-config.js";
@@ -38,7 +40,8 @@ const defaults: UpFlags = { compact: true, isolateNodes: true, registryPort: 0, 
 export async function createCluster(options: CreateOptions, up: Command, log: Log): Promise<void> {
   const file = process.env["LENJ_KIND_OPTIONS"];
   const own = file ? readUpConfig(file, up) : {};
-  const cluster = await readCluster(options, own.kubernetesVersion ?? kubernetesRelease);
+  const release = own.upstream === undefined ? undefined : releaseOfUpstream(await findUpstream(own.upstream));
+  const cluster = await readCluster(options, release ?? own.kubernetesVersion ?? kubernetesRelease);
   if (process.platform !== "linux") throw new Error("`lenj kind` needs Linux or WSL2. On this host, use `lenj up --config FILE`.");
   const { name } = cluster.flags.kind;
   checkNameIsFree(name, stateOfKindCluster(name));
@@ -68,7 +71,8 @@ async function startCluster({ flags }: ConvertedCluster, options: CreateOptions,
       components,
       kind: await withEndpointPort(flags.kind),
     };
-    const lab = await startLab({ ...merged, backend: "namespaces", systemPods: true, state }, (text) => log(` • ${text}`));
+    const systemPods = own.upstream === undefined;
+    const lab = await startLab({ ...merged, backend: "namespaces", systemPods, state }, (text) => log(` • ${text}`));
     const { ingress, registry } = lab.config.ports;
     log(` • Lenj's ingress proxy is at the ports ${ingress?.join(" and ")}, and its registry at localhost:${registry}`);
     await exportKubeconfig(name, lab, options.kubeconfig, false, log);
@@ -91,7 +95,7 @@ function withoutDecided(own: UpFlags, cluster: UpFlags, hasFile: boolean, log: L
   const { kubernetesVersion, nodes, port, ipFamilies } = cluster;
   const decided: Readonly<Record<string, unknown>> = {
     backend: "namespaces",
-    systemPods: true,
+    systemPods: own.upstream === undefined,
     kubernetesVersion,
     ipFamilies,
     ...(hasFile && { nodes, port: port || undefined }),

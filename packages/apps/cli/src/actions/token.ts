@@ -37,6 +37,8 @@ export async function createToken({ state, address, ttlMs }: TokenOptions): Prom
   refuseContainers(lab, "docker compose up -d --scale node=1");
   if (lab.config.backend === "process")
     throw new Error("Other hosts cannot join a lab of the process backend. Add fake nodes with `lenj scale nodes`.");
+  if (lab.config.upstream !== undefined)
+    throw new Error("Other hosts cannot join a lab with --upstream: their nodes would run Lenj's components. Use `lenj scale nodes`.");
   if (!isRoot()) throw new Error("Connecting the lab's network to another host needs root. Run `lenj up` and this command as root.");
   // Throws if the lab is down.
   await readStatus(lab);

@@ -71,6 +71,7 @@ export function withAbsolutePaths(flags: UpFlags, directory: string): UpFlags {
   const result = { ...flags };
   for (const key of ["components", "componentArg", "componentBinary"] as const)
     if (flags[key] !== undefined) result[key] = mapPaths(flags[key], absolute, locate);
+  if (flags.upstream !== undefined) result.upstream = absolute(flags.upstream);
   if (flags.mount !== undefined)
     result.mount = flags.mount.map((mount) => ({ ...mount, hostPath: absolute(mount.hostPath), nodePath: absolute(mount.nodePath) }));
   return result;

@@ -1,4 +1,5 @@
 // `lenj up`: creates a lab, or restarts one after `lenj down` or a crash, and waits until it is ready.
+import { existsSync } from "node:fs";
 import { access, constants } from "node:fs/promises";
 import { availableParallelism, totalmem } from "node:os";
 import { isDeepStrictEqual } from "node:util";
@@ -17,6 +18,7 @@ import {
   withLabLock,
   writeLab,
 } from "@lenj/lab/drivers";
+import { findUpstream } from "../drivers/find-upstream.js";
 import { type Progress, startProgress } from "../drivers/follow-start.js";
 import { findChangedPullVariables } from "../drivers/pull-variables.js";
 import { parseEgressVariable, parseOffVariable } from "../egress-options.js";
@@ -34,6 +36,7 @@ import {
   rememberFlags,
   type UpFlags,
 } from "../up-options.js";
+import { describeUpstream } from "../upstream-options.js";
 import { hasExamples } from "./examples.js";
 
 interface UpOptions extends UpFlags {
@@ -104,7 +107,7 @@ async function ensureStarted(given: UpOptions, say: Progress): Promise<{ lab: La
 }
 
 async function start(options: UpOptions, existing: Lab | undefined, say: Progress): Promise<Lab> {
-  const required = existing === undefined ? options.backend : backendOf(existing.config);
+  const required = existing ? backendOf(existing.config) : (options.backend ?? (options.upstream === undefined ? undefined : "namespaces"));
   if (required !== undefined) {
     await (await launcherOf(required)).checkHost(say);
     return startOn(required, options, existing, say);
@@ -126,7 +129,9 @@ async function start(options: UpOptions, existing: Lab | undefined, say: Progres
 async function startOn(backend: Backend, options: UpOptions, existing: Lab | undefined, say: Progress): Promise<Lab> {
   const { state, isEgressSuspended = false, ...flags } = options;
   const controllers = backend === "namespaces" ? probeControllers() : [];
+  const directory = flags.upstream ?? existing?.config.upstream?.directory;
   const host = {
+    upstream: directory === undefined ? undefined : await findUpstream(directory, existing?.config.upstream),
     isRoot: isRoot(),
     isEgressOff: isEgressSuspended || readSwitches(flags.egress).isEgressOff,
     slirpProblem: backend === "namespaces" ? (await import("../launchers/egress.js")).slirpProblem() : undefined,
@@ -136,6 +141,8 @@ async function startOn(backend: Backend, options: UpOptions, existing: Lab | und
       () => false,
     ),
     hasContainerd: findProgram("containerd") !== undefined,
+    hasCNIPlugins: existsSync("/usr/lib/cni/ptp"),
+    hasCgroupV1: !existsSync("/sys/fs/cgroup/cgroup.controllers"),
     controllers,
     hasCgroups: controllers.includes("memory") && controllers.includes("cpu"),
     cpus: availableParallelism(),
@@ -143,6 +150,7 @@ async function startOn(backend: Backend, options: UpOptions, existing: Lab | und
     nowMs: new SystemClock().wallMs(),
   };
   const config = planConfig(existing === undefined ? { backend, ...flags } : flags, existing?.config, host);
+  for (const line of describeUpstream(config)) say(line);
   for (const line of [...describeUnenforcedLimits(config, host), ...describeGroupChanges(config, existing?.config)]) say(line);
   for (const line of [...describeEvictionChange(config, existing?.config), ...describeUnusableNodePorts(config)]) say(line);
   if (config.pullThrough === false && existing !== undefined && existing.config.pullThrough !== false)
@@ -173,11 +181,14 @@ export async function checkSettingFiles(config: PlannedConfig, state: string): P
 async function withCheckedComponents(config: PlannedConfig, state: string, remembered: Components | undefined): Promise<PlannedConfig> {
   if (config.components === undefined) return config;
   const { checkComponents, checkEvictionFlags, describeIgnoredFlags } = await import("../lab-file/drivers/check-components.js");
-  const { describeReplacedWiring } = await import("@lenj/lab");
+  const { describeReplacedWiring, effectiveComponents } = await import("@lenj/lab");
   const plan = (components: Components): readonly ProcessSpec[] =>
     planTopology({ ...config, components, id: "", ports: { apiserver: 0, grpc: 0, stores: [] } }, labPaths(state)).processes;
   const components = checkComponents(config.components, plan(config.components), remembered);
-  for (const line of [...describeIgnoredFlags(components), ...describeReplacedWiring(components, plan({}))])
+  for (const line of [
+    ...describeIgnoredFlags(effectiveComponents({ ...config, components })),
+    ...describeReplacedWiring(components, plan({})),
+  ])
     process.stderr.write(`Warning: ${line}.\n`);
   if (config.evictionAfterSeconds !== undefined) checkEvictionFlags(components);
   return { ...config, components };

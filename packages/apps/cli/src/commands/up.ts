@@ -146,6 +146,10 @@ export function addUp(program: Command, context: ProgramContext): void {
     )
     .optionsGroup("Components:")
     .option(
+      "--upstream <directory>",
+      "run the Kubernetes binaries in this directory, with containerd, and with its etcd or that on the PATH; stays on for the life of the lab",
+    )
+    .option(
       "--component-arg <setting>",
       "pass a flag to a component, as COMPONENT:--FLAG=VALUE, such as kubelet:--max-pods=20 or node-1/kubelet:--v=4. Repeatable",
       parseComponentArg,
@@ -165,7 +169,7 @@ export function addUp(program: Command, context: ProgramContext): void {
     .option("--clock-start <time>", "initial time of a new lab's clock, such as 2025-03-09T04:00:00Z (default: now)", parseTimeMs)
     .action(async (flags: UpFlags, command: Command) => {
       const fromFile = flags.config === undefined ? {} : (await import("../actions/up-config.js")).readUpConfig(flags.config, command);
-      const hasPaths = (flags.mount ?? flags.componentArg ?? flags.componentBinary) !== undefined;
+      const hasPaths = (flags.mount ?? flags.upstream ?? flags.componentArg ?? flags.componentBinary) !== undefined;
       const given = hasPaths ? (await import("../actions/up-config.js")).withAbsolutePaths(flags, ".") : flags;
       const { up } = await import("../actions/up.js");
       const parent = context.parentState();

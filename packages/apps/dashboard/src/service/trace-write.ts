@@ -68,12 +68,19 @@ function arrivalAt(store: StoreMember["client"], clock: Clock, signal: AbortSign
 
 function watchedArrival(client: ApiClient, clock: Clock, signal: AbortSignal): Arrival {
   return arrival(async (onReady) => {
-    const options = { namespace, fieldSelector: `metadata.name=${name}`, sendInitialEvents: true, allowBookmarks: true, signal };
-    for await (const { type } of client.watch(resources.configMaps, options)) {
-      if (type === "BOOKMARK") onReady();
-      if (type === "ADDED") return clock.monotonicMs();
-    }
-    return undefined;
+    const selection = { namespace, fieldSelector: `metadata.name=${name}`, signal };
+    const follow = async (options: object): Promise<number | undefined> => {
+      for await (const { type } of client.watch(resources.configMaps, { ...selection, ...options })) {
+        if (type === "BOOKMARK") onReady();
+        if (type === "ADDED") return clock.monotonicMs();
+      }
+      return undefined;
+    };
+    const atMs = await follow({ sendInitialEvents: true, allowBookmarks: true }).catch(() => undefined);
+    if (atMs !== undefined || signal.aborted) return atMs;
+    // Not every kube-apiserver streams lists. A round trip then gives the watch time to begin.
+    void client.list(resources.configMaps, selection).then(onReady, onReady);
+    return await follow({});
   });
 }
 

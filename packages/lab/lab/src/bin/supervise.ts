@@ -25,6 +25,7 @@ import { receiveStart } from "../backends/supervision/drivers/hand-over.js";
 import { keepPodRoutes } from "../backends/supervision/drivers/pod-routes.js";
 import { recordAnswers } from "../events/drivers/record-reactions.js";
 import { readLab } from "../state/drivers/lab-state.js";
+import { servesGrpc } from "../state/drivers/pki.js";
 import { mappingListener } from "../topology/kind-cluster.js";
 import { nodesMax, nodesOf } from "../topology/nodes.js";
 import { formatPublishedPort, publishedListener } from "../topology/published-port.js";
@@ -70,9 +71,11 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
     const published = config.published ?? [];
     const ingress = new IngressOnDemand(supervisor.ingress, { client, clock, random: new SystemRandom(), logger });
     supervisor.addCloser(() => ingress.close());
+    const gateway = servesGrpc(config) ? undefined : await import("../grpc-gateway/drivers/server.js");
     start.listeners.forEach((name, position) => {
       const server = listeners[position] as Server;
       if (name === "lab-api" || name === "registry") return;
+      if (name === "grpc" && gateway !== undefined) return supervisor.addCloser(gateway.serveGrpcGateway(server, lab));
       if (name === "ingress-http" || name === "ingress-https")
         return supervisor.addCloser(
           relayConnections(server, (connection) => ingress.locate(name === "ingress-http" ? 80 : 443, connection)),

@@ -47,7 +47,7 @@ export {
   writeLabPid,
 } from "../state/drivers/lab-state.js";
 export { migrateStateDirectory } from "../state/drivers/migrate-directory.js";
-export { ensureCredentials, servesGrpc } from "../state/drivers/pki.js";
+export { ensureCredentials, sdkKubeconfigOf, servesGrpc } from "../state/drivers/pki.js";
 export { findRepairedLab } from "../state/drivers/repair-state.js";
 export {
   checkNewStateDirectory,

@@ -63,7 +63,15 @@ export {
 } from "../topology/addresses.js";
 export { clusterObjects } from "../topology/cluster-objects.js";
 export { groupByProcess } from "../topology/compact.js";
-export { configurableKinds, flagOf, isReplaceable, kindOfComponent, mergeSettings, runsEtcd } from "../topology/component-settings.js";
+export {
+  configurableKinds,
+  effectiveComponents,
+  flagOf,
+  isReplaceable,
+  kindOfComponent,
+  mergeSettings,
+  runsEtcd,
+} from "../topology/component-settings.js";
 export type {
   ComponentSettings,
   Components,
@@ -75,6 +83,7 @@ export type {
   Member,
   NodeMount,
   PortMapping,
+  Upstream,
 } from "../topology/config.js";
 export { type HostCapacity, keptNodes, realGroupsOf, realGroupsProblem } from "../topology/group-nodes.js";
 export { formatHostPort, hostName, withAccessOf } from "../topology/host-access.js";

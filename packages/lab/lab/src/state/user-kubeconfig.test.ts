@@ -16,6 +16,10 @@ it("has the same cluster under the common name and under its own, and stays on t
   });
 });
 
+it("marks a cluster without the gRPC API as a lab's", () => {
+  expect(JSON.parse(withOwnContext(plain, "lenj-demo", "")).clusters[1].cluster.extensions).toMatchObject([{ name: "lenj.dev/lab" }]);
+});
+
 it("keeps what the user selected", async () => {
   const earlier =
     "current-context: lenj-demo\ncontexts: [{ name: lenj, context: { namespace: a } }, { name: lenj-demo, context: { namespace: b } }]";

@@ -6,10 +6,12 @@ import { parseYAML } from "@lenj/apimachinery/yaml";
 
 interface Kubeconfig {
   readonly "current-context"?: string;
-  readonly clusters: readonly object[];
+  readonly clusters: readonly { readonly cluster: { readonly extensions?: readonly object[] } }[];
   readonly users: readonly object[];
   readonly contexts: readonly { readonly name: string; readonly context?: { readonly namespace?: string } }[];
 }
+
+const labExtension = { name: "lenj.dev/lab", extension: {} };
 
 /** Adds the entries called `name` to a kubeconfig of formatKubeconfig(). Keeps the context and namespaces that were selected in `earlier`. */
 export function withOwnContext(text: string, name: string, earlier: string): string {
@@ -20,9 +22,14 @@ export function withOwnContext(text: string, name: string, earlier: string): str
     ...entry,
     context: { ...entry.context, namespace: (before.find((one) => one.name === entry.name) ?? current)?.context?.namespace },
   }));
+  // An extension marks the entry as a lab's in other files. Beside kube-apiserver, it cannot be that of the gRPC API.
+  const clusters = config.clusters.map((entry) => ({
+    ...entry,
+    cluster: { ...entry.cluster, extensions: entry.cluster.extensions ?? [labExtension] },
+  }));
   const document = {
     ...config,
-    clusters: [...config.clusters, { ...config.clusters[0], name }],
+    clusters: [...clusters, { ...clusters[0], name }],
     users: [...config.users, { ...config.users[0], name }],
     contexts,
     ...(selected === name && { "current-context": name }),

@@ -51,6 +51,7 @@ export const dnsMetricsPort = 9153;
 /** Addresses reserved for DNS replicas. A node on another host does not know how many there are. */
 export const dnsAddressCount = 3;
 export const chaosMeshAddress = "10.200.0.63";
+export const provisionerAddress = "10.200.0.64";
 export const chaosMeshPorts = { webhook: 9443, health: 10_248 } as const;
 export const fakeNodesAddress = "10.200.0.61";
 /** Of the fake nodes themselves; their pods have addresses of the cluster's range, where nobody answers. */

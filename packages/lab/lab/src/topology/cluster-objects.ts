@@ -32,6 +32,27 @@ function storageClass(): KubeObject {
   );
 }
 
+/** Only Lenj's kubelet acts on these parameters. Upstream's would silently mount a plain directory. */
+export function upstreamKubeletObjects(): ReturnType<typeof clusterObjects> {
+  const [group, version, name] = ["admissionregistration.k8s.io", "v1", "storage-parameters.lab.lenj.dev"];
+  const entry = (resource: string, kind: string, spec: object): ReturnType<typeof clusterObjects>[number] => ({
+    resource: { group, version, resource },
+    object: object(`${group}/${version}`, kind, { name }, { spec }),
+  });
+  const rule = { apiGroups: ["storage.k8s.io"], apiVersions: ["v1"], operations: ["CREATE"], resources: ["storageclasses"] };
+  return [
+    entry("validatingadmissionpolicies", "ValidatingAdmissionPolicy", {
+      matchConstraints: { resourceRules: [rule] },
+      matchConditions: [{ name: "own", expression: "object.provisioner in ['lenj.dev/folder', 'rancher.io/local-path']" }],
+      validations: ["limitCapacity", "volatile"].map((parameter) => ({
+        expression: `object.?parameters.?${parameter}.orValue('') != 'true'`,
+        message: `the parameter ${parameter} needs Lenj's kubelet, but this lab runs upstream's`,
+      })),
+    }),
+    entry("validatingadmissionpolicybindings", "ValidatingAdmissionPolicyBinding", { policyName: name, validationActions: ["Deny"] }),
+  ];
+}
+
 const watch = ["list", "watch"];
 /** What the proxy needs to hold pods to policies; upstream's leaves that to others, so its role does not have it. */
 const policyRoles = [

@@ -30,10 +30,11 @@ export interface ColocatedReport {
 const sharedHost = "controller-manager-1";
 
 export function compacted({ hosts, processes }: Topology): Topology {
-  // The further DNS replicas that the user asked for are there to fail on their own.
-  const movedHosts = ["scheduler-1", "dns-1", ...processes.filter((spec) => spec.joinsFirstReplica).map(({ host }) => host)];
-  const aliases = hosts.filter(({ name }) => movedHosts.includes(name)).map(({ address }) => address);
   const canShare = ({ kind, program }: ProcessSpec): boolean => program === undefined && colocatedKinds.some((one) => one === kind);
+  // The further DNS replicas that the user asked for are there to fail on their own.
+  const movable = processes.filter((spec) => canShare(spec) && (["scheduler-1", "dns-1"].includes(spec.host) || spec.joinsFirstReplica));
+  const movedHosts = processes.some((spec) => spec.host === sharedHost && canShare(spec)) ? movable.map(({ host }) => host) : [];
+  const aliases = hosts.filter(({ name }) => movedHosts.includes(name)).map(({ address }) => address);
   return {
     hosts: hosts.filter(({ name }) => !movedHosts.includes(name)).map((host) => (host.name === sharedHost ? { ...host, aliases } : host)),
     processes: processes.map((spec) =>

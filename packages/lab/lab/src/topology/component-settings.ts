@@ -1,5 +1,5 @@
 // Applies the user's flags and replacement binaries to the processes of a lab. Pure.
-import type { ComponentSettings, LabConfig, LabPaths } from "./config.js";
+import type { ComponentSettings, Components, LabConfig, LabPaths } from "./config.js";
 import type { ProcessKind, ProcessSpec } from "./spec.js";
 
 export const configurableKinds = ["store", "apiserver", "scheduler", "controller-manager", "dns", "kubelet", "runtime", "proxy"] as const;
@@ -21,22 +21,43 @@ const withoutFlags = (args: readonly string[], flags: readonly string[]): string
 interface UpstreamFlags {
   /** Flags that only Lenj's component has, or whose values only suit it. */
   readonly without: readonly string[];
-  /** Where upstream's defaults differ, or would change the host. `directory` belongs to the process's host. */
-  readonly added: (directory: string) => readonly string[];
+  /** Where upstream's defaults differ, or would change the host. */
+  readonly added: (spec: ProcessSpec, paths: LabPaths, config: LabConfig) => readonly string[];
+}
+
+/** As kubeadm does, so that clients can read /metrics. Looking the CA up instead would fail while the API server starts. */
+const delegatedAccess = ({ kind }: ProcessSpec, { kubeconfigs, pki }: LabPaths): string[] => [
+  `--authentication-kubeconfig=${kubeconfigs}/${kind}`,
+  `--authorization-kubeconfig=${kubeconfigs}/${kind}`,
+  `--client-ca-file=${pki}/ca.crt`,
+  "--authentication-skip-lookup",
+];
+
+/** As kubeadm does, so that the watch cache of an idle resource keeps up. Source: cmd/kubeadm/app/phases/etcd/local.go. */
+function progressNotifications({ upstream, components }: LabConfig): string[] {
+  if (upstream === undefined || components?.["store"]?.binary !== undefined) return [];
+  return [`--${/^3\.[45]\./.test(upstream.etcdVersion) ? "experimental-" : ""}watch-progress-notify-interval=5s`];
 }
 
 const upstreamFlags: Readonly<Partial<Record<ProcessKind, UpstreamFlags>>> = {
-  store: { without: ["idle-heartbeat-interval", "backend-batch-interval"], added: () => [] },
+  store: {
+    without: ["idle-heartbeat-interval", "backend-batch-interval"],
+    added: (_spec, _paths, config) => progressNotifications(config),
+  },
   apiserver: {
     without: ["component-health-urls", "grpc-port"],
     // Its host has no proxy, so it must call the endpoints of webhooks directly.
     added: () => ["--allow-privileged", "--enable-aggregator-routing"],
   },
   // Upstream's flag would override `leaderElect: false` in a configuration file.
-  scheduler: { without: ["leader-elect"], added: () => [] },
+  scheduler: { without: ["leader-elect"], added: delegatedAccess },
   "controller-manager": {
     without: ["load-balancer-range", "volume-folder", "local-path-node-root", "local-path-mount"],
-    added: (directory) => [`--flex-volume-plugin-dir=${directory}/volume-plugins`],
+    added: (spec, paths) => [
+      ...delegatedAccess(spec, paths),
+      "--controllers=*,bootstrapsigner,tokencleaner",
+      `--flex-volume-plugin-dir=${paths.hosts}/${spec.host}/volume-plugins`,
+    ],
   },
   kubelet: {
     without: ["shutdown-grace-period", "shutdown-grace-period-critical-pods", "preloaded-images-url"],
@@ -47,7 +68,6 @@ const upstreamFlags: Readonly<Partial<Record<ProcessKind, UpstreamFlags>>> = {
       "--read-only-port=0",
       "--fail-swap-on=false",
       "--fail-cgroupv1=false",
-      "--feature-gates=KubeletInUserNamespace=true",
       "--volume-plugin-dir=/var/lib/kubelet/volume-plugins",
     ],
   },
@@ -57,26 +77,41 @@ const upstreamFlags: Readonly<Partial<Record<ProcessKind, UpstreamFlags>>> = {
   },
 };
 
-export const runsEtcd = ({ components }: Pick<LabConfig, "components">): boolean => components?.["store"]?.binary !== undefined;
+type Settings = Pick<LabConfig, "components" | "upstream">;
+
+/** The user's settings, with the binaries of `--upstream` for the kinds that have none. */
+export function effectiveComponents({ components = {}, upstream }: Settings): Components {
+  const replaced = Object.entries(upstream?.binaries ?? {}).map(([kind, binary]) => [kind, { binary, ...components[kind] }] as const);
+  return { ...components, ...Object.fromEntries(replaced) };
+}
+
+/** Whether a process of this kind is an upstream binary. */
+export const runsUpstream = (config: Settings, kind: ProcessKind): boolean =>
+  Object.entries(effectiveComponents(config)).some(([name, { binary }]) => kindOfComponent(name) === kind && binary !== undefined);
+
+export const runsEtcd = (config: Settings): boolean => runsUpstream(config, "store");
 
 export const isReplaceable = (kind: ProcessKind): boolean => kind in upstreamFlags;
 
 /** The settings of a process's name override those of its kind. */
-export function withComponentSettings(processes: readonly ProcessSpec[], { components, kind }: LabConfig, paths: LabPaths): ProcessSpec[] {
-  const hasUpstreamControllers = Object.entries(components ?? {}).some(
-    ([name, { binary }]) => kindOfComponent(name) === "controller-manager" && binary !== undefined,
-  );
+export function withComponentSettings(processes: readonly ProcessSpec[], config: LabConfig, paths: LabPaths): ProcessSpec[] {
+  const [components, hasUpstreamControllers] = [effectiveComponents(config), runsUpstream(config, "controller-manager")];
   return processes.flatMap((spec) => {
-    const { args = [], binary, omittedFlags = [] } = mergeSettings(components?.[spec.kind], components?.[spec.name]);
+    const { args = [], binary, omittedFlags = [] } = mergeSettings(components[spec.kind], components[spec.name]);
     // A kubelet that has a serving certificate requests none. In kind, the user then approves the request.
-    const requestsCertificate = kind !== undefined && args.includes("--rotate-server-certificates=true");
+    const requestsCertificate = config.kind !== undefined && args.includes("--rotate-server-certificates=true");
     const own = withoutFlags(spec.args, [...omittedFlags, ...(requestsCertificate ? ["tls-cert-file", "tls-private-key-file"] : [])]);
     const upstream = upstreamFlags[spec.kind];
     const beside =
       ["kubelet", "fake-nodes", "node-autoscaler"].includes(spec.kind) && hasUpstreamControllers ? ["--skip-folder-attach"] : [];
     if (binary === undefined || upstream === undefined) return [{ ...spec, args: overrideArgs([...own, ...beside], args) }];
-    const base = [...withoutFlags(own, upstream.without), ...upstream.added(`${paths.hosts}/${spec.host}`)];
-    return [{ ...spec, program: binary, args: overrideArgs(base, args) }, ...(spec.kind === "proxy" ? [routesProcess(spec)] : [])];
+    const base = [...withoutFlags(own, upstream.without), ...upstream.added(spec, paths, config)];
+    // Repeated gates add up, so the user's own do not remove this one.
+    const gates = spec.kind === "kubelet" ? ["--feature-gates=KubeletInUserNamespace=true"] : [];
+    return [
+      { ...spec, program: binary, args: [...gates, ...overrideArgs(base, args)] },
+      ...(spec.kind === "proxy" ? [routesProcess(spec)] : []),
+    ];
   });
 }
 

@@ -57,6 +57,11 @@ const rules: Readonly<Record<keyof LabConfig, Rule>> = {
   hasVolatileVolumes: present,
   mounts: objects,
   components: object,
+  upstream: [
+    "an object with a directory, versions and binaries",
+    (value) =>
+      isJSONObject(value) && ["directory", "version", "etcdVersion"].every((key) => isText(value[key])) && isJSONObject(value["binaries"]),
+  ],
   hasChaosMesh: present,
   kubernetesVersion: text,
   hasSystemPods: present,

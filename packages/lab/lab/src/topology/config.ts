@@ -79,6 +79,8 @@ export interface LabConfig {
   readonly hasVolatileVolumes?: true;
   readonly mounts?: readonly NodeMount[];
   readonly components?: Components;
+  /** The lab runs upstream's components. A binary in `components` takes precedence. */
+  readonly upstream?: Upstream;
   /** The lab runs the controller of chaos-mesh.org resources. */
   readonly hasChaosMesh?: true;
   /** The release that the cluster emulates, such as "1.34". Undefined: the one that Lenj implements. */
@@ -93,6 +95,16 @@ export interface LabConfig {
   readonly joinAddress?: { readonly address: string; readonly port: number };
   /** It is no lab of its own: this host has one node of another host's. */
   readonly member?: Member;
+}
+
+/** What `--upstream` found at the last start. */
+export interface Upstream {
+  readonly directory: string;
+  /** Of the Kubernetes binaries, such as "1.34.3". */
+  readonly version: string;
+  readonly etcdVersion: string;
+  /** Absolute paths, by kind of component. */
+  readonly binaries: Readonly<Record<string, string>>;
 }
 
 export interface KindCluster {

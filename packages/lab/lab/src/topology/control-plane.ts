@@ -154,16 +154,33 @@ export function controllerManagerProcess(config: LabConfig, paths: LabPaths): Pr
       `--service-account-private-key-file=${paths.pki}/sa.key`,
       "--allocate-node-cidrs=true",
       `--cluster-cidr=${podRangesOf(config)}`,
-      `--load-balancer-range=${addressPlan.loadBalancerRange}`,
-      // All nodes mount it, so that a volume can move between them.
-      `--volume-folder=${volumeDirectory}`,
-      ...(config.backend === "process" ? ["--fake-volumes"] : []),
-      ...localPathArgsOf(config, paths),
+      ...provisioningArgsOf(config, paths),
       // A lab is for watching failures: noticed in seconds, where upstream's 50 s suit a data centre.
       "--node-monitor-period=1s",
       "--node-monitor-grace-period=16s",
     ],
   };
+}
+
+const provisioningArgsOf = (config: LabConfig, paths: LabPaths): string[] => [
+  `--load-balancer-range=${addressPlan.loadBalancerRange}`,
+  // All nodes mount it, so that a volume can move between them.
+  `--volume-folder=${volumeDirectory}`,
+  ...(config.backend === "process" ? ["--fake-volumes"] : []),
+  ...localPathArgsOf(config, paths),
+];
+
+/** Beside kube-controller-manager: Lenj's controller manager with only what a cloud provider and a storage driver would do. */
+export function provisionerProcess(config: LabConfig, paths: LabPaths): ProcessSpec {
+  const name = "provisioner";
+  const args = [
+    `--kubeconfig=${paths.kubeconfigs}/${name}`,
+    "--controllers=volume-folder-provisioner,local-path-provisioner,volume-snapshot-controller,service-lb-controller",
+    "--leader-elect=false",
+    "--secure-port=0",
+    ...provisioningArgsOf(config, paths),
+  ];
+  return { name, kind: name, host: name, health: "", args };
 }
 
 export function schedulerProcess(paths: LabPaths): ProcessSpec {

@@ -12,6 +12,7 @@ export type ProcessKind =
   | "proxy"
   | "fake-nodes"
   | "chaos-mesh"
+  | "provisioner"
   | "node-autoscaler";
 
 export interface Host {

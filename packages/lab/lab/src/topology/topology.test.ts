@@ -1,4 +1,5 @@
 import { clusterAddress, fakeNodeAddresses } from "./addresses.js";
+import { groupByProcess } from "./compact.js";
 import type { LabConfig, LabPaths } from "./config.js";
 import type { ProcessSpec } from "./spec.js";
 import { planTopology } from "./topology.js";
@@ -42,6 +43,33 @@ describe("the plan of a lab", () => {
     expect(find("node-1/kubelet", { components }).args).toContain("--skip-folder-attach");
     const both = { ...components, kubelet: { binary: "/bin/kubelet" } };
     expect(find("node-1/kubelet", { components: both }).args).not.toContain("--skip-folder-attach");
+  });
+
+  describe("of upstream's components", () => {
+    const kinds = ["store", "apiserver", "scheduler", "controller-manager", "kubelet", "proxy"];
+    const binaries = Object.fromEntries(kinds.map((kind) => [kind, `/bin/${kind}`]));
+    const upstream = { directory: "/bin", version: "1.34.3", etcdVersion: "3.4.16", binaries };
+
+    it("gives each process a host and a process of its own, also in a compact lab", () => {
+      const { hosts, processes } = planTopology({ ...config, upstream, isCompact: true }, paths);
+      expect(processes.filter(({ host }) => !hosts.some(({ name }) => name === host))).toEqual([]);
+      expect(groupByProcess(processes).filter((group) => group.length > 1 && group.some(({ program }) => program))).toEqual([]);
+    });
+
+    it("runs only the controllers that upstream lacks beside its controller manager", () => {
+      expect(find("provisioner")).toBeUndefined();
+      expect(find("provisioner", { upstream }).args.join(" ")).toMatch(/--controllers=[^* ]+service-lb-controller .*--volume-folder=/);
+    });
+
+    it("lets the user's binary and flags take precedence, and keeps the gate that a node needs", () => {
+      const components = { kubelet: { binary: "/mine", args: ["--feature-gates=A=true"] } };
+      const { program, args } = find("node-1/kubelet", { upstream, components });
+      expect([program, ...args.filter((arg) => arg.includes("gates"))]).toEqual([
+        "/mine",
+        "--feature-gates=KubeletInUserNamespace=true",
+        "--feature-gates=A=true",
+      ]);
+    });
   });
 
   it("tells the controller manager of a kind cluster where each node has its volumes", () => {

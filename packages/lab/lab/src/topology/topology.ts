@@ -13,11 +13,12 @@ import {
   fakeNodesRange,
   groupRange,
   ordinals,
+  provisionerAddress,
   schedulerAddress,
   storeAddress,
 } from "./addresses.js";
 import { compacted } from "./compact.js";
-import { withComponentSettings } from "./component-settings.js";
+import { runsUpstream, withComponentSettings } from "./component-settings.js";
 import type { LabConfig, LabPaths } from "./config.js";
 import {
   apiserverProcess,
@@ -27,6 +28,7 @@ import {
   controllerManagerProcess,
   dnsProcess,
   fakeNodesProcess,
+  provisionerProcess,
   schedulerProcess,
   storeProcess,
 } from "./control-plane.js";
@@ -40,6 +42,7 @@ export function planTopology(config: LabConfig, paths: LabPaths): Topology {
     const node = { name: member.name, address: member.link.address };
     return { hosts: [{ ...node, kind: "node" }], processes: withLabFlags(nodeProcesses(node, config, paths), config) };
   }
+  const hasProvisioner = runsUpstream(config, "controller-manager");
   const hosts: Host[] = [
     ...ordinals(config.storeReplicas).map((n) => ({ name: `store-${n}`, address: storeAddress(n), kind: "control-plane" as const })),
     ...ordinals(apiservers).map((n) => ({ name: `apiserver-${n}`, address: apiserverAddress(n), kind: "control-plane" as const })),
@@ -55,6 +58,7 @@ export function planTopology(config: LabConfig, paths: LabPaths): Topology {
       ? []
       : [{ name: "node-autoscaler", address: autoscalerAddress, kind: "control-plane" as const, range: groupRange }]),
     ...(config.hasChaosMesh ? [{ name: "chaos-mesh", address: chaosMeshAddress, kind: "control-plane" as const }] : []),
+    ...(hasProvisioner ? [{ name: "provisioner", address: provisionerAddress, kind: "control-plane" as const }] : []),
   ];
   const processes = [
     ...ordinals(config.storeReplicas).map((n) => storeProcess(n, config, paths)),
@@ -67,6 +71,7 @@ export function planTopology(config: LabConfig, paths: LabPaths): Topology {
     ...(config.fakeNodes === undefined ? [] : [fakeNodesProcess(config, paths)]),
     ...(config.nodeGroups === undefined ? [] : [autoscalerProcess(config.nodeGroups, paths)]),
     ...(config.hasChaosMesh ? [chaosMeshProcess(paths)] : []),
+    ...(hasProvisioner ? [provisionerProcess(config, paths)] : []),
   ];
   const topology = {
     hosts,
@@ -98,6 +103,7 @@ const emulatingKinds: readonly ProcessKind[] = [
   "proxy",
   "fake-nodes",
   "node-autoscaler",
+  "provisioner",
 ];
 
 /** Adds the lab's clock speed and Kubernetes version to Lenj's own components. */

@@ -8,7 +8,7 @@ import { controlPlaneNodesOf, nodesOf } from "../../topology/nodes.js";
 /** The nodes must have registered. Those of a kind cluster are marked once, so a label that the user removes stays removed. */
 export async function markNodes(client: ApiClient, config: LabConfig, signal: AbortSignal): Promise<void> {
   const { kind, hasSystemPods } = config;
-  if (hasSystemPods !== true) return;
+  if (hasSystemPods !== true && kind === undefined) return;
   const controlPlane = controlPlaneNodesOf(config).map(({ name }) => name);
   const own = nodesOf(config).map(({ name }) => name);
   const { items } = await client.list<corev1.Node>(resources.nodes, { signal });

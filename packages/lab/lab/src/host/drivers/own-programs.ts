@@ -6,7 +6,7 @@ import { nodeFlagsOf, type ProgramKind } from "../../topology/node-flags.js";
 export function ownProgram(kind: string): string {
   if (kind === "fake-nodes") return programFile("fake-nodes/dist/main.js");
   if (kind === "balancer" || kind === "chaos-mesh") return programFile(`lab/dist/bin/${kind}.js`);
-  return programOf(kind);
+  return programOf(kind === "provisioner" ? "controller-manager" : kind);
 }
 
 /** What Node.js is given to run `file`, in which these components are. */

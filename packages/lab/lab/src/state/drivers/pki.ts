@@ -3,6 +3,7 @@
 import { type KeyObject, X509Certificate } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { isIP } from "node:net";
+import { join } from "node:path";
 import { getOrInsert } from "@lenj/base";
 import { makeDirectory } from "@lenj/base/durable";
 import { formatKubeconfig } from "@lenj/client";
@@ -19,10 +20,11 @@ import {
   groupNodeAddresses,
   groupNodesMax,
   ordinals,
+  provisionerAddress,
   schedulerAddress,
   storeAddress,
 } from "../../topology/addresses.js";
-import { kindOfComponent } from "../../topology/component-settings.js";
+import { runsUpstream } from "../../topology/component-settings.js";
 import type { LabConfig, LabPaths } from "../../topology/config.js";
 import { ingressAccount } from "../../topology/ingress-objects.js";
 import { controlPlaneNodesOf, nodesOf } from "../../topology/nodes.js";
@@ -161,6 +163,7 @@ export async function ensureCredentials(config: LabConfig, paths: LabPaths, nowM
     ["fake-nodes", fakeNodeAddresses(config.fakeNodes ?? 0)],
     ["node-autoscaler", groupNodeAddresses(groupNodesMax(config))],
     ["chaos-mesh", config.hasChaosMesh ? [chaosMeshAddress] : []],
+    ["provisioner", runsUpstream(config, "controller-manager") ? [provisionerAddress] : []],
   ] as const;
   for (const [name, ipAddresses] of fleets) {
     if (ipAddresses.length === 0) continue;
@@ -174,10 +177,9 @@ export async function ensureCredentials(config: LabConfig, paths: LabPaths, nowM
     files.set(`${paths.kubeconfigs}/${user}`, kubeconfigOf(files, user, endpointOf(clusterAddress(config), servesGrpc(config))));
   files.set(`${paths.kubeconfigs}/admin-inside`, kubeconfigOf(files, "admin", endpointOf(clusterAddress(config), false)));
   const file = `${paths.state}/kubeconfig`;
-  const text = kubeconfigOf(files, "admin", {
-    server: `https://127.0.0.1:${config.ports.apiserver}`,
-    ...(servesGrpc(config) && { grpcServer: `127.0.0.1:${config.ports.grpc}` }),
-  });
+  const [server, grpcServer] = [`https://127.0.0.1:${config.ports.apiserver}`, `127.0.0.1:${config.ports.grpc}`];
+  const text = kubeconfigOf(files, "admin", { server, ...(servesGrpc(config) && { grpcServer }) });
+  if (!servesGrpc(config)) files.set(sdkKubeconfigOf(config, paths), kubeconfigOf(files, "admin", { server, grpcServer }));
   files.set(file, withOwnContext(text, contextNameOf(config.id, paths.state), existsSync(file) ? readFileSync(file, "utf8") : ""));
   await files.commit();
   return files.damaged.length === 0 ? [] : [`replaced damaged certificates and keys in ${paths.pki}: ${files.damaged.sort().join(", ")}`];
@@ -205,8 +207,11 @@ function publicKeyOf(authority: KeyedCertificate): KeyObject {
 }
 
 /** Upstream's kube-apiserver serves only REST. */
-export const servesGrpc = ({ components = {} }: LabConfig): boolean =>
-  !Object.entries(components).some(([name, { binary }]) => kindOfComponent(name) === "apiserver" && binary !== undefined);
+export const servesGrpc = (config: LabConfig): boolean => !runsUpstream(config, "apiserver");
+
+/** The administrator's kubeconfig for the SDKs, which need gRPC. Beside kube-apiserver, it names the lab's gateway. */
+export const sdkKubeconfigOf = (config: LabConfig, paths: LabPaths): string =>
+  servesGrpc(config) ? join(paths.state, "kubeconfig") : join(paths.kubeconfigs, "sdk");
 
 interface Endpoint {
   readonly server: string;

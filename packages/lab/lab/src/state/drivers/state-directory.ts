@@ -23,7 +23,7 @@ const ownEntries = [
   ...ownFiles.flatMap((name) => [name, `${name}.tmp`]),
 ];
 const ownLog =
-  /^(supervisor|events|images|egress|machines|ingress|fake-nodes|node-autoscaler|chaos-mesh|(store|apiserver|balancer|scheduler|controller-manager|dns)-\d+|.+_(kubelet|runtime|proxy|routes|pressure))\.log(\.1)?$/;
+  /^(supervisor|events|images|egress|machines|ingress|fake-nodes|node-autoscaler|chaos-mesh|provisioner|(store|apiserver|balancer|scheduler|controller-manager|dns)-\d+|.+_(kubelet|runtime|proxy|routes|pressure))\.log(\.1)?$/;
 
 /** The settings that Lenj last wrote to lab.json. */
 export const labFileCopy = ".lenj-lab.json";

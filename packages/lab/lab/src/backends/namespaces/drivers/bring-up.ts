@@ -12,7 +12,7 @@ import { readPage } from "../../../status/drivers/read-page.js";
 import { subjectOf } from "../../../status/problems.js";
 import { findRequired } from "../../../status/quorum.js";
 import { chaosMeshAddress, chaosMeshPorts, dnsReplicasOf, ordinals } from "../../../topology/addresses.js";
-import { clusterObjects } from "../../../topology/cluster-objects.js";
+import { clusterObjects, upstreamKubeletObjects } from "../../../topology/cluster-objects.js";
 import type { LabConfig } from "../../../topology/config.js";
 import { ingressObjects } from "../../../topology/ingress-objects.js";
 import { asInKind } from "../../../topology/kind-cluster.js";
@@ -63,7 +63,7 @@ export async function bringUp(options: BringUpOptions): Promise<void> {
   );
   const { leader, count } = await until(options, async () => {
     await Promise.race([serving, delay(options.clock, storePollMs, options.signal)]);
-    const stores = await readStores(config);
+    const stores = await readStores(options.supervisor);
     const found = [...stores.entries()].find(([, { role }]) => role === "leader");
     return found === undefined ? undefined : { leader: found[0], count: stores.size };
   });
@@ -119,7 +119,7 @@ async function chaosMeshState({ supervisor, progress }: BringUpOptions): Promise
 
 /** Every replica follows a leader, or has shown that it will not by itself; that is then told as a problem of the lab. */
 async function storesSettle({ config, supervisor, progress }: BringUpOptions): Promise<true | undefined> {
-  const stores = await readStores(config);
+  const stores = await readStores(supervisor);
   const isSettled = (name: string): boolean => {
     const { phase, record } = supervisor.process(name);
     return stores.get(name)?.hasLeader === true || record.quickDeaths >= deathsOfHopeless || phase === "held" || phase === "paused";
@@ -150,7 +150,8 @@ async function succeeds({ progress }: BringUpOptions, what: string, call: () => 
 
 async function ensureClusterObjects(options: BringUpOptions): Promise<void> {
   const { client, config, signal } = options;
-  const writes = [...clusterObjects(), ...ingressObjects(), ...(config.hasSystemPods ? systemPodObjects(config) : [])].map(
+  const optional = [...(config.hasSystemPods ? systemPodObjects(config) : []), ...(config.upstream ? upstreamKubeletObjects() : [])];
+  const writes = [...clusterObjects(), ...ingressObjects(), ...optional].map(
     ({ resource, object }) =>
       () =>
         ensureObject(client, { resource, object: config.kind ? asInKind(object) : object }, { signal }),

@@ -22,8 +22,8 @@ export function snapshotOperations(
     if (member === undefined) throw new Error("No store replica is responding with a leader. See `lenj status`.");
     const endpoint = `https://${storeAddress(Number(member.name.slice("store-".length)))}:${storePorts.client}`;
     const access = [`--cacert=${paths.pki}/etcd/ca.crt`, `--cert=${paths.pki}/etcd/client.crt`, `--key=${paths.pki}/etcd/client.key`];
-    // The controller-manager creates and deletes volumes.
-    const controllers = processes.filter(({ kind }) => kind === "controller-manager").map(({ pid }) => pid);
+    // They create and delete volumes.
+    const controllers = processes.filter(({ kind }) => kind === "controller-manager" || kind === "provisioner").map(({ pid }) => pid);
     await saveSnapshot(name, {
       lab: readLab(paths.state),
       client,

@@ -180,12 +180,11 @@ export class Supervisor extends LabSupervisor {
     if (this.config.containerRuntime === "containerd")
       writeContainerdConfig(directory, `http://${addresses.address}:${addresses.registryPort}`);
     const ordinal = controlPlaneNodesOf(this.config).findIndex(({ name }) => name === host.name) + 1;
-    if (this.config.hasSystemPods && ordinal > 0)
+    if ((this.config.hasSystemPods || this.config.kind) && ordinal > 0)
       await run("nsenter", [`--net=/run/netns/${host.name}`, "nft", "-f", "-"], { input: formatControlPlanePorts(ordinal, this.config) });
     const sandbox = await NodeSandbox.start({ labID: this.config.id, host, directory, cgroups: this.#cgroups, limits, files: this.config });
     this.#sandboxes.set(host.name, sandbox);
-    const hasOwnKubelet = !this.topology.processes.some(({ name, program }) => name === `${host.name}/kubelet` && program !== undefined);
-    await this.volumes.onPoweredOn(host.name, sandbox.initPid(), hasOwnKubelet);
+    await this.volumes.onPoweredOn(host.name, sandbox.initPid(), this.binaryOf(`${host.name}/kubelet`) === undefined);
     await this.systemPods?.onPoweredOn(host.name, sandbox.initPid());
   }
 

@@ -15,7 +15,7 @@ type Network = "hosts" | "partitions" | "linkOf" | "setLink";
 /** What the handlers need of a supervisor. */
 export interface FaultTargets
   extends Pick<LabSupervisor, Power | Network | "processNames" | "restart" | "checkHasClock" | "skewsMs">,
-    Partial<Pick<LabSupervisor, "packets">> {
+    Partial<Pick<LabSupervisor, "packets" | "checkIsOwn">> {
   readonly volumes?: VolumePower | undefined;
   process(
     name: string,
@@ -137,7 +137,12 @@ export function commonFaultHandlers(
     restart: { targets: processes, inject: ({ target }) => restart(target), clear: async () => {} },
     "power-off": {
       targets: nodes,
-      check: ({ target }) => void supervisor.node(target),
+      check: ({ target, graceful, lose }) => {
+        supervisor.node(target);
+        // Upstream's kubelet learns of a shutdown only from systemd, and does not announce its volumes.
+        if (graceful) supervisor.checkIsOwn?.(`${target}/kubelet`, "A graceful power-off");
+        if (lose !== undefined) supervisor.checkIsOwn?.(`${target}/kubelet`, "Losing unsynced writes");
+      },
       inject: async (fault) => {
         const { target, graceful = false } = fault;
         if (graceful) await freezer.thaw(target);
@@ -185,6 +190,8 @@ export function commonFaultHandlers(
         check: ({ target }) => {
           if (exists(target) && !canThrottle(target))
             throw new Error(`Cannot throttle ${JSON.stringify(target)}: must be the scheduler, the controller-manager or a node's kubelet`);
+          // A priority level without seats still admits one request at a time in kube-apiserver. Source: canAccommodateSeatsLocked.
+          for (const name of processes()) if (name.startsWith("apiserver-")) supervisor.checkIsOwn?.(name, "The throttle fault");
         },
         inject: ({ target }) => throttles.add(target),
         clear: ({ target }) => throttles.remove(target),

@@ -198,6 +198,7 @@ export abstract class LabSupervisor {
   /** Puts a new, empty member in the place of a store replica. Resolves when it votes. */
   async replaceStore(name: string): Promise<void> {
     const process = this.process(name);
+    if (name.startsWith("store-")) this.checkIsOwn(name, "Replacing a member");
     await this.#replacement.run(name, { stop: () => process.stop(stopGraceMs), start: () => process.start() });
   }
 
@@ -253,8 +254,20 @@ export abstract class LabSupervisor {
     await this.partitions.heal(host, other);
   }
 
+  /** Undefined for a process of Lenj's. */
+  binaryOf(name: string): string | undefined {
+    return this.specs.find((spec) => spec.name === name)?.program;
+  }
+
+  /** Throws LabError if the process is not Lenj's. `feature` begins the message. */
+  checkIsOwn(name: string, feature: string): void {
+    const binary = this.binaryOf(name);
+    if (binary !== undefined) throw new LabError("UNIMPLEMENTED", `${feature} needs Lenj's own component, but ${name} runs ${binary}`);
+  }
+
   checkHasClock(name: string): void {
-    const isTimeless = this.topology.processes.some((spec) => spec.name === name && (spec.kind === "store" || spec.program !== undefined));
+    this.checkIsOwn(name, "The clock-skew fault");
+    const isTimeless = this.topology.processes.some((spec) => spec.name === name && spec.kind === "store");
     if (isTimeless) throw new Error(`${name} has no clock of its own that could be wrong`);
   }
 
@@ -315,7 +328,7 @@ export abstract class LabSupervisor {
   /** Node agents and controllers stop first, the stores last. */
   protected async stopProcesses(): Promise<void> {
     const order: readonly (readonly ProcessSpec["kind"][])[] = [
-      ["chaos-mesh"],
+      ["chaos-mesh", "provisioner"],
       ["node-autoscaler", "fake-nodes", "kubelet", "proxy", "runtime", "dns", "scheduler", "controller-manager"],
       ["apiserver"],
       ["balancer"],

@@ -8,12 +8,13 @@ import type { ReadStores } from "../../../events/drivers/record-reactions.js";
 import { readAdminCredentials } from "../../../state/drivers/admin-credentials.js";
 import { allowanceMsOf } from "../../../status/delay-allowance.js";
 import { ConditionObserver } from "../../../status/drivers/conditions.js";
+import { readEtcdStatus } from "../../../status/drivers/etcd-status.js";
 import { connectDirectly, probeMsMax } from "../../../status/drivers/probes.js";
 import { readPage } from "../../../status/drivers/read-page.js";
 import { NodeZones } from "../../../status/node-zones.js";
 import { parseStoreStatus, type StoreStatus } from "../../../status/store-status.js";
 import { ordinals, storeAddress, storePorts } from "../../../topology/addresses.js";
-import type { LabConfig } from "../../../topology/config.js";
+import { runsEtcd } from "../../../topology/component-settings.js";
 import { nodesOf } from "../../../topology/nodes.js";
 import { observeEgress } from "../../namespaces/network/drivers/outside.js";
 import { probeDNSService } from "../../namespaces/network/drivers/service-probe.js";
@@ -43,13 +44,13 @@ export class StatusObserver {
 
   /** Without conditions, which cost more to observe. */
   readonly summary = async (nodes = this.#readNodes()): Promise<LabStatus> => {
-    const [stores, found] = await Promise.all([readStores(this.supervisor.config, undefined, this.#allowanceMs), nodes]);
+    const [stores, found] = await Promise.all([readStores(this.supervisor, undefined, this.#allowanceMs), nodes]);
     const ready = found && new Set(found.filter(isReady).map(({ metadata }) => metadata?.name ?? ""));
     const status = this.supervisor.status(this.progress.phase, stores, ready);
     return { ...status, nodes: this.#zones.addTo(status.nodes, found) };
   };
 
-  readonly readStores: ReadStores = (onRead) => readStores(this.supervisor.config, onRead, this.#allowanceMs);
+  readonly readStores: ReadStores = (onRead) => readStores(this.supervisor, onRead, this.#allowanceMs);
 
   readonly status = async (): Promise<LabStatus> => {
     const nodes = this.#readNodes();
@@ -112,7 +113,7 @@ export class StatusObserver {
 
 /** Replicas by name, from their metrics; those that do not answer are absent. */
 export async function readStores(
-  config: LabConfig,
+  { config, paths }: Pick<LabSupervisor, "config" | "paths">,
   onRead?: Parameters<ReadStores>[0],
   allowanceMs = 0,
 ): Promise<ReadonlyMap<string, StoreStatus>> {
@@ -120,7 +121,9 @@ export async function readStores(
     ordinals(config.storeReplicas).map(async (n): Promise<[string, StoreStatus] | undefined> => {
       const metrics = await readPage(`http://${storeAddress(n)}:${storePorts.metrics}/metrics`, allowanceMs);
       if (metrics === undefined) return undefined;
-      const status = parseStoreStatus(metrics);
+      const added = runsEtcd(config) ? await readEtcdStatus(storeAddress(n), paths, allowanceMs) : {};
+      if (added === undefined) return undefined;
+      const status = { ...parseStoreStatus(metrics), ...added };
       onRead?.(`store-${n}`, status);
       return [`store-${n}`, status];
     }),

@@ -68,6 +68,7 @@ function backendOf(parts: BackendParts): LabBackend {
   const { labApi } = supervisor.config.ports;
   const change = (subject: string, text: string): Change => ({ subject, text });
   const common = commonFaultHandlers(supervisor, freezer, throttles);
+  const pages = pageOperations(() => supervisor);
   const countHits = ({ target }: Fault): Promise<HitCounters> => countRejections(supervisor, throttleNameOf(target));
   return {
     name,
@@ -102,7 +103,11 @@ function backendOf(parts: BackendParts): LabBackend {
       powerOn: (node) => supervisor.powerOn(node).then(() => change(node, "powered on")),
       heal: (host, other) => supervisor.heal(host, other).then(() => describeHeal(host, other)),
       flows: () => supervisor.flows(),
-      ...pageOperations(() => supervisor),
+      ...pages,
+      readJournal: async (process, cursor) => {
+        supervisor.checkIsOwn(process, "A journal");
+        return await pages.readJournal(process, cursor);
+      },
       ...operations,
     },
   };

@@ -1,4 +1,4 @@
-// Throttles a component with a FlowSchema whose priority level has no seats, which also works with upstream's api-server.
+// Throttles a component with a FlowSchema whose priority level has no seats.
 //
 // Owns:  these objects. The store keeps them through a crash and in snapshots, so each start of a lab calls `clear`.
 

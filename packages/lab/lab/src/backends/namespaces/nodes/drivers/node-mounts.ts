@@ -17,7 +17,10 @@ import { surveyEtc } from "./host-etc.js";
 import { hostLib } from "./node-lib.js";
 import { findProgramNeeds, type NodeNeed, prepareStateNeeds } from "./node-needs.js";
 
-export type NodeFiles = Pick<LabConfig, "isolateNodes" | "mounts" | "containerRuntime" | "components" | "member" | "hasSystemPods">;
+export type NodeFiles = Pick<
+  LabConfig,
+  "isolateNodes" | "mounts" | "containerRuntime" | "components" | "upstream" | "member" | "hasSystemPods"
+>;
 
 const systemDirectories = ["/bin", "/boot", "/etc", "/lib", "/lib32", "/lib64", "/libx32", "/nix", "/opt", "/sbin", "/usr"];
 /** A package that is installed on a node must not be recorded as installed on the host. */

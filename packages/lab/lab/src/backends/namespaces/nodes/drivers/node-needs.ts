@@ -3,7 +3,7 @@ import { closeSync, existsSync, mkdirSync, openSync, statSync } from "node:fs";
 import { basename, resolve } from "node:path";
 import { lenjPath } from "@lenj/base/installation";
 import { findProgram } from "@lenj/base/programs";
-import { mergeSettings } from "../../../../topology/component-settings.js";
+import { effectiveComponents, mergeSettings } from "../../../../topology/component-settings.js";
 import { type LabConfig, resolvConfOf } from "../../../../topology/config.js";
 
 /** A path that is the same on the host and on the node. */
@@ -38,7 +38,8 @@ export function prepareStateNeeds({ member, hasSystemPods }: Pick<LabConfig, "me
 }
 
 /** Node.js with its libraries, Lenj, the commands that components run, and the files and binaries that the user's settings name. */
-export function findProgramNeeds({ components = {} }: Pick<LabConfig, "components">, node: string): NodeNeed[] {
+export function findProgramNeeds(config: Pick<LabConfig, "components" | "upstream">, node: string): NodeNeed[] {
+  const components = effectiveComponents(config);
   const settings = nodeComponents.map((kind) => mergeSettings(components[kind], components[`${node}/${kind}`]));
   const named = settings.flatMap(({ args = [] }) => args.flatMap((arg) => /^[^=]*=(\/.+)$/.exec(arg)?.[1]?.split(",") ?? []));
   const programs = [
