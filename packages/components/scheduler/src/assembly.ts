@@ -3,11 +3,12 @@
 // Owns:  informers, events and the scheduling loop; close() ends them, work first.
 // Not:   the client (its maker closes it), who leads (see main.ts).
 import { type Clock, type Logger, type Random, TaskGroup } from "@lenj/base";
-import { type ApiClient, EventSink, InformerFactory } from "@lenj/client";
+import { type ApiClient, InformerFactory } from "@lenj/client";
 import type { Profile } from "@lenj/scheduler-framework/config";
 import { defaultPlugins } from "@lenj/scheduler-framework/plugins";
 import type { Registry } from "prom-client";
 import type { AttemptJournal } from "./scheduling/attempt-journal.js";
+import { EventWriter } from "./scheduling/event-writer.js";
 import type { Extender } from "./scheduling/extender.js";
 import { SchedulingLoop } from "./scheduling/scheduling-loop.js";
 
@@ -18,6 +19,8 @@ export interface SchedulerPorts {
   readonly logger: Logger;
   readonly metrics: Registry;
   readonly extenders?: readonly Extender[];
+  /** Part of its events' reportingInstance. */
+  readonly hostname?: string;
 }
 
 export interface SchedulerSettings {
@@ -54,14 +57,14 @@ export function createScheduler(
   ports: SchedulerPorts,
   settings: SchedulerSettings = defaultSettings,
 ): Scheduler & { readonly journal: AttemptJournal } {
-  const { client, clock, random, logger } = ports;
+  const { client, clock, random, logger, hostname = "localhost" } = ports;
   const informers = new InformerFactory({ client, clock, random, logger });
-  const events = new EventSink({ client, clock, random, logger });
+  const events = new EventWriter({ client, clock, random, logger, hostname });
   const loop = new SchedulingLoop({
     ...ports,
     ...settings,
     informers,
-    recorder: (name) => events.recorder(name),
+    recordEvent: events.record,
   });
   const work = new TaskGroup();
   return {

@@ -32,6 +32,7 @@ async function start(flags: SchedulerOptions, context: ComponentContext): Promis
   const scheduler = createScheduler(
     {
       client: options.leaderElect ? leader : client,
+      hostname: hostname(),
       clock,
       random,
       logger,

@@ -2,18 +2,19 @@
 //
 // PE1. A pod is told once that its victims are gone, or that they will not go; until then nobody else is evicted for it.
 import { type Clock, defined, type Logger, TaskGroup } from "@lenj/base";
-import { type ApiClient, type EventRecorder, isNotFound, isOutdatedWrite, objectName, referenceTo, resources } from "@lenj/client";
+import { type ApiClient, isNotFound, isOutdatedWrite, objectName, resources } from "@lenj/client";
 import type { WriteCause } from "@lenj/client/cause";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { PreemptionPlan, QueuedPod, Rejection } from "@lenj/scheduler-framework";
 import type { ClusterCache } from "@lenj/scheduler-framework/cache";
+import type { RecordEvent } from "./event-writer.js";
 
 export interface PreemptorPorts {
   readonly client: ApiClient;
   readonly cache: ClusterCache;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly recorder: (schedulerName: string) => EventRecorder;
+  readonly recordEvent: RecordEvent;
   /** The pod is worth another try: its victims are gone, one of them stays, or its room went to another. */
   readonly onSettled: (key: string, hasFailed: boolean) => void;
 }
@@ -24,7 +25,6 @@ interface Eviction {
   isBeingWritten: boolean;
 }
 
-const podKind = { apiVersion: "v1", kind: "Pod" };
 const PREEMPTED = "PreemptionByScheduler";
 
 export const timestamp = (wallMs: number): string => new Date(wallMs).toISOString().replace(/\.\d+Z$/, "Z");
@@ -92,7 +92,7 @@ export class Preemptor {
 
   /** False: the victim stays, for now at least. */
   async #evict(pod: corev1.Pod, node: string, victim: corev1.Pod, cause: WriteCause): Promise<boolean> {
-    const { client, recorder, logger } = this.#ports;
+    const { client, recordEvent, logger } = this.#ports;
     const { namespace = "", name = "", uid, deletionTimestamp } = victim.metadata ?? {};
     if (deletionTimestamp !== undefined) return true;
     const schedulerName = pod.spec?.schedulerName ?? "default-scheduler";
@@ -105,12 +105,7 @@ export class Preemptor {
       logger.warn("Failed to preempt pod", { victim: objectName(victim), error: (error as Error).message });
       return false;
     }
-    recorder(schedulerName).event(
-      referenceTo(victim, podKind),
-      "Normal",
-      "Preempted",
-      `Preempted by pod ${pod.metadata?.uid} on node ${node}`,
-    );
+    recordEvent(victim, "Preempted", `Preempted by pod ${pod.metadata?.uid} on node ${node}`, pod);
     logger.info("Preempted pod", { pod: objectName(pod), victim: objectName(victim), node });
     return true;
   }

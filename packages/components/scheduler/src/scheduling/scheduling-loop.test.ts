@@ -30,7 +30,7 @@ async function start(nodes: readonly string[], extenders: readonly Extender[] = 
     random,
     logger: silentLogger,
     metrics: new Registry(),
-    recorder: () => ({ event: (about, _, reason) => events.push(`${reason} ${about.name}`) }),
+    recordEvent: ({ metadata }, reason) => events.push(`${reason} ${metadata?.name}`),
     profiles: [{ schedulerName: "default-scheduler", plugins: defaultPlugins, isPreempting: true }, ...more],
     initialBackoffMs: 1_000,
     maxBackoffMs: 10_000,

@@ -4,7 +4,7 @@
 // B2. A decision whose binding fails is undone in the cache and the pod is tried again.
 // The loop waits only for the queue, for bindings when too many are under way (see #untilWoken), and for extenders.
 import { abortable, type Clock, delay, type Logger, type Random, TaskGroup } from "@lenj/base";
-import { type ApiClient, type EventRecorder, type InformerFactory, objectName, referenceTo } from "@lenj/client";
+import { type ApiClient, type InformerFactory, objectName } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ClusterEvent, EventSubject, Plugin, Preparation, Rejection } from "@lenj/scheduler-framework";
 import {
@@ -34,6 +34,7 @@ import type { Registry } from "prom-client";
 import { AttemptJournal } from "./attempt-journal.js";
 import { Binder } from "./binder.js";
 import { writeClaim } from "./claim-writer.js";
+import type { RecordEvent } from "./event-writer.js";
 import type { Extender } from "./extender.js";
 import { Extenders } from "./extenders.js";
 import { SchedulerMetrics } from "./metrics.js";
@@ -48,8 +49,7 @@ export interface SchedulingLoopOptions {
   readonly random: Random;
   readonly logger: Logger;
   readonly metrics: Registry;
-  /** Signs events as the scheduler of this name. */
-  readonly recorder: (schedulerName: string) => EventRecorder;
+  readonly recordEvent: RecordEvent;
   /** At least one. */
   readonly profiles: readonly Profile[];
   readonly initialBackoffMs: number;
@@ -57,7 +57,6 @@ export interface SchedulingLoopOptions {
   readonly extenders?: readonly Extender[];
 }
 
-const podKind = { apiVersion: "v1", kind: "Pod" };
 const unschedulableMaxMs = 300_000;
 /** Decisions are made this long in one go. */
 const BUSY_MAX_MS = 20;
@@ -204,9 +203,14 @@ export class SchedulingLoop {
     this.#reportError(queued, message);
   }
 
+  /** About the pod's latest version, which decides whether the event continues a series. */
+  #recordFailure({ pod, key }: QueuedPod, message: string): void {
+    this.options.recordEvent(this.#cache.pod(key) ?? pod, "FailedScheduling", message);
+  }
+
   #reportError(queued: QueuedPod, message: string): void {
     const { pod } = queued;
-    this.options.recorder(this.#profileOf(pod).schedulerName).event(referenceTo(pod, podKind), "Warning", "FailedScheduling", message);
+    this.#recordFailure(queued, message);
     this.#cache.clearNomination(pod);
     this.#reporter.report(queued, message, null, "SchedulerError");
   }
@@ -214,7 +218,7 @@ export class SchedulingLoop {
   async #bind(queued: QueuedPod, node: string, preparations: readonly Preparation[], stop: AbortSignal): Promise<void> {
     const { pod, key, attempts } = queued;
     const extender = this.#extenders.binderOf(pod);
-    const { clock, recorder: recorderOf, logger } = this.options;
+    const { clock, recordEvent, logger } = this.options;
     const startedMs = clock.monotonicMs();
     const { schedulerName } = this.#profileOf(pod);
     const reporting = this.#reporter.withdraw(key);
@@ -226,7 +230,7 @@ export class SchedulingLoop {
       this.#queue.done(key);
       this.#metrics.onBound(queued, schedulerName, { seconds: (nowMs - startedMs) / 1_000, nowMs });
       logger.info("Bound pod", { verb: "bind", pod: key, node, attempts });
-      recorderOf(schedulerName).event(referenceTo(pod, podKind), "Normal", "Scheduled", `Successfully assigned ${key} to ${node}`);
+      recordEvent(pod, "Scheduled", `Successfully assigned ${key} to ${node}`);
     } else {
       this.#queue.requeueFailed(key);
       // The room that it had taken may do for others.
@@ -240,7 +244,6 @@ export class SchedulingLoop {
     const startedMs = clock.monotonicMs();
     const { pod } = queued;
     const { plugins, schedulerName, isPreempting, candidates } = this.#profileOf(pod);
-    const recorder = this.options.recorder(schedulerName);
     const obstacle = isPreempting
       ? preemptionObstacle(pod, this.#preemptor.isUnderWay(pod, rejections))
       : "not eligible: the profile has no preemption.";
@@ -262,7 +265,7 @@ export class SchedulingLoop {
     if (isHopeless) this.#cache.clearNomination(pod);
     this.#queue.requeueRejected(queued.key, rejectedBy, plan !== undefined || this.#preemptor.isEvictingFor(queued.key));
     logger.info("Unable to schedule pod", { verb: "wait", pod: queued.key, reason: message });
-    recorder.event(referenceTo(pod, podKind), "Warning", "FailedScheduling", message);
+    this.#recordFailure(queued, message);
     if (plan !== undefined) {
       this.#metrics.onPreemption(plan.victims.length);
       this.#preemptor.preempt(queued, plan);
