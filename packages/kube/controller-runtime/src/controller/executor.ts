@@ -118,7 +118,9 @@ async function send(action: Action, { client, causes, onWritten, onDeleted }: Ex
     if (action.verb === "update") written = await client.update(resource, object, options);
     else {
       const { metadata, ...rest } = action.body as { metadata?: object };
-      written = await client.patch(resource, key, { type: action.type, body: { ...rest, metadata: { uid, ...metadata } } }, options);
+      const { type, fieldManager } = action;
+      const patch = { type, body: { ...rest, metadata: { uid, ...metadata } }, ...(type === "apply" && { force: true }) };
+      written = await client.patch(resource, key, patch, { ...options, ...(fieldManager !== undefined && { fieldManager }) });
     }
   }
   onWritten(action, written);

@@ -32,7 +32,10 @@ export type Action = ActionBase &
     /** The UID of `object` is a precondition; the body may add a resource version. */
     | {
         readonly verb: "patch";
-        readonly type: "merge" | "strategic";
+        /** "apply" takes its fields over from other managers. */
+        readonly type: "merge" | "strategic" | "apply";
+        /** Required for "apply". */
+        readonly fieldManager?: string;
         readonly object: KubeObject;
         readonly body: object;
         readonly subresource?: string;

@@ -41,6 +41,10 @@ describe("cluster role aggregation", () => {
     await client.delete(resources.clusterRoles, { name: "a" });
     await pass(1_000);
     expect(held("admin")).toEqual(["pods", "services"]);
+    const { metadata } = await client.get(resources.clusterRoles, { name: "admin" });
+    expect(metadata?.managedFields).toContainEqual(
+      expect.objectContaining({ manager: "clusterrole-aggregation-controller", operation: "Apply" }),
+    );
     await close();
   });
 });

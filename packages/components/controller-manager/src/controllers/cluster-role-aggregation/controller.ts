@@ -47,5 +47,12 @@ export function planAggregation({
   const rules = [...new Map(selected.flatMap((role) => role.rules ?? []).map((rule) => [canonicalJSON(rule), rule])).values()];
   if (isSameJSON(rules, object.rules ?? [])) return {};
   const because = "the rules of the aggregated ClusterRoles changed";
-  return { actions: [{ verb: "patch", type: "merge", resource: resources.clusterRoles, object, body: { rules }, because }] };
+  const body = {
+    apiVersion: "rbac.authorization.k8s.io/v1",
+    kind: "ClusterRole",
+    metadata: { name: objectName(object) },
+    ...(rules.length > 0 && { rules }),
+  };
+  const fieldManager = "clusterrole-aggregation-controller";
+  return { actions: [{ verb: "patch", type: "apply", fieldManager, resource: resources.clusterRoles, object, body, because }] };
 }

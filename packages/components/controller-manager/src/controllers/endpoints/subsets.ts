@@ -5,6 +5,7 @@
 // Source: pkg/api/v1/endpoints RepackSubsets.
 import { canonicalJSON, compareStrings, getOrInsert } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
+import { sortEndpointsPorts } from "./port-order.js";
 
 interface Member {
   readonly address: corev1.EndpointAddress;
@@ -37,7 +38,7 @@ export function repackSubsets(subsets: readonly corev1.EndpointSubset[]): corev1
   return [...byMembers.values()].map(({ members, ports }) => {
     const addressesThat = (areReady: boolean): corev1.EndpointAddress[] =>
       members.filter(({ isReady }) => isReady === areReady).map(({ address }) => address);
-    return subsetOf(addressesThat(true), addressesThat(false), ports);
+    return subsetOf(addressesThat(true), addressesThat(false), sortEndpointsPorts(ports));
   });
 }
 

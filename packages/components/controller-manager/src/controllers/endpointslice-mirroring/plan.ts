@@ -10,6 +10,7 @@ import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import { isSameJSON } from "../../core/canonical-json.js";
 import { controllerReference } from "../../core/owner.js";
+import { sortSlicePorts } from "../endpoints/port-order.js";
 import { repackSubsets } from "../endpoints/subsets.js";
 import type { AddressType } from "../endpointslice/endpoint.js";
 import { MANAGED_BY_LABEL, SERVICE_NAME_LABEL } from "../endpointslice/plan.js";
@@ -75,7 +76,7 @@ function groupAddresses({ subsets = [] }: corev1.Endpoints): { groups: Group[]; 
     invalidCount += all.length - valid.length;
     for (const type of ["IPv4", "IPv6"] as const) {
       const endpoints = valid.filter(({ addresses: [ip = ""] }) => ip.includes(":") === (type === "IPv6"));
-      if (endpoints.length > 0) groups.push({ type, ports: ports.map(slicePort), endpoints });
+      if (endpoints.length > 0) groups.push({ type, ports: sortSlicePorts(ports.map(slicePort)), endpoints });
     }
   }
   return { groups, invalidCount };

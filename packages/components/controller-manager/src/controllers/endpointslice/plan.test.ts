@@ -180,6 +180,21 @@ describe("planEndpointSlices()", () => {
   });
 });
 
+it("lists ports in the orders of Kubernetes 1.36, not in the Service's", () => {
+  const ports: corev1.ServicePort[] = [
+    { name: "http", port: 80 },
+    { name: "https", port: 443 },
+    { name: "grpc", port: 9000, appProtocol: "grpc" },
+    { name: "dns", port: 53, protocol: "UDP" },
+    { name: "metrics", port: 9090 },
+    { name: "admin", port: 81 },
+  ];
+  const [subset] = planEndpoints(service({ ports }), [pod("a")]).subsets ?? [];
+  const [slice] = planEndpointSlices(observe([pod("a")], { service: service({ ports }) })).create;
+  expect(subset?.ports?.map(({ name }) => name)).toEqual(["grpc", "http", "https", "metrics", "admin", "dns"]);
+  expect(slice?.ports?.map(({ name }) => name)).toEqual(["dns", "https", "admin", "grpc", "http", "metrics"]);
+});
+
 it("tells what is spoken on a port", () => {
   const ports = [{ port: 80, targetPort: 8080, appProtocol: "kubernetes.io/h2c" }];
   expect(planEndpointSlices(observe([pod("a")], { service: service({ ports }) })).create[0]?.ports).toMatchObject([

@@ -14,6 +14,7 @@ import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import { isSameJSON } from "../../core/canonical-json.js";
 import { changed } from "../../core/changed.js";
+import { sortSlicePorts } from "../endpoints/port-order.js";
 import { type AddressType, addressOf, addressTypes, endpointFor, portsFor } from "./endpoint.js";
 import { planHints, wantsTopologyHints } from "./topology-hints.js";
 import { TRIGGER_TIME } from "./trigger-times.js";
@@ -170,7 +171,7 @@ function groupByPorts(observed: ObservedService, type: AddressType): PortGroup[]
     if (endpoint === undefined) continue;
     const ports = portsFor(observed.service, pod);
     const key = portsKey(ports);
-    const group = groups.get(key) ?? { ports, endpoints: new Map() };
+    const group = groups.get(key) ?? { ports: sortSlicePorts(ports), endpoints: new Map() };
     group.endpoints.set(pod.metadata?.uid ?? "", endpoint);
     groups.set(key, group);
   }
