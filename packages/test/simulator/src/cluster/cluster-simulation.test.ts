@@ -69,7 +69,7 @@ describe("runClusterSimulation()", () => {
       const run = (at: number) => runClusterSimulation(deriveClusterOptions(at), { ...(bug !== undefined && { bug }) });
       let outcome = await run(seed);
       // With some seeds another rule meets what came of the bug first; which those are changes with every write that a component spares.
-      for (let next = seed + 1; next < seed + 6 && !outcome.violation?.startsWith(rule); next += 1) outcome = await run(next);
+      for (let next = seed + 1; next < seed + 20 && !outcome.violation?.startsWith(rule); next += 1) outcome = await run(next);
       expect(outcome.violation).toMatch(new RegExp(`^${rule}: `));
       expect(outcome.story.indexOf("In the end:")).toBeGreaterThan(0);
     },

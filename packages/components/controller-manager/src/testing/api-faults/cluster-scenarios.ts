@@ -177,7 +177,8 @@ export const clusterScenarios: Readonly<Record<string, Scenario>> = {
   },
   podgc: twice(pod("web", {}, { nodeName: "gone" }), { stepMs: 180_000 }),
   endpoint: {
-    steps: [all(selecting, backend("a", "10.244.0.2")), backend("b", "10.244.0.3"), remove(services, web)],
+    // One change in each step: the trigger time depends on which changes are written together.
+    steps: [selecting, backend("a", "10.244.0.2"), backend("b", "10.244.0.3"), remove(services, web)],
     later: selecting,
   },
   endpointslice: {

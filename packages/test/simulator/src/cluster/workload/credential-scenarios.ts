@@ -53,11 +53,16 @@ export const credentialScenarios: Readonly<Record<string, Scenario>> = {
         { type: "kubernetes.io/service-account-token", data: { token: base64("text") } },
       ),
     ],
-    lacks: (id, ledger) =>
-      afterSteps<corev1.Secret>(`Secret ${namespace}/${id}`, ledger, {
+    lacks: (id, ledger) => {
+      // A repeated request may create the Secret again after its reference has gone with it. It then counts as made by hand, and stays.
+      const account = ledger.get<corev1.ServiceAccount>(`ServiceAccount ${namespace}/${id}`);
+      if (account !== undefined && (account.secrets ?? []).length === 0 && ledger.get(`Secret ${namespace}/${id}`) !== undefined)
+        return undefined;
+      return afterSteps<corev1.Secret>(`Secret ${namespace}/${id}`, ledger, {
         "was not filled": ({ data }) => data?.["ca.crt"] === base64(certificate),
         "was not made invalid": ({ metadata }) => metadata?.labels?.["kubernetes.io/legacy-token-invalid-since"] !== undefined,
-      }),
+      });
+    },
   },
 
   "root certificate": {
