@@ -67,12 +67,12 @@ describe("decodeJSON()", () => {
     );
   });
 
-  it("notes unknown and duplicate fields", () => {
+  it("notes unknown and duplicate fields in the order of the text", () => {
     const text = '{"spec":{"foo":1,"nodeName":"a","nodeName":"b","containers":[{"name":"x","bar":{"y":1,"y":2}}]}}';
     expect(decodeJSON(pod, text, { unknownFields: true }).strictErrors).toEqual([
-      'unknown field "spec.containers[0].bar"',
       'unknown field "spec.foo"',
       'duplicate field "spec.nodeName"',
+      'unknown field "spec.containers[0].bar"',
     ]);
   });
 

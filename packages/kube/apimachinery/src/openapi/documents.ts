@@ -195,9 +195,10 @@ const factsHashes = new WeakMap<OpenAPIResource, string>();
 /** Of everything that the documents say of a resource. Definitions can be large, and stay as they are while others come and go. */
 function factsHash(resource: OpenAPIResource): string {
   return getOrInsert(factsHashes, resource, () => {
-    const { gvk, listKind, plural, scope, verbs, subresources, returnsDeletedObject, definition } = resource;
+    const { gvk, listKind, plural, scope, verbs, subresources, returnsDeletedObject, definition, selectableFields = [] } = resource;
     const endpoints = subresources.map((subresource) => [subresource.name, subresource.gvk, subresource.verbs]);
-    const facts = [gvk, listKind, plural, scope, verbs, endpoints, returnsDeletedObject === true, definition ?? null];
+    const custom = definition === undefined ? null : [definition, selectableFields.map(({ label }) => label)];
+    const facts = [gvk, listKind, plural, scope, verbs, endpoints, returnsDeletedObject === true, custom];
     return createHash("sha512").update(JSON.stringify(facts)).digest("base64");
   });
 }

@@ -1,6 +1,6 @@
 import { type Decoded, type DecodeOptions, strictPath } from "./decode.js";
 import { parseExactJSON } from "./exact-json.js";
-import { findDuplicateKeys, type JSONPath } from "./json-text.js";
+import { findDuplicateKeys, findKeys, type JSONPath } from "./json-text.js";
 import { decode } from "./normal-form.js";
 import type { Schema, StructSchema } from "./types.js";
 
@@ -14,10 +14,20 @@ export function decodeJSON(schema: StructSchema, text: string, options: DecodeOp
   // The scan also refuses nesting that would overflow the stack, so it runs first.
   const duplicates = options.unknownFields === true ? duplicateFieldErrors(schema, findDuplicateKeys(text)) : [];
   const decoded = decode(schema, data, options);
-  if (duplicates.length === 0) return decoded;
   const { object, strictErrors } = decoded;
+  if (duplicates.length + strictErrors.length === 0) return decoded;
   // Custom resources are read first and held against their schema afterwards.
-  return { object, strictErrors: isCustom ? [...duplicates, ...strictErrors] : [...strictErrors, ...duplicates] };
+  return { object, strictErrors: isCustom ? [...duplicates, ...strictErrors] : inTextOrder([...strictErrors, ...duplicates], text) };
+}
+
+/** Upstream's decoder reports each problem where it meets it. Source: sigs.k8s.io/json UnmarshalStrict. */
+function inTextOrder(errors: readonly string[], text: string): readonly string[] {
+  if (errors.length < 2) return errors;
+  const left = new Set(errors);
+  const met = findKeys(text)
+    .map(({ path, isDuplicate }) => `${isDuplicate ? "duplicate" : "unknown"} field ${JSON.stringify(strictPath(path))}`)
+    .filter((error) => left.delete(error));
+  return [...met, ...left];
 }
 
 /** `duplicate field "spec.replicas"` for each path that leads to declared fields or map keys; embedded objects are not looked into. */

@@ -30,7 +30,17 @@ export type JSONPath = readonly (string | number)[];
  * One pass without building values: about as fast as the engine's parser. Throws SchemaError TOO_DEEP.
  */
 export function findDuplicateKeys(text: string): JSONPath[] {
-  return new DuplicateScan(text).run();
+  return new DuplicateScan(text, false).run().map(({ path }) => path);
+}
+
+export interface JSONKey {
+  readonly path: JSONPath;
+  readonly isDuplicate: boolean;
+}
+
+/** All keys in text order. It builds a path for each, so it is only for a request that has errors to report. */
+export function findKeys(text: string): JSONKey[] {
+  return new DuplicateScan(text, true).run();
 }
 
 interface Container {
@@ -48,13 +58,15 @@ const backslash = 0x5c;
 class DuplicateScan {
   readonly #text: string;
   readonly #stack: Container[] = [];
-  readonly #found: JSONPath[] = [];
+  readonly #found: JSONKey[] = [];
+  readonly #wantsAll: boolean;
 
-  constructor(text: string) {
+  constructor(text: string, wantsAll: boolean) {
     this.#text = text;
+    this.#wantsAll = wantsAll;
   }
 
-  run(): JSONPath[] {
+  run(): JSONKey[] {
     const text = this.#text;
     const stack = this.#stack;
     let expectKey = false;
@@ -112,7 +124,8 @@ class DuplicateScan {
     if (top?.keys === undefined) return;
     const key = raw.includes("\\") ? (parseJSON(`"${raw}"`) as string) : raw;
     top.step = key;
-    if (top.keys.has(key)) this.#found.push(this.#stack.map((container) => container.step));
-    else top.keys.add(key);
+    const isDuplicate = top.keys.has(key);
+    if (isDuplicate || this.#wantsAll) this.#found.push({ path: this.#stack.map((container) => container.step), isDuplicate });
+    top.keys.add(key);
   }
 }

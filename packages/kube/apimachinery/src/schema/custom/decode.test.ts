@@ -101,6 +101,11 @@ describe("decode() of custom resources", () => {
     });
   });
 
+  it("reports unknown fields of embedded metadata last", () => {
+    const props: JSONSchemaProps = { type: "object", "x-kubernetes-embedded-resource": true };
+    expect(decodeSpec(props, { metadata: { a: 1 }, z: 1 }).unknown).toEqual(['unknown field "spec.z"', 'unknown field "spec.metadata.a"']);
+  });
+
   it("repairs the metadata of a stored object", () => {
     const schema = schemaOf({ type: "object", "x-kubernetes-embedded-resource": true });
     const metadata = { name: "a", annotations: { count: 1 } };

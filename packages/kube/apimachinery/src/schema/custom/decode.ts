@@ -56,6 +56,7 @@ type Mode = "prune" | "keep";
 class CustomPass {
   readonly #unknown = new Set<string>();
   readonly #metaUnknown: string[] = [];
+  readonly #embeddedMetaUnknown: string[] = [];
   #depth = 0;
   /** Above zero inside a default: what it holds is not the client's mistake. */
   #silent = 0;
@@ -73,7 +74,7 @@ class CustomPass {
   }
 
   strictErrors(): string[] {
-    return [...this.#metaUnknown, ...[...this.#unknown].sort()].slice(0, unknownFieldsMax).map((path) => `unknown field "${path}"`);
+    return [...this.#metaUnknown, ...[...this.#unknown].sort(), ...this.#embeddedMetaUnknown.sort()].slice(0, unknownFieldsMax).map((path) => `unknown field "${path}"`);
   }
 
   #value(value: unknown, props: JSONSchemaProps | undefined, at: { path: string; mode: Mode }): unknown {
@@ -157,8 +158,9 @@ class CustomPass {
     try {
       const { object, strictErrors } = decodeDeclared(objectMeta, given, { unknownFields: true });
       if (object["creationTimestamp"] === null) delete object["creationTimestamp"];
+      const unknown = path === "metadata" ? this.#metaUnknown : this.#embeddedMetaUnknown;
       if (this.#silent === 0 && !isSilent)
-        for (const error of strictErrors) this.#metaUnknown.push(`${path}.${error.slice('unknown field "'.length, -1)}`);
+        for (const error of strictErrors) unknown.push(`${path}.${error.slice('unknown field "'.length, -1)}`);
       return object;
     } catch (error) {
       if (!(isSchemaError(error, "TYPE_MISMATCH") || isSchemaError(error, "OUT_OF_RANGE"))) throw error;
