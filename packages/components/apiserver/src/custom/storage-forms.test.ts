@@ -80,6 +80,12 @@ describe("defaults", () => {
     expect((await stored()).spec).toEqual({});
   });
 
+  it("of the status are in the response to a creation, but are not stored", async () => {
+    await define(versionOf("v1", {}, { type: "object", default: { phase: "New" }, properties: { phase: text } }));
+    expect((await create("v1", {})).status).toEqual({ phase: "New" });
+    expect(await stored()).not.toHaveProperty("status");
+  });
+
   it("that were added later are stored by an update that changes nothing, once", async () => {
     await define(versionOf("v1", {}));
     await create("v1", {});

@@ -71,18 +71,17 @@ async function createOnce(
     await validate(object);
     const store = storeOf(resource);
     const key = store.keyOf(call.namespace, object.metadata?.name ?? "");
-    const stored = asReadBack(call, object);
     if (requestContext.dryRun) {
       if ((await store.get(key, call.signal)) !== undefined) throw newAlreadyExists(groupResourceOf(call), object.metadata?.name ?? "");
-      return new CachedObject(key, 0, resource.codec.settle(stored, declaration.gvk, true));
+      return new CachedObject(key, 0, resource.codec.settle(asReadBack(call, object), declaration.gvk, true));
     }
     // Upstream finds it when it stores the object, so other errors come first and a dry run passes.
     if (object.metadata?.resourceVersion) throw newPlainError("resourceVersion should not be set on objects to be created");
-    const created = await store.create(key, stored, call.signal).catch((error: unknown) => {
+    const created = await store.create(key, object, call.signal).catch((error: unknown) => {
       // As upstream, an object that fits only without its managed fields is stored without them.
       if (needsManagedFields || !isStorageError(error, "TOO_LARGE")) throw error;
-      delete metadataOf(stored).managedFields;
-      return store.create(key, stored, call.signal);
+      delete metadataOf(object).managedFields;
+      return store.create(key, object, call.signal);
     });
     isCommitted = true;
     return created;
