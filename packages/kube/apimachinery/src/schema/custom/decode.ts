@@ -74,7 +74,9 @@ class CustomPass {
   }
 
   strictErrors(): string[] {
-    return [...this.#metaUnknown, ...[...this.#unknown].sort(), ...this.#embeddedMetaUnknown.sort()].slice(0, unknownFieldsMax).map((path) => `unknown field "${path}"`);
+    return [...this.#metaUnknown, ...[...this.#unknown].sort(), ...this.#embeddedMetaUnknown.sort()]
+      .slice(0, unknownFieldsMax)
+      .map((path) => `unknown field "${path}"`);
   }
 
   #value(value: unknown, props: JSONSchemaProps | undefined, at: { path: string; mode: Mode }): unknown {

@@ -22,11 +22,29 @@ export function validateEmbedded(value: unknown, props: JSONSchemaProps | undefi
 }
 
 /** Objects are typed by decoding; defaults of a schema come as they are. */
-const texts = ["name", "generateName", "namespace"] as const;
+function typeProblem(metadata: unknown): string | undefined {
+  if (metadata === undefined || metadata === null) return undefined;
+  const refusal = (value: unknown, place: string): string =>
+    `json: cannot unmarshal ${Array.isArray(value) ? "array" : typeof value === "boolean" ? "bool" : typeof value} into Go ${place}`;
+  if (!isJSONObject(metadata)) return refusal(metadata, "value of type v1.ObjectMeta");
+  for (const name of ["name", "generateName", "namespace", "labels", "annotations"]) {
+    const value = metadata[name] ?? undefined;
+    const isMap = name === "labels" || name === "annotations";
+    if (isMap && value !== undefined && !isJSONObject(value))
+      return refusal(value, `struct field ObjectMeta.${name} of type map[string]string`);
+    const wrong = (isMap ? Object.values(value ?? {}) : [value]).find((text) => typeof (text ?? "") !== "string");
+    if (wrong !== undefined) return refusal(wrong, `struct field ObjectMeta.${name} of type string`);
+  }
+  return undefined;
+}
 
 function validateObject(value: Readonly<Record<string, unknown>>, base: string): FieldError[] {
   const at = (name: string): FieldPath => (base === "" ? FieldPath.of(name) : FieldPath.of(base, name));
   const { apiVersion, kind, metadata } = value;
+  for (const [name, text] of Object.entries({ apiVersion, kind }))
+    if (text !== undefined && typeof text !== "string") return [invalid(at(name), text, "must be a string")];
+  const problem = typeProblem(metadata);
+  if (problem !== undefined) return [invalid(at("metadata"), metadata, problem)];
   const errors: FieldError[] = [];
   if (apiVersion === undefined) errors.push(required(at("apiVersion")));
   if (kind === undefined) errors.push(required(at("kind")));
@@ -39,12 +57,7 @@ function validateObject(value: Readonly<Record<string, unknown>>, base: string):
     if (messages.length > 0)
       errors.push(invalid(at("kind"), kind, `may have mixed case, but should otherwise match: ${messages.join(",")}`));
   }
-  const untyped = isJSONObject(metadata)
-    ? texts.find((name) => metadata[name] !== undefined && typeof metadata[name] !== "string")
-    : undefined;
-  if (untyped !== undefined && isJSONObject(metadata))
-    errors.push(invalid(at("metadata").child(untyped), metadata[untyped], "must be a string"));
-  else if (isJSONObject(metadata)) {
+  if (isJSONObject(metadata)) {
     const meta = { ...metadata, name: metadata["name"] || "fakename" } as ObjectMeta;
     errors.push(...validateObjectMeta(meta, { namespaced: Boolean(meta.namespace), validateName: nameIsPathSegment }, at("metadata")));
   }

@@ -77,6 +77,21 @@ describe("validateDefinition()", () => {
       `${at}.default: Invalid value: "string":  in body must be of type integer: "string"`,
     ],
     [
+      "a default that gives an embedded resource an invalid kind",
+      (definition) =>
+        specSchema(definition, {
+          type: "object",
+          "x-kubernetes-embedded-resource": true,
+          properties: { kind: { type: "string", default: "%" } },
+        }),
+      `${at}.properties[kind].default: Invalid value: "%": must result in valid metadata: kind: Invalid value: "%"`,
+    ],
+    [
+      "a default that its transition rule would not let an update keep",
+      (definition) => specSchema(definition, { type: "integer", default: 1, "x-kubernetes-validations": [{ rule: "self > oldSelf" }] }),
+      `${at}.default: Invalid value: 1: failed rule: self > oldSelf`,
+    ],
+    [
       "a rule that does not compile",
       (definition) => specSchema(definition, { type: "object", "x-kubernetes-validations": [{ rule: "self.a" }] }),
       "undefined field 'a'",
