@@ -178,3 +178,15 @@ it.each([
   expect(statuses.findIndex((status) => status?.phase === "Running")).toBe(statuses.length - 1);
   await node.close();
 });
+
+it("stays Terminating until its postStart hook has ended", async () => {
+  const { client, node, pass, reasons, run } = await startNode(() => ({ startsAfterMs: 0 }));
+  await run({ containers: [{ ...app, lifecycle: { postStart: { sleep: { seconds: 20 } } } }] });
+  await pass(2_000);
+  await client.delete(resources.pods, key);
+  await pass(15_000);
+  expect(await reasons()).not.toContain("Killing: Stopping container app");
+  await pass(5_000);
+  expect(await reasons()).toContain("Killing: Stopping container app");
+  await node.close();
+});

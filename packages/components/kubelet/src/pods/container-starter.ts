@@ -44,6 +44,8 @@ export interface StartInput {
   /** Users of the pod's own. */
   readonly users: UserRange | undefined;
   readonly signal: AbortSignal;
+  /** Only this interrupts a postStart hook: as upstream, a pod that is deleted meanwhile stays Terminating until the hook ends. */
+  readonly closing: AbortSignal;
 }
 
 /** Why a container does not run: the waiting state to report. */
@@ -206,7 +208,7 @@ async function runPostStart(ports: PodPorts, input: StartInput, containerID: str
   if (handler === undefined) return undefined;
   const podIP = input.runtime.sandboxes[0]?.ips[0] ?? "";
   try {
-    await runHook(ports, handler, { pod: facts.pod, containerID, container, podIP, timeoutMs: 0, signal });
+    await runHook(ports, handler, { pod: facts.pod, containerID, container, podIP, timeoutMs: 0, signal: input.closing });
     return undefined;
   } catch (error) {
     if (signal.aborted) throw error;

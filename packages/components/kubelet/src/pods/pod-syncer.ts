@@ -48,6 +48,8 @@ export interface SyncInput {
   /** What the containers run with; kept current here. */
   readonly applied: Map<string, corev1.ResourceRequirements>;
   readonly signal: AbortSignal;
+  /** Aborted only when the kubelet exits, not when the pod is to terminate. */
+  readonly closing: AbortSignal;
   /** Called when a runtime change affects the pod's status. `seen` is the state to report, if not the newest. */
   readonly onProgress: (waiting: ReadonlyMap<string, WaitingReason>, seen?: PodRuntimeState) => void;
 }
@@ -297,6 +299,7 @@ export class PodSyncer {
         previousRestarts: restartsBefore(before),
         hooked: input.hooked,
         signal,
+        closing: input.closing,
       });
       runtime = await ports.observer.observe(podUID(pod), signal);
       waiting.delete(step.name);

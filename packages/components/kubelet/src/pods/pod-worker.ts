@@ -3,7 +3,7 @@
 // Owns:  the pod's stage, its back-offs, its loop. One step at a time; the loop's only wait is at its end.
 // Not:   what to do in the runtime (core/plan.ts), how it is done (pod-syncer.ts, pod-stopper.ts).
 // K1. Stages only go forward: running → stopping → stopped.
-// K2. Terminating a pod immediately interrupts its worker's current operation, such as a pull or a hook.
+// K2. Terminating a pod immediately interrupts its worker's current operation, such as a pull. Only a postStart hook runs to its end.
 // K3. After `stopped` no container of the pod runs, its volumes are unmounted and its cgroup is gone.
 // K4. A worker interrupted at any point leaves nothing that a new worker does not find in the runtime again.
 // K5. After a failure the next try waits for its time; news of the runtime does not bring it forward, news of the pod does.
@@ -250,6 +250,7 @@ export class PodWorker {
         hooked: this.#hooked,
         applied: this.#applied,
         signal,
+        closing: this.#close.signal,
         onProgress: (waiting, seen) => {
           this.#waiting = new Map([...this.#waiting, ...waiting]);
           this.#report(seen ?? observer.get(this.uid) ?? runtime);
