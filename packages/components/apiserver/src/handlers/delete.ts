@@ -38,7 +38,8 @@ function deletionOf(context: HandlerContext, call: Call, options: DeleteOptions)
         object: undefined,
         oldObject,
         dryRun: (options.dryRun ?? []).length > 0,
-        options: { ...completed, kind: "DeleteOptions", apiVersion: "meta.k8s.io/v1" },
+        // Upstream completes a copy for each object of a collection.
+        options: { ...(call.name === "" ? options : completed), kind: "DeleteOptions", apiVersion: "meta.k8s.io/v1" },
       });
       await admitted.validate();
     },

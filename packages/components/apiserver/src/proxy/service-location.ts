@@ -9,7 +9,7 @@ import type { ObjectReader } from "../auth/ports.js";
 /** `port` is a name or number of the service; "" for its only port, or the one without a name. Throws StatusError. */
 export function endpointOfService(reader: ObjectReader, namespace: string, name: string, port: string): { host: string; port: number } {
   const service = reader.get<corev1.Service>({ group: "", resource: "services" }, namespace, name);
-  if (service === undefined) throw newNotFound({ group: "", resource: "services" }, name);
+  if (service === undefined) throw newNotFound({ group: "", resource: "service" }, name);
   const { type, externalName } = service.spec ?? {};
   if (type === "ExternalName" && externalName) return { host: externalName, port: Number(port || 443) };
   return readyEndpoint(reader, service, port, () => true);
@@ -41,7 +41,9 @@ function readyEndpoint(
         : ports.find((candidate) => !candidate.name)
       : ports.find((candidate) => candidate.name === port || String(candidate.port) === port);
   if (wanted === undefined)
-    throw newServiceUnavailable(`no service port ${JSON.stringify(port)} found for service ${JSON.stringify(name)}`);
+    throw newServiceUnavailable(
+      `no service port ${/^\d+$/.test(port) ? port : JSON.stringify(port)} found for service ${JSON.stringify(name)}`,
+    );
   const slices = reader
     .list<discoveryv1.EndpointSlice>({ group: "discovery.k8s.io", resource: "endpointslices" }, namespace)
     .filter(({ metadata }) => metadata?.labels?.["kubernetes.io/service-name"] === name);

@@ -47,9 +47,10 @@ export function createProxies(reader: ObjectReader, kubelets: KubeletAccess, rel
       const pod = await readPod(resource);
       const path = makePath(pod, resource.exchange.query);
       const node = hostOf(pod);
-      if (resource.exchange.upgrade === undefined) throw newBadRequest("Upgrade request required");
-      if (script === undefined) await connect(relay, resource, kubeletTarget(node, path));
-      else await serveScriptedExec(script, pod, resource.exchange.query, resource.exchange.upgrade);
+      const { query, upgrade } = resource.exchange;
+      const peer = script ?? kubeletTarget(node, path);
+      if (upgrade === undefined) throw newBadRequest("Upgrade request required");
+      await (typeof peer === "function" ? serveScriptedExec(peer, pod, query, upgrade) : connect(relay, resource, peer));
     };
   return new Map<string, ProxyHandler>([
     ["/pods/exec", ofPod((pod, query) => execPath(pod, "exec", query), kubelets.exec)],

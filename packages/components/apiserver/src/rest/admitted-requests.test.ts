@@ -170,6 +170,11 @@ describe("a custom resource", () => {
     expect((await server.front.request("GET", widget("v2"), { headers })).bytes.subarray(0, 3).toString()).toBe("k8s");
   });
 
+  it("is not found at a subresource that it lacks, and its list has an empty token", async () => {
+    expect((await send("merge", `${widget("v1")}/status`, {})).document).toMatchObject({ message: 'widgets.example.com "a" not found' });
+    expect((await read("/apis/example.com/v1/widgets")).metadata).toMatchObject({ continue: "" });
+  });
+
   it("keeps the owners of a version that is not served, and cannot be applied once that version is removed", async () => {
     await send("json", definition, [{ op: "replace", path: "/spec/versions/0/served", value: false }]);
     expect((await apply("v2", "user", "silver")).code).toBe(409);

@@ -77,7 +77,6 @@ export function bookmarkObject(declaration: ResourceDeclaration, item: Extract<W
     apiVersion: formatAPIVersion(declaration.gvk.group, declaration.gvk.version),
     metadata: {
       resourceVersion: String(item.revision),
-      creationTimestamp: null,
       ...(item.endsInitialEvents && { annotations: { "k8s.io/initial-events-end": "true" } }),
     },
   };

@@ -1,5 +1,6 @@
 // The REST front: reads requests off exchanges, and answers them by what the handlers return.
 
+import { newNotFound } from "@lenj/apimachinery";
 import { attempt } from "@lenj/base";
 import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
 import { parseDuration } from "@lenj/component-base";
@@ -92,7 +93,12 @@ export class RESTFront {
     }
     const { declaration } = resource;
     const subresource = request.subresource === "" ? undefined : findSubresource(declaration, request.subresource);
-    if (request.subresource !== "" && subresource === undefined) throw unknownPath();
+    if (request.subresource !== "" && subresource === undefined) {
+      if (declaration.definition === undefined) throw unknownPath();
+      // So a status update of a CRD without that subresource looks as if the object were gone.
+      if (declaration.deprecationWarning !== undefined) record.warnings.add(declaration.deprecationWarning);
+      throw newNotFound({ group: request.apiGroup, resource: request.resource }, request.name);
+    }
     if (declaration.scope === "Cluster" && request.namespace !== "" && declaration.plural !== "namespaces") throw unknownPath();
     const name = request.parts[1] ?? "";
     const endpoint = endpointOf(resource, subresource);

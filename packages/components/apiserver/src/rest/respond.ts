@@ -4,6 +4,7 @@ import {
   type GroupVersionKind,
   isStatusError,
   type KubernetesObject,
+  newBadRequest,
   newInternalError,
   newNotAcceptable,
   newServiceUnavailable,
@@ -182,7 +183,10 @@ export function isExpected(error: unknown): boolean {
 
 export function includeObjectOf(exchange: Exchange): IncludeObject {
   const wanted = exchange.query.get("includeObject");
-  return wanted === "None" || wanted === "Object" ? wanted : "Metadata";
+  if (wanted === "None" || wanted === "Object" || wanted === "Metadata") return wanted;
+  if (!wanted) return "Metadata";
+  const why = `includeObject: Invalid value: ${JSON.stringify(wanted)}: must be 'Metadata', 'Object', 'None', or empty`;
+  throw newBadRequest(`Unable to convert to Table as requested: ${why}`);
 }
 
 export function isPretty(exchange: Exchange): boolean {

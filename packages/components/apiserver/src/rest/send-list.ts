@@ -75,7 +75,9 @@ function encodeList({ call, answer }: ListRequest, result: ListResult, { encodin
   const { declaration } = call.endpoint;
   const { codec, exchange } = answer;
   const { states } = result;
-  const metadata = listMetaOf(result);
+  // An unstructured list keeps its empty token.
+  const isUnstructured = declaration.definition !== undefined && transform.as === "object";
+  const metadata = { ...(isUnstructured && { continue: "" }), ...listMetaOf(result) };
   const style = encoding === "yaml" ? "yaml" : isPretty(exchange) ? "indented" : "json";
   // Kinds without a protobuf form come as JSON.
   const asText = (empty: object, itemOf: ItemOf): EncodedList => ({

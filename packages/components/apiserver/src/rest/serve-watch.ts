@@ -3,18 +3,17 @@ import type { WatchItem } from "../core/watch-cache.js";
 import type { ResourceRequest } from "../handlers/handler-context.js";
 import { watchObjects } from "../handlers/watch.js";
 import { createWatchEncoder } from "./encode-watch.js";
-import { isExpected, representationFor, statusOf } from "./respond.js";
+import { includeObjectOf, isExpected, representationFor, statusOf } from "./respond.js";
 
 /** Streams a watch. Headers go out at once, so that clients know that the watch stands before anything happens. */
 export async function serveWatch({ context, call, exchange, answer }: ResourceRequest): Promise<void> {
   const { declaration } = call.endpoint;
   const representation = representationFor(answer, declaration.gvk, true);
-  const includeObject = exchange.query.get("includeObject");
   const encoder = createWatchEncoder({
     declaration,
     // There is no stream of YAML documents.
     representation: representation.encoding === "yaml" ? { ...representation, encoding: "json" } : representation,
-    includeObject: includeObject === "None" || includeObject === "Object" ? includeObject : "Metadata",
+    includeObject: representation.transform.as === "Table" ? includeObjectOf(exchange) : "Metadata",
     codec: context.codec,
     nowMs: answer.nowMs,
   });

@@ -18,6 +18,8 @@ const environment = createEnvironment({ variables: writeVariables });
 /** For all conditions of one webhook or policy together. */
 const conditionsCostMax = 2_500_000;
 
+export const outOfBudget = "validation failed due to running out of cost budget, no further validation rules will be run";
+
 export interface Compiled {
   readonly program?: Program;
   readonly error?: string;
@@ -36,10 +38,11 @@ export function compileExpression(source: string, within: Environment, result?: 
 
 export interface Condition extends Compiled {
   readonly name: string;
+  readonly expression: string;
 }
 
 export function compileConditions(conditions: readonly admissionregistrationv1.MatchCondition[] = [], within = environment): Condition[] {
-  return conditions.map(({ name = "", expression = "" }) => ({ name, ...compileExpression(expression, within, "bool") }));
+  return conditions.map(({ name = "", expression = "" }) => ({ name, expression, ...compileExpression(expression, within, "bool") }));
 }
 
 /** One that is false decides alone; else mistakes are to be told. */
@@ -49,11 +52,13 @@ export function checkConditions(
 ): { isMatch: boolean; errors: string[] } {
   let left = conditionsCostMax;
   const errors: string[] = [];
-  for (const { program, error } of conditions) {
-    const outcome = program?.evaluate(data, left);
+  for (const { program, error, expression } of conditions) {
+    const outcome = program?.evaluate(data);
     left -= outcome?.cost ?? 0;
+    if (left < 0) return { isMatch: false, errors: [outOfBudget] };
     if (outcome?.value === false) return { isMatch: false, errors: [] };
-    if (outcome?.value !== true) errors.push(error ?? outcome?.error?.message ?? "must evaluate to bool");
+    if (outcome?.value !== true)
+      errors.push(error ?? `expression '${expression}' resulted in error: ${outcome?.error?.message ?? "must evaluate to bool"}`);
   }
   return { isMatch: errors.length === 0, errors };
 }

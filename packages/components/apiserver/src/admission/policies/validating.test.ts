@@ -43,6 +43,12 @@ const create = (name: string, data: Record<string, string> = {}): ReturnType<typ
   post("/api/v1/namespaces/default/configmaps", { metadata: { name }, data });
 
 describe("ValidatingAdmissionPolicies", () => {
+  it("limit the cost of each expression, not only that of all", async () => {
+    const check = "authorizer.path('/').check('get').allowed()";
+    await policy({ validations: [{ expression: `[${check}, ${check}, ${check}].size() == 3` }] });
+    expect((await create("a")).message).toContain("operation cancelled: actual cost limit exceeded");
+  });
+
   it("refuse in the words of their message", async () => {
     await policy({
       variables: [

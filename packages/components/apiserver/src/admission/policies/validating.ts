@@ -4,7 +4,14 @@ import { StatusError } from "@lenj/apimachinery";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../../auth/ports.js";
 import { withAuthorizer } from "../expressions/authorizer.js";
-import { type Compiled, type Condition, checkConditions, compileConditions, compileExpression } from "../expressions/conditions.js";
+import {
+  type Compiled,
+  type Condition,
+  checkConditions,
+  compileConditions,
+  compileExpression,
+  outOfBudget,
+} from "../expressions/conditions.js";
 import type { AdmissionAttributes, AdmissionDependencies, AdmissionPlugin, AdmissionTools } from "../ports.js";
 import { aggregate, forbid } from "../refusal.js";
 import { BoundPolicies, type BoundPolicy, compiledOnce } from "./bound-policies.js";
@@ -121,10 +128,13 @@ function judge(policy: Policy, compiled: CompiledPolicy, data: Readonly<Record<s
     const isUsable = text !== "" && text.length <= messageBytesMax && !text.includes("\n");
     return [{ index, message: isUsable ? text : rule.message?.trim() || `failed expression: ${expression.trim()}`, reason }];
   });
+  if (evaluation.isOutOfBudget) return { ...nothingFound, denials: isLenient ? [] : [{ index: 0, message: outOfBudget, reason: "" }] };
+  // Annotations have a budget of their own.
+  const annotating = new PolicyEvaluation(scope, data);
   const published: (readonly [string, string])[] = [];
   const mistakes: string[] = [];
   for (const { key, expression, value } of annotations) {
-    const outcome = evaluation.evaluate(value, expression);
+    const outcome = annotating.evaluate(value, expression);
     if ("error" in outcome) {
       if (!isLenient) mistakes.push(outcome.error);
     } else if (typeof outcome.value === "string") {

@@ -11,9 +11,9 @@ import {
   type Value,
 } from "@lenj/apimachinery/cel";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
-import { type Compiled, compileExpression, writeVariables } from "../expressions/conditions.js";
+import { type Compiled, compileExpression, outOfBudget, writeVariables } from "../expressions/conditions.js";
 
-/** For all expressions of one policy about one write. */
+/** For all expressions of one policy about one write. Each also has the limit of one evaluation. */
 const policyCostMax = 10_000_000;
 
 export interface PolicyVariable extends Compiled {
@@ -65,27 +65,34 @@ export class PolicyEvaluation {
       variables.map(({ name }) => name),
       (name) => {
         const variable = variables.find((candidate) => candidate.name === name) as PolicyVariable;
-        return this.#run(variable, variable.expression);
+        return this.#run(variable);
       },
     );
     this.#data = { ...data, variables: all };
   }
 
+  get isOutOfBudget(): boolean {
+    return this.#left < 0;
+  }
+
   /** A value, or why there is none. */
   evaluate(compiled: Compiled, expression: string): { readonly value: Value } | { readonly error: string } {
+    if (this.isOutOfBudget) return { error: outOfBudget };
     if (compiled.program === undefined) return { error: compiled.error ?? "" };
-    const { value, error, cost } = compiled.program.evaluate(this.#data, this.#left);
-    this.#left = Math.max(0, this.#left - cost);
+    const { value, error, cost } = compiled.program.evaluate(this.#data);
+    this.#left -= cost;
+    if (this.isOutOfBudget) return { error: outOfBudget };
     if (error !== undefined || value === undefined)
       return { error: `expression '${expression}' resulted in error: ${error?.message ?? ""}` };
     return { value };
   }
 
-  #run({ program, error }: PolicyVariable, expression: string): Value | undefined {
-    if (program === undefined) throw new CelError(`composited variable '${expression}' fails to compile: ${error}`);
-    const outcome = program.evaluate(this.#data, this.#left);
-    this.#left = Math.max(0, this.#left - outcome.cost);
-    if (outcome.error !== undefined) throw outcome.error;
+  #run({ name, program, error }: PolicyVariable): Value | undefined {
+    const subject = `composited variable ${JSON.stringify(name)}`;
+    if (program === undefined) throw new CelError(`${subject} fails to compile: ${error}`);
+    const outcome = program.evaluate(this.#data);
+    this.#left -= outcome.cost;
+    if (outcome.error !== undefined) throw new CelError(`${subject} fails to evaluate: ${outcome.error.message}`);
     return outcome.value;
   }
 }

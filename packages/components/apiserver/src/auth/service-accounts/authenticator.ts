@@ -79,7 +79,8 @@ export class ServiceAccountAuthenticator implements Authenticator {
     return userOf(namespace, account.metadata?.name ?? "", accountUID, {
       ...(claims.jti === undefined ? {} : { [`${extraPrefix}credential-id`]: [`JTI=${claims.jti}`] }),
       ...(pod === undefined ? {} : { [`${extraPrefix}pod-name`]: [pod.name ?? ""], [`${extraPrefix}pod-uid`]: [pod.uid ?? ""] }),
-      ...(node === undefined ? {} : { [`${extraPrefix}node-name`]: [node.name ?? ""], [`${extraPrefix}node-uid`]: [node.uid ?? ""] }),
+      ...(node?.name && { [`${extraPrefix}node-name`]: [node.name] }),
+      ...(node?.uid && { [`${extraPrefix}node-uid`]: [node.uid] }),
     });
   }
 

@@ -61,7 +61,7 @@ export function tokenRequestHandler(
     // A pod may be there before its node is: its name is something, too.
     const node = nodeName && {
       name: nodeName,
-      uid: reader.get({ group: "", resource: "nodes" }, undefined, nodeName)?.metadata?.uid ?? "",
+      uid: reader.get({ group: "", resource: "nodes" }, undefined, nodeName)?.metadata?.uid,
     };
     const jti = generateUID(random);
     audit?.annotate("authentication.kubernetes.io/issued-credential-id", `JTI=${jti}`);

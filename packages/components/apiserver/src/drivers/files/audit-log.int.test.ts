@@ -17,11 +17,11 @@ describe("the audit log's files", () => {
       log.write(JSON.stringify({ number, filler: "x".repeat(600_000) }));
       clock.advance(1_000);
     }
-    await log.close();
     const files = readdirSync(folder).sort();
     expect(files).toHaveLength(3);
     expect(files.at(-1)).toBe("audit.log");
     const numbers = files.map((file) => (JSON.parse(readFileSync(join(folder, file), "utf8")) as { number: number }).number);
     expect(numbers).toEqual([5, 6, 7]);
+    await log.close();
   });
 });

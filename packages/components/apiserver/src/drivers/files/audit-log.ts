@@ -1,6 +1,6 @@
 // The audit log as a file, one event a line. A file that is full is set aside under its time.
 
-import { createWriteStream, mkdirSync, openSync, readdirSync, renameSync, statSync, unlinkSync, type WriteStream } from "node:fs";
+import { appendFileSync, closeSync, mkdirSync, openSync, readdirSync, renameSync, statSync, unlinkSync } from "node:fs";
 import { basename, dirname, extname, join } from "node:path";
 import type { Clock, Logger } from "@lenj/base";
 import { attempt } from "@lenj/base";
@@ -29,30 +29,30 @@ export function openAuditLog(options: AuditLogOptions): AuditLog {
   const { path, sizeMax, logger } = options;
   if (path === "-") return { write: (event) => void process.stdout.write(`${event}\n`), close: () => Promise.resolve() };
   mkdirSync(dirname(path), { recursive: true });
-  const open = (): WriteStream =>
-    // Opened at once: what is set aside must not be opened under its old name later.
-    createWriteStream(path, { fd: openSync(path, "a", 0o600) }).on("error", (error) =>
-      logger.error("Cannot write the audit log", { path, error }),
-    );
-  let stream = open();
+  const open = (): number => openSync(path, "a", 0o600);
+  let file: number | undefined = open();
   let sizeBytes = sizeOf(path);
-  // Resolves when every stream ended so far has written what it held.
-  let written = Promise.resolve();
-  const end = (): Promise<void> => (written = Promise.all([written, new Promise((resolve) => stream.end(resolve))]).then(() => {}));
+  const close = (): void => {
+    if (file !== undefined) closeSync(file);
+    file = undefined;
+  };
   return {
+    // Blocking, as upstream's default is: a client that has its response finds the event in the file.
     write: (event) => {
       const line = Buffer.from(`${event}\n`);
-      if (sizeMax > 0 && sizeBytes > 0 && sizeBytes + line.length > sizeMax * megabyte) {
-        // What the old stream still holds goes to the file that it has open, whatever that is called now.
-        void end();
-        setAside(options);
-        stream = open();
-        sizeBytes = 0;
+      try {
+        if (sizeMax > 0 && sizeBytes > 0 && sizeBytes + line.length > sizeMax * megabyte) {
+          close();
+          setAside(options);
+          sizeBytes = 0;
+        }
+        appendFileSync((file ??= open()), line);
+        sizeBytes += line.length;
+      } catch (error) {
+        logger.error("Cannot write the audit log", { path, error });
       }
-      sizeBytes += line.length;
-      stream.write(line);
     },
-    close: end,
+    close: () => Promise.resolve(close()),
   };
 }
 

@@ -15,6 +15,7 @@ import { isReadablePage, withRewrittenLinks } from "../../proxy/page-links.js";
 import { rewriteLink } from "../../proxy/proxied-path.js";
 import { forwardedHeaders, hopHeaders, type RelayOptions, type RelayTarget } from "../../proxy/relay.js";
 import type { Exchange, UpgradeRequest } from "../../rest/exchange.js";
+import { checkAlternativeNames } from "../outbound/server-identity.js";
 
 /** A request whose answer is passed on as it comes, each piece at once. */
 export async function relayRequest(exchange: Exchange, target: RelayTarget, options: RelayOptions): Promise<void> {
@@ -114,6 +115,7 @@ function open(
       : httpsRequest({
           ...common,
           rejectUnauthorized: tls?.isVerified === true,
+          ...(tls?.isVerified === true && { checkServerIdentity: checkAlternativeNames }),
           ...defined({ ca: tls?.ca, servername: tls?.servername }),
           ...(tls?.cert !== undefined && tls.key !== undefined && { cert: tls.cert, key: tls.key }),
         });

@@ -1,8 +1,10 @@
 import { once } from "node:events";
 import { createServer, type Server } from "node:https";
 import type { AddressInfo } from "node:net";
+import type { PeerCertificate } from "node:tls";
 import { createSelfSigned } from "@lenj/component-base/pki";
 import type { ObjectReader } from "../../auth/ports.js";
+import { checkAlternativeNames } from "./server-identity.js";
 import { WebhookClient } from "./webhook-client.js";
 
 let server: Server;
@@ -45,7 +47,9 @@ describe("WebhookClient", () => {
   });
 
   it("believes the given authority alone", async () => {
-    await expect(client.call({ url }, {}, { timeoutMs: 10_000 })).rejects.toThrow(/^Post "https:\/\/127\.0\.0\.1:\d+\/": .*certificate/);
+    await expect(client.call({ url }, {}, { timeoutMs: 10_000 })).rejects.toThrow(
+      /^Post "https:\/\/127\.0\.0\.1:\d+\/": .*x509: certificate signed by unknown authority/,
+    );
   });
 
   it("says what a server answered in place of a result", async () => {
@@ -58,6 +62,18 @@ describe("WebhookClient", () => {
 
   it("names the service that is not there", async () => {
     const service = { namespace: "default", name: "converter" };
-    await expect(client.call({ service }, {}, { timeoutMs: 100 })).rejects.toThrow('services "converter" not found');
+    await expect(client.call({ service }, {}, { timeoutMs: 100 })).rejects.toThrow(
+      'Post "https://converter.default.svc:443/": service "converter" not found',
+    );
+  });
+
+  it("knows a server by its alternative names alone", async () => {
+    const target = { service: { namespace: "default", name: "hook" }, endpoint: { host: "127.0.0.1", port: Number(new URL(url).port) } };
+    await expect(client.call({ ...target, caBundle }, {}, { timeoutMs: 10_000 })).rejects.toThrow(
+      "x509: certificate is not valid for any names",
+    );
+    const byCommonName = { subject: { CN: "hook.default.svc" } } as PeerCertificate;
+    expect(checkAlternativeNames("hook.default.svc", byCommonName)?.message).toContain("relies on legacy Common Name field");
+    expect(checkAlternativeNames("hook.default.svc", { ...byCommonName, subjectaltname: "DNS:*.default.svc" })).toBeUndefined();
   });
 });

@@ -12,13 +12,14 @@ import type { ClientRequest } from "@lenj/component-base";
 import type { ObjectReader } from "../../auth/ports.js";
 import type { WebhookCaller, WebhookTarget } from "../../core/webhook.js";
 import { endpointOfService } from "../../proxy/service-location.js";
+import { checkAlternativeNames, describeConnectionError } from "./server-identity.js";
 
 const answerBytesMax = 64 * 1024 * 1024;
 const connectionsPerHostMax = 16;
 
 interface Address {
-  readonly host: string;
-  readonly port: number;
+  /** Throws for a Service that leads nowhere, which upstream finds when it connects. */
+  readonly locate: () => { readonly host: string; readonly port: number };
   readonly path: string;
   /** Whom the certificate has to name. */
   readonly servername: string;
@@ -28,7 +29,7 @@ interface Address {
 
 export class WebhookClient implements WebhookCaller {
   readonly #reader: ObjectReader | undefined;
-  readonly #agent = new Agent({ ...keptConnections, maxSockets: connectionsPerHostMax });
+  readonly #agent = new Agent({ ...keptConnections, maxSockets: connectionsPerHostMax, checkServerIdentity: checkAlternativeNames });
 
   /** Without a reader it finds URLs, but no services. */
   constructor(
@@ -62,7 +63,7 @@ export class WebhookClient implements WebhookCaller {
     } catch (error) {
       count(undefined);
       options.signal?.throwIfAborted();
-      const why = timeout.aborted ? "context deadline exceeded" : (error as Error).message;
+      const why = timeout.aborted ? "context deadline exceeded" : describeConnectionError(error as Error);
       throw new Error(`Post ${JSON.stringify(address.url)}: ${why}`, { cause: error });
     }
     const { code, text } = answer;
@@ -88,15 +89,21 @@ export class WebhookClient implements WebhookCaller {
     if (service !== undefined && this.#reader !== undefined) {
       const { namespace, name, path = "", port = 443 } = service;
       const servername = `${name}.${namespace}.svc`;
-      const { host, port: number } = endpoint ?? endpointOfService(this.#reader, namespace, name, String(port));
+      const reader = this.#reader;
+      const locate: Address["locate"] = () => endpoint ?? endpointOfService(reader, namespace, name, String(port));
       const wanted = path === "" || path.startsWith("/") ? path || "/" : `/${path}`;
-      return { host, port: number, path: wanted, servername, url: `https://${servername}:${port}${wanted}` };
+      return { locate, path: wanted, servername, url: `https://${servername}:${port}${wanted}` };
     }
     const parsed = new URL(url ?? "");
     // "https://host//path", as envtest has it, is meant as one path; Go's servers send whoever asks for it elsewhere.
     parsed.pathname = posix.resolve("/", parsed.pathname);
     const host = parsed.hostname.replace(/^\[|\]$/g, "");
-    return { host, port: Number(parsed.port || 443), path: `${parsed.pathname}${parsed.search}`, servername: host, url: parsed.href };
+    return {
+      locate: () => ({ host, port: Number(parsed.port || 443) }),
+      path: `${parsed.pathname}${parsed.search}`,
+      servername: host,
+      url: parsed.href,
+    };
   }
 
   #post(
@@ -104,7 +111,8 @@ export class WebhookClient implements WebhookCaller {
     body: string,
     { signal, ca, target }: { signal: AbortSignal; ca: string | undefined; target: WebhookTarget },
   ): Promise<{ code: number; text: string }> {
-    const { host, port, path, servername } = address;
+    const { path, servername } = address;
+    const { host, port } = address.locate();
     const request = httpsRequest({
       host,
       port,

@@ -241,7 +241,6 @@ export const controllerRoles: readonly BootstrapRole[] = [
       { apiGroups: [""], resources: ["nodes"], verbs: ["list", "watch"] },
       { apiGroups: ["", "events.k8s.io"], resources: ["events"], verbs: ["create", "patch", "update"] },
       { apiGroups: [""], resources: ["events"], verbs: ["watch"] },
-      { apiGroups: [""], resources: ["services"], verbs: ["get"] },
     ],
   },
   {
