@@ -296,3 +296,14 @@ describe("isSameStatus()", () => {
     expect(isSameStatus({ conditions: [{ type: "A" }] }, { conditions: [{ type: "B" }] })).toBe(false);
   });
 });
+
+it("W5 a key waits until its cache shows that the last finalizer is gone, although the response has the old version", () => {
+  const metadata = { ...key, uid: "1", resourceVersion: "7", deletionTimestamp: "2026-01-01T00:00:00Z" };
+  let cached: KubeObject | undefined = { metadata: { ...metadata, finalizers: ["example.com/hold"] } };
+  const cache = { resource: resources.pods, revision: 7, lister: { getByKey: () => cached } } as unknown as Informer<KubeObject>;
+  const horizon = new WriteHorizon([cache], new ManualClock());
+  horizon.onWritten("job", resources.pods, { metadata });
+  expect(horizon.isReached("job")).toBe(false);
+  cached = undefined;
+  expect(horizon.isReached("job")).toBe(true);
+});

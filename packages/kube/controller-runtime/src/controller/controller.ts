@@ -101,7 +101,7 @@ export function defineController<Observed extends { readonly object: KubeObject 
           written.push(response);
           horizon.onWritten(key, action.resource, response);
         },
-        onDeleted: (action) => horizon.onDeleted(key, action.resource, action.object),
+        onDeleted: (action, isFinalized) => horizon.onDeleted(key, action.resource, action.object, isFinalized),
         onUnconfirmed: (action) => horizon.onUnconfirmed(key, action.resource, action.object),
         onReport: record,
       },

@@ -26,7 +26,8 @@ export interface ExecutionPorts {
   /** The revisions of the writes that triggered the reconcile. */
   readonly causes: readonly number[];
   readonly onWritten: (action: Action, written: KubeObject) => void;
-  readonly onDeleted: (action: Action) => void;
+  /** `isFinalized`: the object is known to be gone, not only to be terminating. */
+  readonly onDeleted: (action: Action, isFinalized: boolean) => void;
   /** The write may or may not have taken effect. */
   readonly onUnconfirmed: (action: Action) => void;
   /** Records one event of an action's report. */
@@ -87,7 +88,11 @@ async function execute(action: Action, ports: ExecutionPorts, signal: AbortSigna
     const done = report?.done;
     if (done !== undefined) record("Normal", done.reason, "message" in done ? done.message : `${done.text}${written.metadata?.name ?? ""}`);
   } catch (error) {
-    if (isNotFound(error) && action.verb !== "create") return;
+    if (isNotFound(error) && action.verb !== "create") {
+      // An earlier attempt, whose response was lost, may have removed its last finalizer.
+      if (action.object.metadata?.deletionTimestamp !== undefined) ports.onDeleted(action, true);
+      return;
+    }
     if (action.verb !== "delete" && isUnconfirmed(error)) ports.onUnconfirmed(action);
     if (report?.failed !== undefined && isApiError(error) && !isNamespaceTerminating(error) && !isAlreadyExists(error))
       record("Warning", report.failed.reason, `${report.failed.text}${(error as Error).message}`);
@@ -108,7 +113,7 @@ async function send(action: Action, { client, causes, onWritten, onDeleted }: Ex
       signal,
       cause,
     });
-    onDeleted(action);
+    onDeleted(action, false);
     return object;
   }
   let written: KubeObject;

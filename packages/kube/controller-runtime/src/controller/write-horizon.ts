@@ -5,6 +5,7 @@
 // W3. After a create or update that got no response, the cache must catch up with a fresh list. The informer makes that list, because a
 //     controller's own role often allows only writes.
 // W4. No wait is endless. If that list keeps failing, the cache is trusted as in W2; if it is forbidden, after five seconds.
+// W5. A write that removes the last finalizer is answered with the old resource version, so it is tracked by UID too.
 // Resource versions increase across all resources, so one number per resource is enough. A deletion has none and is tracked by UID.
 import type { Clock } from "@lenj/base";
 import {
@@ -23,7 +24,7 @@ const TRUST_IF_FORBIDDEN_AFTER_MS = 5_000;
 
 interface Writes {
   readonly revisions: Map<string, number>;
-  readonly deletions: Map<string, { readonly resource: string; readonly key: string }>;
+  readonly deletions: Map<string, { readonly resource: string; readonly key: string; readonly isFinalized: boolean }>;
   sinceMs: number;
 }
 
@@ -51,11 +52,15 @@ export class WriteHorizon {
     if (!this.#caches.has(id)) return;
     const { revisions } = this.#of(name);
     revisions.set(id, Math.max(revisions.get(id) ?? 0, revision));
+    const { deletionTimestamp, finalizers = [] } = written.metadata ?? {};
+    if (deletionTimestamp !== undefined && finalizers.length === 0) this.onDeleted(name, resource, written, true);
   }
 
-  onDeleted(name: string, resource: GroupVersionResource, deleted: KubeObject): void {
+  /** `isFinalized`: it has no finalizers any more. */
+  onDeleted(name: string, resource: GroupVersionResource, deleted: KubeObject, isFinalized = false): void {
     const id = qualifiedResource(resource);
-    if (this.#caches.has(id)) this.#of(name).deletions.set(deleted.metadata?.uid ?? "", { resource: id, key: objectName(deleted) });
+    if (this.#caches.has(id))
+      this.#of(name).deletions.set(deleted.metadata?.uid ?? "", { resource: id, key: objectName(deleted), isFinalized });
   }
 
   onUnconfirmed(name: string, resource: GroupVersionResource, sent: KubeObject): void {
@@ -91,9 +96,9 @@ export class WriteHorizon {
     if (writes === undefined) return true;
     const isBehind =
       [...writes.revisions].some(([id, revision]) => (this.#caches.get(id)?.revision ?? revision) < revision) ||
-      [...writes.deletions].some(([uid, { resource, key }]) => {
+      [...writes.deletions].some(([uid, { resource, key, isFinalized }]) => {
         const cached = this.#caches.get(resource)?.lister.getByKey(key)?.metadata;
-        return cached?.uid === uid && cached.deletionTimestamp === undefined;
+        return cached?.uid === uid && (cached.deletionTimestamp === undefined || (isFinalized && (cached.finalizers ?? []).length > 0));
       });
     if (isBehind && this.#clock.monotonicMs() - writes.sinceMs < TRUST_AFTER_MS) return false;
     this.#byName.delete(name);
