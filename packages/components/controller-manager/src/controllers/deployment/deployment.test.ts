@@ -124,7 +124,7 @@ describe("deployment controller", () => {
     for (const pod of cluster.client.objects<corev1.Pod>(resources.pods)) {
       const target = { kind: "Node", name: "node-1" };
       const about = { namespace: "shop", name: pod.metadata?.name ?? "", subresource: "binding" };
-      await cluster.client.create(resources.pods, { target } as KubeObject, about);
+      await cluster.client.create(resources.pods, { metadata: { name: about.name }, target } as KubeObject, about);
     }
     await cluster.client.patch(resources.deployments, key, setImage("web:2"));
     await cluster.pass();
