@@ -14,7 +14,7 @@ import type { Pipeline } from "../request/pipeline.js";
 import type { Arrival, RequestRecord } from "../request/record.js";
 import { type Endpoint, endpointOf, findSubresource, type ServedResources } from "../resources/served-resources.js";
 import { isExpected, statusOf } from "../rest/respond.js";
-import { unknownPath } from "../rest/routes.js";
+import { checkVerb, unknownPath, unknownSubresource } from "../rest/routes.js";
 import { type CallFailure, connectionReset, failureOf } from "./service-errors.js";
 
 /** What requests have in common. */
@@ -120,9 +120,8 @@ export class CallServer {
     const verb = record.arrival.info.verb as Verb;
     const endpoint = this.#endpointOf(ref);
     const { declaration, subresource } = endpoint;
+    checkVerb(endpoint, verb);
     if (declaration.deprecationWarning !== undefined) record.warnings.add(declaration.deprecationWarning);
-    if (!(subresource?.verbs ?? declaration.verbs).includes(verb))
-      throw newMethodNotSupported({ group: ref.group, resource: ref.resource }, verb);
     // Permission to use such a subresource is no permission to read or change its object.
     if (!isConnection && this.context.proxies.has(`${ref.group}/${ref.resource}/${ref.subresource}`))
       throw newMethodNotSupported({ group: ref.group, resource: `${ref.resource}/${ref.subresource}` }, verb);
@@ -146,7 +145,7 @@ export class CallServer {
     if (resource === undefined) throw unknownPath();
     const { declaration } = resource;
     const subresource = ref.subresource === "" ? undefined : findSubresource(declaration, ref.subresource);
-    if (ref.subresource !== "" && subresource === undefined) throw unknownPath();
+    if (ref.subresource !== "" && subresource === undefined) throw unknownSubresource(declaration, ref.name);
     return endpointOf(resource, subresource);
   }
 

@@ -1,6 +1,5 @@
 // The REST front: reads requests off exchanges, and answers them by what the handlers return.
 
-import { newNotFound } from "@lenj/apimachinery";
 import { attempt } from "@lenj/base";
 import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
 import { parseDuration } from "@lenj/component-base";
@@ -16,7 +15,7 @@ import { endpointOf, findSubresource } from "../resources/served-resources.js";
 import type { Exchange } from "./exchange.js";
 import { serveResource } from "./resource-routes.js";
 import { type Answer, isExpected, sendStatus, sendText, statusOf } from "./respond.js";
-import { checkRoute, methodNotAllowed, unknownPath } from "./routes.js";
+import { checkRoute, methodNotAllowed, unknownPath, unknownSubresource } from "./routes.js";
 import { formatWarnings } from "./warning-header.js";
 
 /** Answers paths outside the resource API; false means 404. */
@@ -94,10 +93,9 @@ export class RESTFront {
     const { declaration } = resource;
     const subresource = request.subresource === "" ? undefined : findSubresource(declaration, request.subresource);
     if (request.subresource !== "" && subresource === undefined) {
-      if (declaration.definition === undefined) throw unknownPath();
-      // So a status update of a CRD without that subresource looks as if the object were gone.
-      if (declaration.deprecationWarning !== undefined) record.warnings.add(declaration.deprecationWarning);
-      throw newNotFound({ group: request.apiGroup, resource: request.resource }, request.name);
+      const { definition, deprecationWarning } = declaration;
+      if (definition !== undefined && deprecationWarning !== undefined) record.warnings.add(deprecationWarning);
+      throw unknownSubresource(declaration, request.name);
     }
     if (declaration.scope === "Cluster" && request.namespace !== "" && declaration.plural !== "namespaces") throw unknownPath();
     const name = request.parts[1] ?? "";

@@ -1,12 +1,13 @@
 // Which methods a path of a served resource has. Upstream's router answers for built-in kinds, and one handler for all custom resources.
 // Source: k8s.io/apiserver pkg/endpoints/installer.go, k8s.io/apiextensions-apiserver pkg/apiserver/customresource_handler.go.
-import { nameIsPathSegment, newBadRequest, newMethodNotSupported, StatusError, type Verb } from "@lenj/apimachinery";
+import { nameIsPathSegment, newBadRequest, newMethodNotSupported, newNotFound, StatusError, type Verb } from "@lenj/apimachinery";
 import type { RequestInfo } from "../core/request-info.js";
 import { spansNamespaces } from "../handlers/call.js";
 import type { Endpoint } from "../resources/served-resources.js";
 
 /** Throws StatusError for a request that no handler may see. */
-export function checkRoute(request: RequestInfo, method: string, { declaration, subresource }: Endpoint): void {
+export function checkRoute(request: RequestInfo, method: string, endpoint: Endpoint): void {
+  const { declaration, subresource } = endpoint;
   const { verb, namespace, parts } = request;
   const name = parts[1] ?? "";
   const isCustom = declaration.definition !== undefined;
@@ -16,11 +17,22 @@ export function checkRoute(request: RequestInfo, method: string, { declaration, 
   if (subresource?.name === "proxy") return;
   if (parts.length > 3 && !isCustom) throw unknownPath();
   const isMisplaced = subresource === undefined && (name === "" ? verb === "update" || verb === "patch" : verb === "create");
-  const isKnown = (subresource ?? declaration).verbs.includes(verb as Verb);
-  if (!isCustom && (isMisplaced || !isKnown)) throw methodNotAllowed();
-  if (!isKnown) throw newMethodNotSupported({ group: request.apiGroup, resource: request.resource }, verb || method.toLowerCase());
+  if (!isCustom && isMisplaced) throw methodNotAllowed();
+  checkVerb(endpoint, verb || method.toLowerCase());
   const problems = nameIsPathSegment(name, false);
   if (problems.length > 0) throw newBadRequest(`Name parameter invalid: ${JSON.stringify(name)}: ${problems.join(";")}`);
+}
+
+/** Throws StatusError MethodNotAllowed. */
+export function checkVerb({ declaration, subresource }: Endpoint, verb: string): void {
+  if ((subresource ?? declaration).verbs.includes(verb as Verb)) return;
+  if (declaration.definition === undefined) throw methodNotAllowed();
+  throw newMethodNotSupported({ group: declaration.gvk.group, resource: declaration.plural }, verb);
+}
+
+/** A status update of a custom resource without that subresource looks as if the object were gone. */
+export function unknownSubresource({ definition, gvk, plural }: Endpoint["declaration"], name: string): StatusError {
+  return definition === undefined ? unknownPath() : newNotFound({ group: gvk.group, resource: plural }, name);
 }
 
 export function unknownPath(): StatusError {

@@ -211,7 +211,11 @@ interface Reader {
   listMetadata(chunk: Message): ListMetadata;
 }
 
-function resultOf({ method, declaration: { gvk } }: Request, { messages, warnings, error }: Reply<Message>, read: Reader): Result {
+function resultOf(
+  { method, declaration: { gvk, definition } }: Request,
+  { messages, warnings, error }: Reply<Message>,
+  read: Reader,
+): Result {
   if (error !== undefined) return failureOf(error, warnings);
   if (method === "Watch")
     return { warnings, document: messages.map((event) => ({ type: event.type ?? "ADDED", object: read.event(event) })) };
@@ -220,7 +224,8 @@ function resultOf({ method, declaration: { gvk } }: Request, { messages, warning
     return { warnings, document: read.object(messages[0] as Message) };
   }
   const { resourceVersion = "", continue: next, remainingItemCount: count } = read.listMetadata(messages.at(-1) as Message);
-  const metadata = { resourceVersion, continue: next, remainingItemCount: count && Number(count) };
+  // Protobuf omits the empty token that a list of custom resources has in JSON.
+  const metadata = { resourceVersion, continue: next ?? (definition && ""), remainingItemCount: count && Number(count) };
   const items = messages.flatMap((chunk) => (chunk.items ?? []).map((item) => read.item(item, chunk)));
   return { warnings, document: { kind: `${gvk.kind}List`, apiVersion: formatAPIVersion(gvk.group, gvk.version), metadata, items } };
 }
