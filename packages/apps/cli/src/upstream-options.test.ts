@@ -46,12 +46,14 @@ it.each<[UpFlags, string]>([
   [{ systemPods: true, volatileVolumes: true }, "as pods), --volatile-volumes"],
   [{ clock: 2 }, "--clock"],
   [{ nodeCpus: 1 }, "--node-cpus"],
-  [{ nodeGroup: ["work,kind=real,max=2,cpu=1,memory=1Gi"] }, "--node-group with kind=real"],
+  [{ fakeNodes: 1 }, "--fake-nodes"],
+  [{ nodeGroup: ["work,max=2"] }, "--node-group"],
 ])("refuses %j", (flags, message) => expect(() => labOf({ upstream: "/k8s", ...flags })).toThrow(message));
 
 it("names what the host lacks", () => {
   expect(() => labOf({}, lab, { hasCNIPlugins: false })).toThrow("containernetworking-plugins");
   expect(() => labOf({}, lab, { hasCgroupV1: true })).toThrow("writable cgroups for cpuacct, cpuset");
+  expect(() => labOf({}, lab, { hasCgroupV1: true, isRoot: false })).toThrow("needs root on a host with cgroup v1");
 });
 
 it.each(Object.entries({ "3.4.23": true, "3.4.31": false, "3.5.12": true, "3.5.13": false, "3.6.0": false }))(

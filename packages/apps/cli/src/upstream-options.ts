@@ -1,5 +1,5 @@
 // What `lenj up --upstream` decides, and what it cannot be combined with. Pure.
-import { realGroupsOf, type Upstream } from "@lenj/lab";
+import type { Upstream } from "@lenj/lab";
 import type { PlannedConfig, UpHost } from "./up-options.js";
 import { releaseOf, versionRange } from "./version-options.js";
 
@@ -24,17 +24,22 @@ export function checkUpstream(config: PlannedConfig): void {
     [config.hasIPv6, "--ip-families ipv4,ipv6", "the lab gives containerd's pods only IPv4 addresses"],
     [config.nodeCPUs, "--node-cpus", capacity],
     [config.nodeMemoryBytes, "--node-memory", capacity],
-    [realGroupsOf(config.nodeGroups).length, "--node-group with kind=real", capacity],
+    [config.fakeNodes, "--fake-nodes", "they need Lenj's api-server"],
+    [config.nodeGroups, "--node-group", "the node autoscaler needs Lenj's api-server"],
   ];
   const refused = options.flatMap(([isSet, option, reason]) => (isSet ? `${option} (${reason})` : []));
   if (refused.length > 0) throw new Error(`A lab with --upstream does not support ${refused.join(", ")}.`);
 }
 
 /** Throws Error if the nodes could not start. Unlike Lenj's kubelet, upstream's does not run without cgroups. */
-export function checkUpstreamHost({ hasContainerd, hasCNIPlugins, hasCgroupV1, controllers }: UpHost): void {
+export function checkUpstreamHost({ isRoot, hasContainerd, hasCNIPlugins, hasCgroupV1, controllers }: UpHost): void {
   if (!hasContainerd || !hasCNIPlugins)
     throw new Error("--upstream needs containerd, and CNI plugins in /usr/lib/cni. Install containerd and containernetworking-plugins.");
-  const missing = ["cpu", "memory", "pids", ...(hasCgroupV1 ? ["cpuacct", "cpuset"] : [])].filter((name) => !controllers.includes(name));
+  // runc needs the devices hierarchy, which only root can write.
+  if (hasCgroupV1 && !isRoot) throw new Error("--upstream needs root on a host with cgroup v1. Run `lenj up` as root.");
+  const missing = ["cpu", "memory", "pids", ...(hasCgroupV1 ? ["cpuacct", "cpuset", "devices"] : [])].filter(
+    (name) => !controllers.includes(name),
+  );
   if (missing.length > 0)
     throw new Error(`--upstream needs writable cgroups for ${missing.join(", ")}. Run \`lenj up\` as root, or see \`lenj doctor\`.`);
 }
