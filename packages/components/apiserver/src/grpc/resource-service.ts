@@ -147,6 +147,8 @@ async function create(context: HandlerContext, call: Call, request: CreateReques
   const document = await actOn(context, call, object, options);
   if ((document as { kind?: string }).kind !== "Status") return { document, kind };
   // A typed method declares its own kind as the response, so it returns the object that was admitted in place of a Status.
+  // That object is not stored, so its fields have no owners.
+  delete object.metadata?.managedFields;
   return request.isTyped ? { document: object, kind } : { document, kind: statusKind };
 }
 
