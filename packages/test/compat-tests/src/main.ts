@@ -2,6 +2,7 @@
 // `npm run differential`: the same requests to Lenj and to etcd, or with --kube-apiserver to kube-apiserver; responses compared.
 import { writeFileSync } from "node:fs";
 import { boolFlag, formatUsage, intFlag, listFlag, mapFlag, parseFlags, stringFlag } from "@lenj/component-base";
+import { switchesFlag } from "@lenj/component-base/emulation";
 import { runDifferential } from "./etcd-differential/run.js";
 import { plain } from "./etcd-differential/watch-feed.js";
 
@@ -15,6 +16,7 @@ const flags = {
   "kube-apiserver": stringFlag("Path of a kube-apiserver binary: compare the Kubernetes API with it, instead of the store with etcd"),
   kinds: listFlag("With --kube-apiserver: only these kinds, such as Pod,Job"),
   "all-verbs": boolFlag("With --kube-apiserver: try each case with update, patch and apply, instead of letting the seed pick"),
+  "feature-gates": switchesFlag("With --kube-apiserver: feature gates for both servers, as Name=true or Name=false"),
   record: stringFlag("With --kube-apiserver: file to which a selection of its responses is written, for the tests"),
   "record-versions": mapFlag("Record upstream's discovery and OpenAPI: RELEASE=PATH of a kube-apiserver binary or a source tree"),
   "cache-dir": stringFlag("With --kube-apiserver: directory in which its responses are kept for the next run"),
@@ -57,6 +59,7 @@ async function compareAPI(): Promise<never> {
     cacheDirectory: values.cacheDir,
     seed: values.seed,
     kinds: values.kinds,
+    gates: values.featureGates,
     recording,
     allVerbs: values.allVerbs,
     onProgress: (kind) => process.stderr.write(`${kind}\n`),

@@ -1,6 +1,8 @@
 // Lenj's api-server against responses recorded from kube-apiserver 1.36. The package's README says how to see a difference in full.
 import { readFileSync } from "node:fs";
+import { kubernetesRelease } from "@lenj/base";
 import { outcomeOf } from "./compare.js";
+import { comparedEmulation, emulationArgs } from "./emulation.js";
 import { play, requestsOf, type Send } from "./play.js";
 import { parseRecording, summaryOf } from "./recording.js";
 import { generateScenarios } from "./scenarios.js";
@@ -12,7 +14,7 @@ const servers = new Servers();
 let send: Send;
 
 beforeAll(async () => {
-  send = await servers.startLenj();
+  send = await servers.startLenj(...emulationArgs(comparedEmulation(kubernetesRelease)));
 }, 120_000);
 afterAll(() => servers.close());
 

@@ -1,10 +1,11 @@
 // The requests that both servers get. A scenario stores one valid object, tries its variants as dry runs, and deletes it.
-import { builtinResources } from "@lenj/api";
 import { formatAPIVersion, type ResourceDeclaration, stringifyExactJSON } from "@lenj/apimachinery";
 import { createSchemaRegistry, type StructSchema, structuralSchema } from "@lenj/apimachinery/schema";
-import { SeededRandom } from "@lenj/base";
-import { loadSchemaTable } from "@lenj/proto/k8s-schema";
+import { emulatedAPI } from "@lenj/apiserver/emulation";
+import { kubernetesRelease, SeededRandom } from "@lenj/base";
+import type { Emulation } from "@lenj/component-base/emulation";
 import { basesOf, widgetDefinition, widgetSchema } from "./bases.js";
+import { comparedEmulation } from "./emulation.js";
 import { type Base, formatPath, type Manifest, mergePatch, mutationsOf } from "./mutations.js";
 import { fieldFilter } from "./scope.js";
 
@@ -62,8 +63,8 @@ const contentTypes = {
 } as const;
 type Verb = keyof typeof contentTypes;
 
-export function generateScenarios(options: ScenarioOptions): Scenario[] {
-  const all = servedResources();
+export function generateScenarios(options: ScenarioOptions, emulation: Emulation = comparedEmulation(kubernetesRelease)): Scenario[] {
+  const all = servedResources(emulation);
   const isNamed = (name: string, { gvk }: Resource): boolean => name.toLowerCase() === gvk.kind.toLowerCase();
   const unknown = options.kinds.find((name) => !all.some((resource) => isNamed(name, resource)));
   if (unknown !== undefined)
@@ -77,9 +78,10 @@ export function generateScenarios(options: ScenarioOptions): Scenario[] {
 }
 
 /** Every built-in kind that can be created, and one custom resource. */
-function servedResources(): Resource[] {
-  const schemas = createSchemaRegistry(loadSchemaTable());
-  const builtin = builtinResources
+function servedResources(emulation: Emulation): Resource[] {
+  const { declarations, schemaTable } = emulatedAPI(emulation, {});
+  const schemas = createSchemaRegistry(schemaTable);
+  const builtin = declarations
     .filter(({ verbs }) => verbs.includes("create"))
     .map((declaration) => ({
       ...declaration,

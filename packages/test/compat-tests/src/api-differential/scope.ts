@@ -1,28 +1,6 @@
 // Which fields the generator varies.
 import type { FieldFilter } from "./mutations.js";
 
-/** Fields behind feature gates that are off by default in 1.36. kube-apiserver drops them; Lenj keeps them in its default release. */
-export const gatedFields: ReadonlySet<string> = new Set([
-  "CSIDriverSpec.preventPodSchedulingIfMissing",
-  "ContainerStatus.stopSignal",
-  "Device.nodeAllocatableResourceMappings",
-  "DeviceAttribute.bools",
-  "DeviceAttribute.ints",
-  "DeviceAttribute.strings",
-  "DeviceAttribute.versions",
-  "Lifecycle.stopSignal",
-  "LeaseSpec.preferredHolder",
-  "LeaseSpec.strategy",
-  "PodSpec.schedulingGroup",
-  "PodSpec.workloadRef",
-  "PodStatus.nodeAllocatableResourceClaimStatuses",
-  "RollingUpdateStatefulSetStrategy.maxUnavailable",
-  "TypedObjectReference.namespace",
-  "VolumeMountStatus.volumeStatus",
-  "VolumeProjection.clusterTrustBundle",
-  "VolumeProjection.podCertificate",
-]);
-
 /** Fields whose content has the same rules as that of a sibling. Only their own members are varied. */
 const twins = [
   ...["initContainers", "ephemeralContainers", "initContainerStatuses", "ephemeralContainerStatuses", "inlineVolumeSpec"],
@@ -34,7 +12,6 @@ const templateFields = ["restartPolicy", "activeDeadlineSeconds", "hostname", "s
 export function fieldFilter(kind: string): FieldFilter {
   return (owner, path) => {
     const name = String(path.at(-1));
-    if (gatedFields.has(`${owner.goName}.${name}`)) return false;
     if (owner.goName === "ObjectMeta") {
       const wanted = path.length === 2 ? ["name", "finalizers"] : ["name", "labels", "annotations"];
       return kind === "ConfigMap" ? name !== "managedFields" : wanted.includes(name);
