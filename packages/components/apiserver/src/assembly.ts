@@ -65,6 +65,7 @@ import type { APIServerSettings, ServerContext } from "./settings.js";
 export { parseIPRange } from "./core/ip-range.js";
 export { parsePortRange } from "./core/port-bitmap.js";
 export type { WebhookCaller, WebhookTarget } from "./core/webhook.js";
+export { releaseDeclarations } from "./emulation/release-api.js";
 export type { Relay, RelayOptions, RelayTarget } from "./proxy/relay.js";
 export type { InterceptedRequest, Interceptor } from "./request/interception.js";
 export type { APIServerSettings, ServerContext } from "./settings.js";

@@ -1,7 +1,8 @@
 // Assembles a cluster from its options.
 import type { WebhookTarget } from "@lenj/apiserver/assembly";
-import { SeededRandom, silentLogger } from "@lenj/base";
+import { kubernetesRelease, SeededRandom, silentLogger } from "@lenj/base";
 import { resources } from "@lenj/client";
+import { gateProblems } from "@lenj/component-base/emulation";
 import { parseNodeGroup } from "@lenj/node-autoscaler";
 import { Cluster } from "./cluster.js";
 import { type ControllerPorts, type FaultyControlPlane, startControlPlane } from "./control-plane.js";
@@ -32,7 +33,9 @@ export interface Assembly {
 }
 
 export async function assembleCluster(options: AssemblyOptions): Promise<Assembly> {
-  const { authorization = "RBAC", exec, records = [], redirectWebhook } = options;
+  const { authorization = "RBAC", exec, featureGates = {}, records = [], redirectWebhook } = options;
+  const refused = gateProblems({ release: kubernetesRelease, gates: featureGates });
+  if (refused.length > 0) throw new Error(`Invalid featureGates: ${refused.join("; ")}`);
   if (!["AlwaysAllow", "RBAC"].includes(authorization))
     throw new Error(`Invalid authorization ${JSON.stringify(authorization)}: must be "AlwaysAllow" or "RBAC"`);
   if (typeof options.nodes === "number" && !(Number.isInteger(options.nodes) && options.nodes >= 0))
@@ -62,6 +65,7 @@ export async function assembleCluster(options: AssemblyOptions): Promise<Assembl
     storage,
     authorization,
     exec,
+    featureGates,
     wrapWebhooks: (direct) => (target, body, limits) => inRealTime(direct.call(redirectWebhook?.(target) ?? target, body, limits)),
   });
   const nodes = new Nodes(plane, ports, options.behaviourOf ?? (() => ({})));

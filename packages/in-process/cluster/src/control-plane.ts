@@ -10,13 +10,14 @@ import {
   type Interceptor,
   parseIPRange,
   parsePortRange,
+  releaseDeclarations,
   type WebhookCaller,
 } from "@lenj/apiserver/assembly";
 import { StorageError } from "@lenj/apiserver/core";
 import { alwaysAllowAuth, createRBACAuth } from "@lenj/apiserver/in-process-auth";
 import { createInProcessClient, createInProcessDiscovery } from "@lenj/apiserver/in-process-client";
 import { WebhookClient } from "@lenj/apiserver/webhook-client";
-import { type Clock, getOrInsert, type Logger, type Random, TaskGroup } from "@lenj/base";
+import { type Clock, getOrInsert, kubernetesRelease, type Logger, type Random, TaskGroup } from "@lenj/base";
 import { type ApiClient, type DiscoveryClient, unavailableError } from "@lenj/client";
 import { HealthChecks } from "@lenj/component-base";
 import { Registry } from "@lenj/component-base/metrics";
@@ -49,6 +50,7 @@ export interface ServerPorts extends ProcessPorts {
   readonly address?: string;
   readonly authorization?: "AlwaysAllow" | "RBAC" | undefined;
   readonly exec?: APIServerSettings["kubelets"]["exec"];
+  readonly featureGates?: Readonly<Record<string, boolean>> | undefined;
   /** In place of the defaults. */
   readonly settings?: Partial<APIServerSettings>;
   readonly health?: HealthChecks;
@@ -191,11 +193,12 @@ export async function startAPIServer(ports: ServerPorts): Promise<APIServer> {
 
 /** Serves requests, but runs no bootstrap hooks and no background loops until it is started. */
 export function assembleAPIServer(ports: ServerPorts): Promise<APIServer> {
-  const { clock, random, logger, storage, address = "10.200.0.21" } = ports;
+  const { clock, random, logger, storage, address = "10.200.0.21", featureGates: gates = {} } = ports;
+  schemaTable ??= loadSchemaTable();
   return createAPIServer(
     {
-      declarations: builtinResources,
-      schemaTable: (schemaTable ??= loadSchemaTable()),
+      declarations: releaseDeclarations(builtinResources, schemaTable, { release: kubernetesRelease, gates }),
+      schemaTable,
       loadDescriptions,
       storage,
       keyRoot: "/registry/",

@@ -75,8 +75,6 @@ function readFacts(): Map<string, string> {
 
 /** What is otherwise here on purpose. */
 const exceptions: readonly RegExp[] = [
-  // Stored pods of earlier versions may still have it.
-  /^core\.v1\.(PodSpec\.workloadRef|WorkloadReference\..*)$/,
   // No object of the API: described upstream only because its documents list every type.
   /^meta\.v1\.(WatchEvent|APIResource)\./,
   // A mark that means nothing for a text.

@@ -8,9 +8,12 @@ import { emulatedAPI, emulationProblems } from "./index.js";
 const problemsOf = (release: string, arg: string, server: readonly string[] = [arg]): string[] =>
   emulationProblems([`--emulated-version=${release}`, arg], [`--emulated-version=${release}`, ...server]);
 
-it("leaves the declarations of the default release alone", () => {
-  const { declarations } = emulatedAPI({ release: kubernetesRelease, gates: {} }, {});
-  expect(declarations.map((one) => builtinResources.indexOf(one))).toEqual([...builtinResources.keys()]);
+it("serves a beta API of the default release only with its gate", () => {
+  const missing = (gates: Record<string, boolean>): string[] => {
+    const { declarations } = emulatedAPI({ release: kubernetesRelease, gates }, {});
+    return builtinResources.filter(({ gvk }) => !declarations.some((one) => one.gvk === gvk)).map(({ plural }) => plural);
+  };
+  expect([missing({}), missing({ StorageVersionMigrator: true })]).toEqual([["storageversionmigrations"], []]);
 });
 
 it("has a row for each gate of the schema, and a state for each release in each row", () => {
@@ -25,7 +28,7 @@ it.each([
   ["1.37", "--feature-gates=SidecarContainers=true,GenericWorkload=false"],
   ["1.33", "--feature-gates=ImageVolume=true, PodLevelResources=true"],
   ["1.34", "--feature-gates=DynamicResourceAllocation=false"],
-  ["1.36", "--runtime-config=batch/v1=false,api/alpha=false,storagemigration.k8s.io/v1beta1"],
+  ["1.36", "--runtime-config=batch/v1=false,api/alpha=false,resource.k8s.io/v1"],
 ])("accepts in %s: %s", (release, arg) => {
   expect(problemsOf(release, arg)).toEqual([]);
 });

@@ -3,58 +3,78 @@
 // G1. As upstream, such a field stays in the schema: strict validation accepts it, and OpenAPI shows it.
 // G2. An object that already uses a gate keeps all its fields, so that turning a gate off destroys nothing.
 // G3. A resource without such fields keeps its declaration, and costs nothing.
-import type { KubernetesObject, ResourceDeclaration, UpdateStrategy } from "@lenj/apimachinery";
-import { createSchemaRegistry, type SchemaTable } from "@lenj/apimachinery/schema";
+import { formatAPIVersion, type KubernetesObject, type ResourceDeclaration, type UpdateStrategy } from "@lenj/apimachinery";
+import type { SchemaTable } from "@lenj/apimachinery/schema";
 import { isRecord } from "@lenj/base";
+import { type Emulation, isGateOn } from "@lenj/component-base/emulation";
+import { type Drop, irregularDrops, isUntouched } from "./irregular-drops.js";
 
-type Visit = (owner: Record<string, unknown>, name: string, gate: string) => void;
-/** Visits the gated fields of a value, whether they are set or not. */
-type Walk = (value: unknown, visit: Visit) => void;
+type Owner = Record<string, unknown>;
+/** Visits each part of a value that may have something to drop. */
+type Walk = (value: unknown, visit: (owner: Owner, drop: Drop) => void) => void;
+type Step = (owner: Owner, visit: Parameters<Walk>[1]) => void;
+
+const isSet = (value: unknown): boolean => value !== undefined && value !== null && !(isRecord(value) && Object.keys(value).length === 0);
+
+const fieldDrop = (name: string, gate: string): Drop => ({
+  gate,
+  isUsed: (owner) => isSet(owner[name]),
+  drop(owner) {
+    if (owner[name] !== undefined) delete owner[name];
+  },
+});
 
 export function withoutGatedFields(
   declarations: readonly ResourceDeclaration[],
   table: SchemaTable,
-  isOn: (gate: string) => boolean,
+  emulation: Emulation,
 ): ResourceDeclaration[] {
-  const schemas = createSchemaRegistry(table);
+  const { release } = emulation;
+  const stepOf =
+    (drop: Drop): Step =>
+    (owner, visit) =>
+      visit(owner, drop);
   const walks = new Map<string, Walk | undefined>();
-  const walkOf = (type: string): Walk | undefined => {
-    if (walks.has(type)) return walks.get(type);
+  const walkOf = (owner: string): Walk | undefined => {
+    if (walks.has(owner)) return walks.get(owner);
     // The only recursive type, JSONSchemaProps, has no gated fields.
-    walks.set(type, undefined);
-    const steps = (table.types[type]?.fields ?? []).flatMap(({ name, type, shape, inline, gate }): Walk[] => {
-      if (gate !== undefined && !isOn(gate)) return [(value, visit) => visit(value as Record<string, unknown>, name, gate)];
+    walks.set(owner, undefined);
+    const irregular = (irregularDrops[owner] ?? []).filter(({ gate, since = release }) => since <= release && !isGateOn(gate, emulation));
+    const marked = (table.types[owner]?.fields ?? []).flatMap(({ name, type, shape, inline, gate }): Step[] => {
+      if (isUntouched(owner, name, release)) return [];
+      if (gate !== undefined && !isGateOn(gate, emulation)) return [stepOf(fieldDrop(name, gate))];
       const below = walkOf(type);
       if (below === undefined || inline) return below ? [below] : [];
       return [
-        (value, visit) => {
-          const member = (value as Record<string, object | undefined>)[name];
-          for (const element of shape === undefined ? [member] : Object.values(member ?? {})) below(element, visit);
+        ({ [name]: member }, visit) => {
+          if (shape === undefined) below(member, visit);
+          else if (member) for (const element of Object.values(member)) below(element, visit);
         },
       ];
     });
+    const steps = [...irregular.map(stepOf), ...marked];
     if (steps.length > 0)
-      walks.set(type, (value, visit) => {
+      walks.set(owner, (value, visit) => {
         if (isRecord(value)) for (const step of steps) step(value, visit);
       });
-    return walks.get(type);
+    return walks.get(owner);
   };
-  // The default release has no gate off, and must not compile its schemas at the start.
-  if (Object.values(table.types).every(({ fields }) => fields.every(({ gate }) => gate === undefined || isOn(gate))))
-    return [...declarations];
+  // Read from the table, because compiling every kind's schema would slow the start.
+  const kinds = new Map(
+    Object.entries(table.types).flatMap(([name, { kind }]) => (kind ? [[`${kind}/${name.split(".").at(-1)}`, name]] : [])),
+  );
   return declarations.map((declaration) => {
-    const walk = walkOf(schemas.kind(declaration.gvk)?.name ?? "");
+    const { group, version, kind } = declaration.gvk;
+    const walk = walkOf(kinds.get(`${formatAPIVersion(group, version)}/${kind}`) ?? "");
     return walk === undefined ? declaration : dropping(declaration, walk);
   });
 }
 
-const isSet = (value: unknown): boolean => value !== undefined && value !== null && !(isRecord(value) && Object.keys(value).length === 0);
-
 function dropping(declaration: ResourceDeclaration, walk: Walk): ResourceDeclaration {
   const drop = (object: KubernetesObject, old?: KubernetesObject): void => {
     const used = new Set<string>();
-    walk(old, (owner, name, gate) => isSet(owner[name]) && used.add(gate));
-    walk(object, (owner, name, gate) => used.has(gate) || owner[name] === undefined || delete owner[name]);
+    walk(old, (owner, one) => one.isUsed(owner) && used.add(one.gate));
+    walk(object, (owner, one) => used.has(one.gate) || one.drop(owner));
   };
   const onUpdate = <S extends UpdateStrategy>(strategy: S): S => ({
     ...strategy,

@@ -2,20 +2,12 @@
 import { builtinResources } from "@lenj/api";
 import { laterResources } from "@lenj/api/later-resources";
 import { type ParsedFlags, parseFlags } from "@lenj/component-base";
-import {
-  type Emulation,
-  emulationFlags,
-  emulationOf,
-  gateProblems,
-  isGateOn,
-  switchesFlag,
-  unmatchedGates,
-} from "@lenj/component-base/emulation";
+import { type Emulation, emulationFlags, emulationOf, gateProblems, switchesFlag, unmatchedGates } from "@lenj/component-base/emulation";
 import { loadSchemaTable } from "@lenj/proto/k8s-schema";
 import type { APIServerSettings } from "../settings.js";
-import { withoutGatedFields } from "./gated-fields.js";
+import { releaseDeclarations } from "./release-api.js";
 import { runtimeConfigProblems } from "./runtime-config.js";
-import { type RuntimeConfig, servedResources } from "./served-api.js";
+import type { RuntimeConfig } from "./served-api.js";
 
 /** The resources of all releases. */
 export const allResources: APIServerSettings["declarations"] = [...builtinResources, ...laterResources];
@@ -26,8 +18,7 @@ export const hasTypedService = ({ gvk }: APIServerSettings["declarations"][numbe
 
 export function emulatedAPI(emulation: Emulation, config: RuntimeConfig): Pick<APIServerSettings, "declarations" | "schemaTable"> {
   const schemaTable = loadSchemaTable(emulation.release);
-  const served = servedResources(allResources, emulation, config);
-  return { schemaTable, declarations: withoutGatedFields(served, schemaTable, (gate) => isGateOn(gate, emulation)) };
+  return { schemaTable, declarations: releaseDeclarations(allResources, schemaTable, emulation, config) };
 }
 
 export const checkRuntimeConfig = (emulation: Emulation, config: RuntimeConfig): string[] =>

@@ -1,8 +1,8 @@
 // What the api-server does to an object on its way to the store, for tests of a kind's rules.
 import { beforeCreate, cloneJSON, initializeNewObject, type KubernetesObject, type RequestContext } from "@lenj/apimachinery";
-import { SeededRandom } from "@lenj/base";
+import { kubernetesRelease, SeededRandom } from "@lenj/base";
 import { ManualClock } from "@lenj/base/testing";
-import { findKind } from "../index.js";
+import { findKind, ruleGates, withFeatures } from "../index.js";
 
 export const context: RequestContext = {
   clock: new ManualClock(),
@@ -13,8 +13,12 @@ export const context: RequestContext = {
   dryRun: false,
 };
 
-function create(group: string, kind: string, object: object): { made: KubernetesObject; warnings: string[] } {
-  const declaration = findKind(group, "v1", kind);
+type Gates = Readonly<Record<string, boolean>>;
+
+function create(group: string, kind: string, object: object, gates: Gates = {}): { made: KubernetesObject; warnings: string[] } {
+  const found = findKind(group, "v1", kind);
+  const all: Gates = { ...ruleGates, ...gates };
+  const [declaration] = withFeatures(found ? [found] : [], kubernetesRelease, (gate) => all[gate] === true);
   if (declaration === undefined) throw new Error(`no ${kind}`);
   const made = cloneJSON(object) as KubernetesObject;
   declaration.defaults(made);
@@ -25,4 +29,5 @@ function create(group: string, kind: string, object: object): { made: Kubernetes
 /** The object as it would be stored. Throws what the client would be told. */
 export const admit = <T extends KubernetesObject>(group: string, kind: string, object: object): T => create(group, kind, object).made as T;
 
-export const warningsOf = (group: string, kind: string, object: object): string[] => create(group, kind, object).warnings;
+export const warningsOf = (group: string, kind: string, object: object, gates?: Gates): string[] =>
+  create(group, kind, object, gates).warnings;

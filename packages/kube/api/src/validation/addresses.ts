@@ -1,6 +1,7 @@
 // IP addresses and CIDRs. Source: k8s.io/apimachinery pkg/util/validation/ip.go.
 import { type FieldError, type FieldPath, invalid } from "@lenj/apimachinery";
-import { parseIP, parseIPRange } from "@lenj/base";
+import { type IPFamily, parseIP, parseIPRange } from "@lenj/base";
+import { hasFeature } from "../features.js";
 
 const octet = "(?:25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])";
 const ipv4Pattern = new RegExp(`^${octet}(?:\\.${octet}){3}$`);
@@ -27,13 +28,32 @@ export function nameIsIP(name: string): string[] {
 }
 
 /** Whether older parsers read it as an address: they took leading zeros too. */
-export const isLenientIP = (value: string): boolean => isIPv4(withoutLeadingZeros(value)) || isIPv6(value);
+export const isLenientIP = (value: string): boolean => standardIP(value) !== undefined;
+
+/** The address that older parsers read in a text: leading zeros are decimal, and an IPv4-mapped address is IPv4. */
+export function standardIP(value: string): string | undefined {
+  if (isIPv6(value)) return unmapped(canonicalIP(value));
+  const address = withoutLeadingZeros(value);
+  return isIPv4(address) ? address : undefined;
+}
+
+/** The same for a CIDR, whose host bits they clear. */
+export function standardCIDR(value: string): string | undefined {
+  const lenient = isCIDR(value) ? value : withoutLeadingZeros(value);
+  if (!isCIDR(lenient)) return undefined;
+  const { text } = parseIPRange(lenient);
+  const [address = "", bits] = text.split("/");
+  return isMapped(address) ? `${standardIP(address)}/${Number(bits) - 96}` : text;
+}
+
+/** Of a valid address or CIDR. */
+export const familyOf = (value: string): IPFamily => ((standardIP(value) ?? standardCIDR(value) ?? value).includes(":") ? "IPv6" : "IPv4");
 
 const withoutLeadingZeros = (value: string): string => value.replace(/(^|[./])0+(?=\d)/g, "$1");
 const isMapped = (value: string): boolean => isIPv6(value) && isIPv4(unmapped(canonicalIP(value)));
 
 export function checkIP(value: string, path: FieldPath): FieldError[] {
-  if (isIPv4(value)) return [];
+  if (isIPv4(value) || (!hasFeature("StrictIPCIDRValidation") && isLenientIP(value))) return [];
   if (isIPv6(value)) return isMapped(value) ? [invalid(path, value, "must not be an IPv4-mapped IPv6 address")] : [];
   const why = isLenientIP(value) ? "must not have leading 0s" : "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)";
   return [invalid(path, value, why)];
@@ -41,28 +61,38 @@ export function checkIP(value: string, path: FieldPath): FieldError[] {
 
 /** A list of addresses or CIDRs has at most one of each family. */
 export function checkDualStack(values: readonly string[], path: FieldPath, what: "IP" | "CIDR"): FieldError[] {
-  const families = new Set(values.map((value) => value.includes(":")));
+  const families = new Set(values.map(familyOf));
   return families.size === values.length ? [] : [invalid(path, values, `may specify no more than one ${what} for each IP family`)];
 }
 
 /** For a valid address or CIDR that is not in canonical form. */
 export function addressWarnings(value: string | undefined, path: FieldPath): string[] {
-  const [address = "", bits] = (value ?? "").split("/");
-  const quoted = JSON.stringify(value);
-  if (bits === undefined && isLenientIP(address) && checkIP(address, path).length > 0) {
-    const standard = isIPv6(address) ? unmapped(canonicalIP(address)) : withoutLeadingZeros(address);
-    return [`${path}: non-standard IP address ${quoted} is invalid: use "${standard}"`];
+  const standard = value === undefined ? undefined : (standardIP(value) ?? standardCIDR(value));
+  if (value === undefined || standard === undefined || standard === value) return [];
+  const [address = "", bits] = value.split("/");
+  const [quoted, host] = [JSON.stringify(value), standardIP(address) ?? ""];
+  const warnings: string[] = [];
+  if (bits !== undefined && !standard.startsWith(`${host}/`)) {
+    const single = `${host}/${isIPv4(host) ? 32 : 128}`;
+    warnings.push(`${path}: CIDR value ${quoted} is ambiguous in this context (should be "${standard}" or "${single}"?)`);
   }
-  if (!isIPv6(address) || canonicalIP(address) === address) return [];
-  const [what, suffix] = bits === undefined ? ["address", ""] : ["CIDR value", `/${bits}`];
-  return [`${path}: IPv6 ${what} ${quoted} should be in RFC 5952 canonical format ("${canonicalIP(address)}${suffix}")`];
+  if (isMapped(address) || !(bits === undefined ? isIPv6(value) : isCIDR(value))) {
+    const verdict = hasFeature("nonStandardAddressesAreInvalid")
+      ? "is invalid"
+      : "will be considered invalid in a future Kubernetes release";
+    warnings.push(`${path}: non-standard ${bits === undefined ? "IP address" : "CIDR value"} ${quoted} ${verdict}: use "${standard}"`);
+  }
+  if (warnings.length > 0) return warnings;
+  return [
+    `${path}: IPv6 ${bits === undefined ? "address" : "CIDR value"} ${quoted} should be in RFC 5952 canonical format ("${standard}")`,
+  ];
 }
 
 /** Where a service's traffic may go: no address that means the machine or its own network. Source: pkg/apis/core/validation ValidateEndpointIP. */
 export function checkEndpointIP(value: string, path: FieldPath): FieldError[] {
   const errors = checkIP(value, path);
   if (errors.length > 0) return errors;
-  const address = isIPv4(value) ? value : unmapped(canonicalIP(value));
+  const address = standardIP(value) ?? value;
   const range = reservedRanges.find(([pattern]) => pattern.test(address));
   return range === undefined ? [] : [invalid(path, value, range[1].replace("%", value))];
 }
@@ -88,6 +118,11 @@ export function isCIDR(value: string): boolean {
 }
 
 export function checkCIDR(value: string, path: FieldPath): FieldError[] {
+  return hasFeature("StrictIPCIDRValidation") || standardCIDR(value) === undefined ? checkStrictCIDR(value, path) : [];
+}
+
+/** For fields that never took the forms of older parsers. */
+export function checkStrictCIDR(value: string, path: FieldPath): FieldError[] {
   const refuse = (why: string): FieldError[] => [invalid(path, value, why)];
   if (!isCIDR(value)) {
     const hasZeros = isCIDR(withoutLeadingZeros(value));
@@ -110,7 +145,7 @@ export function checkInterfaceAddress(value: string, path: FieldPath): FieldErro
 
 /** Whether `inner` is a part of `outer` and not all of it; undefined where one of them is no range. */
 export function isStrictSubset(inner: string, outer: string): boolean | undefined {
-  if (!isCIDR(inner) || !isCIDR(outer)) return undefined;
-  const [small, large] = [parseIPRange(inner), parseIPRange(outer)];
+  const [small, large] = [inner, outer].map(standardCIDR).map((text) => (text === undefined ? undefined : parseIPRange(text)));
+  if (small === undefined || large === undefined) return undefined;
   return small.family === large.family && small.size < large.size && small.first >= large.first && small.first < large.first + large.size;
 }

@@ -1,5 +1,5 @@
 // Decides which settings of `--feature-gates` Lenj honours in a release, and which gates are then on. Pure.
-import { kubernetesRelease, kubernetesReleases } from "@lenj/base";
+import { kubernetesReleases } from "@lenj/base";
 import { gateRows, graduatedGates } from "./gate-table.js";
 
 /** What a component emulates. */
@@ -32,12 +32,9 @@ export function featureGates(): ReadonlyMap<string, Gate> {
 
 const stateOf = (name: string, release: string): string => featureGates().get(name)?.states[kubernetesReleases.indexOf(release)] ?? ".";
 
-/**
- * Whether the API server serves the fields and resources behind a gate. The default release serves all of them unless a gate is turned
- * off, as it did before Lenj had gates. The other releases begin with upstream's defaults.
- */
+/** As `--feature-gates` says, or else by default in the release. */
 export function isGateOn(name: string, { release, gates }: Emulation): boolean {
-  return gates[name] ?? (release === kubernetesRelease || "1T".includes(stateOf(name, release)));
+  return gates[name] ?? "1T".includes(stateOf(name, release));
 }
 
 /** One line for each gate that Lenj cannot honour, with its name and the reason. */
@@ -67,7 +64,3 @@ function refusalOf(name: string, value: boolean, release: string): string | unde
 export function unmatchedGates({ gates }: Emulation, server: Emulation): string[] {
   return Object.keys(gates).filter((name) => featureGates().get(name)?.support === "api" && gates[name] !== isGateOn(name, server));
 }
-
-/** The gates whose fields and resources the default release serves, although upstream's does not by default. */
-export const gatesBeyondUpstream = (): string[] =>
-  [...featureGates()].flatMap(([name, { support }]) => (support === "api" && stateOf(name, kubernetesRelease) === "0" ? name : []));

@@ -4,11 +4,13 @@
 //
 //   .  does not exist     0  off by default     1  on by default     F, T  locked to false or true, or removed after that
 //
-//   on        Lenj always behaves as if the gate were on.
-//   off       Lenj always behaves as if the gate were off.
-//   api       The gate switches fields or resources in the API server. A release after it is the first in which Lenj can turn it on.
+//   on        Lenj has the feature, and its components cannot turn it off.
+//   off       Lenj does not have the feature.
+//   api       The gate switches fields, rules or resources in the API server. A release after it is the first in which Lenj can turn it on.
 //   both      The component that has the feature follows the gate.
 //   internal  The gate changes only how upstream's components are implemented, or applies only to Windows.
+//
+// Whatever the support, the API server accepts what the release accepts with the gate in that state.
 //
 // Source: test/compatibility_lifecycle/reference of Kubernetes 1.35 to 1.37, the metrics of kube-apiserver 1.33 and 1.34, client-go/features.
 export const gateRows: string = `
@@ -123,9 +125,9 @@ H2CContainerProbe ....0 off
 HonorPVReclaimPolicy TTTTT on
 HostnameOverride .011T api
 HPAConfigurableTolerance 0011T api
-HPAGeneration ....1 off
+HPAGeneration ....1 api
 HPAOptimizedSelectorStore ....1 internal
-HPAScaleToZero 00001 off
+HPAScaleToZero 00001 api
 HugepageAwareEviction ....1 off
 ImageMaximumGCAge 11TTT off
 ImageVolume 001TT api
@@ -133,12 +135,12 @@ ImageVolumeWithDigest ...00 off
 InformerResourceVersion 00111 internal
 InOrderInformers 111TT internal
 InOrderInformersBatchProcess ..111 internal
-InPlacePodLevelResourcesVerticalScaling ..011 on
+InPlacePodLevelResourcesVerticalScaling ..011 api
 InPlacePodVerticalScaling 11TTT on
 InPlacePodVerticalScalingAllocatedStatus 000.. off
 InPlacePodVerticalScalingExclusiveCPUs 00000 off
 InPlacePodVerticalScalingExclusiveMemory .0000 off
-InPlacePodVerticalScalingInitContainers ...1T on
+InPlacePodVerticalScalingInitContainers ...1T api
 InPlacePodVerticalScalingMemoryBackedVolumes ....0 off
 InPlacePodVerticalScalingSchedulerPreemption ....0 off
 InterPodAffinityHostnameFastPath ....0 internal
@@ -174,15 +176,15 @@ LoggingBetaOptions 11111 off
 ManifestBasedAdmissionControlConfig ...01 off
 MatchLabelKeysInPodAffinity TTTTT on
 MatchLabelKeysInPodTopologySpread 11111 on
-MatchLabelKeysInPodTopologySpreadSelectorMerge .1111 on
+MatchLabelKeysInPodTopologySpreadSelectorMerge .1111 api
 MaxUnavailableStatefulSet 00001 api
 MemoryManager TTTTT on
 MemoryQoS 00001 off
 MultiCIDRServiceAllocator 1TTTT on
 MutableCSINodeAllocatableCount 001TT api
-MutablePodResourcesForSuspendedJobs ..011 on
+MutablePodResourcesForSuspendedJobs ..011 api
 MutablePVNodeAffinity ..000 off
-MutableSchedulingDirectivesForSuspendedJobs ..011 on
+MutableSchedulingDirectivesForSuspendedJobs ..011 api
 MutatingAdmissionPolicy 00011 api 1.36
 NativeHistograms ...01 off
 NFTablesNetlink ....1 internal
@@ -207,7 +209,7 @@ PodGroupPreemptionPolicy ....0 off
 PodIndexLabel TTTTT on
 PodLevelResourceManagers ...00 off
 PodLevelResources 01111 api
-PodLevelResourcesFixDefaulting ....1 off
+PodLevelResourcesFixDefaulting ....1 api
 PodLevelResourcesFixKubeletQOSClass ....1 off
 PodLifecycleSleepAction 1TTTT on
 PodLifecycleSleepActionAllowZero 1TTTT on
@@ -218,7 +220,7 @@ PodsAPI ...01 off
 PodSchedulingReadiness TTTTT on
 PodTopologyLabelsAdmission 00111 on
 PortForwardWebsockets 11111 on
-PreferSameTrafficDistribution 01TTT on
+PreferSameTrafficDistribution 01TTT api
 PreventStaticPodAPIReferences .111. on
 ProbeHostPodSecurityStandards .TTTT on
 ProcMountType 111TT on
@@ -228,14 +230,14 @@ RecursiveReadOnlyMounts TTTTT on
 ReduceDefaultCrashLoopBackOffDecay 00000 off
 RelaxedDNSSearchValidation 1TTTT on
 RelaxedEnvironmentVariableValidation 1TTTT on
-RelaxedServiceNameValidation .001T on
+RelaxedServiceNameValidation .001T api
 ReloadKubeletClientCAFile ...11 on
 ReloadKubeletServerCertificateFile 11111 on
 RemoteRequestHeaderUID 11111 on
 ResilientWatchCacheInitialization 1TTTT internal
 ResourceHealthStatus 00011 off
 ResourceHealthStatusMessage ...11 off
-RestartAllContainersOnContainerExits ..011 on
+RestartAllContainersOnContainerExits ..011 api
 RetryGenerateName TTTTT on
 RotateKubeletServerCertificate 11111 on
 RuntimeClassInImageCriApi 00000 off
@@ -254,7 +256,7 @@ ServiceAccountTokenJTI TTTTT on
 ServiceAccountTokenNodeBinding TTTTT on
 ServiceAccountTokenNodeBindingValidation TTTTT on
 ServiceAccountTokenPodNodeInfo TTTTT on
-ServiceCIDRStatusFieldWiping ...11 on
+ServiceCIDRStatusFieldWiping ...11 api
 ServiceTrafficDistribution TTTTT on
 ShardedListAndWatch ...00 off
 SidecarContainers TTTTT on
@@ -278,7 +280,7 @@ StreamingCollectionEncodingToJSON 1TTTT internal
 StreamingCollectionEncodingToProtobuf 1TTTT internal
 StrictCostEnforcementForVAP TTTTT on
 StrictCostEnforcementForWebhooks TTTTT on
-StrictIPCIDRValidation 00011 on
+StrictIPCIDRValidation 00011 api
 StructuredAuthenticationConfiguration 1TTTT on
 StructuredAuthenticationConfigurationEgressSelector .1111 off
 StructuredAuthenticationConfigurationJWKSMetrics ..111 off

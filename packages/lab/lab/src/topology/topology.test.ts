@@ -122,12 +122,4 @@ describe("the plan of a kind cluster", () => {
     const hasCertificate = (name: string) => find(name, { kind, components }).args.some((arg) => arg.startsWith("--tls-cert-file"));
     expect(["a-control-plane/kubelet", "a-worker/kubelet"].map(hasCertificate)).toEqual([true, false]);
   });
-
-  it("begins with upstream's feature gates, which the user's override", () => {
-    const components = { apiserver: { args: ["--feature-gates=MaxUnavailableStatefulSet=true"] } };
-    const settings = find("apiserver-1", { kind, components })
-      .args.join()
-      .match(/MaxUnavailableStatefulSet=\w+/g);
-    expect(settings).toEqual(["MaxUnavailableStatefulSet=false", "MaxUnavailableStatefulSet=true"]);
-  });
 });

@@ -1,6 +1,5 @@
 // The topology of a lab: which hosts exist, at which addresses, and which processes run on them. Pure.
 import { formatClockSpeed } from "@lenj/base";
-import { gatesBeyondUpstream } from "@lenj/component-base/emulation";
 import {
   apiserverAddress,
   autoscalerAddress,
@@ -75,18 +74,9 @@ export function planTopology(config: LabConfig, paths: LabPaths): Topology {
   ];
   const topology = {
     hosts,
-    processes: withLabFlags(
-      withComponentSettings(processes, config, paths).map((spec) => withoutCompression(withKindGates(spec, config))),
-      config,
-    ),
+    processes: withLabFlags(withComponentSettings(processes, config, paths).map(withoutCompression), config),
   };
   return config.isCompact === true ? compacted(topology) : topology;
-}
-
-/** A suite that was written for kind must not see fields that upstream drops by default. The user's own gates follow, and override these. */
-function withKindGates(spec: ProcessSpec, { kind, kubernetesVersion }: LabConfig): ProcessSpec {
-  if (kind === undefined || kubernetesVersion !== undefined || spec.kind !== "apiserver" || spec.program !== undefined) return spec;
-  return { ...spec, args: [`--feature-gates=${gatesBeyondUpstream().map((name) => `${name}=false`)}`, ...spec.args] };
 }
 
 /** A lab's clients are on its own computer, although they do not connect over loopback. The user's own gates follow, and override this. */

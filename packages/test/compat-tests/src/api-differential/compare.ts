@@ -26,6 +26,8 @@ export interface Finding {
   /** The same for every request that has the same root cause: `object spec.ports[].protocol`. */
   readonly signature: string;
   readonly detail: string;
+  /** Both found the object invalid, and differ only in the causes. */
+  readonly isRejectedByBoth?: boolean;
 }
 
 interface Body {
@@ -84,7 +86,10 @@ export function compareOutcomes(upstream: Outcome, lenj: Outcome): Finding[] {
       .filter((item) => !of(upstream).includes(item))
       .map((item) => ({ signature: `${what} only Lenj: ${general(item)}`, detail })),
   ];
-  const causes = only("cause", ({ causes: all }) => all);
+  const causes = only("cause", ({ causes: all }) => all).map((one) => ({
+    ...one,
+    isRejectedByBoth: upstream.code === 422 && lenj.code === 422,
+  }));
   if (upstream.code !== lenj.code || upstream.reason !== lenj.reason) {
     const isValidation = [upstream, lenj].every(({ code }) => code === 422 || code < 300) && causes.length > 0;
     return isValidation

@@ -77,7 +77,7 @@ describe("the comparer", () => {
 
   it("groups differences by cause, and records only what both agree on", () => {
     const [scenario] = generateScenarios({ seed: 1, kinds: ["Lease"], allVerbs: false }) as [Scenario];
-    const [report, recording] = [new Report(), new Recording()];
+    const [report, recording] = [new Report("1.36"), new Recording()];
     const upstream = outcomeOf("/", invalid("spec.a", "FieldValueRequired"));
     const requests = scenario.absent.slice(0, 3);
     for (const [position, request] of requests.entries()) {

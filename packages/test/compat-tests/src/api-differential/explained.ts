@@ -1,8 +1,11 @@
 // Differences from kube-apiserver that are intended. A fault of Lenj never belongs here.
+import { kubernetesRelease } from "@lenj/base";
 import type { Finding } from "./compare.js";
 
 interface Explanation {
   readonly reason: string;
+  /** Default: all. */
+  readonly releases?: RegExp;
   /** Each pair is matched against the request's id and the finding's signature. */
   readonly cases: readonly (readonly [request: RegExp, signature: RegExp])[];
 }
@@ -23,6 +26,7 @@ const explanations: readonly Explanation[] = [
     reason: "Lenj reads an empty optional list or map as absent. Upstream does so for protobuf, and tells them apart in JSON",
     cases: [
       [/\.(ports|resizePolicy|restartPolicyRules|claims|policies|sharedCounters) =\[\]$/, /^cause only upstream/],
+      [/^StorageClass\S+ \S+ (update|patch|apply) parameters =\{\}$/, /^cause only upstream/],
       [/[. ](binaryData|dependencies)( =\{\}|\.sample omit)$/, /^cause only upstream/],
       [/^PersistentVolumeClaim\S+ \S+ (update|patch|apply) spec\.resources\.requests =\{\}$/, /^cause only Lenj: spec FieldValueForbidden/],
       [/ spec\.overhead( =\{\}| add|\.memory omit)$/, /^verdict: upstream 403/],
@@ -49,15 +53,47 @@ const explanations: readonly Explanation[] = [
   },
   {
     reason: "Upstream raises the generation for a field that it then drops",
-    cases: [[/^EndpointSlice\S+ .*deprecatedTopology/, /^object: metadata\.generation$/]],
+    cases: [
+      [
+        /^EndpointSlice\S+ .*(deprecatedTopology|forNodes)|^ResourceSlice\S+ .*(perDeviceNodeSelection|sharedCounters)/,
+        /^object: metadata\.generation$/,
+      ],
+    ],
   },
   {
     reason: "A kube-apiserver built from OpenShift's sources lets everybody read /.well-known, and Kubernetes does not",
     cases: [[/^SelfSubjectRulesReview/, /^object: status\.nonResourceRules\..*"\/\.well-known","\/\.well-known\/\*"/]],
   },
   {
-    reason: "Lenj has no feature gates, and accepts a value that upstream has behind one",
-    cases: [[/seLinuxChangePolicy ="MountOption"$/, /^cause only upstream/]],
+    reason: "A warning quotes a message of validation, which Lenj words as 1.36 does",
+    releases: /3[34]/,
+    cases: [[/preference\.matchExpressions\[0\]\.values\[0\] ="x+…/, /^warning only /]],
+  },
+  {
+    reason: "CRDs and custom resources follow the rules of 1.36",
+    releases: /3[345]/,
+    cases: [
+      [/^CustomResourceDefinition/, /^warning only Lenj: unrecognized format/],
+      [/^Widget\S+ \S+ \w+\/status (metadata|everything)$/, /^object: metadata\.managedFields/],
+    ],
+  },
+  {
+    reason: "Upstream shows an absent creationTimestamp as null",
+    releases: /33/,
+    cases: [
+      [/./, /^object: (\S+\.)?metadata\.creationTimestamp$/],
+      [/./, /^object: metadata\.managedFields\S+f:metadata\.(f:creationTimestamp|\.)$/],
+    ],
+  },
+  {
+    reason: "Upstream shows the absent devices of a ResourceSlice as null",
+    releases: /34/,
+    cases: [[/^ResourceSlice/, /^object: (spec\.devices|metadata\.managedFields\S+f:spec\.f:devices)$/]],
+  },
+  {
+    reason: "Upstream gives owners to fields of a ServiceCIDR that the endpoint does not write",
+    releases: /3[345]/,
+    cases: [[/^ServiceCIDR/, /^object: metadata\.managedFields/]],
   },
   {
     reason: "Lenj does not repeat the identity that the client wrote into the status of a failed TokenReview",
@@ -70,8 +106,11 @@ const explanations: readonly Explanation[] = [
 ];
 
 /** Why a difference is intended; undefined when it is not. */
-export function explain(requestID: string, finding: Finding): string | undefined {
-  return explanations.find(({ cases }) =>
-    cases.some(([request, signature]) => request.test(requestID) && signature.test(finding.signature)),
+export function explain(requestID: string, finding: Finding, release: string = kubernetesRelease): string | undefined {
+  if (finding.isRejectedByBoth && release !== kubernetesRelease)
+    return `Both reject the object, and Lenj lists the causes as ${kubernetesRelease} does`;
+  return explanations.find(
+    ({ cases, releases = /./ }) =>
+      releases.test(release) && cases.some(([request, signature]) => request.test(requestID) && signature.test(finding.signature)),
   )?.reason;
 }

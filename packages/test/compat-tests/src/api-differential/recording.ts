@@ -1,5 +1,6 @@
 // A selection of kube-apiserver's responses in a text file, so that tests can hold Lenj to them without the binary.
 import { createHash } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { isJSONObject } from "@lenj/apimachinery";
 import { compareOutcomes, general, type Outcome } from "./compare.js";
 import { idleFieldWarning } from "./explained.js";
@@ -24,6 +25,12 @@ export class Recording {
   readonly #seen = new Set<string>();
   readonly #lines: string[] = [];
   #heading = "";
+  #omitted: ReadonlyMap<string, string> = new Map();
+
+  /** Leaves out the responses that another recording has. */
+  omit(summaries: ReadonlyMap<string, string>): void {
+    this.#omitted = summaries;
+  }
 
   add({ id }: Request, upstream: Outcome, lenj: Outcome): void {
     if (compareOutcomes(upstream, shared(lenj)).length > 0) return;
@@ -34,6 +41,7 @@ export class Recording {
     if (/^(get|delete|\S+ (base|metadata$|everything|of |with ))/.test(what)) facts.push(id);
     if (facts.every((fact) => this.#seen.has(fact))) return;
     for (const fact of facts) this.#seen.add(fact);
+    if (this.#omitted.get(id) === summaryOf(upstream)) return;
     const heading = `# ${kind} ${base}`;
     if (heading !== this.#heading) this.#lines.push(heading);
     this.#heading = heading;
@@ -44,6 +52,9 @@ export class Recording {
     return `${this.#lines.join("\n")}\n`;
   }
 }
+
+export const readRecording = (release: string): Map<string, string> =>
+  parseRecording(readFileSync(new URL(`../../src/api-differential/kube-apiserver-${release}.txt`, import.meta.url), "utf8"));
 
 /** Summaries by request id. */
 export function parseRecording(text: string): Map<string, string> {

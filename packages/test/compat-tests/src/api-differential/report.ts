@@ -23,6 +23,8 @@ export class Report {
   readonly #explained = new Map<string, number>();
   readonly #fields = { all: new Set<string>(), sent: new Set<string>(), accepted: new Set<string>() };
 
+  constructor(readonly release: string) {}
+
   addScenario({ kind, schema, cases }: Scenario): void {
     this.#kinds.add(kind);
     this.#cases += cases;
@@ -33,7 +35,7 @@ export class Report {
     this.#requests++;
     if (request.object !== undefined) collectFields(schema, this.#fields.sent, request.object);
     if (request.object !== undefined && upstream.code < 300) collectFields(schema, this.#fields.accepted, request.object);
-    const findings = compareOutcomes(upstream, lenj).map((finding) => ({ ...finding, reason: explain(request.id, finding) }));
+    const findings = compareOutcomes(upstream, lenj).map((finding) => ({ ...finding, reason: explain(request.id, finding, this.release) }));
     for (const reason of new Set(findings.map((finding) => finding.reason))) {
       if (reason === undefined) this.differing++;
       else this.#explained.set(reason, (this.#explained.get(reason) ?? 0) + 1);

@@ -1,8 +1,9 @@
 // The differential test of the Kubernetes API: generated requests to kube-apiserver and to Lenj, responses compared.
+import { kubernetesRelease } from "@lenj/base";
 import { outcomeOf, type Response } from "./compare.js";
 import { comparedEmulation, emulationArgs, observeRelease } from "./emulation.js";
 import { play, requestsOf, type Send } from "./play.js";
-import type { Recording } from "./recording.js";
+import { type Recording, readRecording } from "./recording.js";
 import { Report } from "./report.js";
 import { playCached } from "./response-cache.js";
 import { generateScenarios, type ScenarioOptions } from "./scenarios.js";
@@ -25,7 +26,8 @@ export async function runAPIDifferential(options: APIDifferentialOptions): Promi
   const emulation = comparedEmulation(observeRelease(binary), options.gates);
   const args = emulationArgs(emulation);
   const scenarios = generateScenarios(options, emulation);
-  const report = new Report();
+  const report = new Report(emulation.release);
+  if (emulation.release !== kubernetesRelease) options.recording?.omit(readRecording(kubernetesRelease));
   const servers = new Servers();
   const stop = (): void => void servers.close().finally(() => process.exit(130));
   process.once("SIGINT", stop).once("SIGTERM", stop);
@@ -35,7 +37,10 @@ export async function runAPIDifferential(options: APIDifferentialOptions): Promi
     const startUpstream = (): Promise<Send> => (upstream ??= servers.startUpstream(binary, args));
     for (const scenario of scenarios) {
       options.onProgress(scenario.kind);
-      const [expected, actual] = await Promise.all([playCached(scenario, startUpstream, cacheDirectory, [binary, ...args]), play(scenario, lenj)]);
+      const [expected, actual] = await Promise.all([
+        playCached(scenario, startUpstream, cacheDirectory, [binary, ...args]),
+        play(scenario, lenj),
+      ]);
       report.addScenario(scenario);
       for (const request of requestsOf(scenario)) {
         const [theirs, ours] = [expected.get(request.id) as Response, actual.get(request.id) as Response];

@@ -21,10 +21,8 @@ export const explained: readonly (readonly [releases: RegExp, difference: RegExp
   [/3[67]/, / resource apis\/storage\.k8s\.io\/v1\/volumeattributesclasses /],
   [/37/, / resource apis\/admissionregistration\.k8s\.io\/v1\/mutatingadmissionpolic\w+ /],
   // Off by default upstream.
-  [/3[67]/, /^lenj .*storagemigration(\.k8s\.io\/|\.)v1beta1|^upstream group storagemigration/],
+  [/37/, /^lenj .*storagemigration(\.k8s\.io\/|\.)v1beta1|^upstream group storagemigration/],
   [/3[56]/, / field meta\.v1\.GroupResource\./],
-  // Stored pods may have it.
-  [/36/, /^lenj field core\.v1\.(PodSpec\.workloadRef|WorkloadReference\.)/],
   // What 1.37 lacks.
   [/37/, /^upstream .*podcertificaterequest/i],
   [/37/, /csinodes\/(\{name\}\/)?status| aggregated storage\.k8s\.io\/v1\/csinodes /],

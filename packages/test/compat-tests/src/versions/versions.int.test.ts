@@ -51,7 +51,7 @@ describe.each(kubernetesReleases)("Kubernetes %s", (release) => {
   it("warns of what the release deprecates", async () => {
     expect((await get("/api/v1/endpoints")).warnings).toEqual([expect.stringContaining("deprecated in v1.33+")]);
     const { code, warnings } = await get(migrations);
-    expect(code).toBe(release < "1.36" ? 404 : 200);
+    expect(code).toBe(release < "1.37" ? 404 : 200);
     expect(warnings).toEqual(release === "1.37" ? [expect.stringContaining("deprecated in v1.37+")] : []);
   });
 

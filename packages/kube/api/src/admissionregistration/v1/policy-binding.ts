@@ -2,6 +2,7 @@
 import { age, column, defineResource, defineTable, type FieldError, name, type ResourceDeclaration } from "@lenj/apimachinery";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
 import { defaultMatchResources, paramRefCell } from "./policies.js";
+import { reservingStaticNames } from "./static-names.js";
 
 export const definePolicyBinding = <T extends admissionregistrationv1.MutatingAdmissionPolicyBinding>(
   kind: string,
@@ -19,7 +20,7 @@ export const definePolicyBinding = <T extends admissionregistrationv1.MutatingAd
     defaults({ spec }) {
       defaultMatchResources(spec?.matchResources);
     },
-    strategy: { validateCreate: (object) => validate(object), validateUpdate: (object) => validate(object) },
+    strategy: reservingStaticNames<T>({ validateCreate: (object) => validate(object), validateUpdate: (object) => validate(object) }),
     table: defineTable<T>([
       name,
       [column("PolicyName"), ({ spec }) => spec?.policyName ?? ""],

@@ -1,6 +1,7 @@
 // Mutating and validating webhook configurations differ in one field.
 import { age, column, defineResource, defineTable, name, type ResourceDeclaration } from "@lenj/apimachinery";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
+import { reservingStaticNames } from "./static-names.js";
 import { validateWebhooks } from "./webhook-validation.js";
 
 export const defineWebhookConfiguration = <
@@ -29,6 +30,9 @@ export const defineWebhookConfiguration = <
         if (webhook.clientConfig?.service !== undefined) webhook.clientConfig.service.port ??= 443;
       }
     },
-    strategy: { validateCreate: (object) => validateWebhooks(object), validateUpdate: (object, old) => validateWebhooks(object, old) },
+    strategy: reservingStaticNames<T>({
+      validateCreate: (object) => validateWebhooks(object),
+      validateUpdate: (object, old) => validateWebhooks(object, old),
+    }),
     table: defineTable<T>([name, [column("Webhooks", { type: "integer" }), ({ webhooks }) => (webhooks ?? []).length], age]),
   });

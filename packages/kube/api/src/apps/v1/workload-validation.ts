@@ -14,7 +14,8 @@ import {
   validateNonNegative,
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
-import { validatePodTemplate } from "../../core/v1/pod-spec/validation.js";
+import { validatePodTemplate, validateTemplateMetadata } from "../../core/v1/pod-spec/validation.js";
+import { hasFeature } from "../../features.js";
 
 type Replicated = {
   readonly selector?: LabelSelector | undefined;
@@ -49,7 +50,8 @@ export function validateSelectorAndTemplate(spec: Replicated, path: FieldPath, n
   } catch {
     if (!isDaemonSet) return [...errors, invalid(path.child("selector"), selector, "invalid label selector")];
   }
-  errors.push(...validatePodTemplate(template, at));
+  const checksSpec = names.runner !== "StatefulSet" || hasFeature("statefulSetValidatesTemplates");
+  errors.push(...(checksSpec ? validatePodTemplate : validateTemplateMetadata)(template, at));
   const restartPolicy = template.spec?.restartPolicy;
   if (restartPolicy !== "Always") errors.push(notSupported(at.child("spec", "restartPolicy"), restartPolicy ?? "", ["Always"]));
   if (template.spec?.activeDeadlineSeconds !== undefined) {

@@ -12,7 +12,7 @@ import {
   validateImmutable,
 } from "@lenj/apimachinery";
 import type { networkingv1 } from "@lenj/proto/k8s";
-import { checkCIDR, checkInterfaceAddress } from "../../validation/addresses.js";
+import { checkInterfaceAddress, checkStrictCIDR } from "../../validation/addresses.js";
 import { checkEach, checkGivenRule, checkOptionalOneOf, checkPrefixedPath, checkRequiredRule, checkRule } from "../../validation/checks.js";
 
 const root = FieldPath.of("spec");
@@ -46,7 +46,7 @@ function checkParameters(
 }
 
 function checkCanonicalCIDR(range: string, path: FieldPath): FieldError[] {
-  const errors = checkCIDR(range, path);
+  const errors = checkStrictCIDR(range, path);
   return errors.length > 0 ? errors : checkInterfaceAddress(range, path);
 }
 

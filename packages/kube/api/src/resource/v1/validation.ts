@@ -18,6 +18,7 @@ import {
 import { utf8Length } from "@lenj/base/bytes";
 import type { resourcev1 } from "@lenj/proto/k8s";
 import { isExtendedResource } from "../../core/v1/resources/resource-names.js";
+import { hasFeature } from "../../features.js";
 import {
   checkDriverName,
   checkEach,
@@ -76,6 +77,7 @@ export function validateReferences(names: readonly string[] | undefined, claim: 
 function validateConstraint(constraint: resourcev1.DeviceConstraint, path: FieldPath): FieldError[] {
   const field = constraint.matchAttribute === undefined ? "distinctAttribute" : "matchAttribute";
   const name = constraint[field];
+  if (name === undefined && !hasFeature("DRAConsumableCapacity")) return [required(path.child("matchAttribute"))];
   if (name === undefined) return [required(path, 'exactly one of "matchAttribute" or "distinctAttribute" is required')];
   const errors = validateAttributeName(name, path.child(field));
   return name.includes("/")

@@ -20,6 +20,7 @@ import {
 import { utf8Length } from "@lenj/base/bytes";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import { validateInlineVolume } from "../../core/v1/persistent-volume/validation.js";
+import { hasFeature } from "../../features.js";
 import {
   checkDriverName,
   checkEach,
@@ -95,9 +96,8 @@ export function validateCSINode({ spec }: storagev1.CSINode, old?: storagev1.CSI
     ]),
     ...(old?.spec?.drivers ?? []).flatMap((known) => {
       const now = drivers.find(({ name }) => name === known.name);
-      const { allocatable: _now, ...after } = now ?? known;
-      const { allocatable: _known, ...before } = known;
-      return validateImmutable(after, before, path);
+      const limit = hasFeature("MutableCSINodeAllocatableCount") ? { allocatable: known.allocatable } : {};
+      return validateImmutable({ ...(now ?? known), ...limit }, known, path);
     }),
   ];
 }

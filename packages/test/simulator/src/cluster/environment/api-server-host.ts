@@ -32,7 +32,8 @@ export class APIServerHost extends Host implements Server {
     this.link = link;
     const storage = env.bug?.storageOf?.(link, env) ?? (env.options.competitors ? guardedStorage(link, clock) : link);
     const logger = env.chronicle.loggerOf(this.name);
-    startAPIServer({ clock, random: env.newRandom(), logger, storage, address: `10.200.0.${20 + number}` }).then(
+    const featureGates = { StorageVersionMigrator: true };
+    startAPIServer({ featureGates, clock, random: env.newRandom(), logger, storage, address: `10.200.0.${20 + number}` }).then(
       (server) => {
         this.#server = server;
         this.keep(server);

@@ -2,6 +2,7 @@ import { age, column, defineResource, defineTable, name } from "@lenj/apimachine
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
 import { defaultMatchResources, paramKindCell } from "../policies.js";
 import { validateMutatingPolicy } from "../policy-validation.js";
+import { reservingStaticNames } from "../static-names.js";
 
 const gvk = { group: "admissionregistration.k8s.io", version: "v1", kind: "MutatingAdmissionPolicy" } as const;
 
@@ -18,7 +19,10 @@ export const mutatingAdmissionPolicy = defineResource<admissionregistrationv1.Mu
     spec.failurePolicy ??= "Fail";
     defaultMatchResources(spec.matchConstraints);
   },
-  strategy: { validateCreate: (object) => validateMutatingPolicy(object), validateUpdate: (object) => validateMutatingPolicy(object) },
+  strategy: reservingStaticNames<admissionregistrationv1.MutatingAdmissionPolicy>({
+    validateCreate: (object) => validateMutatingPolicy(object),
+    validateUpdate: (object) => validateMutatingPolicy(object),
+  }),
   table: defineTable<admissionregistrationv1.MutatingAdmissionPolicy>([
     name,
     [column("Mutations", { type: "integer" }), ({ spec }) => (spec?.mutations ?? []).length],

@@ -14,6 +14,7 @@ import { checkEach, checkRequired } from "../../../validation/checks.js";
 import { checkConditions } from "../../../validation/conditions.js";
 import { defaultMatchResources, paramKindCell } from "../policies.js";
 import { validateValidatingPolicy } from "../policy-validation.js";
+import { reservingStaticNames } from "../static-names.js";
 
 const gvk = { group: "admissionregistration.k8s.io", version: "v1", kind: "ValidatingAdmissionPolicy" } as const;
 
@@ -30,10 +31,12 @@ export const validatingAdmissionPolicy = defineResource<admissionregistrationv1.
     spec.failurePolicy ??= "Fail";
     defaultMatchResources(spec.matchConstraints);
   },
-  strategy: withStatus<admissionregistrationv1.ValidatingAdmissionPolicy>({
-    validateCreate: (object) => validateValidatingPolicy(object),
-    validateUpdate: (object) => validateValidatingPolicy(object),
-  }),
+  strategy: withStatus<admissionregistrationv1.ValidatingAdmissionPolicy>(
+    reservingStaticNames({
+      validateCreate: (object) => validateValidatingPolicy(object),
+      validateUpdate: (object) => validateValidatingPolicy(object),
+    }),
+  ),
   subresources: [statusSubresource(gvk, { keepMetadata: "all", validateUpdate: validateStatus })],
   table: defineTable<admissionregistrationv1.ValidatingAdmissionPolicy>([
     name,

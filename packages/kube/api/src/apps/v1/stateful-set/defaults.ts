@@ -1,6 +1,7 @@
 import type { appsv1 } from "@lenj/proto/k8s";
 import { setClaimDefaults } from "../../../core/v1/persistent-volume-claim/defaults.js";
 import { setPodTemplateDefaults } from "../../../core/v1/pod-spec/defaults.js";
+import { hasFeature } from "../../../features.js";
 
 export function setStatefulSetDefaults({ spec }: appsv1.StatefulSet): void {
   if (spec === undefined) return;
@@ -11,7 +12,10 @@ export function setStatefulSetDefaults({ spec }: appsv1.StatefulSet): void {
     strategy.type = "RollingUpdate";
     strategy.rollingUpdate ??= {};
   }
-  if (strategy.type === "RollingUpdate" && strategy.rollingUpdate !== undefined) strategy.rollingUpdate.partition ??= 0;
+  if (strategy.type === "RollingUpdate" && strategy.rollingUpdate !== undefined) {
+    strategy.rollingUpdate.partition ??= 0;
+    if (hasFeature("MaxUnavailableStatefulSet")) strategy.rollingUpdate.maxUnavailable ??= 1;
+  }
   spec.persistentVolumeClaimRetentionPolicy ??= {};
   spec.persistentVolumeClaimRetentionPolicy.whenDeleted ||= "Retain";
   spec.persistentVolumeClaimRetentionPolicy.whenScaled ||= "Retain";

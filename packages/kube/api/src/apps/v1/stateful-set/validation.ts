@@ -15,6 +15,7 @@ import {
 } from "@lenj/apimachinery";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { validateClaimSpec } from "../../../core/v1/persistent-volume-claim/validation.js";
+import { hasFeature } from "../../../features.js";
 import { countOrPercent, validateCollisionCount, validateReplicaCounts, validateSelectorAndTemplate } from "../workload-validation.js";
 
 const specPath = FieldPath.of("spec");
@@ -26,7 +27,7 @@ export function validateStatefulSet({ spec = {} as appsv1.StatefulSetSpec }: app
   const serviceName = spec.serviceName
     ? isDNS1123Label(spec.serviceName).map((message) => invalid(specPath.child("serviceName"), spec.serviceName, message))
     : [];
-  return [...validateSpec(spec), ...claims, ...serviceName];
+  return [...validateSpec(spec), ...(hasFeature("statefulSetValidatesTemplates") ? claims : []), ...serviceName];
 }
 
 function validateSpec(spec: appsv1.StatefulSetSpec): FieldError[] {

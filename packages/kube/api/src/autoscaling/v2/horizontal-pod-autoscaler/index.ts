@@ -1,5 +1,6 @@
-import { age, column, defineResource, defineTable, name, statusSubresource, withStatus } from "@lenj/apimachinery";
+import { age, column, defineResource, defineTable, name, semanticEqual, statusSubresource, withStatus } from "@lenj/apimachinery";
 import type { autoscalingv2 } from "@lenj/proto/k8s";
+import { hasFeature } from "../../../features.js";
 import { setDefaults } from "./defaults.js";
 import { validateAutoscaler, validateAutoscalerStatus } from "./validation.js";
 
@@ -14,6 +15,12 @@ export const horizontalPodAutoscaler = defineResource<autoscalingv2.HorizontalPo
   categories: ["all"],
   defaults: setDefaults,
   strategy: withStatus<autoscalingv2.HorizontalPodAutoscaler>({
+    prepareForCreate({ metadata = {} }) {
+      if (hasFeature("HPAGeneration")) metadata.generation = 1;
+    },
+    prepareForUpdate({ metadata = {}, spec }, old) {
+      if (hasFeature("HPAGeneration") && !semanticEqual(spec, old.spec)) metadata.generation = (old.metadata?.generation ?? 0) + 1;
+    },
     validateCreate: (object) => validateAutoscaler(object),
     validateUpdate: validateAutoscaler,
   }),

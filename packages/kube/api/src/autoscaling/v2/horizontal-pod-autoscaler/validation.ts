@@ -12,6 +12,7 @@ import {
 } from "@lenj/apimachinery";
 import type { autoscalingv2 } from "@lenj/proto/k8s";
 import { validateContainerResourceName } from "../../../core/v1/resources/resource-names.js";
+import { hasFeature } from "../../../features.js";
 import {
   checkEach,
   checkNonNegativeQuantity,
@@ -37,9 +38,10 @@ export function validateAutoscaler(object: Autoscaler, old?: Autoscaler): FieldE
   const oldTarget = old?.spec?.scaleTargetRef;
   const isSameKind =
     oldTarget !== undefined && oldTarget.apiVersion === scaleTargetRef.apiVersion && oldTarget.kind === scaleTargetRef.kind;
+  const least = hasFeature("HPAScaleToZero") ? 0 : 1;
   const maxPath = root.child("maxReplicas");
   return [
-    ...(minReplicas < 1 ? [invalid(root.child("minReplicas"), minReplicas, "must be greater than or equal to 1")] : []),
+    ...(minReplicas < least ? [invalid(root.child("minReplicas"), minReplicas, `must be greater than or equal to ${least}`)] : []),
     ...(maxReplicas === 0 ? [required(maxPath, "must be set and greater than 0")] : []),
     ...(maxReplicas < 0 ? [invalid(maxPath, maxReplicas, "must be greater than or equal to 1")] : []),
     ...(maxReplicas < minReplicas ? [invalid(maxPath, maxReplicas, "must be greater than or equal to `minReplicas`")] : []),
@@ -64,7 +66,9 @@ function checkReference({ kind, name, apiVersion = "" }: Partial<Reference>, pat
   return [
     ...checkRequiredRule(kind, path.child("kind"), isPathSegmentName),
     ...checkRequiredRule(name, path.child("name"), isPathSegmentName),
-    ...(hasGroup || isGroupOptional ? [] : [invalid(path.child("apiVersion"), apiVersion, "apiVersion must specify API group")]),
+    ...(hasGroup || isGroupOptional || !hasFeature("autoscalerTargetNeedsGroup")
+      ? []
+      : [invalid(path.child("apiVersion"), apiVersion, "apiVersion must specify API group")]),
   ];
 }
 

@@ -1,6 +1,7 @@
 import type { RequestContext } from "@lenj/apimachinery";
 import type { batchv1 } from "@lenj/proto/k8s";
 import { setPodTemplateDefaults } from "../../../core/v1/pod-spec/defaults.js";
+import { hasFeature } from "../../../features.js";
 
 const int32Max = 2 ** 31 - 1;
 
@@ -15,13 +16,18 @@ export function setJobDefaults(job: batchv1.Job): void {
   spec.suspend ??= false;
   spec.manualSelector ??= false;
   spec.podReplacementPolicy ??= spec.podFailurePolicy === undefined ? "TerminatingOrFailed" : "Failed";
-  setJobTemplateDefaults(spec);
+  setPatternDefaults(spec);
+  setPodTemplateDefaults(spec.template);
 }
 
 /** The defaults that a CronJob's template gets too. */
 export function setJobTemplateDefaults(spec: batchv1.JobSpec | undefined): void {
-  for (const rule of spec?.podFailurePolicy?.rules ?? []) for (const pattern of rule.onPodConditions ?? []) pattern.status ||= "True";
+  if (hasFeature("cronJobDefaultsConditionPatterns")) setPatternDefaults(spec);
   setPodTemplateDefaults(spec?.template);
+}
+
+function setPatternDefaults(spec: batchv1.JobSpec | undefined): void {
+  for (const rule of spec?.podFailurePolicy?.rules ?? []) for (const pattern of rule.onPodConditions ?? []) pattern.status ||= "True";
 }
 
 /** A job finds its pods by its own uid, unless it brings a selector of its own. */

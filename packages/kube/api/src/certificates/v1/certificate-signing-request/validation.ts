@@ -1,21 +1,10 @@
 // What a certificate request must look like, and which of its conditions each endpoint may change.
 // Source: pkg/apis/certificates/validation. The request's signature is checked by who signs it.
-import {
-  duplicate,
-  type FieldError,
-  FieldPath,
-  forbidden,
-  invalid,
-  isDNS1123Label,
-  isDNS1123Subdomain,
-  notSupported,
-  required,
-  semanticEqual,
-  tooLong,
-} from "@lenj/apimachinery";
+import { duplicate, type FieldError, FieldPath, forbidden, invalid, notSupported, required, semanticEqual } from "@lenj/apimachinery";
 import { decodeBase64, decodeLatin1 } from "@lenj/base/bytes";
 import type { certificatesv1 } from "@lenj/proto/k8s";
 import { checkEach, checkOneOf } from "../../../validation/checks.js";
+import { validateSignerName } from "../../../validation/signer-name.js";
 
 type CSR = certificatesv1.CertificateSigningRequest;
 type Condition = certificatesv1.CertificateSigningRequestCondition;
@@ -59,7 +48,7 @@ export function validateRequest({ spec }: CSR): FieldError[] {
   errors.push(
     ...checkEach(asked, path.child("usages"), (usage, at) => (usages.includes(usage) ? [] : [notSupported(at, usage, usages)])),
     ...checkEach(asked, path.child("usages"), (usage, at, position) => (asked.indexOf(usage) < position ? [duplicate(at, usage)] : [])),
-    ...validateSignerName(spec?.signerName ?? "", path.child("signerName")),
+    ...validateSigner(spec?.signerName ?? "", path.child("signerName")),
   );
   if (spec?.expirationSeconds !== undefined && spec.expirationSeconds < shortestSeconds)
     errors.push(
@@ -68,24 +57,9 @@ export function validateRequest({ spec }: CSR): FieldError[] {
   return errors;
 }
 
-export function validateSignerName(name: string, path: FieldPath): FieldError[] {
-  if (name === "") return [required(path)];
+function validateSigner(name: string, path: FieldPath): FieldError[] {
   if (name === "kubernetes.io/legacy-unknown") return [invalid(path, name, "the legacy signerName is not allowed via this API version")];
-  const [domain = "", signer, ...more] = name.split("/");
-  if (signer === undefined || more.length > 0)
-    return [invalid(path, name, "must be a fully qualified domain and path of the form 'example.com/signer-name'")];
-  const labels = domain.split(".");
-  return [
-    ...(domain.length > 253 ? [tooLong(path, 253)] : []),
-    ...firstBadLabel(labels, domain, path, isDNS1123Label),
-    ...(labels.length < 2 ? [invalid(path, domain, "should be a domain with at least two segments separated by dots")] : []),
-    ...firstBadLabel(signer.split("."), signer, path, isDNS1123Subdomain),
-  ];
-}
-
-function firstBadLabel(labels: readonly string[], whole: string, path: FieldPath, rule: (label: string) => string[]): FieldError[] {
-  const bad = labels.find((label) => rule(label).length > 0);
-  return bad === undefined ? [] : rule(bad).map((message) => invalid(path, whole, `validating label ${JSON.stringify(bad)}: ${message}`));
+  return validateSignerName(name, path);
 }
 
 /** `approval` alone decides, `status` alone hands out the certificate; what is once decided or signed stays. */

@@ -12,7 +12,7 @@ import {
 } from "@lenj/apimachinery";
 import { attempt } from "@lenj/base";
 import type { certificatesv1 } from "@lenj/proto/k8s";
-import { validateSignerName } from "../certificate-signing-request/validation.js";
+import { validateSignerName } from "../../../validation/signer-name.js";
 
 type Bundle = certificatesv1.ClusterTrustBundle;
 const signerPath = FieldPath.of("spec").child("signerName");

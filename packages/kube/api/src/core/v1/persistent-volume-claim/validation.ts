@@ -18,6 +18,7 @@ import {
   validateLabelSelector,
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
+import { hasFeature } from "../../../features.js";
 import { checkNonNegativeQuantity, checkOptionalOneOf, checkOptionalRule, checkRequired, checkRule } from "../../../validation/checks.js";
 import { isNativeResource } from "../resources/resource-names.js";
 
@@ -38,7 +39,9 @@ export function validateClaimSpec(spec: corev1.PersistentVolumeClaimSpec, path: 
     ...errors,
     ...checkOptionalOneOf(spec.volumeMode, path.child("volumeMode"), ["Block", "Filesystem"]),
     ...validateDataSources(spec, path),
-    ...checkOptionalRule(spec.volumeAttributesClassName, path.child("volumeAttributesClassName"), isDNS1123Subdomain),
+    ...(hasFeature("VolumeAttributesClass")
+      ? checkOptionalRule(spec.volumeAttributesClassName, path.child("volumeAttributesClassName"), isDNS1123Subdomain)
+      : []),
   ];
 }
 

@@ -2,6 +2,7 @@
 // Source: kubernetes pkg/registry/core/pod/strategy.go (applyAppArmorVersionSkew), pkg/apis/core/validation.
 import { type FieldError, FieldPath, forbidden, invalid, semanticEqual } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
+import { hasFeature } from "../../../features.js";
 import { placedContainers } from "./containers.js";
 
 export const appArmorPrefix = "container.apparmor.security.beta.kubernetes.io/";
@@ -31,6 +32,20 @@ export function adoptAppArmorAnnotations(pod: corev1.Pod): void {
     const found = placedContainers(spec, FieldPath.of("spec")).find(({ container }) => container.name === name);
     if (found === undefined || profile === undefined || semanticEqual(profile, spec.securityContext?.appArmorProfile)) continue;
     (found.container.securityContext ??= {}).appArmorProfile ??= profile;
+  }
+}
+
+/** The opposite direction, which served kubelets that did not know the field. */
+export function annotateAppArmorProfiles(pod: corev1.Pod): void {
+  const { spec } = pod;
+  if (hasFeature("appArmorFieldsWithoutAnnotations") || spec === undefined || spec.os?.name === "windows") return;
+  for (const { name, securityContext } of [...(spec.initContainers ?? []), ...(spec.containers ?? [])]) {
+    const profile = securityContext?.appArmorProfile ?? spec.securityContext?.appArmorProfile;
+    if (profile === undefined) continue;
+    const text = { Unconfined: "unconfined", RuntimeDefault: "runtime/default", Localhost: localPrefix + profile.localhostProfile }[
+      profile.type
+    ];
+    ((pod.metadata ??= {}).annotations ??= {})[appArmorPrefix + name] ??= text;
   }
 }
 

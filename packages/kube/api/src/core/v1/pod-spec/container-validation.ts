@@ -14,6 +14,7 @@ import {
   tooMany,
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
+import { hasFeature } from "../../../features.js";
 import { checkEach, checkOneOf, checkRequired, checkRequiredRule } from "../../../validation/checks.js";
 import { validateResourceRequirements } from "../resources/requirements.js";
 import { validateEnv, validateEnvFrom } from "./env-validation.js";
@@ -71,7 +72,7 @@ export function validateInitContainers(path: FieldPath, surroundings: ContainerS
         errors.push(forbidden(where.child(field), "may not be set for init containers without restartPolicy=Always"));
     }
     for (const [position, policy] of (container.resizePolicy ?? []).entries()) {
-      if (policy.restartPolicy !== "RestartContainer") continue;
+      if (policy.restartPolicy !== "RestartContainer" || !hasFeature("initContainersResizeWithoutRestart")) continue;
       errors.push(
         invalid(
           where.child("resizePolicy").index(position).child("restartPolicy"),
@@ -208,13 +209,24 @@ function validateResizePolicy(
   });
 }
 
-const restartActions = ["Restart", "RestartAllContainers"];
 const restartPolicies = ["Always", "Never", "OnFailure"];
 
 function validateRestartRules(container: corev1.Container, path: FieldPath, isInit = false): FieldError[] {
   const rules = container.restartPolicyRules ?? [];
   const errors: FieldError[] = [];
+  const isSidecar = isInit && container.restartPolicy === "Always";
+  if (container.restartPolicy !== undefined && !isSidecar && !hasFeature("restartPolicyOfAnyContainer")) {
+    const at = path.child("restartPolicy");
+    return [isInit ? notSupported(at, container.restartPolicy, ["Always"]) : forbidden(at, "may not be set for non-init containers")];
+  }
+  const mayRestartAll = hasFeature("RestartAllContainersOnContainerExits");
+  if (isSidecar && rules.length > 0 && !mayRestartAll)
+    return [
+      forbidden(path.child("restartPolicyRules"), "restartPolicyRules are not allowed for init containers with restart policy Always"),
+    ];
+  const restartActions = mayRestartAll ? ["Restart", "RestartAllContainers"] : ["Restart"];
   if (container.restartPolicy === undefined) {
+    if (isInit && !hasFeature("initRestartRulesNeedPolicy")) return [];
     if (rules.length > 0) errors.push(required(path.child("restartPolicy"), "must specify restartPolicy when restart rules are used"));
     if (isInit) return errors;
   } else if (!restartPolicies.includes(container.restartPolicy)) {

@@ -15,6 +15,7 @@ import {
   required,
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
+import { hasFeature } from "../../../features.js";
 import { checkEach, checkNoBacksteps, checkOptionalRule, checkRequiredRule, checkRule } from "../../../validation/checks.js";
 import { placedContainers } from "./containers.js";
 
@@ -51,7 +52,11 @@ function validateValueFrom(variable: corev1.EnvVar, path: FieldPath): FieldError
   const count = [fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef, fileKeyRef].filter((ref) => ref !== undefined).length;
   if (count === 0)
     errors.push(
-      invalid(path, "", "must specify one of: `fieldRef`, `resourceFieldRef`, `configMapKeyRef`, `secretKeyRef` or `fileKeyRef`"),
+      invalid(
+        path,
+        "",
+        `must specify one of: \`fieldRef\`, \`resourceFieldRef\`, \`configMapKeyRef\`${hasFeature("EnvFiles") ? ", `secretKeyRef` or `fileKeyRef`" : " or `secretKeyRef`"}`,
+      ),
     );
   else if (variable.value) errors.push(invalid(path, "", "may not be specified when `value` is not empty"));
   else if (count > 1) errors.push(invalid(path, "", "may not have more than one field specified at a time"));

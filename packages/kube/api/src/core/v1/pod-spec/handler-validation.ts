@@ -68,9 +68,24 @@ export function validateLifecycle(
     const handler = lifecycle[hook];
     if (handler !== undefined) errors.push(...validateHandler(handler, path.child(hook), options.gracePeriod));
   }
-  if (lifecycle.stopSignal !== undefined && !options.os)
-    errors.push(forbidden(path.child("stopSignal"), "may not be set for containers with empty `spec.os.name`"));
-  return errors;
+  return [...errors, ...validateStopSignal(lifecycle.stopSignal, path.child("stopSignal"), options.os)];
+}
+
+const signalNames =
+  "ABRT ALRM BUS CHLD CLD CONT FPE HUP ILL INT IO IOT KILL PIPE POLL PROF PWR QUIT SEGV STKFLT STOP SYS TERM TRAP TSTP TTIN TTOU";
+const linuxSignals: readonly string[] = [
+  ...`${signalNames} URG USR1 USR2 VTALRM WINCH XCPU XFSZ RTMIN RTMAX`.split(" "),
+  ...Array.from({ length: 15 }, (_, position) => `RTMIN+${position + 1}`),
+  ...Array.from({ length: 14 }, (_, position) => `RTMAX-${position + 1}`),
+]
+  .map((name) => `SIG${name}`)
+  .sort();
+
+function validateStopSignal(signal: string | undefined, path: FieldPath, os: string | undefined): FieldError[] {
+  if (signal === undefined) return [];
+  if (os === undefined) return [forbidden(path, "may not be set for containers with empty `spec.os.name`")];
+  const supported = os === "windows" ? ["SIGKILL", "SIGTERM"] : os === "linux" ? linuxSignals : [signal];
+  return supported.includes(signal) ? [] : [notSupported(path, signal, supported)];
 }
 
 function validateHandler(handler: Handler, path: FieldPath, gracePeriod: number | undefined): FieldError[] {

@@ -1,7 +1,8 @@
 // Projected volumes. Source: kubernetes pkg/apis/core/validation (validateProjectionSources).
-import { type FieldError, type FieldPath, forbidden, invalid, required } from "@lenj/apimachinery";
+import { type FieldError, type FieldPath, forbidden, invalid, notSupported, required } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { checkEach, checkLocalNonReservedPath, checkRequired } from "../../../validation/checks.js";
+import { validateSignerName } from "../../../validation/signer-name.js";
 import { validateFieldRef, validateResourceFieldRef } from "./env-validation.js";
 import { needs } from "./storage-systems.js";
 
@@ -38,7 +39,9 @@ export function validateProjected(volume: corev1.ProjectedVolumeSource, path: Fi
     const bundle = source.clusterTrustBundle;
     if (bundle !== undefined)
       errors.push(...validateTrustBundle(bundle, at.child("clusterTrustBundle")), ...claim(bundle.path, bundle.path));
-    const kinds = [source.secret, source.configMap, source.downwardAPI, source.serviceAccountToken, bundle].filter(
+    const certificate = source.podCertificate;
+    if (certificate !== undefined) errors.push(...validateCertificate(certificate, at.child("podCertificate"), claim));
+    const kinds = [source.secret, source.configMap, source.downwardAPI, source.serviceAccountToken, bundle, certificate].filter(
       (kind) => kind !== undefined,
     ).length;
     if (kinds > 1) errors.push(forbidden(at, "may not specify more than 1 volume type per source"));
@@ -76,6 +79,31 @@ function validateTrustBundle(bundle: corev1.ClusterTrustBundleProjection, path: 
     ...checkRequired(bundle.path, path.child("path")),
     ...checkLocalNonReservedPath(bundle.path ?? "", path.child("path")),
   ];
+}
+
+const keyTypes = ["RSA3072", "RSA4096", "ECDSAP256", "ECDSAP384", "ECDSAP521", "ED25519"];
+const daySeconds = 86_400;
+
+function validateCertificate(
+  projection: corev1.PodCertificateProjection,
+  path: FieldPath,
+  claim: (file: string, shown: string) => FieldError[],
+): FieldError[] {
+  const { signerName = "", keyType = "", maxExpirationSeconds: seconds } = projection;
+  const errors = validateSignerName(signerName, path.child("signerName"));
+  if (!keyTypes.includes(keyType)) errors.push(notSupported(path.child("keyType"), keyType, keyTypes));
+  const secondsMax = /^([^/]+\.)?kubernetes\.io\//.test(signerName) ? daySeconds : 91 * daySeconds;
+  if (seconds !== undefined && (seconds < 3_600 || seconds > secondsMax)) {
+    const bound = seconds < 3_600 ? ">= 3600" : `<= ${secondsMax}`;
+    errors.push(invalid(path.child("maxExpirationSeconds"), seconds, `if provided, maxExpirationSeconds must be ${bound}`));
+  }
+  const fields = ["credentialBundlePath", "keyPath", "certificateChainPath"] as const;
+  for (const field of fields) {
+    const file = projection[field];
+    if (file) errors.push(...checkLocalNonReservedPath(file, path.child(field)), ...claim(file, file));
+  }
+  if (fields.some((field) => projection[field])) return errors;
+  return [...errors, required(path, "specify at least one of credentialBundlePath, keyPath, and certificateChainPath")];
 }
 
 const modeMessage = "must be a number between 0 and 0777 (octal), both inclusive";

@@ -16,6 +16,7 @@ import {
   validateLabels,
 } from "@lenj/apimachinery";
 import type { corev1, metav1 } from "@lenj/proto/k8s";
+import { hasFeature } from "../../../features.js";
 import { checkEach, checkOptionalOneOf, checkPositive, checkRule } from "../../../validation/checks.js";
 
 export function validateScheduling(spec: corev1.PodSpec, path: FieldPath): FieldError[] {
@@ -182,7 +183,7 @@ interface LabelKeys {
   readonly labelSelector?: metav1.LabelSelector | undefined;
 }
 
-function validateMatchLabelKeys(term: LabelKeys, path: FieldPath): FieldError[] {
+function validateMatchLabelKeys(term: LabelKeys, path: FieldPath, isMerged = true): FieldError[] {
   const errors: FieldError[] = [];
   for (const field of ["matchLabelKeys", "mismatchLabelKeys"] as const) {
     const keys = term[field] ?? [];
@@ -194,7 +195,8 @@ function validateMatchLabelKeys(term: LabelKeys, path: FieldPath): FieldError[] 
   const { matchLabels = {}, matchExpressions = [] } = term.labelSelector ?? {};
   for (const [position, key] of (term.matchLabelKeys ?? []).entries()) {
     const uses = matchExpressions.filter((requirement) => requirement.key === key).length + Number(Object.hasOwn(matchLabels, key));
-    if (uses > 1) errors.push(invalid(path.index(position), key, "exists in both matchLabelKeys and labelSelector"));
+    const at = isMerged ? path : path.child("matchLabelKeys");
+    if (uses > Number(isMerged)) errors.push(invalid(at.index(position), key, "exists in both matchLabelKeys and labelSelector"));
   }
   const mismatched = new Set(term.mismatchLabelKeys ?? []);
   for (const [position, key] of (term.matchLabelKeys ?? []).entries()) {
@@ -232,7 +234,7 @@ function validateSpread(constraints: readonly corev1.TopologySpreadConstraint[],
       errors.push(...checkOptionalOneOf(constraint[policy], at.child(policy), ["Honor", "Ignore"]));
     return [
       ...errors,
-      ...validateMatchLabelKeys(constraint, at),
+      ...validateMatchLabelKeys(constraint, at, hasFeature("MatchLabelKeysInPodTopologySpreadSelectorMerge")),
       ...validateLabelSelector(constraint.labelSelector, at.child("labelSelector")),
     ];
   });

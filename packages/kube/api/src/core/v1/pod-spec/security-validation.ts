@@ -1,6 +1,7 @@
 // Security contexts. Source: kubernetes pkg/apis/core/validation (ValidateSecurityContext, validatePodSpecSecurityContext).
 import { duplicate, type FieldError, type FieldPath, forbidden, invalid, notSupported, required, tooLong } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
+import { hasFeature } from "../../../features.js";
 import { checkEach, checkLocalDescendingPath, checkOptionalOneOf, checkRange } from "../../../validation/checks.js";
 import { placedContainers } from "./containers.js";
 
@@ -25,7 +26,10 @@ export function validatePodSecurityContext(spec: corev1.PodSpec, path: FieldPath
     ...validateSeccomp(context.seccompProfile, at.child("seccompProfile")),
     ...validateAppArmor(context.appArmorProfile, at.child("appArmorProfile")),
     ...checkOptionalOneOf(context.supplementalGroupsPolicy, at.child("supplementalGroupsPolicy"), ["Merge", "Strict"]),
-    ...checkOptionalOneOf(context.seLinuxChangePolicy, at.child("seLinuxChangePolicy"), ["MountOption", "Recursive"]),
+    ...checkOptionalOneOf(context.seLinuxChangePolicy, at.child("seLinuxChangePolicy"), [
+      ...(hasFeature("SELinuxMount") ? ["MountOption"] : []),
+      "Recursive",
+    ]),
     ...(spec.hostUsers === false ? validateOwnUsers(spec, path) : []),
   ];
 }
@@ -35,7 +39,9 @@ function validateOwnUsers(spec: corev1.PodSpec, path: FieldPath): FieldError[] {
   const shared = Object.entries({ hostNetwork: spec.hostNetwork, HostPID: spec.hostPID, HostIPC: spec.hostIPC });
   return [
     ...shared.flatMap(([field, isShared]) => (isShared === true ? [path.child(field)] : [])),
-    ...placedContainers(spec, path).flatMap(({ container, at }) => (container.volumeDevices?.length ? [at.child("volumeDevices")] : [])),
+    ...placedContainers(spec, path).flatMap(({ container, at }) =>
+      container.volumeDevices?.length && hasFeature("userNamespacesExcludeDevices") ? [at.child("volumeDevices")] : [],
+    ),
   ].map((at) => forbidden(at, "when `hostUsers` is false"));
 }
 

@@ -29,15 +29,18 @@ import { validateVolumes } from "./volume-validation.js";
 
 export function validatePodTemplate(template: corev1.PodTemplateSpec, path: FieldPath): FieldError[] {
   const spec = template.spec ?? ({ containers: [] } as corev1.PodSpec);
-  const errors = [
-    ...validateLabels(template.metadata?.labels, path.child("labels")),
-    ...validateAnnotations(template.metadata?.annotations, path.child("annotations")),
-    ...validatePodAnnotations(template, path.child("annotations"), path.child("spec")),
-    ...validatePodSpec(spec, path.child("spec"), { podName: "", isPod: false }),
-  ];
+  const errors = [...validateTemplateMetadata(template, path), ...validatePodSpec(spec, path.child("spec"), { podName: "", isPod: false })];
   if ((spec.ephemeralContainers ?? []).length > 0)
     errors.push(forbidden(path.child("spec", "ephemeralContainers"), "ephemeral containers not allowed in pod template"));
   return errors;
+}
+
+export function validateTemplateMetadata(template: corev1.PodTemplateSpec, path: FieldPath): FieldError[] {
+  return [
+    ...validateLabels(template.metadata?.labels, path.child("labels")),
+    ...validateAnnotations(template.metadata?.annotations, path.child("annotations")),
+    ...validatePodAnnotations(template, path.child("annotations"), path.child("spec")),
+  ];
 }
 
 interface PodSpecOptions {

@@ -12,6 +12,7 @@ import {
   required,
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
+import { hasFeature } from "../../../features.js";
 import {
   checkDriverName,
   checkEach,
@@ -110,9 +111,11 @@ const checks: SourceChecks<corev1.VolumeSource> = {
 function validateSource(volume: corev1.Volume, path: FieldPath, podName: string): FieldError[] {
   const errors = validateOneSource<corev1.VolumeSource>(volume, checks, path);
   if (isInitiatorTooLong(volume.name, volume.iscsi)) errors.push(invalid(path.child("name"), volume.name, initiatorTooLong));
-  if (podName === "") return errors;
   // A template may leave the reference to whoever creates pods from it.
-  if (!errors.some(({ field }) => field === `${path}.image`)) errors.push(...needs("reference")(volume.image, path.child("image")));
+  const needsReference = podName !== "" || hasFeature("imageVolumeTemplatesNeedReference");
+  if (needsReference && !errors.some(({ field }) => field === `${path}.image`))
+    errors.push(...needs("reference")(volume.image, path.child("image")));
+  if (podName === "") return errors;
   const claimName = `${podName}-${volume.name}`;
   for (const message of volume.ephemeral !== undefined && volume.name ? isDNS1123Subdomain(claimName) : [])
     errors.push(invalid(path.child("name"), volume.name, `PVC name ${JSON.stringify(claimName)}: ${message}`));

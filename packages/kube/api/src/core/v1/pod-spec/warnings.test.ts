@@ -9,7 +9,6 @@ const pod = (spec: Partial<corev1.PodSpec>, annotations = {}) => ({
 
 it.each<[Partial<corev1.PodSpec>, string[]]>([
   [{ schedulingGroup: { podGroupName: "g" } }, ["spec.schedulingGroup: pods are not scheduled as a group; the field has no effect"]],
-  [{ workloadRef: { name: "w", podGroup: "g" } }, ["spec.workloadRef: pods are not scheduled as a group; the field has no effect"]],
   [
     { volumes: [{ name: "v", gitRepo: { repository: "r" } }] },
     ["spec.volumes[0].gitRepo: deprecated in v1.11, and disabled by default in v1.33+"],
@@ -27,7 +26,7 @@ it.each<[Partial<corev1.PodSpec>, string[]]>([
   ],
   [{ securityContext: { seLinuxOptions: {}, windowsOptions: {} } }, []],
   [{}, []],
-])("%j", (spec, warnings) => expect(warningsOf("", "Pod", pod(spec))).toEqual(warnings));
+])("%j", (spec, warnings) => expect(warningsOf("", "Pod", pod(spec), { SELinuxMount: true })).toEqual(warnings));
 
 it("tells of annotations that fields have replaced, in the templates of Jobs too", () => {
   const annotations = { "seccomp.security.alpha.kubernetes.io/pod": "runtime/default" };

@@ -86,9 +86,7 @@ function schedulingWarnings(spec: corev1.PodSpec, path: FieldPath): string[] {
         noSelector(term.podAffinityTerm, at.child("podAffinityTerm")),
       ),
     ]),
-    ...(["workloadRef", "schedulingGroup"] as const)
-      .filter((field) => spec[field] !== undefined)
-      .map((field) => `${path.child(field)}: pods are not scheduled as a group; the field has no effect`),
+    ...(spec.schedulingGroup ? [`${path.child("schedulingGroup")}: pods are not scheduled as a group; the field has no effect`] : []),
   ];
 }
 

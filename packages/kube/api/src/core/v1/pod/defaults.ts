@@ -1,4 +1,6 @@
+import { Quantity } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
+import { hasFeature } from "../../../features.js";
 import { setPodSpecDefaults } from "../pod-spec/defaults.js";
 import { roundResourceList } from "../resources/amounts.js";
 import { containersNeed, isPodLevelResource } from "../resources/pod-amounts.js";
@@ -32,11 +34,36 @@ function roundStatus(status: corev1.PodStatus): void {
 
 /** A pod with limits asks for what its containers ask for, and else for the limit. Source: pkg/apis/core/v1/defaults.go. */
 export function setPodLevelDefaults(spec: corev1.PodSpec): void {
-  const { resources } = spec;
-  if (resources === undefined || Object.keys({ ...resources.limits, ...resources.requests }).length === 0) return;
+  const resources = ownResourcesOf(spec);
+  if (resources === undefined || hasFeature("PodLevelResourcesFixDefaulting")) return;
+  setHugePageLimits(spec, resources);
+  if (Object.keys(resources.limits ?? {}).length > 0) setPodRequests(spec, resources);
+}
+
+/** Replaces those defaults, and runs after admission. Source: pkg/api/pod/util.go (DefaultPodLevelResources) of 1.37. */
+export function completePodLevelResources(spec: corev1.PodSpec): void {
+  const resources = ownResourcesOf(spec);
+  if (resources === undefined || !hasFeature("PodLevelResourcesFixDefaulting")) return;
+  setHugePageLimits(spec, resources);
+  setPodRequests(spec, resources);
+  const containers = [...(spec.initContainers ?? []), ...(spec.containers ?? [])];
+  for (const [name, sum] of containersNeed(spec, "limits")) {
+    const request = resources.requests?.[name];
+    if (request === undefined || !isPodLevelResource(name) || containers.some((one) => one.resources?.limits?.[name] === undefined))
+      continue;
+    (resources.limits ??= {})[name] ??= Quantity.parse(request).compare(sum) > 0 ? request : sum.toString();
+  }
+}
+
+const ownResourcesOf = ({ resources }: corev1.PodSpec): corev1.ResourceRequirements | undefined =>
+  resources && hasFeature("PodLevelResources") && Object.keys({ ...resources.limits, ...resources.requests }).length > 0 ? resources : undefined;
+
+function setHugePageLimits(spec: corev1.PodSpec, resources: corev1.ResourceRequirements): void {
   for (const [name, amount] of containersNeed(spec, "limits"))
     if (isHugePages(name) && resources.requests?.[name] === undefined) (resources.limits ??= {})[name] ??= amount.toString();
-  if (Object.keys(resources.limits ?? {}).length === 0) return;
+}
+
+function setPodRequests(spec: corev1.PodSpec, resources: corev1.ResourceRequirements): void {
   for (const [name, amount] of containersNeed(spec, "requests"))
     if (isPodLevelResource(name) && !isHugePages(name)) (resources.requests ??= {})[name] ??= amount.toString();
   for (const [name, limit] of Object.entries(resources.limits ?? {}))

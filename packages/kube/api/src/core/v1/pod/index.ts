@@ -7,6 +7,7 @@ import {
   withStatus,
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
+import { annotateAppArmorProfiles } from "../pod-spec/apparmor-annotations.js";
 import { podWarnings } from "../pod-spec/warnings.js";
 import { setPodDefaults } from "./defaults.js";
 import { podStatusWarnings, validatePodStatusUpdate } from "./status-validation.js";
@@ -32,6 +33,7 @@ export const pod = defineResource<corev1.Pod>({
     validateCreate: validatePod,
     validateUpdate: validatePodUpdate,
     warningsOnCreate: podWarnings,
+    canonicalize: annotateAppArmorProfiles,
   }),
   subresources: [
     actionSubresource("attach", options("PodAttachOptions"), ["create", "get"]),

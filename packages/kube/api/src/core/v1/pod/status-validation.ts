@@ -13,6 +13,7 @@ import {
   validateImmutable,
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
+import { hasFeature } from "../../../features.js";
 import { addressWarnings, checkDualStack, checkIP } from "../../../validation/addresses.js";
 import {
   checkEach,
@@ -47,7 +48,7 @@ export function validatePodStatusUpdate(pod: corev1.Pod, old: corev1.Pod): Field
       ...checkRule(condition.type, at.child("Type"), isQualifiedName),
     ]),
     ...checkOptionalRule(nominated, path.child("nominatedNodeName"), isDNS1123Subdomain),
-    ...(nominated && spec.nodeName
+    ...(nominated && spec.nodeName && hasFeature("ClearingNominatedNodeNameAfterBinding")
       ? [forbidden(path.child("nominatedNodeName"), "may not be set on pods that are already bound to a node")]
       : []),
     ...checkGeneration(status, path),
@@ -99,7 +100,7 @@ function validateUser(user: corev1.LinuxContainerUser | undefined, os: string | 
   if (user === undefined) return [];
   if (os === "windows") return [forbidden(at, "cannot be set for a windows pod")];
   return [
-    ...checkRange(user.uid, at.child("uid"), 0, idMax),
+    ...checkRange(user.uid, at.child("uid"), 0, hasFeature("containerUserHas32Bits") ? 2 ** 32 - 1 : idMax),
     ...checkRange(user.gid, at.child("gid"), 0, idMax),
     ...checkEach(user.supplementalGroups, at.child("supplementalGroups"), (group, where) => checkRange(group, where, 0, idMax)),
   ];

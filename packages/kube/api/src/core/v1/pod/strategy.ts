@@ -1,14 +1,18 @@
 // What endpoints of pods may change, and how pods end. Source: kubernetes pkg/registry/core/pod/strategy.go.
 import { cloneJSON, formatTime, ownValue, type RequestContext, type UpdateStrategy } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
+import { hasFeature } from "../../../features.js";
 import { adoptAppArmorAnnotations } from "../pod-spec/apparmor-annotations.js";
+import { completePodLevelResources } from "./defaults.js";
 import { podQOSClass } from "./qos.js";
-import { validateEphemeralContainersUpdate, validateResize } from "./update-validation.js";
+import { validateResize } from "./resize-validation.js";
+import { validateEphemeralContainersUpdate } from "./update-validation.js";
 
 export function prepareNewPod(pod: corev1.Pod, { clock }: RequestContext): void {
   const spec = pod.spec ?? ({ containers: [] } as corev1.PodSpec);
   adoptAppArmorAnnotations(pod);
   mergeLabelKeys(spec, pod.metadata?.labels);
+  completePodLevelResources(spec);
   pod.status = { phase: "Pending", qosClass: podQOSClass(spec) };
   if ((spec.schedulingGates ?? []).length > 0) {
     pod.status.conditions = [
@@ -32,7 +36,8 @@ function mergeLabelKeys(
     ...(kind?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
     ...(kind?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map(({ podAffinityTerm }) => podAffinityTerm),
   ]);
-  for (const term of [...terms, ...topologySpreadConstraints] as (corev1.PodAffinityTerm | undefined)[]) {
+  const constraints = hasFeature("MatchLabelKeysInPodTopologySpreadSelectorMerge") ? topologySpreadConstraints : [];
+  for (const term of [...terms, ...constraints] as (corev1.PodAffinityTerm | undefined)[]) {
     if (term?.labelSelector === undefined) continue;
     for (const [operator, keys = []] of [
       ["In", term.matchLabelKeys],
@@ -77,7 +82,9 @@ export const ephemeralContainersStrategy: UpdateStrategy<corev1.Pod> = {
   prepareForUpdate(pod, old) {
     const wanted = pod.spec?.ephemeralContainers;
     restore(pod, old);
-    if (pod.spec !== undefined && wanted !== undefined) pod.spec.ephemeralContainers = wanted;
+    if (pod.spec === undefined) return;
+    if (wanted === undefined) delete pod.spec.ephemeralContainers;
+    else pod.spec.ephemeralContainers = wanted;
   },
   validateUpdate: validateEphemeralContainersUpdate,
 };
@@ -94,7 +101,8 @@ export const resizeStrategy: UpdateStrategy<corev1.Pod> = {
     if (wanted === undefined || pod.spec === undefined) return;
     for (const field of ["containers", "initContainers"] as const)
       if ((pod.spec[field] ?? wanted[field]) !== undefined) pod.spec[field] = withResources(pod.spec[field], wanted[field]);
-    if (wanted.resources !== undefined) pod.spec.resources = wanted.resources;
+    if (wanted.resources !== undefined && hasFeature("InPlacePodLevelResourcesVerticalScaling")) pod.spec.resources = wanted.resources;
+    completePodLevelResources(pod.spec);
   },
   validateUpdate: validateResize,
 };

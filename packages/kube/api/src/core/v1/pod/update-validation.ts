@@ -1,4 +1,4 @@
-// What may change in a pod. Source: kubernetes pkg/apis/core/validation (ValidatePodUpdate, ValidatePodEphemeralContainersUpdate, ValidatePodResize).
+// What may change in a pod. Source: kubernetes pkg/apis/core/validation (ValidatePodUpdate, ValidatePodEphemeralContainersUpdate).
 
 import { cloneJSON, type FieldError, FieldPath, forbidden, invalid, required, semanticEqual, sparingStored } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -6,7 +6,6 @@ import { describeDifference } from "../../../validation/difference.js";
 import { mirrorAnnotation, validatePodAnnotationUpdates } from "../pod-spec/annotation-validation.js";
 import { validateTolerations } from "../pod-spec/scheduling-validation.js";
 import { setPodLevelDefaults } from "./defaults.js";
-import { podQOSClass } from "./qos.js";
 import { validatePodAsStored } from "./validation.js";
 
 const specPath = FieldPath.of("spec");
@@ -151,54 +150,6 @@ export function validateEphemeralContainersUpdate(pod: corev1.Pod, old: corev1.P
       errors.push(
         forbidden(at, `existing ephemeral containers "${container.name}" may not be changed\n${describeDifference(container, now)}`),
       );
-  }
-  return errors;
-}
-
-export function validateResize(pod: corev1.Pod, old: corev1.Pod): FieldError[] {
-  const errors = sparingStored(validatePodAsStored(pod));
-  if (old.metadata?.annotations?.[mirrorAnnotation] !== undefined) return [forbidden("", "static pods cannot be resized")];
-  const spec = pod.spec ?? emptySpec;
-  const oldSpec = old.spec ?? emptySpec;
-  const moved = validateSameContainers(spec, oldSpec);
-  if (moved.length > 0) return moved;
-  if (podQOSClass(spec) !== (old.status?.qosClass ?? podQOSClass(oldSpec)))
-    errors.push(invalid(specPath, podQOSClass(spec), "Pod QOS Class may not change as a result of resizing"));
-  errors.push(...validateNewAmounts(spec, oldSpec, specPath.child("resources"), true));
-  for (const field of ["initContainers", "containers"] as const) {
-    for (const [position, container] of (spec[field] ?? []).entries()) {
-      errors.push(...validateNewAmounts(container, oldSpec[field]?.[position], specPath.child(field).index(position).child("resources")));
-    }
-  }
-  return errors;
-}
-
-function validateSameContainers(spec: corev1.PodSpec, old: corev1.PodSpec): FieldError[] {
-  return (["containers", "initContainers"] as const).flatMap((field) => {
-    const [now, before, at] = [spec[field] ?? [], old[field] ?? [], specPath.child(field)];
-    if (now.length !== before.length) return [forbidden(at, `${field} may not be added or removed on resize`)];
-    return now.flatMap(({ name }, position) =>
-      name === before[position]?.name
-        ? []
-        : forbidden(at.index(position).child("name"), `${field} may not be renamed or reordered on resize`),
-    );
-  });
-}
-
-type Sized = Pick<corev1.Container, "resources">;
-
-/** Amounts of cpu and memory may change; nothing may appear, vanish, or change besides. */
-function validateNewAmounts(sized: Sized, old: Sized | undefined, path: FieldPath, isPod = false): FieldError[] {
-  const errors: FieldError[] = [];
-  for (const field of ["requests", "limits"] as const) {
-    const now = sized.resources?.[field] ?? {};
-    const before = old?.resources?.[field] ?? {};
-    if (["cpu", "memory"].some((resource) => before[resource] !== undefined && now[resource] === undefined))
-      errors.push(forbidden(path.child(field), `${isPod ? "pod-level " : ""}resource ${field} cannot be removed`));
-    const fixed = (list: Readonly<Record<string, string>>): object =>
-      Object.fromEntries(Object.entries(list).filter(([resource]) => resource !== "cpu" && resource !== "memory"));
-    if (!semanticEqual(fixed(now), fixed(before)))
-      errors.push(forbidden(specPath, `only cpu and memory resources are mutable${isPod ? " at pod-level" : ""}`));
   }
   return errors;
 }

@@ -2,11 +2,13 @@ import {
   actionSubresource,
   coreUnknownFieldLabel,
   defineResource,
+  nameIsDNS1035Label,
   nameIsDNSLabel,
   statusSubresource,
   withStatus,
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
+import { hasFeature } from "../../../features.js";
 import { alwaysWarnings } from "../../../validation/warnings.js";
 import { setServiceDefaults } from "./defaults.js";
 import { balancerWarnings, setIPModes, validateServiceStatus } from "./load-balancer-status.js";
@@ -27,7 +29,7 @@ export const service = defineResource<corev1.Service>({
   storage: { prefix: "services/specs" },
   storageVersionHash: "0/CO1lhkEBI=",
   allowCreateOnUpdate: true,
-  validateName: nameIsDNSLabel,
+  validateName: (name, isPrefix) => (hasFeature("RelaxedServiceNameValidation") ? nameIsDNSLabel : nameIsDNS1035Label)(name, isPrefix),
   defaults: setServiceDefaults,
   strategy: withStatus({
     prepareForCreate({ spec }) {

@@ -14,7 +14,8 @@ import {
   validateLabels,
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
-import { checkCIDR, checkDualStack, checkEndpointIP, checkIP, isIPv4 } from "../../../validation/addresses.js";
+import { hasFeature } from "../../../features.js";
+import { checkCIDR, checkDualStack, checkEndpointIP, checkIP, familyOf } from "../../../validation/addresses.js";
 import {
   checkEach,
   checkOneOf,
@@ -144,7 +145,7 @@ export function validateClusterIPs(spec: corev1.ServiceSpec): FieldError[] {
     ...errors,
     ...checkDualStack(addresses, at, "IP"),
     ...checkEach(addresses, at, (address, where, position) => {
-      const other = isIPv4(address) ? "IPv6" : "IPv4";
+      const other = familyOf(address) === "IPv4" ? "IPv6" : "IPv4";
       return spec.ipFamilies?.[position] === other
         ? [invalid(where, address, `expected an ${other} value as indicated by \`ipFamilies[${position}]\``)]
         : [];
@@ -188,8 +189,7 @@ function validateTrafficPolicies(spec: corev1.ServiceSpec): FieldError[] {
     ...errors,
     ...checkOptionalOneOf(spec.trafficDistribution, specPath.child("trafficDistribution"), [
       "PreferClose",
-      "PreferSameZone",
-      "PreferSameNode",
+      ...(hasFeature("PreferSameTrafficDistribution") ? ["PreferSameZone", "PreferSameNode"] : []),
     ]),
   ];
 }

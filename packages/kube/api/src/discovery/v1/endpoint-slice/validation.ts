@@ -14,7 +14,7 @@ import {
   validateImmutable,
 } from "@lenj/apimachinery";
 import type { discoveryv1 } from "@lenj/proto/k8s";
-import { checkEndpointIP, checkIP, isIPv4 } from "../../../validation/addresses.js";
+import { checkEndpointIP, checkIP, familyOf } from "../../../validation/addresses.js";
 import { checkEach, checkOneOf, checkOptionalOneOf, checkOptionalRule, checkRule } from "../../../validation/checks.js";
 
 type Slice = discoveryv1.EndpointSlice;
@@ -56,7 +56,7 @@ function validateAddress(address: string, addressType: string, list: FieldPath, 
   if (addressType !== "IPv4" && addressType !== "IPv6") return [];
   const errors = checkIP(address, path);
   if (errors.length > 0) return errors;
-  const family = isIPv4(address) ? "IPv4" : "IPv6";
+  const family = familyOf(address);
   return [
     ...(family === addressType ? [] : [invalid(list, address, `must be an ${addressType} address`)]),
     ...checkEndpointIP(address, path),

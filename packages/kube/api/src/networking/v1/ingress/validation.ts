@@ -3,6 +3,7 @@ import {
   type FieldError,
   FieldPath,
   invalid,
+  isDNS1035Label,
   isDNS1123Label,
   isDNS1123Subdomain,
   isPathSegmentName,
@@ -12,6 +13,7 @@ import {
   required,
 } from "@lenj/apimachinery";
 import type { networkingv1 } from "@lenj/proto/k8s";
+import { hasFeature } from "../../../features.js";
 import { isIPv4, isIPv6 } from "../../../validation/addresses.js";
 import { checkEach, checkOptionalOneOf, checkOptionalRule, checkRequiredRule, checkRule } from "../../../validation/checks.js";
 
@@ -92,7 +94,7 @@ function validateBackend({ service, resource }: networkingv1.IngressBackend, pat
   const at = path.child("service");
   const { name: portName, number } = service.port ?? {};
   return [
-    ...checkRequiredRule(service.name, at.child("name"), isDNS1123Label),
+    ...checkRequiredRule(service.name, at.child("name"), hasFeature("RelaxedServiceNameValidation") ? isDNS1123Label : isDNS1035Label),
     ...(portName && number
       ? [invalid(path, "", "cannot set both port name & port number")]
       : portName

@@ -1,5 +1,6 @@
 import { age, column, defineResource, defineTable, name, semanticEqual } from "@lenj/apimachinery";
 import type { storagev1 } from "@lenj/proto/k8s";
+import { hasFeature } from "../../../features.js";
 import { validateDriver } from "../validation.js";
 
 const gvk = { group: "storage.k8s.io", version: "v1", kind: "CSIDriver" } as const;
@@ -20,6 +21,7 @@ export const csiDriver = defineResource<storagev1.CSIDriver>({
     if ((spec.volumeLifecycleModes ?? []).length === 0) spec.volumeLifecycleModes = ["Persistent"];
     spec.requiresRepublish ??= false;
     spec.seLinuxMount ??= false;
+    if (hasFeature("VolumeLimitScaling")) spec.preventPodSchedulingIfMissing ??= false;
   },
   strategy: {
     // Upstream counts the changes of a driver's spec from 0.
@@ -51,6 +53,7 @@ function idleFieldWarnings({ spec }: storagev1.CSIDriver): string[] {
 }
 
 function tokenWarnings({ spec }: storagev1.CSIDriver): string[] {
+  if (!hasFeature("CSIServiceAccountTokenSecrets")) return [];
   if (spec?.tokenRequests === undefined || spec.serviceAccountTokenInSecrets !== undefined) return [];
   return [
     "spec.serviceAccountTokenInSecrets is unset; if supported by this CSI driver, set to true to prevent possible logging of tokens in volume attributes",

@@ -1,0 +1,18 @@
+import { resources, startCluster } from "./index.js";
+
+const labels = { app: "db" };
+const template = { metadata: { labels }, spec: { containers: [{ name: "db", image: "db:1" }] } };
+const spec = { replicas: 0, selector: { matchLabels: labels }, template, updateStrategy: { rollingUpdate: { maxUnavailable: 2 } } };
+
+it.each([
+  [{}, undefined],
+  [{ MaxUnavailableStatefulSet: true }, 2],
+])("keeps a field only while its gate is on: %j", async (featureGates, expected) => {
+  await using cluster = await startCluster({ nodes: 0, featureGates });
+  const set = await cluster.client.create(resources.statefulSets, { metadata: { namespace: "default", name: "db" }, spec });
+  expect(set.spec?.updateStrategy?.rollingUpdate?.maxUnavailable).toBe(expected);
+});
+
+it("refuses a gate that it cannot honour", async () => {
+  await expect(startCluster({ featureGates: { GenericWorkload: true } })).rejects.toThrow("GenericWorkload=true is not supported");
+});
