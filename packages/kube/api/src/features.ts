@@ -71,6 +71,7 @@ const changes = {
   restartPolicyOfAnyContainer: "1.34",
   statefulSetValidatesTemplates: "1.34",
   userNamespacesExcludeDevices: "1.34",
+  deviceTaintEffectNone: "1.35",
   initRestartRulesNeedPolicy: "1.35",
   preferCloseIsDeprecated: "1.35",
   externalIPsAreDeprecated: "1.36",

@@ -91,9 +91,9 @@ const explanations: readonly Explanation[] = [
     cases: [[/^ResourceSlice/, /^object: (spec\.devices|metadata\.managedFields\S+f:spec\.f:devices)$/]],
   },
   {
-    reason: "Upstream gives owners to fields of a ServiceCIDR that the endpoint does not write",
+    reason: "Upstream gives owners to fields that the endpoint does not write",
     releases: /3[345]/,
-    cases: [[/^ServiceCIDR/, /^object: metadata\.managedFields/]],
+    cases: [[/^ServiceCIDR|^ResourceClaim\S+ \S+ \w+\/status (metadata|everything)$/, /^object: metadata\.managedFields/]],
   },
   {
     reason: "Lenj does not repeat the identity that the client wrote into the status of a failed TokenReview",

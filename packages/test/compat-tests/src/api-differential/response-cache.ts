@@ -18,7 +18,10 @@ export async function playCached(
 ): Promise<Map<string, Response>> {
   if (directory === "") return play(scenario, await start());
   const { size, mtimeMs } = statSync(binary);
-  const file = join(directory, `${digest(size, mtimeMs, args, scenario.url, [...scenario.prerequisites, ...scenario.before].map(keyOf))}.json`);
+  const file = join(
+    directory,
+    `${digest(size, mtimeMs, args, scenario.url, [...scenario.prerequisites, ...scenario.before].map(keyOf))}.json`,
+  );
   const cached = (existsSync(file) ? JSON.parse(readFileSync(file, "utf8")) : {}) as Record<string, Response>;
   const requests = requestsOf(scenario);
   const isMissing = (request: Request): boolean => cached[keyOf(request)] === undefined;

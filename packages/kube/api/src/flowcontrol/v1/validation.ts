@@ -10,7 +10,7 @@ import {
   required,
 } from "@lenj/apimachinery";
 import type { flowcontrolv1 } from "@lenj/proto/k8s";
-import { checkEach, checkOptionalOneOf, checkRange, checkRequired, checkRule, checkUnique } from "../../validation/checks.js";
+import { checkEach, checkOneOf, checkOptionalOneOf, checkRange, checkRequired, checkRule, checkUnique } from "../../validation/checks.js";
 
 const root = FieldPath.of("spec");
 const precedenceMax = 10_000;
@@ -141,7 +141,7 @@ export function validatePriorityLevel({ metadata, spec }: flowcontrolv1.Priority
     ...(isExempt === (metadata?.name === "exempt")
       ? []
       : [invalid(root.child("type"), type, "must be 'Exempt' if and only if `name` is 'exempt'")]),
-    ...checkOptionalOneOf(type, root.child("type"), ["Exempt", "Limited"]),
+    ...checkOneOf(type, root.child("type"), ["Exempt", "Limited"]),
     ...(isExempt && limited !== undefined ? [forbidden(limitedPath, "must be nil if the type is not Limited")] : []),
     ...(type === "Limited" && exempt !== undefined ? [forbidden(exemptPath, "must be nil if the type is Limited")] : []),
     ...(type === "Limited" && limited === undefined ? [required(limitedPath, "must not be empty when type is Limited")] : []),
@@ -167,7 +167,7 @@ function checkLimited(limited: flowcontrolv1.LimitedPriorityLevelConfiguration, 
   const type = limitResponse?.type;
   return [
     ...checkShares(limited, path),
-    ...checkOptionalOneOf(type ?? "", response.child("type"), ["Queue", "Reject"]),
+    ...checkOneOf(type, response.child("type"), ["Queue", "Reject"]),
     ...(type === "Reject" && limitResponse?.queuing !== undefined
       ? [forbidden(queuing, "must be nil if limited.limitResponse.type is not Limited")]
       : []),

@@ -117,6 +117,8 @@ function validateRequest({ name = "", exactly, firstAvailable = [] }: resourcev1
   ];
 }
 
+export const deviceTaintEffects = (): string[] => ["NoExecute", "NoSchedule", ...(hasFeature("deviceTaintEffectNone") ? ["None"] : [])];
+
 function validateWish({ deviceClassName, selectors, allocationMode, count = 0, tolerations }: Request, path: FieldPath): FieldError[] {
   const errors = [
     ...checkRequiredRule(deviceClassName, path.child("deviceClassName"), isDNS1123Subdomain),
@@ -136,7 +138,7 @@ function validateToleration({ key, operator, value = "", effect }: resourcev1.De
     ...checkOneOf(operator, path.child("operator"), ["Equal", "Exists"]),
     ...(operator === "Exists" && value !== "" ? [invalid(path.child("value"), value, "must be empty for operator `Exists`")] : []),
     ...(operator === "Equal" ? checkRule(value, path.child("value"), isLabelValue) : []),
-    ...checkOptionalOneOf(effect || undefined, path.child("effect"), ["NoExecute", "NoSchedule", "None"]),
+    ...checkOptionalOneOf(effect || undefined, path.child("effect"), deviceTaintEffects()),
   ];
 }
 

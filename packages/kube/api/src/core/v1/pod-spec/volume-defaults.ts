@@ -1,6 +1,7 @@
 // Defaults of volumes. Source: kubernetes pkg/apis/core/v1/defaults.go.
 
 import type { corev1 } from "@lenj/proto/k8s";
+import { hasFeature } from "../../../features.js";
 import { setClaimSpecDefaults } from "../persistent-volume-claim/defaults.js";
 import { defaultPullPolicy } from "./pull-policy.js";
 
@@ -18,7 +19,7 @@ export function setVolumeDefaults(volume: corev1.Volume): void {
   }
   if (volume.projected !== undefined) setProjectedDefaults(volume.projected);
   setClaimSpecDefaults(volume.ephemeral?.volumeClaimTemplate?.spec);
-  if (volume.image !== undefined) volume.image.pullPolicy ||= defaultPullPolicy(volume.image.reference);
+  if (volume.image !== undefined && hasFeature("ImageVolume")) volume.image.pullPolicy ||= defaultPullPolicy(volume.image.reference);
   setStorageSystemDefaults(volume);
 }
 

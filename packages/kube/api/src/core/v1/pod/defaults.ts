@@ -56,7 +56,9 @@ export function completePodLevelResources(spec: corev1.PodSpec): void {
 }
 
 const ownResourcesOf = ({ resources }: corev1.PodSpec): corev1.ResourceRequirements | undefined =>
-  resources && hasFeature("PodLevelResources") && Object.keys({ ...resources.limits, ...resources.requests }).length > 0 ? resources : undefined;
+  resources && hasFeature("PodLevelResources") && Object.keys({ ...resources.limits, ...resources.requests }).length > 0
+    ? resources
+    : undefined;
 
 function setHugePageLimits(spec: corev1.PodSpec, resources: corev1.ResourceRequirements): void {
   for (const [name, amount] of containersNeed(spec, "limits"))
