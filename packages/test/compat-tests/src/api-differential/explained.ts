@@ -26,7 +26,7 @@ const explanations: readonly Explanation[] = [
     reason: "Lenj reads an empty optional list or map as absent. Upstream does so for protobuf, and tells them apart in JSON",
     cases: [
       [/\.(ports|resizePolicy|restartPolicyRules|claims|policies|sharedCounters) =\[\]$/, /^cause only upstream/],
-      [/^StorageClass\S+ \S+ (update|patch|apply) parameters =\{\}$/, /^cause only upstream/],
+      [/^StorageClass\S+ \S+ (update|patch|apply) parameters( =\{\}|\.sample omit)$/, /^cause only upstream/],
       [/[. ](binaryData|dependencies)( =\{\}|\.sample omit)$/, /^cause only upstream/],
       [/^PersistentVolumeClaim\S+ \S+ (update|patch|apply) spec\.resources\.requests =\{\}$/, /^cause only Lenj: spec FieldValueForbidden/],
       [/ spec\.overhead( =\{\}| add|\.memory omit)$/, /^verdict: upstream 403/],
