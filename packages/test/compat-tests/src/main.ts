@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// `npm run differential`: the same requests to Lenj and to etcd, or with --kube-apiserver to kube-apiserver; responses compared.
+// `npm run differential`: the same requests to Lenj and to etcd, kube-apiserver or a whole control plane; results compared.
 import { writeFileSync } from "node:fs";
 import { boolFlag, formatUsage, intFlag, listFlag, mapFlag, parseFlags, stringFlag } from "@lenj/component-base";
 import { switchesFlag } from "@lenj/component-base/emulation";
@@ -17,7 +17,11 @@ const flags = {
   kinds: listFlag("With --kube-apiserver: only these kinds, such as Pod,Job"),
   "all-verbs": boolFlag("With --kube-apiserver: try each case with update, patch and apply, instead of letting the seed pick"),
   "feature-gates": switchesFlag("With --kube-apiserver: feature gates for both servers, as Name=true or Name=false"),
-  record: stringFlag("With --kube-apiserver: file to which a selection of its responses is written, for the tests"),
+  upstream: stringFlag("Directory with the binaries of etcd and Kubernetes: compare whole control planes in twin runs"),
+  scenarios: intFlag("With --upstream: about how many scenarios to generate", 300),
+  only: listFlag("With --upstream: only these modes (api, controllers), families or scenarios, such as jobs,pods/17"),
+  "shrink-max": intFlag("With --upstream: how many smaller scenarios to try for each kind of difference", 20),
+  record: stringFlag("With --kube-apiserver or --upstream: file to which a selection of its responses is written, for the tests"),
   "record-versions": mapFlag("Record upstream's discovery and OpenAPI: RELEASE=PATH of a kube-apiserver binary or a source tree"),
   "cache-dir": stringFlag("With --kube-apiserver: directory in which its responses are kept for the next run"),
 };
@@ -34,6 +38,7 @@ if (Object.keys(values.recordVersions).length > 0) {
   await (await import("./versions/recording.js")).recordFacts(values.recordVersions);
   process.exit(0);
 }
+if (values.upstream !== "") await compareControlPlanes();
 if (values.kubeApiserver !== "") await compareAPI();
 const report = await runDifferential({
   requests: values.requests,
@@ -70,4 +75,25 @@ async function compareAPI(): Promise<never> {
   if (values.record !== "") writeFileSync(values.record, recording.format());
   await new Promise((resolve) => process.stdout.write(result.format(), resolve));
   process.exit(result.differing === 0 ? 0 : 1);
+}
+
+async function compareControlPlanes(): Promise<never> {
+  const { runAgainstUpstream } = await import("./twin-runs/run.js");
+  const interruption = new AbortController();
+  for (const name of ["SIGINT", "SIGTERM"]) process.on(name, () => interruption.abort(new Error("Interrupted.")));
+  const hasAgreed = await runAgainstUpstream({
+    directory: values.upstream,
+    seed: values.seed,
+    count: values.scenarios,
+    only: values.only,
+    shrinkAttemptsMax: values.shrinkMax,
+    record: values.record,
+    signal: interruption.signal,
+    print: (text) => process.stdout.write(text),
+  }).catch((error: Error) => {
+    process.stderr.write(`${error.message}\n`);
+    process.exit(2);
+  });
+  await new Promise((resolve) => process.stdout.write("", resolve));
+  process.exit(hasAgreed ? 0 : 1);
 }

@@ -1,0 +1,76 @@
+// Plain HTTPS to one API server. Lenj's own client would retry, default and decode, and so hide what the comparison is about.
+import type { IncomingMessage } from "node:http";
+import { Agent, request } from "node:https";
+import { text } from "node:stream/consumers";
+import { attempt } from "@lenj/base";
+import type { ClientConfig } from "@lenj/client";
+import { parseWarnings } from "../api-differential/servers.js";
+import type { Fields, Request } from "./scenario.js";
+
+export interface APIObject extends Fields {
+  readonly apiVersion?: string;
+  readonly kind?: string;
+  readonly metadata?: {
+    readonly name?: string;
+    readonly namespace?: string;
+    readonly uid?: string;
+    readonly resourceVersion?: string;
+    readonly generation?: number;
+    readonly deletionTimestamp?: string;
+    readonly continue?: string;
+    readonly labels?: Readonly<Record<string, string>>;
+  };
+  readonly spec?: Fields;
+  readonly status?: Fields;
+}
+
+export interface Response {
+  readonly code: number;
+  readonly headers: IncomingMessage["headers"];
+  readonly warnings: readonly string[];
+  readonly body: APIObject;
+}
+
+const responseMsMax = 120_000;
+
+export class Connection {
+  readonly #server: string;
+  readonly #agent: Agent;
+
+  /** The configuration must have a client certificate. */
+  constructor(config: ClientConfig) {
+    this.#server = config.server;
+    const tls = { ca: config.caData, cert: config.clientCertificateData, key: config.clientKeyData, servername: config.tlsServerName };
+    this.#agent = new Agent({ ...tls, keepAlive: true });
+  }
+
+  open({ method, path, body, headers }: Request, signal?: AbortSignal): Promise<IncomingMessage> {
+    const content = JSON.stringify(body) ?? "";
+    const ofBody = content === "" ? {} : { "content-type": "application/json", "content-length": Buffer.byteLength(content) };
+    const options = { agent: this.#agent, method, headers: { "user-agent": "twin", ...ofBody, ...headers }, signal };
+    return new Promise((resolve, reject) =>
+      request(this.#server + path, options, resolve)
+        .on("error", reject)
+        .end(content),
+    );
+  }
+
+  async send(message: Request): Promise<Response> {
+    const response = await this.open(message, AbortSignal.timeout(responseMsMax));
+    const content = await text(response);
+    const warnings = parseWarnings(response.headersDistinct["warning"]?.join(", "));
+    const body = attempt(() => JSON.parse(content) as APIObject) ?? { text: content };
+    return { code: response.statusCode ?? 0, headers: response.headers, warnings, body };
+  }
+
+  /** For requests that are not part of the comparison. */
+  async expect(message: Request): Promise<APIObject> {
+    const { code, body } = await this.send(message);
+    if (code < 300) return body;
+    throw new Error(`${message.method} ${this.#server}${message.path} failed with ${code}: ${JSON.stringify(body)}`);
+  }
+
+  close(): void {
+    this.#agent.destroy();
+  }
+}

@@ -1,0 +1,91 @@
+// Starts upstream's control plane or Lenj's, on loopback and with the same flags.
+import { execFileSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { programOf } from "@lenj/base/programs";
+import { freeMemberAddress, memberFlags } from "@lenj/base/testing";
+import { formatKubeconfig } from "@lenj/client";
+import { createAuthority } from "@lenj/component-base/pki";
+import { writeTestCredentials } from "@lenj/component-base/testing";
+import { freePort } from "@lenj/store/testing";
+import type { Processes } from "../api-differential/servers.js";
+import { auditPolicy } from "./audit-log.js";
+import type { ClusterAccess } from "./cluster.js";
+import type { Mode } from "./scenario.js";
+
+/** The command of each component, with the flags that only this implementation needs. */
+export type Commands = Readonly<Record<"store" | "apiserver" | "controller-manager" | "scheduler", readonly string[]>>;
+
+export function releaseOf(directory: string): string {
+  const output = execFileSync(join(directory, "kube-apiserver"), ["--version"], { encoding: "utf8" });
+  return /\d+\.\d+/.exec(output)?.[0] ?? output;
+}
+
+export function upstreamCommands(directory: string, scratch: string): Commands {
+  // The default rate limits would make a scenario wait for the requests of the others.
+  const rates = ["--kube-api-qps=1000", "--kube-api-burst=1000"];
+  return {
+    store: [join(directory, "etcd"), "--unsafe-no-fsync"],
+    apiserver: [join(directory, "kube-apiserver"), "--allow-privileged", "--endpoint-reconciler-type=none"],
+    "controller-manager": [join(directory, "kube-controller-manager"), ...rates, `--flex-volume-plugin-dir=${scratch}/flex`],
+    scheduler: [join(directory, "kube-scheduler"), ...rates],
+  };
+}
+
+export function lenjCommands(release: string): Commands {
+  const component = (name: "apiserver" | "controller-manager" | "scheduler"): string[] => [
+    process.execPath,
+    programOf(name),
+    `--emulated-version=${release}`,
+  ];
+  return {
+    store: [process.execPath, programOf("store")],
+    apiserver: component("apiserver"),
+    "controller-manager": component("controller-manager"),
+    scheduler: component("scheduler"),
+  };
+}
+
+export async function startControlPlane(processes: Processes, commands: Commands, mode: Mode): Promise<ClusterAccess> {
+  const write = (name: string, content: string): string => {
+    writeFileSync(join(processes.directory, name), content, { mode: 0o600 });
+    return join(processes.directory, name);
+  };
+  const { admin, serverFlags, tokenFlags } = await writeTestCredentials(processes.directory);
+  const member = await freeMemberAddress("default");
+  await processes.spawn("store", [...commands.store, ...memberFlags(member, join(processes.directory, "store"))]);
+  const port = await freePort();
+  const kubeconfig = write(
+    "kubeconfig",
+    formatKubeconfig({ cluster: "twin", user: "admin", server: `https://127.0.0.1:${port}`, ...admin }),
+  );
+  const auditLog = join(processes.directory, "audit.log");
+  const audit = [
+    `--audit-policy-file=${write("audit.json", JSON.stringify(auditPolicy))}`,
+    `--audit-log-path=${auditLog}`,
+    "--audit-log-maxsize=100000",
+  ];
+  const flags = [
+    ...serverFlags,
+    ...tokenFlags,
+    `--etcd-servers=${member.clientURL}`,
+    "--authorization-mode=Node,RBAC",
+    "--advertise-address=127.0.0.1",
+  ];
+  await processes.startAPIServer("apiserver", [...commands.apiserver, ...flags, ...(mode === "api" ? audit : [])], port, admin);
+  if (mode === "api") return { kubeconfig, auditLog };
+
+  const signer = await createAuthority({ commonName: "twin-signer", validDays: 1, nowMs: Date.now() });
+  const client = [`--kubeconfig=${kubeconfig}`, "--leader-elect=false", "--bind-address=127.0.0.1", "--secure-port=0"];
+  await processes.spawn("scheduler", [...commands.scheduler, ...client]);
+  await processes.spawn("controller-manager", [
+    ...commands["controller-manager"],
+    ...client,
+    "--use-service-account-credentials",
+    ...[`--root-ca-file=${processes.directory}/ca.crt`, `--service-account-private-key-file=${processes.directory}/accounts.key`],
+    ...[`--cluster-signing-cert-file=${write("signer.crt", signer.cert)}`, `--cluster-signing-key-file=${write("signer.key", signer.key)}`],
+    // No kubelet sends heartbeats.
+    ...["--node-monitor-grace-period=24h", "--node-startup-grace-period=24h"],
+  ]);
+  return { kubeconfig };
+}

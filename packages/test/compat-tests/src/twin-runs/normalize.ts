@@ -1,0 +1,117 @@
+// Replaces what two clusters cannot have in common: generated names, UIDs, times, resource versions, allocated values and secrets.
+import { attempt, canonicalJSON, compareStrings, getOrInsert, isRecord } from "@lenj/base";
+import type { Fields } from "./scenario.js";
+import type { Witness } from "./witness.js";
+
+const uid = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
+const time = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z| \+0000 UTC)|\w{3}, \d+ \w{3} \d{4} [\d:]{8} \S+/g;
+/** The random suffix of a generated name, and the minute in the name of a CronJob's Job. */
+const suffix = /(?<=-)([bcdfghjklmnpqrstvwxz2456789]{5}|\d{8})\b/g;
+const allocatedAddress = /\b10\.(96|244)\.\d+\.\d+/g;
+const hashLabels = ["pod-template-hash", "controller-revision-hash", "controller.kubernetes.io/hash"];
+const opaqueKeys = new Set([
+  "resourceVersion",
+  "continue",
+  "nodePort",
+  "healthCheckNodePort",
+  "ca.crt",
+  "certificate",
+  "auditID",
+  "iat",
+  "nbf",
+]);
+/** Lists whose order depends on timing or on generated names. */
+const unorderedKeys = new Set(["endpoints", "addresses", "notReadyAddresses", "subsets", "active", "warnings"]);
+
+/** OpenShift's build of Kubernetes adds a ConfigMap to each namespace, and projects it into each pod. */
+export const isOfDistribution = (text: string): boolean => text.includes("openshift-service-ca.crt");
+
+export class Normalizer {
+  readonly #namespace: string;
+  readonly #uids = new Map<string, string>();
+  readonly #hashes = new Map<string, string>();
+
+  /** A UID stands for its object and for how many had that name before. A template's hash stands for its order of appearance. */
+  constructor(namespace: string, { histories }: Witness) {
+    this.#namespace = namespace;
+    for (const { object } of [...histories.values()].flat()) {
+      const hash = hashLabels.map((label) => object.metadata?.labels?.[label]).find((value) => value !== undefined);
+      if (hash !== undefined) getOrInsert(this.#hashes, hash.replace(/.*-/, ""), () => `$hash${this.#hashes.size}`);
+    }
+    for (const events of histories.values()) {
+      const uids = new Set(events.map(({ object }) => object.metadata?.uid ?? ""));
+      const { kind, metadata } = events[0]?.object ?? {};
+      for (const [index, value] of [...uids].entries()) this.#uids.set(value, `$uid(${kind} ${this.text(metadata?.name ?? "")} ${index})`);
+    }
+  }
+
+  text(text: string): string {
+    let result = text.replaceAll(this.#namespace, () => "$ns");
+    for (const [hash, name] of this.#hashes) result = result.replaceAll(hash, () => name);
+    return result
+      .replace(uid, (value) => this.#uids.get(value) ?? "$uid")
+      .replace(time, () => "$time")
+      .replace(suffix, "*")
+      .replace(allocatedAddress, () => "$ip")
+      .replace(/(ResourceVersion in [a-z ]+(?:: |\()|continue=)[\w-]+/g, "$1*")
+      .replace(/X509SHA256=\w+/, "X509SHA256=*")
+      .replace(/0\/\d+ nodes are available.*/s, ownReasons);
+  }
+
+  value(value: unknown, key = ""): unknown {
+    if (opaqueKeys.has(key) && value !== "" && !isRecord(value)) return `$${key}`;
+    // Whether the scheduler tries a pod again, and updates its condition, depends on the nodes that other scenarios add.
+    if (key === "message" && /^0\/\d+ nodes/.test(String(value))) return "$unschedulable";
+    if (typeof value === "string") return key === "token" ? this.value(claimsOf(value)) : this.text(value);
+    if (Array.isArray(value)) return this.#list(value, key);
+    if (!isRecord(value)) return value;
+    if (Array.isArray(value["cells"]))
+      value = { ...value, cells: value["cells"].map((cell) => String(cell).replace(/^(\d+[smhdy])+$|\b3\d{4}\b/g, "*")) };
+    return Object.fromEntries(Object.entries(value as Fields).map(([name, member]) => [this.text(name), this.value(member, name)]));
+  }
+
+  #list(list: readonly unknown[], key: string): unknown {
+    const items = list
+      .filter((item) => key !== "sources" || !isOfDistribution(JSON.stringify(item)))
+      .map((item) => this.value(item)) as Fields[];
+    if (unorderedKeys.has(key)) return sorted(items);
+    // Upstream orders these by time, in whole seconds.
+    const nameOf = {
+      managedFields: (item: Fields) => [item["manager"], item["operation"], item["subresource"]].join(" ").trim(),
+      conditions: (item: Fields) => String(item["type"]),
+    }[key];
+    return nameOf === undefined ? items : keyed(items.map((item) => [nameOf(item), item]));
+  }
+}
+
+function sorted<T>(items: readonly T[]): T[] {
+  return items
+    .map((item) => [canonicalJSON(item), item] as const)
+    .sort(([a], [b]) => compareStrings(a, b))
+    .map(([, item]) => item);
+}
+
+/** Values with the same name, such as the pods of a ReplicaSet, are numbered in the order of their content. */
+export function keyed(entries: readonly (readonly [string, unknown])[]): Fields {
+  const result: Record<string, unknown> = {};
+  for (const [name, value] of sorted(entries)) {
+    let key = name;
+    for (let number = 2; key in result; number++) key = `${name} #${number}`;
+    result[key] = value;
+  }
+  return result;
+}
+
+/** A token stands for its claims, and its expiry for its lifetime. */
+function claimsOf(token: string): unknown {
+  const decode = (text: string): string => Buffer.from(text, "base64url").toString();
+  const claims = attempt(() => JSON.parse(decode((token.includes(".") ? token : decode(token)).split(".")[1] ?? "")) as Fields);
+  return claims === undefined ? token : { ...claims, ...("exp" in claims && { exp: Number(claims["exp"]) - Number(claims["iat"]) }) };
+}
+
+/** The scheduler also counts the nodes of other scenarios. This keeps the reasons that only a scenario's own nodes can give. */
+function ownReasons(message: string): string {
+  const reasons =
+    message.replace(/ preemption:.*/s, "").match(/Insufficient \w+|anti-affinity|[uU]nbound immediate|persistent ?volume\w*/g) ?? [];
+  return `0/N nodes are available: ${[...new Set(reasons)].join(", ")}`;
+}

@@ -1,0 +1,167 @@
+// Plays one scenario on one cluster.
+import { setTimeout as sleep } from "node:timers/promises";
+import { canonicalJSON, compareStrings } from "@lenj/base";
+import { type Cluster, until } from "./cluster.js";
+import type { APIObject, Response } from "./connection.js";
+import { kubeletRequests } from "./kubelet.js";
+import { merge } from "./merge.js";
+import { Normalizer } from "./normalize.js";
+import * as observe from "./observe.js";
+import { type Fields, get, type KubeletAction, type Operation, post, type Request, type Scenario } from "./scenario.js";
+import { create, kinds } from "./scenarios/objects.js";
+import type { Witness } from "./witness.js";
+
+const absentUID = "00000000-0000-4000-8000-000000000001";
+/** The Job controller collects changes for a second before it acts. */
+const quietMsMin = 1_600;
+const quietRoundsMin = 4;
+/** A controller that keeps writing is compared as it is after this many rounds. */
+const roundsMax = 60;
+
+export async function play(scenario: Scenario, cluster: Cluster, namespace: string): Promise<observe.Observation> {
+  try {
+    return await new Player(cluster, namespace).play(scenario);
+  } finally {
+    cluster.witnesses.delete(namespace);
+  }
+}
+
+class Player {
+  readonly #cluster: Cluster;
+  readonly #namespace: string;
+  readonly #witness: Witness;
+  readonly #createdUIDs: string[] = [];
+  #continue = "";
+  #addresses = 0;
+
+  constructor(cluster: Cluster, namespace: string) {
+    this.#cluster = cluster;
+    this.#namespace = namespace;
+    this.#witness = cluster.addWitness(namespace);
+  }
+
+  async play({ setup, operations }: Scenario): Promise<observe.Observation> {
+    const isAPI = this.#cluster.mode === "api";
+    await this.#prepare(post("/api/v1/namespaces", { metadata: { name: "$ns" } }));
+    if (isAPI) await this.#prepare(create(kinds.serviceAccount, "default"));
+    else
+      await until("the default ServiceAccount", () =>
+        [...this.#witness.histories.keys()].some((path) => path.endsWith("/serviceaccounts/default")),
+      );
+    for (const request of setup) await this.#prepare(request);
+    await (isAPI ? this.#catchUp() : this.#settle());
+    const steps: observe.Entry[][] = [];
+    for (const operation of operations) steps.push(await (isAPI ? this.#stepOfAPI(operation) : this.#stepOfControllers(operation)));
+    if (isAPI) {
+      const objects = await this.#catchUp();
+      steps.push([...[...this.#witness.histories.values()].map(observe.historyEntry), ...objects.map(observe.objectEntry)]);
+    }
+    const normalizer = new Normalizer(this.#namespace, this.#witness);
+    return steps.map((entries) => observe.stepOf(entries, normalizer));
+  }
+
+  async #prepare(request: Request): Promise<void> {
+    const { code, body } = await this.#send(request);
+    if (code >= 300) throw new Error(`The setup failed at ${request.method} ${request.path}: ${JSON.stringify(body)}`);
+  }
+
+  async #stepOfAPI(operation: Operation): Promise<observe.Entry[]> {
+    this.#witness.reviews.length = 0;
+    const response = await this.#execute(operation);
+    if (response === undefined) return [];
+    const { auditLog } = this.#cluster;
+    const audit = auditLog === undefined ? [] : await until("an audit entry", () => auditLog.take(String(response.headers["audit-id"])), 5);
+    return [observe.responseEntry(response), ...observe.reviewEntries(this.#witness.reviews), ...observe.auditEntries(audit)];
+  }
+
+  async #stepOfControllers(operation: Operation): Promise<observe.Entry[]> {
+    const response = await this.#execute(operation);
+    await this.#settle();
+    return [...(response === undefined ? [] : [observe.outcomeEntry(response)]), ...observe.stateEntries(this.#witness)];
+  }
+
+  async #execute(operation: Operation): Promise<Response | undefined> {
+    if ("method" in operation) return this.#send(operation);
+    await ("waitMs" in operation ? sleep(operation.waitMs) : this.#actAsKubelet(operation));
+    return undefined;
+  }
+
+  async #actAsKubelet({ kubelet, pod }: KubeletAction): Promise<void> {
+    const pods = this.#pods();
+    for (const [path, object] of pods.filter((_, index) => pod === undefined || index === pod % pods.length)) {
+      for (const request of kubeletRequests(kubelet, path, object, `10.244.0.${++this.#addresses}`)) await this.#send(request);
+      // Several changes at once would race with the controllers' reactions to the first.
+      if (pod === undefined && pods.length > 1) await this.#settle();
+    }
+  }
+
+  #pods(): [string, APIObject][] {
+    const normalizer = new Normalizer(this.#namespace, this.#witness);
+    const keyOf = ({ metadata, status }: APIObject): string =>
+      canonicalJSON(
+        normalizer.value([metadata?.name, metadata?.deletionTimestamp, metadata?.labels, status?.["phase"], status?.["containerStatuses"]]),
+      );
+    return [...this.#witness.objects()].filter(([, { kind }]) => kind === "Pod").sort(([, a], [, b]) => compareStrings(keyOf(a), keyOf(b)));
+  }
+
+  async #send(template: Request): Promise<Response> {
+    const { connection, watched } = this.#cluster;
+    let request = await this.#resolve(template);
+    if (request.method === "EDIT") {
+      const current = await connection.send(get(request.path.replace(/\?.*/, "")));
+      if (current.code !== 200) return current;
+      request = { ...request, method: "PUT", body: merge(current.body, request.body as Fields) };
+    }
+    // Upstream refuses requests while it fills the watch cache of a changed CRD, and clients retry them.
+    const response = await until("a watch cache", async () => {
+      const one = await connection.send(request);
+      return one.body["message"] !== "storage is (re)initializing" && one;
+    });
+    const { apiVersion = "", kind, metadata } = response.body;
+    this.#continue = metadata?.continue ?? "";
+    const groupOf = (version: string): string => version.replace(/[^/]+$/, "");
+    const isWatched = watched.some((one) => one.kind === kind && groupOf(one.apiVersion) === groupOf(apiVersion));
+    if (response.code === 201 && isWatched && !request.path.includes("dryRun")) this.#createdUIDs.push(metadata?.uid ?? "");
+    return response;
+  }
+
+  async #resolve(request: Request): Promise<Request> {
+    let text = JSON.stringify(request)
+      .replaceAll("$ns", this.#namespace)
+      .replace("$continue", this.#continue)
+      .replace(/\$pod\((\d+)\)/g, (_, index: string) => {
+        const pods = this.#pods();
+        return pods[Number(index) % pods.length]?.[1].metadata?.name ?? "absent";
+      });
+    for (const [placeholder, field, path = ""] of text.matchAll(/\$(uid|rv)\(([^)]+)\)/g)) {
+      const { metadata } = (await this.#cluster.connection.send(get(path))).body;
+      text = text.replace(placeholder, field === "uid" ? (metadata?.uid ?? absentUID) : (metadata?.resourceVersion ?? "1"));
+    }
+    return JSON.parse(text) as Request;
+  }
+
+  /** Waits until the watches have delivered every write, and returns the objects as the server has them. */
+  async #catchUp(): Promise<APIObject[]> {
+    const { histories } = this.#witness;
+    const hasSeen = (uid: string): boolean => [...histories.values()].flat().some(({ object }) => object.metadata?.uid === uid);
+    await until("the watch events of the created objects", () => this.#createdUIDs.every(hasSeen));
+    const objects: APIObject[] = [];
+    for (const path of histories.keys()) {
+      const { code, body } = await this.#cluster.connection.send(get(path));
+      const version = code === 200 ? body.metadata?.resourceVersion : undefined;
+      await until(`the last watch event of ${path}`, () => this.#witness.objects().get(path)?.metadata?.resourceVersion === version);
+      if (code === 200) objects.push(body);
+    }
+    return objects;
+  }
+
+  async #settle(): Promise<void> {
+    let quiet = { count: -1, sinceMs: 0, rounds: 0 };
+    for (let round = 0; round < roundsMax; round++) {
+      const count = this.#witness.eventCount;
+      if (count !== quiet.count) quiet = { count, sinceMs: performance.now(), rounds: 0 };
+      if (quiet.rounds++ >= quietRoundsMin && performance.now() - quiet.sinceMs >= quietMsMin) return;
+      await this.#cluster.canaryRound();
+    }
+  }
+}

@@ -1,0 +1,97 @@
+// Runs scenarios on two clusters, keeps the differences that repeat, and shrinks one example of each kind.
+import { equalJSON, getOrInsert, messageOf } from "@lenj/base";
+import { isAccepted } from "./accepted.js";
+import { compare, type Difference, valueAt } from "./compare.js";
+import type { Observation } from "./observe.js";
+import type { Scenario } from "./scenario.js";
+import { shrink } from "./shrink.js";
+
+export interface Observations {
+  readonly upstream: Observation;
+  readonly lenj: Observation;
+}
+
+export interface Finding {
+  readonly scenario: Scenario;
+  readonly difference: Difference;
+  /** In how many scenarios its kind occurred. */
+  readonly count: number;
+}
+
+export interface TwinOptions {
+  playBoth(scenario: Scenario): Promise<Observations>;
+  /** How many scenarios run side by side. */
+  readonly lanes: number;
+  readonly shrinkAttemptsMax: number;
+  onFinding(finding: Finding): void;
+  onProgress(text: string): void;
+}
+
+export interface TwinResult {
+  /** The scenarios without any difference, with upstream's observation. */
+  readonly agreed: Map<Scenario, Observation>;
+  /** Kinds of difference that a second play did not show again. */
+  readonly unrepeated: string[];
+  readonly failures: string[];
+}
+
+/** An example may owe its difference to timing, so this many are tried for each kind. */
+const examplesMax = 2;
+
+export async function inLanes<T>(items: Iterable<T>, lanes: number, work: (item: T) => Promise<void>): Promise<void> {
+  const queue = [...items].values();
+  const lane = async (): Promise<void> => {
+    for (const item of queue) await work(item);
+  };
+  await Promise.all(Array.from({ length: lanes }, lane));
+}
+
+export async function runTwins(scenarios: readonly Scenario[], options: TwinOptions): Promise<TwinResult> {
+  const result: TwinResult = { agreed: new Map(), unrepeated: [], failures: [] };
+  const playBoth = (scenario: Scenario): Promise<Observations | undefined> =>
+    options.playBoth(scenario).catch((error: unknown) => void result.failures.push(`${scenario.name}: ${messageOf(error)}`));
+  const examples = new Map<string, Omit<Finding, "count">[]>();
+  await inLanes(scenarios, options.lanes, async (scenario) => {
+    const both = await playBoth(scenario);
+    if (both === undefined) return;
+    const differences = compare(scenario, both.upstream, both.lenj);
+    if (differences.length === 0) result.agreed.set(scenario, both.upstream);
+    const firstOfEachKind = new Map(differences.toReversed().map((difference) => [difference.kind, difference]));
+    for (const [kind, difference] of firstOfEachKind) {
+      if (!isAccepted(difference)) getOrInsert(examples, kind, () => []).push({ scenario: upTo(scenario, difference), difference });
+    }
+  });
+  options.onProgress(`${scenarios.length} scenarios played; checking ${examples.size} kinds of difference`);
+
+  // Kinds often share an example, and with it the plays.
+  const replays = new Map<string, Promise<Observations | undefined>>();
+  const replay = (scenario: Scenario): Promise<Observations | undefined> =>
+    getOrInsert(replays, JSON.stringify([scenario.setup, scenario.operations]), () => playBoth(scenario));
+  await inLanes(examples, options.lanes, async ([kind, all]) => {
+    for (const example of all.sort((a, b) => a.difference.step - b.difference.step).slice(0, examplesMax)) {
+      if (!isRepeated(example.difference, await replay(example.scenario))) continue;
+      let { difference } = example;
+      const attempt = async (candidate: Scenario): Promise<Scenario | undefined> => {
+        const both = await replay(candidate);
+        const isSame = (one: Difference): boolean => one.kind === kind;
+        const found = both && compare(candidate, both.upstream, both.lenj).find(isSame);
+        difference = found ?? difference;
+        return found && upTo(candidate, found);
+      };
+      const scenario = await shrink(example.scenario, attempt, options.shrinkAttemptsMax);
+      return options.onFinding({ scenario, difference, count: all.length });
+    }
+    result.unrepeated.push(kind);
+  });
+  return result;
+}
+
+const upTo = (scenario: Scenario, { step }: Difference): Scenario => ({ ...scenario, operations: scenario.operations.slice(0, step + 1) });
+
+/** What upstream does not repeat is no difference. */
+function isRepeated(difference: Difference, again: Observations | undefined): boolean {
+  if (again === undefined) return false;
+  return (
+    equalJSON(valueAt(again.upstream, difference), difference.upstream) && !equalJSON(valueAt(again.lenj, difference), difference.upstream)
+  );
+}
