@@ -42,6 +42,14 @@ const slice = (spots: readonly Spot[], port = 8080): discoveryv1.EndpointSlice =
 const chosen = (spots: readonly Spot[], zone = "a"): (string | undefined)[] | undefined =>
   observeServicePorts([service], [slice(spots)], { name: "n1", zone })[0]?.clusterEndpoints.map(({ ip }) => ip.split(".").at(-1));
 
+it("reads addresses with leading zeros as decimal, and IPv4-mapped ones as IPv4", () => {
+  const spec = { ...service.spec, externalIPs: ["::ffff:192.0.2.1"], loadBalancerSourceRanges: ["192.000.2.7/24"] };
+  const slices = [{ ...slice([]), endpoints: [{ addresses: ["10.244.0.010"] }] }];
+  expect(observeServicePorts([{ ...service, spec }], slices, { name: "n1", zone: "a" })).toMatchObject([
+    { externalIPs: ["192.0.2.1"], sourceRanges: ["192.0.2.0/24"], clusterEndpoints: [{ ip: "10.244.0.10" }] },
+  ]);
+});
+
 describe("topology hints", () => {
   const zoned = [
     { node: "n1", zones: ["a"] },

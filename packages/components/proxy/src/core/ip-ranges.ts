@@ -1,4 +1,5 @@
 // Ranges of addresses. Pure.
+import { standardCIDR, standardIP } from "@lenj/api/addresses";
 import { attempt, formatIP, type IPRange, parseIPRange } from "@lenj/base";
 import type { IPFamily } from "./ip-family.js";
 
@@ -6,11 +7,14 @@ function tryRange(text: string): IPRange | undefined {
   return attempt(() => parseIPRange(text));
 }
 
+/** Releases before 1.36 accept texts such as 192.000.2.1, which nft reads otherwise or refuses with all other rules. */
+export const inStandardForm = (text: string): string => standardIP(text) ?? standardCIDR(text) ?? text;
+
 export const isRange = (text: string): boolean => tryRange(text) !== undefined;
 
 /** The ranges of a family in a list; none when one of them is everything, since that allows all. */
 export function parseRanges(texts: readonly string[], family: IPFamily = "IPv4"): string[] {
-  const ranges = texts.map((text) => text.trim()).filter((text) => tryRange(text)?.family === family);
+  const ranges = texts.map((text) => inStandardForm(text.trim())).filter((text) => tryRange(text)?.family === family);
   return ranges.some((range) => range.endsWith("/0")) ? [] : ranges;
 }
 

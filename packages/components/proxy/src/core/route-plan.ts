@@ -1,6 +1,7 @@
 // Routes that let any pod reach any pod: each other node's pod range through that node. Pure.
 import type { corev1 } from "@lenj/proto/k8s";
 import { familyOf, type IPFamily, wordsOf } from "./ip-family.js";
+import { inStandardForm } from "./ip-ranges.js";
 import { formatRemoval } from "./nft-table.js";
 
 /** Gateway (a node's address) by destination (a pod range). */
@@ -10,7 +11,7 @@ export function planRoutes(nodes: readonly corev1.Node[], ownName: string): Rout
   const routes = new Map<string, string>();
   for (const node of nodes) {
     if (node.metadata?.name === ownName) continue;
-    for (const podCIDR of node.spec?.podCIDRs ?? (node.spec?.podCIDR === undefined ? [] : [node.spec.podCIDR])) {
+    for (const podCIDR of (node.spec?.podCIDRs ?? [node.spec?.podCIDR ?? ""]).map(inStandardForm)) {
       const gateway = nodeInternalIP(node, familyOf(podCIDR));
       if (gateway !== undefined && podCIDR !== "") routes.set(podCIDR, gateway);
     }

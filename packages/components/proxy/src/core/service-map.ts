@@ -6,7 +6,7 @@
 import { compareStrings, getOrInsert } from "@lenj/base";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import { familyOf, type IPFamily } from "./ip-family.js";
-import { parseRanges } from "./ip-ranges.js";
+import { inStandardForm, parseRanges } from "./ip-ranges.js";
 import { type Hinted, preferNear } from "./topology.js";
 
 export type Protocol = "tcp" | "udp" | "sctp";
@@ -117,13 +117,14 @@ function observeServicePort(
   const ingressIPs = (service.status?.loadBalancer?.ingress ?? [])
     .filter((ingress) => ingress.ipMode !== "Proxy")
     .flatMap((ingress) => ingress.ip ?? [])
+    .map(inStandardForm)
     .filter(isOfFamily);
   return {
     name: portName === "" ? key : `${key}:${portName}`,
     protocol: (port.protocol ?? "TCP").toLowerCase() as Protocol,
     port: port.port ?? 0,
     clusterIPs: clusterIPsOf(service, family),
-    externalIPs: [...(spec.externalIPs ?? []), ...ingressIPs].filter(isOfFamily),
+    externalIPs: [...(spec.externalIPs ?? []), ...ingressIPs].map(inStandardForm).filter(isOfFamily),
     nodePort: port.nodePort === undefined || port.nodePort === 0 ? undefined : port.nodePort,
     affinitySeconds: spec.sessionAffinity === "ClientIP" ? (spec.sessionAffinityConfig?.clientIP?.timeoutSeconds ?? 10_800) : undefined,
     internalLocal: spec.internalTrafficPolicy === "Local",
@@ -152,7 +153,7 @@ function collectCandidates(
     )?.port;
     if (port === undefined) continue;
     for (const endpoint of slice.endpoints ?? []) {
-      const ip = endpoint.addresses?.[0];
+      const ip = endpoint.addresses?.map(inStandardForm)[0];
       if (ip === undefined) continue;
       const ready = endpoint.conditions?.ready ?? true;
       const candidate = {

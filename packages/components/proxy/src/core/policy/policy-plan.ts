@@ -11,7 +11,7 @@ import { compileLabelSelector } from "@lenj/apimachinery";
 import { compareStrings, formatIP, parseIP, parseIPRange } from "@lenj/base";
 import type { corev1, networkingv1 } from "@lenj/proto/k8s";
 import { familyOf, type IPFamily, nameOfAddress, wordsOf } from "../ip-family.js";
-import { rangesWithout } from "../ip-ranges.js";
+import { inStandardForm, rangesWithout } from "../ip-ranges.js";
 import { inRuleSizedParts, type TableContent } from "../nft-table.js";
 import { type ClusterNetworkPolicy, type Direction, policiesOf, type Tier, type TierRule, tierRules } from "./cluster-policy.js";
 import { addressOf, hasOwnAddress, portNamed } from "./policy-pods.js";
@@ -198,7 +198,7 @@ class PeerMatcher {
 
   #peer({ ipBlock, podSelector, namespaceSelector }: networkingv1.NetworkPolicyPeer): { match: string; pods: readonly corev1.Pod[] }[] {
     if (ipBlock !== undefined) {
-      const { cidr = "", except = [] } = ipBlock;
+      const [cidr = "", ...except] = [ipBlock.cidr ?? "", ...(ipBlock.except ?? [])].map(inStandardForm);
       if (familyOf(cidr) !== this.#family) return [];
       if (inRuleSizedParts(except).length > 1) return this.#anyOf(rangesWithout(cidr, except), this.#everyone);
       const not = except.length === 0 ? "" : ` ${this.#match} != { ${except.join(", ")} }`;
