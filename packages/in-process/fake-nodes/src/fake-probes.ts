@@ -10,6 +10,8 @@ const refused = "connect: connection refused";
 const silent = "context deadline exceeded";
 /** Between the probes of a container that is ready from some time on and stays so. */
 const restSeconds = 3_600;
+/** Marks the probe that is added to a container without one. */
+const askedCommand = "wait-until-ready";
 
 export function fakeProber(clock: Clock, runtime: FakeRuntime): Prober {
   return async (probe, { container, containerID }, timeoutMs) => {
@@ -19,6 +21,11 @@ export function fakeProber(clock: Clock, runtime: FakeRuntime): Prober {
     const { readyAfterMs = 0, fails } = workload.behaviour;
     const ageMs = clock.wallMs() - record.startedAtMs;
     const isLiveness = probe === container.livenessProbe;
+    // The kubelet probes only at the period, so the added probe responds when the container becomes ready.
+    if (probe.exec?.command?.[0] === askedCommand && ageMs < readyAfterMs) {
+      await delay(clock, readyAfterMs - ageMs);
+      return { result: "success", output: "" };
+    }
     if (!isLiveness && ageMs < readyAfterMs) return { result: "failure", output: refused };
     const isMeant = fails !== undefined && (fails.probe === undefined || (fails.probe === "liveness") === isLiveness);
     if (!isMeant || ageMs < fails.afterMs || ageMs >= fails.afterMs + (fails.forMs ?? Number.POSITIVE_INFINITY))
@@ -41,8 +48,7 @@ function withAskedProbe(container: corev1.Container, { readyAfterMs = 0, fails }
   const isAsked = readyAfterMs > 0 || (fails !== undefined && fails.probe !== "liveness");
   if (!isAsked || container.readinessProbe !== undefined) return container;
   const readinessProbe: corev1.Probe = {
-    exec: { command: ["true"] },
-    initialDelaySeconds: readyAfterMs / 1000,
+    exec: { command: [askedCommand] },
     periodSeconds: fails === undefined ? restSeconds : 1,
     failureThreshold: 1,
   };
