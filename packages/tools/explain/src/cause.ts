@@ -107,8 +107,9 @@ export function warningCauses(
     )
     .filter((event, position, all) => all.findIndex((other) => other[by] === event[by]) === position)
     .slice(0, max)
-    .map(({ reason = "", message = "", count = 1, lastTimestamp, eventTime }) => {
-      const times = [count > 1 ? `${count} times` : "", lastTimestamp ?? eventTime ?? ""].filter((part) => part !== "").join(", last ");
+    .map(({ reason = "", message = "", series, count = series?.count ?? 1, lastTimestamp, eventTime }) => {
+      const last = (series?.lastObservedTime ?? lastTimestamp ?? eventTime ?? "").replace(/\.\d+Z$/, "Z");
+      const times = [count > 1 ? `${count} times` : "", last].filter((part) => part !== "").join(", last ");
       return { code: "warning", text: `${reason}: ${message}${times === "" ? "" : ` (${times})`}` };
     });
 }

@@ -76,8 +76,8 @@ export class ClusterView {
 
   /** Warnings about the object, the last first. */
   warnings(about: KubeObject): readonly corev1.Event[] {
-    const timeOf = ({ lastTimestamp, eventTime, metadata }: corev1.Event): string =>
-      lastTimestamp ?? eventTime ?? metadata?.creationTimestamp ?? "";
+    const timeOf = ({ series, lastTimestamp, eventTime, metadata }: corev1.Event): string =>
+      series?.lastObservedTime ?? lastTimestamp ?? eventTime ?? metadata?.creationTimestamp ?? "";
     // A kubelet gives its node's name as the UID.
     const isAbout = ({ uid, kind }: corev1.ObjectReference = {}): boolean =>
       uid === about.metadata?.uid || (kind === "Node" && about.metadata?.namespace === undefined && uid === about.metadata?.name);
