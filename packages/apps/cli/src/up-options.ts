@@ -26,7 +26,7 @@ import { groupLabel, parseNodeGroup } from "@lenj/node-autoscaler/groups";
 import type { IPFamily } from "./arguments.js";
 import { type EgressHost, planEgress } from "./egress-options.js";
 import { mergeComponents } from "./lab-file/components.js";
-import { checkUpstream, checkUpstreamHost, releaseOfUpstream } from "./upstream-options.js";
+import { checkUpstream, checkUpstreamHost, releaseOfUpstream, type UpstreamHost } from "./upstream-options.js";
 import { checkVersionChange } from "./version-options.js";
 
 export type Backend = "namespaces" | "process" | "compose";
@@ -81,14 +81,9 @@ export interface UpFlags extends ClockOptions {
   readonly allowHostPort?: readonly HostPort[];
 }
 
-export interface UpHost extends HostCapacity, EgressHost {
+export interface UpHost extends HostCapacity, EgressHost, UpstreamHost {
   readonly hasMkfs: boolean;
   readonly canOpenFuse: boolean;
-  readonly hasContainerd: boolean;
-  readonly hasCNIPlugins?: boolean;
-  readonly hasCgroupV1?: boolean;
-  /** The cgroup controllers that nodes would get. */
-  readonly controllers: readonly string[];
   readonly nowMs: number;
   /** What the directory of `--upstream`, or the remembered one, has now. */
   readonly upstream?: Upstream | undefined;

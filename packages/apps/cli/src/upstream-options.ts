@@ -1,7 +1,15 @@
 // What `lenj up --upstream` decides, and what it cannot be combined with. Pure.
-import type { Upstream } from "@lenj/lab";
-import type { PlannedConfig, UpHost } from "./up-options.js";
+import type { LabConfig, Upstream } from "@lenj/lab";
 import { releaseOf, versionRange } from "./version-options.js";
+
+export interface UpstreamHost {
+  readonly isRoot: boolean;
+  readonly hasContainerd: boolean;
+  readonly hasCNIPlugins?: boolean;
+  readonly hasCgroupV1?: boolean;
+  /** The cgroup controllers that nodes would get. */
+  readonly controllers: readonly string[];
+}
 
 /** Throws Error for a release that Lenj's own clients do not know, or that is not the `requested` one. */
 export function releaseOfUpstream({ directory, version }: Upstream, requested?: string): string {
@@ -13,7 +21,7 @@ export function releaseOfUpstream({ directory, version }: Upstream, requested?: 
 }
 
 /** Throws Error that names each option that would have no effect, or another one than with Lenj's components. */
-export function checkUpstream(config: PlannedConfig): void {
+export function checkUpstream(config: Partial<LabConfig>): void {
   const capacity = "upstream's kubelet reports the host's capacity";
   const options: [isSet: unknown, option: string, reason: string][] = [
     [config.backend ?? config.containers, `--backend ${config.backend ?? "compose"}`, "only the namespaces backend runs other binaries"],
@@ -32,7 +40,7 @@ export function checkUpstream(config: PlannedConfig): void {
 }
 
 /** Throws Error if the nodes could not start. Unlike Lenj's kubelet, upstream's does not run without cgroups. */
-export function checkUpstreamHost({ isRoot, hasContainerd, hasCNIPlugins, hasCgroupV1, controllers }: UpHost): void {
+export function checkUpstreamHost({ isRoot, hasContainerd, hasCNIPlugins, hasCgroupV1, controllers }: UpstreamHost): void {
   if (!hasContainerd || !hasCNIPlugins)
     throw new Error("--upstream needs containerd, and CNI plugins in /usr/lib/cni. Install containerd and containernetworking-plugins.");
   // runc needs the devices hierarchy, which only root can write.
@@ -51,7 +59,7 @@ function reportsWatchProgress(etcdVersion: string): boolean {
 }
 
 /** The lines that `lenj up` prints. */
-export function describeUpstream({ upstream, kind, components }: PlannedConfig): string[] {
+export function describeUpstream({ upstream, kind, components }: Partial<LabConfig>): string[] {
   if (upstream === undefined) return [];
   const { directory, version, etcdVersion, binaries } = upstream;
   const isOldEtcd = components?.["store"]?.binary === undefined && !reportsWatchProgress(etcdVersion);
