@@ -73,6 +73,8 @@ function complaint({ code, document }: TestAnswer): string | undefined {
   const status = document as { message?: string; details?: { causes?: { field?: string }[] } };
   // Upstream answers so, too, where an object that is to be created has a version.
   if (code === 500 && status.message === "resourceVersion should not be set on objects to be created") return undefined;
+  // And for a Binding's target, whose validation errors it returns without a Status.
+  if (code === 500 && /^\[?target\.(name|kind): /.test(status.message ?? "")) return undefined;
   if (code >= 500 || code < 200) return `${code} ${failures.pop() ?? status.message}`;
   if (code === 422 && (status.details?.causes ?? []).some(({ field }) => !field)) return `422 without a path: ${status.message}`;
   return undefined;
@@ -93,7 +95,12 @@ it.each(written.map((declaration) => [`${declaration.gvk.kind}.${declaration.gvk
     const { gvk } = declaration;
     const schema = test.schemas.kind(gvk) as StructSchema;
     const url = collectionOf(declaration);
-    const head = { kind: gvk.kind, apiVersion: formatAPIVersion(gvk.group, gvk.version), metadata: { name: "a" } };
+    const head = {
+      kind: gvk.kind,
+      apiVersion: formatAPIVersion(gvk.group, gvk.version),
+      metadata: { name: "a" },
+      ...(gvk.kind === "Binding" && { target: { name: "n" } }),
+    };
     const problems: string[] = [];
     const send = async (method: string, path: string, body: object, field: string): Promise<void> => {
       const type = method === "PATCH" ? "application/merge-patch+json" : "application/json";

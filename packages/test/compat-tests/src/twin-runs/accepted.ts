@@ -9,7 +9,7 @@ export interface Accepted {
 
 export const accepted: readonly Accepted[] = [
   // Lenj has its own descriptions of fields, in OpenAPI and in the columns of a Table.
-  { kind: /^Table\.columnDefinitions\.description: differs/, row: "Discovery and OpenAPI have" },
+  { kind: /^Table\.columnDefinitions\.description: differs/, row: "Discovery, OpenAPI and responses have" },
 ];
 
 export const isAccepted = (difference: Difference): boolean => accepted.some(({ kind }) => kind.test(difference.kind));
