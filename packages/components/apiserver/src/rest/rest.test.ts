@@ -293,6 +293,17 @@ describe("subresources", () => {
     expect([whole.spec["replicas"], whole.status["replicas"], whole.metadata["generation"]]).toEqual([9, 4, 2]);
   });
 
+  it.each([[[]], [null]])("ephemeralcontainers does not take %j for existing ones", async (none) => {
+    await create(pods, pod("p"));
+    const headers = { "content-type": "application/merge-patch+json" };
+    const patch = (ephemeralContainers: unknown) =>
+      front.request("PATCH", `${pods}/p/ephemeralcontainers`, { body: { spec: { ephemeralContainers } }, headers });
+    const added = (await patch([{ name: "debugger", image: "i" }])).document as Answered;
+    const body = { ...added, spec: { ...added.spec, ephemeralContainers: none } };
+    expect(message((await front.request("PUT", `${pods}/p/ephemeralcontainers`, { body })).document)).toContain("may not be removed");
+    expect(message((await patch(none)).document)).toContain("may not be removed");
+  });
+
   it("count a pod's generation by its spec: binding adds nothing, deleting does", async () => {
     const { metadata } = await create(pods, { ...pod("p"), metadata: { name: "p", generation: 7 } });
     expect(metadata["generation"]).toBe(1);
@@ -320,6 +331,15 @@ describe("subresources", () => {
 });
 
 describe("writes", () => {
+  it("make a Service an ExternalName for a client that clears only clusterIP", async () => {
+    const services = "/api/v1/namespaces/default/services";
+    const made = await create(services, { metadata: { name: "s" }, spec: { ports: [{ port: 80 }] } });
+    const spec = { ...made.spec, type: "ExternalName", externalName: "db.test", clusterIP: "" };
+    const { code, document } = await front.request("PUT", `${services}/s`, { body: { ...made, spec } });
+    expect(code).toBe(200);
+    expect(Object.keys((document as Answered).spec).filter((key) => /^(clusterIP|ipFamil)/.test(key))).toEqual([]);
+  });
+
   it("mind unknown and double fields as strictly as asked", async () => {
     const body = '{"metadata":{"name":"x"},"datas":{},"data":{"a":"1"},"data":{"a":"2"}}';
     const post = (validation: string): ReturnType<TestFront["request"]> =>

@@ -44,9 +44,13 @@ function keepNodePorts(spec: corev1.ServiceSpec, before: corev1.ServiceSpec): vo
 
 /** Values that the old type needed, the new one may not have, and the update only repeats. */
 function dropUnused(spec: corev1.ServiceSpec, before: corev1.ServiceSpec): void {
-  if (usesClusterIP(before) && !usesClusterIP(spec) && (spec.clusterIP ?? "") === (before.clusterIP ?? "")) {
-    delete spec.clusterIP;
-    delete spec.clusterIPs;
+  if (usesClusterIP(before) && !usesClusterIP(spec)) {
+    // A client that knows only `clusterIP` repeats or clears it, and leaves `clusterIPs` alone or out.
+    const isPluralKept = (spec.clusterIPs ?? []).length === 0 || semanticEqual(spec.clusterIPs, before.clusterIPs);
+    if (isPluralKept && (!spec.clusterIP || spec.clusterIP === before.clusterIP)) {
+      delete spec.clusterIP;
+      delete spec.clusterIPs;
+    }
     if (semanticEqual(spec.ipFamilies, before.ipFamilies)) delete spec.ipFamilies;
     if (spec.ipFamilyPolicy === before.ipFamilyPolicy) delete spec.ipFamilyPolicy;
   }
