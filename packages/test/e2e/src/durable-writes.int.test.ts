@@ -1,5 +1,5 @@
 // The lint rule in scripts/durable-writes.grit fires on product code, and only there.
-import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { repository, run } from "./lab.js";
 
@@ -19,7 +19,7 @@ it("lint rejects each way to write a file in product code, except with a reason"
   const directory = mkdtempSync(`${tmpdir()}/lenj-lint-`);
   try {
     for (const path of ["scripts", "packages/lab/lab/src"]) mkdirSync(`${directory}/${path}`, { recursive: true });
-    const rules = ["durable-writes", "no-literal-spread", "no-private-members"].map((name) => `scripts/${name}.grit`);
+    const rules = JSON.parse(readFileSync(`${repository}biome.json`, "utf8")).plugins;
     for (const file of ["biome.json", ...rules]) cpSync(repository + file, `${directory}/${file}`);
     for (const file of ["state.ts", "state.test.ts"]) writeFileSync(`${directory}/packages/lab/lab/src/${file}`, source);
     const biome = `${repository}node_modules/@biomejs/biome/bin/biome`;
