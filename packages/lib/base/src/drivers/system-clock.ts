@@ -14,7 +14,8 @@ export class SystemClock implements Clock {
   }
 
   after(delayMs: number, callback: () => void): Timer {
-    const handle = setTimeout(callback, Math.min(delayMs, delayMsMax));
+    // A time that has passed means at once. Node.js would print a warning for it.
+    const handle = setTimeout(callback, Math.min(Math.max(delayMs, 0), delayMsMax));
     return { cancel: () => clearTimeout(handle) };
   }
 }
