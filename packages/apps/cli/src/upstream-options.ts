@@ -1,5 +1,5 @@
 // What `lenj up --upstream` decides, and what it cannot be combined with. Pure.
-import type { LabConfig, Upstream } from "@lenj/lab";
+import { hasOldEtcd, type LabConfig, type Upstream } from "@lenj/lab";
 import { releaseOf, versionRange } from "./version-options.js";
 
 export interface UpstreamHost {
@@ -52,20 +52,16 @@ export function checkUpstreamHost({ isRoot, hasContainerd, hasCNIPlugins, hasCgr
     throw new Error(`--upstream needs writable cgroups for ${missing.join(", ")}. Run \`lenj up\` as root, or see \`lenj doctor\`.`);
 }
 
-/** Source: staging/src/k8s.io/apiserver/pkg/storage/feature/feature_support_checker.go. */
-function reportsWatchProgress(etcdVersion: string): boolean {
-  const [major = 0, minor = 0, patch = 0] = etcdVersion.split(".").map(Number);
-  return major > 3 || minor > 5 || patch >= (minor === 5 ? 13 : 31);
-}
-
 /** The lines that `lenj up` prints. */
-export function describeUpstream({ upstream, kind, components }: Partial<LabConfig>): string[] {
+export function describeUpstream(config: Partial<LabConfig>): string[] {
+  const { upstream, kind } = config;
   if (upstream === undefined) return [];
   const { directory, version, etcdVersion, binaries } = upstream;
-  const isOldEtcd = components?.["store"]?.binary === undefined && !reportsWatchProgress(etcdVersion);
   return [
     `upstream: Kubernetes ${version} from ${directory}, etcd ${etcdVersion} from ${binaries["store"]}`,
-    ...(isOldEtcd ? ["with this etcd, kube-apiserver refuses streaming lists (sendInitialEvents): they need 3.4.31, 3.5.13 or later"] : []),
+    ...(hasOldEtcd(config)
+      ? ["with this etcd, kube-apiserver refuses streaming lists (sendInitialEvents): they need 3.4.31, 3.5.13 or later"]
+      : []),
     ...(kind === undefined ? [] : ["kube-system has no pods, because the components run as processes"]),
   ];
 }

@@ -67,6 +67,7 @@ export {
   configurableKinds,
   effectiveComponents,
   flagOf,
+  hasOldEtcd,
   isReplaceable,
   kindOfComponent,
   mergeSettings,

@@ -93,6 +93,19 @@ export const runsEtcd = (config: Settings): boolean => runsUpstream(config, "sto
 
 export const isReplaceable = (kind: ProcessKind): boolean => kind in upstreamFlags;
 
+/** Whether etcd cannot report a watch's progress on request. Source: k8s.io/apiserver pkg/storage/feature/feature_support_checker.go. */
+export function hasOldEtcd({ upstream, components }: Settings): boolean {
+  if (upstream === undefined || components?.["store"]?.binary !== undefined) return false;
+  const [major = 0, minor = 0, patch = 0] = upstream.etcdVersion.split(".").map(Number);
+  return major === 3 && minor <= 5 && patch < (minor === 5 ? 13 : 31);
+}
+
+/** With WatchList, even a plain watch waits for the cache to reach etcd's revision, and times out if etcd does not report that. */
+function gatesOf(kind: ProcessKind, config: Settings): string[] {
+  if (kind === "apiserver" && hasOldEtcd(config)) return ["--feature-gates=WatchList=false"];
+  return kind === "kubelet" ? ["--feature-gates=KubeletInUserNamespace=true"] : [];
+}
+
 /** The settings of a process's name override those of its kind. */
 export function withComponentSettings(processes: readonly ProcessSpec[], config: LabConfig, paths: LabPaths): ProcessSpec[] {
   const [components, hasUpstreamControllers] = [effectiveComponents(config), runsUpstream(config, "controller-manager")];
@@ -106,8 +119,8 @@ export function withComponentSettings(processes: readonly ProcessSpec[], config:
       ["kubelet", "fake-nodes", "node-autoscaler"].includes(spec.kind) && hasUpstreamControllers ? ["--skip-folder-attach"] : [];
     if (binary === undefined || upstream === undefined) return [{ ...spec, args: overrideArgs([...own, ...beside], args) }];
     const base = [...withoutFlags(own, upstream.without), ...upstream.added(spec, paths, config)];
-    // Repeated gates add up, so the user's own do not remove this one.
-    const gates = spec.kind === "kubelet" ? ["--feature-gates=KubeletInUserNamespace=true"] : [];
+    // Repeated gates add up, so the user's own do not remove these.
+    const gates = gatesOf(spec.kind, config);
     return [
       { ...spec, program: binary, args: [...gates, ...overrideArgs(base, args)] },
       ...(spec.kind === "proxy" ? [routesProcess(spec)] : []),
