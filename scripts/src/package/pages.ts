@@ -15,6 +15,8 @@ export async function bundleForBrowser(entry: string): Promise<{ readonly text: 
     target: "es2023",
     minify: true,
     legalComments: "none",
+    // Optional in protobufjs. Lenj reads 64-bit integers as bigint.
+    external: ["long"],
     logLevel: "error",
     metafile: true,
     write: false,

@@ -11,6 +11,9 @@ import { bundleForBrowser } from "./pages.js";
 /** In a checkout and in the installed package. */
 export const playgroundPage = "dist/playground/index.html";
 
+/** xterm.js names its private members so, at full length. */
+const privateMembers = /^_[a-z]\w+$/;
+
 /** Resolves with the page. It links to the manual's site, if there is one. */
 export async function buildPlayground(file: string, manualURL?: string): Promise<string> {
   const bundle = (path: string) => bundleForBrowser(`playground/${path}`);
@@ -24,7 +27,7 @@ export async function buildPlayground(file: string, manualURL?: string): Promise
     readPageContent(this: void): object;
   };
   const notices = noticesOf(worker.metafile, page.metafile);
-  const [bootScript, pageScript] = [inScript(boot.text), inScript(withShortNames(page.text))];
+  const [bootScript, pageScript] = [inScript(boot.text), inScript(minified(page.text, privateMembers))];
   const html = `<!doctype html>
 <html lang="en">
 <head>
@@ -38,7 +41,7 @@ ${manualURL === undefined ? "" : `<link rel="help" href="${manualURL}">`}<style>
 </head>
 <body>
 <div id="root"><p class="empty">Loading the Lenj playground…<noscript>It needs JavaScript.</noscript></p></div>
-<script id="worker" type="text/plain">${inScript(withShortNames(worker.text))}</script>
+<script id="worker" type="text/plain">${inScript(minified(worker.text))}</script>
 <script id="course" type="application/json">${JSON.stringify(readPageContent()).replaceAll("<", "\\u003c")}</script>
 <script>${bootScript}</script>
 <template id="licences">${`${notices}\nLICENSE\n\n${read("LICENSE")}`.replaceAll("&", "&amp;").replaceAll("<", "&lt;")}</template>
@@ -60,8 +63,11 @@ function policyFor(scripts: readonly string[]): string {
 }
 
 /** esbuild gives each top-level name of a bundle its own letters. Oxc reuses names across scopes, which gzip stores in 3% less. */
-function withShortNames(script: string): string {
-  const { code, errors } = minifySync("bundle.js", script, { compress: false, mangle: true });
+function minified(script: string, members?: RegExp): string {
+  // A member that a string names keeps its name.
+  const reserved = Array.from(script.matchAll(/["'`](_\w+)["'`]/g), ([, name = ""]) => name);
+  const mangleProps = members && { mangleProps: { include: members, reserved } };
+  const { code, errors } = minifySync("bundle.js", script, { compress: { target: "es2023" }, mangle: true, ...mangleProps });
   if (errors.length > 0) throw new Error(`Cannot minify the playground: ${errors[0]?.message}`);
   return code;
 }

@@ -11,6 +11,8 @@ import type { Content, PageContent, Texts } from "../session/home.js";
 const labOnly = /^(database|gateway|ingress|volume-snapshot)/;
 /** Only the worker needs these parts of a unit, and its line numbers. It parses the text itself. */
 const unshown = /^(setup|cleanup|checks|alternatives|wrongRepairs)$/;
+/** Only the course's own test runs these. */
+const testedAnswers = /^<details><summary>(Alternative solution|Wrong repair)<\/summary>$.*?^<\/details>\s*/gms;
 
 export function readContent(): Content {
   const paths = ["examples/", "examples/experiments/"].flatMap((directory) =>
@@ -27,7 +29,7 @@ export function readPageContent(): PageContent {
   const { examples, course } = readContent();
   const shown = (key: string, value: unknown): unknown => (key === "line" ? undefined : unshown.test(key) ? [] : value);
   const units = JSON.parse(JSON.stringify(listUnits(course).map(previewOf), shown)) as Unit[];
-  const files = units.map((unit) => ({ path: unit.path, text: course[unit.path] ?? "", unit }));
+  const files = units.map((unit) => ({ path: unit.path, text: (course[unit.path] ?? "").replace(testedAnswers, ""), unit }));
   return { examples, files, diagrams: courseFiles(".svg"), manual: readFileSync(lenjPath("docs/how-to/playground.md"), "utf8") };
 }
 
