@@ -30,7 +30,7 @@ import {
   checkRule,
   checkUnique,
 } from "../../validation/checks.js";
-import { checkFew, validateAttributeName } from "./resource-slice/device-validation.js";
+import { checkFew, deviceTaintEffects, validateAttributeName } from "./resource-slice/device-validation.js";
 
 type Request = resourcev1.ExactDeviceRequest | resourcev1.DeviceSubRequest;
 
@@ -116,8 +116,6 @@ function validateRequest({ name = "", exactly, firstAvailable = [] }: resourcev1
     ]),
   ];
 }
-
-export const deviceTaintEffects = (): string[] => ["NoExecute", "NoSchedule", ...(hasFeature("deviceTaintEffectNone") ? ["None"] : [])];
 
 function validateWish({ deviceClassName, selectors, allocationMode, count = 0, tolerations }: Request, path: FieldPath): FieldError[] {
   const errors = [

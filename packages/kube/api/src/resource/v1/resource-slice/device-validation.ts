@@ -16,9 +16,11 @@ import {
 } from "@lenj/apimachinery";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
 import { validateNodeSelector } from "../../../core/v1/pod-spec/scheduling-validation.js";
+import { hasFeature } from "../../../features.js";
 import { checkDriverName, checkEach, checkOneOf, checkRule, checkUnique } from "../../../validation/checks.js";
-import { deviceTaintEffects } from "../validation.js";
 import { validateCapacity } from "./capacity-validation.js";
+
+export const deviceTaintEffects = (): string[] => ["NoExecute", "NoSchedule", ...(hasFeature("deviceTaintEffectNone") ? ["None"] : [])];
 
 const most = { facts: 32, values: 48, text: 64, name: 32, taints: 16, uses: 2, counters: 32, conditions: 4 };
 const valueFields = ["int", "bool", "string", "version", "ints", "bools", "strings", "versions"] as const;
