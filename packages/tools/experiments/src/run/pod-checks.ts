@@ -15,8 +15,11 @@ export const isStartFailure = (error: Error): boolean =>
 /** Whether the command itself has run and failed, and not kubectl. */
 export const hasExited = (error: Error, place: Check<"run">["in"]): boolean =>
   !isStartFailure(error) && (place === undefined ? typeof endOf(error) === "number" : hasReachedContainer(error.message));
+/** What the runtime says of a container that has died before its kubelet knows. */
+const diedMeanwhile = /failed to exec in container: .*(no such process|stopped (container|state)|CONTAINER_EXITED)/;
 const isPodDown = (message: string): boolean =>
-  /pods? .*(not found|does not (exist|have a host))|container .*not (found|running)|completed pod/.test(message);
+  /pods? .*(not found|does not (exist|have a host))|container .*not (found|running)|completed pod/.test(message) ||
+  diedMeanwhile.test(message);
 /** 128 + SIGKILL: its container has ended. */
 const killedCode = "137";
 
