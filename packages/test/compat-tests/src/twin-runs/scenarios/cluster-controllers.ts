@@ -6,10 +6,10 @@ import { certificateRequest, eviction } from "./subresources.js";
 import { hold, release } from "./verbs.js";
 import { cascade, podMoves, ready, readyNode, reap } from "./workloads.js";
 
-const pod = (name: string, spec: Fields = {}): Request => create(kinds.pod, name, { metadata: { labels }, spec });
+export const pod = (name: string, spec: Fields = {}): Request => create(kinds.pod, name, { metadata: { labels }, spec });
 const requesting = (cpu: string): Fields => ({ containers: [{ ...container, resources: { requests: { cpu } } }] });
 
-function family(weight: number, operationsOf: (dice: Dice) => Operation[], setup: readonly Request[] = []): Family {
+export function family(weight: number, operationsOf: (dice: Dice) => Operation[], setup: readonly Request[] = []): Family {
   return { mode: "controllers", weight, generate: (dice) => ({ setup: [readyNode("a"), ...setup], operations: operationsOf(dice) }) };
 }
 
@@ -196,3 +196,5 @@ export const autoscalers = family(0.5, (dice) => [
   // The first reconcile comes after one period of 15 seconds.
   { waitMs: 16_000 },
 ]);
+
+export const clusterFamilies = { services, garbage, quotas, volumes, scheduling, accounts, namespaceDeletion };
