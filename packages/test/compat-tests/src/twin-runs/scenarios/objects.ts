@@ -13,6 +13,8 @@ export interface Kind {
   readonly changes: readonly Fields[];
   /** Present if the kind has the subresource. */
   readonly status?: Fields;
+  /** Field selectors of its own. */
+  readonly fields?: readonly string[];
 }
 
 export const labels = { app: "web" };
@@ -24,13 +26,13 @@ export const withImage = (image: string): Fields => ({ spec: { template: { spec:
 const selector = { matchLabels: labels };
 const template = { metadata: { labels }, spec: podSpec };
 const jobSpec = { template: merge(template, { spec: { restartPolicy: "Never" } }) };
-const specs = (...changes: readonly Fields[]): Fields[] => changes.map((spec) => ({ spec }));
+export const specs = (...changes: readonly Fields[]): Fields[] => changes.map((spec) => ({ spec }));
 const workloadChanges = [withImage("web:2"), ...specs({ minReadySeconds: 5 }, { selector: { matchLabels: { app: "other" } } })];
 const scalable = { changes: [...workloadChanges, ...specs({ replicas: 3 }, { replicas: -1 })], status: { replicas: 2, readyReplicas: 1 } };
-const conditions = [{ type: "Checked", status: "True", reason: "Test", message: "m", lastTransitionTime: "2020-01-01T00:00:00Z" }];
+export const conditions = [{ type: "Checked", status: "True", reason: "Test", message: "m", lastTransitionTime: "2020-01-01T00:00:00Z" }];
 const rules = [{ apiGroups: [""], resources: ["pods"], verbs: ["get"] }];
 
-function kindOf(apiVersion: string, kind: string, rest: Omit<Kind, "apiVersion" | "kind" | "plural">): Kind {
+export function kindOf(apiVersion: string, kind: string, rest: Omit<Kind, "apiVersion" | "kind" | "plural">): Kind {
   const plural = kind === "Endpoints" ? "endpoints" : `${kind.toLowerCase().replace(/y$/, "ie").replace(/s$/, "se")}s`;
   return { apiVersion, kind, plural, ...rest };
 }
@@ -43,11 +45,13 @@ export const kinds = {
   secret: kindOf("v1", "Secret", {
     base: { stringData: { a: "1" } },
     changes: [{ stringData: { b: "2" } }, { type: "example.com/other" }, { immutable: true }],
+    fields: ["type=Opaque"],
   }),
   pod: kindOf("v1", "Pod", {
     base: { spec: podSpec },
     changes: specs({ containers: [{ ...container, image: "web:2" }] }, { activeDeadlineSeconds: 900 }, { nodeName: "$ns-a" }),
     status: { phase: "Running", conditions },
+    fields: ["spec.nodeName=", "spec.host=a", "spec.hostNetwork=false", "status.phase!=Running", "status.podIP=", "status.podIPs="],
   }),
   service: kindOf("v1", "Service", {
     base: { spec: { selector: labels, ports: [{ port: 80 }] } },
@@ -59,6 +63,7 @@ export const kinds = {
       { externalTrafficPolicy: "Local" },
     ),
     status: { conditions },
+    fields: ["spec.type=ClusterIP", "spec.clusterIP!=None"],
   }),
   endpoints: kindOf("v1", "Endpoints", {
     base: { subsets: [{ addresses: [{ ip: "192.0.2.1" }], ports: [{ port: 80 }] }] },
@@ -84,6 +89,7 @@ export const kinds = {
     base: { metadata: { labels: { twin: "$ns" } } },
     changes: specs({ unschedulable: true }, { providerID: "a" }, { providerID: "b" }, { taints: [{ key: "k", effect: "NoExecute" }] }),
     status: { capacity: { cpu: "2" }, conditions },
+    fields: ["spec.unschedulable=false"],
   }),
   quota: kindOf("v1", "ResourceQuota", {
     base: { spec: { hard: { pods: "2" } } },
@@ -99,9 +105,14 @@ export const kinds = {
     ...scalable,
     base: { spec: { replicas: 2, template } },
     changes: [withImage("web:2"), ...specs({ replicas: 3 }, { selector: { app: "other" } })],
+    fields: ["status.replicas=0"],
   }),
   deployment: kindOf("apps/v1", "Deployment", { ...scalable, base: { spec: { replicas: 2, selector, template } } }),
-  replicaSet: kindOf("apps/v1", "ReplicaSet", { ...scalable, base: { spec: { replicas: 2, selector, template } } }),
+  replicaSet: kindOf("apps/v1", "ReplicaSet", {
+    ...scalable,
+    fields: ["status.replicas=0"],
+    base: { spec: { replicas: 2, selector, template } },
+  }),
   statefulSet: kindOf("apps/v1", "StatefulSet", { ...scalable, base: { spec: { replicas: 2, selector, template, serviceName: "a" } } }),
   daemonSet: kindOf("apps/v1", "DaemonSet", {
     base: { spec: { selector, template } },
@@ -116,6 +127,7 @@ export const kinds = {
     base: { spec: jobSpec },
     changes: [withImage("web:2"), ...specs({ suspend: true }, { parallelism: 2 }, { completions: 2 })],
     status: { active: 1 },
+    fields: ["status.successful=0"],
   }),
   cronJob: kindOf("batch/v1", "CronJob", {
     base: { spec: { schedule: "0 0 1 1 *", timeZone: "UTC", jobTemplate: { spec: jobSpec } } },
@@ -152,6 +164,7 @@ export const kinds = {
   event: kindOf("v1", "Event", {
     base: { involvedObject: { kind: "Pod", namespace: "$ns", name: "a" }, reason: "Test", type: "Normal" },
     changes: [{ count: 2 }, { message: "m" }],
+    fields: ["involvedObject.name=a", "involvedObject.uid=", "reason=Test", "source=", "reportingComponent=", "type!=Warning"],
   }),
   role: kindOf("rbac.authorization.k8s.io/v1", "Role", { base: { rules }, changes: [{ rules: null }] }),
   roleBinding: kindOf("rbac.authorization.k8s.io/v1", "RoleBinding", {

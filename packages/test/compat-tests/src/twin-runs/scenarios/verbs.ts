@@ -2,8 +2,10 @@
 import { merge } from "../merge.js";
 import { edit, type Fields, get, type Operation, patch, put, type Request, remove, withQuery } from "../scenario.js";
 import type { Dice, Family, Move } from "./dice.js";
+import { moreKinds } from "./more-objects.js";
 import { collectionOf, create, type Kind, kinds, nameOf, objectOf, pathOf } from "./objects.js";
 
+export const allKinds: readonly Kind[] = [...Object.values(kinds), ...moreKinds];
 export const hold = { metadata: { finalizers: ["example.com/hold"] } };
 export const release = { metadata: { finalizers: null } };
 const otherUID = "00000000-0000-4000-8000-000000000000";
@@ -99,12 +101,12 @@ export const verbs: Family = {
   mode: "api",
   weight: 8,
   generate(dice) {
-    const kind = dice.pick(...Object.values(kinds));
+    const kind = dice.pick(...allKinds);
     const generated = { metadata: { name: null, generateName: `${nameOf(kind, "c")}-` } };
     const last = dice.chance(0.2) ? [sometimesDry(dice, create(kind, "c", generated))] : [];
     return {
       setup: [],
-      operations: [create(kind, "a", dice.chance(0.4) ? hold : {}), ...dice.moves(9, ...verbMoves(dice, kind)), ...last],
+      operations: [create(kind, "a", dice.chance(0.4) ? hold : {}), ...dice.moves(9, ...verbMoves(dice, kind)), get(pathOf(kind)), ...last],
     };
   },
 };
