@@ -19,11 +19,13 @@ const flags = {
   "feature-gates": switchesFlag("With --kube-apiserver: feature gates for both servers, as Name=true or Name=false"),
   upstream: stringFlag("Directory with the binaries of etcd and Kubernetes: compare whole control planes in twin runs"),
   scenarios: intFlag("With --upstream: about how many scenarios to generate", 300),
-  only: listFlag("With --upstream: only these modes (api, controllers), families or scenarios, such as jobs,pods/17"),
+  only: listFlag("With --upstream: only these modes (api, controllers, nodes), families or scenarios, such as jobs,pods/17"),
   "shrink-max": intFlag("With --upstream: how many smaller scenarios to try for each kind of difference", 20),
-  record: stringFlag("With --kube-apiserver or --upstream: file to which a selection of its responses is written, for the tests"),
+  record: stringFlag(
+    "File (--kube-apiserver) or directory (--upstream) to which a selection of upstream's responses is written, for the tests",
+  ),
   "record-versions": mapFlag("Record upstream's discovery and OpenAPI: RELEASE=PATH of a kube-apiserver binary or a source tree"),
-  "cache-dir": stringFlag("With --kube-apiserver: directory in which its responses are kept for the next run"),
+  "cache-dir": stringFlag("With --kube-apiserver or --upstream: directory in which upstream's responses are kept for the next run"),
 };
 const { values, problems, help } = parseFlags(flags, process.argv.slice(2));
 if (help) {
@@ -88,6 +90,7 @@ async function compareControlPlanes(): Promise<never> {
     only: values.only,
     shrinkAttemptsMax: values.shrinkMax,
     record: values.record,
+    cacheDirectory: values.cacheDir,
     signal: interruption.signal,
     print: (text) => process.stdout.write(text),
   }).catch((error: Error) => {

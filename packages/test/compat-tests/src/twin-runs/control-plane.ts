@@ -8,20 +8,37 @@ import { formatKubeconfig } from "@lenj/client";
 import { createAuthority } from "@lenj/component-base/pki";
 import { writeTestCredentials } from "@lenj/component-base/testing";
 import { freePort } from "@lenj/store/testing";
-import type { Processes } from "../api-differential/servers.js";
+import { Processes } from "../api-differential/servers.js";
 import { auditPolicy } from "./audit-log.js";
-import type { ClusterAccess } from "./cluster.js";
+import { Cluster, type ClusterAccess } from "./cluster.js";
+import { play } from "./play.js";
 import type { Mode } from "./scenario.js";
+import type { Implementation, Stage } from "./stage.js";
 
 /** The command of each component, with the flags that only this implementation needs. */
-export type Commands = Readonly<Record<"store" | "apiserver" | "controller-manager" | "scheduler", readonly string[]>>;
+type Commands = Readonly<Record<"store" | "apiserver" | "controller-manager" | "scheduler", readonly string[]>>;
 
 export function releaseOf(directory: string): string {
   const output = execFileSync(join(directory, "kube-apiserver"), ["--version"], { encoding: "utf8" });
   return /\d+\.\d+/.exec(output)?.[0] ?? output;
 }
 
-export function upstreamCommands(directory: string, scratch: string): Commands {
+export async function startControlPlane({ release, upstream }: Implementation, mode: Mode): Promise<Stage> {
+  const processes = new Processes();
+  try {
+    const commands = upstream === undefined ? lenjCommands(release) : upstreamCommands(upstream, processes.directory);
+    const cluster = await Cluster.open(await startProcesses(processes, commands, mode), mode);
+    return {
+      play: (scenario, namespace) => play(scenario, cluster, namespace),
+      close: () => (cluster.close(), processes.close()),
+    };
+  } catch (error) {
+    await processes.close();
+    throw error;
+  }
+}
+
+function upstreamCommands(directory: string, scratch: string): Commands {
   // The default rate limits would make a scenario wait for the requests of the others.
   const rates = ["--kube-api-qps=1000", "--kube-api-burst=1000"];
   return {
@@ -32,7 +49,7 @@ export function upstreamCommands(directory: string, scratch: string): Commands {
   };
 }
 
-export function lenjCommands(release: string): Commands {
+function lenjCommands(release: string): Commands {
   const component = (name: "apiserver" | "controller-manager" | "scheduler"): string[] => [
     process.execPath,
     programOf(name),
@@ -46,7 +63,7 @@ export function lenjCommands(release: string): Commands {
   };
 }
 
-export async function startControlPlane(processes: Processes, commands: Commands, mode: Mode): Promise<ClusterAccess> {
+async function startProcesses(processes: Processes, commands: Commands, mode: Mode): Promise<ClusterAccess> {
   const write = (name: string, content: string): string => {
     writeFileSync(join(processes.directory, name), content, { mode: 0o600 });
     return join(processes.directory, name);

@@ -67,3 +67,22 @@ export function stateEntries(witness: Witness): Entry[] {
     return [`event ${kind}:${reason} ${name}: ${message}`, event];
   });
 }
+
+/**
+ * What was created, marked for deletion and removed, in the order of each object's watch events. The state at quiescence would not
+ * show an object that lived only briefly, or one that was replaced. `seen` has the number of events that earlier steps reported.
+ */
+export function lifeEntries({ histories }: Witness, seen: Map<string, number>): Entry[] {
+  return [...histories].flatMap(([path, events]): Entry[] => {
+    const changes = events.map((event, index) => lifeChangeOf(event, events[index - 1])).slice(seen.get(path));
+    seen.set(path, events.length);
+    const { object } = events[0] as WatchEvent;
+    const types = changes.filter((change) => change !== undefined).join(" ");
+    return types === "" || object.kind === "Event" ? [] : [[`watch ${labelOf(object)}`, { types }]];
+  });
+}
+
+function lifeChangeOf({ type, object }: WatchEvent, previous: WatchEvent | undefined): string | undefined {
+  if (type !== "MODIFIED") return type;
+  return object.metadata?.deletionTimestamp && !previous?.object.metadata?.deletionTimestamp ? "TERMINATING" : undefined;
+}

@@ -31,6 +31,7 @@ class Player {
   readonly #namespace: string;
   readonly #witness: Witness;
   readonly #createdUIDs: string[] = [];
+  readonly #reported = new Map<string, number>();
   #continue = "";
   #addresses = 0;
 
@@ -77,7 +78,8 @@ class Player {
   async #stepOfControllers(operation: Operation): Promise<observe.Entry[]> {
     const response = await this.#execute(operation);
     await this.#settle();
-    return [...(response === undefined ? [] : [observe.outcomeEntry(response)]), ...observe.stateEntries(this.#witness)];
+    const outcome = response === undefined ? [] : [observe.outcomeEntry(response)];
+    return [...outcome, ...observe.stateEntries(this.#witness), ...observe.lifeEntries(this.#witness, this.#reported)];
   }
 
   async #execute(operation: Operation): Promise<Response | undefined> {

@@ -11,6 +11,8 @@ export interface Observations {
   readonly lenj: Observation;
 }
 
+export type PlayBoth = (scenario: Scenario) => Promise<Observations>;
+
 export interface Finding {
   readonly scenario: Scenario;
   readonly difference: Difference;
@@ -19,7 +21,7 @@ export interface Finding {
 }
 
 export interface TwinOptions {
-  playBoth(scenario: Scenario): Promise<Observations>;
+  readonly playBoth: PlayBoth;
   /** How many scenarios run side by side. */
   readonly lanes: number;
   readonly shrinkAttemptsMax: number;
@@ -30,13 +32,14 @@ export interface TwinOptions {
 export interface TwinResult {
   /** The scenarios without any difference, with upstream's observation. */
   readonly agreed: Map<Scenario, Observation>;
+  /** How many scenarios had only accepted differences. */
+  accepted: number;
   /** Kinds of difference that a second play did not show again. */
   readonly unrepeated: string[];
   readonly failures: string[];
 }
 
-/** An example may owe its difference to timing, so this many are tried for each kind. */
-const examplesMax = 2;
+const playsPerProgress = 500;
 
 export async function inLanes<T>(items: Iterable<T>, lanes: number, work: (item: T) => Promise<void>): Promise<void> {
   const queue = [...items].values();
@@ -47,15 +50,18 @@ export async function inLanes<T>(items: Iterable<T>, lanes: number, work: (item:
 }
 
 export async function runTwins(scenarios: readonly Scenario[], options: TwinOptions): Promise<TwinResult> {
-  const result: TwinResult = { agreed: new Map(), unrepeated: [], failures: [] };
+  const result: TwinResult = { agreed: new Map(), accepted: 0, unrepeated: [], failures: [] };
   const playBoth = (scenario: Scenario): Promise<Observations | undefined> =>
     options.playBoth(scenario).catch((error: unknown) => void result.failures.push(`${scenario.name}: ${messageOf(error)}`));
   const examples = new Map<string, Omit<Finding, "count">[]>();
+  let played = 0;
   await inLanes(scenarios, options.lanes, async (scenario) => {
     const both = await playBoth(scenario);
+    if (++played % playsPerProgress === 0) options.onProgress(`${played} of ${scenarios.length} scenarios played`);
     if (both === undefined) return;
     const differences = compare(scenario, both.upstream, both.lenj);
     if (differences.length === 0) result.agreed.set(scenario, both.upstream);
+    else if (differences.every(isAccepted)) result.accepted++;
     const firstOfEachKind = new Map(differences.toReversed().map((difference) => [difference.kind, difference]));
     for (const [kind, difference] of firstOfEachKind) {
       if (!isAccepted(difference)) getOrInsert(examples, kind, () => []).push({ scenario: upTo(scenario, difference), difference });
@@ -68,7 +74,8 @@ export async function runTwins(scenarios: readonly Scenario[], options: TwinOpti
   const replay = (scenario: Scenario): Promise<Observations | undefined> =>
     getOrInsert(replays, JSON.stringify([scenario.setup, scenario.operations]), () => playBoth(scenario));
   await inLanes(examples, options.lanes, async ([kind, all]) => {
-    for (const example of all.sort((a, b) => a.difference.step - b.difference.step).slice(0, examplesMax)) {
+    // An example may owe its difference to timing, so all are tried until one repeats it.
+    for (const example of all.sort((a, b) => a.difference.step - b.difference.step)) {
       if (!isRepeated(example.difference, await replay(example.scenario))) continue;
       let { difference } = example;
       const attempt = async (candidate: Scenario): Promise<Scenario | undefined> => {
@@ -81,7 +88,7 @@ export async function runTwins(scenarios: readonly Scenario[], options: TwinOpti
       const scenario = await shrink(example.scenario, attempt, options.shrinkAttemptsMax);
       return options.onFinding({ scenario, difference, count: all.length });
     }
-    result.unrepeated.push(kind);
+    result.unrepeated.push(`${kind} (${all.length} times; from ${all[0]?.scenario.name})`);
   });
   return result;
 }

@@ -1,41 +1,26 @@
+import { createHash } from "node:crypto";
+import { isRecord } from "@lenj/base";
+import { modes } from "../modes.js";
 import type { Mode, Scenario } from "../scenario.js";
 import * as cluster from "./cluster-controllers.js";
-import { customResources, migrations } from "./custom-resources.js";
+import * as customResources from "./custom-resources.js";
 import { Dice, type Family } from "./dice.js";
-import { access, certificates, namespaces, pods, scale } from "./subresources.js";
-import { verbs } from "./verbs.js";
-import { cronJobs, daemonSets, deployments, jobs, replicaSets, statefulSets } from "./workloads.js";
+import * as subresources from "./subresources.js";
+import * as verbs from "./verbs.js";
+import * as workloads from "./workloads.js";
 
-const { services, garbage, disruptions, quotas, volumes, scheduling, accounts, namespaceDeletion, autoscalers } = cluster;
-const families: Readonly<Record<string, Family>> = {
-  verbs,
-  scale,
-  pods,
-  namespaces,
-  access,
-  certificates,
-  customResources,
-  migrations,
-  deployments,
-  replicaSets,
-  statefulSets,
-  daemonSets,
-  jobs,
-  cronJobs,
-  services,
-  garbage,
-  disruptions,
-  quotas,
-  volumes,
-  scheduling,
-  accounts,
-  namespaceDeletion,
-  autoscalers,
-};
+const isFamily = (entry: [string, unknown]): entry is [string, Family] => isRecord(entry[1]) && "generate" in entry[1];
+
+/** Each family that these files export, by its name. */
+const families = new Map(
+  [verbs, subresources, customResources, workloads, cluster].flatMap((file) => Object.entries<unknown>(file).filter(isFamily)),
+);
+
+export const familyNameOf = (scenarioName: string): string => scenarioName.replace(/\/\d+$/, "");
 
 function familyOf(name: string): Family {
-  const family = families[name.replace(/\/\d+$/, "")];
-  if (family === undefined) throw new Error(`Unknown family of scenarios "${name}". The families are ${Object.keys(families).join(", ")}.`);
+  const family = families.get(familyNameOf(name));
+  if (family === undefined) throw new Error(`Unknown family of scenarios "${name}". The families are ${[...families.keys()].join(", ")}.`);
   return family;
 }
 
@@ -49,15 +34,16 @@ export function scenarioNamed(name: string): Scenario {
 /** About `count` scenarios, divided by weight. An entry of `only` is a mode, a family or the name of one scenario. */
 export function generateScenarios(seed: number, count: number, only: readonly string[] = []): Scenario[] {
   const named = only.filter((name) => name.includes("/"));
-  const chosen = (only.length === 0 ? ["api", "controllers"] : only.filter((name) => !name.includes("/"))).flatMap((entry) =>
-    entry === "api" || entry === "controllers" ? Object.keys(families).filter((name) => familyOf(name).mode === entry) : [entry],
+  const chosen = (only.length === 0 ? Object.keys(modes) : only.filter((name) => !name.includes("/"))).flatMap((entry) =>
+    entry in modes ? [...families.keys()].filter((name) => familyOf(name).mode === entry) : [entry],
   );
-  // A controller scenario takes several times as much CPU time.
-  const weightOf = (name: string): number => familyOf(name).weight * (familyOf(name).mode === "api" ? 4 : 1);
+  const weightOf = (name: string): number => familyOf(name).weight * modes[familyOf(name).mode].weight;
   const total = chosen.reduce((sum, name) => sum + weightOf(name), 0);
   const generated = chosen.flatMap((name) => {
-    const dice = new Dice(seed * 1_000 + Object.keys(families).indexOf(name));
-    return Array.from({ length: Math.ceil((count * weightOf(name)) / total) }, () => `${name}/${dice.uint32()}`);
+    const dice = new Dice(createHash("sha256").update(`${name} ${seed}`).digest().readUInt32BE());
+    const length = Math.ceil((count * weightOf(name)) / total);
+    return Array.from({ length }, (_, index) => ({ name: `${name}/${dice.uint32()}`, position: (index + 0.5) / length }));
   });
-  return [...named, ...generated].map(scenarioNamed);
+  // The families take turns, so that every cluster of a long run plays the same mixture.
+  return [...named, ...generated.sort((a, b) => a.position - b.position).map(({ name }) => name)].map(scenarioNamed);
 }
