@@ -59,7 +59,8 @@ export class Connection {
     const response = await this.open(message, AbortSignal.timeout(responseMsMax));
     const content = await text(response);
     const warnings = parseWarnings(response.headersDistinct["warning"]?.join(", "));
-    const body = attempt(() => JSON.parse(content) as APIObject) ?? { text: content };
+    const isWatch = response.statusCode === 200 && /[?&]watch=|\/watch\//.test(message.path);
+    const body = attempt(() => (isWatch ? parseWatch(content) : (JSON.parse(content) as APIObject))) ?? { text: content };
     return { code: response.statusCode ?? 0, headers: response.headers, warnings, body };
   }
 
@@ -73,4 +74,10 @@ export class Connection {
   close(): void {
     this.#agent.destroy();
   }
+}
+
+/** The periodic bookmarks come at no fixed point. The one that ends the initial events has an annotation. */
+function parseWatch(content: string): APIObject {
+  const events = content.split("\n").flatMap((line) => (line === "" ? [] : [JSON.parse(line) as { type: string; object: APIObject }]));
+  return { events: events.filter(({ type, object }) => type !== "BOOKMARK" || "annotations" in (object.metadata ?? {})) };
 }

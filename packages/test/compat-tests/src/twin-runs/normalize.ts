@@ -54,6 +54,7 @@ export class Normalizer {
       .replace(suffix, "*")
       .replace(allocatedAddress, () => "$ip")
       .replace(/(ResourceVersion in [a-z ]+(?:: |\()|continue=)[\w-]+/g, "$1*")
+      .replace(/(resourceVersion=(?=\d\d)|current: |too old resource version: \d+ \()\d+/g, "$1*")
       .replace(/X509SHA256=\w+/, "X509SHA256=*")
       .replace(/0\/\d+ nodes are available.*/s, ownReasons);
   }
