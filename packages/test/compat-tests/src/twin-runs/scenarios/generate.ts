@@ -2,9 +2,11 @@ import { createHash } from "node:crypto";
 import { isRecord } from "@lenj/base";
 import { modes } from "../modes.js";
 import type { Mode, Scenario } from "../scenario.js";
+import * as allocations from "./allocations.js";
 import * as cluster from "./cluster-controllers.js";
 import * as customResources from "./custom-resources.js";
 import { Dice, type Family } from "./dice.js";
+import * as requests from "./requests.js";
 import * as subresources from "./subresources.js";
 import * as verbs from "./verbs.js";
 import * as workloads from "./workloads.js";
@@ -13,7 +15,9 @@ const isFamily = (entry: [string, unknown]): entry is [string, Family] => isReco
 
 /** Each family that these files export, by its name. */
 const families = new Map(
-  [verbs, subresources, customResources, workloads, cluster].flatMap((file) => Object.entries<unknown>(file).filter(isFamily)),
+  [verbs, subresources, requests, allocations, customResources, workloads, cluster].flatMap((file) =>
+    Object.entries<unknown>(file).filter(isFamily),
+  ),
 );
 
 export const familyNameOf = (scenarioName: string): string => scenarioName.replace(/\/\d+$/, "");
