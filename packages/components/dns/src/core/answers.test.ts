@@ -119,10 +119,28 @@ describe("answerQuestion()", () => {
     expect(ask("alias.default.svc.cluster.local", "CNAME").outside).toBeUndefined();
   });
 
-  it("ends at aliases that lead nowhere, in a circle, or to an address", () => {
-    expect(ask("to-nothing.default.svc.cluster.local")).toMatchObject({ rcode: "NXDOMAIN", answers: [{ type: "CNAME" }] });
-    expect(data("circle.default.svc.cluster.local")).toEqual(["ring.default.svc.cluster.local", "circle.default.svc.cluster.local"]);
+  it("has no records for aliases that lead nowhere or in a circle, and no name for one to an address", () => {
+    for (const name of ["to-nothing", "circle"])
+      expect(ask(`${name}.default.svc.cluster.local`)).toMatchObject({ rcode: "NOERROR", answers: [], authorities: [{ type: "SOA" }] });
     expect(ask("address.default.svc.cluster.local").rcode).toBe("NXDOMAIN");
+  });
+
+  it("follows an alias only for addresses", () => {
+    expect(ask("to-web.default.svc.cluster.local", "SRV")).toMatchObject({ rcode: "NOERROR", answers: [] });
+  });
+
+  it("divides the weight among the targets, and gives an endpoint's ports under its own name", () => {
+    expect(data("db.default.svc.cluster.local", "SRV")).toMatchObject([{ weight: 50 }, { weight: 50 }]);
+    expect(data("db-0.db.default.svc.cluster.local", "SRV")).toMatchObject([{ weight: 100, port: 5432 }]);
+    expect(data("_sql._tcp.db.default.svc.cluster.local")).toEqual(["10.244.1.2", "10.244.2.3"]);
+  });
+
+  it("has no name for the address of an endpoint that is not ready", () => {
+    expect(ask("4.2.244.10.in-addr.arpa", "PTR").rcode).toBe("NXDOMAIN");
+  });
+
+  it("lets clients cache an answer for as long as kubeadm's Corefile does", () => {
+    expect(ask("web.default.svc.cluster.local").answers).toMatchObject([{ ttl: 30 }]);
   });
 
   it("does not know a headless service without ready endpoints", () => {

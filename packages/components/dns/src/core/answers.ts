@@ -2,7 +2,8 @@
 //
 // A1. A name that exists without a record of the asked type is NOERROR with the zone's SOA; one that does not exist, NXDOMAIN with it.
 // A2. Names compare without regard to case; answers carry the name as it was asked.
-// A3. An alias is followed here, since stub resolvers do not ask again. Where it leaves the cluster the answer says where to go on.
+// A3. An alias is followed here for addresses, since stub resolvers do not ask again. Where it leaves the cluster the answer says where to go on.
+//     As in CoreDNS, an alias that leads to no address inside the cluster is a name without records.
 import { type ClusterView, type Found, findInZone, findReverse } from "./cluster-names.js";
 import { type DNSRecord, type SOA, ttlSeconds } from "./records.js";
 
@@ -28,6 +29,8 @@ export function answerQuestion(
 ): Answer {
   const soa: DNSRecord = { name: domain, ttl: ttlSeconds, type: "SOA", data: soaOf(domain, serial) };
   const aliases: DNSRecord[] = [];
+  const noRecords: Answer = { rcode: "NOERROR", answers: [], authorities: [soa], additionals: [] };
+  const wantsAddress = question.type === "A" || question.type === "AAAA";
   const seen = new Set<string>();
   let asked = question.name;
   for (;;) {
@@ -35,30 +38,29 @@ export function answerQuestion(
     const isInZone = name === domain || name.endsWith(`.${domain}`);
     const fixed = hosts && findFixed(name, hosts);
     const found: Found =
-      fixed === undefined ? lookUp(name, isInZone, view, domain, question.type) : { records: [{ type: "A", data: fixed }] };
+      fixed === undefined ? lookUp(name, isInZone, view, domain) : { records: [{ type: "A", data: fixed }] };
     if (found === undefined && !isInZone)
       return { rcode: "NXDOMAIN", answers: aliases, authorities: [], additionals: [], outside: asked.replace(/\.$/, "") };
-    if (found === undefined) return { rcode: "NXDOMAIN", answers: aliases, authorities: [soa], additionals: [] };
+    if (found === undefined) return aliases.length > 0 ? noRecords : { ...noRecords, rcode: "NXDOMAIN" };
     const records: DNSRecord[] =
       name === domain && question.type === "SOA"
         ? [{ ...soa, name: asked }]
         : found.records
-            .filter((record) => record.type === question.type || record.type === "CNAME" || question.type === "ANY")
+            .filter((record) => record.type === question.type || (record.type === "CNAME" && wantsAddress))
             .map((record) => ({ ...record, name: asked, ttl: ttlSeconds }));
     const [alias] = records;
-    if (alias?.type === "CNAME" && question.type !== "CNAME" && question.type !== "ANY") {
+    if (alias?.type === "CNAME" && wantsAddress) {
       seen.add(name);
       aliases.push(alias);
-      // Aliases in a circle lead to no record.
-      if (seen.has(alias.data) || aliases.length === aliasesMax)
-        return { rcode: "NOERROR", answers: aliases, authorities: [soa], additionals: [] };
+      if (seen.has(alias.data) || aliases.length === aliasesMax) return noRecords;
       asked = alias.data;
       continue;
     }
+    if (records.length === 0 && fixed === undefined) return noRecords;
     return {
       rcode: "NOERROR",
       answers: [...aliases, ...records],
-      authorities: records.length === 0 && fixed === undefined ? [soa] : [],
+      authorities: [],
       additionals: records.some((record) => record.type === "SRV") ? (found.additionals ?? []) : [],
     };
   }
@@ -70,8 +72,8 @@ function findFixed(name: string, hosts: ReadonlyMap<string, string>): string | u
   return [...hosts].find(([key]) => key.startsWith("*") && name.endsWith(key.slice(1)))?.[1];
 }
 
-function lookUp(name: string, isInZone: boolean, view: ClusterView, domain: string, type: string): Found {
-  if (isInZone) return findInZone(name === domain ? [] : name.slice(0, -domain.length - 1).split("."), view, domain, type);
+function lookUp(name: string, isInZone: boolean, view: ClusterView, domain: string): Found {
+  if (isInZone) return findInZone(name === domain ? [] : name.slice(0, -domain.length - 1).split("."), view, domain);
   return /\.(in-addr|ip6)\.arpa$/.test(name) ? findReverse(name, view, domain) : undefined;
 }
 

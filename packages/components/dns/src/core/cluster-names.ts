@@ -13,10 +13,11 @@ export interface ClusterView {
   slicesByAddress(ip: string): readonly discoveryv1.EndpointSlice[];
 }
 
-interface Endpoint {
+/** An address with its name, once for each port. */
+interface Target {
   readonly ip: string;
-  /** First label of the endpoint's own name under its service. */
-  readonly label: string;
+  readonly name: string;
+  readonly port: Pick<discoveryv1.EndpointPort, "name" | "protocol" | "port">;
 }
 
 /** What a name stands for; undefined: it does not exist. */
@@ -25,7 +26,7 @@ export type Found = { readonly records: readonly RecordData[]; readonly addition
 const exists: Found = { records: [] };
 
 /** `labels` are those before the domain, in order and in lower case: ["web", "default", "svc"]. */
-export function findInZone(labels: readonly string[], view: ClusterView, domain: string, type: string): Found {
+export function findInZone(labels: readonly string[], view: ClusterView, domain: string): Found {
   const kind = labels.at(-1);
   if (kind === undefined) return exists;
   if (kind === "dns-version" && labels.length === 1) return { records: [{ type: "TXT", data: "1.1.0" }] };
@@ -35,7 +36,7 @@ export function findInZone(labels: readonly string[], view: ClusterView, domain:
   if (!view.hasNamespace(namespace)) return undefined;
   const rest = labels.slice(0, -2);
   if (rest.length === 0) return exists;
-  return kind === "pod" ? findPod(rest) : findService(rest, namespace, view, domain, type);
+  return kind === "pod" ? findPod(rest) : findService(rest, namespace, view, domain);
 }
 
 /** "10-244-1-2" under <namespace>.pod: the address that is its name. */
@@ -51,27 +52,24 @@ function parseDashedAddress(label: string): string | undefined {
   return isIPv6 ? label.replaceAll("-", ":") : undefined;
 }
 
-function findService(labels: readonly string[], namespace: string, view: ClusterView, domain: string, type: string): Found {
-  const serviceName = labels.at(-1) ?? "";
-  const service = view.service(namespace, serviceName);
-  if (service === undefined) return undefined;
+/** A Service's name may follow an endpoint's label, or a port and its protocol. The name exists only if it has a target. */
+function findService(labels: readonly string[], namespace: string, view: ClusterView, domain: string): Found {
+  const [serviceName = "", ...before] = labels.toReversed();
+  const spec = view.service(namespace, serviceName)?.spec;
+  if (spec === undefined || before.length > 2) return undefined;
+  if (spec.type === "ExternalName") return before.length === 0 ? externalName(spec.externalName ?? "") : undefined;
   const suffix = `${serviceName}.${namespace}.svc.${domain}`;
-  const before = labels.slice(0, -1);
-  if (service.spec?.type === "ExternalName") return before.length === 0 ? externalName(service.spec.externalName ?? "") : undefined;
-  const isHeadless = service.spec?.clusterIP === "None";
-  const slices = view.slices(namespace, serviceName);
-  if (before.length === 0) return isHeadless ? headlessRecords(service, slices, suffix, type, {}) : clusterIPRecords(service, suffix, {});
-  if (before.length === 2 && before[0]?.startsWith("_") && before[1]?.startsWith("_")) {
-    const wanted = { port: before[0].slice(1), protocol: before[1].slice(1) };
-    const found = isHeadless ? headlessRecords(service, slices, suffix, "SRV", wanted) : clusterIPRecords(service, suffix, wanted);
-    const ports = (found?.records ?? []).filter((record) => record.type === "SRV");
-    return found === undefined || ports.length === 0 ? undefined : { ...found, records: ports };
-  }
-  if (before.length !== 1) return undefined;
-  const records = usableEndpoints(service, slices).flatMap((endpoint) =>
-    endpoint.label === before[0] ? [addressRecord(endpoint.ip)] : [],
+  const targets =
+    spec.clusterIP === "None" || before.length === 1
+      ? view.slices(namespace, serviceName).flatMap((slice) => endpointTargets(slice, suffix))
+      : (spec.ports ?? []).flatMap((port) => (spec.clusterIPs ?? [spec.clusterIP ?? ""]).map((ip) => ({ ip, name: suffix, port })));
+  const [protocol, portName] = before.map((label) => label.replace(/^_/, ""));
+  return recordsOf(
+    targets.filter(({ name, port }) => {
+      if (before.length < 2) return before.length === 0 || name === `${before[0]}.${suffix}`;
+      return portName === (port.name ?? "") && protocol === (port.protocol ?? "TCP").toLowerCase();
+    }),
   );
-  return records.length === 0 ? undefined : { records: unique(records) };
 }
 
 /** An address is no name that an alias could point at. */
@@ -80,66 +78,29 @@ function externalName(target: string): Found {
   return name === "" || /^[\d.]+$/.test(name) ? undefined : { records: [{ type: "CNAME", data: name }] };
 }
 
-interface WantedPort {
-  readonly port?: string;
-  readonly protocol?: string;
-}
-
-function clusterIPRecords(service: corev1.Service, suffix: string, wanted: WantedPort): Found {
-  const addresses = (service.spec?.clusterIPs ?? [service.spec?.clusterIP ?? ""]).filter((ip) => ip !== "");
-  const records = addresses.map(addressRecord);
-  const services = (service.spec?.ports ?? [])
-    .filter((port) => isWanted(wanted, port.name, port.protocol))
-    .map((port): RecordData => ({ type: "SRV", data: { priority: 0, weight: 100, port: port.port ?? 0, target: suffix } }));
-  return { records: [...records, ...services], additionals: records.map((record) => ({ ...record, name: suffix, ttl: ttlSeconds })) };
-}
-
-/** A headless service is its endpoints: without any there is no such name. */
-function headlessRecords(
-  service: corev1.Service,
-  slices: readonly discoveryv1.EndpointSlice[],
-  suffix: string,
-  type: string,
-  wanted: WantedPort,
-): Found {
-  const addresses = unique(usableEndpoints(service, slices).map((endpoint) => addressRecord(endpoint.ip)));
-  if (addresses.length === 0) return undefined;
-  if (type !== "SRV") return { records: addresses };
-  const records: RecordData[] = [];
-  const additionals: DNSRecord[] = [];
-  for (const slice of slices) {
-    for (const endpoint of usableEndpoints(service, [slice])) {
-      const target = `${endpoint.label}.${suffix}`;
-      additionals.push({ ...addressRecord(endpoint.ip), name: target, ttl: ttlSeconds });
-      for (const port of slice.ports ?? []) {
-        if (isWanted(wanted, port.name, port.protocol))
-          records.push({ type: "SRV", data: { priority: 0, weight: 100, port: port.port ?? 0, target } });
-      }
-    }
-  }
-  return { records: unique(records), additionals: unique(additionals) };
-}
-
-function isWanted(wanted: WantedPort, name: string | undefined, protocol: string | undefined): boolean {
-  return (
-    (wanted.port === undefined || wanted.port === (name ?? "").toLowerCase()) &&
-    (wanted.protocol === undefined || wanted.protocol === (protocol ?? "TCP").toLowerCase())
+function recordsOf(targets: readonly Target[]): Found {
+  if (targets.length === 0) return undefined;
+  const weight = Math.max(1, Math.floor(100 / targets.length));
+  const services = targets.flatMap(({ name, port: { port } }): RecordData[] =>
+    port === undefined ? [] : [{ type: "SRV", data: { priority: 0, weight, port, target: name } }],
   );
+  return {
+    records: unique([...targets.map(({ ip }) => addressRecord(ip)), ...services]),
+    additionals: unique(targets.map(({ ip, name }) => ({ ...addressRecord(ip), name, ttl: ttlSeconds }))),
+  };
 }
 
-function usableEndpoints(service: corev1.Service, slices: readonly discoveryv1.EndpointSlice[]): Endpoint[] {
-  const withUnready = service.spec?.publishNotReadyAddresses === true;
-  return slices.flatMap((slice) =>
-    (slice.endpoints ?? []).flatMap((endpoint) => {
-      const ip = endpoint.addresses?.[0];
-      if (ip === undefined || (endpoint.conditions?.ready === false && !withUnready)) return [];
-      return [{ ip, label: endpointLabel(endpoint, ip) }];
-    }),
-  );
+/** Only ready endpoints have names. For `publishNotReadyAddresses`, the EndpointSlice controller marks all as ready. */
+function endpointTargets({ endpoints = [], ports = [] }: discoveryv1.EndpointSlice, suffix: string): Target[] {
+  return endpoints
+    .filter(({ conditions }) => conditions?.ready !== false)
+    .flatMap(({ addresses = [], hostname }) =>
+      addresses.flatMap((ip) => {
+        const name = `${hostname || ip.replace(/:$/, ":0").replaceAll(/[.:]/g, "-")}.${suffix}`;
+        return (ports.length === 0 ? [{}] : ports).map((port) => ({ ip, name, port }));
+      }),
+    );
 }
-
-const endpointLabel = (endpoint: discoveryv1.Endpoint, ip: string): string =>
-  (endpoint.hostname || ip.replaceAll(/[.:]/g, "-")).toLowerCase();
 
 function addressRecord(ip: string): RecordData {
   return { type: ip.includes(":") ? "AAAA" : "A", data: ip };
@@ -159,9 +120,9 @@ export function findReverse(name: string, view: ClusterView, domain: string): Fo
     return { records: [{ type: "PTR", data: `${service.metadata?.name}.${service.metadata?.namespace}.svc.${domain}` }] };
   const records = view.slicesByAddress(ip).flatMap((slice): RecordData[] => {
     const serviceName = slice.metadata?.labels?.["kubernetes.io/service-name"];
-    const endpoint = (slice.endpoints ?? []).find((candidate) => candidate.addresses?.includes(ip));
-    if (serviceName === undefined || endpoint === undefined) return [];
-    return [{ type: "PTR", data: `${endpointLabel(endpoint, ip)}.${serviceName}.${slice.metadata?.namespace}.svc.${domain}` }];
+    if (serviceName === undefined) return [];
+    const targets = endpointTargets(slice, `${serviceName}.${slice.metadata?.namespace}.svc.${domain}`);
+    return targets.filter((target) => target.ip === ip).map((target) => ({ type: "PTR", data: target.name }));
   });
   return records.length === 0 ? undefined : { records: unique(records) };
 }

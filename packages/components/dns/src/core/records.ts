@@ -1,7 +1,7 @@
 // The records that answers are made of.
 
-/** Seconds that resolvers may keep an answer: endpoints move quickly. */
-export const ttlSeconds = 5;
+/** Seconds that resolvers may keep an answer, as in kubeadm's Corefile. */
+export const ttlSeconds = 30;
 
 export type RecordData =
   | { readonly type: "A" | "AAAA" | "CNAME" | "PTR"; readonly data: string }

@@ -60,10 +60,9 @@ function lookUp(question: Question, block: ServerBlock, sources: Sources, depth:
   const found = block.kubernetes && askCluster(question, block.kubernetes, sources);
   if (found !== undefined && found.outside === undefined) return { reply: found };
   if (found?.outside !== undefined && found.answers.length > 0)
+    // CoreDNS does not pass on that the alias's target is missing.
     return then(resolve({ name: found.outside, type: question.type }, sources, depth + 1), ({ rcode, answers = [] }) =>
-      rcode === "NOERROR" || rcode === "NXDOMAIN"
-        ? { rcode, isAuthoritative: false, answers: [...found.answers, ...answers] }
-        : { rcode: "SERVFAIL" },
+      rcode === "NOERROR" || rcode === "NXDOMAIN" ? { rcode: "NOERROR", answers: [...found.answers, ...answers] } : { rcode: "SERVFAIL" },
     );
   const forward = block.forwards.find(({ zone, except }) => isInZone(name, zone) && !except.some((one) => isInZone(name, one)));
   return forward === undefined ? { reply: { rcode: "SERVFAIL" } } : { forward, question };
@@ -76,11 +75,13 @@ function askCluster(question: Question, { zones, fallthrough, disabledZone, ttl 
   if (zones.length > 0 && isIn(reverseZones) && !isIn(zones)) return undefined;
   const isDisabled = disabledZone !== undefined && isInZone(name, disabledZone);
   const found = isDisabled ? missing : sources.cluster(question);
-  const withTTL = (records: readonly DNSRecord[]): DNSRecord[] => records.map((record) => ({ ...record, ttl }));
+  const withTTL = (records: readonly DNSRecord[]): DNSRecord[] => 
+    records.map((record) => (record.type === "SOA" ? { ...record, ttl, data: { ...record.data, minimum: ttl } } : { ...record, ttl }));
   const isMissing = found.rcode === "NXDOMAIN" && found.answers.length === 0;
   if (isMissing && isIn(fallthrough)) return undefined;
   if (isMissing && isIn(zones) && found.outside !== undefined) return missing;
-  return ttl === ttlSeconds ? found : { ...found, answers: withTTL(found.answers), additionals: withTTL(found.additionals) };
+  if (ttl === ttlSeconds) return found;
+  return { ...found, answers: withTTL(found.answers), authorities: withTTL(found.authorities), additionals: withTTL(found.additionals) };
 }
 
 function then(resolution: Resolution, change: (reply: Reply) => Reply): Resolution {

@@ -106,7 +106,8 @@ describe("Forwarder", () => {
   it("says that a name does not exist where there is nobody to ask", async () => {
     const resolver = await cluster([]);
     await expect(resolver.resolve4("far.test")).rejects.toMatchObject({ code: "ENOTFOUND" });
-    await expect(resolver.resolve4("alias.default.svc.cluster.local")).rejects.toMatchObject({ code: "ENOTFOUND" });
+    // The alias itself exists.
+    expect(await resolver.resolve4("alias.default.svc.cluster.local").catch(({ code }) => (code === "ENODATA" ? [] : code))).toEqual([]);
   });
 
   it("goes on to the next server when one is silent or gone, and remembers which answered", async () => {

@@ -1,7 +1,6 @@
 // The settings of CoreDNS' kubernetes plugin. Pure.
 //
 // Source: https://coredns.io/plugins/kubernetes/
-import { ttlSeconds } from "../records.js";
 import { CorefileError, type Directive, normalizeName, type Refuse } from "./syntax.js";
 
 export interface Kubernetes {
@@ -15,6 +14,7 @@ export interface Kubernetes {
 }
 
 export const reverseZones: readonly string[] = ["in-addr.arpa.", "ip6.arpa."];
+const ttlSecondsDefault = 5;
 const ttlSecondsMax = 3_600;
 
 /** Throws CorefileError. `serverZones` apply if the line names none. */
@@ -23,7 +23,7 @@ export function parseKubernetes(directive: Directive, domain: string, serverZone
   const zones = named.length > 0 ? named : serverZones;
   if (!zones.includes(own) || zones.some((zone) => zone !== own && !reverseZones.includes(zone)))
     refuse(directive, `kubernetes must have the zone ${domain}, and no others than in-addr.arpa and ip6.arpa`);
-  let plugin: Kubernetes = { zones, fallthrough: [], disabledZone: `pod.${own}`, ttl: ttlSeconds };
+  let plugin: Kubernetes = { zones, fallthrough: [], disabledZone: `pod.${own}`, ttl: ttlSecondsDefault };
   for (const option of directive.block ?? []) {
     const [first, ...rest] = option.words;
     if (first === "fallthrough") plugin = { ...plugin, fallthrough: rest.length === 0 ? ["."] : rest.map(normalizeName) };
