@@ -122,6 +122,13 @@ describe("stale flows", () => {
     expect(planStaleFlows(ports, [...alive, ...dead], ["10.200.1.1"])).toEqual(dead);
   });
 
+  it("exclude those of a UDP port that has no endpoint to offer instead", () => {
+    const udp = ports.map((port) => ({ ...port, protocol: "udp" as const }));
+    const flows = [flow("10.96.0.7", 80, "10.244.0.9", "udp")];
+    expect(planStaleFlows(udp, flows, [])).toEqual(flows);
+    expect(planStaleFlows(udp.map((port) => ({ ...port, servingEndpoints: [] })), flows, [])).toEqual([]);
+  });
+
   it("come about when UDP is served at an address for the first time, or again", () => {
     const udp = ports.map((port) => ({ ...port, protocol: "udp" as const }));
     const empty = udp.map((port) => ({ ...port, clusterEndpoints: [], servingEndpoints: [] }));

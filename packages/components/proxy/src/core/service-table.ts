@@ -95,7 +95,8 @@ const baseChains: Readonly<Record<string, BaseChain>> = {
     hook: "type nat hook postrouting priority 100",
     rules: [
       `meta mark and ${masqueradeMark} == ${masqueradeMark} meta mark set mark xor ${masqueradeMark} masquerade fully-random`,
-      "IP saddr . IP daddr @hairpin masquerade fully-random",
+      // Without a Service in between, a node that is an endpoint keeps its source port when it connects to itself.
+      "ct status dnat IP saddr . IP daddr @hairpin masquerade fully-random",
     ],
   },
   "filter-forward": { hook: "type filter hook forward priority 0", rules: ["ct state new jump endpoints-check"] },

@@ -11,6 +11,8 @@ export function planStaleFlows(ports: readonly ServicePort[], flows: readonly Fl
   const endpointsByTarget = new Map<string, ReadonlySet<string>>();
   for (const port of ports) {
     const endpoints = new Set(endpointsOf(port));
+    // As upstream, a UDP client keeps its endpoint until there is another.
+    if (port.protocol === "udp" && endpoints.size === 0) continue;
     for (const ip of [...port.clusterIPs, ...port.externalIPs]) endpointsByTarget.set(`${port.protocol} ${ip}:${port.port}`, endpoints);
     for (const ip of port.nodePort === undefined ? [] : nodeIPs)
       endpointsByTarget.set(`${port.protocol} ${ip}:${port.nodePort}`, endpoints);

@@ -140,6 +140,16 @@ describeNeeding(["root", "ip", "nft", "conntrack"], "rules in the kernel", () =>
     expect(inNamespace(scripts(["198.51.100.0/24"]), askMany("10.96.0.7", 80, 40))).toEqual(["10.244.1.2", "10.244.1.3"]);
   });
 
+  it("leave a connection alone that an endpoint makes to its own address", () => {
+    const rules = planRules([port({ clusterEndpoints: [{ ip: "10.200.1.1", port: 9000, isLocal: true }] })], options);
+    const client = `async () => {
+      const net = require("node:net");
+      return new Promise((resolve) => net.createServer((socket) => resolve(socket.remotePort))
+        .listen(9000, "10.200.1.1", () => net.connect({ host: "10.200.1.1", port: 9000, localPort: 40000 })));
+    }`;
+    expect(inNamespace([formatFullSync(rules, options)], client)).toBe(40_000);
+  });
+
   it("serve a node port on the node's address", () => {
     const rules = planRules([port({ clusterEndpoints: two, nodePort: 30_080 })], options);
     expect(inNamespace([formatFullSync(rules, options)], askMany("10.200.1.1", 30_080, 40))).toEqual(["10.244.1.2", "10.244.1.3"]);
