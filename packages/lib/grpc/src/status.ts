@@ -18,3 +18,24 @@ export const grpcStatus = {
   DATA_LOSS: 15,
   UNAUTHENTICATED: 16,
 } as const;
+
+const byHTTPStatus: Readonly<Record<number, number>> = {
+  400: grpcStatus.INVALID_ARGUMENT,
+  401: grpcStatus.UNAUTHENTICATED,
+  403: grpcStatus.PERMISSION_DENIED,
+  404: grpcStatus.NOT_FOUND,
+  405: grpcStatus.UNIMPLEMENTED,
+  406: grpcStatus.INVALID_ARGUMENT,
+  409: grpcStatus.ABORTED,
+  410: grpcStatus.OUT_OF_RANGE,
+  413: grpcStatus.RESOURCE_EXHAUSTED,
+  415: grpcStatus.INVALID_ARGUMENT,
+  422: grpcStatus.INVALID_ARGUMENT,
+  429: grpcStatus.RESOURCE_EXHAUSTED,
+  503: grpcStatus.UNAVAILABLE,
+  504: grpcStatus.DEADLINE_EXCEEDED,
+};
+
+/** The nearest code to the HTTP status and reason of a Kubernetes Status. */
+export const grpcCodeOf = ({ code = 0, reason }: { readonly code?: number; readonly reason?: string }): number =>
+  reason === "AlreadyExists" ? grpcStatus.ALREADY_EXISTS : (byHTTPStatus[code] ?? grpcStatus.INTERNAL);

@@ -37,8 +37,7 @@ export function answerQuestion(
     const name = asked.toLowerCase().replace(/\.$/, "");
     const isInZone = name === domain || name.endsWith(`.${domain}`);
     const fixed = hosts && findFixed(name, hosts);
-    const found: Found =
-      fixed === undefined ? lookUp(name, isInZone, view, domain) : { records: [{ type: "A", data: fixed }] };
+    const found: Found = fixed === undefined ? lookUp(name, isInZone, view, domain) : { records: [{ type: "A", data: fixed }] };
     if (found === undefined && !isInZone)
       return { rcode: "NXDOMAIN", answers: aliases, authorities: [], additionals: [], outside: asked.replace(/\.$/, "") };
     if (found === undefined) return aliases.length > 0 ? noRecords : { ...noRecords, rcode: "NXDOMAIN" };

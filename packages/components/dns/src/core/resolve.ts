@@ -75,7 +75,7 @@ function askCluster(question: Question, { zones, fallthrough, disabledZone, ttl 
   if (zones.length > 0 && isIn(reverseZones) && !isIn(zones)) return undefined;
   const isDisabled = disabledZone !== undefined && isInZone(name, disabledZone);
   const found = isDisabled ? missing : sources.cluster(question);
-  const withTTL = (records: readonly DNSRecord[]): DNSRecord[] => 
+  const withTTL = (records: readonly DNSRecord[]): DNSRecord[] =>
     records.map((record) => (record.type === "SOA" ? { ...record, ttl, data: { ...record.data, minimum: ttl } } : { ...record, ttl }));
   const isMissing = found.rcode === "NXDOMAIN" && found.answers.length === 0;
   if (isMissing && isIn(fallthrough)) return undefined;

@@ -126,7 +126,13 @@ describe("stale flows", () => {
     const udp = ports.map((port) => ({ ...port, protocol: "udp" as const }));
     const flows = [flow("10.96.0.7", 80, "10.244.0.9", "udp")];
     expect(planStaleFlows(udp, flows, [])).toEqual(flows);
-    expect(planStaleFlows(udp.map((port) => ({ ...port, servingEndpoints: [] })), flows, [])).toEqual([]);
+    expect(
+      planStaleFlows(
+        udp.map((port) => ({ ...port, servingEndpoints: [] })),
+        flows,
+        [],
+      ),
+    ).toEqual([]);
   });
 
   it("come about when UDP is served at an address for the first time, or again", () => {

@@ -2,6 +2,7 @@
 import { parseAPIVersion, type Status } from "@lenj/apimachinery";
 import { envelopeAround, isEnvelope, parseExactJSON, readEnvelope, stringifyExactJSON } from "@lenj/apimachinery/schema";
 import { type Bytes, concatBytes, decodeUTF8, encodeUTF8 } from "@lenj/base/bytes";
+import { Reader, tag, wireType } from "@lenj/base/wire";
 import { ContentType, type ListChunk, type WatchEvent, WatchEvent_Type, type Object as WireObject } from "@lenj/proto/lenj";
 
 export const protobufType = "application/vnd.kubernetes.protobuf";
@@ -27,22 +28,14 @@ export function decodeBody(data: Bytes, accept: ContentType): Pick<WireObject, "
   return { contentType: accept, data: accept === message ? readEnvelope(data).raw : data };
 }
 
-/** The values of one field. Lists, events and Status have only varints and fields with a length. */
 function fieldsOf(bytes: Bytes, field: number): (Bytes | number)[] {
   const values: (Bytes | number)[] = [];
-  let at = 0;
-  const readVarint = (): number => {
-    for (let value = 0, scale = 1; ; scale *= 0x80) {
-      const byte = bytes[at++] ?? 0;
-      value += (byte & 0x7f) * scale;
-      if (byte < 0x80) return value;
-    }
-  };
-  while (at < bytes.length) {
-    const [tag, size] = [readVarint(), readVarint()];
-    const isVarint = (tag & 7) === 0;
-    if (tag >> 3 === field) values.push(isVarint ? size : bytes.subarray(at, at + size));
-    if (!isVarint) at += size;
+  const reader = Reader.create(bytes);
+  while (reader.pos < reader.len) {
+    const key = reader.uint32();
+    if (key === tag(field, wireType.bytes)) values.push(reader.bytes() as Bytes);
+    else if (key === tag(field, wireType.varint)) values.push(reader.int32());
+    else reader.skipType(key & 7);
   }
   return values;
 }

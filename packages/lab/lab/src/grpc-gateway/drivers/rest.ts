@@ -8,7 +8,7 @@ import { buffer } from "node:stream/consumers";
 import type { Status } from "@lenj/apimachinery";
 import { attempt, messageOf } from "@lenj/base";
 import type { RpcCall, RpcPeer, RpcServerStream, RpcStatus } from "@lenj/grpc";
-import { grpcStatus } from "@lenj/grpc/status";
+import { grpcCodeOf, grpcStatus } from "@lenj/grpc/status";
 import type { SwitchedConnection } from "@lenj/streaming";
 import type { Lab } from "../../state/drivers/lab-state.js";
 import { apiserverPorts, clusterAddress } from "../../topology/addresses.js";
@@ -28,24 +28,6 @@ export interface RestRequest {
   readonly body?: { readonly type: string; readonly data: Uint8Array };
 }
 
-/** Those of Lenj's API server. */
-const grpcCodes: Readonly<Record<number, number>> = {
-  400: grpcStatus.INVALID_ARGUMENT,
-  401: grpcStatus.UNAUTHENTICATED,
-  403: grpcStatus.PERMISSION_DENIED,
-  404: grpcStatus.NOT_FOUND,
-  405: grpcStatus.UNIMPLEMENTED,
-  406: grpcStatus.INVALID_ARGUMENT,
-  409: grpcStatus.ABORTED,
-  410: grpcStatus.OUT_OF_RANGE,
-  413: grpcStatus.RESOURCE_EXHAUSTED,
-  415: grpcStatus.INVALID_ARGUMENT,
-  422: grpcStatus.INVALID_ARGUMENT,
-  429: grpcStatus.RESOURCE_EXHAUSTED,
-  503: grpcStatus.UNAVAILABLE,
-  504: grpcStatus.DEADLINE_EXCEEDED,
-};
-
 export class RefusedError extends Error {
   override readonly name = "RefusedError";
 
@@ -61,9 +43,8 @@ export const unsupported = (feature: string): RefusedError =>
 export function rpcStatusOf(error: unknown): RpcStatus {
   if (!(error instanceof RefusedError)) return { code: grpcStatus.UNAVAILABLE, details: messageOf(error) };
   const { status } = error;
-  const code = status.reason === "AlreadyExists" ? grpcStatus.ALREADY_EXISTS : (grpcCodes[status.code ?? 0] ?? grpcStatus.INTERNAL);
   const whole = { kind: "Status", apiVersion: "v1", status: "Failure", ...status };
-  return { code, details: error.message, fields: [["lenj-status-bin", Buffer.from(JSON.stringify(whole))]] };
+  return { code: grpcCodeOf(status), details: error.message, fields: [["lenj-status-bin", Buffer.from(JSON.stringify(whole))]] };
 }
 
 export class RestClient {
