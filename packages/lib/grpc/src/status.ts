@@ -37,5 +37,5 @@ const byHTTPStatus: Readonly<Record<number, number>> = {
 };
 
 /** The nearest code to the HTTP status and reason of a Kubernetes Status. */
-export const grpcCodeOf = ({ code = 0, reason }: { readonly code?: number; readonly reason?: string }): number =>
+export const grpcCodeOf = ({ code = 0, reason }: { readonly code?: number; readonly reason?: string | undefined }): number =>
   reason === "AlreadyExists" ? grpcStatus.ALREADY_EXISTS : (byHTTPStatus[code] ?? grpcStatus.INTERNAL);
