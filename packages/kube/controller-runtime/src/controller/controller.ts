@@ -46,6 +46,7 @@ export function defineController<Observed extends { readonly object: KubeObject 
     logger: ports.logger,
     metrics: ports.queueMetrics(name),
     rateLimiter: new ExponentialRateLimiter(definition.retryDelay),
+    retriesMax: definition.retriesMax,
     isReady: async (signal) => {
       for (const cache of caches) await cache.whenSynced(signal);
     },
@@ -112,6 +113,7 @@ export function defineController<Observed extends { readonly object: KubeObject 
       if (status !== undefined) await writeStatus(key, object, { status, annotations: {} }, { signal, causes });
       return undefined;
     }
+    if (failure !== undefined) plan.failureEvents?.(failure).forEach(record);
     const status = plan.status?.(failure, written);
     const outcome = formatOutcome({ plan, failure, statusBefore: (object as { status?: unknown }).status, status });
     if (outcome !== undefined) logger.info("Decided", { kind: definition.kind, object: key, outcome });

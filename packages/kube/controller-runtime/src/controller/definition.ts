@@ -81,6 +81,8 @@ export interface ControllerDefinition<Observed extends { readonly object: KubeOb
   readonly workers?: number;
   /** The delay before a failed key is retried starts at `baseMs` and doubles up to `maxMs`. Default: from 5 ms to 1000 s. */
   readonly retryDelay?: { readonly baseMs: number; readonly maxMs: number };
+  /** A key that has been retried this often in a row waits for its next event. Default: no limit. */
+  readonly retriesMax?: number;
   /** A plan's `requeueAfterMs` only postpones its writes, which therefore keep their causes. Default: false. */
   readonly keepsCauses?: boolean;
   /** Write the status also if a terminating namespace refuses a create. Needed where finalizers wait for the status. Default: false. */

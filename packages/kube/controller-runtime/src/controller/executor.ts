@@ -4,6 +4,7 @@
 // X2. The first failure ends the plan, unless its action says otherwise. NotFound is a failure only for a create.
 // X3. Nothing can be created in a terminating namespace; that ends the plan, but is neither reported nor retried.
 // X4. AlreadyExists means that the cache is behind: the key is retried, and no failure event is recorded.
+// X5. Updates of one object run in order, each on the resource version that the previous one gave it.
 
 import { invariant, type Logger } from "@lenj/base";
 import { allowListeners } from "@lenj/base/listeners";
@@ -45,9 +46,16 @@ export async function executeActions(actions: readonly Action[], ports: Executio
   if (actions.length > 1) allowListeners(signal, 2 * actions.length);
   let failure: ActionFailure | undefined;
   let isStopped = false;
+  const versions = new Map<string | undefined, string | undefined>();
   const run = async (action: Action): Promise<void> => {
     try {
-      await execute(action, ports, signal);
+      const uid = updatedUID(action);
+      const { object } = action;
+      const resourceVersion = versions.get(uid);
+      const next =
+        resourceVersion === undefined ? action : { ...action, object: { ...object, metadata: { ...object.metadata, resourceVersion } } };
+      const written = await execute(next, ports, signal);
+      if (uid !== undefined) versions.set(uid, written?.metadata?.resourceVersion);
     } catch (error) {
       if (action.onFailure === "ignore") return;
       failure ??= { action, error: error as Error };
@@ -66,18 +74,21 @@ export async function executeActions(actions: readonly Action[], ports: Executio
 /** There was no response, or a server error. */
 const isUnconfirmed = (error: unknown): boolean => isApiError(error) && (error.code === 0 || error.code >= 500);
 
+const updatedUID = ({ verb, object }: Action): string | undefined => (verb === "update" ? object.metadata?.uid : undefined);
+
 function groupsOf(actions: readonly Action[]): Action[][] {
   const groups: Action[][] = [];
   for (const action of actions) {
     const last = groups.at(-1);
     const isSameKind = last?.[0]?.verb === action.verb && qualifiedResource(last[0].resource) === qualifiedResource(action.resource);
-    if (isSameKind) last.push(action);
+    const uid = updatedUID(action);
+    if (isSameKind && (uid === undefined || !last.some((other) => updatedUID(other) === uid))) last.push(action);
     else groups.push([action]);
   }
   return groups;
 }
 
-async function execute(action: Action, ports: ExecutionPorts, signal: AbortSignal): Promise<void> {
+async function execute(action: Action, ports: ExecutionPorts, signal: AbortSignal): Promise<KubeObject | undefined> {
   const { report, resource, because } = action;
   invariant(because !== "", () => `${action.verb} of ${qualifiedResource(resource)} without a reason`);
   ports.logger.debug("Executing", { verb: action.verb, resource: qualifiedResource(resource), object: objectName(action.object), because });
@@ -87,11 +98,12 @@ async function execute(action: Action, ports: ExecutionPorts, signal: AbortSigna
     const written = await send(action, ports, signal);
     const done = report?.done;
     if (done !== undefined) record("Normal", done.reason, "message" in done ? done.message : `${done.text}${written.metadata?.name ?? ""}`);
+    return written;
   } catch (error) {
     if (isNotFound(error) && action.verb !== "create") {
       // An earlier attempt, whose response was lost, may have removed its last finalizer.
       if (action.object.metadata?.deletionTimestamp !== undefined) ports.onDeleted(action, true);
-      return;
+      return undefined;
     }
     if (action.verb !== "delete" && isUnconfirmed(error)) ports.onUnconfirmed(action);
     if (report?.failed !== undefined && isApiError(error) && !isNamespaceTerminating(error) && !isAlreadyExists(error))

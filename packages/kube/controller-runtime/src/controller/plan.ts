@@ -27,7 +27,7 @@ interface ActionBase {
 export type Action = ActionBase &
   (
     | { readonly verb: "create"; readonly object: KubeObject }
-    /** The object's resource version is the precondition. */
+    /** The object's resource version is the precondition, or that of the plan's previous update of the object. */
     | { readonly verb: "update"; readonly object: KubeObject; readonly subresource?: string }
     /** The UID of `object` is a precondition; the body may add a resource version. */
     | {
@@ -82,6 +82,8 @@ export interface Plan {
   readonly annotations?: Readonly<Record<string, string>>;
   /** Recorded before the actions run, whatever their result. */
   readonly events?: readonly PlannedEvent[];
+  /** Recorded if an action fails, after the event of its own report. */
+  readonly failureEvents?: (failure: ActionFailure) => readonly PlannedEvent[];
   /** Recorded only after all actions and the status update have succeeded. */
   readonly outcomeEvents?: readonly PlannedEvent[];
   /**

@@ -35,7 +35,7 @@ export interface ReconcileResult {
  * - If it resolves with nothing, the key's backoff is reset, and the key is not reconciled until it is enqueued again.
  * - If it resolves with `requeueAfterMs`, the backoff is reset, and the key is enqueued after that delay.
  * - If it rejects with a {@link TerminalError}, the error is logged, and the key is not retried.
- * - If it rejects with any other error, the key is retried after the rate limiter's delay, with no limit on attempts. An `ApiError` is
+ * - If it rejects with any other error, the key is retried after the rate limiter's delay, at most `retriesMax` times. An `ApiError` is
  *   logged at debug level, because conflicts are routine; another error is logged as a warning with its stack, at the first attempt. A key
  *   that fails for 10 s (30 s for conflicts) is logged as "Reconcile keeps failing", and later as "Reconcile recovered".
  */
@@ -55,6 +55,8 @@ export interface ReconcileLoopOptions {
   readonly metrics?: QueueMetrics;
   /** Sets the delay before a failed key is retried. Default: 5 ms, doubling with each failure of that key up to 1000 s. */
   readonly rateLimiter?: RateLimiter;
+  /** A key that has been retried this often in a row waits for its next event. Default: no limit. */
+  readonly retriesMax?: number | undefined;
   /** Names the object of a key that keeps failing. The empty key stands for the whole controller. Default: the key, without a kind. */
   readonly objectOf?: ObjectOfKey;
 }
@@ -141,7 +143,7 @@ export class ReconcileLoop {
     } catch (error) {
       if (signal.aborted) return;
       const fields = { object: item, reconcileID, error: messageOf(error) };
-      if (error instanceof TerminalError) {
+      if (error instanceof TerminalError || this.queue.attempts(item) === this.#options.retriesMax) {
         this.#logger.error("Reconcile failed, will not retry", fields);
         this.queue.forget(item);
         this.#failures.forget(item);
