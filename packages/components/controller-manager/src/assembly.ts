@@ -2,7 +2,7 @@
 //
 // Owns:  informers, identities and controllers; close() ends them, work first.
 // Not:   the client (its maker closes it), who leads (see main.ts).
-import { type Clock, type Logger, type Random, TaskGroup, whenAborted } from "@lenj/base";
+import { type Clock, kubernetesRelease, type Logger, type Random, TaskGroup, whenAborted } from "@lenj/base";
 import type { FailingReconcile, JournalReader } from "@lenj/base/journal";
 import { type ApiClient, type DiscoveryClient, InformerFactory } from "@lenj/client";
 import type { QueueMetrics } from "@lenj/controller-runtime";
@@ -27,6 +27,9 @@ export interface ControllerManagerPorts {
   readonly random: Random;
   readonly logger: Logger;
   readonly queueMetrics: (name: string) => QueueMetrics;
+  /** Absent: the default release and its gates. */
+  readonly emulation?: ControllerContext["emulation"] | undefined;
+  readonly timeZone?: ControllerContext["timeZone"];
   /** Absent: jobs are not counted. */
   readonly metrics?: Registry;
   /** Where provisioned volumes are; without them claims wait for volumes that somebody else makes. */
@@ -61,6 +64,8 @@ export function createControllerManager(
     random,
     logger,
     config,
+    emulation: ports.emulation ?? { release: kubernetesRelease, gates: {} },
+    timeZone: ports.timeZone,
     queueMetrics,
     metrics,
     volumeFolders,

@@ -3,6 +3,7 @@
 import type { Clock, Logger, Random } from "@lenj/base";
 import type { FailingReconcile } from "@lenj/base/journal";
 import type { ApiClient, EventRecorder, InformerFactory } from "@lenj/client";
+import type { Emulation } from "@lenj/component-base/emulation";
 import type { SigningRequest, SigningTerms } from "@lenj/component-base/pki";
 import type { QueueMetrics } from "@lenj/controller-runtime";
 import type { Registry } from "prom-client";
@@ -18,6 +19,10 @@ export interface ControllerContext {
   readonly random: Random;
   readonly logger: Logger;
   readonly config: ControllerManagerConfig;
+  /** The release and the feature gates whose behaviour the controllers have. */
+  readonly emulation: Emulation;
+  /** The zone of a CronJob that names none. Undefined: UTC. */
+  readonly timeZone?: string | undefined;
   readonly recorder: (component: string) => EventRecorder;
   readonly queueMetrics: (name: string) => QueueMetrics;
   /** For what controllers count beside their queues; undefined: nobody reads it. */

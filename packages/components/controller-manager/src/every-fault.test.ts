@@ -9,7 +9,9 @@ import { storageScenarios } from "./testing/api-faults/storage-scenarios.js";
 import { workloadScenarios } from "./testing/api-faults/workload-scenarios.js";
 
 const scenarios: Readonly<Record<string, Scenario>> = { ...workloadScenarios, ...clusterScenarios, ...storageScenarios };
-const aliases = controllerRegistry.map(({ alias }) => alias);
+/** The expander only records Events. */
+const writers = controllerRegistry.filter(({ alias }) => alias !== "persistentvolume-expander");
+const aliases = writers.map(({ alias }) => alias);
 
 const references = new Map<string, Run>();
 async function referenceOf(alias: string): Promise<Run> {
@@ -72,7 +74,7 @@ const isNoWrite = (resource: string): boolean => /^events$|\/(finalizers|restric
 it("the scenarios use every write permission of the controllers' roles", async () => {
   const unused: Record<string, string[]> = {};
   for (const { name, rules } of controllerRoles) {
-    const users = controllerRegistry.filter(({ account }) => name === `system:controller:${account}`);
+    const users = writers.filter(({ account }) => name === `system:controller:${account}`);
     const seen = new Set<string>();
     for (const { alias } of users)
       for (const { verb, resource, subresource } of (await referenceOf(alias)).writes.slice(0, -1).flat())

@@ -72,27 +72,15 @@ export function claimActions<T extends KubeObject>(
   owner: KubeObject,
   { kind, resource, finalizer }: ClaimKind,
 ): Action[] {
-  const patch = (object: T, ownerReferences: metav1.OwnerReference[], because: string): Action => {
-    const { resourceVersion, finalizers = [] } = object.metadata ?? {};
-    const others = finalizers.filter((name) => name !== finalizer);
-    const isAdopted = ownerReferences.some(({ uid }) => uid === owner.metadata?.uid);
-    const kept = finalizer === undefined ? {} : { finalizers: isAdopted ? [...others, finalizer] : others };
-    return { verb: "patch", type: "merge", resource, object, body: { metadata: { resourceVersion, ownerReferences, ...kept } }, because };
+  const patch = (object: T, reference: object, finalizers: string, because: string): Action => {
+    const metadata = { ownerReferences: [reference], ...(finalizer !== undefined && { [finalizers]: [finalizer] }) };
+    return { verb: "patch", type: "strategic", resource, object, body: { metadata }, because };
   };
+  const removal = { $patch: "delete", uid: owner.metadata?.uid };
   return [
     ...adopt.map((object) =>
-      patch(
-        object,
-        [...(object.metadata?.ownerReferences ?? []), controllerReference(owner, kind)],
-        "it has no controller and matches the selector",
-      ),
+      patch(object, controllerReference(owner, kind), "finalizers", "it has no controller and matches the selector"),
     ),
-    ...release.map((object) =>
-      patch(
-        object,
-        (object.metadata?.ownerReferences ?? []).filter(({ uid }) => uid !== owner.metadata?.uid),
-        "it no longer matches the selector",
-      ),
-    ),
+    ...release.map((object) => patch(object, removal, "$deleteFromPrimitiveList/finalizers", "it no longer matches the selector")),
   ];
 }

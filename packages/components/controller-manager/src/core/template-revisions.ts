@@ -79,13 +79,29 @@ export function forgetRevisions(
     .map((object) => ({ verb: "delete", resource: resources.controllerRevisions, object, because: "revisionHistoryLimit is exceeded" }));
 }
 
-/** Another template has the name that a new revision would get: a higher collision count gives the next try another one. */
-export function isRevisionCollision(
-  failure: ActionFailure | undefined,
+export type RevisionNamed = (name: string) => appsv1.ControllerRevision | undefined;
+
+/** A revision that has the name and the template already is used as it is, whoever controls it. */
+export function createRevision(
+  object: appsv1.ControllerRevision,
   template: corev1.PodTemplateSpec,
-  revisionNamed: (name: string) => appsv1.ControllerRevision | undefined,
-): boolean {
-  if (failure?.action.verb !== "create" || failure.action.resource !== resources.controllerRevisions) return false;
-  const existing = isAlreadyExists(failure.error) ? revisionNamed(failure.action.object.metadata?.name ?? "") : undefined;
-  return existing !== undefined && !holdsTemplate(existing, template);
+  revisionNamed: RevisionNamed,
+): Action[] {
+  const existing = revisionNamed(object.metadata?.name ?? "");
+  if (existing !== undefined && holdsTemplate(existing, template)) return [];
+  return [{ verb: "create", resource: resources.controllerRevisions, object, because: "no revision has the current pod template" }];
+}
+
+/**
+ * The status of a set whose current revision could not be stored: its generation does not count as observed. If another template has the
+ * revision's name, a higher collision count gives the next attempt another one.
+ */
+export function statusWithoutRevision(
+  { spec, status }: appsv1.DaemonSet | appsv1.StatefulSet,
+  { action, error }: ActionFailure,
+  revisionNamed: RevisionNamed,
+): object | undefined {
+  const existing = isAlreadyExists(error) ? revisionNamed(action.object.metadata?.name ?? "") : undefined;
+  if (existing === undefined || holdsTemplate(existing, spec?.template ?? {})) return undefined;
+  return { ...status, collisionCount: (status?.collisionCount ?? 0) + 1 };
 }

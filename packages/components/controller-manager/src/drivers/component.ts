@@ -22,7 +22,7 @@ import { openLocalPaths } from "./local-paths.js";
 import { openVolumeFolders } from "./volume-directories.js";
 
 async function start(options: ControllerManagerOptions, component: ComponentContext): Promise<RunningComponent> {
-  const { logger, clock, random, metrics, health } = component;
+  const { logger, clock, random, metrics, health, emulation } = component;
   const clientConfig = { ...(await loadKubeconfig(options.kubeconfig)), userAgent: componentAgent("kube-controller-manager") };
   registerBuildInfo(metrics, emulatedVersion());
   const onRequest = createClientMetrics(metrics);
@@ -46,6 +46,8 @@ async function start(options: ControllerManagerOptions, component: ComponentCont
       logger,
       queueMetrics: createQueueMetrics(metrics),
       metrics,
+      emulation,
+      timeZone: localTimeZone(),
       volumeFolders:
         options.volumeFolder === "" ? undefined : (options.fakeVolumes ? fakeVolumes : openVolumeFolders)(options.volumeFolder),
       localPaths: options.localPathNodeRoot === "" ? undefined : openLocalPaths(options.localPathNodeRoot, options.localPathMount),
@@ -89,6 +91,12 @@ async function start(options: ControllerManagerOptions, component: ComponentCont
       await client.close();
     },
   };
+}
+
+/** The first use of Intl costs a process 5 MB, so a zone that is always UTC is not looked up. */
+function localTimeZone(): string | undefined {
+  const isUTC = [0, 6].every((month) => new Date(new Date().getFullYear(), month).getTimezoneOffset() === 0);
+  return isUTC ? undefined : new Intl.DateTimeFormat().resolvedOptions().timeZone;
 }
 
 function candidacy(

@@ -1,6 +1,7 @@
 // What an owner may claim. Source: pkg/controller/controller_ref_manager.go.
 import { ignoring } from "@lenj/base";
 import { type ApiClient, type GroupVersionResource, isNotFound, type KubeObject } from "@lenj/client";
+import { PlanProblem } from "@lenj/controller-runtime";
 import { type Claims, type Membership, planClaims } from "../core/owner.js";
 
 export interface ClaimScope<T extends KubeObject> extends Membership<T> {
@@ -10,7 +11,10 @@ export interface ClaimScope<T extends KubeObject> extends Membership<T> {
   readonly candidates: readonly T[];
 }
 
-/** Before anything is adopted the api-server is asked: a stale cache must not make a deleted owner, or a namesake, adopt. */
+/**
+ * Before anything is adopted, the owner is read from the API server. If it is being deleted or is gone, the reconcile fails: the owner must
+ * neither adopt the objects that its deletion orphaned, nor replace them.
+ */
 export async function observeClaims<T extends KubeObject>(
   client: ApiClient,
   scope: ClaimScope<T>,
@@ -22,5 +26,6 @@ export async function observeClaims<T extends KubeObject>(
   const { namespace, name = "", uid } = owner.metadata ?? {};
   const key = { name, ...(namespace !== undefined && { namespace }) };
   const live = await client.get<KubeObject>(resource, key, { signal }).catch(ignoring(isNotFound));
-  return live?.metadata?.uid === uid && live?.metadata?.deletionTimestamp === undefined ? claims : { ...claims, adopt: [] };
+  if (live?.metadata?.uid === uid && live?.metadata?.deletionTimestamp === undefined) return claims;
+  throw new PlanProblem("the owner has just been deleted, and cannot adopt");
 }

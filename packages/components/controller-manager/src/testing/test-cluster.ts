@@ -3,7 +3,7 @@
 // C1. Each controller works under its own service account and has the rights that a new cluster gives it, and no others. close() rejects
 //     if one asked for more.
 import { TestServer } from "@lenj/apiserver/testing";
-import { type Logger, SeededRandom, silentLogger } from "@lenj/base";
+import { kubernetesRelease, type Logger, SeededRandom, silentLogger } from "@lenj/base";
 import { ManualClock } from "@lenj/base/testing";
 import { type ApiClient, type Discovery, InformerFactory } from "@lenj/client";
 import { settle } from "@lenj/client/testing";
@@ -30,6 +30,8 @@ export interface TestCluster {
 export interface TestClusterOptions {
   readonly controllers: readonly ControllerFactory[];
   readonly config?: Partial<ControllerManagerConfig>;
+  readonly release?: string;
+  readonly timeZone?: string;
   readonly logger?: Logger;
   readonly volumeFolders?: VolumeFolders;
   readonly localPaths?: ControllerContext["localPaths"];
@@ -67,6 +69,8 @@ export async function startTestCluster(
     random,
     logger,
     config: { ...defaultConfig, ...options.config },
+    emulation: { release: options.release ?? kubernetesRelease, gates: {} },
+    timeZone: options.timeZone,
     queueMetrics: () => noQueueMetrics,
     volumeFolders: options.volumeFolders,
     localPaths: options.localPaths,

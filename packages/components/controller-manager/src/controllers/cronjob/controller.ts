@@ -5,7 +5,6 @@ import { controllerOf } from "@lenj/client/object-state";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { batchv1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
-import { addControllerIndex } from "../../observe/index-names.js";
 import { measureSkew } from "./metrics.js";
 import { planCronJob } from "./plan.js";
 import { timetableOf } from "./schedule.js";
@@ -19,10 +18,9 @@ function isRescheduled(before: batchv1.CronJob | undefined, after: batchv1.CronJ
 }
 
 export function createCronJobController(context: ControllerContext): Controller {
-  const { client, informers, clock, config } = context;
+  const { client, informers, clock, config, timeZone: localZone } = context;
   const cronJobs = informers.informer<batchv1.CronJob>(resources.cronJobs);
   const jobs = informers.informer<batchv1.Job>(resources.jobs);
-  const jobIndex = addControllerIndex(jobs);
   if (context.metrics !== undefined) measureSkew(context.metrics, jobs);
   const loop = defineController(context, {
     apiVersion: "batch/v1",
@@ -41,7 +39,7 @@ export function createCronJobController(context: ControllerContext): Controller 
     observe: async (name, signal) => {
       const object = cronJobs.lister.getByKey(name);
       if (object === undefined) return undefined;
-      const { namespace = "", uid = "" } = object.metadata ?? {};
+      const { namespace = "" } = object.metadata ?? {};
       // An active job that is dropped from the status never returns to it, so the cache is not believed that one is gone.
       const uncached = new Map<string, batchv1.Job | undefined>();
       for (const { name: job = "" } of object.status?.active ?? [])
@@ -52,8 +50,9 @@ export function createCronJobController(context: ControllerContext): Controller 
           );
       return {
         object,
-        jobs: jobIndex.ofController(uid),
+        jobs: jobs.lister.list(namespace).filter((job) => controllerOf(job)?.name === object.metadata?.name),
         jobNamed: (wanted: string) => jobs.lister.get(namespace, wanted) ?? uncached.get(wanted),
+        localZone,
         nowMs: clock.wallMs(),
       };
     },
@@ -63,7 +62,7 @@ export function createCronJobController(context: ControllerContext): Controller 
   cronJobs.addHandler({
     onUpdate: (before, after) => {
       if (!isRescheduled(before, after)) return;
-      const { nextInMs = 0 } = timetableOf(after, clock.wallMs());
+      const { nextInMs = 0 } = timetableOf(after, clock.wallMs(), localZone);
       loop.queue.addAfter(objectName(after), untilWall(clock, Math.min(nextInMs, TIMER_MAX_MS)));
     },
   });

@@ -38,8 +38,8 @@ describe("formatScheduledTime()", () => {
 
 describe("cronjob controller", () => {
   let cluster: TestCluster;
-  const start = async (spec: Partial<batchv1.CronJobSpec> = {}): Promise<void> => {
-    cluster = await startTestCluster({ controllers: [createCronJobController] });
+  const start = async (spec: Partial<batchv1.CronJobSpec> = {}, timeZone = "UTC"): Promise<void> => {
+    cluster = await startTestCluster({ controllers: [createCronJobController], timeZone });
     const template = { spec: { restartPolicy: "Never" as const, containers: [{ name: "main", image: "work:1" }] } };
     await cluster.client.create<batchv1.CronJob>(resources.cronJobs, {
       apiVersion: "batch/v1",
@@ -187,5 +187,29 @@ describe("cronjob controller", () => {
     expect(jobs()).toEqual([]);
     await cluster.pass(60 * MINUTE_MS);
     expect(jobs()).toHaveLength(1);
+  });
+
+  it("runs by the controller manager's zone if it names none", async () => {
+    await start({ schedule: "0 * * * *" }, "Asia/Kolkata");
+    await cluster.pass(60 * MINUTE_MS);
+    expect((await status()).lastScheduleTime).toMatch(/:30:00Z$/);
+  });
+
+  it("does not make up for runs that lie more than two of their first gaps back", async () => {
+    await start({ schedule: "0 9,10 1 6 *" });
+    const body = { status: { lastScheduleTime: "2020-01-01T00:00:00Z" } };
+    await cluster.client.patch(resources.cronJobs, key, { type: "merge", body }, { subresource: "status" });
+    await cluster.pass(1_000);
+    expect(jobs()).toEqual([]);
+  });
+
+  it("counts a Job whose controller has its name, whatever that controller is", async () => {
+    await start({ schedule: "@yearly" });
+    const ownerReferences = [{ apiVersion: "v1", kind: "ConfigMap", name: key.name, uid: "other", controller: true }];
+    const template = { spec: { restartPolicy: "Never", containers: [{ name: "main", image: "work:1" }] } };
+    await cluster.client.seed(resources.jobs, { metadata: { ...key, ownerReferences }, spec: { template } } as batchv1.Job);
+    await cluster.client.patch(resources.cronJobs, key, { type: "merge", body: { spec: { suspend: true } } });
+    await cluster.pass(1_000);
+    expect(reasons()).toEqual(["UnexpectedJob"]);
   });
 });

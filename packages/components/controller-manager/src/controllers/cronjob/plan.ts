@@ -19,10 +19,11 @@ export const SCHEDULED_ANNOTATION = "batch.kubernetes.io/cronjob-scheduled-times
 
 export interface ObservedCronJob {
   readonly object: batchv1.CronJob;
-  /** Controlled by it. */
+  /** Those whose controller has its name. As upstream, neither the controller's kind nor its UID matters. */
   readonly jobs: readonly batchv1.Job[];
   /** In its namespace, whoever controls it. */
   readonly jobNamed: (name: string) => batchv1.Job | undefined;
+  readonly localZone: string | undefined;
   readonly nowMs: number;
 }
 
@@ -91,9 +92,9 @@ function reviewActive(
   return { active: known.filter(({ uid }) => !gone.has(uid)), events };
 }
 
-function planRun({ object: cronJob, jobNamed, nowMs }: ObservedCronJob, active: readonly corev1.ObjectReference[]): RunStep {
+function planRun({ object: cronJob, jobNamed, localZone, nowMs }: ObservedCronJob, active: readonly corev1.ObjectReference[]): RunStep {
   if (cronJob.metadata?.deletionTimestamp !== undefined) return { events: [], replaced: [] };
-  const { due, nextInMs, warning } = timetableOf(cronJob, nowMs);
+  const { due, nextInMs, warning } = timetableOf(cronJob, nowMs, localZone);
   const events: PlannedEvent[] = warning === undefined ? [] : [warning];
   const idle: RunStep = { events, replaced: [], requeueAfterMs: nextInMs };
   if (due === undefined) return idle;

@@ -17,7 +17,8 @@ export interface Timetable {
   readonly warning?: PlannedEvent;
 }
 
-export function timetableOf({ metadata, spec, status }: batchv1.CronJob, nowMs: number): Timetable {
+/** `localZone` is for a CronJob without `timeZone`. */
+export function timetableOf({ metadata, spec, status }: batchv1.CronJob, nowMs: number, localZone: string | undefined): Timetable {
   const { schedule: text = "", timeZone, startingDeadlineSeconds } = spec ?? {};
   const warn = (reason: string, message: string): Timetable => ({ warning: { type: "Warning", reason, message } });
   if (timeZone !== undefined && !isTimeZone(timeZone))
@@ -25,7 +26,7 @@ export function timetableOf({ metadata, spec, status }: batchv1.CronJob, nowMs: 
   if (spec?.suspend === true) return {};
   let schedule: CronSchedule;
   try {
-    schedule = parseCronSchedule(text, timeZone);
+    schedule = parseCronSchedule(text, timeZone ?? localZone);
   } catch (error) {
     return warn("UnparseableSchedule", `unparseable schedule: ${JSON.stringify(text)} : ${(error as Error).message}`);
   }
@@ -35,5 +36,6 @@ export function timetableOf({ metadata, spec, status }: batchv1.CronJob, nowMs: 
   if (nextMs === undefined)
     return warn("InvalidSchedule", `invalid schedule: ${text} : time difference between two schedules is less than 1 second`);
   const deadlineMs = startingDeadlineSeconds === undefined ? 0 : nowMs - startingDeadlineSeconds * 1000;
-  return { due: findDueRun(schedule, Math.max(lastMs, deadlineMs), nowMs), nextInMs: nextMs - nowMs + SLACK_MS };
+  const due = findDueRun(schedule, Math.max(lastMs, deadlineMs), nowMs);
+  return { due: due?.isOverlooked ? undefined : due, nextInMs: nextMs - nowMs + SLACK_MS };
 }

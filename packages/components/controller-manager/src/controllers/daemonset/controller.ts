@@ -26,19 +26,20 @@ export function createDaemonSetController(context: ControllerContext): Controlle
   const selectorOf = ({ spec }: appsv1.DaemonSet): Selector => compileLabelSelector(spec?.selector);
   const ownersOf = ownerNames(sets, KIND.kind, selectorOf);
 
-  /** Sets that lack a pod on this node, have one that may not stay, or count it wrongly. */
-  function setsConcernedBy(node: corev1.Node): string[] {
-    const name = node.metadata?.name ?? "";
+  /** Sets that lack a pod on this node, have one that may not stay, or count it wrongly. A deleted node counts until its pod is gone. */
+  function setsConcernedBy({ metadata }: corev1.Node): string[] {
+    const name = metadata?.name ?? "";
+    const node = nodes.lister.getByKey(name);
+    if (node === undefined) return [];
     // One that has ended waits to be replaced.
     const living = podsOn(name).filter((pod) => !isPodFinished(pod));
     const served = new Set(living.map((pod) => controllerOf(pod)?.uid));
-    const exists = nodes.lister.getByKey(name) !== undefined;
     return sets.lister
       .list()
       .filter((set) => {
         const { shouldRun, mayStay } = fitsOf(set)(node);
         const hasPod = served.has(set.metadata?.uid);
-        return !exists || (hasPod ? !mayStay || (set.status?.numberMisscheduled ?? 0) > 0 : shouldRun);
+        return hasPod ? !mayStay || (set.status?.numberMisscheduled ?? 0) > 0 : shouldRun;
       })
       .map(objectName);
   }
@@ -49,6 +50,7 @@ export function createDaemonSetController(context: ControllerContext): Controlle
     component: "daemonset-controller",
     resource,
     workers: config.concurrentDaemonSetSyncs,
+    writesStatusWhileTerminating: true,
     watches: [
       watch(sets, itself),
       watch(pods, ownersOf),

@@ -199,6 +199,7 @@ describe("DaemonSet controller", () => {
     await step(cluster);
     expect(pods(cluster).map(nodeOf)).toEqual(["b", "d"]);
     await cluster.client.delete(resources.nodes, { name: "d" });
+    await cluster.client.delete(resources.pods, { ...key, name: pods(cluster)[1]?.metadata?.name ?? "" });
     await cluster.pass(1_000);
     expect(status(cluster)).toMatchObject({ desiredNumberScheduled: 1 });
     await cluster.close();
@@ -279,5 +280,38 @@ describe("DaemonSet controller", () => {
     const events = cluster.client.objects<corev1.Event>(resources.events).map(({ message }) => message);
     expect(events).toContainEqual(expect.stringMatching(/^Found failed daemon pod kube-system\/agent-\w+ on node a, will try to kill it$/));
     await cluster.close();
+  });
+});
+
+describe("a DaemonSet with one node", () => {
+  let cluster: TestCluster;
+  const pods = () => cluster.client.objects<corev1.Pod>(resources.pods);
+  const status = () => cluster.client.objects<appsv1.DaemonSet>(resources.daemonSets)[0]?.status;
+  beforeEach(async () => {
+    cluster = await startTestCluster({ controllers: [createDaemonSetController] });
+    await cluster.client.seed(resources.nodes, node("a"));
+    await cluster.client.create(resources.daemonSets, daemonSet());
+    await cluster.pass(1_000);
+  });
+  afterEach(() => cluster.close());
+
+  it("counts a deleted node until its next event", async () => {
+    await cluster.client.delete(resources.nodes, { name: "a" });
+    await cluster.pass(1_000);
+    expect(status()?.desiredNumberScheduled).toBe(1);
+  });
+
+  it("keeps an adopted pod that is meant for no node", async () => {
+    const { metadata, spec } = daemonSet().spec?.template ?? {};
+    await cluster.client.seed(resources.pods, { metadata: { ...metadata, ...key }, spec } as corev1.Pod);
+    await cluster.pass(1_000);
+    expect(pods().map(({ metadata }) => metadata?.ownerReferences?.length)).toEqual([1, 1]);
+  });
+
+  it("uses the revision that its predecessor left behind", async () => {
+    await cluster.client.delete(resources.daemonSets, key);
+    await cluster.client.create(resources.daemonSets, daemonSet());
+    await cluster.pass(1_000);
+    expect(pods()).toHaveLength(2);
   });
 });

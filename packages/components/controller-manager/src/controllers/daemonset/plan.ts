@@ -10,7 +10,7 @@ import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { type Claims, claimActions } from "../../core/owner.js";
 import { podCreation, podDeletion } from "../../core/pod-reports.js";
 import { nextAvailableInMs } from "../../core/pod-state.js";
-import { isRevisionCollision } from "../../core/template-revisions.js";
+import { type RevisionNamed, statusWithoutRevision } from "../../core/template-revisions.js";
 import { DAEMON_SET_KIND, daemonPod, fitsOf, isUpdatedPod, nodeOf } from "./daemon-pods.js";
 import { type NodeRules, type NodeState, planNode } from "./nodes.js";
 import { planRevisions } from "./revisions.js";
@@ -26,7 +26,7 @@ export interface ObservedDaemonSet {
   readonly revisions: Claims<appsv1.ControllerRevision>;
   readonly nodes: readonly corev1.Node[];
   readonly failedDueMs: NodeRules["failedDueMs"];
-  readonly revisionNamed: (name: string) => appsv1.ControllerRevision | undefined;
+  readonly revisionNamed: RevisionNamed;
   readonly nowMs: number;
 }
 
@@ -47,7 +47,7 @@ export function planDaemonSet(observed: ObservedDaemonSet): Plan {
   ];
   if (claiming.length > 0) return { actions: claiming };
   const pods = observed.pods.owned;
-  const revisions = planRevisions(set, observed.revisions.owned, pods);
+  const revisions = planRevisions(set, observed.revisions.owned, pods, observed.revisionNamed);
   const rules: NodeRules = {
     allowsSurge: surgeOf(set, 1) > 0,
     minReadySeconds: set.spec?.minReadySeconds ?? 0,
@@ -57,8 +57,8 @@ export function planDaemonSet(observed: ObservedDaemonSet): Plan {
   };
   const nodes = nodeStates(observed);
   const steps = nodes.map((node) => ({ name: node.name, ...planNode(node, rules) }));
-  const isKnown = new Set(observed.nodes.map(({ metadata }) => metadata?.name ?? ""));
-  const stranded = pods.filter((pod) => !pod.spec?.nodeName && !isKnown.has(nodeOf(pod) ?? ""));
+  const isKnown = new Set(observed.nodes.map(({ metadata }) => metadata?.name));
+  const stranded = pods.filter((pod) => !pod.spec?.nodeName && nodeOf(pod) !== undefined && !isKnown.has(nodeOf(pod)));
   const lacking = steps.filter(({ needsPod }) => needsPod).map(({ name }) => name);
   const managing = podActions(set, revisions.hash, {
     create: { nodes: lacking, because: "the node has no pod of the DaemonSet" },
@@ -74,12 +74,10 @@ export function planDaemonSet(observed: ObservedDaemonSet): Plan {
   return {
     actions: [...revisions.actions, ...managing, ...updating, ...revisions.forget],
     events: steps.flatMap(({ events }) => events),
-    status: (failure) => {
-      const status = daemonSetStatus(set, nodes, rules);
-      return isRevisionCollision(failure, set.spec?.template ?? {}, observed.revisionNamed)
-        ? { ...status, collisionCount: (status.collisionCount ?? 0) + 1 }
-        : status;
-    },
+    status: (failure) =>
+      failure !== undefined && revisions.actions.includes(failure.action)
+        ? statusWithoutRevision(set, failure, observed.revisionNamed)
+        : daemonSetStatus(set, nodes, rules),
     requeueAfterMs: waits.length === 0 ? undefined : Math.min(...waits),
   };
 }

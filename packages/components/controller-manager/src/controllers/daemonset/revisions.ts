@@ -4,7 +4,16 @@ import type { Action } from "@lenj/controller-runtime";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { controllerReference } from "../../core/owner.js";
 import { templateHash } from "../../core/template-hash.js";
-import { byRevision, forgetRevisions, holdsTemplate, REVISION_LABEL, renumbered, revisionOf } from "../../core/template-revisions.js";
+import {
+  byRevision,
+  createRevision,
+  forgetRevisions,
+  holdsTemplate,
+  REVISION_LABEL,
+  type RevisionNamed,
+  renumbered,
+  revisionOf,
+} from "../../core/template-revisions.js";
 import { DAEMON_SET_KIND } from "./daemon-pods.js";
 
 export interface DaemonRevisions {
@@ -19,6 +28,7 @@ export function planRevisions(
   set: appsv1.DaemonSet,
   revisions: readonly appsv1.ControllerRevision[],
   pods: readonly corev1.Pod[],
+  revisionNamed: RevisionNamed,
 ): DaemonRevisions {
   const template = set.spec?.template ?? {};
   const sorted = [...revisions].sort(byRevision);
@@ -30,8 +40,7 @@ export function planRevisions(
   const forget = forgetRevisions(old, old.length - (set.spec?.revisionHistoryLimit ?? 10), (revision) => used.has(hashOf(revision)));
   if (current === undefined) {
     const object = newRevision(set, number);
-    const because = "no revision has the current pod template";
-    return { hash: hashOf(object), actions: [{ verb: "create", resource: resources.controllerRevisions, object, because }], forget };
+    return { hash: hashOf(object), actions: createRevision(object, template, revisionNamed), forget };
   }
   const hash = hashOf(current);
   const renumbering = current.revision < number ? [renumbered(current, number, "the pod template was rolled back to this revision")] : [];

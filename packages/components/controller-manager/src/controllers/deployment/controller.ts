@@ -36,6 +36,8 @@ export function createDeploymentController(context: ControllerContext): Controll
     component: "deployment-controller",
     resource: resources.deployments,
     workers: context.config.concurrentDeploymentSyncs,
+    // Source: maxRetries in deployment_controller.go. The last retry comes after 164 seconds.
+    retriesMax: 15,
     watches: [
       watch(deployments, itself),
       watch(replicaSets, ownersOf),

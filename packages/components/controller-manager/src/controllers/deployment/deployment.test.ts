@@ -324,4 +324,51 @@ describe("deployment controller", () => {
     expect(cluster.client.calls.slice(writes).filter((call) => call.resource !== "pods" && call.verb !== "watch")).toEqual([]);
     await cluster.close();
   });
+
+  it("stops retrying a refused write after 15 retries, until its next event", async () => {
+    const cluster = await start();
+    cluster.client.onCall = ({ verb, resource }) => {
+      if (verb === "create" && resource === "replicasets") throw new ApiError({ status: "Failure", code: 403, message: "denied" });
+    };
+    await cluster.client.create(resources.deployments, deployment());
+    await cluster.pass(200_000);
+    cluster.client.onCall = undefined;
+    await cluster.pass(2_000_000);
+    expect(sizes(cluster)).toEqual([]);
+    await cluster.client.patch(resources.deployments, key, { type: "merge", body: { metadata: { labels: { a: "b" } } } });
+    await cluster.pass();
+    expect(sizes(cluster)).toEqual([["web:1", 3, "1"]]);
+    await cluster.close();
+  });
+
+  it("D4 stores the conditions for a new ReplicaSet, a pause and its end before the generation counts as observed", async () => {
+    const cluster = await start();
+    await cluster.client.create(resources.deployments, deployment());
+    for (const paused of [true, false]) {
+      await rollOut(cluster);
+      await cluster.client.patch(resources.deployments, key, { type: "merge", body: { spec: { paused } } });
+    }
+    await cluster.pass();
+    const firstWith = (reason: string) =>
+      cluster.client.calls
+        .map(({ object }) => (object as appsv1.Deployment | undefined)?.status)
+        .find((status) => status?.conditions?.some((one) => one.reason === reason));
+    const generations = ["NewReplicaSetCreated", "DeploymentPaused", "DeploymentResumed"].map((one) => firstWith(one)?.observedGeneration);
+    expect(generations).toEqual([undefined, 1, 2]);
+    await cluster.close();
+  });
+
+  it("gives the current template a revision before it rolls back", async () => {
+    const cluster = await start();
+    await cluster.client.create(resources.deployments, deployment());
+    await rollOut(cluster);
+    const body = { ...setImage("web:2").body, metadata: { annotations: { "deprecated.deployment.rollback.to": "0" } } };
+    await cluster.client.patch(resources.deployments, key, { type: "merge", body });
+    await rollOut(cluster);
+    expect(sizes(cluster).sort()).toEqual([
+      ["web:1", 3, "3"],
+      ["web:2", 0, "2"],
+    ]);
+    await cluster.close();
+  });
 });

@@ -3,13 +3,13 @@
 // D1. The plan depends on nothing but what was observed; running it twice on the same state gives the same actions.
 // D2. At most one side (new or old ReplicaSets) changes size in one reconcile of a rollout; the other waits for its status.
 // D3. A ReplicaSet that still has or wants pods is never deleted.
+// D4. Pausing, resuming, a new ReplicaSet and new annotations of the current one are each stored before anything else is decided.
 // Source: pkg/controller/deployment/{deployment_controller,sync,recreate}.go.
-import type { appsv1 } from "@lenj/proto/k8s";
+import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { isSameJSON } from "../../core/canonical-json.js";
 import {
   applyRevision,
   byCreation,
-  desiredReplicas,
   draftOf,
   findNewReplicaSet,
   isRolling,
@@ -21,7 +21,8 @@ import {
   revisionOf,
   sumStatus,
 } from "./replica-sets.js";
-import { type CountAvailable, countAvailable, newReplicaSetSize, type ObservedPods, rollNew, rollOld } from "./rolling.js";
+import { rollbackTarget } from "./rollback.js";
+import { newReplicaSetSize, rollNew, rollOld } from "./rolling.js";
 import { isScalingEvent, scale } from "./scaling.js";
 import {
   type ConditionDraft,
@@ -44,10 +45,13 @@ export type DeploymentAction =
     }
   | { readonly verb: "deleteReplicaSet"; readonly replicaSet: appsv1.ReplicaSet; readonly because: string };
 
-export interface ObservedDeployment extends ObservedPods {
+export interface ObservedDeployment {
   readonly deployment: appsv1.Deployment;
   /** Those it controls. */
   readonly replicaSets: readonly appsv1.ReplicaSet[];
+  /** Pods by the UID of their ReplicaSet. */
+  readonly podsOf: (replicaSetUID: string) => readonly corev1.Pod[];
+  readonly nowMs: number;
 }
 
 export interface DeploymentPlan {
@@ -55,7 +59,7 @@ export interface DeploymentPlan {
   readonly status: appsv1.DeploymentStatus;
   /** Value of the revision annotation. */
   readonly revision: string | undefined;
-  readonly requeueAfterMs: number | undefined;
+  readonly requeueAfterMs?: number | undefined;
 }
 
 /** Working state of one planning. */
@@ -64,29 +68,34 @@ interface Draft extends ObservedDeployment {
   readonly old: ReplicaSetDraft[];
   conditions: readonly appsv1.DeploymentCondition[];
   revision: string | undefined;
-  /** When to look again although nothing may tell. */
-  lookAgainMs: number | undefined;
 }
 
-/** A pod that stops serving and serves again at once may leave no trace in the status of its ReplicaSet, and so wake nobody. */
-const STATUS_LAG_MS = 1_000;
-
 export function planDeployment(observed: ObservedDeployment): DeploymentPlan {
+  const { deployment, nowMs } = observed;
   const draft = startDraft(observed);
-  if (observed.deployment.metadata?.deletionTimestamp !== undefined) return finish(draft, calculateStatus(draft), []);
-  notePause(draft);
-  const isPaused = observed.deployment.spec?.paused === true;
-  if (isPaused || isScalingEvent(observed.deployment, allOf(draft))) {
-    if (draft.current !== undefined) adoptCurrent(draft, draft.current);
-    scale(observed.deployment, draft.current, draft.old);
-    return finish(draft, calculateStatus(draft), isPaused ? surplusReplicaSets(draft) : []);
+  const isLeaving = deployment.metadata?.deletionTimestamp !== undefined;
+  const step = (): DeploymentPlan => finish(draft, { ...deployment.status, conditions: [...draft.conditions] });
+  if (!isLeaving && notePause(draft)) return step();
+  if (draft.current !== undefined && adoptCurrent(draft, draft.current)) return step();
+  if (isLeaving) return finish(draft, calculateStatus(draft));
+  const isPaused = deployment.spec?.paused === true;
+  const isRollingBack = rollbackTarget(deployment) !== undefined;
+  if (isPaused || (!isRollingBack && isScalingEvent(deployment, allOf(draft)))) {
+    scale(deployment, draft.current, draft.old);
+    return finish(draft, calculateStatus(draft), isPaused);
   }
-  if (isRolling(observed.deployment)) planRolling(draft);
-  else planRecreate(draft);
+  const { current } = draft;
+  if (isRolling(deployment) || isRollingBack || stopOld(draft)) {
+    if (current === undefined) {
+      createCurrent(draft);
+      return step();
+    }
+    if (!rollNew(deployment, allOf(draft), current)) rollOld(deployment, draft.old, current);
+  }
   const status = rolloutStatus(draft);
   // History is deleted only after the status has shown the rollout as complete.
-  const isStored = isComplete(observed.deployment, observed.deployment.status ?? {});
-  return finish(draft, status, isStored ? surplusReplicaSets(draft) : []);
+  const isStored = isComplete(deployment, deployment.status ?? {});
+  return { ...finish(draft, status, isStored), requeueAfterMs: progressCheckAfterMs(deployment, status, nowMs) };
 }
 
 function startDraft(observed: ObservedDeployment): Draft {
@@ -98,7 +107,6 @@ function startDraft(observed: ObservedDeployment): Draft {
     old: replicaSets.filter((replicaSet) => replicaSet !== found).map((replicaSet) => draftOf(replicaSet)),
     conditions: deployment.status?.conditions ?? [],
     revision: deployment.metadata?.annotations?.[REVISION],
-    lookAgainMs: undefined,
   };
 }
 
@@ -110,42 +118,28 @@ function condition(draft: Draft, next: ConditionDraft): void {
   draft.conditions = withCondition(draft.conditions, next, draft.nowMs);
 }
 
-/** Pausing stops the progress clock; an expired deadline stays visible. */
-function notePause(draft: Draft): void {
+/** Pausing stops the progress clock; an expired deadline stays visible. True if the condition changes. */
+function notePause(draft: Draft): boolean {
   const { deployment } = draft;
-  const progressing = findCondition(draft.conditions, "Progressing");
-  if (deadlineSeconds(deployment) === undefined || progressing?.reason === "ProgressDeadlineExceeded") return;
+  const { reason } = findCondition(draft.conditions, "Progressing") ?? {};
   const isPaused = deployment.spec?.paused === true;
-  const wasPaused = progressing?.reason === "DeploymentPaused";
-  if (isPaused && !wasPaused)
-    condition(draft, { type: "Progressing", status: "Unknown", reason: "DeploymentPaused", message: "Deployment is paused" });
-  if (!isPaused && wasPaused)
-    condition(draft, { type: "Progressing", status: "Unknown", reason: "DeploymentResumed", message: "Deployment is resumed" });
+  if (deadlineSeconds(deployment) === undefined || reason === "ProgressDeadlineExceeded" || isPaused === (reason === "DeploymentPaused"))
+    return false;
+  const state = isPaused ? "Paused" : "Resumed";
+  condition(draft, {
+    type: "Progressing",
+    status: "Unknown",
+    reason: `Deployment${state}`,
+    message: `Deployment is ${state.toLowerCase()}`,
+  });
+  return true;
 }
 
-function planRolling(draft: Draft): void {
-  const current = ensureCurrent(draft);
-  if (current.isNew) return;
-  if (rollNew(draft.deployment, allOf(draft), current)) return;
-  const count = countAvailable(draft);
-  if (!rollOld(draft.deployment, { old: draft.old, current }, count) && isStatusBehind(draft, count)) draft.lookAgainMs = STATUS_LAG_MS;
-}
-
-function isStatusBehind(draft: Draft, count: CountAvailable): boolean {
-  return allOf(draft).some((replicaSet) => count(replicaSet) !== (replicaSet.object.status?.availableReplicas ?? 0));
-}
-
-function planRecreate(draft: Draft): void {
-  if (draft.current !== undefined) adoptCurrent(draft, draft.current);
+/** The first half of Recreate. True if no old pod is left. */
+function stopOld(draft: Draft): boolean {
   const active = draft.old.filter((old) => old.replicas > 0);
-  if (active.length > 0) {
-    for (const old of active) resize(old, 0, draft.deployment, "strategy is Recreate");
-    return;
-  }
-  if (hasOldPods(draft)) return;
-  const current = ensureCurrent(draft);
-  const replicas = desiredReplicas(draft.deployment);
-  if (current.replicas !== replicas) resize(current, replicas, draft.deployment, `spec.replicas is ${replicas}`);
+  for (const old of active) resize(old, 0, draft.deployment, "strategy is Recreate");
+  return active.length === 0 && !hasOldPods(draft);
 }
 
 /** Pods of old ReplicaSets that may still run; only finished ones do not count. */
@@ -156,16 +150,11 @@ function hasOldPods({ old, podsOf }: Draft): boolean {
   );
 }
 
-function ensureCurrent(draft: Draft): ReplicaSetDraft {
-  if (draft.current !== undefined) {
-    adoptCurrent(draft, draft.current);
-    return draft.current;
-  }
+function createCurrent(draft: Draft): void {
   const current = draftOf(newReplicaSet(draft.deployment), true);
   draft.current = current;
   applyRevision(current, draft.deployment, nextRevision(draft.old.map((old) => old.object)));
   current.replicas = newReplicaSetSize(draft.deployment, allOf(draft), current);
-  current.because = "no ReplicaSet has the current pod template";
   draft.revision = current.annotations[REVISION];
   if (deadlineSeconds(draft.deployment) !== undefined) {
     condition(draft, {
@@ -175,11 +164,10 @@ function ensureCurrent(draft: Draft): ReplicaSetDraft {
       message: `Created new replica set "${current.object.metadata?.name}"`,
     });
   }
-  return current;
 }
 
-/** An existing ReplicaSet that has the template becomes the newest revision: that is what a rollback is. */
-function adoptCurrent(draft: Draft, current: ReplicaSetDraft): void {
+/** An existing ReplicaSet that has the template becomes the newest revision: that is what a rollback is. True if it changes. */
+function adoptCurrent(draft: Draft, current: ReplicaSetDraft): boolean {
   applyRevision(current, draft.deployment, nextRevision(draft.old.map((old) => old.object)));
   current.minReadySeconds = draft.deployment.spec?.minReadySeconds ?? 0;
   draft.revision = current.annotations[REVISION];
@@ -191,6 +179,7 @@ function adoptCurrent(draft: Draft, current: ReplicaSetDraft): void {
       message: `Found new replica set "${current.object.metadata?.name}"`,
     });
   }
+  return actionsFor(current).length > 0;
 }
 
 /** Old ReplicaSets beyond the history limit that have no pods left, oldest revision first. */
@@ -211,29 +200,26 @@ function isObserved({ metadata, status }: appsv1.ReplicaSet): boolean {
   return (metadata?.generation ?? 0) <= (status?.observedGeneration ?? 0);
 }
 
-function finish(draft: Draft, status: appsv1.DeploymentStatus, surplus: readonly appsv1.ReplicaSet[]): DeploymentPlan {
-  const writes = allOf(draft).flatMap((replicaSet) => actionFor(replicaSet));
-  const deletions = surplus.map(
+function finish(draft: Draft, status: appsv1.DeploymentStatus, deletesHistory = false): DeploymentPlan {
+  const deletions = (deletesHistory ? surplusReplicaSets(draft) : []).map(
     (replicaSet): DeploymentAction => ({ verb: "deleteReplicaSet", replicaSet, because: "revisionHistoryLimit is exceeded" }),
   );
-  return {
-    actions: [...writes, ...deletions],
-    status,
-    revision: draft.revision,
-    requeueAfterMs: draft.lookAgainMs ?? progressCheckAfterMs(draft.deployment, status, draft.nowMs),
-  };
+  return { actions: [...allOf(draft).flatMap(actionsFor), ...deletions], status, revision: draft.revision };
 }
 
-function actionFor(draft: ReplicaSetDraft): DeploymentAction[] {
-  const { object, replicas, minReadySeconds, annotations, because } = draft;
-  const spec = { ...object.spec, replicas, minReadySeconds } as appsv1.ReplicaSetSpec;
-  const next: appsv1.ReplicaSet = { ...object, metadata: { ...object.metadata, annotations }, spec };
-  if (draft.isNew) return [{ verb: "createReplicaSet", replicaSet: next, because }];
-  const isSame =
-    replicas === (object.spec?.replicas ?? 0) &&
-    minReadySeconds === (object.spec?.minReadySeconds ?? 0) &&
-    isSameJSON(annotations, object.metadata?.annotations ?? {});
-  if (isSame) return [];
-  const reason = because || "annotations or minReadySeconds of the Deployment changed";
-  return [{ verb: "updateReplicaSet", replicaSet: next, previousReplicas: object.spec?.replicas ?? 0, because: reason }];
+function actionsFor({ object, isNew, replicas, minReadySeconds, annotations, resizes }: ReplicaSetDraft): DeploymentAction[] {
+  const sized = (size: number): appsv1.ReplicaSet => ({
+    ...object,
+    metadata: { ...object.metadata, annotations },
+    spec: { ...object.spec, replicas: size, minReadySeconds } as appsv1.ReplicaSetSpec,
+  });
+  if (isNew) return [{ verb: "createReplicaSet", replicaSet: sized(replicas), because: "no ReplicaSet has the current pod template" }];
+  const isSame = minReadySeconds === (object.spec?.minReadySeconds ?? 0) && isSameJSON(annotations, object.metadata?.annotations ?? {});
+  const unsized = isSame ? [] : [{ from: replicas, to: replicas, because: "annotations or minReadySeconds of the Deployment changed" }];
+  return (resizes.length > 0 ? resizes : unsized).map(({ from, to, because }) => ({
+    verb: "updateReplicaSet",
+    replicaSet: sized(to),
+    previousReplicas: from,
+    because,
+  }));
 }

@@ -36,8 +36,8 @@ export interface ReplicaSetDraft {
   replicas: number;
   minReadySeconds: number;
   annotations: Record<string, string>;
-  /** Why its size changes; empty while it does not. */
-  because: string;
+  /** Each is one update, in this order. */
+  readonly resizes: { readonly from: number; readonly to: number; readonly because: string }[];
 }
 
 export function draftOf(object: appsv1.ReplicaSet, isNew = false): ReplicaSetDraft {
@@ -47,7 +47,7 @@ export function draftOf(object: appsv1.ReplicaSet, isNew = false): ReplicaSetDra
     replicas: object.spec?.replicas ?? 0,
     minReadySeconds: object.spec?.minReadySeconds ?? 0,
     annotations: { ...object.metadata?.annotations },
-    because: "",
+    resizes: [],
   };
 }
 
@@ -183,7 +183,7 @@ export function annotatedSize(draft: ReplicaSetDraft): { readonly desired: numbe
 export function resize(draft: ReplicaSetDraft, replicas: number, deployment: appsv1.Deployment, because: string): boolean {
   applySizeAnnotations(draft, deployment);
   if (draft.replicas === replicas) return false;
+  draft.resizes.push({ from: draft.replicas, to: replicas, because });
   draft.replicas = replicas;
-  draft.because = because;
   return true;
 }

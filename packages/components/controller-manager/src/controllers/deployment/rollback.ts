@@ -5,10 +5,18 @@ import type { appsv1 } from "@lenj/proto/k8s";
 import { findNewReplicaSet, HASH_LABEL, isInherited, nextRevision, ROLLBACK_TO, revisionOf } from "./replica-sets.js";
 
 /** Undefined: none is asked for, or the Deployment is paused or being deleted. */
+export function rollbackTarget({ metadata, spec }: appsv1.Deployment): bigint | undefined {
+  const asked = metadata?.annotations?.[ROLLBACK_TO] ?? "";
+  return /^[+-]?\d+$/.test(asked) && spec?.paused !== true && metadata?.deletionTimestamp === undefined ? BigInt(asked) : undefined;
+}
+
+/** The current template gets its ReplicaSet first, and so stays in the history. */
 export function planRollback(deployment: appsv1.Deployment, replicaSets: readonly appsv1.ReplicaSet[]): Plan | undefined {
-  const { name = "", deletionTimestamp } = deployment.metadata ?? {};
-  const { [ROLLBACK_TO]: asked = "", ...annotations } = deployment.metadata?.annotations ?? {};
-  if (!/^[+-]?\d+$/.test(asked) || deployment.spec?.paused === true || deletionTimestamp !== undefined) return undefined;
+  const asked = rollbackTarget(deployment);
+  const current = asked === undefined ? undefined : findNewReplicaSet(deployment, replicaSets);
+  if (current === undefined) return undefined;
+  const { name = "" } = deployment.metadata ?? {};
+  const { [ROLLBACK_TO]: __, ...annotations } = deployment.metadata?.annotations ?? {};
   const update = (event: PlannedEvent, next: appsv1.Deployment = deployment, kept = annotations): Plan => {
     const object = { ...next, metadata: { ...next.metadata, annotations: kept } };
     return {
@@ -17,9 +25,8 @@ export function planRollback(deployment: appsv1.Deployment, replicaSets: readonl
     };
   };
   const refuse = (reason: string, message: string): Plan => update({ type: "Warning", reason, message });
-  const current = findNewReplicaSet(deployment, replicaSets);
   // Zero means the revision before the current one.
-  const revision = BigInt(asked) || nextRevision(replicaSets.filter((replicaSet) => replicaSet !== current)) - 1n;
+  const revision = asked || nextRevision(replicaSets.filter((replicaSet) => replicaSet !== current)) - 1n;
   if (revision === 0n) return refuse("DeploymentRollbackRevisionNotFound", "Unable to find last revision.");
   const target = replicaSets.find((replicaSet) => revisionOf(replicaSet) === revision);
   if (target === undefined) return refuse("DeploymentRollbackRevisionNotFound", "Unable to find the revision to rollback to.");

@@ -1,17 +1,12 @@
-import type { appsv1, corev1 } from "@lenj/proto/k8s";
+import type { appsv1 } from "@lenj/proto/k8s";
 import fc from "fast-check";
 import { planDeployment } from "./plan.js";
-import { desiredReplicas, maxSurge, maxUnavailable } from "./replica-sets.js";
+import { desiredReplicas, maxSurge, maxUnavailable, REVISION } from "./replica-sets.js";
 
 interface Model {
   deployment: appsv1.Deployment;
   replicaSets: appsv1.ReplicaSet[];
-  /** Pods that serve, by the uid of their ReplicaSet: its status may tell something older. */
-  serving: Map<string, number>;
 }
-
-const servingPods = (amount: number): corev1.Pod[] =>
-  Array.from({ length: amount }, () => ({ status: { phase: "Running", conditions: [{ type: "Ready", status: "True" }] } }));
 
 const steps = fc.record({
   replicas: fc.integer({ min: 1, max: 12 }),
@@ -23,8 +18,8 @@ const steps = fc.record({
     fc.integer({ min: 0, max: 5 }),
     fc.integer({ min: 0, max: 100 }).map((n) => `${n}%`),
   ),
-  // Each lets the pods of one ReplicaSet make some progress towards its size; the last number is what a late status says.
-  progress: fc.array(fc.tuple(fc.nat(3), fc.nat(3), fc.option(fc.nat(12), { nil: undefined })), { minLength: 5, maxLength: 60 }),
+  // Each lets the pods of one ReplicaSet make some progress towards its size.
+  progress: fc.array(fc.tuple(fc.nat(3), fc.nat(3)), { minLength: 5, maxLength: 60 }),
 });
 
 function start(replicas: number, surge: number | string, unavailable: number | string): Model {
@@ -49,12 +44,11 @@ function start(replicas: number, surge: number | string, unavailable: number | s
     spec: { replicas, selector: {}, template: template("1") },
     status: { replicas, readyReplicas: replicas, availableReplicas: replicas, observedGeneration: 1 },
   };
-  return { deployment, replicaSets: [old], serving: new Map([["rs-1", replicas]]) };
+  return { deployment, replicaSets: [old] };
 }
 
 function reconcile(model: Model): void {
-  const podsOf = (uid: string) => servingPods(model.serving.get(uid) ?? 0);
-  const plan = planDeployment({ deployment: model.deployment, replicaSets: model.replicaSets, podsOf, nowMs: 0 });
+  const plan = planDeployment({ deployment: model.deployment, replicaSets: model.replicaSets, podsOf: () => [], nowMs: 0 });
   for (const action of plan.actions) {
     if (action.verb === "createReplicaSet") {
       model.replicaSets.push({
@@ -73,35 +67,33 @@ function reconcile(model: Model): void {
 }
 
 /** Scaling down takes available pods away at once, the worst case; scaling up makes them available one by one. */
-function runPods(model: Model, which: number, amount: number, told?: number): void {
+function runPods(model: Model, which: number, amount: number): void {
   model.replicaSets = model.replicaSets.map((rs, at) => {
     const replicas = rs.spec?.replicas ?? 0;
-    const uid = rs.metadata?.uid ?? "";
-    const available = Math.min(model.serving.get(uid) ?? 0, replicas);
+    const available = Math.min(rs.status?.availableReplicas ?? 0, replicas);
     const grown = at === which % model.replicaSets.length ? Math.min(replicas, available + amount) : available;
-    model.serving.set(uid, grown);
-    return { ...rs, status: { replicas, readyReplicas: told ?? grown, availableReplicas: told ?? grown } };
+    return { ...rs, status: { replicas, readyReplicas: grown, availableReplicas: grown } };
   });
 }
 
 describe("planDeployment() rolling update", () => {
-  it("RU1 RU2 RU4 never has more pods than replicas + maxSurge nor fewer available than replicas - maxUnavailable, and ends", () => {
+  it("RU1 RU2 never has more pods than replicas + maxSurge nor fewer available than replicas - maxUnavailable, and ends", () => {
     fc.assert(
       fc.property(steps, ({ replicas, surge, unavailable, progress }) => {
         const model = start(replicas, surge, unavailable);
         const check = (): void => {
           const total = model.replicaSets.reduce((sum, rs) => sum + (rs.spec?.replicas ?? 0), 0);
           const available = model.replicaSets.reduce(
-            (sum, rs) => sum + Math.min(model.serving.get(rs.metadata?.uid ?? "") ?? 0, rs.spec?.replicas ?? 0),
+            (sum, rs) => sum + Math.min(rs.status?.availableReplicas ?? 0, rs.spec?.replicas ?? 0),
             0,
           );
           expect(total).toBeLessThanOrEqual(desiredReplicas(model.deployment) + maxSurge(model.deployment));
           expect(available).toBeGreaterThanOrEqual(desiredReplicas(model.deployment) - maxUnavailable(model.deployment));
         };
-        for (const [which, amount, told] of progress) {
+        for (const [which, amount] of progress) {
           reconcile(model);
           check();
-          runPods(model, which, amount, told);
+          runPods(model, which, amount);
           check();
         }
         for (let round = 0; round < 100; round += 1) {
@@ -119,37 +111,27 @@ describe("planDeployment() rolling update", () => {
   });
 });
 
-describe("planDeployment() between two statuses", () => {
-  const { deployment, replicaSets } = start(2, 1, 0);
+describe("planDeployment() in the middle of a rollout", () => {
+  const { deployment, replicaSets } = start(4, 2, 0);
   const old = replicaSets[0] as appsv1.ReplicaSet;
-  const template = deployment.spec?.template ?? {};
   const current: appsv1.ReplicaSet = {
-    metadata: { name: "web-2", uid: "rs-2", creationTimestamp: "2026-01-02T00:00:00Z" },
-    spec: { replicas: 1, selector: {}, template },
-    status: { replicas: 1, availableReplicas: 0 },
+    metadata: { name: "web-2", uid: "rs-2", creationTimestamp: "2026-01-02T00:00:00Z", annotations: { [REVISION]: "2" } },
+    spec: { replicas: 2, selector: {}, template: deployment.spec?.template ?? {} },
+    status: { replicas: 2, availableReplicas: 2 },
   };
-  const plan = (first: appsv1.ReplicaSet, serving: number) =>
+  const oldSizes = (availableReplicas: number) =>
     planDeployment({
       deployment,
-      replicaSets: [first, current],
-      podsOf: (uid) => (uid === "rs-1" ? servingPods(serving) : []),
+      replicaSets: [{ ...old, status: { replicas: 4, availableReplicas } }, current],
+      podsOf: () => [],
       nowMs: 0,
-    });
-  const sizesOf = ({ actions }: ReturnType<typeof plan>) =>
-    actions.flatMap((action) =>
-      action.verb === "updateReplicaSet" && action.replicaSet.metadata?.uid === "rs-1" ? [action.replicaSet.spec?.replicas] : [],
-    );
+    }).actions.map(({ replicaSet }) => replicaSet.spec?.replicas);
 
-  test("pods that are about to go after a scaling down count no more", () => {
-    expect(sizesOf(plan({ ...old, spec: { replicas: 2, selector: {}, template: old.spec?.template ?? {} } }, 6))).toEqual([]);
+  it("RU4 goes by the status, and waits while that counts more pods than the old ReplicaSet wants", () => {
+    expect([oldSizes(4), oldSizes(5)]).toEqual([[2], []]);
   });
 
-  test("pods that came up after the status was written stay", () => {
-    expect(sizesOf(plan({ ...old, status: { replicas: 2, availableReplicas: 1 } }, 2))).toEqual([]);
-  });
-
-  test("a pod that failed after the status was written is missed, and the plan looks again soon: no event may tell", () => {
-    const late = plan(old, 1);
-    expect([sizesOf(late), late.requeueAfterMs]).toEqual([[], 1_000]);
+  it("RU3 removes the unavailable pods in an update of their own", () => {
+    expect(oldSizes(3)).toEqual([3, 2]);
   });
 });

@@ -37,7 +37,6 @@ const observe = (object: policyv1.PodDisruptionBudget, pods: corev1.Pod[], repli
   pods,
   scale: { replicas },
   unmanagedPods: [],
-  sharedPods: [],
   nowMs,
 });
 
@@ -151,4 +150,26 @@ describe("disruption controller", () => {
     expect(read()).toMatchObject({ expectedPods: 4, currentHealthy: 3, disruptionsAllowed: 0 });
     await cluster.close();
   });
+});
+
+it("a change of a pod's labels reconciles only the budgets that select it afterwards, and warns if there are several", async () => {
+  const cluster = await startTestCluster({ controllers: [createDisruptionController] });
+  await cluster.client.seed(resources.pods, pod("a"));
+  for (const [name, app] of [
+    ["web", "web"],
+    ["x", "other"],
+    ["y", "other"],
+  ] as const)
+    await cluster.client.create(resources.podDisruptionBudgets, {
+      ...budget({ minAvailable: 0, selector: { matchLabels: { app } } }),
+      metadata: { namespace: "shop", name },
+    });
+  await cluster.pass(1_000);
+  const body = { metadata: { labels: { app: "other" } } };
+  await cluster.client.patch(resources.pods, { namespace: "shop", name: "a" }, { type: "merge", body });
+  await cluster.pass(1_000);
+  const budgets = cluster.client.objects<policyv1.PodDisruptionBudget>(resources.podDisruptionBudgets);
+  expect(budgets.map(({ status }) => status?.currentHealthy)).toEqual([1, 1, 1]);
+  expect(cluster.client.objects<corev1.Event>(resources.events).map(({ reason }) => reason)).toContain("MultiplePodDisruptionBudgets");
+  await cluster.close();
 });

@@ -22,14 +22,12 @@ export interface ObservedBudget {
   readonly scale: { readonly replicas: number } | { readonly error: string };
   /** Pods without a controller: nobody can say how many of them there should be. */
   readonly unmanagedPods: readonly corev1.Pod[];
-  /** Pods that another budget selects, too, while this one is the first by name. */
-  readonly sharedPods: readonly corev1.Pod[];
   readonly nowMs: number;
 }
 
 export function planBudget(observed: ObservedBudget): Plan {
-  const { object: budget, pods, sharedPods, nowMs } = observed;
-  const events: PlannedEvent[] = sharedPods.map((pod) => aboutPod(pod, "MultiplePodDisruptionBudgets", sharedText(pod, budget)));
+  const { object: budget, pods, nowMs } = observed;
+  const events: PlannedEvent[] = [];
   if (pods.length === 0) events.push({ type: "Normal", reason: "NoPods", message: "No matching pods found" });
   const expected = expectedPods(observed);
   if ("error" in expected) {
@@ -134,11 +132,6 @@ function withCondition(
 
 function aboutPod(object: corev1.Pod, reason: string, message: string): PlannedEvent {
   return { about: { object, apiVersion: "v1", kind: "Pod" }, type: "Warning", reason, message };
-}
-
-function sharedText(pod: corev1.Pod, budget: policyv1.PodDisruptionBudget): string {
-  const { namespace = "", name = "" } = pod.metadata ?? {};
-  return `Pod "${namespace}"/"${name}" matches multiple PodDisruptionBudgets.  Chose "${budget.metadata?.name ?? ""}" arbitrarily.`;
 }
 
 /** Upstream prints the namespace twice. */

@@ -61,7 +61,7 @@ export class ScaleReader {
   }
 
   #findCached(owner: metav1.OwnerReference, namespace: string): { readonly uid: string; readonly replicas: number } | undefined {
-    const cache = ["v1", "apps/v1"].includes(owner.apiVersion) ? this.#byKind.get(owner.kind) : undefined;
+    const cache = /^(apps\/|extensions\/|[^/]*$)/.test(owner.apiVersion) ? this.#byKind.get(owner.kind) : undefined;
     const object = cache?.lister.get(namespace, owner.name);
     if (object?.metadata?.uid !== owner.uid) return undefined;
     // A Deployment says how many pods its ReplicaSets have together.
@@ -70,7 +70,7 @@ export class ScaleReader {
   }
 
   async #readScale(owner: metav1.OwnerReference, namespace: string, signal: AbortSignal) {
-    const entry = (await this.#catalog.read({ maxAgeMs: CATALOG_AGE_MAX_MS, signal })).findByKind(owner.apiVersion, owner.kind);
+    const entry = (await this.#catalog.read({ maxAgeMs: CATALOG_AGE_MAX_MS, signal })).findServed(owner.apiVersion, owner.kind);
     if (entry === undefined) return `no matches for kind "${owner.kind}" in version "${owner.apiVersion}"`;
     const { group, version, resource } = entry;
     if (!entry.subresources.includes("scale")) return `${qualifiedResource(entry)} does not implement the scale subresource`;

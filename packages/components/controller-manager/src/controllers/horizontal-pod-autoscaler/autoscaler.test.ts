@@ -125,6 +125,8 @@ describe("planAutoscaler()", () => {
     history: noHistory,
     nowMs,
     settings: {
+      release: "1.36",
+      scalesToZero: false,
       syncPeriodMs: 15_000,
       tolerance: 0.1,
       downscaleStabilizationMs: 0,
@@ -224,6 +226,26 @@ describe("planAutoscaler()", () => {
     const { size, status } = outcome(observed({ spec: { metrics: [spec] }, pods: ["a", "b"].map(withSidecar), readings: [reading] }));
     expect(size).toEqual({ replicas: 3 });
     expect(status.currentMetrics).toEqual([{ type: spec.type, ...shown }]);
+  });
+
+  it("gives no reason for a change that only an earlier recommendation asks for", () => {
+    const { actions } = planAutoscaler(observed({ history: { recommendations: [{ replicas: 3, atMs: nowMs }], rescales: [] } }));
+    expect(actions?.[0]?.report?.done).toMatchObject({ message: "New size: 3; reason: " });
+  });
+
+  it("from 1.36 leaves zero only if it scaled to zero itself", () => {
+    const queue = { type: "External", external: { metric: { name: "queue" }, target: { type: "Value", value: "1" } } } as const;
+    const base = observed({ spec: { minReplicas: 0, metrics: [queue] } });
+    const plan = (replicas: number, total: number, status?: object) =>
+      planAutoscaler({
+        ...base,
+        object: { ...base.object, status } as autoscalingv2.HorizontalPodAutoscaler,
+        target: { scale: { spec: { replicas }, status: { replicas, selector: "app=web" } }, resource: resources.deployments },
+        readings: [{ total }],
+        settings: { ...base.settings, scalesToZero: true },
+      });
+    const stopped = plan(2, 0).status?.(undefined, []);
+    expect([plan(0, 2_000).rescale, plan(0, 2_000, stopped).rescale]).toEqual([undefined, 2]);
   });
 
   it("has a tolerance for each direction where its behaviour names one", () => {

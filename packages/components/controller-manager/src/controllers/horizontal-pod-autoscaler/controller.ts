@@ -1,6 +1,7 @@
 // HorizontalPodAutoscaler controller: keeps the number of pods in step with their work.
 import { parseLabelSelector, type Selector } from "@lenj/apimachinery";
 import { qualifiedResource, resources } from "@lenj/client";
+import { isGateOn } from "@lenj/component-base/emulation";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { autoscalingv1, autoscalingv2, corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
@@ -22,7 +23,7 @@ function parseSelector(text: string): { readonly parsed?: Selector; readonly sel
 }
 
 export function createHorizontalPodAutoscaler(context: ControllerContext): Controller {
-  const { client, informers, catalog, clock, config } = context;
+  const { client, informers, catalog, clock, config, emulation } = context;
   const autoscalers = informers.informer<autoscalingv2.HorizontalPodAutoscaler>(resources.horizontalPodAutoscalers);
   const pods = informers.informer<corev1.Pod>(resources.pods);
   const memory = new AutoscalerMemory();
@@ -32,6 +33,8 @@ export function createHorizontalPodAutoscaler(context: ControllerContext): Contr
     downscaleStabilizationMs: config.horizontalPodAutoscalerDownscaleStabilizationMs,
     cpuInitializationMs: config.horizontalPodAutoscalerCPUInitializationPeriodMs,
     initialReadinessMs: config.horizontalPodAutoscalerInitialReadinessDelayMs,
+    release: emulation.release,
+    scalesToZero: isGateOn("HPAScaleToZero", emulation),
   };
 
   async function find(reference: autoscalingv2.CrossVersionObjectReference, signal: AbortSignal): Promise<CatalogEntry | undefined> {
@@ -63,8 +66,12 @@ export function createHorizontalPodAutoscaler(context: ControllerContext): Contr
     workers: config.concurrentHorizontalPodAutoscalerSyncs,
     retryDelay: { baseMs: settings.syncPeriodMs, maxMs: settings.syncPeriodMs },
     watches: [
-      // Only the clock starts a reconcile: a new autoscaler waits for one period, and a change for the next. Source: enqueueHPA.
+      // Before 1.37, only the clock starts a reconcile: a new autoscaler waits for one period, and a change for the next.
       watch(autoscalers, itself, { batchMs: settings.syncPeriodMs }),
+      watch(autoscalers, itself, {
+        predicate: (before, after) =>
+          settings.release >= "1.37" && (before === undefined || before.metadata?.generation !== after?.metadata?.generation),
+      }),
       watch(pods),
     ],
     observe: async (name, signal) => {
@@ -77,7 +84,7 @@ export function createHorizontalPodAutoscaler(context: ControllerContext): Contr
       const target = await readTarget(object, signal);
       const selector = "scale" in target ? (target.scale.status?.selector ?? "") : "";
       const { parsed, selectorError } = parseSelector(selector);
-      memory.onTargetRead(uid, parsed);
+      if (parsed !== undefined) memory.onSelector(uid, parsed);
       const names = new Map<autoscalingv2.CrossVersionObjectReference, string>();
       for (const described of (object.spec?.metrics ?? []).flatMap((metric) => metric.object?.describedObject ?? [])) {
         const entry = await find(described, signal);

@@ -15,10 +15,9 @@ export class AutoscalerMemory {
     return this.#selectors.get(uid);
   }
 
-  /** Undefined: its target is not there, or selects nothing. */
-  onTargetRead(uid: string, selector: Selector | undefined): void {
-    if (selector === undefined) this.#selectors.delete(uid);
-    else this.#selectors.set(uid, selector);
+  /** The last one stays known while the target cannot be read. */
+  onSelector(uid: string, selector: Selector): void {
+    this.#selectors.set(uid, selector);
   }
 
   of(uid: string, current: number, nowMs: number): History {

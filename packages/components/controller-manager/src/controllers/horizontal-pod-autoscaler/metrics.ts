@@ -38,6 +38,7 @@ export interface MetricFailure {
 
 export interface MetricQuestion extends Omit<PodsQuestion, "samples" | "isCPU"> {
   readonly statusReplicas: number;
+  readonly release: string;
 }
 
 export function propose(spec: autoscalingv2.MetricSpec, reading: Reading, question: MetricQuestion): Proposal | MetricFailure {
@@ -121,12 +122,12 @@ function proposeForResource(
 ): { readonly replicas: number; readonly current: autoscalingv2.MetricValueStatus } {
   const pods: PodsQuestion = { ...question, samples, isCPU: name === "cpu" };
   const counted = countedValues(pods);
-  const averageValue = textOf(averageOf(counted), name === "memory" ? "BinarySI" : "DecimalSI");
+  const averageValue = textOf(averageOf(counted), name === "memory" && question.release >= "1.34" ? "BinarySI" : "DecimalSI");
   if (target.averageValue !== undefined)
     return { replicas: replicasForPods(pods, averageMeasure(milliOf(target.averageValue))), current: { averageValue } };
   const percentage = target.averageUtilization;
   if (percentage === undefined)
-    throw new Error("invalid resource metric source: neither an average utilization target nor an average value target was set");
+    throw new Error("invalid resource metric source: neither an average utilization target nor an average value (usage) target was set");
   const requests = requestsOf(question.pods, name, container);
   const utilization = (values: ReadonlyMap<string, number>): number => {
     const requested = [...values.keys()].reduce((sum, pod) => sum + (requests.get(pod) ?? 0), 0);

@@ -8,7 +8,7 @@ type Autoscaler = autoscalingv2.HorizontalPodAutoscaler;
 
 export interface Neighbour {
   readonly autoscaler: Autoscaler;
-  /** Of its target, when that was last read; undefined: it has none, or was not read yet. */
+  /** Of its target, when that was last read; undefined: it never was. */
   readonly selector: Selector | undefined;
 }
 

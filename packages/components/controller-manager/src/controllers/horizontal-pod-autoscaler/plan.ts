@@ -15,6 +15,9 @@ export interface AutoscalerSettings {
   readonly downscaleStabilizationMs: number;
   readonly cpuInitializationMs: number;
   readonly initialReadinessMs: number;
+  readonly release: string;
+  /** The gate HPAScaleToZero. */
+  readonly scalesToZero: boolean;
 }
 
 export type ScaleTarget = { readonly error: string } | { readonly scale: autoscalingv1.Scale; readonly resource: GroupVersionResource };
@@ -85,20 +88,38 @@ export function planAutoscaler(observed: ObservedAutoscaler): AutoscalerPlan {
     ...(choice.recommendation !== undefined && { recommendation: choice.recommendation }),
     ...(change !== 0 && { rescale: change }),
     status: (failure) => {
-      const common = { currentReplicas: current, currentMetrics: [...choice.metrics] };
+      // An autoscaler has a generation only with the gate HPAGeneration.
+      const common = { currentReplicas: current, currentMetrics: [...choice.metrics], observedGeneration: object.metadata?.generation };
       if (failure !== undefined) {
         const message = `the HPA controller was unable to update the target scale: ${failure.error.message}`;
         const unable = { type: "AbleToScale", status: "False", reason: "FailedUpdateScale", message } as const;
         return statusWith([able, ...choice.conditions, unable], common);
       }
       const done = ableToScale("SucceededRescale", `the HPA controller was able to update the target scale to ${choice.replicas}`);
-      return statusWith([able, ...choice.conditions, ...(change === 0 ? [] : [done])], {
+      return statusWith([able, ...choice.conditions, ...(change === 0 ? [] : [done, ...scaledToZero(observed, choice.replicas)])], {
         ...common,
         ...(choice.isUndecided !== true && { desiredReplicas: choice.replicas }),
         ...(change !== 0 && { lastScaleTime: formatTime(nowMs) }),
       });
     },
   };
+}
+
+const hasMetricWithoutPods = ({ spec }: autoscalingv2.HorizontalPodAutoscaler): boolean =>
+  (spec?.metrics ?? []).some(({ type }) => type === "Object" || type === "External");
+
+/** From 1.36, this condition tells the autoscaler's own zero from one that a user set to pause it. */
+function scaledToZero({ settings }: ObservedAutoscaler, replicas: number): Condition[] {
+  if (!settings.scalesToZero || settings.release < "1.36") return [];
+  const [status, reason, did] =
+    replicas === 0 ? (["True", "ScaledToZero", "scaled"] as const) : (["False", "NotScaledToZero", "did not scale"] as const);
+  return [{ type: "ScaledToZero", status, reason, message: `the HPA controller ${did} the workload to zero` }];
+}
+
+function mayLeaveZero({ object, settings }: ObservedAutoscaler, min: number): boolean {
+  if (settings.release < "1.36") return min === 0;
+  const isOwnZero = (object.status?.conditions ?? []).some(({ type, status }) => type === "ScaledToZero" && status === "True");
+  return settings.scalesToZero && isOwnZero && (min !== 0 || hasMetricWithoutPods(object));
 }
 
 function choose(observed: ObservedAutoscaler, current: number): Choice {
@@ -111,12 +132,12 @@ function choose(observed: ObservedAutoscaler, current: number): Choice {
     events: [],
     metrics: [],
   });
-  if (current === 0 && min !== 0) {
+  if (current === 0 && !mayLeaveZero(observed, min)) {
     const message = "scaling is disabled since the replica count of the target is zero";
     return fixed(0, "", [{ type: "ScalingActive", status: "False", reason: "ScalingDisabled", message }]);
   }
   if (current > max) return fixed(max, "Current number of replicas above Spec.MaxReplicas");
-  if (current < min) return fixed(min, "Current number of replicas below Spec.MinReplicas");
+  if (current > 0 && current < min) return fixed(min, "Current number of replicas below Spec.MinReplicas");
   return chooseByMetrics(observed, { current, min, max });
 }
 
@@ -151,6 +172,7 @@ function chooseByMetrics(
       pods,
       currentReplicas: current,
       statusReplicas: scale.status?.replicas ?? current,
+      release: settings.release,
       tolerance: toleranceOf(behavior, settings.tolerance),
       initializationMs: settings.cpuInitializationMs,
       initialReadinessMs: settings.initialReadinessMs,
@@ -189,9 +211,10 @@ function chooseByMetrics(
     downscaleStabilizationMs: settings.downscaleStabilizationMs,
   });
   const message = `the HPA was able to successfully calculate a replica count from ${best?.name ?? ""}`;
+  const held = replicas < min ? "Current number of replicas below Spec.MinReplicas" : "";
   return {
-    replicas,
-    why: wanted > current ? `${best?.name ?? ""} above target` : "All metrics below target",
+    replicas: Math.max(replicas, min),
+    why: wanted > current ? `${best?.name ?? ""} above target` : wanted < current ? "All metrics below target" : held,
     conditions: [
       ableToScale(ability.reason, ability.message),
       { type: "ScalingActive", status: "True", reason: "ValidMetricFound", message },
@@ -211,7 +234,7 @@ function rescaling(scale: autoscalingv1.Scale, resource: GroupVersionResource, {
     subresource: "scale",
     // Without a version, as upstream repeats the update after each conflict.
     object: changed(scale, { metadata: { resourceVersion: null }, spec: { replicas } }),
-    because: why,
+    because: why || "recent recommendations differ from the current size",
     report: { done: { reason: "SuccessfulRescale", message: text }, failed: { reason: "FailedRescale", text: `${text}; error: ` } },
   };
 }

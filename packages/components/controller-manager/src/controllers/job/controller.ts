@@ -2,6 +2,7 @@
 import { compileLabelSelector, type Selector } from "@lenj/apimachinery";
 import { isNotFound, objectName, resources } from "@lenj/client";
 import { controllerOf } from "@lenj/client/object-state";
+import { isGateOn } from "@lenj/component-base/emulation";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { batchv1, corev1 } from "@lenj/proto/k8s";
 import { type Controller, type ControllerContext, joinControllers } from "../../controller-context.js";
@@ -27,6 +28,7 @@ export function createJobController(context: ControllerContext): Controller {
   const onReconciled = context.metrics === undefined ? undefined : countJobs(context.metrics, jobs, pods);
   const selectorOf = ({ spec }: batchv1.Job): Selector => compileLabelSelector(spec?.selector);
 
+  const clearsStartTime = isGateOn("MutableSchedulingDirectivesForSuspendedJobs", context.emulation);
   const backoffs = new JobBackoffs();
   jobs.addHandler({ onDelete: (job) => backoffs.forget(job) });
 
@@ -46,7 +48,7 @@ export function createJobController(context: ControllerContext): Controller {
       const { namespace = "", uid = "" } = object.metadata ?? {};
       const candidates = [...podIndex.ofController(uid), ...podIndex.orphansIn(namespace)];
       const claims = await observeClaims(client, { owner: object, resource, selector: selectorOf(object), candidates }, signal);
-      return { object, pods: claims, backoff: backoffs.onPods(object, claims.owned), nowMs: clock.wallMs() };
+      return { object, pods: claims, backoff: backoffs.onPods(object, claims.owned), clearsStartTime, nowMs: clock.wallMs() };
     },
     plan: planJob,
     ...(onReconciled !== undefined && { onReconciled }),

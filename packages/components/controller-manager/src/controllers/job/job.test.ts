@@ -338,3 +338,17 @@ it("an expired job is read again before it is deleted, as its time to live may h
   expect(verbs.slice(-2)).toEqual(["get", "delete"]);
   await cluster.close();
 });
+
+it.each([
+  ["1.35", true],
+  ["1.36", false],
+])("in %s, a suspended Job keeps its startTime: %s", async (release, isKept) => {
+  const cluster = await startTestCluster({ controllers: [createJobController], release });
+  await cluster.client.create(resources.jobs, job());
+  await cluster.pass(2_000);
+  await cluster.client.patch(resources.jobs, key, { type: "merge", body: { spec: { suspend: true } } });
+  await cluster.pass(2_000);
+  const { status } = await cluster.client.get<batchv1.Job>(resources.jobs, key);
+  expect([status?.conditions?.[0]?.type, status?.startTime !== undefined]).toEqual(["Suspended", isKept]);
+  await cluster.close();
+});

@@ -24,6 +24,8 @@ export interface ObservedJob {
   readonly object: batchv1.Job;
   readonly pods: Claims<corev1.Pod>;
   readonly backoff: Backoff;
+  /** Suspending a Job removes its `startTime`. */
+  readonly clearsStartTime: boolean;
   readonly nowMs: number;
 }
 
@@ -34,17 +36,19 @@ interface Decision {
   readonly outcome: Outcome | undefined;
   readonly pods: PodsStep;
   readonly accounts: Accounts;
+  readonly clearsStartTime: boolean;
   readonly nowMs: number;
 }
 
-export function planJob({ object: job, pods: claims, backoff, nowMs }: ObservedJob): Plan {
+export function planJob(observed: ObservedJob): Plan {
+  const { object: job, pods: claims, nowMs } = observed;
   // Another controller's, by the user's wish.
   if ((job.spec?.managedBy ?? "kubernetes.io/job-controller") !== "kubernetes.io/job-controller") return {};
   if (isFinished(job))
     return { actions: [...claims.owned, ...claims.release].filter(isTracked).map((pod) => letGo(pod, "its job has finished")) };
   const claiming = claimActions(claims, job, { kind: JOB_KIND, resource: resources.pods, finalizer: TRACKING_FINALIZER });
   if (claiming.length > 0) return { actions: claiming };
-  const decision = decide(job, claims.owned, backoff, nowMs);
+  const decision = decide(observed);
   const { pods, accounts, outcome } = decision;
   const isSpared = (pod: corev1.Pod): boolean => outcome === undefined && isTracked(pod) && !accounts.done.includes(pod);
   const waits = [deadlineInMs(job, nowMs), pods.waitMs].filter((ms) => ms !== undefined);
@@ -74,7 +78,7 @@ export function planJob({ object: job, pods: claims, backoff, nowMs }: ObservedJ
   };
 }
 
-function decide(job: batchv1.Job, owned: readonly corev1.Pod[], backoff: Backoff, nowMs: number): Decision {
+function decide({ object: job, pods: { owned }, backoff, clearsStartTime, nowMs }: ObservedJob): Decision {
   const tally = tallyOf(job, owned);
   const isLeaving = job.metadata?.deletionTimestamp !== undefined;
   const early = findOutcome(job, tally, nowMs);
@@ -82,7 +86,7 @@ function decide(job: batchv1.Job, owned: readonly corev1.Pod[], backoff: Backoff
   const running = isLeaving ? idle : planJobPods(job, tally, backoff, nowMs);
   const pods = early === undefined ? running : { ...idle, remove: tally.active, because: `the job has finished: ${early.reason}` };
   const outcome = early ?? findCompletion(job, tally, tally.active.length - pods.remove.length + pods.create.length);
-  return { job, tally, outcome, pods, accounts: accountsOf(job, tally, outcome), nowMs };
+  return { job, tally, outcome, pods, accounts: accountsOf(job, tally, outcome), clearsStartTime, nowMs };
 }
 
 export function letGo(pod: corev1.Pod, because: string): Action {
@@ -98,10 +102,11 @@ interface NextStatus {
   readonly end: readonly PlannedEvent[];
 }
 
-function nextStatus({ job, tally, outcome, pods, accounts, nowMs }: Decision): NextStatus {
+function nextStatus(decision: Decision): NextStatus {
+  const { job, tally, outcome, pods, accounts, nowMs } = decision;
   const terminating = tally.terminating.length + pods.remove.length;
   const { status: counted, isSettled } = accounts.after;
-  const { conditions, startTime, events } = suspensionOf(job, outcome, nowMs);
+  const { conditions, startTime, events } = suspensionOf(decision);
   const status: batchv1.JobStatus = {
     ...job.status,
     ...counted,
@@ -132,11 +137,11 @@ function nextStatus({ job, tally, outcome, pods, accounts, nowMs }: Decision): N
 const warning = (reason: string, message: string): PlannedEvent => ({ type: "Warning", reason, message });
 
 /** A pause stops the clock of the deadline, and the end of it starts that anew. */
-function suspensionOf(
-  job: batchv1.Job,
-  outcome: Outcome | undefined,
-  nowMs: number,
-): { readonly conditions: readonly batchv1.JobCondition[]; readonly startTime: string | undefined; readonly events: PlannedEvent[] } {
+function suspensionOf({ job, outcome, clearsStartTime, nowMs }: Decision): {
+  readonly conditions: readonly batchv1.JobCondition[];
+  readonly startTime: string | undefined;
+  readonly events: PlannedEvent[];
+} {
   const known = job.status?.conditions ?? [];
   const isSuspended = job.spec?.suspend === true;
   const startTime = job.status?.startTime ?? (isSuspended ? undefined : formatTime(nowMs));
@@ -147,19 +152,17 @@ function suspensionOf(
   if (conditions === known) return { conditions, startTime, events: [] };
   return {
     conditions,
-    startTime: isSuspended ? undefined : formatTime(nowMs),
+    startTime: !isSuspended ? formatTime(nowMs) : clearsStartTime ? undefined : startTime,
     events: [{ type: "Normal", reason: verb, message }],
   };
 }
 
 /** What is true whatever was refused: ends that are on record now. The next try settles the rest. */
-function statusAfterFailure(
-  { job, tally, outcome, accounts, nowMs }: Decision,
-  written: readonly KubeObject[],
-): batchv1.JobStatus | undefined {
+function statusAfterFailure(decision: Decision, written: readonly KubeObject[]): batchv1.JobStatus | undefined {
+  const { job, tally, outcome, accounts } = decision;
   if (outcome !== undefined) return undefined;
   const known = new Set(tally.pods.map(({ metadata }) => metadata?.uid));
-  const { conditions, startTime } = suspensionOf(job, outcome, nowMs);
+  const { conditions, startTime } = suspensionOf(decision);
   return {
     ...job.status,
     ...accounts.before.status,

@@ -61,6 +61,7 @@ export function createReplicasController<T extends KubeObject>(context: Controll
 
   return defineController(context, {
     ...definition,
+    writesStatusWhileTerminating: true,
     watches: [watch(owners, itself), watch(pods, ownerNames(owners, kind, selectorOf), { batchMs: POD_BATCH_MS })],
     observe: async (name, signal) => {
       const object = owners.lister.getByKey(name);

@@ -2,7 +2,7 @@
 //
 // RP1. The status counts the pods that were observed, so `observedGeneration` is current before `replicas` is.
 // Source: pkg/controller/replicaset/replica_set.go syncReplicaSet.
-import { type KubeObject, resources } from "@lenj/client";
+import { isNamespaceTerminating, type KubeObject, resources } from "@lenj/client";
 import { isPodFinished } from "@lenj/client/object-state";
 import type { Action, ActionFailure, Plan } from "@lenj/controller-runtime";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
@@ -62,6 +62,7 @@ function podActions(observed: ObservedReplicas & { readonly activePods: readonly
 }
 
 function failureOf(failure: ActionFailure | undefined): ReplicaSetStatusInput["failure"] {
+  if (isNamespaceTerminating(failure?.error)) return undefined;
   const reason = failure?.action.report?.failed?.reason;
   const message = failure?.error.message ?? "";
   if (reason === "FailedDelete") return { reason, message: `unable to delete pods: ${message}` };

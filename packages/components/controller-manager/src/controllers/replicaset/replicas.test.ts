@@ -1,4 +1,4 @@
-import { type KubeObject, resources } from "@lenj/client";
+import { intercept, type KubeObject, resources } from "@lenj/client";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { startTestCluster, type TestCluster } from "../../testing/test-cluster.js";
 import { createReplicationController } from "../replication/controller.js";
@@ -115,6 +115,28 @@ describe.each(kinds)("$kind controller", ({ kind, create, resource, selector }) 
     await cluster.pass(10_000);
     expect(pods(cluster)).toHaveLength(5);
     expect(statusOf(cluster)?.conditions ?? []).toEqual([]);
+    await cluster.close();
+  });
+
+  it("does not replace the pods that its own deletion has orphaned, while its cache lags", async () => {
+    const cluster = await startTestCluster({
+      controllers: [create],
+      between: (client) =>
+        intercept(client, {
+          unary: (request) => request.send(client),
+          async *watch(request) {
+            for await (const event of request.send(client)) if (event.type !== "DELETED") yield event;
+          },
+        }),
+    });
+    await cluster.client.create(resource, { metadata: key, spec: { replicas: 1, selector, template } } as KubeObject);
+    await cluster.pass(1_000);
+    await cluster.client.delete(resource, key, { propagationPolicy: "Background" });
+    const orphan = { ...key, name: pods(cluster)[0]?.metadata?.name ?? "" };
+    await cluster.client.patch(resources.pods, orphan, { type: "merge", body: { metadata: { ownerReferences: null } } });
+    cluster.writes();
+    await cluster.pass(1_000);
+    expect(cluster.writes()).toEqual([]);
     await cluster.close();
   });
 });

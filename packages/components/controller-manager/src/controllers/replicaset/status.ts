@@ -32,6 +32,6 @@ function failureConditions({ replicaSet, failure, nowMs }: ReplicaSetStatusInput
   const others = (replicaSet.status?.conditions ?? []).filter((condition) => condition.type !== "ReplicaFailure");
   if (failure === undefined) return others;
   const current = replicaSet.status?.conditions?.find((condition) => condition.type === "ReplicaFailure");
-  if (current !== undefined && current.reason === failure.reason) return [...others, current];
+  if (current !== undefined) return [...others, current];
   return [...others, { type: "ReplicaFailure", status: "True", lastTransitionTime: formatTime(nowMs), ...failure }];
 }

@@ -1,7 +1,6 @@
 // StatefulSet controller: pods with names and storage of their own, made and replaced in order.
 import { compileLabelSelector, type Selector } from "@lenj/apimachinery";
 import { resources } from "@lenj/client";
-import { controllerOf } from "@lenj/client/object-state";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
@@ -29,11 +28,12 @@ export function createStatefulSetController(context: ControllerContext): Control
     component: "statefulset-controller",
     resource,
     workers: config.concurrentStatefulSetSyncs,
+    writesStatusWhileTerminating: true,
     watches: [
       watch(sets, itself),
       watch(pods, ownersOf),
-      watch(revisions, ownersOf, { predicate: (before, after) => before !== undefined || controllerOf(after ?? {}) === undefined }),
-      // As upstream, claims start no reconcile: a pod that waits for the claim of an earlier one to go also waits for the next event.
+      // As upstream, revisions and claims start no reconcile: a pod that waits for an earlier one's claim also waits for the next event.
+      watch(revisions),
       watch(claims),
     ],
     observe: async (name, signal) => {
@@ -49,6 +49,7 @@ export function createStatefulSetController(context: ControllerContext): Control
         revisions: await observeClaims(client, { ...scope, candidates: revisionCandidates }, signal),
         claimNamed: (wanted: string) => claims.lister.get(namespace, wanted),
         revisionNamed: (wanted: string) => revisions.lister.get(namespace, wanted),
+        release: context.emulation.release,
         nowMs: clock.wallMs(),
       };
     },

@@ -4,36 +4,36 @@
 // SS2. Scaling comes before updates; the highest number goes first.
 // SS3. A pod that ended is deleted, whatever its exit code; the next look makes it anew.
 // SS4. Without `rollingUpdate`, `status.currentReplicas` is the partition: a pod that an update has not reached comes back unchanged.
+// SS5. Each pod is created right after its own claims, so a claim that is refused holds up no pod with a lower number.
 // Source: pkg/controller/statefulset/stateful_set_control.go.
-import { resources } from "@lenj/client";
+import { isAlreadyExists, resources } from "@lenj/client";
 import { isPodFinished } from "@lenj/client/object-state";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { type Claims, claimActions } from "../../core/owner.js";
 import { isPodAvailable, nextAvailableInMs } from "../../core/pod-state.js";
-import { isRevisionCollision } from "../../core/template-revisions.js";
+import { type RevisionNamed, statusWithoutRevision } from "../../core/template-revisions.js";
 import { hasOtherController, isLeavingWithPod, withRightOwners } from "./claim-owners.js";
 import { claimsOf, isWanted, type Member, memberPod, ordinalOf, replicasOf, STATEFUL_SET_KIND, withIdentity } from "./identity.js";
-import { claimCreation, podReport } from "./reports.js";
+import { claimCreation, podBlocked, podReport, type Reporter } from "./reports.js";
 import { planRevisions, type SetRevisions } from "./revisions.js";
 import { isRunningAndReady, statefulSetStatus } from "./status.js";
 import { podsToReplace } from "./update.js";
 
-export interface ObservedStatefulSet {
-  readonly object: appsv1.StatefulSet;
+export interface ObservedStatefulSet extends Reporter {
   readonly pods: Claims<corev1.Pod>;
   readonly revisions: Claims<appsv1.ControllerRevision>;
   /** The PersistentVolumeClaim of this name in the set's namespace. */
   readonly claimNamed: (name: string) => corev1.PersistentVolumeClaim | undefined;
-  readonly revisionNamed: (name: string) => appsv1.ControllerRevision | undefined;
+  readonly revisionNamed: RevisionNamed;
   readonly nowMs: number;
 }
 
 /** What one planning comes to. */
 interface Steps {
-  /** In this order. */
-  readonly claims: Action[];
-  readonly pods: Action[];
+  readonly actions: Action[];
+  /** The missing pod that the creation of a claim is for. */
+  readonly waiting: Map<Action, corev1.Pod>;
   readonly events: PlannedEvent[];
   problem: string | undefined;
   /** How many of the pods are deleted to be updated. */
@@ -41,32 +41,31 @@ interface Steps {
 }
 
 export function planStatefulSet(observed: ObservedStatefulSet): Plan {
-  const { object: set, nowMs } = observed;
+  const { object: set, revisionNamed, release, nowMs } = observed;
   const claiming = [
     ...claimActions(observed.pods, set, { kind: STATEFUL_SET_KIND, resource: resources.pods }),
-    ...claimActions(observed.revisions, set, { kind: STATEFUL_SET_KIND, resource: resources.controllerRevisions }),
+    ...claimActions({ ...observed.revisions, release: [] }, set, { kind: STATEFUL_SET_KIND, resource: resources.controllerRevisions }),
   ];
   // They change the versions that all else would be written on.
-  if (claiming.length > 0) return { actions: claiming };
+  if (claiming.length > 0) return { actions: claiming, requeueAfterMs: 0 };
   const pods = observed.pods.owned;
   const isLeaving = set.metadata?.deletionTimestamp !== undefined;
-  const revisions = planRevisions(set, observed.revisions.owned, pods);
-  const steps: Steps = { claims: [], pods: [], events: [], problem: undefined, replaced: 0 };
+  const revisions = planRevisions(set, observed.revisions.owned, pods, revisionNamed);
+  const steps: Steps = { actions: [], waiting: new Map(), events: [], problem: undefined, replaced: 0 };
   if (!isLeaving) planMembers(observed, revisions, steps);
   return {
-    actions: isLeaving ? [] : [...revisions.actions, ...steps.claims, ...steps.pods, ...revisions.forget],
+    actions: isLeaving ? [] : [...revisions.actions, ...steps.actions, ...revisions.forget],
     events: steps.events,
-    status: (failure) =>
-      statefulSetStatus({
-        set,
-        pods,
-        current: revisions.current.name,
-        update: revisions.update.name,
-        replaced: failure?.action.resource === resources.pods ? 0 : steps.replaced,
-        collisionCount:
-          (set.status?.collisionCount ?? 0) + (isRevisionCollision(failure, set.spec?.template ?? {}, observed.revisionNamed) ? 1 : 0),
-        nowMs,
-      }),
+    failureEvents: ({ action, error }) => {
+      const pod = steps.waiting.get(action);
+      if (pod === undefined || isAlreadyExists(error)) return [];
+      return [podBlocked(observed, pod, `failed to create PVC ${action.object.metadata?.name ?? ""}: ${error.message}`)];
+    },
+    status: (failure) => {
+      if (failure !== undefined && revisions.actions.includes(failure.action)) return statusWithoutRevision(set, failure, revisionNamed);
+      const replaced = failure === undefined || revisions.forget.includes(failure.action) ? steps.replaced : 0;
+      return statefulSetStatus({ set, pods, current: revisions.current.name, update: revisions.update.name, replaced, release, nowMs });
+    },
     requeueAfterMs: nextAvailableInMs(pods, set.spec?.minReadySeconds ?? 0, nowMs),
     ...(steps.problem !== undefined && { problem: steps.problem }),
   };
@@ -92,13 +91,14 @@ function planMembers(observed: ObservedStatefulSet, revisions: SetRevisions, ste
   for (const pod of surplus) {
     const isLeaving = pod.metadata?.deletionTimestamp !== undefined;
     if (isOrdered && (isLeaving || (!isAvailable(pod) && pod !== broken))) return;
-    if (!isLeaving) steps.pods.push(deletion(set, pod, `spec.replicas is ${replicasOf(set)}`));
+    if (!isLeaving) steps.actions.push(deletion(observed, pod, `spec.replicas is ${replicasOf(set)}`));
     if (isOrdered) return;
   }
   // Where pods are to be made or deleted first, updating waits for them.
-  if (steps.pods.some(({ verb }) => verb !== "update")) return;
-  const outdated = podsToReplace(set, members, { update: revisions.update.name, isUnavailable });
-  steps.pods.push(...outdated.map((pod) => deletion(set, pod, "the pod template changed")));
+  if (steps.actions.some(({ verb, resource }) => verb !== "update" && resource === resources.pods)) return;
+  const replacesUnavailable = !isOrdered && observed.release >= "1.37";
+  const outdated = podsToReplace(set, members, { update: revisions.update.name, isUnavailable, replacesUnavailable });
+  steps.actions.push(...outdated.map((pod) => deletion(observed, pod, "the pod template changed")));
   steps.replaced = outdated.length;
 }
 
@@ -117,21 +117,22 @@ function membersOf({ object: set, pods }: ObservedStatefulSet, { current, update
 }
 
 /** False: this pod has to change before anything else can be said of it. */
-function planMember(observed: ObservedStatefulSet, { pod, isNew }: Member, steps: Steps): boolean {
-  const { object: set } = observed;
+function planMember(observed: ObservedStatefulSet, member: Member, steps: Steps): boolean {
+  const { pod, isNew } = member;
   if (isPodFinished(pod)) {
-    if (pod.metadata?.deletionTimestamp === undefined) steps.pods.push(deletion(set, pod, `it terminated (${pod.status?.phase})`));
+    if (pod.metadata?.deletionTimestamp === undefined) steps.actions.push(deletion(observed, pod, `it terminated (${pod.status?.phase})`));
     return false;
   }
   if (isNew && hasLeavingClaim(observed, pod)) return false;
   if (!isNew && pod.status?.phase !== "Pending") return true;
-  const problem = planClaims(observed, pod, steps);
+  const problem = planClaims(observed, member, steps);
   steps.problem ??= problem;
   if (problem === undefined) correctClaims(observed, pod, steps, { warnsAlways: true });
   if (!isNew) return problem === undefined;
-  const report = podReport("Create", set, pod);
-  if (problem === undefined) steps.pods.push({ verb: "create", resource: resources.pods, object: pod, because: "it is missing", report });
-  else steps.events.push({ type: "Warning", reason: report.failed.reason, message: `${report.failed.text}${problem}` });
+  const report = podReport("Create", observed, pod);
+  if (problem === undefined)
+    steps.actions.push({ verb: "create", resource: resources.pods, object: pod, because: "it is missing", report });
+  else steps.events.push(podBlocked(observed, pod, problem));
   return false;
 }
 
@@ -145,20 +146,23 @@ function hasLeavingClaim(observed: ObservedStatefulSet, pod: corev1.Pod): boolea
 }
 
 /** Makes what is missing. The result says which claims are being deleted. */
-function planClaims({ object: set, claimNamed }: ObservedStatefulSet, pod: corev1.Pod, steps: Steps): string | undefined {
+function planClaims(observed: ObservedStatefulSet, { pod, isNew }: Member, steps: Steps): string | undefined {
+  const { object: set, claimNamed } = observed;
   const problems: string[] = [];
   for (const claim of claimsOf(set, ordinalOf(pod)).values()) {
     const name = claim.metadata?.name ?? "";
     const existing = claimNamed(name);
     if (existing?.metadata?.deletionTimestamp !== undefined) problems.push(`pvc ${name} is being deleted`);
     if (existing !== undefined) continue;
-    steps.claims.push({
+    const action: Action = {
       verb: "create",
       resource: resources.persistentVolumeClaims,
       object: withRightOwners(claim, { set, pod }) ?? claim,
       because: `${pod.metadata?.name ?? ""} needs it`,
-      report: claimCreation(set, pod, claim),
-    });
+      report: claimCreation(observed, pod, name),
+    };
+    steps.actions.push(action);
+    if (isNew) steps.waiting.set(action, pod);
   }
   return problems.length > 1 ? `[${problems.join(", ")}]` : problems[0];
 }
@@ -172,13 +176,13 @@ function correct(observed: ObservedStatefulSet, { pod, isNew }: Member, steps: S
   if (object === pod && !hasNewOwners) return;
   // Upstream also sends the unchanged pod, and records its event, after it changed only the claims.
   const because = object === pod ? "the owners of its claims changed" : "its labels or volumes do not match its ordinal";
-  steps.pods.push({ verb: "update", resource: resources.pods, object, because, report: podReport("Update", set, pod) });
+  steps.actions.push({ verb: "update", resource: resources.pods, object, because, report: podReport("Update", observed, pod) });
 }
 
 /** True if a claim gets other owners. */
 function correctClaims(observed: ObservedStatefulSet, pod: corev1.Pod, steps: Steps, { warnsAlways = false } = {}): boolean {
   const by = { set: observed.object, pod };
-  const before = steps.claims.length;
+  const before = steps.actions.length;
   for (const claim of existingClaims(observed, pod)) {
     const object = withRightOwners(claim, by);
     if ((warnsAlways || object !== undefined) && hasOtherController(claim, by))
@@ -188,11 +192,11 @@ function correctClaims(observed: ObservedStatefulSet, pod: corev1.Pod, steps: St
         message: `PersistentVolumeClaim ${claim.metadata?.name ?? ""} has a conflicting OwnerReference that acts as a manging controller, the retention policy is ignored for this claim`,
       });
     const because = "persistentVolumeClaimRetentionPolicy determines its owner";
-    if (object !== undefined) steps.claims.push({ verb: "update", resource: resources.persistentVolumeClaims, object, because });
+    if (object !== undefined) steps.actions.push({ verb: "update", resource: resources.persistentVolumeClaims, object, because });
   }
-  return steps.claims.length > before;
+  return steps.actions.length > before;
 }
 
-function deletion(set: appsv1.StatefulSet, pod: corev1.Pod, because: string): Action {
-  return { verb: "delete", resource: resources.pods, object: pod, because, report: podReport("Delete", set, pod) };
+function deletion(observed: Reporter, pod: corev1.Pod, because: string): Action {
+  return { verb: "delete", resource: resources.pods, object: pod, because, report: podReport("Delete", observed, pod) };
 }

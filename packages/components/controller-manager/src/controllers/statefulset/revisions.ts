@@ -1,14 +1,15 @@
 // Which templates the pods of a StatefulSet are made from: the one they had, and the one they get. Pure.
 // Source: pkg/controller/statefulset/stateful_set_control.go getStatefulSetRevisions, truncateHistory.
-import { resources } from "@lenj/client";
 import type { Action } from "@lenj/controller-runtime";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { controllerReference } from "../../core/owner.js";
 import {
   byRevision,
+  createRevision,
   forgetRevisions,
   holdsTemplate,
   REVISION_LABEL,
+  type RevisionNamed,
   renumbered,
   revisionData,
   revisionHash,
@@ -40,9 +41,10 @@ export function planRevisions(
   set: appsv1.StatefulSet,
   revisions: readonly appsv1.ControllerRevision[],
   pods: readonly corev1.Pod[],
+  revisionNamed: RevisionNamed,
 ): SetRevisions {
   const sorted = [...revisions].sort(byRevision);
-  const { object, actions } = updateRevision(set, sorted);
+  const { object, actions } = updateRevision(set, sorted, revisionNamed);
   const update = { name: object.metadata?.name ?? "", template: set.spec?.template ?? {} };
   const before = sorted.find(({ metadata }) => metadata?.name === set.status?.currentRevision);
   const current = before === undefined ? update : { name: before.metadata?.name ?? "", template: templateOf(before) ?? update.template };
@@ -56,6 +58,7 @@ export function planRevisions(
 function updateRevision(
   set: appsv1.StatefulSet,
   sorted: readonly appsv1.ControllerRevision[],
+  revisionNamed: RevisionNamed,
 ): { readonly object: appsv1.ControllerRevision; readonly actions: readonly Action[] } {
   const template = set.spec?.template ?? {};
   const newest = sorted.at(-1);
@@ -65,8 +68,7 @@ function updateRevision(
   if (known !== undefined)
     return { object: known, actions: [renumbered(known, next, "the pod template was rolled back to this revision")] };
   const object = newRevision(set, next);
-  const because = "no revision has the current pod template";
-  return { object, actions: [{ verb: "create", resource: resources.controllerRevisions, object, because }] };
+  return { object, actions: createRevision(object, template, revisionNamed) };
 }
 
 export function newRevision(set: appsv1.StatefulSet, revision: number): appsv1.ControllerRevision {

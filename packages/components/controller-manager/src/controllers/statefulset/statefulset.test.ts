@@ -1,4 +1,4 @@
-import { resources } from "@lenj/client";
+import { ApiError, resources } from "@lenj/client";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { revisionData, revisionHash } from "../../core/template-revisions.js";
 import { runPods } from "../../testing/run-pods.js";
@@ -293,5 +293,71 @@ describe("revisionHash()", () => {
       },
     } as corev1.PodTemplateSpec;
     expect([0, 1].map((collisions) => revisionHash(revisionData(template), collisions))).toEqual(["644bbcfbd9", "644bbcfbd8"]);
+  });
+
+  const startWith = async (spec: Partial<appsv1.StatefulSetSpec>, release = "1.36"): Promise<TestCluster> => {
+    const cluster = await startTestCluster({ controllers: [createStatefulSetController], release });
+    await cluster.client.create(resources.statefulSets, statefulSet(spec));
+    return cluster;
+  };
+  const messages = ({ client }: TestCluster) => client.objects<corev1.Event>(resources.events).map(({ message }) => message);
+  const refuse = ({ client }: TestCluster, name: RegExp): void => {
+    client.onCall = ({ verb, resource, object }) => {
+      if (verb === "create" && name.test(`${resource}/${object?.metadata?.name}`))
+        throw new ApiError({ status: "Failure", code: 403, reason: "Forbidden", message: "exceeded quota" });
+    };
+  };
+
+  it("SS5 creates the pods whose claims are admitted, and reports the pod that waits", async () => {
+    const cluster = await startWith({ replicas: 0, podManagementPolicy: "Parallel", volumeClaimTemplates: [data] });
+    refuse(cluster, /data-web-2$/);
+    await change(cluster, { replicas: 3 });
+    await cluster.pass(1_000);
+    expect(pods(cluster)).toHaveLength(2);
+    expect(messages(cluster)).toContain(
+      "Create Pod web-2 in StatefulSet web failed error: failed to create PVC data-web-2: exceeded quota",
+    );
+    await cluster.close();
+  });
+
+  it("does not report a generation as observed while its revision is refused", async () => {
+    const cluster = await startWith({});
+    await cluster.pass(1_000);
+    refuse(cluster, /^controllerrevisions/);
+    await setImage(cluster, "web:2");
+    await cluster.pass(1_000);
+    expect(status(cluster)?.observedGeneration).toBe(1);
+    await cluster.close();
+  });
+
+  it.each([
+    ["1.36", undefined],
+    ["1.37", 1],
+  ])("in %s keeps a foreign condition until its own status changes, and then %s", async (release, kept) => {
+    const cluster = await startWith({}, release);
+    await cluster.pass(1_000);
+    const body = { status: { conditions: [{ type: "Checked", status: "True" }] } };
+    await cluster.client.patch(resources.statefulSets, key, { type: "merge", body }, { subresource: "status" });
+    await cluster.pass(1_000);
+    expect(status(cluster)?.conditions).toHaveLength(1);
+    await rounds(cluster, 2);
+    expect(status(cluster)?.conditions?.length).toBe(kept);
+    await cluster.close();
+  });
+
+  it("begins its messages in lower case before 1.35", async () => {
+    const cluster = await startWith({}, "1.34");
+    await cluster.pass(1_000);
+    expect(messages(cluster)).toEqual(["create Pod web-0 in StatefulSet web successful"]);
+    await cluster.close();
+  });
+
+  it("from 1.37 replaces all unavailable pods of a parallel set at once", async () => {
+    const cluster = await startWith({ podManagementPolicy: "Parallel", updateStrategy: { rollingUpdate: { partition: 0 } } }, "1.37");
+    await cluster.pass(1_000);
+    await setImage(cluster, "web:2");
+    await cluster.pass(1_000);
+    expect(images(cluster).map(([, image]) => image)).toEqual(["web:2", "web:2", "web:2"]);
+    await cluster.close();
   });
 });

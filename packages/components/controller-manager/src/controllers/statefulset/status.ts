@@ -1,4 +1,5 @@
 // The status of a StatefulSet. Source: pkg/controller/statefulset/stateful_set_control.go computeReplicaStatus, completeRollingUpdate.
+import { isSameStatus } from "@lenj/controller-runtime";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { isPodAvailable, isPodReady } from "../../core/pod-state.js";
 import { REVISION_LABEL } from "../../core/template-revisions.js";
@@ -12,20 +13,23 @@ export interface StatefulSetStatusInput {
   readonly update: string;
   /** Pods that were just deleted to be updated. */
   readonly replaced: number;
-  readonly collisionCount: number;
+  readonly release: string;
   readonly nowMs: number;
 }
 
-export function statefulSetStatus(input: StatefulSetStatusInput): appsv1.StatefulSetStatus {
-  const { set, pods, current, update, replaced, collisionCount, nowMs } = input;
+/** Undefined: unchanged. Before 1.37, the conditions that others have set last only until the next change. */
+export function statefulSetStatus(input: StatefulSetStatusInput): appsv1.StatefulSetStatus | undefined {
+  const { set, pods, current, update, replaced, release, nowMs } = input;
   const wanted = replicasOf(set);
   const staying = pods.filter((pod) => pod.metadata?.deletionTimestamp === undefined);
   const countAt = (revision: string): number => staying.filter((pod) => pod.metadata?.labels?.[REVISION_LABEL] === revision).length;
   const ready = pods.filter(isRunningAndReady);
   const updatedReplicas = countAt(update);
   const isComplete =
-    set.spec?.updateStrategy?.type !== "OnDelete" && [updatedReplicas, ready.length, pods.length].every((count) => count === wanted);
-  return {
+    (release >= "1.37" || set.spec?.updateStrategy?.type !== "OnDelete") &&
+    [updatedReplicas, ready.length, pods.length].every((count) => count === wanted);
+  const { conditions, ...known } = set.status ?? {};
+  const status = {
     observedGeneration: set.metadata?.generation ?? 0,
     replicas: pods.length,
     readyReplicas: ready.length,
@@ -34,8 +38,10 @@ export function statefulSetStatus(input: StatefulSetStatusInput): appsv1.Statefu
     updatedReplicas,
     currentRevision: isComplete ? update : current,
     updateRevision: update,
-    collisionCount,
+    collisionCount: set.status?.collisionCount ?? 0,
   };
+  if (isSameStatus(known, status)) return undefined;
+  return release >= "1.37" && conditions !== undefined ? { ...status, conditions } : status;
 }
 
 export function isRunningAndReady(pod: corev1.Pod): boolean {

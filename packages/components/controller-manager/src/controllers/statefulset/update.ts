@@ -9,24 +9,29 @@ export interface UpdateState {
   /** Name of the revision that pods should have. */
   readonly update: string;
   readonly isUnavailable: (member: Member) => boolean;
+  /** Outdated pods that are unavailable go at once, whatever `maxUnavailable` is. */
+  readonly replacesUnavailable?: boolean;
 }
 
-export function podsToReplace(set: appsv1.StatefulSet, members: readonly Member[], { update, isUnavailable }: UpdateState): corev1.Pod[] {
+export function podsToReplace(
+  set: appsv1.StatefulSet,
+  members: readonly Member[],
+  { update, isUnavailable, replacesUnavailable }: UpdateState,
+): corev1.Pod[] {
   const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
   if (type === "OnDelete") return [];
   const isOutdated = ({ pod }: Member): boolean =>
     pod.metadata?.labels?.[REVISION_LABEL] !== update && pod.metadata?.deletionTimestamp === undefined;
   const candidates = members.slice(rollingUpdate?.partition ?? 0).reverse();
   const { maxUnavailable } = rollingUpdate ?? {};
-  if (maxUnavailable === undefined) {
+  if (maxUnavailable === undefined && replacesUnavailable !== true) {
     // One after another; a pod that does not work anyway may go at once.
     const next = candidates.find((member) => isOutdated(member) || isUnavailable(member));
     return next !== undefined && isOutdated(next) ? [next.pod] : [];
   }
   const max = Math.max(1, resolveIntOrPercent(maxUnavailable, { total: members.length, roundUp: false, fallback: 1 }));
   const free = Math.max(0, max - members.filter(isUnavailable).length);
-  return candidates
-    .filter(isOutdated)
-    .slice(0, free)
-    .map(({ pod }) => pod);
+  const outdated = candidates.filter(isOutdated);
+  const broken = replacesUnavailable === true ? outdated.filter(isUnavailable) : [];
+  return [...broken, ...outdated.filter((member) => !broken.includes(member)).slice(0, free)].map(({ pod }) => pod);
 }

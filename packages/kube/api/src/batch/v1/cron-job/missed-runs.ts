@@ -7,6 +7,8 @@ const MISSED_MAX = 100;
 export interface DueRun {
   readonly atMs: number;
   readonly hasMissedMany: boolean;
+  /** The CronJob controller takes the first gap between runs for the period, searches only the last one or two, and does not find this run. */
+  readonly isOverlooked: boolean;
 }
 
 /** The latest run after `sinceMs` and not after `nowMs`; earlier ones are dropped. */
@@ -14,7 +16,7 @@ export function findDueRun(schedule: CronSchedule, sinceMs: number, nowMs: numbe
   const first = schedule.next(sinceMs);
   if (first === undefined || first > nowMs) return undefined;
   const second = schedule.next(first) ?? Number.POSITIVE_INFINITY;
-  if (second > nowMs) return { atMs: first, hasMissedMany: false };
+  if (second > nowMs) return { atMs: first, hasMissedMany: false, isOverlooked: false };
   const missed = Math.floor((nowMs - first) / (second - first)) + 1;
   // A jump by whole periods keeps those of "@every" in step; where periods differ the runs from there on are looked through.
   let atMs = first;
@@ -23,5 +25,5 @@ export function findDueRun(schedule: CronSchedule, sinceMs: number, nowMs: numbe
     if (candidate !== undefined && candidate <= nowMs) atMs = candidate;
   }
   for (let next = schedule.next(atMs); next !== undefined && next <= nowMs; next = schedule.next(next)) atMs = next;
-  return { atMs, hasMissedMany: missed > MISSED_MAX };
+  return { atMs, hasMissedMany: missed > MISSED_MAX, isOverlooked: atMs <= first + (missed - 2) * (second - first) };
 }
