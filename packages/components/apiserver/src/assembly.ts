@@ -6,9 +6,10 @@
 import type { ResourceDeclaration } from "@lenj/apimachinery";
 import { generateUID } from "@lenj/apimachinery";
 import { createSchemaRegistry } from "@lenj/apimachinery/schema";
-import { type Clock, delay, pollUntil, startDeadline, TaskGroup } from "@lenj/base";
+import { type Clock, delay, kubernetesRelease, pollUntil, startDeadline, TaskGroup } from "@lenj/base";
 import { allowListeners } from "@lenj/base/listeners";
 import type { HealthChecks } from "@lenj/component-base";
+import { isGateOn } from "@lenj/component-base/emulation";
 import type { Registry } from "prom-client";
 import { kubeletSummaries, socketRelay } from "#network";
 import { AdmissionChain } from "./admission/chain.js";
@@ -137,6 +138,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     random,
     logger,
     resources,
+    isGateOn: (gate) => isGateOn(gate, settings.emulation ?? { release: kubernetesRelease, gates: {} }),
     codec,
     storage,
     interceptors: new Interceptors(),

@@ -3,6 +3,7 @@ import type { ResourceDeclaration } from "@lenj/apimachinery";
 import type { DescriptionTable, SchemaTable } from "@lenj/apimachinery/schema";
 import type { Clock, Logger, Random } from "@lenj/base";
 import type { HealthChecks } from "@lenj/component-base";
+import type { Emulation } from "@lenj/component-base/emulation";
 import type { ApiFaultSet } from "@lenj/faults";
 import type { Registry } from "prom-client";
 import type { AdmissionDependencies, AdmissionPlugin, PluginRules } from "./admission/ports.js";
@@ -34,6 +35,8 @@ export interface ServerContext {
 export interface APIServerSettings {
   readonly declarations: readonly ResourceDeclaration[];
   readonly schemaTable: SchemaTable;
+  /** For what the handlers do; the declarations carry their own rules. Default: the default release. */
+  readonly emulation?: Emulation;
   readonly loadDescriptions: () => Promise<DescriptionTable>;
   /** Absent where there are no threads: in browsers and simulations. */
   readonly parseLargeYAML?: YAMLParser;

@@ -195,6 +195,7 @@ export { caBundleProblem } from "./apiextensions/v1/custom-resource-definition/c
 export { setPodDefaults } from "./core/v1/pod/defaults.js";
 export { podQOSClass } from "./core/v1/pod/qos.js";
 export { validatePodAsStored } from "./core/v1/pod/validation.js";
+export { validateChangedAnnotations } from "./core/v1/pod-spec/annotation-validation.js";
 export { adoptAppArmorAnnotations } from "./core/v1/pod-spec/apparmor-annotations.js";
 // For admission plugins.
 export { isExtendedResource } from "./core/v1/resources/resource-names.js";

@@ -7,6 +7,8 @@ export { FieldPath } from "./field/path.js";
 export { compileJSONPath, JSONPathError, type JSONPathQuery } from "./json-path/json-path.js";
 export { semanticEqual } from "./meta/equality.js";
 export { generateUID } from "./meta/generate-name.js";
+export { cloneRequest, isGivenEmpty } from "./meta/given-empty.js";
+export { formatGoValue } from "./meta/go-value.js";
 export {
   percentOf,
   validateNotOver100Percent,
@@ -32,12 +34,20 @@ export { applyStrategicMergePatch, type PatchField, type PatchSchema } from "./p
 export { canonicalQuantity, Quantity } from "./quantity/quantity.js";
 export { queryBoolean } from "./query/query-boolean.js";
 export { formatMicroTime, formatTime, type RequestContext } from "./resource/context.js";
-export { beforeCreate, beforeCreateInSteps, ensureNamespace, initializeNewObject, wipeSystemMetadata } from "./resource/create.js";
+export {
+  beforeCreate,
+  beforeCreateInSteps,
+  completeAsRead,
+  ensureNamespace,
+  initializeNewObject,
+  wipeSystemMetadata,
+} from "./resource/create.js";
 export type * from "./resource/declaration.js";
 export {
   actionSubresource,
   coreUnknownFieldLabel,
   defineResource,
+  keepMetadata,
   objectSubresource,
   scaleSubresource,
   specChanges,

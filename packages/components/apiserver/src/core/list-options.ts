@@ -1,6 +1,16 @@
 // What list and watch requests may ask for, and where the answer comes from.
 // Source: k8s.io/apimachinery pkg/apis/meta/internalversion/validation, KEP-2340 and KEP-3157.
-import { type FieldError, forbidden, newBadRequest, newInvalid, notSupported, queryBoolean } from "@lenj/apimachinery";
+import {
+  type FieldError,
+  forbidden,
+  newBadRequest,
+  newInvalid,
+  newPlainError,
+  notSupported,
+  parseFieldSelector,
+  parseLabelSelector,
+  queryBoolean,
+} from "@lenj/apimachinery";
 import type { CachedObject } from "./cached-object.js";
 import { type ContinueToken, decodeContinueToken } from "./continue-token.js";
 
@@ -56,16 +66,34 @@ export function parseInteger(text: string | null): number | undefined {
 }
 
 /** Throws StatusError Invalid in upstream's words. */
-export function validateListOptions(options: ListOptions): void {
-  const errors = options.watch ? watchErrors(options) : listErrors(options);
-  if (errors.length > 0) throw newInvalid({ group: "meta.k8s.io", kind: "ListOptions" }, "", errors);
+export function validateListOptions(options: ListOptions, hasWatchList = true): void {
+  const errors = options.watch ? watchErrors(options, hasWatchList) : listErrors(options);
+  if (errors.length === 0) return;
+  parseSelectors(options); // Their errors come first.
+  throw newInvalid({ group: "meta.k8s.io", kind: "ListOptions" }, "", errors);
+}
+
+/** Throws StatusError BadRequest. */
+export function parseSelectors({ labelSelector, fieldSelector }: Pick<ListOptions, "labelSelector" | "fieldSelector">): {
+  labels: ReturnType<typeof parseLabelSelector> | undefined;
+  terms: ReturnType<typeof parseFieldSelector>;
+} {
+  try {
+    return {
+      labels: labelSelector === "" ? undefined : parseLabelSelector(labelSelector),
+      terms: fieldSelector === "" ? [] : parseFieldSelector(fieldSelector),
+    };
+  } catch (error) {
+    throw newBadRequest((error as Error).message);
+  }
 }
 
 function listErrors(options: ListOptions): FieldError[] {
   const { resourceVersionMatch: match } = options;
   const errors: FieldError[] = [];
-  if (options.sendInitialEvents !== undefined) errors.push(forbidden("sendInitialEvents", "sendInitialEvents is forbidden for list"));
-  if (match === "") return errors;
+  const initial =
+    options.sendInitialEvents === undefined ? [] : [forbidden("sendInitialEvents", "sendInitialEvents is forbidden for list")];
+  if (match === "") return initial;
   if (options.resourceVersion === "")
     errors.push(forbidden("resourceVersionMatch", "resourceVersionMatch is forbidden unless resourceVersion is provided"));
   if (options.continue !== "")
@@ -75,15 +103,17 @@ function listErrors(options: ListOptions): FieldError[] {
   if (match === "Exact" && options.resourceVersion === "0") {
     errors.push(forbidden("resourceVersionMatch", 'resourceVersionMatch "exact" is forbidden for resourceVersion "0"'));
   }
-  return errors;
+  return [...errors, ...initial];
 }
 
-function watchErrors(options: ListOptions): FieldError[] {
+function watchErrors(options: ListOptions, hasWatchList: boolean): FieldError[] {
   const { resourceVersionMatch: match, sendInitialEvents } = options;
   const errors: FieldError[] = [];
   const refuse = (why: string): void => void errors.push(forbidden("resourceVersionMatch", why));
   if (sendInitialEvents !== undefined && match !== "NotOlderThan")
     refuse("sendInitialEvents requires setting resourceVersionMatch to NotOlderThan");
+  if (sendInitialEvents !== undefined && !hasWatchList)
+    errors.push(forbidden("sendInitialEvents", "sendInitialEvents is forbidden for watch unless the WatchList feature gate is enabled"));
   if (match === "") return errors;
   if (sendInitialEvents === undefined) refuse("resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided");
   if (match !== "NotOlderThan") errors.push(notSupported("resourceVersionMatch", match, ["NotOlderThan"]));
@@ -117,24 +147,19 @@ export function planList(options: ListOptions): ListPlan {
     return { from: "store", revision: token.revision, token };
   }
   if (options.resourceVersion === "") return { from: "cache", freshness: "consistent" };
-  const revision = requireRevision(options.resourceVersion);
+  const revision = requireRevision(options.resourceVersion, (why) => newBadRequest(`invalid resource version: ${why}`));
   // A page of a version is exact unless the client says otherwise, as it was before resourceVersionMatch existed.
   const isLegacyExact = options.resourceVersionMatch === "" && options.limit > 0 && revision > 0;
   if (options.resourceVersionMatch === "Exact" || isLegacyExact) return { from: "store", revision, token: undefined };
   return { from: "cache", freshness: "atLeast", revision };
 }
 
-/** A resourceVersion of ours, or undefined. */
-export function parseRevision(text: string): number | undefined {
-  return /^\d{1,15}$/.test(text) ? Number(text) : undefined;
-}
-
-/** Throws StatusError Invalid when `text` is no resourceVersion. */
-export function requireRevision(text: string): number {
-  const revision = parseRevision(text);
-  if (revision === undefined)
-    throw newBadRequest(`Invalid value: ${JSON.stringify(text)}: strconv.ParseUint: parsing ${JSON.stringify(text)}: invalid syntax`);
-  return revision;
+/** Throws what `refuse` makes when `text` is no resourceVersion. Upstream has a status for that only in a list. */
+export function requireRevision(text: string, refuse: (why: string) => Error = newPlainError): number {
+  if (/^\d{1,19}$/.test(text)) return Number(text);
+  throw refuse(
+    `resourceVersion: Invalid value: ${JSON.stringify(text)}: strconv.ParseUint: parsing ${JSON.stringify(text)}: invalid syntax`,
+  );
 }
 
 export interface ListResult {

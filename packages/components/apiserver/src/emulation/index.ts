@@ -16,9 +16,12 @@ export const allResources: APIServerSettings["declarations"] = [...builtinResour
 export const hasTypedService = ({ gvk }: APIServerSettings["declarations"][number]): boolean =>
   !laterResources.some((later) => later.gvk === gvk);
 
-export function emulatedAPI(emulation: Emulation, config: RuntimeConfig): Pick<APIServerSettings, "declarations" | "schemaTable"> {
+export function emulatedAPI(
+  emulation: Emulation,
+  config: RuntimeConfig,
+): Pick<APIServerSettings, "declarations" | "schemaTable" | "emulation"> {
   const schemaTable = loadSchemaTable(emulation.release);
-  return { schemaTable, declarations: releaseDeclarations(allResources, schemaTable, emulation, config) };
+  return { emulation, schemaTable, declarations: releaseDeclarations(allResources, schemaTable, emulation, config) };
 }
 
 export const checkRuntimeConfig = (emulation: Emulation, config: RuntimeConfig): string[] =>

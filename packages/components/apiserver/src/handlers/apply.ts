@@ -32,11 +32,9 @@ export async function applyObject(
     }
     const object = await appliedObject(context, call, undefined, request);
     if (object.metadata?.uid) throw newConflict(groupResourceOf(call), call.name, uidWithoutObject(object.metadata.uid));
-    // An exported manifest carries the version that it had in another cluster.
-    if (!options.dryRun) delete object.metadata?.resourceVersion;
     await call.authorize?.("create");
     try {
-      return { state: await createObject(context, call, object, options, { hasManagedFields: true }), isNew: true };
+      return { state: await createObject(context, call, object, options, { hasManagedFields: true, isUpdate: true }), isNew: true };
     } catch (error) {
       // Someone else was quicker: apply on top of theirs.
       if (!isStatusError(error, "AlreadyExists")) throw error;
@@ -83,8 +81,12 @@ function checkedConfig({ patch }: Pick<PatchRequest, "patch">, kind: GroupVersio
   if (!isJSONObject(patch)) throw newBadRequest("error decoding YAML: error unmarshaling JSON: json: cannot unmarshal into a map");
   const config = patch as KubernetesObject;
   if (config.apiVersion !== apiVersionOf(kind) || config.kind !== kind.kind) {
-    const [version = "", group = ""] = (config.apiVersion ?? "").split("/").reverse();
-    throw newBadRequest(`invalid object type: ${formatKind({ group, version, kind: config.kind ?? "" })}`);
+    const [version = "", group = "", more] = String(config.apiVersion ?? "")
+      .split("/")
+      .reverse();
+    throw newBadRequest(
+      `invalid object type: ${more === undefined ? formatKind({ group, version, kind: config.kind ?? "" }) : "/, Kind="}`,
+    );
   }
   if (config.metadata?.managedFields !== undefined && config.metadata.managedFields !== null)
     throw newBadRequest("metadata.managedFields must be nil");

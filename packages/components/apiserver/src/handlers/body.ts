@@ -3,8 +3,8 @@ import {
   ensureNamespace,
   field,
   formatAPIVersion,
+  formatGoValue,
   type GroupVersionKind,
-  isJSONObject,
   type KubernetesObject,
   metadataOf,
   newBadRequest,
@@ -29,12 +29,15 @@ export function decodeBody(
   options: Pick<WriteOptions, "fieldValidation">,
 ): KubernetesObject {
   const decoded = call.endpoint.resource.codec.decode(body.bytes, body.encoding, kind, body.parsed);
-  call.audit.requestObject(() => ({ kind: kind.kind, apiVersion: apiVersionOf(kind), ...decoded.object }));
   checkStrictness(decoded, call, options, (problems) =>
     newBadRequest(
       `${kind.kind} in version ${JSON.stringify(kind.version)} cannot be handled as a ${kind.kind}: strict decoding error: ${problems}`,
     ),
   );
+  call.audit.requestObject(() => {
+    const { managedFields, ...metadata } = decoded.object.metadata ?? {};
+    return { kind: kind.kind, apiVersion: apiVersionOf(kind), ...decoded.object, ...(managedFields?.length === 0 && { metadata }) };
+  });
   return decoded.object;
 }
 
@@ -56,17 +59,6 @@ export function normalizePatched(call: Call, patched: KubernetesObject, request:
   const all = [...strictProblems, ...decoded.strictProblems];
   checkStrictness({ ...decoded, strictProblems: all }, call, options, (problems) => refuse(`strict decoding error: ${problems}`));
   return decoded.object;
-}
-
-/** As Go's %v prints decoded JSON. */
-function formatGoValue(value: unknown): string {
-  if (value === null) return "<nil>";
-  if (Array.isArray(value)) return `[${value.map(formatGoValue).join(" ")}]`;
-  if (!isJSONObject(value)) return String(value);
-  const members = Object.keys(value)
-    .sort()
-    .map((key) => `${key}:${formatGoValue(value[key])}`);
-  return `map[${members.join(" ")}]`;
 }
 
 /** For a patch whose result cannot be decoded. */

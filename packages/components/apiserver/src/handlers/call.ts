@@ -101,6 +101,7 @@ export function contextOf(call: Call, tools: HandlerTools, dryRun: boolean): Req
     namespace: call.namespace,
     name: call.name,
     dryRun,
+    warn: (text) => call.warnings.add(text),
   };
 }
 

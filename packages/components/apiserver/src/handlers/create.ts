@@ -11,6 +11,8 @@ import { dropRepeatedOwners } from "./owner-references.js";
 export interface CreateSettings {
   /** Server-side apply has settled who owns what already. */
   readonly hasManagedFields?: boolean;
+  /** A PUT or an apply of what does not exist: the metadata stays as it was sent, and a resourceVersion is ignored. */
+  readonly isUpdate?: boolean;
 }
 
 /**
@@ -26,7 +28,7 @@ export async function createObject(
 ): Promise<CachedObject> {
   const { declaration } = call.endpoint;
   const meta = metadataOf(object);
-  wipeSystemMetadata(meta);
+  if (settled.isUpdate !== true) wipeSystemMetadata(meta);
   adoptNamespace(object, call);
   if (declaration.scope === "Namespaced" && call.namespace === "") throw newBadRequest("an empty namespace may not be set during creation");
   if (!meta.resourceVersion) delete meta.resourceVersion;
@@ -44,6 +46,7 @@ export async function createObject(
   });
   return createStored(context, call, object, {
     dryRun: options.dryRun,
+    isUpdate: settled.isUpdate === true,
     validate: admitted.validate,
     needsManagedFields: settled.hasManagedFields === true,
   });

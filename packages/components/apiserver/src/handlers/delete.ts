@@ -1,14 +1,17 @@
 // DELETE of one object and of collections. Source: k8s.io/apiserver pkg/endpoints/handlers/delete.go.
-import { type DeleteOptions, newInvalid, validateDeleteOptions } from "@lenj/apimachinery";
+import { type DeleteOptions, newForbidden, newInvalid, validateDeleteOptions } from "@lenj/apimachinery";
 import type { ListOptions, ListResult } from "../core/list-options.js";
 import { type DeleteResult, type Deletion, deleteEach, deleteStored } from "../registry/delete.js";
 import { admitWrite } from "./admit.js";
-import type { Call } from "./call.js";
+import { type Call, groupResourceOf } from "./call.js";
 import type { HandlerContext } from "./handler-context.js";
 import { listObjects } from "./list.js";
 
 export async function deleteObject(context: HandlerContext, call: Call, options: DeleteOptions): Promise<DeleteResult> {
-  const result = await deleteStored(context, call, deletionOf(context, call, options));
+  const deletion = deletionOf(context, call, options);
+  const refusal = call.endpoint.declaration.refusesDeletion?.(call.name);
+  if (refusal !== undefined) throw newForbidden(groupResourceOf(call), call.name, refusal);
+  const result = await deleteStored(context, call, deletion);
   warnOfDefaultPolicy(call, options);
   return result;
 }

@@ -72,7 +72,7 @@ async function isFreshEnough(
 /** The states of `snapshot` that match; not many more than `max`. */
 function* select(snapshot: readonly CachedObject[], matches: NonNullable<Selection["matches"]>, max: number): Steps<CachedObject[]> {
   const found: CachedObject[] = [];
-  for (let at = 0; at < snapshot.length && found.length <= max; at += matchesPerStep) {
+  for (let at = 0; at < snapshot.length && found.length < max; at += matchesPerStep) {
     found.push(...snapshot.slice(at, at + matchesPerStep).filter(({ object }) => matches(object)));
     yield;
   }
@@ -88,7 +88,9 @@ async function listFromCache({ slicer }: HandlerContext, call: Call, page: Page,
   // The cache can change between steps, so the selector runs on a snapshot.
   const snapshot = cache.list({ ...page.selection, matches: undefined }, startKey, matches === undefined ? max : undefined);
   const found = matches === undefined ? snapshot : await slicer.run(snapshot, select(snapshot, matches, max), call.signal);
-  if (page.limit <= 0 || found.length <= page.limit) return { states: found, revision, continue: "", remainingItemCount: undefined };
+  // As upstream, a full page has a token unless it ends the range, even if nothing after it matches.
+  if (page.limit <= 0 || found.length < page.limit || found[page.limit - 1] === snapshot.at(-1))
+    return { states: found, revision, continue: "", remainingItemCount: undefined };
   const states = found.slice(0, page.limit);
   return {
     states,

@@ -23,7 +23,6 @@ import {
   setOfFields,
   type Typed,
   trackUpdate,
-  within,
 } from "@lenj/apimachinery/apply";
 import { stringifyExactJSON } from "@lenj/apimachinery/schema";
 import { type Clock, getOrInsert } from "@lenj/base";
@@ -168,8 +167,7 @@ class ConversionPending extends Error {
 
 class ConversionFailed extends Error {}
 
-function writtenBy({ ownedFields, resetFields = [] }: UpdateStrategy = {}): Written {
-  if (ownedFields !== undefined) return { written: (fields) => within(fields, ownedFields) };
+function writtenBy({ resetFields = [] }: UpdateStrategy = {}): Written {
   const reset = setOfFields(resetFields);
   return resetFields.length === 0 ? {} : { written: (fields) => differenceBelow(fields, reset) };
 }

@@ -3,12 +3,12 @@ import {
   type KubernetesObject,
   matchesFieldSelector,
   newBadRequest,
-  parseFieldSelector,
-  parseLabelSelector,
+  type parseFieldSelector,
+  type parseLabelSelector,
   type ResourceDeclaration,
 } from "@lenj/apimachinery";
 import type { Selection } from "../core/cache-event.js";
-import type { ListOptions } from "../core/list-options.js";
+import { type ListOptions, parseSelectors } from "../core/list-options.js";
 import type { ObjectStore } from "../resources/object-store.js";
 import type { Call } from "./call.js";
 
@@ -21,10 +21,11 @@ export function selectionOf(
   store: Pick<ObjectStore, "keyOf">,
 ): Selection {
   const { declaration } = call.endpoint;
-  const labels = options.labelSelector === "" ? undefined : parse(() => parseLabelSelector(options.labelSelector));
-  const terms = options.fieldSelector === "" ? [] : parse(() => parseFieldSelector(options.fieldSelector));
+  const { labels, terms } = parseSelectors(options);
   refuseUnknownFields(declaration, terms);
   const pinned = pin(terms, "metadata.name");
+  if (call.name !== "" && terms.length > 0 && pinned !== call.name)
+    throw newBadRequest("fieldSelector metadata.name doesn't match requested name");
   const name = call.name !== "" ? call.name : pinned;
   const namespace =
     call.namespace !== "" ? call.namespace : declaration.scope === "Namespaced" ? pin(terms, "metadata.namespace") : undefined;
@@ -76,12 +77,4 @@ function refuseUnknownFields(declaration: ResourceDeclaration, terms: Requiremen
 /** The value that every match must have in `field`, if the selector pins one. */
 function pin(terms: Requirements, field: string): string | undefined {
   return terms.find((term) => term.field === field && term.operator === "=")?.value;
-}
-
-function parse<T>(read: () => T): T {
-  try {
-    return read();
-  } catch (error) {
-    throw newBadRequest((error as Error).message);
-  }
 }

@@ -1,5 +1,5 @@
 // Replaces objects: PUT, and what patches end in. Source: k8s.io/apiserver pkg/endpoints/handlers/update.go.
-import { cloneJSON, isStatusError, type KubernetesObject, metadataOf } from "@lenj/apimachinery";
+import { cloneRequest, isStatusError, type KubernetesObject, metadataOf } from "@lenj/apimachinery";
 import type { CachedObject } from "../core/cached-object.js";
 import { newStoragePreconditionFailed, preconditionText } from "../registry/preconditions.js";
 import { type StoredUpdate, updateStored } from "../registry/update.js";
@@ -42,13 +42,12 @@ export async function replaceObject(
     } catch (error) {
       if (!mayCreate || !isAbsence(error, call)) throw error;
     }
-    const object = cloneJSON(body);
+    const object = cloneRequest(body);
     const meta = metadataOf(object);
-    if (meta.uid) throw newStoragePreconditionFailed(call, preconditionText("UID", meta.uid));
-    delete meta.resourceVersion;
+    if (meta.uid) throw newStoragePreconditionFailed(call, preconditionText("UID", meta.uid), options.dryRun);
     await call.authorize?.("create");
     try {
-      return { state: await createObject(context, call, object, options), isNew: true };
+      return { state: await createObject(context, call, object, options, { isUpdate: true }), isNew: true };
     } catch (error) {
       // Another client was quicker: replace its object.
       if (!isStatusError(error, "AlreadyExists") || error.status.details?.name !== call.name) throw error;
@@ -59,7 +58,7 @@ export async function replaceObject(
 export function replacementBy(call: Call, body: KubernetesObject, options: WriteOptions): UpdateRequest {
   checkName(body, call);
   dropRepeatedOwners(body, call.warnings, "as sent");
-  return { options, makeNext: () => cloneJSON(body), expected: body.metadata };
+  return { options, makeNext: () => cloneRequest(body), expected: body.metadata };
 }
 
 /** Whether the object of the call is what was not found, and not its namespace, for example. */

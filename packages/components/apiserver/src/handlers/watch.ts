@@ -32,7 +32,8 @@ export function watchObjects(
   options: ListOptions,
   taker?: Watcher["taker"],
 ): AsyncIterable<WatchItem> {
-  validateListOptions(options);
+  const hasWatchList = context.isGateOn("WatchList");
+  validateListOptions(options, hasWatchList);
   const store = storeOf(call.endpoint.resource);
   const selection = selectionOf(call, options, store);
   const isInitialWanted = options.sendInitialEvents ?? (options.resourceVersion === "" || options.resourceVersion === "0");
@@ -47,7 +48,7 @@ export function watchObjects(
     open: (from) => {
       if (from === "initial") store.checkReadable(selection);
       return store.cache.watch(selection, from, {
-        markInitialEventsEnd: isInitialWanted && options.allowWatchBookmarks,
+        markInitialEventsEnd: hasWatchList && options.watch && isInitialWanted && options.allowWatchBookmarks,
       });
     },
   });

@@ -1,5 +1,6 @@
 // Binding a pod to a node. Source: pkg/registry/core/pod/storage/storage.go BindingREST.
-import { field, formatTime, newBadRequest, newConflict, newPlainError, newSuccess } from "@lenj/apimachinery";
+import { validateChangedAnnotations } from "@lenj/api";
+import { field, formatTime, newBadRequest, newConflict, newInvalid, newPlainError, newSuccess } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { aggregate } from "../admission/refusal.js";
 import type { Call } from "../handlers/call.js";
@@ -27,11 +28,11 @@ export async function bindPod(context: RegistryContext, call: Call, { body, dryR
   const result = await store.update(
     store.keyOf(call.namespace, call.name),
     (current) => {
-      checkPreconditions(call, binding, current.object as corev1.Pod);
+      checkPreconditions(call, binding, current.object as corev1.Pod, dryRun);
       const { metadata = {}, spec, status = {}, ...rest } = current.object as corev1.Pod;
       // What stays as it is belongs to the cached pod, too.
       const pod = { ...rest, metadata: { ...metadata }, spec: { ...spec } as corev1.PodSpec, status: { ...status } };
-      const bound = bind(pod, binding, formatTime(context.clock.wallMs()));
+      const bound = bind(pod, binding, context);
       return dryRun ? { keep: true } : { write: bound };
     },
     call.signal,
@@ -40,14 +41,20 @@ export async function bindPod(context: RegistryContext, call: Call, { body, dryR
   return newSuccess(201);
 }
 
-function checkPreconditions(call: Call, { metadata: wanted = {} }: corev1.Binding, { metadata: present = {} }: corev1.Pod): void {
-  if (wanted.uid && wanted.uid !== present.uid) throw newStoragePreconditionFailed(call, preconditionText("UID", wanted.uid, present.uid));
+function checkPreconditions(
+  call: Call,
+  { metadata: wanted = {} }: corev1.Binding,
+  { metadata: present = {} }: corev1.Pod,
+  dryRun: boolean,
+): void {
+  if (wanted.uid && wanted.uid !== present.uid)
+    throw newStoragePreconditionFailed(call, preconditionText("UID", wanted.uid, present.uid), dryRun);
   if (wanted.resourceVersion && wanted.resourceVersion !== present.resourceVersion)
-    throw newStoragePreconditionFailed(call, preconditionText("ResourceVersion", wanted.resourceVersion, present.resourceVersion));
+    throw newStoragePreconditionFailed(call, preconditionText("ResourceVersion", wanted.resourceVersion, present.resourceVersion), dryRun);
 }
 
 /** Puts new values in place of those that change, and changes none of them. */
-function bind(pod: corev1.Pod, binding: corev1.Binding, now: string): corev1.Pod {
+function bind(pod: corev1.Pod, binding: corev1.Binding, { clock, isGateOn }: RegistryContext): corev1.Pod {
   const name = pod.metadata?.name ?? "";
   const spec = pod.spec as corev1.PodSpec;
   if (pod.metadata?.deletionTimestamp) throw newConflict(subject, name, `pod ${name} is being deleted, cannot be assigned to a host`);
@@ -55,12 +62,18 @@ function bind(pod: corev1.Pod, binding: corev1.Binding, now: string): corev1.Pod
   if ((spec.schedulingGates ?? []).length > 0) throw newConflict(subject, name, `pod ${name} has non-empty .spec.schedulingGates`);
   spec.nodeName = binding.target?.name ?? "";
   const metadata = (pod.metadata ??= {});
+  const { annotations, labels } = binding.metadata ?? {};
   // Labels are those of the node's place: see admission/pod-topology-labels.ts.
-  for (const field of ["annotations", "labels"] as const)
-    if (binding.metadata?.[field] !== undefined) metadata[field] = { ...metadata[field], ...binding.metadata[field] };
+  if (labels !== undefined && isGateOn("PodTopologyLabelsAdmission")) metadata.labels = { ...metadata.labels, ...labels };
+  if (annotations !== undefined) {
+    const old = { metadata: { ...metadata } };
+    metadata.annotations = { ...metadata.annotations, ...annotations };
+    const errors = validateChangedAnnotations(pod, old);
+    if (errors.length > 0) throw newInvalid({ group: "", kind: "Binding" }, "", errors);
+  }
   const status = (pod.status ??= {});
   // The wish is fulfilled, or somebody decided otherwise.
-  delete status.nominatedNodeName;
-  status.conditions = withPodCondition(status.conditions, { type: "PodScheduled", status: "True" }, now);
+  if (isGateOn("ClearingNominatedNodeNameAfterBinding")) delete status.nominatedNodeName;
+  status.conditions = withPodCondition(status.conditions, { type: "PodScheduled", status: "True" }, formatTime(clock.wallMs()));
   return pod;
 }

@@ -1,7 +1,8 @@
 // Stores a new object. Source: k8s.io/apiserver pkg/registry/generic/registry/store.go Create.
 import {
   beforeCreateInSteps,
-  cloneJSON,
+  cloneRequest,
+  completeAsRead,
   initializeNewObject,
   isStatusError,
   type KubernetesObject,
@@ -24,6 +25,7 @@ const generatedNameAttempts = 8;
 
 export interface Creation {
   readonly dryRun: boolean;
+  readonly isUpdate: boolean;
   readonly validate: Validate;
   /** Server-side apply: an object that is too large with its managed fields is refused. */
   readonly needsManagedFields: boolean;
@@ -38,10 +40,9 @@ export async function createStored(
 ): Promise<CachedObject> {
   const requestContext = contextOf(call, context, creation.dryRun);
   const isGenerated = !object.metadata?.name && Boolean(object.metadata?.generateName);
-  const untouched = isGenerated ? cloneJSON(object) : object;
   for (let attempt = 1; ; attempt += 1) {
-    // Another name for the same admitted object.
-    const candidate = attempt === 1 ? object : cloneJSON(untouched);
+    // Each name gets a copy. As upstream, that parts the labels of a Job from those of its template, so it gets no generated ones.
+    const candidate = isGenerated ? cloneRequest(object) : object;
     initializeNewObject(candidate, requestContext);
     try {
       const state = await createOnce(context, call, candidate, creation, requestContext);
@@ -59,7 +60,7 @@ async function createOnce(
   { slicer }: RegistryContext,
   call: Call,
   object: KubernetesObject,
-  { validate, needsManagedFields }: Creation,
+  { validate, needsManagedFields, isUpdate }: Creation,
   requestContext: RequestContext,
 ): Promise<CachedObject> {
   const { declaration, resource } = call.endpoint;
@@ -69,6 +70,7 @@ async function createOnce(
     for (const warning of await slicer.run(object, beforeCreateInSteps(declaration, object, requestContext), call.signal))
       call.warnings.add(warning);
     await validate(object);
+    completeAsRead(declaration, object);
     const store = storeOf(resource);
     const key = store.keyOf(call.namespace, object.metadata?.name ?? "");
     if (requestContext.dryRun) {
@@ -76,7 +78,7 @@ async function createOnce(
       return new CachedObject(key, 0, resource.codec.settle(asReadBack(call, object), declaration.gvk, true));
     }
     // Upstream finds it when it stores the object, so other errors come first and a dry run passes.
-    if (object.metadata?.resourceVersion) throw newPlainError("resourceVersion should not be set on objects to be created");
+    if (object.metadata?.resourceVersion && !isUpdate) throw newPlainError("resourceVersion should not be set on objects to be created");
     const created = await store.create(key, object, call.signal).catch((error: unknown) => {
       // As upstream, an object that fits only without its managed fields is stored without them.
       if (needsManagedFields || !isStorageError(error, "TOO_LARGE")) throw error;

@@ -8,10 +8,12 @@ import {
   cloneJSON,
   compileLabelSelector,
   type DeleteOptions,
+  field,
   formatTime,
   isStatusError,
   newBadRequest,
   newForbidden,
+  newInvalid,
   newNotFound,
   newPlainError,
   newSuccess,
@@ -40,6 +42,11 @@ const DISRUPTION_ALLOWED = "DisruptionAllowed";
 export async function evictPod(context: RegistryContext, call: Call, action: Action, writeBudget: BudgetWriter): Promise<object> {
   const eviction = action.body as policyv1.Eviction;
   if (eviction.metadata?.name !== call.name) throw newBadRequest("name in URL does not match name in Eviction object");
+  const unsafe = "ignoreStoreReadErrorWithClusterBreakingPotential";
+  if (eviction.deleteOptions?.[unsafe])
+    throw newInvalid({ group: "policy", kind: "Eviction" }, call.name, [
+      field.invalid(`deleteOptions.${unsafe}`, true, "can not be set for pod eviction, try after removing the option"),
+    ]);
   if (action.dryRun && eviction.deleteOptions !== undefined) eviction.deleteOptions.dryRun ??= ["All"];
   await action.validate(eviction);
   const options = (eviction.deleteOptions ?? (action.dryRun ? { dryRun: ["All"] } : {})) as DeleteOptions;

@@ -8,9 +8,10 @@ export function preconditionText(part: "UID" | "ResourceVersion", wanted: string
 }
 
 /** A precondition that upstream checks in its storage layer. Source: k8s.io/apiserver pkg/storage/interfaces.go Preconditions.Check. */
-export function newStoragePreconditionFailed(call: Call, text: string): StatusError {
+export function newStoragePreconditionFailed(call: Call, text: string, dryRun = false): StatusError {
   const store = storeOf(call.endpoint.resource);
-  const key = store.keyPrefix + store.keyOf(call.namespace, call.name);
+  // A dry run checks above the layer that knows the root.
+  const key = (dryRun ? `/${call.endpoint.declaration.storage?.prefix}/` : store.keyPrefix) + store.keyOf(call.namespace, call.name);
   const why = `StorageError: invalid object, Code: 4, Key: ${key}, ResourceVersion: 0, AdditionalErrorMsg: ${text}`;
   return newConflict(groupResourceOf(call), call.name, why);
 }

@@ -2,12 +2,14 @@
 import {
   beforeUpdateInSteps,
   cloneJSON,
+  completeAsRead,
   field,
   isReadyForRemoval,
   type KubernetesObject,
   metadataOf,
   newConflict,
   newInvalid,
+  newPlainError,
   optimisticLockMessage,
 } from "@lenj/apimachinery";
 import { CachedObject } from "../core/cached-object.js";
@@ -94,6 +96,7 @@ async function prepareUpdate(
     for (const warning of await slicer.run(object, steps, call.signal)) call.warnings.add(warning);
     keepTimesOfNoChange(object, old);
     await validate(object);
+    completeAsRead(declaration, object);
     return { object, finish };
   } catch (error) {
     await finish(false);
@@ -101,9 +104,10 @@ async function prepareUpdate(
   }
 }
 
-function checkExpected(call: Call, { expected = {} }: StoredUpdate, { object, revision }: CachedObject): void {
+function checkExpected(call: Call, { expected = {}, dryRun }: StoredUpdate, { object, revision }: CachedObject): void {
   const { uid, resourceVersion } = expected;
-  if (uid && uid !== object.metadata?.uid) throw newStoragePreconditionFailed(call, preconditionText("UID", uid, object.metadata?.uid));
+  if (uid && uid !== object.metadata?.uid)
+    throw newStoragePreconditionFailed(call, preconditionText("UID", uid, object.metadata?.uid), dryRun);
   // The cache is behind the client. The store tries again with the stored state, and admission sees only that attempt.
   if (Number(resourceVersion) > revision) throw newConflict(groupResourceOf(call), call.name, optimisticLockMessage);
 }
@@ -114,6 +118,8 @@ function checkVersion(call: Call, object: KubernetesObject, old: KubernetesObjec
   const meta = metadataOf(object);
   const { resourceVersion } = metadataOf(old);
   if (meta.resourceVersion && meta.resourceVersion !== "0") {
+    if (!/^\d+$/.test(meta.resourceVersion))
+      throw newPlainError(`strconv.ParseUint: parsing ${JSON.stringify(meta.resourceVersion)}: invalid syntax`);
     if (meta.resourceVersion !== resourceVersion) throw newConflict(subject, call.name, optimisticLockMessage);
   } else if (!call.endpoint.declaration.allowUnconditionalUpdate) {
     const error = field.invalid("metadata.resourceVersion", 0, "must be specified for an update");

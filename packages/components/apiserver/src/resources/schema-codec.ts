@@ -62,13 +62,13 @@ export class SchemaCodec implements ObjectCodec {
     if (encoding === "protobuf") return this.#decodeProtobuf(asBytes(bytes), kind);
     if (encoding === "yaml") {
       const { value, problems } = readYAML(bytes, kind, parsed);
-      return this.#decoded(kind, value, (schema, data) => {
-        const decoded = decode(schema, data, strict);
+      return this.#decoded(kind, bytes, (schema) => {
+        const decoded = decode(schema, value, strict);
         return { ...decoded, strictErrors: [...problems, ...decoded.strictErrors] };
       });
     }
     const text = decodeUTF8(bytes);
-    return this.#decoded(kind, undefined, (schema) => decodeJSON(schema, text, strict));
+    return this.#decoded(kind, bytes, (schema) => decodeJSON(schema, text, strict));
   }
 
   normalize(data: KubernetesObject, kind: GroupVersionKind, options?: { readonly keepsNulls: boolean }): DecodedObject {
@@ -132,29 +132,31 @@ export class SchemaCodec implements ObjectCodec {
     return schema === undefined ? object : (decode(schema, object, { repairsMetadata: true }).object as KubernetesObject);
   }
 
-  #decoded(kind: GroupVersionKind, data: unknown, read: (schema: StructSchema, data: unknown) => Decoded): DecodedObject {
+  #decoded(kind: GroupVersionKind, bytes: Uint8Array, read: (schema: StructSchema) => Decoded): DecodedObject {
     const schema = this.#schemaOf(kind);
     let decoded: Decoded;
     try {
-      decoded = read(schema, data);
+      decoded = read(schema);
     } catch (error) {
       if (!isSchemaError(error)) throw error;
-      if (error.code === "MALFORMED_JSON")
-        throw newBadRequest(
-          `the object provided is unrecognized (must be of type ${kind.kind}): couldn't get version/kind; json parse error: ${error.message}`,
-        );
-      throw cannotBeHandled(kind, kind, error.message);
+      const isUnreadable = error.code === "MALFORMED_JSON" || error.code === "NO_OBJECT";
+      const why = `${isUnreadable ? "couldn't get version/kind; json parse error: " : ""}${error.message}`;
+      if (kind.kind === "DeleteOptions") throw newBadRequest(why);
+      if (isUnreadable)
+        throw newBadRequest(`the object provided is unrecognized (must be of type ${kind.kind}): ${why} (${summaryOf(bytes)})`);
+      throw cannotBeHandled(kind, kind, why);
     }
-    checkKind(decoded.object as KubernetesObject, kind, schema.custom !== undefined);
+    this.#checkKind(decoded.object as KubernetesObject, kind, bytes);
     return this.#finished(decoded.object, kind, decoded.strictErrors);
   }
 
   #decodeProtobuf(bytes: Bytes, kind: GroupVersionKind): DecodedObject {
     try {
       const envelope = readEnvelope(bytes);
-      checkKind(
+      this.#checkKind(
         { ...(envelope.apiVersion !== "" && { apiVersion: envelope.apiVersion }), ...(envelope.kind !== "" && { kind: envelope.kind }) },
         kind,
+        bytes,
       );
       const object = decodeProtobuf(this.#schemas, bytes, kind);
       // The binary form knows no declared defaults, so it goes through the same pass as JSON.
@@ -163,6 +165,37 @@ export class SchemaCodec implements ObjectCodec {
       if (!(error instanceof SchemaError)) throw error;
       throw newBadRequest(`the object provided is unrecognized (must be of type ${kind.kind}): ${error.message}`);
     }
+  }
+
+  /** Upstream decodes a body as the kind that it names, if it has that kind, and then fails to convert it. */
+  #checkKind(body: KubernetesObject, expected: GroupVersionKind, bytes: Uint8Array): void {
+    const wanted = formatAPIVersion(expected.group, expected.version);
+    const { apiVersion = wanted, kind = expected.kind } = body;
+    const isOptions = expected.kind === "DeleteOptions";
+    // Options are spoken in every group's version; an Eviction in two.
+    const isVersion =
+      isOptions ||
+      apiVersion === wanted ||
+      apiVersion === `${expected.group}/${expected.version}` ||
+      (kind === "Eviction" && apiVersion === "policy/v1beta1");
+    if (isVersion && kind === expected.kind) return;
+    const otherVersion = newBadRequest(`the API version in the data (${apiVersion}) does not match the expected API version (${wanted})`);
+    // It decodes a custom resource of any kind, and refuses it in validation.
+    if (this.#schemaOf(expected).custom !== undefined)
+      throw isVersion
+        ? newInvalid({ ...expected, kind }, body.metadata?.name ?? "", [field.invalid("kind", kind, `must be ${expected.kind}`)])
+        : otherVersion;
+    if (apiVersion.split("/").length > 2)
+      throw newBadRequest(
+        `the object provided is unrecognized (must be of type ${expected.kind}): unexpected GroupVersion string: ${apiVersion} (${summaryOf(bytes)})`,
+      );
+    const found = { ...parseAPIVersion(apiVersion), kind };
+    if (this.hasKind(found) && kind === expected.kind) throw otherVersion;
+    const why =
+      this.hasKind(found) && !isOptions
+        ? `converting (${found.version}.${kind}) to (${expected.group.replace(/\..*/, "") || "core"}.${expected.kind}): unknown conversion`
+        : `no kind "${kind}" is registered for version "${apiVersion}"`;
+    throw isOptions ? newBadRequest(why) : cannotBeHandled(found, expected, why);
   }
 
   #finished(object: Record<string, unknown>, kind: GroupVersionKind, strictProblems: readonly string[]): DecodedObject {
@@ -186,29 +219,6 @@ export class SchemaCodec implements ObjectCodec {
 const strict = { unknownFields: true, defaults: true } as const;
 const deleteOptionsType = "io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions";
 
-/** Options are spoken in every group's version; eviction in two. */
-const freeOfVersion: ReadonlySet<string> = new Set(["DeleteOptions", "Eviction"]);
-
-function checkKind(found: KubernetesObject, expected: GroupVersionKind, isCustom = false): void {
-  if (freeOfVersion.has(expected.kind)) return;
-  const apiVersion = formatAPIVersion(expected.group, expected.version);
-  if (found.apiVersion && found.apiVersion !== apiVersion && found.apiVersion !== `${expected.group}/${expected.version}`) {
-    throw newBadRequest(`the API version in the data (${found.apiVersion}) does not match the expected API version (${apiVersion})`);
-  }
-  if (found.kind !== undefined && found.kind !== "" && found.kind !== expected.kind) {
-    // Upstream decodes a custom resource of any kind, and refuses it in validation.
-    if (isCustom)
-      throw newInvalid({ ...expected, kind: found.kind }, found.metadata?.name ?? "", [
-        field.invalid("kind", found.kind, `must be ${expected.kind}`),
-      ]);
-    throw cannotBeHandled(
-      { ...expected, kind: found.kind },
-      expected,
-      `the kind in the data (${found.kind}) does not match the expected kind (${expected.kind})`,
-    );
-  }
-}
-
 function cannotBeHandled(found: GroupVersionKind, expected: GroupVersionKind, why: string): Error {
   return newBadRequest(`${found.kind} in version ${JSON.stringify(found.version)} cannot be handled as a ${expected.kind}: ${why}`);
 }
@@ -229,6 +239,7 @@ function readYAML(
 
 /** The beginning of a body that cannot be read, as upstream quotes it. */
 function summaryOf(bytes: Uint8Array): string {
+  if (bytes.length === 0) return "<empty>";
   const shown = bytes.subarray(0, summaryBytesMax);
   const text = shown[0] === 0x7b ? decodeUTF8(shown) : encodeHex(shown);
   return bytes.byteLength > summaryBytesMax ? `${text} ...` : text;

@@ -151,7 +151,7 @@ describe("apply", () => {
     });
   });
 
-  it("gives who resizes a pod its resources and nothing else", async () => {
+  it("gives who resizes a pod all that the configuration names", async () => {
     const pods = "/api/v1/namespaces/default/pods";
     const pod = (cpu: string): object => ({
       apiVersion: "v1",
@@ -162,7 +162,9 @@ describe("apply", () => {
     await request("POST", `${pods}?fieldManager=alice`, pod("1"), { "content-type": "application/json" });
     const { object } = await apply(`${pods}/a/resize`, "tuner", pod("2"), "&force=true");
     expect(owners(object)["tuner Apply resize"]).toEqual({
-      "f:spec": { "f:containers": { 'k:{"name":"c"}': { ".": {}, "f:resources": { "f:requests": { "f:cpu": {} } } } } },
+      "f:spec": {
+        "f:containers": { 'k:{"name":"c"}': { ".": {}, "f:image": {}, "f:name": {}, "f:resources": { "f:requests": { "f:cpu": {} } } } },
+      },
     });
   });
 

@@ -76,8 +76,12 @@ describe("a damaged request is no trouble for the server", () => {
       const body = damaged(whole, new SeededRandom(seed));
       const query = `${url.includes("?") ? "&" : "?"}dryRun=All`;
       const { code, document } = await front.request(method, `${url}${query}`, { body, headers: { "content-type": type } });
-      // A configuration that does not fit its type: upstream calls that a failure of its own, too.
-      if (code === 500 && (document as { message: string }).message.startsWith("failed to create typed patch object")) continue;
+      // A configuration that does not fit its type, or a patch that cannot be merged: upstream calls those failures of its own, too.
+      if (
+        code === 500 &&
+        /^(failed to create typed patch object|unknown patch type|map: |The order in patch)/.test((document as { message: string }).message)
+      )
+        continue;
       if (code >= 500 || code < 200) throw new Error(`seed ${seed}: ${code} ${JSON.stringify(document)} for ${body.toString("latin1")}`);
     }
   });

@@ -83,7 +83,7 @@ export function bookmarkObject(declaration: ResourceDeclaration, item: Extract<W
 }
 
 /** Turns an item into the Table or metadata-only document the client asked for. */
-function documentMaker({ declaration, representation, includeObject, nowMs }: WatchEncoding): (item: WatchItem) => object {
+function documentMaker({ declaration, codec, representation, includeObject, nowMs }: WatchEncoding): (item: WatchItem) => object {
   const { transform } = representation;
   let isFirst = true;
   return (item) => {
@@ -102,7 +102,8 @@ function documentMaker({ declaration, representation, includeObject, nowMs }: Wa
         return item.type === "BOOKMARK" && item.endsInitialEvents ? bookmarkTable(table, object, transform.apiVersion) : table;
       }
       case "object":
-        return withKind(declaration.gvk, object);
+        // A bookmark is an empty object of the kind, with the fields that are always shown.
+        return withKind(declaration.gvk, declaration.definition === undefined ? codec.settle(object, declaration.gvk) : object);
       default:
         return partialMetadata(object, transform.apiVersion);
     }

@@ -15,7 +15,7 @@ import { endpointOf, findSubresource } from "../resources/served-resources.js";
 import type { Exchange } from "./exchange.js";
 import { serveResource } from "./resource-routes.js";
 import { type Answer, isExpected, sendStatus, sendText, statusOf } from "./respond.js";
-import { checkRoute, methodNotAllowed, unknownPath, unknownSubresource } from "./routes.js";
+import { checkMediaTypes, checkRoute, methodNotAllowed, unknownPath, unknownSubresource } from "./routes.js";
 import { formatWarnings } from "./warning-header.js";
 
 /** Answers paths outside the resource API; false means 404. */
@@ -101,6 +101,7 @@ export class RESTFront {
     const name = request.parts[1] ?? "";
     const endpoint = endpointOf(resource, subresource);
     checkRoute(request, exchange.method, endpoint);
+    checkMediaTypes(request, exchange, endpoint);
     const call = callOf(record, { endpoint, namespace: request.namespace, name, signal });
     await serveResource({ context, call, request, exchange, answer });
   }

@@ -37,7 +37,7 @@ export async function readDeleteOptions(context: HandlerContext, exchange: Excha
     const { object } = context.codec.decode(body, encoding, { group: "", version: "v1", kind: "DeleteOptions" }, parsed);
     if (!isJSONObject(object)) throw newBadRequest("DeleteOptions must be an object");
     call.audit.requestObject(() => ({ ...object, apiVersion: "meta.k8s.io/__internal" }));
-    return object as DeleteOptions;
+    return { ...object, ignoreStoreReadErrorWithClusterBreakingPotential: undefined } as DeleteOptions;
   }
   const { query } = exchange;
   const grace = parseInteger(query.get("gracePeriodSeconds"));

@@ -60,8 +60,8 @@ export async function sendState(
   representation: Representation,
 ): Promise<void> {
   const { encoding, transform } = representation;
-  answer.audit.responseObject(() => withKind(declaration.gvk, state.object));
   if (transform.as === "object") {
+    answer.audit.responseObject(() => withKind(declaration.gvk, state.object));
     // The bytes lie with the state, made once.
     if (encoding === "json" && !isPretty(answer.exchange)) return sendBytes(answer, code, representation, [stateJSON(declaration, state)]);
     if (encoding === "protobuf") return sendBytes(answer, code, representation, [stateProtobuf(answer.codec, declaration, state)]);
@@ -73,7 +73,7 @@ export async function sendState(
 export async function sendObject(
   answer: Answer,
   code: number,
-  shape: Pick<ResourceDeclaration, "gvk" | "table">,
+  shape: Pick<ResourceDeclaration, "gvk" | "table" | "definition">,
   object: KubernetesObject,
   representation: Representation,
 ): Promise<void> {
@@ -86,9 +86,19 @@ export async function sendObject(
       const meta = { resourceVersion: object.metadata?.resourceVersion ?? "" };
       return sendDocument(answer, code, tableOf(shape, [object], meta, options), representation);
     }
+    case "PartialObjectMetadataList":
+      throw newWrongForm(transform.as, shape);
     default:
       return sendDocument(answer, code, partialMetadata(object, transform.apiVersion), representation);
   }
+}
+
+/** For the metadata of a list where the response is one object, or the reverse. A write has happened by then. */
+export function newWrongForm(form: string, { gvk, definition }: Pick<ResourceDeclaration, "gvk" | "definition">): StatusError {
+  const isList = form === "PartialObjectMetadata";
+  const type = definition ? "unstructured.Unstructured" : `${gvk.group.replace(/\..*/, "").replace(/^(events)?$/, "core")}.${gvk.kind}`;
+  const message = `you requested ${form}, but the requested object is ${isList ? `a list (*${type}List)` : `not a list (*${type})`}`;
+  return new StatusError({ ...newNotAcceptable([]).status, message });
 }
 
 /** Answers with a document that names its kind. Kinds without a protobuf form (tables) come as JSON. */
@@ -156,8 +166,10 @@ export async function sendStatus(answer: Answer, status: Status): Promise<void> 
   const { exchange } = answer;
   const retryAfter = status.details?.retryAfterSeconds;
   const headers = retryAfter === undefined ? {} : { "retry-after": String(retryAfter) };
-  const offered = negotiate(exchange.header("accept"), { protobuf: true, transforms: true }) ?? jsonObject;
-  await sendDocument(answer, status.code, status, { encoding: offered.encoding, transform: { as: "object" } }, headers);
+  const offered = negotiate(exchange.header("accept"), { protobuf: true, transforms: false });
+  // For a client that accepts no form of a Status, upstream writes JSON past the audit log.
+  if (offered === undefined) return sendBytes(answer, status.code, jsonObject, [encodeDocument(status, jsonObject, false)], headers);
+  await sendDocument(answer, status.code, status, offered, headers);
 }
 
 /** The Status for anything thrown. Only our own errors speak to the client; all others say nothing of their cause. */

@@ -1,9 +1,13 @@
 // Which methods a path of a served resource has. Upstream's router answers for built-in kinds, and one handler for all custom resources.
 // Source: k8s.io/apiserver pkg/endpoints/installer.go, k8s.io/apiextensions-apiserver pkg/apiserver/customresource_handler.go.
+
 import { nameIsPathSegment, newBadRequest, newMethodNotSupported, newNotFound, StatusError, type Verb } from "@lenj/apimachinery";
+import { acceptedMediaTypes, mediaTypeOf } from "../core/media-type.js";
 import type { RequestInfo } from "../core/request-info.js";
 import { spansNamespaces } from "../handlers/call.js";
 import type { Endpoint } from "../resources/served-resources.js";
+import type { Exchange } from "./exchange.js";
+import { patchTypeOf } from "./serve-patch.js";
 
 /** Throws StatusError for a request that no handler may see. */
 export function checkRoute(request: RequestInfo, method: string, endpoint: Endpoint): void {
@@ -35,28 +39,24 @@ export function unknownSubresource({ definition, gvk, plural }: Endpoint["declar
   return definition === undefined ? unknownPath() : newNotFound({ group: gvk.group, resource: plural }, name);
 }
 
-export function unknownPath(): StatusError {
-  return new StatusError({
-    kind: "Status",
-    apiVersion: "v1",
-    metadata: {},
-    status: "Failure",
-    message: "the server could not find the requested resource",
-    reason: "NotFound",
-    details: {},
-    code: 404,
-  });
+/** The router of built-in kinds looks at the bare media types before any handler does. Throws StatusError. */
+export function checkMediaTypes({ verb }: RequestInfo, exchange: Exchange, { declaration, subresource }: Endpoint): void {
+  const isStream = subresource?.verbs.includes("get") === true && !subresource.strategy && !subresource.scale;
+  if (declaration.definition !== undefined || isStream) return;
+  if (verb === "patch" && patchTypeOf(exchange) === undefined)
+    throw routingError(415, "UnsupportedMediaType", "415: Unsupported Media Type");
+  const types = acceptedMediaTypes({ protobuf: true, transforms: false });
+  const accepted = (exchange.header("accept") || "*/*").split(",").map(mediaTypeOf);
+  if (accepted.some((type) => type === "*/*" || types.includes(type))) return;
+  if (verb === "list" || verb === "watch") types.push(`${types[0]};stream=watch`, `${types[2]};stream=watch`);
+  throw routingError(406, "NotAcceptable", `406: Not Acceptable\n\nAvailable representations: ${types.join(", ")}`);
 }
 
-export function methodNotAllowed(): StatusError {
-  return new StatusError({
-    kind: "Status",
-    apiVersion: "v1",
-    metadata: {},
-    status: "Failure",
-    message: "the server does not allow this method on the requested resource",
-    reason: "MethodNotAllowed",
-    details: {},
-    code: 405,
-  });
+export const unknownPath = (): StatusError => routingError(404, "NotFound", "the server could not find the requested resource");
+
+export const methodNotAllowed = (): StatusError =>
+  routingError(405, "MethodNotAllowed", "the server does not allow this method on the requested resource");
+
+function routingError(code: number, reason: StatusError["status"]["reason"] & string, message: string): StatusError {
+  return new StatusError({ kind: "Status", apiVersion: "v1", metadata: {}, status: "Failure", message, reason, details: {}, code });
 }

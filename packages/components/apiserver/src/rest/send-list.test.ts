@@ -30,7 +30,8 @@ describe.each([
 ])("a list with %s", (query, count) => {
   it.each(["", ";as=Table;v=v1;g=meta.k8s.io", metadataOnly])("has the text of the whole document (%s)", async (transform) => {
     const { document } = await list(query, `application/json${transform}`);
-    expect(document["items"] ?? document["rows"]).toHaveLength(count);
+    if (count === 0 && transform === metadataOnly) expect(document["items"]).toBeNull();
+    else expect(document["items"] ?? document["rows"]).toHaveLength(count);
     expect(String((await list(`${query}&pretty=true`, `application/json${transform}`)).bytes)).toBe(JSON.stringify(document, null, 2));
     expect(String((await list(query, `application/yaml${transform}`)).bytes)).toBe(formatYAML(document));
   });

@@ -22,7 +22,7 @@ import {
   tableOf,
   tableRowOf,
 } from "./encode.js";
-import { includeObjectOf, isPretty, sendBytes, shouldCompress } from "./respond.js";
+import { includeObjectOf, isPretty, newWrongForm, sendBytes, shouldCompress } from "./respond.js";
 
 /** Shorter lists are encoded before the response begins, so that it has a Content-Length. */
 const longListItems = 512;
@@ -33,6 +33,7 @@ export async function sendList(request: ListRequest, result: ListResult, wanted:
   const { context, call, answer } = request;
   const { exchange } = answer;
   const { gvk } = call.endpoint.declaration;
+  if (wanted.transform.as === "PartialObjectMetadata") throw newWrongForm(wanted.transform.as, call.endpoint.declaration);
   answer.audit.responseObject(() => ({
     kind: `${gvk.kind}List`,
     apiVersion: apiVersionOf(gvk),
@@ -97,7 +98,9 @@ function encodeList({ call, answer }: ListRequest, result: ListResult, { encodin
   }
   const kind = { ...parseAPIVersion(apiVersion), kind: "PartialObjectMetadataList" };
   if (encoding !== "protobuf" || !codec.hasProtobuf(kind))
-    return asText({ kind: kind.kind, apiVersion, metadata, items: [] }, (object) => partialMetadata(object, apiVersion));
+    return asText({ kind: kind.kind, apiVersion, metadata, items: states.length === 0 ? null : [] }, (object) =>
+      partialMetadata(object, apiVersion),
+    );
   const itemKind = { ...kind, kind: "PartialObjectMetadata" };
   const encodeItem = ({ object }: CachedObject): Uint8Array => {
     const message = codec.encodeMessage(partialMetadata(object, apiVersion), itemKind);

@@ -33,10 +33,12 @@ const patchTypes: Readonly<Record<string, PatchType>> = {
   "application/apply-patch+yaml": "apply",
 };
 
+export const patchTypeOf = (exchange: Exchange): PatchType | undefined => patchTypes[mediaTypeOf(exchange.header("content-type"))];
+
 export type ReadPatch = Pick<PatchRequest, "type" | "patch" | "text" | "strictProblems">;
 
 export async function readPatch(context: HandlerContext, exchange: Exchange): Promise<ReadPatch> {
-  const type = patchTypes[mediaTypeOf(exchange.header("content-type"))];
+  const type = patchTypeOf(exchange);
   if (type === undefined) throw newUnsupportedMediaType(Object.keys(patchTypes));
   const body = await exchange.readBody(bodyLimitBytes);
   const parsed = type === "apply" ? await context.parseLargeYAML?.(body, exchange.signal) : undefined;

@@ -18,7 +18,7 @@ export async function serveWatch({ context, call, exchange, answer }: ResourceRe
     nowMs: answer.nowMs,
   });
   const take = (item: WatchItem): boolean => {
-    if (stream.hasRoom?.() !== true) return false;
+    if (stream.hasRoom?.() !== true || representation.transform.as === "PartialObjectMetadataList") return false;
     try {
       void write(encoder.event(item));
       return true;
@@ -27,11 +27,16 @@ export async function serveWatch({ context, call, exchange, answer }: ResourceRe
       return false;
     }
   };
-  const items = watchObjects(context, call, { ...parseListOptions(exchange.query), watch: true }, take);
+  // Under the old paths below /watch/, the options are those of a list.
+  const items = watchObjects(context, call, parseListOptions(exchange.query), take);
   const stream = exchange.startStream(200, { "content-type": encoder.contentType });
   const write = (event: Uint8Array): Promise<void> => stream.write(stream.keepsMessages ? event.subarray(encoder.lengthBytes) : event);
   try {
-    for await (const item of items) await write(encoder.event(item));
+    for await (const item of items) {
+      // Upstream finds out only at the first event that it has no such form.
+      if (representation.transform.as === "PartialObjectMetadataList") break;
+      await write(encoder.event(item));
+    }
     stream.end();
   } catch (error) {
     if (call.signal.aborted) {

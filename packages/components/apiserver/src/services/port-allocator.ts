@@ -28,31 +28,30 @@ export class PortAllocator {
     this.#key = `${tools.keyRoot}ranges/servicenodeports`;
   }
 
-  /** Throws AllocationError OUT_OF_RANGE, TAKEN with the port in question. */
-  async take(ports: readonly number[], dryRun: boolean): Promise<void> {
+  /** Throws AllocationError OUT_OF_RANGE, TAKEN. A dry run passes the ports that it has taken so far, and may leave the range, as upstream. */
+  async take(port: number, dryRun?: readonly number[]): Promise<void> {
     await this.change((bitmap) => {
-      for (const port of ports) {
-        if (!bitmap.contains(port))
-          throw new AllocationError(
-            "OUT_OF_RANGE",
-            `provided port is not in the valid range. The range of valid ports is ${this.range.first}-${this.range.last}`,
-          );
-        if (bitmap.has(port)) throw new AllocationError("TAKEN", "provided port is already allocated");
-        bitmap.take(port);
-      }
-      return !dryRun;
+      if (bitmap.has(port) || dryRun?.includes(port)) throw new AllocationError("TAKEN", "provided port is already allocated");
+      if (dryRun !== undefined) return false;
+      if (!bitmap.contains(port))
+        throw new AllocationError(
+          "OUT_OF_RANGE",
+          `provided port is not in the valid range. The range of valid ports is ${this.range.first}-${this.range.last}`,
+        );
+      bitmap.take(port);
+      return true;
     });
   }
 
   /** Takes some free port. Throws AllocationError FULL. */
-  async takeAny(dryRun: boolean): Promise<number> {
+  async takeAny(): Promise<number> {
     let chosen = 0;
     await this.change((bitmap) => {
       const port = bitmap.findFree((limit) => this.tools.random.below(limit));
       if (port === undefined) throw new AllocationError("FULL", "range is full");
       bitmap.take(port);
       chosen = port;
-      return !dryRun;
+      return true;
     });
     return chosen;
   }

@@ -2,7 +2,15 @@
 // Source: pkg/registry/core/service/storage (alloc.go, storage.go).
 
 import { keepServiceAllocations } from "@lenj/api";
-import { type FieldError, field, isStatusError, type KubernetesObject, newInternalError, newInvalid } from "@lenj/apimachinery";
+import {
+  type FieldError,
+  field,
+  isStatusError,
+  type KubernetesObject,
+  newInternalError,
+  newInvalid,
+  newPlainError,
+} from "@lenj/apimachinery";
 import type { Logger } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { parseIP } from "../core/ip-range.js";
@@ -123,7 +131,8 @@ class Allocation {
       return address;
     } catch (error) {
       if (!(error instanceof AllocationError)) throw error;
-      if (error.code === "FULL") throw newInternalError(new Error(`failed to allocate a serviceIP: ${error.message}`));
+      if (error.code === "FULL")
+        throw newInternalError(new Error(`failed to allocate a serviceIP for Service "${about.owner.name}": ${error.message}`));
       throw this.#invalid(
         field.invalid("spec.clusterIPs", this.service.spec?.clusterIPs, `failed to allocate IP ${wanted ?? ""}: ${error.message}`),
       );
@@ -132,41 +141,46 @@ class Allocation {
 
   async #takePorts(spec: Spec): Promise<void> {
     const usesPorts = spec.type === "NodePort" || (spec.type === "LoadBalancer" && spec.allocateLoadBalancerNodePorts !== false);
-    const held = new Set(portsOf(this.before));
-    const here = new Set<number>();
-    for (const [position, port] of (spec.ports ?? []).entries()) {
+    const { ports = [] } = spec;
+    const isNew = this.before === undefined;
+    const held = new Set(this.before?.ports?.map(({ nodePort }) => nodePort));
+    for (const [position, port] of ports.entries()) {
       if (!port.nodePort && !usesPorts) continue;
-      // The same number serves several protocols of one service.
-      const twin = spec.ports?.find(
-        (other, at) => at < position && other.port === port.port && other.protocol !== port.protocol && other.nodePort,
-      );
-      if (!port.nodePort && twin?.nodePort) port.nodePort = twin.nodePort;
-      else if (!port.nodePort) port.nodePort = await this.#takeAnyPort();
-      else if (!held.has(port.nodePort) && !here.has(port.nodePort))
-        await this.#takePort(port.nodePort, `spec.ports[${position}].nodePort`);
-      here.add(port.nodePort as number);
+      // In a new Service, the protocols of one port share a number, and no others do. An update gives each its own, and lets any share.
+      const twins = isNew ? ports.filter((other) => other.port === port.port) : [];
+      port.nodePort ||= twins.find(({ nodePort }) => nodePort)?.nodePort;
+      const earlier = ports.slice(0, position).filter(({ nodePort }) => nodePort === port.nodePort);
+      if (!port.nodePort) port.nodePort = await this.#takeAnyPort();
+      else if (!isNew && earlier.some(({ protocol }) => protocol === port.protocol))
+        throw newPlainError(`duplicate nodePort: {${port.protocol} ${port.nodePort}}`);
+      else if (!held.has(port.nodePort) && !earlier.some((other) => !isNew || twins.includes(other)))
+        await this.#takePort(port.nodePort, (why) => this.#invalid(field.invalid(`spec.ports[${position}].nodePort`, port.nodePort, why)));
     }
-    if (spec.type !== "LoadBalancer" || spec.externalTrafficPolicy !== "Local") return;
-    if (!spec.healthCheckNodePort) spec.healthCheckNodePort = await this.#takeAnyPort();
     // Validation refuses to replace the port: nothing is taken for that.
-    else if (!held.has(spec.healthCheckNodePort) && !this.before?.healthCheckNodePort)
-      await this.#takePort(spec.healthCheckNodePort, "spec.healthCheckNodePort");
+    if (!needsHealthCheck(spec) || needsHealthCheck(this.before)) return;
+    const wanted = spec.healthCheckNodePort;
+    if (!wanted) spec.healthCheckNodePort = await this.#takeAnyPort();
+    else
+      await this.#takePort(wanted, (why) =>
+        newInternalError(new Error(`failed to allocate requested HealthCheck NodePort ${wanted}: ${why}`)),
+      );
   }
 
-  async #takePort(port: number, path: string): Promise<void> {
+  async #takePort(port: number, refuse: (why: string) => Error): Promise<void> {
     try {
-      await this.allocators.ports.take([port], this.dryRun);
-      if (!this.dryRun) this.#taken.ports.push(port);
+      await this.allocators.ports.take(port, this.dryRun ? this.#taken.ports : undefined);
+      this.#taken.ports.push(port);
     } catch (error) {
-      if (!(error instanceof AllocationError)) throw error;
-      throw this.#invalid(field.invalid(path, port, error.message));
+      throw error instanceof AllocationError ? refuse(error.message) : error;
     }
   }
 
   async #takeAnyPort(): Promise<number> {
+    const { ports } = this.#taken;
     try {
-      const port = await this.allocators.ports.takeAny(this.dryRun);
-      if (!this.dryRun) this.#taken.ports.push(port);
+      // As upstream, a dry run counts on from its highest port, or from just beyond the default range.
+      const port = this.dryRun ? (ports.length === 0 ? 32_768 : Math.max(...ports)) + 1 : await this.allocators.ports.takeAny();
+      ports.push(port);
       return port;
     } catch (error) {
       if (!(error instanceof AllocationError)) throw error;
@@ -178,6 +192,8 @@ class Allocation {
     return newInvalid(kind, this.service.metadata?.name ?? "", [error]);
   }
 }
+
+const needsHealthCheck = (spec: Spec | undefined): boolean => spec?.type === "LoadBalancer" && spec.externalTrafficPolicy === "Local";
 
 export function addressesOf(spec: Spec | undefined): string[] {
   if (spec === undefined || spec.type === "ExternalName") return [];

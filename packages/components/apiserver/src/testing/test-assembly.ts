@@ -24,6 +24,7 @@ export interface TestAssemblyOptions {
   readonly declarations?: readonly ResourceDeclaration[];
   /** All there are. Default: none. */
   readonly plugins?: readonly AdmissionPlugin[] | "those of a server";
+  readonly emulation?: APIServerSettings["emulation"];
   readonly clock?: ManualClock;
   readonly logger?: Logger;
   readonly storage?: MemoryStorage;
@@ -60,6 +61,7 @@ export async function startTestAssembly(options: TestAssemblyOptions = {}): Prom
       responseCompression: options.responseCompression,
       admission: { ...settings.admission, ...(typeof plugins !== "string" && { plugins }) },
       ...defined({
+        emulation: options.emulation,
         components: options.components,
         kubelets: options.kubelets,
         serviceRanges: options.serviceRanges,

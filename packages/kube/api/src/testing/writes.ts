@@ -1,5 +1,12 @@
 // What the api-server does to an object on its way to the store, for tests of a kind's rules.
-import { beforeCreate, cloneJSON, initializeNewObject, type KubernetesObject, type RequestContext } from "@lenj/apimachinery";
+import {
+  beforeCreate,
+  cloneJSON,
+  completeAsRead,
+  initializeNewObject,
+  type KubernetesObject,
+  type RequestContext,
+} from "@lenj/apimachinery";
 import { kubernetesRelease, SeededRandom } from "@lenj/base";
 import { ManualClock } from "@lenj/base/testing";
 import { findKind, ruleGates, withFeatures } from "../index.js";
@@ -23,7 +30,10 @@ function create(group: string, kind: string, object: object, gates: Gates = {}):
   const made = cloneJSON(object) as KubernetesObject;
   declaration.defaults(made);
   initializeNewObject(made, context);
-  return { made, warnings: beforeCreate(declaration, made, context) };
+  const early: string[] = [];
+  const warnings = beforeCreate(declaration, made, { ...context, warn: (text) => early.push(text) });
+  completeAsRead(declaration, made);
+  return { made, warnings: [...early, ...warnings] };
 }
 
 /** The object as it would be stored. Throws what the client would be told. */

@@ -41,20 +41,16 @@ export function trackUpdate(
   mark: WriteMark,
 ): ManagedFieldsEntry[] {
   const owners = presentOwners(endpoint, old, next);
-  if (owners === undefined || (owners.size === 0 && old !== undefined)) return [];
+  if (owners.size === 0 && old !== undefined) return [];
   const change = { old: typed(endpoint, old ?? endpoint.blank), next: typed(endpoint, next), versions: endpoint.versions, time: mark.time };
   return writeOwners(ownersAfterUpdate(owners, { ...change, writer: writerOf(endpoint, mark.manager, "Update") }));
 }
 
-/** Those that the request brings, if it may and does; else those that the object had. Undefined when the request wants them forgotten. */
-function presentOwners(
-  { subresource }: ApplyEndpoint,
-  old: KubernetesObject | undefined,
-  next: KubernetesObject,
-): Map<string, Owner> | undefined {
+/** Those that the request brings, if it may and does; else those that the object had. None when the request wants them forgotten. */
+function presentOwners({ subresource }: ApplyEndpoint, old: KubernetesObject | undefined, next: KubernetesObject): Map<string, Owner> {
   const given = next.metadata?.managedFields;
   if (subresource === "" && given !== undefined && given !== null) {
-    if (isReset(given)) return undefined;
+    if (isReset(given)) return new Map();
     const stored = old?.metadata?.managedFields;
     if (stored !== undefined && equalJSON(given as unknown as JSONValue, stored as unknown as JSONValue)) return storedOwners(stored);
     const owners = readable(given);

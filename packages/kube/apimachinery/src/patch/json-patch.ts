@@ -1,5 +1,5 @@
 // JSON patch, RFC 6902, with the error texts of the library upstream uses, and with its liberties, on which clients count:
-// `replace` sets a member that is not there, and a negative index counts from the end.
+// `replace` sets a member that is not there, `copy` takes null from one, and a negative index counts from the end.
 import { semanticEqual } from "../meta/equality.js";
 import { cloneJSON, isJSONObject, type JSONValue } from "../meta/json.js";
 import { stringifyExactJSON } from "../schema/exact-json.js";
@@ -37,7 +37,7 @@ export function applyJSONPatch(document: JSONValue, patch: JSONValue): JSONValue
 function decodeOperations(patch: JSONValue): Operation[] {
   if (!Array.isArray(patch)) {
     const what = isJSONObject(patch) ? "object" : typeof patch;
-    throw new PatchError("MALFORMED", `json: cannot unmarshal ${what} into Go value of type jsonpatch.Patch`);
+    throw new PatchError("MALFORMED", `error decoding patch: json: cannot unmarshal ${what} into Go value of type []handlers.jsonPatchOp`);
   }
   if (patch.length > jsonPatchOperationsMax) {
     throw new PatchError("TOO_LARGE", `The allowed maximum operations in a JSON patch is ${jsonPatchOperationsMax}, got ${patch.length}`);
@@ -149,7 +149,7 @@ function replace(document: JSONValue, path: string, value: JSONValue): JSONValue
 
 function read(document: JSONValue, from: string | undefined, op: string): JSONValue {
   const place = from === undefined ? undefined : locate(document, from);
-  const value = place === undefined ? undefined : child(place.container, place.key);
+  const value = place && (child(place.container, place.key) ?? (Array.isArray(place.container) ? undefined : null));
   if (value === undefined)
     throw inapplicable(`${op} operation does not apply: doc is missing from path: ${from ?? "unknown"}: missing value`);
   return value;

@@ -92,6 +92,9 @@ describe("applyJSONPatch()", () => {
     const [to, source] = [path.split("/").slice(1), from.split("/").slice(1)];
     const present = get(document, op === "move" || op === "copy" ? source : to);
     if (op === "add" || (op === "replace" && !Array.isArray(get(document, to.slice(0, -1))))) return edit(document, to, insert(value));
+    const parent = get(document, source.slice(0, -1));
+    if (op === "copy" && present === absent && parent !== null && typeof parent === "object" && !Array.isArray(parent))
+      return edit(document, to, insert(null));
     if (present === absent) throw new Error("nothing there");
     if (op === "remove") return edit(document, to, takeOut);
     if (op === "replace")

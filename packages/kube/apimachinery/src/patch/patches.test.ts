@@ -96,9 +96,7 @@ describe("applyStrategicMergePatch()", () => {
     expect(apply(rolling, { spec: { strategy: { $retainKeys: ["type"], type: "Recreate" } } })).toEqual({
       spec: { strategy: { type: "Recreate" } },
     });
-    expect(() => apply(rolling, { spec: { strategy: { $retainKeys: ["type"], other: 1 } } })).toThrow(
-      "patch content doesn't match retainKeys list",
-    );
+    expect(() => apply(rolling, { spec: { strategy: { $retainKeys: ["type"], other: 1 } } })).toThrow("invalid patch format of retainKeys");
   });
 
   it("adds to and deletes from lists of primitives", () => {
@@ -115,7 +113,7 @@ describe("applyStrategicMergePatch()", () => {
 
   it("names a missing merge key", () => {
     expect(() => apply(live, { spec: { containers: [{ image: "x" }] } })).toThrow(
-      'map: {"image":"x"} does not contain declared merge key: name',
+      "map: map[image:x] does not contain declared merge key: name",
     );
   });
 

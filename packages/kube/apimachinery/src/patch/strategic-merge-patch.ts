@@ -5,6 +5,7 @@
 // S1. Directives never reach the result.
 // S2. A list item keeps its identity by merge key; items that the patch does not name keep their order among themselves.
 // Source: k8s.io/apimachinery pkg/util/strategicpatch.
+import { formatGoValue } from "../meta/go-value.js";
 import { cloneJSON, isJSONObject, type JSONObject, type JSONValue, ownValue } from "../meta/json.js";
 import { setKey } from "../schema/values.js";
 import { normalizeOrder, sameElement } from "./element-order.js";
@@ -69,9 +70,10 @@ function mergeField(original: JSONObject, key: string, value: JSONValue, field: 
 function applyRetainKeys(original: JSONObject, patch: JSONObject): void {
   const kept = patch[retainKeys];
   delete patch[retainKeys];
-  if (!Array.isArray(kept)) throw malformed("invalid patch format of retainKeys");
+  if (!Array.isArray(kept)) throw new PatchError("MALFORMED", "invalid patch format of retainKeys");
   for (const [key, value] of Object.entries(patch)) {
-    if (value !== null && !key.startsWith("$") && !kept.includes(key)) throw malformed("patch content doesn't match retainKeys list");
+    if (value !== null && !key.startsWith("$") && !kept.includes(key))
+      throw new PatchError("MALFORMED", "invalid patch format of retainKeys");
   }
   for (const key of Object.keys(original)) if (!kept.includes(key)) delete original[key];
 }
@@ -82,13 +84,13 @@ function applyElementOrders(original: JSONObject, patch: JSONObject, schema: Pat
     const order = patch[key];
     delete patch[key];
     const name = key.slice(setElementOrder.length);
-    if (!Array.isArray(order)) throw malformed(`expected a list for ${key}`);
+    if (!Array.isArray(order)) throw unmergeable(`expected a list for ${key}`);
     const field = schema?.field(name);
     const present = original[name];
     const wanted = patch[name];
     if (wanted === null) continue;
     delete patch[name];
-    if (wanted !== undefined && !Array.isArray(wanted)) throw malformed(`expected a list for ${name}`);
+    if (wanted !== undefined && !Array.isArray(wanted)) throw unmergeable(`expected a list for ${name}`);
     const mergeKey = field?.mergeKey;
     if (wanted !== undefined) checkOrder(wanted, order, mergeKey);
     let merged: JSONValue[];
@@ -108,8 +110,8 @@ function checkOrder(items: readonly JSONValue[], order: readonly JSONValue[], me
     if (isJSONObject(item) && Object.hasOwn(item, directive)) continue;
     const position = order.findIndex((candidate, index) => index >= from && sameElement(candidate, item, mergeKey));
     if (position < 0)
-      throw malformed(
-        `The order in patch list:\n${JSON.stringify(items)}\n doesn't match $setElementOrder list:\n${JSON.stringify(order)}\n`,
+      throw unmergeable(
+        `The order in patch list:\n${formatGoValue(items)}\n doesn't match $setElementOrder list:\n${formatGoValue(order)}\n`,
       );
     from = position + 1;
   }
@@ -117,11 +119,11 @@ function checkOrder(items: readonly JSONValue[], order: readonly JSONValue[], me
 
 function mergeList(original: JSONValue[], patch: JSONValue[], field: PatchField): JSONValue[] {
   if (!field.strategies.includes("merge")) return dropDirectives(patch) as JSONValue[];
-  if (patch.some(Array.isArray)) throw malformed("lists of lists are not supported");
+  if (patch.some(Array.isArray)) throw new PatchError("INAPPLICABLE", "lists of lists are not supported");
   const first = patch[0] ?? original[0];
   if (!isJSONObject(first)) return mergePrimitives(original, patch);
   const { mergeKey } = field;
-  if (mergeKey === undefined) throw malformed("cannot merge lists without merge key");
+  if (mergeKey === undefined) throw unmergeable("cannot merge lists without merge key");
   const { base, items, replaced } = applySpecialItems(original, patch, mergeKey);
   if (replaced) return items.map((item) => dropDirectives(item));
   const before = [...base];
@@ -151,7 +153,7 @@ function applySpecialItems(
   let replaced = false;
   const items: JSONObject[] = [];
   for (const item of patch) {
-    if (!isJSONObject(item)) throw malformed(`expected a list of objects, found ${JSON.stringify(item)}`);
+    if (!isJSONObject(item)) throw unmergeable(`expected a list of objects, found ${JSON.stringify(item)}`);
     const action = item[directive];
     if (action === undefined) {
       items.push(item);
@@ -161,7 +163,7 @@ function applySpecialItems(
     } else if (action === "replace") {
       replaced = true;
     } else if (action === "merge") {
-      throw malformed("merging lists cannot yet be specified in the patch");
+      throw unmergeable("merging lists cannot yet be specified in the patch");
     } else {
       throw badDirective(action, item);
     }
@@ -171,14 +173,13 @@ function applySpecialItems(
 
 function keyOf(item: JSONObject, mergeKey: string): JSONValue {
   const value = item[mergeKey];
-  if (value === undefined) throw malformed(`map: ${JSON.stringify(item)} does not contain declared merge key: ${mergeKey}`);
+  if (value === undefined) throw unmergeable(`map: ${formatGoValue(item)} does not contain declared merge key: ${mergeKey}`);
   return value;
 }
 
 function removePrimitives(original: JSONObject, name: string, values: JSONValue): void {
   const present = original[name];
-  if (!Array.isArray(values)) throw malformed(`expected a list for ${deleteFromPrimitiveList}${name}`);
-  if (Array.isArray(present)) original[name] = present.filter((item) => !values.includes(item));
+  if (Array.isArray(present) && Array.isArray(values)) original[name] = present.filter((item) => !values.includes(item));
 }
 
 /** A value of the patch that becomes part of the object as it stands: without directives and without nulls. */
@@ -199,13 +200,9 @@ function dropDirectives(value: JSONValue): JSONValue {
 }
 
 function badDirective(action: JSONValue | undefined, where: JSONObject): PatchError {
-  return malformed(
-    typeof action === "string"
-      ? `unknown patch type found: ${action} in ${JSON.stringify(where)}`
-      : "invalid value for special key: $patch",
-  );
+  return unmergeable(`unknown patch type: ${formatGoValue(action)} in map: ${formatGoValue(where)}`);
 }
 
-function malformed(message: string): PatchError {
-  return new PatchError("MALFORMED", message);
+function unmergeable(message: string): PatchError {
+  return new PatchError("UNMERGEABLE", message);
 }

@@ -17,6 +17,8 @@ export interface RequestContext {
   /** From the URL; "" when creating. */
   readonly name: string;
   readonly dryRun: boolean;
+  /** For a warning about something that preparation removes. The client gets it even if the request fails. */
+  readonly warn?: (text: string) => void;
 }
 
 /** The last one formatted: objects that are written one after another mostly share it. */

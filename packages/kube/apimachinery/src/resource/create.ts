@@ -9,7 +9,11 @@ import { validateFinalizerDomains, validateObjectMeta } from "../validation/obje
 import { formatTime, type RequestContext } from "./context.js";
 import type { ResourceDeclaration } from "./declaration.js";
 
-/** First step of a create: takes away what clients may not set. */
+/** Upstream names the type that it has in memory, so an Event of events.k8s.io is one of the core group. */
+export const kindInErrors = ({ gvk, storage }: Pick<ResourceDeclaration, "gvk" | "storage">): ResourceDeclaration["gvk"] =>
+  storage?.gvk ?? gvk;
+
+/** First step of a POST: takes away what clients may not set. */
 export function wipeSystemMetadata(meta: ObjectMeta): void {
   delete meta.uid;
   delete meta.creationTimestamp;
@@ -24,7 +28,6 @@ export function wipeSystemMetadata(meta: ObjectMeta): void {
  */
 export function initializeNewObject(object: KubernetesObject, context: RequestContext, regenerate = false): void {
   const meta = metadataOf(object);
-  wipeSystemMetadata(meta);
   meta.creationTimestamp = formatTime(context.clock.wallMs());
   meta.uid = generateUID(context.random);
   if (meta.generateName && (!meta.name || regenerate)) meta.name = generateName(meta.generateName, context.random);
@@ -80,10 +83,17 @@ export function* beforeCreateInSteps<T extends KubernetesObject>(
     ...(declaration.needsQualifiedFinalizers === true ? validateFinalizerDomains(meta) : []),
     ...(strategy.validateInSteps ? yield* strategy.validateInSteps(given) : (strategy.validateCreate?.(given, context) ?? [])),
   ];
-  if (own.length > 0) throw newInvalid(declaration.gvk, meta.name ?? "", own);
+  if (own.length > 0) throw newInvalid(kindInErrors(declaration), meta.name ?? "", own);
   const generic = validateObjectMeta(meta, { namespaced: declaration.scope === "Namespaced", validateName: nameIsPathSegment });
-  if (generic.length > 0) throw newInvalid(declaration.gvk, meta.name ?? "", generic);
+  if (generic.length > 0) throw newInvalid(kindInErrors(declaration), meta.name ?? "", generic);
   const warnings = strategy.warningsOnCreate?.(given, context) ?? [];
   strategy.canonicalize?.(object);
   return warnings;
+}
+
+/** After validating admission: gives an object what upstream's storage gives it whenever it reads it. */
+export function completeAsRead<T extends KubernetesObject>(declaration: ResourceDeclaration<T>, object: T): void {
+  delete metadataOf(object).selfLink;
+  if (declaration.definition === undefined) declaration.defaults(object);
+  declaration.decorate?.(object);
 }

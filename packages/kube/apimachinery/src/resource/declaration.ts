@@ -30,8 +30,6 @@ export interface UpdateStrategy<T extends KubernetesObject = KubernetesObject> {
   canonicalize?(object: T): void;
   /** Top-level paths whose ownership server-side apply drops for writes through this endpoint, e.g. [["status"]]. */
   readonly resetFields?: readonly (readonly string[])[];
-  /** In place of `resetFields`: the only paths that get owners by writes through this endpoint; "*" stands for any element of a list. */
-  readonly ownedFields?: readonly (readonly string[])[];
   /** What is written through this endpoint is no desired state (status): metadata.generation stays. */
   readonly keepsGeneration?: boolean;
 }
@@ -127,6 +125,8 @@ export interface ResourceDeclaration<T extends KubernetesObject = KubernetesObje
   readonly needsQualifiedFinalizers?: boolean;
   /** Sets every default that a stored or submitted object may lack. Idempotent. */
   defaults(object: T): void;
+  /** Takes away what admission sees, and a response does not show. */
+  decorate?(object: T): void;
   /** Defaults that make sense for new objects only (a Pod's enableServiceLinks is not one; a generated selector is). */
   readonly strategy: ResourceStrategy<T>;
   readonly selectableFields: readonly SelectableField<T>[];
@@ -135,6 +135,8 @@ export interface ResourceDeclaration<T extends KubernetesObject = KubernetesObje
   readonly table: TableDefinition<T>;
   readonly gracefulDeletion: GracefulDeletion<T> | undefined;
   readonly defaultDeletionPolicy: DefaultDeletionPolicy;
+  /** Why the object of this name may not be deleted by a request for it. A request for the collection may. */
+  refusesDeletion?(name: string): string | undefined;
   /** Sent when a DELETE names no propagation policy. */
   readonly defaultDeletionWarning?: string;
   /** DELETE answers with the deleted object in place of a Status. */

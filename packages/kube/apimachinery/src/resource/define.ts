@@ -90,8 +90,8 @@ export function withStatus<T extends KubernetesObject>(strategy: ResourceStrateg
 }
 
 interface StatusOptions<T extends KubernetesObject> {
-  /** Metadata that a status write may not touch, beside what no update may. "all" keeps everything but managedFields. */
-  readonly keepMetadata?: readonly ("labels" | "annotations" | "ownerReferences" | "deletionTimestamp" | "finalizers")[] | "all";
+  /** Metadata that a status write may not touch, beside what no update may. */
+  readonly keepMetadata?: readonly (typeof ownMetadata)[number][] | "all";
   readonly prepareForUpdate?: UpdateStrategy<T>["prepareForUpdate"];
   readonly validateUpdate?: UpdateStrategy<T>["validateUpdate"];
   readonly warningsOnUpdate?: UpdateStrategy<T>["warningsOnUpdate"];
@@ -110,13 +110,7 @@ export function statusSubresource<T extends KubernetesObject>(gvk: GroupVersionK
       resetFields: [["spec"], ...(kept === "all" ? [["metadata"]] : kept.map((field) => ["metadata", field]))],
       prepareForUpdate(object, old, context) {
         keepAllBut(object, old, "status");
-        if (kept === "all")
-          object.metadata = {
-            ...old.metadata,
-            resourceVersion: object.metadata?.resourceVersion,
-            managedFields: object.metadata?.managedFields,
-          };
-        else for (const field of kept) keep((object.metadata ??= {}), old.metadata ?? {}, field);
+        keepMetadata(object, old, kept === "all" ? undefined : kept);
         options.prepareForUpdate?.(object, old, context);
       },
       ...(options.warningsOnUpdate && { warningsOnUpdate: options.warningsOnUpdate }),
@@ -147,6 +141,13 @@ export function actionSubresource<T extends KubernetesObject>(
 
 export function scaleSubresource<T extends KubernetesObject>(scale: ScalePaths<T>): Subresource<T> {
   return { name: "scale", gvk: { group: "autoscaling", version: "v1", kind: "Scale" }, foreignGroup: true, verbs: readWriteVerbs, scale };
+}
+
+const ownMetadata = ["labels", "annotations", "ownerReferences", "deletionTimestamp", "finalizers"] as const;
+
+/** For subresources: takes these fields from the stored object. */
+export function keepMetadata(object: KubernetesObject, old: KubernetesObject, fields: readonly string[] = ownMetadata): void {
+  for (const field of fields) keep((object.metadata ??= {}), old.metadata ?? {}, field);
 }
 
 function keep(object: object, old: object, field: string): void {

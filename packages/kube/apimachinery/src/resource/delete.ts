@@ -2,10 +2,12 @@
 //
 // L1. An object with a deletionTimestamp never loses it, and its grace period only shrinks.
 // L2. An object is removed only when its grace period is over (0 or absent) and it has no finalizers.
+
 import { newConflict, newInvalid } from "../errors/status-error.js";
 import { type FieldError, invalid, notSupported } from "../field/field-error.js";
 import { type KubernetesObject, metadataOf, type ObjectMeta } from "../meta/object.js";
 import { formatTime, type RequestContext } from "./context.js";
+import { kindInErrors } from "./create.js";
 import type { ResourceDeclaration } from "./declaration.js";
 
 export interface DeleteOptions {
@@ -72,10 +74,14 @@ export function isReadyForRemoval(object: KubernetesObject): boolean {
 }
 
 /** Throws StatusError Conflict. */
-export function checkDeletePreconditions(declaration: Pick<ResourceDeclaration, "gvk">, meta: ObjectMeta, options: DeleteOptions): void {
+export function checkDeletePreconditions(
+  declaration: Pick<ResourceDeclaration, "gvk" | "storage">,
+  meta: ObjectMeta,
+  options: DeleteOptions,
+): void {
   const wanted = options.preconditions;
   if (wanted === undefined || wanted === null) return;
-  const subject = { group: declaration.gvk.group, resource: declaration.gvk.kind };
+  const subject = { group: kindInErrors(declaration).group, resource: declaration.gvk.kind };
   if (wanted.uid !== undefined && wanted.uid !== meta.uid) {
     throw newConflict(
       subject,

@@ -8,7 +8,7 @@ import { type KubernetesObject, metadataOf } from "../meta/object.js";
 import { nameIsPathSegment } from "../validation/names.js";
 import { validateFinalizerDomains, validateObjectMeta, validateObjectMetaUpdate } from "../validation/object-meta.js";
 import type { RequestContext } from "./context.js";
-import { ensureNamespace } from "./create.js";
+import { ensureNamespace, kindInErrors } from "./create.js";
 import type { ResourceDeclaration, UpdateStrategy } from "./declaration.js";
 
 /**
@@ -58,7 +58,7 @@ export function* beforeUpdateInSteps<T extends KubernetesObject>(
     ...(declaration.needsQualifiedFinalizers === true ? validateFinalizerDomains(meta, oldMeta) : []),
     ...(yield* newErrors((changed) => kindErrors(strategy, changed, before, context), after, before, sparesAll)),
   ];
-  if (errors.length > 0) throw newInvalid(declaration.gvk, meta.name ?? "", errors);
+  if (errors.length > 0) throw newInvalid(kindInErrors(declaration), meta.name ?? "", errors);
   const warnings = strategy.warningsOnUpdate?.(after, before, context) ?? [];
   strategy.canonicalize?.(object);
   return warnings;

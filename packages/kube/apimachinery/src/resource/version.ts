@@ -56,7 +56,6 @@ function updateStrategy(strategy: UpdateStrategy, toStorage: ToStorage, changing
   const { prepareForUpdate, validateUpdate, warningsOnUpdate, canonicalize } = strategy;
   return {
     ...(strategy.resetFields && { resetFields: strategy.resetFields }),
-    ...(strategy.ownedFields && { ownedFields: strategy.ownedFields }),
     ...(strategy.keepsGeneration && { keepsGeneration: true }),
     ...(prepareForUpdate && {
       prepareForUpdate: (object, old, context) =>

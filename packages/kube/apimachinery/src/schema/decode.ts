@@ -7,7 +7,9 @@
 // N3. decode(decode(x)) equals decode(x).
 // N4. The first value that does not fit ends the pass with upstream's words; unknown fields never do.
 // Source: sigs.k8s.io/json, encoding/json of Go; k8s.io/apimachinery pkg/runtime/serializer/json.
+
 import { formatDurationNs, messageOf } from "@lenj/base";
+import { markGivenEmpty } from "../meta/given-empty.js";
 import { cloneJSON } from "../meta/json.js";
 import { canonicalQuantity } from "../quantity/quantity.js";
 import { SchemaError, type SchemaErrorCode } from "./errors.js";
@@ -16,7 +18,7 @@ import type { FieldSchema, MapSchema, ScalarSchema, Schema, StructSchema } from 
 import { isZero, setKey, sortedKeys, zeroOf } from "./values.js";
 
 export interface DecodeOptions {
-  /** Collect the paths of fields the schema does not know. Default false. */
+  /** For requests: collect the paths of fields the schema does not know, and mark what was given empty. Default false. */
   readonly unknownFields?: boolean;
   /** Fill in declared defaults. Default false. */
   readonly defaults?: boolean;
@@ -103,7 +105,10 @@ class DecodePass {
     const isUnset = field.presence !== "given" && field.presence !== "or-null" && isZero(field.schema, result);
     if (isUnset) {
       if (this.fillDefaults && field.default !== undefined) result = cloneJSON(field.default);
-      if (field.presence === "non-zero" && isZero(field.schema, result)) return;
+      if (field.presence === "non-zero" && isZero(field.schema, result)) {
+        if (this.collectUnknown && typeof result === "object") markGivenEmpty(out, field.name);
+        return;
+      }
     }
     setKey(out, field.name, result);
   }
@@ -255,7 +260,7 @@ class DecodePass {
       this.#owner === undefined
         ? `Go value of type ${goType}`
         : `Go struct field ${this.#owner.goName}.${path.join(".")} of type ${goType}`;
-    return new SchemaError(code, `json: cannot unmarshal ${shown} into ${where}`);
+    return new SchemaError(this.#owner === undefined ? "NO_OBJECT" : code, `json: cannot unmarshal ${shown} into ${where}`);
   }
 }
 

@@ -3,6 +3,8 @@ export type SchemaErrorCode =
   | "MALFORMED_JSON"
   /** A value has the wrong type, or a text of it cannot be read. */
   | "TYPE_MISMATCH"
+  /** The document as a whole is not an object. */
+  | "NO_OBJECT"
   /** A number does not fit its integer type. */
   | "OUT_OF_RANGE"
   /** The bytes are not the protobuf encoding of the type. */

@@ -3,6 +3,7 @@
 // Not:   values themselves, which whoever set them wrote in their canonical form; order of fields; objects of clients (see decode.ts).
 
 import { getOrInsert } from "@lenj/base";
+import { unmarkGivenEmpty } from "../meta/given-empty.js";
 import type { FieldSchema, Schema, StructSchema } from "./types.js";
 import { isZero, setKey, zeroOf } from "./values.js";
 
@@ -10,6 +11,7 @@ type JSONRecord = Readonly<Record<string, unknown>>;
 
 /** `value` itself where nothing is amiss, else a copy of the path to what was. `asStored`: empty lists become null, as a later read shows them. */
 export function settle(schema: StructSchema, value: JSONRecord, asStored = false): JSONRecord {
+  if (asStored) unmarkGivenEmpty(value);
   let out: Record<string, unknown> | undefined;
   const change = (name: string, settled: unknown): void => {
     out ??= { ...value };

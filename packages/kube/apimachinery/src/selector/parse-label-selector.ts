@@ -113,7 +113,7 @@ class Parser {
     const next = this.#peek();
     if (next.kind === ")") {
       this.#take();
-      return [];
+      return [""];
     }
     if (next.kind !== "identifier" && next.kind !== ",") throw fail(`found '${next.literal}', expected: ',', ')' or identifier`);
     const values = this.#valueList();

@@ -25,7 +25,6 @@ describe("parseLabelSelector()", () => {
     ["a,", "found '', expected: identifier after ','"],
     ["a in b", "unable to parse requirement: found 'b' expected: '('"],
     ["a in (b", "unable to parse requirement: found '', expected: ',' or ')'"],
-    ["a in ()", "unable to parse requirement: values: Invalid value: []: for 'in', 'notin' operators, values set can't be empty"],
     ["a>x", "unable to parse requirement: values[0]: Invalid value: \"x\": for 'Gt', 'Lt' operators, the value must be an integer"],
   ])("refuses %j", (text, message) => {
     expect(() => parseLabelSelector(text)).toThrow(message);

@@ -5,8 +5,10 @@ import {
   type FieldError,
   FieldPath,
   forbidden,
+  immutableMessage,
   invalid,
   isDNS1123Subdomain,
+  isGivenEmpty,
   isQualifiedName,
   notSupported,
   required,
@@ -151,6 +153,7 @@ export function validateStorageClass(object: storagev1.StorageClass, old?: stora
     ...checkOptionalOneOf(reclaimPolicy || undefined, FieldPath.of("reclaimPolicy"), ["Delete", "Retain"]),
     ...checkOptionalOneOf(volumeBindingMode, FieldPath.of("volumeBindingMode"), ["Immediate", "WaitForFirstConsumer"]),
     ...validateTopologies(allowedTopologies ?? [], FieldPath.of("allowedTopologies")),
+    ...(old !== undefined && isGivenEmpty(object, "parameters") ? [invalid("parameters", {}, immutableMessage)] : []),
     ...(old === undefined ? [] : fixed.flatMap((field) => validateImmutable(object[field], old[field], FieldPath.of(field)))),
   ];
 }

@@ -1,7 +1,7 @@
 // The addresses and node ports of Services, through changes of type and of ports.
 import { type Fields, put, withQuery } from "../scenario.js";
 import type { Family } from "./dice.js";
-import { create, kinds, objectOf, pathOf } from "./objects.js";
+import { create, external, kinds, objectOf, pathOf } from "./objects.js";
 import { deletion, write } from "./verbs.js";
 
 export const allocations: Family = {
@@ -29,7 +29,7 @@ export const allocations: Family = {
         },
         0.1,
       ),
-      ...(dice.chance(0.12) && { type: "ExternalName", externalName: "example.com" }),
+      ...(dice.chance(0.12) && external),
     });
     // Scenarios share the range, so only dry runs name a port in it.
     const named = (): Fields => ({

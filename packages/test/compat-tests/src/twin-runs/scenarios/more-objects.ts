@@ -15,7 +15,7 @@ const webhooks = {
 } as const;
 const binding = { isClusterScoped, changes: specs({ policyName: "$ns-other" }, { matchResources: { resourceRules: [rule] } }) } as const;
 const admission = "admissionregistration.k8s.io/v1";
-const mutations = [{ patchType: "JSONPatch", jsonPatch: { expression: "[]" } }];
+const mutations = [{ patchType: "JSONPatch", jsonPatch: { expression: '[JSONPatch{op: "remove", path: "/a"}]' } }];
 
 export const moreKinds: readonly Kind[] = [
   kindOf("events.k8s.io/v1", "Event", {

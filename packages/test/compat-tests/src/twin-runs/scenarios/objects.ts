@@ -23,6 +23,9 @@ export const podSpec = { containers: [container], nodeSelector: { twin: "$ns" } 
 export const claimSpec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
 export const withImage = (image: string): Fields => ({ spec: { template: { spec: { containers: [{ ...container, image }] } } } });
 
+/** Upstream would keep the traffic policy of the earlier type in its storage, and hide it. */
+export const external = { type: "ExternalName", externalName: "example.com", internalTrafficPolicy: null };
+
 const selector = { matchLabels: labels };
 const template = { metadata: { labels }, spec: podSpec };
 const jobSpec = { template: merge(template, { spec: { restartPolicy: "Never" } }) };
@@ -57,7 +60,7 @@ export const kinds = {
     base: { spec: { selector: labels, ports: [{ port: 80 }] } },
     changes: specs(
       ...["NodePort", "ClusterIP", "LoadBalancer"].map((type) => ({ type })),
-      { type: "ExternalName", externalName: "example.com" },
+      external,
       { clusterIP: "None" },
       { sessionAffinity: "ClientIP" },
       { externalTrafficPolicy: "Local" },

@@ -44,7 +44,7 @@ export const reads: Family = {
     };
     const match = (): string => dice.pick("Exact", "NotOlderThan", "NotOlderThan", "Other");
     // Other scenarios add objects to the range of a cluster-scoped kind, which decides whether a page is the last.
-    const paging = (): Fields => (kind.isClusterScoped ? {} : dice.some({ limit: dice.pick(1, 2, 3, -1, "x") }, 0.5));
+    const paging = (): Fields => (kind.isClusterScoped ? {} : dice.some({ limit: dice.pick<unknown>(1, 2, 3, -1, "x") }, 0.5));
     const list = (): Operation[] => {
       const selected = { ...selection(), ...paging() };
       const read = (more: Fields): Request => sometimesAs(withQuery(get(collectionOf(kind)), queryOf({ ...selected, ...more })));
@@ -93,7 +93,7 @@ function wrongBody(dice: Dice, kind: Kind, name: string): unknown {
     { metadata },
     { metadata },
     { apiVersion: dice.pick(null, "v1", "v2", "apps/v1", "a/b/c") },
-    { kind: dice.pick(null, "Secret", "Other") },
+    { kind: dice.pick(null, "LimitRange", "Other") },
     { unknown: 1, metadata: { Name: "a" } },
   );
   return dice.chance(0.08) ? dice.pick<unknown>([], "text", null, {}, undefined) : objectOf(kind, name, change);

@@ -5,6 +5,7 @@ import {
   forbidden,
   invalid,
   isDNS1123Label,
+  isGivenEmpty,
   isPathSegmentName,
   Quantity,
   required,
@@ -188,7 +189,9 @@ function checkRules(rules: autoscalingv2.HPAScalingRules | undefined, path: Fiel
     ...(window < 0 ? [invalid(windowPath, window, "must be greater than or equal to zero")] : []),
     ...(window > windowSecondsMax ? [invalid(windowPath, window, `must be less than or equal to ${windowSecondsMax}`)] : []),
     ...checkOptionalOneOf(selectPolicy, path.child("selectPolicy"), ["Disabled", "Max", "Min"]),
-    ...(policies.length === 0 ? [required(path.child("policies"), "must specify at least one Policy")] : []),
+    ...(policies.length === 0 || isGivenEmpty(rules, "policies")
+      ? [required(path.child("policies"), "must specify at least one Policy")]
+      : []),
     ...checkEach(policies, path.child("policies"), ({ type, value = 0, periodSeconds = 0 }, at) => [
       ...checkOptionalOneOf(type ?? "", at.child("type"), ["Percent", "Pods"]),
       ...(value <= 0 ? [invalid(at.child("value"), value, "must be greater than zero")] : []),

@@ -38,7 +38,6 @@ export function generateSelector(job: batchv1.Job, _context: RequestContext): vo
   const template = (spec.template ??= {});
   const labels = ((template.metadata ??= {}).labels ??= {});
   for (const [key, value] of Object.entries(generatedLabels(job))) labels[key] ??= value;
-  if (metadata !== undefined && Object.keys(metadata.labels ?? {}).length === 0) metadata.labels = labels;
   spec.selector ??= {};
   (spec.selector.matchLabels ??= {})["batch.kubernetes.io/controller-uid"] ??= uid;
 }
@@ -47,7 +46,7 @@ export function generatedLabels({ metadata: { uid = "", name = "" } = {} }: batc
   return { "controller-uid": uid, "batch.kubernetes.io/controller-uid": uid, "job-name": name, "batch.kubernetes.io/job-name": name };
 }
 
-export function setLabelDefaults(job: batchv1.Job): void {
+function setLabelDefaults(job: batchv1.Job): void {
   // One map for both, so that the Job also gets the labels that generateSelector adds.
   const labels = job.spec?.template?.metadata?.labels;
   if (labels !== undefined && Object.keys(job.metadata?.labels ?? {}).length === 0) (job.metadata ??= {}).labels = labels;

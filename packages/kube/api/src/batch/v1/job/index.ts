@@ -12,7 +12,7 @@ import {
 import type { batchv1 } from "@lenj/proto/k8s";
 import { selectorCell, templateCells } from "../../../table/cells.js";
 import { specWarnings } from "../../../validation/warnings.js";
-import { generateSelector, setJobDefaults, setLabelDefaults } from "./defaults.js";
+import { generateSelector, setJobDefaults } from "./defaults.js";
 import { validateJobStatus } from "./status-validation.js";
 import { validateJob, validateJobUpdate } from "./validation.js";
 import { jobSpecWarnings } from "./warnings.js";
@@ -36,7 +36,7 @@ export const job = defineResource<batchv1.Job>({
     validateUpdate: validateJobUpdate,
     ...specWarnings(({ spec }: batchv1.Job) => jobSpecWarnings(spec, FieldPath.of("spec")), { hasName: true }),
   }),
-  subresources: [statusSubresource(gvk, { prepareForUpdate: setLabelDefaults, validateUpdate: validateJobStatus })],
+  subresources: [statusSubresource(gvk, { validateUpdate: validateJobStatus })],
   selectableFields: [{ label: "status.successful", value: ({ status }) => String(status?.succeeded ?? 0) }],
   table: defineTable<batchv1.Job>([
     name,

@@ -1,5 +1,5 @@
 // Source: kubernetes pkg/apis/core/validation (ConfigMap).
-import { type FieldError, FieldPath, forbidden, invalid, isConfigMapKey, semanticEqual, tooLong } from "@lenj/apimachinery";
+import { type FieldError, FieldPath, forbidden, invalid, isConfigMapKey, isGivenEmpty, semanticEqual, tooLong } from "@lenj/apimachinery";
 import { utf8Length } from "@lenj/base/bytes";
 import type { corev1 } from "@lenj/proto/k8s";
 
@@ -43,6 +43,7 @@ export function validateImmutableData<T extends { immutable?: boolean | undefine
   if (old.immutable !== true) return [];
   const errors: FieldError[] = [];
   if (object.immutable !== true) errors.push(forbidden("immutable", immutableOnceSet));
-  for (const field of fields) if (!semanticEqual(object[field] ?? {}, old[field] ?? {})) errors.push(forbidden(field, immutableOnceSet));
+  for (const field of fields)
+    if (isGivenEmpty(object, field) || !semanticEqual(object[field], old[field])) errors.push(forbidden(field, immutableOnceSet));
   return errors;
 }

@@ -1,4 +1,5 @@
 // Source: kubernetes pkg/apis/core/validation (Node).
+
 import {
   duplicate,
   type FieldError,
@@ -12,6 +13,7 @@ import {
 import type { corev1 } from "@lenj/proto/k8s";
 import { addressWarnings, checkCIDR, checkDualStack } from "../../../validation/addresses.js";
 import { checkEach, checkOptionalRule, checkPositive, checkUnique } from "../../../validation/checks.js";
+import { checkListAnnotation } from "../../../validation/json-annotation.js";
 import { warnEach } from "../../../validation/warnings.js";
 import { validateTaintEffect } from "../pod-spec/scheduling-validation.js";
 import { validateResourceAmount } from "../resources/requirements.js";
@@ -21,10 +23,12 @@ const statusPath = FieldPath.of("status");
 const rangesPath = specPath.child("podCIDRs");
 const featureName = /^[A-Z][a-zA-Z0-9]*(\/[a-zA-Z][a-zA-Z0-9]*)*$/;
 
-export function validateNode({ spec = {}, status = {} }: corev1.Node): FieldError[] {
+export function validateNode({ metadata, spec = {}, status = {} }: corev1.Node): FieldError[] {
   const swap = status.nodeInfo?.swap?.capacity;
   return [
-    ...validateTaints(spec.taints),
+    ...validateAnnotations(metadata?.annotations),
+    // Upstream reports taints under metadata.
+    ...validateTaints(spec.taints, FieldPath.of("metadata", "taints")),
     ...validateCapabilities(status),
     ...(swap === undefined ? [] : checkPositive(swap, FieldPath.of("metadata", "nodeSwapStatus", "capacity"))),
     ...checkEach(spec.podCIDRs, rangesPath, checkCIDR),
@@ -43,9 +47,13 @@ export function validateNodeUpdate(node: corev1.Node, { spec: old = {} }: corev1
   return errors;
 }
 
-export function validateNodeStatus({ status = {} }: corev1.Node): FieldError[] {
+export function validateNodeStatus({ metadata, status = {} }: corev1.Node): FieldError[] {
   const addresses = status.addresses?.map(({ type, address }) => `${type} ${address}`);
-  return [...validateCapabilities(status), ...checkUnique(addresses, statusPath.child("addresses"))];
+  return [
+    ...validateAnnotations(metadata?.annotations),
+    ...validateCapabilities(status),
+    ...checkUnique(addresses, statusPath.child("addresses")),
+  ];
 }
 
 export function nodeWarnings({ spec = {} }: corev1.Node): string[] {
@@ -55,10 +63,12 @@ export function nodeWarnings({ spec = {} }: corev1.Node): string[] {
   ];
 }
 
-function validateTaints(taints: readonly corev1.Taint[] | undefined): FieldError[] {
+const validateAnnotations = (annotations: Readonly<Record<string, string>> | undefined): FieldError[] =>
+  checkListAnnotation(annotations, "scheduler.alpha.kubernetes.io/taints", FieldPath.of("metadata", "annotations"), validateTaints);
+
+function validateTaints(taints: readonly corev1.Taint[] | undefined, path: FieldPath): FieldError[] {
   const seen = new Set<string>();
-  // Upstream reports taints under metadata.
-  return checkEach(taints, FieldPath.of("metadata", "taints"), (taint, at) => {
+  return checkEach(taints, path, (taint, at) => {
     const errors = [
       ...validateLabelName(taint.key ?? "", at.child("key")),
       ...checkOptionalRule(taint.value, at.child("value"), isLabelValue),

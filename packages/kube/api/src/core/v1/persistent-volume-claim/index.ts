@@ -26,7 +26,7 @@ export const persistentVolumeClaim = defineResource<corev1.PersistentVolumeClaim
   defaults: setClaimDefaults,
   strategy: withStatus({
     prepareForCreate(object) {
-      object.status = { phase: "Pending" };
+      object.status = {};
       linkDataSources(object);
     },
     prepareForUpdate: (object, old) => linkDataSources(object, old),

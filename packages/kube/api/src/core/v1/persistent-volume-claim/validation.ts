@@ -20,6 +20,7 @@ import {
 import type { corev1 } from "@lenj/proto/k8s";
 import { hasFeature } from "../../../features.js";
 import { checkNonNegativeQuantity, checkOptionalOneOf, checkOptionalRule, checkRequired, checkRule } from "../../../validation/checks.js";
+import { describeDifference } from "../../../validation/difference.js";
 import { isNativeResource } from "../resources/resource-names.js";
 
 export const accessModes = ["ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod"];
@@ -106,7 +107,10 @@ export function validateClaimUpdate(claim: corev1.PersistentVolumeClaim, old: co
   }
   if (!semanticEqual(rest, before))
     errors.push(
-      forbidden(specPath, "spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims"),
+      forbidden(
+        specPath,
+        `spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims\n${describeDifference(before, rest)}`,
+      ),
     );
   const size = (spec: corev1.PersistentVolumeClaim["spec"]): Quantity => Quantity.parse(spec?.resources?.requests?.["storage"] ?? "0");
   const capacity = Quantity.parse(old.status?.capacity?.["storage"] ?? "0");

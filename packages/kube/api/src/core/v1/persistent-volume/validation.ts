@@ -118,8 +118,15 @@ export function validateVolume({ metadata, spec = {} }: corev1.PersistentVolume)
     ...validateNodeAffinity(spec.nodeAffinity, specPath.child("nodeAffinity", "required")),
     ...checkOptionalRule(spec.storageClassName, specPath.child("storageClassName"), isDNS1123Subdomain),
     ...checkOptionalOneOf(spec.volumeMode, specPath.child("volumeMode"), ["Block", "Filesystem"]),
+    ...(metadata?.annotations?.[mountOptions] !== undefined && unmountable.some((source) => spec[source] !== undefined)
+      ? [forbidden(FieldPath.of("metadata", "annotations", mountOptions), "may not specify mount options for this volume type")]
+      : []),
   ];
 }
+
+const mountOptions = "volume.beta.kubernetes.io/mount-options";
+/** Sources that take no options from that annotation. */
+const unmountable = ["csi", "fc", "flexVolume", "flocker", "hostPath", "local", "portworxVolume", "scaleIO", "storageos"] as const;
 
 export function validateInlineVolume(spec: Spec, path: FieldPath): FieldError[] {
   const context = "in the context of inline volumes";

@@ -1,6 +1,6 @@
 // AppArmor profiles as older manifests name them: by an annotation for each container. Nodes read only the field.
 // Source: kubernetes pkg/registry/core/pod/strategy.go (applyAppArmorVersionSkew), pkg/apis/core/validation.
-import { type FieldError, FieldPath, forbidden, invalid, semanticEqual } from "@lenj/apimachinery";
+import { type FieldError, FieldPath, invalid, type RequestContext, semanticEqual } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { hasFeature } from "../../../features.js";
 import { placedContainers } from "./containers.js";
@@ -16,7 +16,7 @@ function annotationsOf({ metadata }: corev1.PodTemplateSpec): [name: string, tex
 }
 
 /** Undefined: the text names none. */
-function parseProfile(text: string): corev1.AppArmorProfile | undefined {
+export function parseProfile(text: string): corev1.AppArmorProfile | undefined {
   if (text === "unconfined") return { type: "Unconfined" };
   if (text === "runtime/default") return { type: "RuntimeDefault" };
   const localhostProfile = text.startsWith(localPrefix) ? text.slice(localPrefix.length) : "";
@@ -24,9 +24,10 @@ function parseProfile(text: string): corev1.AppArmorProfile | undefined {
 }
 
 /** Gives the containers of a new pod the profiles that only annotations name. */
-export function adoptAppArmorAnnotations(pod: corev1.Pod): void {
+export function adoptAppArmorAnnotations(pod: corev1.Pod, warn?: RequestContext["warn"]): void {
   const { spec } = pod;
   if (spec === undefined || spec.os?.name === "windows") return;
+  for (const text of appArmorAnnotationWarnings(pod, FieldPath.of("metadata", "annotations"))) warn?.(text);
   for (const [name, text] of annotationsOf(pod)) {
     const profile = parseProfile(text);
     const found = placedContainers(spec, FieldPath.of("spec")).find(({ container }) => container.name === name);
@@ -50,24 +51,27 @@ export function annotateAppArmorProfiles(pod: corev1.Pod): void {
 }
 
 /** Of a pod or a template. */
-export function validateAppArmorAnnotations(pod: corev1.PodTemplateSpec, annotationsPath: FieldPath, specPath: FieldPath): FieldError[] {
-  const errors = annotationsOf(pod).flatMap(([name, text]) => {
-    const at = annotationsPath.key(appArmorPrefix + name);
-    const found = placedContainers(pod.spec ?? { containers: [] }, specPath).find(({ container }) => container.name === name);
-    if (found === undefined) return [invalid(at, name, "container not found")];
-    const profile = parseProfile(text);
-    if (profile === undefined && text !== "" && text !== localPrefix)
-      return [invalid(at, text, `invalid AppArmor profile name: ${JSON.stringify(text)}`)];
-    const field = found.container.securityContext?.appArmorProfile;
-    if (field === undefined || semanticEqual(field, profile)) return [];
-    const [part, word] = field.type === profile?.type ? ["localhostProfile", "profile"] : ["type", "type"];
-    return [forbidden(found.at.child("securityContext", "appArmorProfile", part), `apparmor ${word} in annotation and field must match`)];
+export function validateAppArmorAnnotations(pod: corev1.PodTemplateSpec, path: FieldPath): FieldError[] {
+  return annotationsOf(pod).flatMap(([name, text]) => {
+    const at = path.key(appArmorPrefix + name);
+    const isKnown = placedContainers(pod.spec ?? { containers: [] }, path).some(({ container }) => container.name === name);
+    const isValid = parseProfile(text) !== undefined || text === "" || text === localPrefix;
+    return [
+      ...(isKnown ? [] : [invalid(at, name, "container not found")]),
+      ...(isValid ? [] : [invalid(at, text, `invalid AppArmor profile name: ${JSON.stringify(text)}`)]),
+    ];
   });
-  return errors;
 }
 
 export function appArmorAnnotationWarnings(pod: corev1.PodTemplateSpec, annotationsPath: FieldPath): string[] {
-  return annotationsOf(pod).map(
-    ([name]) => `${annotationsPath.key(appArmorPrefix + name)}: deprecated since v1.30; use the "appArmorProfile" field instead`,
-  );
+  const { spec = { containers: [] } } = pod;
+  // An annotation that only repeats a field is harmless.
+  const isNeeded = ([name, text]: [string, string]): boolean =>
+    placedContainers(spec, annotationsPath).some(
+      ({ container }) => container.name === name && container.securityContext?.appArmorProfile === undefined,
+    ) &&
+    (spec.securityContext?.appArmorProfile === undefined || !semanticEqual(parseProfile(text), spec.securityContext.appArmorProfile));
+  return annotationsOf(pod)
+    .filter(isNeeded)
+    .map(([name]) => `${annotationsPath.key(appArmorPrefix + name)}: deprecated since v1.30; use the "appArmorProfile" field instead`);
 }

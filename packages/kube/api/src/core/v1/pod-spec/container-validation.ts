@@ -6,6 +6,7 @@ import {
   forbidden,
   invalid,
   isDNS1123Label,
+  isGivenEmpty,
   isPortName,
   isPortNumber,
   notFound,
@@ -115,8 +116,9 @@ export function validateEphemeralContainers(path: FieldPath, surroundings: Conta
     names.add(container.name);
     if (container.targetContainerName && !others.has(container.targetContainerName))
       errors.push(notFound(where.child("targetContainerName"), container.targetContainerName));
-    for (const [field, value] of Object.entries(container)) {
-      if (!ephemeralFields.has(field) && !(field === "resources" ? isUnset(value) : value === undefined))
+    const empty = (["ports", "resizePolicy", "restartPolicyRules"] as const).filter((field) => isGivenEmpty(container, field));
+    for (const [field, value] of [...Object.entries(container), ...empty.map((name) => [name, []] as const)]) {
+      if (!ephemeralFields.has(field) && !(field === "resources" ? isUnset(container.resources) : value === undefined))
         errors.push(forbidden(where.child(field), "cannot be set for an Ephemeral Container"));
     }
     for (const [position, mount] of (container.volumeMounts ?? []).entries()) {
@@ -129,8 +131,8 @@ export function validateEphemeralContainers(path: FieldPath, surroundings: Conta
   });
 }
 
-function isUnset(value: unknown): boolean {
-  return value === undefined || value === null || (typeof value === "object" && Object.keys(value).length === 0);
+function isUnset(resources: corev1.ResourceRequirements = {}): boolean {
+  return (["limits", "requests", "claims"] as const).every((field) => resources[field] === undefined && !isGivenEmpty(resources, field));
 }
 
 function validateShared(container: ContainerLike, path: FieldPath, { spec, volumes, podClaimNames }: ContainerSurroundings): FieldError[] {

@@ -1,5 +1,5 @@
 // Requests and limits of a pod as a whole. Source: kubernetes pkg/apis/core/validation (validatePodResources).
-import { type FieldError, type FieldPath, forbidden, invalid, notSupported } from "@lenj/apimachinery";
+import { type FieldError, type FieldPath, forbidden, invalid, isGivenEmpty, notSupported } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { type Amounts, parseAmounts, pickAmounts } from "../resources/amounts.js";
 import { containersNeed, isPodLevelResource } from "../resources/pod-amounts.js";
@@ -12,7 +12,9 @@ export function validatePodResources(spec: corev1.PodSpec, path: FieldPath): Fie
   const at = path.child("resources");
   if (spec.os?.name === "windows") return [forbidden(at, "may not be set for a windows pod")];
   return [
-    ...(resources.claims === undefined ? [] : [forbidden(at.child("claims"), "claims may not be set for Resources at pod-level")]),
+    ...(resources.claims === undefined && !isGivenEmpty(resources, "claims")
+      ? []
+      : [forbidden(at.child("claims"), "claims may not be set for Resources at pod-level")]),
     ...validateResourceRequirements(resources, at, new Set(spec.resourceClaims?.map(({ name }) => name)), validatePodResourceName),
     ...validateRoomForContainers(spec, at),
   ];

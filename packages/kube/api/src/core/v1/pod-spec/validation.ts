@@ -18,7 +18,7 @@ import type { corev1 } from "@lenj/proto/k8s";
 import { checkIP } from "../../../validation/addresses.js";
 import { checkEach, checkGivenRule, checkOneOf, checkOptionalRule, checkRange, checkRule } from "../../../validation/checks.js";
 import { validateResourceRequirements } from "../resources/requirements.js";
-import { validatePodAnnotations } from "./annotation-validation.js";
+import { validatePodAnnotations, validateProfilesMatch } from "./annotation-validation.js";
 import { validateContainers, validateEphemeralContainers, validateInitContainers } from "./container-validation.js";
 import { validateEnvFileVolumes } from "./env-validation.js";
 import { validateOS } from "./os-validation.js";
@@ -39,7 +39,8 @@ export function validateTemplateMetadata(template: corev1.PodTemplateSpec, path:
   return [
     ...validateLabels(template.metadata?.labels, path.child("labels")),
     ...validateAnnotations(template.metadata?.annotations, path.child("annotations")),
-    ...validatePodAnnotations(template, path.child("annotations"), path.child("spec")),
+    ...validatePodAnnotations(template, path.child("annotations")),
+    ...validateProfilesMatch(template, path.child("spec")),
   ];
 }
 

@@ -14,7 +14,8 @@ export function podTemplateWarnings(
   template: corev1.PodTemplateSpec | undefined,
   path: FieldPath = FieldPath.of("spec", "template"),
 ): string[] {
-  return template === undefined ? [] : warningsOf(template, path.child("metadata", "annotations"), path.child("spec"));
+  const at = path.child("metadata", "annotations");
+  return template === undefined ? [] : [...warningsOf(template, at, path.child("spec")), ...appArmorAnnotationWarnings(template, at)];
 }
 
 export function podWarnings(pod: corev1.Pod): string[] {
@@ -43,7 +44,6 @@ function warningsOf(pod: corev1.PodTemplateSpec, annotationsPath: FieldPath, pat
   ].map((key) => [key, 'non-functional in v1.27+; use the "seccompProfile" field instead']);
   return [
     ...annotationWarnings(metadata?.annotations, annotationsPath, { ...deprecatedAnnotations, ...Object.fromEntries(seccomp) }),
-    ...appArmorAnnotationWarnings(pod, annotationsPath),
     ...schedulingWarnings(spec, path),
     ...warnEach(spec.volumes, path.child("volumes"), volumeWarnings),
     ...listWarnings(spec, path),

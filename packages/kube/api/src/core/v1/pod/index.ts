@@ -28,13 +28,15 @@ export const pod = defineResource<corev1.Pod>({
   storageVersionHash: "xPOwRZ+Yhw8=",
   hasGeneration: true,
   defaults: setPodDefaults,
-  strategy: withStatus({
+  strategy: {
+    ...withStatus<corev1.Pod>({}),
+    // It reads the QoS class in the status that it replaces.
     prepareForCreate: prepareNewPod,
     validateCreate: validatePod,
     validateUpdate: validatePodUpdate,
     warningsOnCreate: podWarnings,
     canonicalize: annotateAppArmorProfiles,
-  }),
+  },
   subresources: [
     actionSubresource("attach", options("PodAttachOptions"), ["create", "get"]),
     actionSubresource("binding", options("Binding"), ["create"]),
@@ -54,13 +56,15 @@ export const pod = defineResource<corev1.Pod>({
   ],
   selectableFields: [
     { label: "spec.nodeName", isIndexed: true, value: ({ spec }) => spec?.nodeName ?? "" },
+    { label: "spec.host", value: ({ spec }) => spec?.nodeName ?? "" },
     { label: "spec.restartPolicy", value: ({ spec }) => spec?.restartPolicy ?? "" },
     { label: "spec.schedulerName", value: ({ spec }) => spec?.schedulerName ?? "" },
     { label: "spec.serviceAccountName", value: ({ spec }) => spec?.serviceAccountName ?? "" },
     { label: "spec.hostNetwork", value: ({ spec }) => String(spec?.hostNetwork ?? false) },
     { label: "status.phase", value: ({ status }) => status?.phase ?? "" },
     { label: "status.podIP", value: ({ status }) => status?.podIPs?.[0]?.ip ?? status?.podIP ?? "" },
-    { label: "status.podIPs", value: ({ status }) => status?.podIPs?.[0]?.ip ?? status?.podIP ?? "" },
+    // Upstream accepts this label, and gives it no value.
+    { label: "status.podIPs", value: () => "" },
     { label: "status.nominatedNodeName", value: ({ status }) => status?.nominatedNodeName ?? "" },
   ],
   unknownFieldLabel: coreUnknownFieldLabel,

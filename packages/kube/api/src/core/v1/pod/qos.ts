@@ -6,10 +6,10 @@ export type QOSClass = "Guaranteed" | "Burstable" | "BestEffort";
 
 const counted = ["cpu", "memory"] as const;
 
-/** From containers and init containers, or from the pod's own resources when it has any. */
+/** From the pod's own resources, even if they are empty, and else from its containers and init containers. */
 export function podQOSClass(spec: corev1.PodSpec): QOSClass {
   const own = spec.resources;
-  const hasOwn = counted.some((resource) => own?.requests?.[resource] !== undefined || own?.limits?.[resource] !== undefined);
+  const hasOwn = own !== undefined;
   const holders = hasOwn ? [own] : [...(spec.containers ?? []), ...(spec.initContainers ?? [])].map((container) => container.resources);
   const requests = new Map<string, Quantity>();
   const limits = new Map<string, Quantity>();

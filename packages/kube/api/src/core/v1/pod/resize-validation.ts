@@ -18,24 +18,49 @@ export function validateResize(pod: corev1.Pod, old: corev1.Pod): FieldError[] {
   const spec = pod.spec ?? emptySpec;
   const oldSpec = old.spec ?? emptySpec;
   if (oldSpec.os?.name === "windows") return [forbidden("", "windows pods cannot be resized")];
-  if (!hasFeature("InPlacePodLevelResourcesVerticalScaling") && [spec, oldSpec].some(hasOwnResources))
+  const isOwn = [spec, oldSpec].some(hasOwnResources);
+  if (isOwn && !hasFeature("InPlacePodLevelResourcesVerticalScaling"))
     return [forbidden("", "pods with pod-level resources cannot be resized")];
+  const qosClass = old.status?.qosClass ?? podQOSClass(oldSpec);
+  if (podQOSClass(spec) !== qosClass) errors.push(invalid(specPath, qosClass, "Pod QOS Class may not change as a result of resizing"));
+  // A kubelet that can resize reports the resources of each running container.
+  const running = old.status?.containerStatuses?.find(({ state }) => state?.running !== undefined);
+  if (running !== undefined && running.resources === undefined)
+    errors.push(forbidden(specPath, "Pod running on node without support for resize"));
+  if (isOwn) errors.push(...validateOwnResources(spec, oldSpec));
   const moved = validateSameContainers(spec, oldSpec);
-  if (moved.length > 0) return moved;
-  if (podQOSClass(spec) !== (old.status?.qosClass ?? podQOSClass(oldSpec)))
-    errors.push(invalid(specPath, podQOSClass(spec), "Pod QOS Class may not change as a result of resizing"));
-  errors.push(...validateNewAmounts(spec, oldSpec, specPath.child("resources"), true));
-  for (const field of ["initContainers", "containers"] as const) {
-    for (const [position, container] of (spec[field] ?? []).entries()) {
-      const [before, at] = [oldSpec[field]?.[position], specPath.child(field).index(position).child("resources")];
-      const isFixed =
-        field === "initContainers" && container.restartPolicy !== "Always" && !hasFeature("InPlacePodVerticalScalingInitContainers");
-      if (!isFixed) errors.push(...validateNewAmounts(container, before, at), ...validateMemoryLimit(container, before, at));
-      else if (!semanticEqual(container, before))
-        errors.push(forbidden(specPath, "resources for non-sidecar init containers are immutable"));
-    }
+  if (moved.length > 0) return [...errors, ...moved];
+  const changes = (["initContainers", "containers"] as const).flatMap((field) =>
+    (spec[field] ?? []).map((container, position) => {
+      const isInit = field === "initContainers";
+      const isFixed = isInit && container.restartPolicy !== "Always" && !hasFeature("InPlacePodVerticalScalingInitContainers");
+      return { container, before: oldSpec[field]?.[position], at: specPath.child(field).index(position), isInit, isFixed };
+    }),
+  );
+  for (const { container, before, at, isFixed } of changes)
+    if (!isFixed)
+      errors.push(
+        ...validateKept(container, before, at.child("resources")),
+        ...validateMemoryLimit(container, before, at.child("resources")),
+      );
+  for (const { container, before, at, isInit, isFixed } of changes.sort((a, b) => Number(a.isInit) - Number(b.isInit))) {
+    if (isFixed && !semanticEqual(container, before))
+      errors.push(forbidden(specPath, "resources for non-sidecar init containers are immutable"));
+    else if (!hasSameOthers(container, before))
+      errors.push(
+        forbidden(isInit ? at : specPath, `only cpu and memory resources ${isInit ? "for init or sidecar containers " : ""}are mutable`),
+      );
   }
   return errors;
+}
+
+function validateOwnResources(spec: corev1.PodSpec, old: corev1.PodSpec): FieldError[] {
+  const at = specPath.child("resources");
+  if (spec.resources === undefined) return [forbidden(at, "pod-level resources cannot be removed")];
+  return [
+    ...validateKept(spec, old, at, "pod-level "),
+    ...(hasSameOthers(spec, old) ? [] : [forbidden(specPath, "only cpu and memory resources are mutable at pod-level")]),
+  ];
 }
 
 function validateMemoryLimit({ resources, resizePolicy }: corev1.Container, old: Sized | undefined, path: FieldPath): FieldError[] {
@@ -63,18 +88,19 @@ function validateSameContainers(spec: corev1.PodSpec, old: corev1.PodSpec): Fiel
 
 type Sized = Pick<corev1.Container, "resources">;
 
-/** Amounts of cpu and memory may change; nothing may appear, vanish, or change besides. */
-function validateNewAmounts(sized: Sized, old: Sized | undefined, path: FieldPath, isPod = false): FieldError[] {
-  const errors: FieldError[] = [];
-  for (const field of ["requests", "limits"] as const) {
-    const now = sized.resources?.[field] ?? {};
-    const before = old?.resources?.[field] ?? {};
-    if (["cpu", "memory"].some((resource) => before[resource] !== undefined && now[resource] === undefined))
-      errors.push(forbidden(path.child(field), `${isPod ? "pod-level " : ""}resource ${field} cannot be removed`));
-    const fixed = (list: Readonly<Record<string, string>>): object =>
-      Object.fromEntries(Object.entries(list).filter(([resource]) => resource !== "cpu" && resource !== "memory"));
-    if (!semanticEqual(fixed(now), fixed(before)))
-      errors.push(forbidden(specPath, `only cpu and memory resources are mutable${isPod ? " at pod-level" : ""}`));
-  }
-  return errors;
+function validateKept({ resources }: Sized, old: Sized | undefined, path: FieldPath, level = ""): FieldError[] {
+  return (["requests", "limits"] as const)
+    .filter((field) => Object.keys(old?.resources?.[field] ?? {}).some((name) => resources?.[field]?.[name] === undefined))
+    .map((field) => forbidden(path.child(field), `${level}resource ${field} cannot be removed`));
+}
+
+/** Whether all but the amounts of cpu and memory is equal. */
+function hasSameOthers(sized: Sized, old: Sized = {}): boolean {
+  const masked = { cpu: undefined, memory: undefined };
+  const [now, before] = [sized, old].map(({ resources: { requests, limits, claims } = {} }) => [
+    { ...requests, ...masked },
+    { ...limits, ...masked },
+    claims,
+  ]);
+  return semanticEqual(now, before);
 }

@@ -27,7 +27,7 @@ import {
   checkUnique,
 } from "../../../validation/checks.js";
 import { warnEach } from "../../../validation/warnings.js";
-import { validatePodAnnotationUpdates } from "../pod-spec/annotation-validation.js";
+import { validateChangedAnnotations } from "../pod-spec/annotation-validation.js";
 
 const path = FieldPath.of("status");
 const idMax = 2 ** 31 - 1;
@@ -42,7 +42,7 @@ export function validatePodStatusUpdate(pod: corev1.Pod, old: corev1.Pod): Field
   const { status = {}, spec = { containers: [] } } = pod;
   const nominated = status.nominatedNodeName === old.status?.nominatedNodeName ? undefined : status.nominatedNodeName;
   return [
-    ...validatePodAnnotationUpdates(pod, old, FieldPath.of("metadata", "annotations")),
+    ...validateChangedAnnotations(pod, old),
     ...checkEach(status.conditions, path.child("conditions"), (condition, at) => [
       ...checkGeneration(condition, at),
       ...checkRule(condition.type, at.child("Type"), isQualifiedName),
@@ -198,18 +198,23 @@ const mayRestartAll = ({ spec }: corev1.Pod): boolean =>
     restartPolicyRules.some(({ action }) => action === "RestartAllContainers"),
   );
 
+function mayRestart(container: corev1.Container | undefined, ofPod: string | undefined, exitCode: number): boolean {
+  const policy = container?.restartPolicy ?? ofPod;
+  const hasRule = container?.restartPolicyRules?.some(
+    ({ exitCodes }) => exitCodes !== undefined && (exitCodes.values ?? []).includes(exitCode) === (exitCodes.operator === "In"),
+  );
+  return hasRule === true || (policy === "OnFailure" ? exitCode !== 0 : policy !== "Never");
+}
+
 /** What ended for good does not run again. */
 function validateTransitions(pod: corev1.Pod, old: corev1.Pod, field: StatusList): FieldError[] {
-  const policy = field === "ephemeralContainerStatuses" ? "Never" : pod.spec?.restartPolicy;
-  if (policy !== "Never" && policy !== "OnFailure") return [];
-  if (mayRestartAll(pod)) return [];
+  const isEphemeral = field === "ephemeralContainerStatuses";
+  if (!isEphemeral && mayRestartAll(pod)) return [];
   const containers: readonly corev1.Container[] = pod.spec?.[statusLists[field]] ?? [];
   return checkEach(old.status?.[field], path.child(field), (status, at) => {
     const ended = status.state?.terminated;
-    if (ended === undefined || (policy === "OnFailure" && ended.exitCode !== 0)) return [];
     const container = containers.find((candidate) => candidate.name === status.name);
-    // A container with a policy of its own may restart in a pod that does not.
-    if (container?.restartPolicy !== undefined || (container?.restartPolicyRules ?? []).length > 0) return [];
+    if (ended === undefined || (!isEphemeral && mayRestart(container, pod.spec?.restartPolicy, ended.exitCode))) return [];
     const now = pod.status?.[field]?.find((candidate) => candidate.name === status.name);
     if (now === undefined || now.state?.terminated !== undefined) return [];
     return [forbidden(at.child("state"), "may not be transitioned to non-terminated state")];

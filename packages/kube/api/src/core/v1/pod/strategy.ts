@@ -1,5 +1,5 @@
 // What endpoints of pods may change, and how pods end. Source: kubernetes pkg/registry/core/pod/strategy.go.
-import { cloneJSON, formatTime, ownValue, type RequestContext, type UpdateStrategy } from "@lenj/apimachinery";
+import { cloneJSON, formatTime, keepMetadata, ownValue, type RequestContext, type UpdateStrategy } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { hasFeature } from "../../../features.js";
 import { adoptAppArmorAnnotations } from "../pod-spec/apparmor-annotations.js";
@@ -8,12 +8,12 @@ import { podQOSClass } from "./qos.js";
 import { validateResize } from "./resize-validation.js";
 import { validateEphemeralContainersUpdate } from "./update-validation.js";
 
-export function prepareNewPod(pod: corev1.Pod, { clock }: RequestContext): void {
+export function prepareNewPod(pod: corev1.Pod, { clock, warn }: RequestContext): void {
   const spec = pod.spec ?? ({ containers: [] } as corev1.PodSpec);
-  adoptAppArmorAnnotations(pod);
+  adoptAppArmorAnnotations(pod, warn);
   mergeLabelKeys(spec, pod.metadata?.labels);
   completePodLevelResources(spec);
-  pod.status = { phase: "Pending", qosClass: podQOSClass(spec) };
+  pod.status = { phase: "Pending", qosClass: pod.status?.qosClass ?? podQOSClass(spec) };
   if ((spec.schedulingGates ?? []).length > 0) {
     pod.status.conditions = [
       {
@@ -78,7 +78,6 @@ export function podGracePeriodSeconds(pod: corev1.Pod, requested: number | undef
 
 /** Debug containers may be added, nothing else changes. */
 export const ephemeralContainersStrategy: UpdateStrategy<corev1.Pod> = {
-  ownedFields: [["spec", "ephemeralContainers"]],
   prepareForUpdate(pod, old) {
     const wanted = pod.spec?.ephemeralContainers;
     restore(pod, old);
@@ -91,28 +90,20 @@ export const ephemeralContainersStrategy: UpdateStrategy<corev1.Pod> = {
 
 /** Resources of the pod and its containers may change while they run, nothing else does. */
 export const resizeStrategy: UpdateStrategy<corev1.Pod> = {
-  ownedFields: [
-    ["spec", "resources"],
-    ...["containers", "initContainers"].flatMap((list) => ["resources", "resizePolicy"].map((name) => ["spec", list, "*", name])),
-  ],
   prepareForUpdate(pod, old) {
     const wanted = cloneJSON(pod.spec);
     restore(pod, old);
     if (wanted === undefined || pod.spec === undefined) return;
     for (const field of ["containers", "initContainers"] as const)
       if ((pod.spec[field] ?? wanted[field]) !== undefined) pod.spec[field] = withResources(pod.spec[field], wanted[field]);
-    if (wanted.resources !== undefined && hasFeature("InPlacePodLevelResourcesVerticalScaling")) pod.spec.resources = wanted.resources;
+    if (hasFeature("InPlacePodLevelResourcesVerticalScaling")) pod.spec.resources = wanted.resources;
     completePodLevelResources(pod.spec);
   },
   validateUpdate: validateResize,
 };
 
 function restore(pod: corev1.Pod, old: corev1.Pod): void {
-  const version = pod.metadata?.resourceVersion;
-  const { managedFields } = pod.metadata ?? {};
-  pod.metadata = cloneJSON(old.metadata ?? {});
-  if (version !== undefined) pod.metadata.resourceVersion = version;
-  if (managedFields !== undefined) pod.metadata.managedFields = managedFields;
+  keepMetadata(pod, old);
   if (old.spec !== undefined) pod.spec = cloneJSON(old.spec);
   if (old.status !== undefined) pod.status = cloneJSON(old.status);
 }
@@ -122,6 +113,6 @@ function withResources(stored: readonly corev1.Container[] = [], wanted: readonl
   return wanted.map((container) => {
     const { name, resources, resizePolicy } = container;
     const before = stored.find((candidate) => candidate.name === name) ?? container;
-    return { ...before, ...(resources !== undefined && { resources }), ...(resizePolicy !== undefined && { resizePolicy }) };
+    return { ...before, resources, resizePolicy };
   });
 }

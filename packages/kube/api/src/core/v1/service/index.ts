@@ -12,7 +12,7 @@ import { hasFeature } from "../../../features.js";
 import { alwaysWarnings } from "../../../validation/warnings.js";
 import { setServiceDefaults } from "./defaults.js";
 import { balancerWarnings, setIPModes, validateServiceStatus } from "./load-balancer-status.js";
-import { keepAllocations } from "./strategy.js";
+import { dropUnused } from "./strategy.js";
 import { serviceTable } from "./table.js";
 import { validateService, validateServiceUpdate } from "./validation.js";
 import { serviceWarnings } from "./warnings.js";
@@ -31,16 +31,16 @@ export const service = defineResource<corev1.Service>({
   allowCreateOnUpdate: true,
   validateName: (name, isPrefix) => (hasFeature("RelaxedServiceNameValidation") ? nameIsDNSLabel : nameIsDNS1035Label)(name, isPrefix),
   defaults: setServiceDefaults,
+  decorate({ spec }) {
+    if (spec?.type === "ExternalName") delete spec.internalTrafficPolicy;
+  },
   strategy: withStatus({
     prepareForCreate({ spec }) {
       // Old clients know the single field only.
       if (spec?.clusterIP && (spec.clusterIPs ?? []).length === 0) spec.clusterIPs = [spec.clusterIP];
     },
-    canonicalize({ spec }) {
-      if (spec?.type === "ExternalName") delete spec.internalTrafficPolicy;
-    },
     prepareForUpdate(object, old) {
-      keepAllocations(object, old);
+      dropUnused(object, old);
       if (object.spec?.type !== "LoadBalancer") object.status = { ...object.status, loadBalancer: {} };
     },
     validateCreate: validateService,

@@ -3,20 +3,20 @@ import { semanticEqual } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { isExternallyAccessible, needsHealthCheck } from "./defaults.js";
 
-/** Allocated values are carried over when left out, and dropped when the new type has no use for them. */
+/** Before allocation: allocated values are carried over when left out. */
 export function keepAllocations(service: corev1.Service, old: corev1.Service): void {
   const { spec } = service;
   const before = old.spec;
   if (spec === undefined || before === undefined) return;
   if (usesClusterIP(spec) && usesClusterIP(before)) {
-    linkClusterIPs(spec, before);
-    if (spec.ipFamilyPolicy === undefined && before.ipFamilyPolicy !== undefined) spec.ipFamilyPolicy = before.ipFamilyPolicy;
+    spec.clusterIP ||= before.clusterIP;
+    spec.clusterIPs ??= before.clusterIPs?.slice();
+    spec.ipFamilyPolicy ??= before.ipFamilyPolicy;
   }
-  if (!usesClusterIP(before) && spec.clusterIP && (spec.clusterIPs ?? []).length === 0) spec.clusterIPs = [spec.clusterIP];
+  linkClusterIPs(spec, before);
   if (usesNodePorts(spec) && usesNodePorts(before)) keepNodePorts(spec, before);
   if (needsHealthCheck(spec) && needsHealthCheck(before) && !spec.healthCheckNodePort && before.healthCheckNodePort !== undefined)
     spec.healthCheckNodePort = before.healthCheckNodePort;
-  dropUnused(spec, before);
 }
 
 /**
@@ -24,14 +24,8 @@ export function keepAllocations(service: corev1.Service, old: corev1.Service): v
  * A change of an address is left to validation. Source: normalizeClusterIPs, patchAllocatedValues.
  */
 function linkClusterIPs(spec: corev1.ServiceSpec, before: corev1.ServiceSpec): void {
-  const had = before.clusterIPs ?? [];
-  const isCleared = !spec.clusterIP && Boolean(before.clusterIP);
-  const isChanged = (spec.clusterIP ?? "") !== (before.clusterIP ?? "") && !isCleared;
-  const isPluralKept = JSON.stringify(spec.clusterIPs ?? []) === JSON.stringify(had);
-  if (isChanged && spec.clusterIP && (isPluralKept || (spec.clusterIPs ?? []).length === 0)) spec.clusterIPs = [spec.clusterIP];
-  if (isCleared && isPluralKept) delete spec.clusterIPs;
-  if (!spec.clusterIP && before.clusterIP !== undefined) spec.clusterIP = before.clusterIP;
-  if ((spec.clusterIPs ?? []).length === 0 && had.length > 0) spec.clusterIPs = [...had];
+  if (spec.clusterIP === before.clusterIP) spec.clusterIPs ??= before.clusterIPs?.slice();
+  else if (semanticEqual(spec.clusterIPs, before.clusterIPs)) spec.clusterIPs = spec.clusterIP ? [spec.clusterIP] : undefined;
 }
 
 function keepNodePorts(spec: corev1.ServiceSpec, before: corev1.ServiceSpec): void {
@@ -43,20 +37,19 @@ function keepNodePorts(spec: corev1.ServiceSpec, before: corev1.ServiceSpec): vo
 }
 
 /** Values that the old type needed, the new one may not have, and the update only repeats. */
-function dropUnused(spec: corev1.ServiceSpec, before: corev1.ServiceSpec): void {
+export function dropUnused({ spec = {} }: corev1.Service, { spec: before = {} }: corev1.Service): void {
   if (usesClusterIP(before) && !usesClusterIP(spec)) {
-    // A client that knows only `clusterIP` repeats or clears it, and leaves `clusterIPs` alone or out.
-    const isPluralKept = (spec.clusterIPs ?? []).length === 0 || semanticEqual(spec.clusterIPs, before.clusterIPs);
-    if (isPluralKept && (!spec.clusterIP || spec.clusterIP === before.clusterIP)) {
+    if (spec.clusterIP === before.clusterIP && semanticEqual(spec.clusterIPs, before.clusterIPs)) {
       delete spec.clusterIP;
       delete spec.clusterIPs;
     }
     if (semanticEqual(spec.ipFamilies, before.ipFamilies)) delete spec.ipFamilies;
     if (spec.ipFamilyPolicy === before.ipFamilyPolicy) delete spec.ipFamilyPolicy;
   }
-  if (mayHaveNodePorts(before) && !mayHaveNodePorts(spec)) {
-    for (const port of spec.ports ?? []) if (before.ports?.some((candidate) => candidate.nodePort === port.nodePort)) delete port.nodePort;
-  }
+  const isRepeated = ({ nodePort }: corev1.ServicePort): boolean =>
+    !nodePort || (before.ports ?? []).some((old) => old.nodePort === nodePort);
+  if (mayHaveNodePorts(before) && !mayHaveNodePorts(spec) && spec.ports?.every(isRepeated))
+    for (const port of spec.ports) delete port.nodePort;
   if (needsHealthCheck(before) && !needsHealthCheck(spec) && spec.healthCheckNodePort === before.healthCheckNodePort)
     delete spec.healthCheckNodePort;
   if (before.type === "LoadBalancer" && spec.type !== "LoadBalancer") {

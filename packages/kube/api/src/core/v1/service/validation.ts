@@ -44,7 +44,7 @@ export function validateService({ metadata, spec = {} }: corev1.Service): FieldE
     ...validateClusterIPs(spec),
     ...checkEach(spec.externalIPs, specPath.child("externalIPs"), checkEndpointIP),
     ...checkOneOf(spec.type, specPath.child("type"), ["ClusterIP", "ExternalName", "LoadBalancer", "NodePort"]),
-    ...validateLoadBalancer(spec),
+    ...validateLoadBalancer(spec, metadata?.annotations?.[rangesAnnotation]),
     ...validateTrafficPolicies(spec),
   ];
 }
@@ -153,13 +153,19 @@ export function validateClusterIPs(spec: corev1.ServiceSpec): FieldError[] {
   ];
 }
 
-function validateLoadBalancer(spec: corev1.ServiceSpec): FieldError[] {
+const rangesAnnotation = "service.beta.kubernetes.io/load-balancer-source-ranges";
+
+function validateLoadBalancer(spec: corev1.ServiceSpec, annotated: string | undefined): FieldError[] {
   const errors: FieldError[] = [];
   const only = "may only be used when `type` is 'LoadBalancer'";
   const ranges = specPath.child("LoadBalancerSourceRanges");
   if ((spec.loadBalancerSourceRanges ?? []).length > 0) {
     if (spec.type !== "LoadBalancer") errors.push(forbidden(ranges, only));
     errors.push(...checkEach(spec.loadBalancerSourceRanges, ranges, (range, at) => checkCIDR(range.trim(), at)));
+  } else if (annotated !== undefined) {
+    const at = FieldPath.of("metadata", "annotations").key(rangesAnnotation);
+    if (spec.type !== "LoadBalancer") errors.push(forbidden(at, only));
+    if (annotated.trim() !== "") errors.push(...annotated.split(",").flatMap((range) => checkCIDR(range.trim(), at)));
   }
   if (spec.allocateLoadBalancerNodePorts !== undefined && spec.type !== "LoadBalancer")
     errors.push(forbidden(specPath.child("allocateLoadBalancerNodePorts"), only));
@@ -197,19 +203,19 @@ function validateTrafficPolicies(spec: corev1.ServiceSpec): FieldError[] {
 export function validateServiceUpdate(service: corev1.Service, old: corev1.Service): FieldError[] {
   const spec = service.spec ?? {};
   const before = old.spec ?? {};
-  const errors = validateService(service);
-  if (spec.type === "ExternalName" || before.type === "ExternalName" || (isHeadless(spec) && isHeadless(before))) return errors;
-  const at = specPath.child("clusterIPs").index(0);
-  const now = spec.clusterIPs ?? [];
-  const was = before.clusterIPs ?? [];
-  if (was.length > 0 && now.length === 0) errors.push(invalid(at, now, "primary clusterIP can not be unset"));
-  else if (was.length > 0 && now[0] !== was[0]) errors.push(invalid(at, now, "may not change once set"));
-  const family = before.ipFamilies?.[0];
-  if (family !== undefined && isHeadless(spec) === isHeadless(before) && spec.ipFamilies?.[0] !== family)
-    errors.push(invalid(specPath.child("ipFamilies").index(0), spec.ipFamilies ?? [], "may not change once set"));
+  const errors: FieldError[] = [];
+  const changed = (path: FieldPath, value: unknown): void => void errors.push(invalid(path, value, "may not change once set"));
+  if (spec.type !== "ExternalName" && before.type !== "ExternalName") {
+    const [now = [], was = []] = [spec.clusterIPs, before.clusterIPs];
+    for (const [position, address] of was.entries())
+      if ((position === 0 || position < now.length) && now[position] !== address)
+        changed(specPath.child("clusterIPs").index(position), now);
+    if (!isHeadless(spec) && !isHeadless(before) && before.ipFamilies !== undefined && spec.ipFamilies?.[0] !== before.ipFamilies[0])
+      changed(specPath.child("ipFamilies").index(0), spec.ipFamilies ?? []);
+  }
+  if (spec.type === "LoadBalancer" && before.type === "LoadBalancer" && spec.loadBalancerClass !== before.loadBalancerClass)
+    changed(specPath.child("loadBalancerClass"), spec.loadBalancerClass);
   if (needsHealthCheck(spec) && needsHealthCheck(before) && spec.healthCheckNodePort !== before.healthCheckNodePort)
     errors.push(forbidden(specPath.child("healthCheckNodePort"), "field is immutable"));
-  if (spec.type === "LoadBalancer" && before.type === "LoadBalancer" && spec.loadBalancerClass !== before.loadBalancerClass)
-    errors.push(invalid(specPath.child("loadBalancerClass"), spec.loadBalancerClass, "may not change once set"));
-  return errors;
+  return [...errors, ...validateService(service)];
 }

@@ -1,5 +1,6 @@
 import { age, column, defineResource, defineTable, formatTime, name, type RequestContext } from "@lenj/apimachinery";
 import type { resourcev1 } from "@lenj/proto/k8s";
+import { alwaysWarnings } from "../../../validation/warnings.js";
 import { validateResourceSlice } from "./validation.js";
 
 const gvk = { group: "resource.k8s.io", version: "v1", kind: "ResourceSlice" } as const;
@@ -16,6 +17,11 @@ export const resourceSlice = defineResource<resourcev1.ResourceSlice>({
     prepareForUpdate: dateTaints,
     validateCreate: (slice) => validateResourceSlice(slice),
     validateUpdate: validateResourceSlice,
+    ...alwaysWarnings(({ spec }: resourcev1.ResourceSlice) =>
+      /[A-Z]/.test(spec?.driver ?? "")
+        ? [`spec.driver: driver names should be lowercase; "${spec?.driver}" contains uppercase characters`]
+        : [],
+    ),
   },
   selectableFields: [
     { label: "spec.nodeName", value: ({ spec }) => spec?.nodeName ?? "" },

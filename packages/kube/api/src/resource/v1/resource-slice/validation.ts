@@ -1,5 +1,5 @@
 // What a node, or several, offer. Source: pkg/apis/resource/validation.
-import { type FieldError, FieldPath, invalid, isDNS1123Subdomain, required, validateImmutable } from "@lenj/apimachinery";
+import { type FieldError, FieldPath, invalid, isDNS1123Subdomain, isGivenEmpty, required, validateImmutable } from "@lenj/apimachinery";
 import type { resourcev1 } from "@lenj/proto/k8s";
 import { validateNodeSelector } from "../../../core/v1/pod-spec/scheduling-validation.js";
 import { checkDriverName, checkRule, checkUnique } from "../../../validation/checks.js";
@@ -45,7 +45,7 @@ export function validateResourceSlice({ spec }: resourcev1.ResourceSlice, old?: 
         ),
       );
   }
-  if (sharedCounters !== undefined && devices !== undefined)
+  if ((sharedCounters !== undefined || isGivenEmpty(spec, "sharedCounters")) && devices !== undefined)
     errors.push(invalid(path, "", "only one of `sharedCounters` or `devices` is allowed"));
   const names = (items: readonly { readonly name: string }[] | undefined): string[] => (items ?? []).map(({ name }) => name);
   const limit = (devices ?? []).some(isRich) ? most.richDevices : most.devices;

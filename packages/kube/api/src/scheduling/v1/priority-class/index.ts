@@ -26,6 +26,8 @@ export const priorityClass = defineResource<schedulingv1.PriorityClass>({
   scope: "Cluster",
   storageVersionHash: "1QwjyaZjj3Y=",
   shortNames: ["pc"],
+  refusesDeletion: (className) =>
+    Object.hasOwn(systemPriorities, className) ? "this is a system priority class and cannot be deleted" : undefined,
   hasGeneration: true,
   generationChanges: () => false,
   defaults: (object) => void (object.preemptionPolicy ??= "PreemptLowerPriority"),
@@ -46,13 +48,16 @@ export const priorityClass = defineResource<schedulingv1.PriorityClass>({
   ]),
 });
 
-function validate({ metadata, value = 0, preemptionPolicy }: schedulingv1.PriorityClass): FieldError[] {
+function validate({ metadata, value = 0, globalDefault, preemptionPolicy }: schedulingv1.PriorityClass): FieldError[] {
   const errors = validatePreemptionPolicy(preemptionPolicy, FieldPath.of("preemptionPolicy"));
   const className = metadata?.name ?? "";
   const reserved = "priority class names with 'system-' prefix are reserved for system use only";
   if (className.startsWith("system-")) {
-    if (systemPriorities[className] !== value)
-      errors.push(forbidden("metadata.name", `${reserved}. error: ${className} is not a known system priority class`));
+    const fixed = systemPriorities[className];
+    const refuse = (why: string): void => void errors.push(forbidden("metadata.name", `${reserved}. error: ${why}`));
+    if (fixed === undefined) refuse(`${className} is not a known system priority class`);
+    else if (fixed !== value) refuse(`value of ${className} PriorityClass must be ${fixed}`);
+    else if (globalDefault) refuse(`globalDefault of ${className} PriorityClass must be false`);
   } else if (value > userPriorityMax)
     errors.push(forbidden("value", `maximum allowed value of a user defined priority is ${userPriorityMax}`));
   return errors;

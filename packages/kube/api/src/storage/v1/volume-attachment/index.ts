@@ -20,7 +20,7 @@ export const volumeAttachment = defineResource<storagev1.VolumeAttachment>({
   subresources: [statusSubresource(gvk, { keepMetadata: "all", validateUpdate: validateAttachmentStatus })],
   table: defineTable<storagev1.VolumeAttachment>([
     name,
-    [column("Attacher"), ({ spec }) => spec?.attacher ?? ""],
+    [{ ...column("Attacher"), format: "name" }, ({ spec }) => spec?.attacher ?? ""],
     [column("PV"), ({ spec }) => spec?.source?.persistentVolumeName ?? ""],
     [column("Node"), ({ spec }) => spec?.nodeName ?? ""],
     [column("Attached", { type: "boolean" }), ({ status }) => status?.attached ?? false],

@@ -1,0 +1,61 @@
+// Options, media types and mistakes of requests. Each expectation is what kube-apiserver does.
+import { builtinResources } from "@lenj/api";
+import { RecordedServer } from "../testing/recorded-admission.js";
+import { startTestAssembly } from "../testing/test-assembly.js";
+import { TestFront } from "../testing/test-front.js";
+
+const core = "/api/v1/namespaces/default";
+const maps = `${core}/configmaps`;
+const as = (form: string): Record<string, string> => ({ accept: `application/json;as=${form};g=meta.k8s.io;v=v1` });
+const strategic = { "content-type": "application/strategic-merge-patch+json" };
+
+let server: RecordedServer;
+beforeEach(async () => {
+  server = await RecordedServer.start();
+  await server.send("POST", maps, { metadata: { name: "a", labels: { app: "a" } } });
+  await server.send("POST", maps, { metadata: { name: "b" } });
+});
+afterEach(() => server[Symbol.asyncDispose]());
+
+it.each<[string, string, number, Record<string, string>?, object?]>([
+  ["GET", `${maps}?labelSelector=app+notin+()`, 200],
+  ["GET", `${maps}?labelSelector=a+b&resourceVersionMatch=Other`, 400],
+  ["GET", `${maps}?resourceVersion=x`, 400],
+  ["GET", `${maps}?resourceVersion=x&watch=true`, 500],
+  ["GET", `${core}/pods?fieldSelector=spec.host%3Da`, 200],
+  ["GET", "/api/v1/watch/namespaces/default/configmaps/a?fieldSelector=metadata.name%3Db", 400],
+  ["GET", "/api/v1/watch/configmaps?sendInitialEvents=true&resourceVersionMatch=NotOlderThan", 422],
+  ["GET", maps, 406, as("PartialObjectMetadata")],
+  ["GET", `${maps}/a`, 406, as("PartialObjectMetadataList")],
+  ["PUT", `${maps}/a`, 500, {}, { metadata: { name: "a", resourceVersion: "x" } }],
+  ["PATCH", `${maps}/a`, 500, strategic, { metadata: { ownerReferences: [{ name: "o" }], labels: { $patch: "other" } } }],
+  ["DELETE", `${maps}/a`, 400, {}, { apiVersion: "v1", kind: "Other" }],
+  ["POST", `${core}/pods/a/eviction`, 400, {}, { apiVersion: "policy/v2", kind: "Eviction", metadata: { name: "a" } }],
+  ["POST", `${core}/pods/a/eviction`, 404, {}, { apiVersion: "policy/v1beta1", kind: "Eviction", metadata: { name: "a" } }],
+])("responds to %s %s with %i", async (method, url, code, headers = {}, body = undefined) => {
+  expect((await server.front.request(method, url, { headers, ...(body && { body }) })).code).toBe(code);
+});
+
+it("gives a full page a token, even if nothing after it matches", async () => {
+  expect((await server.send("GET", `${maps}?labelSelector=app&limit=1`)).document).toHaveProperty("metadata.continue");
+  expect((await server.send("GET", `${maps}?labelSelector=!app&limit=1`)).document).not.toHaveProperty("metadata.continue");
+});
+
+it("continues a list after a name with two dots", async () => {
+  const roles = "/apis/rbac.authorization.k8s.io/v1/namespaces/default/roles";
+  for (const name of ["a..b", "c"]) await server.send("POST", roles, { metadata: { name } });
+  const { metadata } = (await server.send("GET", `${roles}?limit=1`)).document as { metadata: { continue: string } };
+  expect((await server.send("GET", `${roles}?continue=${metadata.continue}`)).document).toHaveProperty("items.0.metadata.name", "c");
+});
+
+it("stores no selfLink, and tracks the fields of a new object that resets its owners", async () => {
+  const { document } = await server.send("POST", maps, { metadata: { name: "c", managedFields: [{}] }, data: { a: "b" } });
+  expect(document).toHaveProperty("metadata.managedFields.length", 1);
+  expect((await server.send("merge", `${maps}/c`, { metadata: { selfLink: "/c" } })).document).toEqual(document);
+});
+
+it("streams no lists as 1.33", async () => {
+  await using test = await startTestAssembly({ declarations: builtinResources, emulation: { release: "1.33", gates: {} } });
+  const url = `${maps}?watch=true&sendInitialEvents=true&resourceVersionMatch=NotOlderThan`;
+  expect((await new TestFront(test).request("GET", url)).document).toHaveProperty("message", expect.stringContaining("WatchList"));
+});
