@@ -1,5 +1,6 @@
 // Replaces what two clusters cannot have in common: generated names, UIDs, times, resource versions, allocated values and secrets.
 import { attempt, canonicalJSON, compareStrings, getOrInsert, isRecord } from "@lenj/base";
+import { idleFieldWarning } from "../api-differential/explained.js";
 import type { Fields } from "./scenario.js";
 import type { Witness } from "./witness.js";
 
@@ -55,6 +56,8 @@ export class Normalizer {
       .replace(allocatedAddress, () => "$ip")
       .replace(/(ResourceVersion in [a-z ]+(?:: |\()|continue=)[\w-]+/g, "$1*")
       .replace(/(resourceVersion=(?=\d\d)|current: |too old resource version: \d+ \()\d+/g, "$1*")
+      .replace(/ in scheme "[^"]*"/, "")
+      .replace(/(into Go value of type ).*?( \(\S+\))?$/, "$1*$2")
       .replace(/X509SHA256=\w+/, "X509SHA256=*")
       .replace(/0\/\d+ nodes are available.*/s, ownReasons);
   }
@@ -66,14 +69,14 @@ export class Normalizer {
     if (typeof value === "string") return key === "token" ? this.value(claimsOf(value)) : this.text(value);
     if (Array.isArray(value)) return this.#list(value, key);
     if (!isRecord(value)) return value;
-    if (Array.isArray(value["cells"]))
-      value = { ...value, cells: value["cells"].map((cell) => String(cell).replace(/^(\d+[smhdy])+$|\b3\d{4}\b/g, "*")) };
-    return Object.fromEntries(Object.entries(value as Fields).map(([name, member]) => [this.text(name), this.value(member, name)]));
+    const fields = withoutAges(value["reason"] === "Invalid" && isRecord(value["details"]) ? withoutGoValues(value) : value);
+    return Object.fromEntries(Object.entries(fields).map(([name, member]) => [this.text(name), this.value(member, name)]));
   }
 
   #list(list: readonly unknown[], key: string): unknown {
     const items = list
       .filter((item) => key !== "sources" || !isOfDistribution(JSON.stringify(item)))
+      .filter((item) => key !== "warnings" || !idleFieldWarning.test(String(item)))
       .map((item) => this.value(item)) as Fields[];
     if (unorderedKeys.has(key)) return sorted(items);
     // Upstream orders these by time, in whole seconds.
@@ -83,6 +86,22 @@ export class Normalizer {
     }[key];
     return nameOf === undefined ? items : keyed(items.map((item) => [nameOf(item), item]));
   }
+}
+
+/** Upstream repeats causes, orders some by chance, and quotes objects and their differences as its Go types. The message lists the causes. */
+function withoutGoValues(status: Fields): Fields {
+  const { causes = [], ...details } = status["details"] as { causes?: Fields[] };
+  const texts = causes.map(({ field, reason, message }) =>
+    `${field} ${reason} ${message}`.replace(/ value: \[?\{.*\}\]?(?=: |$)/s, " value: *").replace(/\n(@@| +[-+] ).*/s, ""),
+  );
+  const message = String(status["message"]).replace(/( is invalid): .*/s, "$1");
+  return { ...status, message, details: { ...details, causes: Object.fromEntries(texts.map((text) => [text, true])) } };
+}
+
+/** The cells of a Table's row show ages and node ports. */
+function withoutAges(row: Fields): Fields {
+  const { cells } = row;
+  return Array.isArray(cells) ? { ...row, cells: cells.map((cell) => String(cell).replace(/^(\d+[smhdy])+$|\b3\d{4}\b/g, "*")) } : row;
 }
 
 function sorted<T>(items: readonly T[]): T[] {

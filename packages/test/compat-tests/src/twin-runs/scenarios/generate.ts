@@ -3,22 +3,20 @@ import { isRecord } from "@lenj/base";
 import { modes } from "../modes.js";
 import type { Mode, Scenario } from "../scenario.js";
 import * as allocations from "./allocations.js";
-import * as cluster from "./cluster-controllers.js";
+import * as clusterControllers from "./cluster-controllers.js";
 import * as customResources from "./custom-resources.js";
 import { Dice, type Family } from "./dice.js";
 import * as requests from "./requests.js";
+import * as rules from "./rules.js";
 import * as subresources from "./subresources.js";
 import * as verbs from "./verbs.js";
 import * as workloads from "./workloads.js";
 
 const isFamily = (entry: [string, unknown]): entry is [string, Family] => isRecord(entry[1]) && "generate" in entry[1];
 
+const files = [allocations, clusterControllers, customResources, requests, rules, subresources, verbs, workloads];
 /** Each family that these files export, by its name. */
-const families = new Map(
-  [verbs, subresources, requests, allocations, customResources, workloads, cluster].flatMap((file) =>
-    Object.entries<unknown>(file).filter(isFamily),
-  ),
-);
+const families = new Map(files.flatMap((file) => Object.entries<unknown>(file).filter(isFamily)));
 
 export const familyNameOf = (scenarioName: string): string => scenarioName.replace(/\/\d+$/, "");
 
