@@ -58,6 +58,7 @@ export class Normalizer {
       .replace(/(resourceVersion=(?=\d\d)|current: |too old resource version: \d+ \()\d+/g, "$1*")
       .replace(/ in scheme "[^"]*"/, "")
       .replace(/(into Go value of type ).*?( \(\S+\))?$/, "$1*$2")
+      .replace(/selfType\d+/g, "selfType")
       .replace(/X509SHA256=\w+/, "X509SHA256=*")
       .replace(/0\/\d+ nodes are available.*/s, ownReasons);
   }
