@@ -84,7 +84,8 @@ class Player {
 
   async #execute(operation: Operation): Promise<Response | undefined> {
     if ("method" in operation) return this.#send(operation);
-    await ("waitMs" in operation ? sleep(operation.waitMs) : this.#actAsKubelet(operation));
+    if ("waitMs" in operation) await sleep(operation.waitMs);
+    if ("kubelet" in operation) await this.#actAsKubelet(operation);
     return undefined;
   }
 
