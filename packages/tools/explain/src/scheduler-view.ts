@@ -7,6 +7,7 @@ import {
   explainPlacement,
   type NodeSnapshot,
   type NodeVerdict,
+  ownerSelectorOf,
   type PlacedPod,
   placePod,
 } from "@lenj/scheduler-framework";
@@ -32,6 +33,7 @@ export function snapshotOf(view: ClusterView, taken: Taken = { volumes: new Set(
     nominated,
     namespaceLabels: (namespace) => view.get(resources.namespaces, undefined, namespace)?.metadata?.labels,
     services: (namespace) => view.list(resources.services, namespace),
+    ownerSelector: (pod) => ownerSelectorOf(pod, (resource, namespace, name) => view.get(resource, namespace, name)),
     devices: devicesOf(view, taken),
     volumes: {
       claim: (namespace, name) => view.get(resources.persistentVolumeClaims, namespace, name),

@@ -10,7 +10,8 @@ import type { corev1, resourcev1 } from "@lenj/proto/k8s";
 import type { NewClaim, Preparation, QueuedPod } from "@lenj/scheduler-framework";
 import type { ClusterCache } from "@lenj/scheduler-framework/cache";
 import { resourceClaims } from "@lenj/scheduler-framework/cache";
-import { writeClaim } from "./claim-writer.js";
+import { unreserveClaim, writeClaim } from "./claim-writer.js";
+import type { RecordEvent } from "./event-writer.js";
 
 const BINDINGS_MAX = 64;
 /** How long a pod waits for its volumes and devices where nobody says otherwise, and how often it looks for them. */
@@ -22,6 +23,7 @@ export interface BinderPorts {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly cache: ClusterCache;
+  readonly recordEvent: RecordEvent;
   /** Called when a binding fails for a pod that still needs a node. */
   readonly onFailure: (queued: QueuedPod, message: string) => void;
 }
@@ -29,6 +31,8 @@ export interface BinderPorts {
 export class Binder {
   readonly #ports: BinderPorts;
   #underWay = 0;
+  /** Pods that wait for volumes or devices, and have not been preempted. */
+  readonly #waiting = new Set<string>();
 
   constructor(ports: BinderPorts) {
     this.#ports = ports;
@@ -39,35 +43,50 @@ export class Binder {
     return this.#underWay >= BINDINGS_MAX;
   }
 
-  /** `write` makes the binding where it is not the api-server's `binding` that does. False: the pod has no node after all. */
+  /** Ends the binding of a pod that still waits for volumes or devices. False: it is too late for that. */
+  cancel(pod: corev1.Pod): boolean {
+    return this.#waiting.delete(objectName(pod));
+  }
+
+  /** `write` lets an extender bind the pod, and says whether one did. False: the pod has no node after all. */
   async bind(
     queued: QueuedPod,
     node: string,
     preparations: readonly Preparation[],
     stop: AbortSignal,
-    write: (binding: corev1.Binding) => Promise<unknown> = (binding) =>
-      this.#create(binding, { revisions: queued.causes ?? [], because: `assigned to ${node}` }),
+    write: (binding: corev1.Binding) => Promise<boolean>,
   ): Promise<boolean> {
-    const { cache, logger } = this.#ports;
+    const { cache, client, logger } = this.#ports;
     const { pod, causes = [] } = queued;
     const { namespace = "", name = "", uid } = pod.metadata ?? {};
     try {
-      if (preparations.length > 0) await this.#announce(pod, node, stop);
-      for (const preparation of preparations)
-        await this.#prepare(pod, preparation, stop, { revisions: causes, because: `pod ${name} needs it on ${node}` });
+      if (preparations.length > 0) {
+        this.#waiting.add(objectName(pod));
+        await this.#announce(pod, node, stop);
+        const cause = { revisions: causes, because: `pod ${name} needs it on ${node}` };
+        for (const preparation of preparations)
+          await this.#prepare(pod, node, preparation, stop, cause).catch((error: unknown) => {
+            throw new Error(`running PreBind plugin "${preparation.plugin}": ${messageOf(error)}`, { cause: error });
+          });
+        if (!this.cancel(pod)) throw new Error("preempted by DefaultPreemption");
+      }
       this.#underWay += 1;
       try {
-        await write({
+        const binding: corev1.Binding = {
           apiVersion: "v1",
           kind: "Binding",
           metadata: { name, namespace, ...(uid === undefined ? {} : { uid }) },
           target: { kind: "Node", name: node },
-        });
+        };
+        if (!(await write(binding))) await this.#create(binding, { revisions: causes, because: `assigned to ${node}` });
       } finally {
         this.#underWay -= 1;
       }
       return true;
     } catch (error) {
+      this.cancel(pod);
+      for (const { claim } of stop.aborted || isConflict(error) ? [] : preparations.flatMap(({ claimWrites = [] }) => claimWrites))
+        await unreserveClaim(client, claim, uid).catch((error: unknown) => logger.debug("Failed to unreserve claim", { error }));
       cache.forget(pod);
       for (const { volumes, devices } of preparations) {
         cache.volumes.giveBack(volumes);
@@ -114,18 +133,20 @@ export class Binder {
   /** BD1. */
   async #prepare(
     pod: corev1.Pod,
-    { writes, claimWrites, newClaim, isReady, waitMaxMs = PREPARE_MAX_MS }: Preparation,
+    node: string,
+    { writes, claimWrites, newClaim, isReady, awaitsConditions, timeoutMessage, waitMaxMs = PREPARE_MAX_MS }: Preparation,
     stop: AbortSignal,
     cause: WriteCause,
   ): Promise<void> {
-    const { client, clock, cache } = this.#ports;
+    const { client, clock, cache, recordEvent } = this.#ports;
     if (newClaim !== undefined) await this.#makeClaim(newClaim, stop);
     for (const { resource, key, body } of writes) await client.patch(resource, key, { type: "merge", body }, { signal: stop, cause });
     for (const write of claimWrites ?? []) await writeClaim(this.#ports, write, stop);
+    if (awaitsConditions) recordEvent(pod, "BindingConditionsPending", `waiting for binding conditions for device on node ${node}`);
     const deadlineMs = clock.monotonicMs() + waitMaxMs;
-    while (!isReady(cache.volumes)) {
+    while (this.#waiting.has(objectName(pod)) && !isReady(cache.volumes)) {
       if (cache.pod(objectName(pod))?.metadata?.uid !== pod.metadata?.uid) throw new Error("pod does not exist any more");
-      if (clock.monotonicMs() > deadlineMs) throw new Error("binding volumes: timed out waiting for the condition");
+      if (clock.monotonicMs() > deadlineMs) throw new Error(timeoutMessage);
       await delay(clock, PREBIND_POLL_MS, stop);
     }
   }

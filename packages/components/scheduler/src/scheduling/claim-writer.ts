@@ -36,3 +36,18 @@ export async function writeClaim(
     }
   }
 }
+
+/** For a claim that the scheduler created, and that no pod uses. */
+export async function deleteClaim(client: ApiClient, { metadata }: resourcev1.ResourceClaim, signal: AbortSignal): Promise<void> {
+  const { namespace = "", name = "", uid } = metadata ?? {};
+  const body = { metadata: { uid, "$deleteFromPrimitiveList/finalizers": ["resource.kubernetes.io/delete-protection"] } };
+  await client.patch(resourceClaims, { namespace, name }, { type: "strategic", body }, { signal });
+  await client.delete(resourceClaims, { namespace, name }, { signal });
+}
+
+/** Takes the pod out of the claim's consumers. */
+export async function unreserveClaim(client: ApiClient, { metadata }: resourcev1.ResourceClaim, podUID = ""): Promise<void> {
+  const { namespace = "", name = "", uid } = metadata ?? {};
+  const body = { metadata: { uid }, status: { reservedFor: [{ $patch: "delete", uid: podUID }] } };
+  await client.patch(resourceClaims, { namespace, name }, { type: "strategic", body }, { subresource: "status" });
+}

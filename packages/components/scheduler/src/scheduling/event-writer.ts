@@ -28,6 +28,7 @@ const REFRESH_EVERY = 5;
 const kinds = {
   Scheduled: { type: "Normal", action: "Binding" },
   FailedScheduling: { type: "Warning", action: "Scheduling" },
+  BindingConditionsPending: { type: "Normal", action: "Scheduling" },
   Preempted: { type: "Normal", action: "Preempting" },
 } as const;
 

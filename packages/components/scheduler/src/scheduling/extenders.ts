@@ -53,9 +53,11 @@ export class Extenders {
     return left;
   }
 
-  /** Who binds the pod; undefined: the scheduler itself. */
-  binderOf(pod: corev1.Pod): Extender | undefined {
-    return this.about(pod).find(({ settings }) => settings.bindVerb !== "");
+  /** False: no extender binds the pod. */
+  async bind(pod: corev1.Pod, binding: corev1.Binding): Promise<boolean> {
+    for (const extender of this.about(pod))
+      if (extender.settings.bindVerb !== "" && (await this.#ask(extender, () => extender.bind(binding).then(() => true)))) return true;
+    return false;
   }
 
   /** Undefined: it failed, and is ignorable. */

@@ -15,6 +15,8 @@ export interface PreemptorPorts {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly recordEvent: RecordEvent;
+  /** Takes the node from a pod that is not bound yet. False: the pod has to be deleted. */
+  readonly cancelBinding: (pod: corev1.Pod) => boolean;
   /** The pod is worth another try: its victims are gone, one of them stays, or its room went to another. */
   readonly onSettled: (key: string, hasFailed: boolean) => void;
 }
@@ -96,6 +98,11 @@ export class Preemptor {
     const { namespace = "", name = "", uid, deletionTimestamp } = victim.metadata ?? {};
     if (deletionTimestamp !== undefined) return true;
     const schedulerName = pod.spec?.schedulerName ?? "default-scheduler";
+    const note = `Preempted by pod ${pod.metadata?.uid} on node ${node}`;
+    if (this.#ports.cancelBinding(victim)) {
+      recordEvent(victim, "Preempted", `${note} (in kube-scheduler memory).`, pod);
+      return true;
+    }
     try {
       await this.#markPreempted(victim, schedulerName, cause);
       await client.delete(resources.pods, { namespace, name }, { cause, ...(uid !== undefined && { preconditions: { uid } }) });
@@ -105,7 +112,7 @@ export class Preemptor {
       logger.warn("Failed to preempt pod", { victim: objectName(victim), error: (error as Error).message });
       return false;
     }
-    recordEvent(victim, "Preempted", `Preempted by pod ${pod.metadata?.uid} on node ${node}`, pod);
+    recordEvent(victim, "Preempted", note, pod);
     logger.info("Preempted pod", { pod: objectName(pod), victim: objectName(victim), node });
     return true;
   }

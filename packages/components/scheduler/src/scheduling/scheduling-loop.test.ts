@@ -1,64 +1,9 @@
-import { TestServer } from "@lenj/apiserver/testing";
-import { SeededRandom, silentLogger } from "@lenj/base";
-import { ManualClock } from "@lenj/base/testing";
-import { InformerFactory, resources } from "@lenj/client";
-import { FaultyClient, settle } from "@lenj/client/testing";
+import { resources } from "@lenj/client";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
-import type { Profile } from "@lenj/scheduler-framework/config";
 import { parseExtenders } from "@lenj/scheduler-framework/config";
 import { defaultPlugins } from "@lenj/scheduler-framework/plugins";
-import { Registry } from "prom-client";
+import { pod, start } from "../testing/test-loop.js";
 import { Extender, type ExtenderTransport } from "./extender.js";
-import { SchedulingLoop } from "./scheduling-loop.js";
-
-async function start(nodes: readonly string[], extenders: readonly Extender[] = [], more: readonly Profile[] = []) {
-  const clock = new ManualClock();
-  const client = await TestServer.start({ clock });
-  const random = new SeededRandom(1);
-  const informers = new InformerFactory({ client, clock, random, freeze: true });
-  const events: string[] = [];
-  for (const name of nodes)
-    await client.seed(resources.nodes, {
-      metadata: { name },
-      status: { allocatable: { cpu: "1", memory: "1Gi", pods: "10", "example.com/snow": "1" } },
-    } as corev1.Node);
-  const link = new FaultyClient(client, { clock });
-  const loop = new SchedulingLoop({
-    client: link,
-    informers,
-    clock,
-    random,
-    logger: silentLogger,
-    metrics: new Registry(),
-    recordEvent: ({ metadata }, reason) => events.push(`${reason} ${metadata?.name}`),
-    profiles: [{ schedulerName: "default-scheduler", plugins: defaultPlugins, isPreempting: true }, ...more],
-    initialBackoffMs: 1_000,
-    maxBackoffMs: 10_000,
-    extenders,
-  });
-  informers.start();
-  const stop = new AbortController();
-  const ended = loop.run(stop.signal).catch(() => undefined);
-  const pass = async (ms: number): Promise<void> => {
-    await settle(40);
-    clock.advance(ms);
-    await settle(40);
-  };
-  const close = async (): Promise<void> => {
-    stop.abort();
-    await ended;
-    await informers.close();
-    await client.close();
-  };
-  const read = (name: string) => client.objects<corev1.Pod>(resources.pods).find(({ metadata }) => metadata?.name === name);
-  return { client, link, events, pass, close, read };
-}
-
-const pod = (name: string, priority: number, cpu = "800m", spec: Partial<corev1.PodSpec> = {}): corev1.Pod => ({
-  metadata: { name, namespace: "shop" },
-  spec: { priority, containers: [{ name: "c", resources: { requests: { cpu } } }], ...spec },
-  status: { phase: "Pending" },
-});
 
 describe("scheduling loop", () => {
   it("marks and evicts the less important, and keeps their room for the pod it was made for", async () => {
@@ -245,7 +190,8 @@ describe("scheduling loop", () => {
     });
     await client.seed(resources.pods, pod("first", 0, "100m", needs("one")));
     await pass(0);
-    expect(why("first")).toContain('0/2 nodes are available: resourceclaim.resource.k8s.io "one" not found.');
+    // It is not tried before its claim exists.
+    expect(why("first")).toBeUndefined();
     await client.seed(of("resourceclaims"), claim("one"));
     await pass(2_000);
     expect(why("first")).toContain("request r: device class gpu does not exist");

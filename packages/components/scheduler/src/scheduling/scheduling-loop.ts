@@ -3,14 +3,15 @@
 // B1. Decisions are made one after the other on a cache that counts what was decided before; everything is written concurrently.
 // B2. A decision whose binding fails is undone in the cache and the pod is tried again.
 // The loop waits only for the queue, for bindings when too many are under way (see #untilWoken), and for extenders.
-import { abortable, type Clock, delay, type Logger, type Random, TaskGroup } from "@lenj/base";
+import { abortable, type Clock, delay, type Logger, messageOf, type Random, TaskGroup } from "@lenj/base";
 import { type ApiClient, type InformerFactory, objectName } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
-import type { ClusterEvent, EventSubject, Plugin, Preparation, Rejection } from "@lenj/scheduler-framework";
+import type { ClusterEvent, EventSubject, PreemptionPlan, Preparation, Rejection, Release } from "@lenj/scheduler-framework";
 import {
   chooseNode,
   choosePreemption,
   FilterCache,
+  type Filtered,
   filterNodes,
   findPreemptions,
   formatFitMessage,
@@ -33,7 +34,7 @@ import type { Profile } from "@lenj/scheduler-framework/config";
 import type { Registry } from "prom-client";
 import { AttemptJournal } from "./attempt-journal.js";
 import { Binder } from "./binder.js";
-import { writeClaim } from "./claim-writer.js";
+import { deleteClaim, writeClaim } from "./claim-writer.js";
 import type { RecordEvent } from "./event-writer.js";
 import type { Extender } from "./extender.js";
 import { Extenders } from "./extenders.js";
@@ -81,7 +82,9 @@ export class SchedulingLoop {
     const names = profiles.map(({ schedulerName }) => schedulerName);
     const plugins = profiles.flatMap((profile) => profile.plugins);
     const onIncoming: SchedulingQueueOptions["onIncoming"] = (place, cause) => this.#metrics.onIncoming(place, cause);
-    this.#queue = new SchedulingQueue({ clock, plugins, initialBackoffMs, maxBackoffMs, unschedulableMaxMs, onIncoming });
+    const isGated = (pod: corev1.Pod): boolean =>
+      this.#profileOf(pod).plugins.some((plugin) => plugin.preEnqueue?.(pod, this.#cache.devices) !== undefined);
+    this.#queue = new SchedulingQueue({ clock, plugins, isGated, initialBackoffMs, maxBackoffMs, unschedulableMaxMs, onIncoming });
     this.#cache = new ClusterCache(informers, new Set(names), {
       onUnassignedPod: (key, pod) => this.#touch(() => this.#queue.put(key, pod)),
       onPodGone: (key) => this.#touch(() => this.#queue.remove(key)),
@@ -93,7 +96,7 @@ export class SchedulingLoop {
     this.#binder = new Binder({ ...options, cache: this.#cache, onFailure });
     this.#reporter = new StatusReporter({ ...options, podOf: (key) => this.#cache.pod(key) });
     const onSettled = (key: string, hasFailed: boolean): void => this.#touch(() => this.#queue.onPreempted(key, hasFailed));
-    this.#preemptor = new Preemptor({ ...options, cache: this.#cache, onSettled });
+    this.#preemptor = new Preemptor({ ...options, cache: this.#cache, onSettled, cancelBinding: (pod) => this.#binder.cancel(pod) });
     this.#metrics = new SchedulerMetrics(metrics, this.#queue);
   }
 
@@ -109,6 +112,10 @@ export class SchedulingLoop {
   /** Runs until `signal` is aborted; rejects with its reason after all writes have ended. */
   async run(signal: AbortSignal): Promise<void> {
     await this.#cache.whenSynced(signal);
+    this.#bindings.run("claims", async (stop) => {
+      await this.#cache.devices.whenSynced(stop);
+      this.#touch(() => this.#onEvent("ResourceClaim"));
+    });
     const { clock } = this.options;
     let busySinceMs = clock.monotonicMs();
     try {
@@ -141,7 +148,7 @@ export class SchedulingLoop {
     const { pod } = queued;
     const { plugins, schedulerName, percentageOfNodesToScore } = this.#profileOf(pod);
     const placed = placePod(pod);
-    const snapshot = this.#cache.snapshot();
+    const snapshot = { ...this.#cache.snapshot(), nowMs: clock.wallMs() };
     const startedMs = clock.monotonicMs();
     const isPlain = percentageOfNodesToScore === undefined && this.#extenders.all.length === 0;
     const ranked = isPlain ? this.#ranking.choose(placed, snapshot, plugins, random) : undefined;
@@ -154,13 +161,20 @@ export class SchedulingLoop {
       this.#place(queued, placed, ranked, snapshot);
       return;
     }
-    let filtered = filterNodes(placed, snapshot, plugins, this.#startOffset, {
-      percentage: percentageOfNodesToScore,
-      cache: this.#filterCache,
-    });
+    const filter = (triesAll: boolean): Filtered => {
+      const options = { percentage: percentageOfNodesToScore, cache: this.#filterCache, triesAll };
+      const found = filterNodes(placed, snapshot, plugins, this.#startOffset, options);
+      for (const { isError, plugin, reasons } of found.rejections.values())
+        if (isError) throw new Error(`running "${plugin}" filter plugin: ${reasons.join()}`);
+      return found;
+    };
+    let filtered = filter(false);
     let extra: ReadonlyMap<string, number> | undefined;
     if (filtered.feasible.length > 0 && this.#extenders.about(pod).length > 0) {
       filtered = await this.#extenders.filter(pod, filtered);
+      // An extender refused the nominated node.
+      if (filtered.feasible.length === 0 && filtered.evaluated === 1 && snapshot.nodes.length > 1)
+        filtered = await this.#extenders.filter(pod, filter(true));
       if (filtered.feasible.length > 1) extra = await this.#extenders.prioritize(pod, filtered.feasible);
     }
     const filteredMs = clock.monotonicMs();
@@ -192,7 +206,7 @@ export class SchedulingLoop {
     this.#bindings.run(`bind ${queued.key}`, (stop) => this.#bind(queued, node.name, preparations, stop));
   }
 
-  /** An extender that has to be asked does not answer, or not sensibly. */
+  /** A plugin could not decide, or an extender that has to be asked failed. */
   #fail(queued: QueuedPod, error: unknown): void {
     const { pod, key } = queued;
     const { schedulerName } = this.#profileOf(pod);
@@ -217,13 +231,12 @@ export class SchedulingLoop {
 
   async #bind(queued: QueuedPod, node: string, preparations: readonly Preparation[], stop: AbortSignal): Promise<void> {
     const { pod, key, attempts } = queued;
-    const extender = this.#extenders.binderOf(pod);
     const { clock, recordEvent, logger } = this.options;
     const startedMs = clock.monotonicMs();
     const { schedulerName } = this.#profileOf(pod);
     const reporting = this.#reporter.withdraw(key);
     if (reporting !== undefined) await reporting;
-    const isBound = await this.#binder.bind(queued, node, preparations, stop, extender && ((binding) => extender.bind(binding)));
+    const isBound = await this.#binder.bind(queued, node, preparations, stop, (binding) => this.#extenders.bind(pod, binding));
     this.#metrics.onExtensionPoint("Bind", schedulerName, (clock.monotonicMs() - startedMs) / 1_000, isBound ? "Success" : "Error");
     if (isBound) {
       const nowMs = clock.monotonicMs();
@@ -234,37 +247,19 @@ export class SchedulingLoop {
     } else {
       this.#queue.requeueFailed(key);
       // The room that it had taken may do for others.
-      this.#queue.onEvent("PodDelete", { pod });
+      this.#onEvent("PodDelete", { pod });
     }
     this.#wake?.();
   }
 
   async #reject(queued: QueuedPod, snapshot: NodeSnapshot, rejections: ReadonlyMap<string, Rejection>): Promise<void> {
-    const { logger, clock } = this.options;
-    const startedMs = clock.monotonicMs();
-    const { pod } = queued;
-    const { plugins, schedulerName, isPreempting, candidates } = this.#profileOf(pod);
-    const obstacle = isPreempting
-      ? preemptionObstacle(pod, this.#preemptor.isUnderWay(pod, rejections))
-      : "not eligible: the profile has no preemption.";
-    const search = { startOffset: this.#startOffset, cache: this.#filterCache, candidates };
-    const plans =
-      obstacle === undefined ? findPreemptions(placePod(pod), snapshot, rejections, plugins, this.#cache.budgets(), search) : [];
-    const plan = choosePreemption(plans.length === 0 ? plans : await this.#extenders.preempt(pod, plans, snapshot));
-    const seconds = (clock.monotonicMs() - startedMs) / 1_000;
-    if (obstacle === undefined)
-      this.#metrics.onExtensionPoint("PostFilter", schedulerName, seconds, plan === undefined ? "Unschedulable" : "Success");
-    const unhelpful =
-      plan === undefined
-        ? (obstacle ?? formatPreemptionMessage(snapshot.nodes.length, preemptionFailures(placePod(pod), snapshot, rejections, plugins)))
-        : undefined;
-    const message = formatFitMessage(snapshot.nodes.length, rejections, unhelpful, this.#releaseClaim(pod, plugins, snapshot));
+    const { pod, key } = queued;
+    const { remarks, plan, isHopeless } = await this.#postFilter(pod, snapshot, rejections);
+    const message = formatFitMessage(snapshot.nodes.length, rejections, remarks);
     const rejectedBy = new Set([...rejections.values()].map((rejection) => rejection.plugin));
-    // Preemption cannot help any more, so the room that was kept for the pod is free.
-    const isHopeless = plan === undefined && (obstacle === undefined || !isPreempting);
     if (isHopeless) this.#cache.clearNomination(pod);
-    this.#queue.requeueRejected(queued.key, rejectedBy, plan !== undefined || this.#preemptor.isEvictingFor(queued.key));
-    logger.info("Unable to schedule pod", { verb: "wait", pod: queued.key, reason: message });
+    this.#queue.requeueRejected(key, rejectedBy, plan !== undefined || this.#preemptor.isEvictingFor(key));
+    this.options.logger.info("Unable to schedule pod", { verb: "wait", pod: key, reason: message });
     this.#recordFailure(queued, message);
     if (plan !== undefined) {
       this.#metrics.onPreemption(plan.victims.length);
@@ -273,18 +268,44 @@ export class SchedulingLoop {
     this.#reporter.report(queued, message, isHopeless ? null : plan?.node);
   }
 
-  /** What became of the pod's devices, in upstream's words. */
-  #releaseClaim(pod: corev1.Pod, plugins: readonly Plugin[], snapshot: NodeSnapshot): string | undefined {
+  /** Deallocates claims and looks for victims. `isHopeless`: the room that was kept for the pod is free. */
+  async #postFilter(
+    pod: corev1.Pod,
+    snapshot: NodeSnapshot,
+    rejections: ReadonlyMap<string, Rejection>,
+  ): Promise<{ readonly remarks: readonly string[]; readonly plan?: PreemptionPlan; readonly isHopeless?: boolean }> {
+    const { clock } = this.options;
+    const startedMs = clock.monotonicMs();
+    const { plugins, schedulerName, isPreempting, candidates } = this.#profileOf(pod);
     const placed = placePod(pod);
-    const [write] = plugins.flatMap((plugin) => plugin.release?.(placed, snapshot) ?? []);
-    if (write === undefined) return (pod.spec?.resourceClaims ?? []).length === 0 ? undefined : "still not schedulable";
-    const { logger } = this.options;
-    this.#bindings.run(`release ${write.claim.metadata?.name}`, async (stop) => {
-      await writeClaim(this.options, write, stop).catch((error: unknown) =>
-        logger.warn("Failed to deallocate claim", { pod: objectName(pod), error: (error as Error).message }),
-      );
-    });
-    return "deallocation of ResourceClaim completed";
+    const releases = plugins.flatMap((plugin) => plugin.release?.(placed, snapshot, rejections) ?? []);
+    for (const release of releases) this.#release(pod, release);
+    const remarks = releases.map(({ message }) => message);
+    if (!isPreempting || releases.some(({ isError }) => isError)) return { remarks, isHopeless: releases.length === 0 };
+    const unhelpful = (reason: string): string[] => [...remarks, `preemption: ${reason}`];
+    const obstacle = preemptionObstacle(pod, this.#preemptor.isUnderWay(pod, rejections));
+    if (obstacle !== undefined) return { remarks: unhelpful(obstacle) };
+    const search = { startOffset: this.#startOffset, cache: this.#filterCache, candidates };
+    const plans = findPreemptions(placed, snapshot, rejections, plugins, this.#cache.budgets(), search);
+    const seconds = (clock.monotonicMs() - startedMs) / 1_000;
+    this.#metrics.onExtensionPoint("PostFilter", schedulerName, seconds, plans.length === 0 ? "Unschedulable" : "Success");
+    if (plans.length === 0) {
+      const reason = formatPreemptionMessage(snapshot.nodes.length, preemptionFailures(placed, snapshot, rejections, plugins));
+      return { remarks: unhelpful(reason), isHopeless: true };
+    }
+    try {
+      const plan = choosePreemption(await this.#extenders.preempt(pod, plans, snapshot));
+      return plan === undefined ? { remarks: unhelpful("no candidate node for preemption") } : { remarks: [], plan };
+    } catch (error) {
+      return { remarks: [`preemption: ${messageOf(error)}`] };
+    }
+  }
+
+  #release(pod: corev1.Pod, { write, deletion }: Release): void {
+    const { client, logger } = this.options;
+    const warn = (error: unknown): void => logger.warn("Failed to release claim", { pod: objectName(pod), error: messageOf(error) });
+    if (write) this.#bindings.run("deallocate", (stop) => writeClaim(this.options, write, stop).catch(warn));
+    if (deletion) this.#bindings.run("delete claim", (stop) => deleteClaim(client, deletion, stop).catch(warn));
   }
 
   #onEvent(event: ClusterEvent, subject: EventSubject = {}): void {

@@ -148,5 +148,6 @@ export function templateNode(group: NodeGroup, name: string): corev1.Node {
   const { capacity, taints } = group;
   const labels = { "kubernetes.io/hostname": name, "kubernetes.io/os": "linux", "kubernetes.io/arch": "amd64", ...labelsOf(group) };
   const allocatable = group.isReal === true ? { ...capacity, memory: String(sizeOf(group).memoryBytes - amountOf(keptMemory)) } : capacity;
-  return { metadata: { name, labels }, spec: { taints: [...taints] }, status: { capacity, allocatable } } as corev1.Node;
+  const declaredFeatures = ["RestartAllContainersOnContainerExits"];
+  return { metadata: { name, labels }, spec: { taints: [...taints] }, status: { capacity, allocatable, declaredFeatures } } as corev1.Node;
 }

@@ -2,12 +2,13 @@
 //
 // C1. An assumed pod counts on its node until the watch shows it bound, or the binding failed.
 // C2. Room made for a pod is kept for it from the moment it was nominated, also before the api-server says so.
-import { type Informer, type InformerFactory, objectName, resources } from "@lenj/client";
+import { type GroupVersionResource, type Informer, type InformerFactory, objectName, resources } from "@lenj/client";
 import { isPodFinished } from "@lenj/client/object-state";
 import type { corev1, policyv1 } from "@lenj/proto/k8s";
 import type { ClusterEvent, EventSubject } from "../core/framework.js";
 import { type NodeSnapshot, type PlacedPod, placePod } from "../core/node-snapshot.js";
 import { podRequests } from "../core/pod-resources.js";
+import { ownerSelectorOf, spreadOwners } from "../core/spread-owners.js";
 import { hasCapacity } from "./capacity.js";
 import { DeviceCache } from "./device-cache.js";
 import { NodeTable } from "./node-table.js";
@@ -26,6 +27,7 @@ export class ClusterCache {
   readonly #namespaces: Informer<corev1.Namespace>;
   readonly #services: Informer<corev1.Service>;
   readonly #budgets: Informer<policyv1.PodDisruptionBudget>;
+  readonly #owners: ReadonlyMap<GroupVersionResource, Informer<corev1.ReplicationController>>;
   readonly volumes: VolumeCache;
   readonly devices: DeviceCache;
   readonly #nominated = new Nominations();
@@ -41,6 +43,7 @@ export class ClusterCache {
     this.#namespaces = informers.informer<corev1.Namespace>(resources.namespaces);
     this.#services = informers.informer<corev1.Service>(resources.services);
     this.#budgets = informers.informer<policyv1.PodDisruptionBudget>(resources.podDisruptionBudgets);
+    this.#owners = new Map(Object.values(spreadOwners).map((resource) => [resource, informers.informer(resource)]));
     this.volumes = new VolumeCache(informers, () => handlers.onEvent("Volume"));
     this.devices = new DeviceCache(informers, () => handlers.onEvent("ResourceClaim"));
     this.#nodes.addHandler({
@@ -60,7 +63,7 @@ export class ClusterCache {
 
   /** Devices are not waited for: an older api-server has none. */
   get #needed(): readonly Pick<Informer<corev1.Pod>, "whenSynced" | "hasSynced">[] {
-    return [this.#pods, this.#nodes, this.#namespaces, this.#services, this.#budgets, ...this.volumes.caches];
+    return [this.#pods, this.#nodes, this.#namespaces, this.#services, this.#budgets, ...this.#owners.values(), ...this.volumes.caches];
   }
 
   async whenSynced(signal: AbortSignal): Promise<void> {
@@ -128,6 +131,7 @@ export class ClusterCache {
       nominated: this.#nominated.byNode(),
       namespaceLabels: (namespace) => this.#namespaces.lister.get(undefined, namespace)?.metadata?.labels,
       services: (namespace) => this.#services.lister.list(namespace),
+      ownerSelector: (pod) => ownerSelectorOf(pod, (resource, namespace, name) => this.#owners.get(resource)?.lister.get(namespace, name)),
       devices: this.devices,
       volumes: this.volumes,
     };
@@ -206,6 +210,7 @@ export function nodeEvents(before: corev1.Node | undefined, node: corev1.Node): 
   return [
     ...(differs((candidate) => candidate.spec) ? (["NodeTaint"] as const) : []),
     ...(differs((candidate) => candidate.metadata?.labels) ? (["NodeLabel"] as const) : []),
+    ...(differs((candidate) => candidate.status?.declaredFeatures) ? (["NodeFeatures"] as const) : []),
     ...(differs((candidate) => [candidate.status?.allocatable, candidate.status?.images]) ? (["NodeAllocatable"] as const) : []),
   ];
 }

@@ -49,6 +49,10 @@ export class DeviceCache implements DeviceView {
     this.#classes.addHandler({ onAdd: onClass, onUpdate: onClass, onDelete: onClass });
   }
 
+  whenSynced(signal: AbortSignal): Promise<void> {
+    return this.#claims.whenSynced(signal);
+  }
+
   claim(namespace: string, name: string): resourcev1.ResourceClaim | undefined {
     return this.#claims.hasSynced ? this.#claims.lister.get(namespace, name) : undefined;
   }

@@ -44,11 +44,11 @@ const fixed = new Set(["PrioritySort", "DefaultBinder"]);
 
 /** Which functions of a plugin belong to an extension point. Nobody has any at those without. */
 const points: Readonly<Record<string, readonly (keyof Plugin)[]>> = {
-  multiPoint: ["preEnqueue", "preFilter", "filter", "preScore", "score", "prepare"],
+  multiPoint: ["preEnqueue", "preFilter", "filter", "preScore", "score", "prepare", "release"],
   preEnqueue: ["preEnqueue"],
   preFilter: ["preFilter", "filter"],
   filter: ["preFilter", "filter"],
-  postFilter: [],
+  postFilter: ["release"],
   preScore: ["preScore", "score"],
   score: ["preScore", "score"],
   reserve: ["prepare"],

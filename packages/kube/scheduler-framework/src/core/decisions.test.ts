@@ -23,7 +23,11 @@ function failure(about: corev1.Pod, snapshot: NodeSnapshot): string {
       ? (obstacle ??
         formatPreemptionMessage(snapshot.nodes.length, preemptionFailures(placePod(about), snapshot, rejections, defaultPlugins)))
       : undefined;
-  return formatFitMessage(snapshot.nodes.length, rejections, unhelpful);
+  return formatFitMessage(
+    snapshot.nodes.length,
+    rejections,
+    unhelpful === undefined ? [] : ["no new claims to deallocate", `preemption: ${unhelpful}`],
+  );
 }
 
 describe("schedulePod()", () => {

@@ -27,6 +27,13 @@ export interface Filtered {
   readonly evaluated: number;
 }
 
+interface FilterOptions {
+  readonly percentage?: number | undefined;
+  readonly cache?: FilterCache;
+  /** The pod's nominated node gets no precedence. */
+  readonly triesAll?: boolean;
+}
+
 export function prepareFilters(pod: PlacedPod, snapshot: NodeSnapshot, plugins: readonly Plugin[]): Filters {
   const filters: Filter[] = [];
   let names: ReadonlySet<string> | undefined;
@@ -89,7 +96,7 @@ export function filterNodes(
   snapshot: NodeSnapshot,
   plugins: readonly Plugin[],
   startOffset: number,
-  { percentage, cache }: { readonly percentage?: number | undefined; readonly cache?: FilterCache } = {},
+  { percentage, cache, triesAll }: FilterOptions = {},
 ): Filtered {
   const known = prepareFilters(pod, snapshot, plugins);
   const { nodes } = snapshot;
@@ -97,7 +104,7 @@ export function filterNodes(
     const { refusal } = known;
     return { feasible: [], rejections: new Map(nodes.map(({ name }) => [name, refusal])), evaluated: nodes.length };
   }
-  const own = nominatedNodeOf(pod, snapshot);
+  const own = triesAll ? undefined : nominatedNodeOf(pod, snapshot);
   if (own !== undefined && rejectionBesideNominated(known, own) === undefined)
     return { feasible: [own], rejections: new Map(), evaluated: 1 };
   if (known.names !== undefined) return filterNamed(known, known.names);

@@ -1,18 +1,12 @@
 // Why a pod has no node, in the words that people search for. Pure.
 import type { Rejection } from "./framework.js";
 
-/** `preemption` says why evicting others does not help; undefined when it does. `claims`: what became of the pod's devices. */
-export function formatFitMessage(
-  nodeCount: number,
-  rejections: ReadonlyMap<string, Rejection>,
-  preemption: string | undefined,
-  claims = "no new claims to deallocate",
-): string {
+/** `remarks`: why neither deallocating claims nor preemption helped. */
+export function formatFitMessage(nodeCount: number, rejections: ReadonlyMap<string, Rejection>, remarks: readonly string[]): string {
   if (nodeCount === 0) return "no nodes available to schedule pods";
   const podWide = [...rejections.values()].find((rejection) => rejection.isPodWide === true);
   const counts = podWide?.reasons.join(", ") ?? formatCounts([...rejections.values()].flatMap((rejection) => rejection.reasons));
-  const filtered = `0/${nodeCount} nodes are available: ${counts}.`;
-  return preemption === undefined ? filtered : `${filtered} ${claims}, preemption: ${preemption}`;
+  return `0/${nodeCount} nodes are available: ${counts}. ${remarks.join(", ")}`.trimEnd();
 }
 
 /** Why preemption did not help, counted the same way. */

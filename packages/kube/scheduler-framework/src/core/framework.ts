@@ -1,7 +1,7 @@
 // What a scheduler plugin is. Extension points and their meaning are kube-scheduler's.
 import type { GroupVersionResource, ObjectKey } from "@lenj/client";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
-import type { DeviceUse, NodeInfo, NodeSnapshot, PlacedPod, VolumeView } from "./node-snapshot.js";
+import type { DeviceUse, DeviceView, NodeInfo, NodeSnapshot, PlacedPod, VolumeView } from "./node-snapshot.js";
 
 /** Why a node, or every node, is not feasible for a pod. `isResolvable`: preemption on the node could help. */
 export interface Rejection {
@@ -11,6 +11,8 @@ export interface Rejection {
   readonly reasons: readonly string[];
   /** It is about the pod, the same for every node. */
   readonly isPodWide?: boolean;
+  /** The plugin could not decide, which fails the whole attempt. */
+  readonly isError?: boolean;
 }
 
 /** Returned by preFilter when no node can be feasible until the cluster changes. */
@@ -43,6 +45,7 @@ export interface NewClaim {
 
 /** The work to do before the pod can be bound: upstream's Reserve and PreBind. */
 export interface Preparation {
+  readonly plugin: string;
   readonly newClaim?: NewClaim;
   /** Devices that are taken from now on, by the uid of the claim that gets them. */
   readonly devices?: ReadonlyMap<string, readonly DeviceUse[]>;
@@ -55,6 +58,19 @@ export interface Preparation {
   isReady(view: VolumeView): boolean;
   /** How long to wait for `isReady`, in milliseconds. Default: ten minutes. */
   readonly waitMaxMs?: number;
+  /** The error after that time. */
+  readonly timeoutMessage: string;
+  /** Drivers have to prepare the devices for the node. */
+  readonly awaitsConditions?: boolean;
+}
+
+/** What a plugin does about a pod for which no node is feasible. */
+export interface Release {
+  readonly message: string;
+  /** Preemption is not tried. */
+  readonly isError?: boolean;
+  readonly write?: ClaimWrite;
+  readonly deletion?: resourcev1.ResourceClaim;
 }
 
 /** Changes in the cluster that may make a rejected pod schedulable. */
@@ -62,6 +78,7 @@ export type ClusterEvent =
   | "NodeAdd"
   | "NodeAllocatable"
   | "NodeDelete"
+  | "NodeFeatures"
   | "NodeLabel"
   | "NodeTaint"
   | "PodDelete"
@@ -92,7 +109,7 @@ export interface Plugin<State = unknown> {
   /** The queueing hint: whether this event may make the pod schedulable. Default: always. */
   isHelpedBy?(pod: corev1.Pod, event: ClusterEvent, subject: EventSubject): boolean;
   /** Returns a reason to keep the pod out of the active queue. */
-  preEnqueue?(pod: corev1.Pod): string | undefined;
+  preEnqueue?(pod: corev1.Pod, devices?: DeviceView): string | undefined;
   /** Restricts filtering to these nodes. Undefined: all nodes. */
   nodeNames?(pod: PlacedPod): ReadonlySet<string> | undefined;
   /** Runs once per cycle and computes the state for `filter`. "skip" disables the filter for this pod. */
@@ -107,7 +124,7 @@ export interface Plugin<State = unknown> {
   /** Runs once the node is chosen. Undefined: the pod can be bound immediately. */
   prepare?(pod: PlacedPod, node: NodeInfo, snapshot: NodeSnapshot): Preparation | undefined;
   /** Runs if no node is feasible (PostFilter), and may deallocate a ResourceClaim whose devices the pod cannot use. */
-  release?(pod: PlacedPod, snapshot: NodeSnapshot): ClaimWrite | undefined;
+  release?(pod: PlacedPod, snapshot: NodeSnapshot, rejections: ReadonlyMap<string, Rejection>): Release;
 }
 
 export const scoreMax = 100;

@@ -3,7 +3,7 @@
 // N1. A NodeInfo's sums are those of exactly the pods in its list.
 // N2. A snapshot never changes; taking a pod away for a what-if gives another NodeInfo.
 import { lastingContainers } from "@lenj/client/object-state";
-import type { corev1, resourcev1, storagev1 } from "@lenj/proto/k8s";
+import type { corev1, metav1, resourcev1, storagev1 } from "@lenj/proto/k8s";
 import { NodeStats } from "./node-stats.js";
 import { familyOf, PodFamilies } from "./pod-families.js";
 import { addResources, noResources, type PodRequests, parseResources, podRequests, type ResourceAmounts } from "./pod-resources.js";
@@ -50,6 +50,10 @@ export interface NodeSnapshot {
   readonly nominated?: ReadonlyMap<string, readonly PlacedPod[]>;
   /** Those of a namespace; pods of a Service are spread. */
   services?(namespace: string): readonly corev1.Service[];
+  /** The selector of the workload that controls the pod, if its pods are spread. */
+  ownerSelector?(pod: corev1.Pod): metav1.LabelSelector | undefined;
+  /** The wall clock. Without it, nothing times out. */
+  readonly nowMs?: number;
   readonly devices?: DeviceView;
   readonly volumes?: VolumeView;
 }

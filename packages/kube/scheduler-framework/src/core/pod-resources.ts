@@ -80,7 +80,7 @@ function countRequests(pod: corev1.Pod): PodRequests {
   const actual = sumRequests(pod, (container) => effectiveRequests(pod, container));
   const scored = sumRequests(pod, (container) => {
     const requests = container.resources?.requests;
-    const amounts = parseResources(requests);
+    const amounts = effectiveRequests(pod, container);
     return {
       ...amounts,
       milliCPU: requests?.["cpu"] === undefined ? defaultMilliCPU : amounts.milliCPU,
@@ -90,11 +90,19 @@ function countRequests(pod: corev1.Pod): PodRequests {
   return { actual, scored: { milliCPU: scored.milliCPU, memoryBytes: scored.memoryBytes } };
 }
 
-/** During a resize, a container takes the larger of what it has and what it is to have, unless the node has refused that for good. */
-function effectiveRequests({ spec, status }: corev1.Pod, container: corev1.Container): ResourceAmounts {
-  const wanted = parseResources(container.resources?.requests);
-  const isSidecar = container.restartPolicy === "Always" && spec?.initContainers?.includes(container) === true;
-  const now = (isSidecar ? status?.initContainerStatuses : status?.containerStatuses)?.find(({ name }) => name === container.name);
+function effectiveRequests(pod: corev1.Pod, container: corev1.Container): ResourceAmounts {
+  const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
+  const now = [...containerStatuses, ...initContainerStatuses].find(({ name }) => name === container.name);
+  return duringResize(pod, container.resources, now);
+}
+
+/** A container or pod takes the larger of what it has and what it is to have, unless the node has refused that for good. */
+function duringResize(
+  { status }: corev1.Pod,
+  resources: corev1.ResourceRequirements | undefined,
+  now: Pick<corev1.PodStatus, "resources" | "allocatedResources"> | undefined,
+): ResourceAmounts {
+  const wanted = parseResources(resources?.requests);
   if (now?.resources === undefined) return wanted;
   const held = maxResources(parseResources(now.resources.requests), parseResources(now.allocatedResources));
   const isInfeasible = status?.conditions?.some(({ type, reason }) => type === "PodResizePending" && reason === "Infeasible");
@@ -118,7 +126,7 @@ export function podLimits(pod: corev1.Pod): ResourceAmounts {
 }
 
 function sumRequests(pod: corev1.Pod, requestsOf: (container: corev1.Container) => ResourceAmounts): ResourceAmounts {
-  return addResources(withPodLevel(sumContainers(pod, requestsOf), pod.spec?.resources), parseResources(pod.spec?.overhead));
+  return addResources(withPodLevel(sumContainers(pod, requestsOf), pod), parseResources(pod.spec?.overhead));
 }
 
 function sumContainers(pod: corev1.Pod, requestsOf: (container: corev1.Container) => ResourceAmounts): ResourceAmounts {
@@ -126,15 +134,18 @@ function sumContainers(pod: corev1.Pod, requestsOf: (container: corev1.Container
 }
 
 /** What the pod asks for as a whole replaces the sum over its containers. A limit alone counts where no container asks. */
-function withPodLevel(containers: ResourceAmounts, resources: corev1.ResourceRequirements | undefined): ResourceAmounts {
-  const requests = parseResources(resources?.requests);
-  const limits = parseResources(resources?.limits);
+function withPodLevel(containers: ResourceAmounts, pod: corev1.Pod): ResourceAmounts {
+  const resources = pod.spec?.resources;
+  if (resources === undefined) return containers;
+  const requests = parseResources(resources.requests);
+  const held = duringResize(pod, resources, pod.status);
+  const limits = parseResources(resources.limits);
   const choose = (request: number, limit: number, sum: number): number => request || sum || limit;
   const hugePages = [...new Set([...requests.scalars.keys(), ...limits.scalars.keys()])].filter((name) => name.startsWith("hugepages-"));
   return {
     ...containers,
-    milliCPU: choose(requests.milliCPU, limits.milliCPU, containers.milliCPU),
-    memoryBytes: choose(requests.memoryBytes, limits.memoryBytes, containers.memoryBytes),
+    milliCPU: choose(requests.milliCPU && held.milliCPU, limits.milliCPU, containers.milliCPU),
+    memoryBytes: choose(requests.memoryBytes && held.memoryBytes, limits.memoryBytes, containers.memoryBytes),
     scalars: new Map([
       ...containers.scalars,
       ...hugePages.map((name): [string, number] => [

@@ -10,5 +10,6 @@ export function signatureOf({ pod, family = familyOf(pod) }: PlacedPod): string 
   ]);
   const { nodeSelector, tolerations, overhead, resources, schedulerName } = spec ?? {};
   const choice = spec?.affinity?.nodeAffinity;
-  return family + JSON.stringify([parts, nodeSelector, choice, tolerations, overhead, resources, schedulerName, spec?.nodeName]);
+  const images = spec?.volumes?.flatMap(({ image }) => image?.reference ?? []);
+  return family + JSON.stringify([parts, images, nodeSelector, choice, tolerations, overhead, resources, schedulerName, spec?.nodeName]);
 }

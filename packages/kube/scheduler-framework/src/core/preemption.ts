@@ -66,7 +66,8 @@ export function findPreemptions(
   // What budgets allow changes without the nodes.
   const seen = budgets.length === 0 ? cache?.about(known)?.plans : undefined;
   const plans: PreemptionPlan[] = [];
-  for (let looked = 0; looked < nodes.length && plans.length < enough; looked++) {
+  const isEnough = (): boolean => plans.length >= enough && plans.some(({ violations }) => violations === 0);
+  for (let looked = 0; looked < nodes.length && !isEnough(); looked++) {
     const node = nodes[(startOffset + looked) % nodes.length] as NodeInfo;
     if (rejections.get(node.name)?.isResolvable !== true) continue;
     const isKept = snapshot.nominated?.has(node.name) === true;
@@ -137,7 +138,8 @@ function protectedPods(pods: readonly PlacedPod[], budgets: readonly policyv1.Po
     let allowed = status?.disruptionsAllowed ?? 0;
     if (selector.isEverything) continue;
     for (const placed of pods) {
-      const { name = "", namespace, labels } = placed.pod.metadata ?? {};
+      const { name = "", namespace, labels = {} } = placed.pod.metadata ?? {};
+      if (Object.keys(labels).length === 0) continue;
       // One that the budget has given up already costs nothing more.
       if (namespace !== metadata?.namespace || !selector.matches(labels) || name in (status?.disruptedPods ?? {})) continue;
       allowed -= 1;

@@ -22,7 +22,14 @@ function queueOf(): {
   reject: (...by: string[]) => void;
 } {
   const clock = new ManualClock();
-  const queue = new SchedulingQueue({ clock, plugins, initialBackoffMs: 1_000, maxBackoffMs: 10_000, unschedulableMaxMs: 300_000 });
+  const queue = new SchedulingQueue({
+    clock,
+    plugins,
+    isGated: (about) => plugins.some((plugin) => plugin.preEnqueue?.(about) !== undefined),
+    initialBackoffMs: 1_000,
+    maxBackoffMs: 10_000,
+    unschedulableMaxMs: 300_000,
+  });
   return {
     queue,
     clock,

@@ -4,6 +4,7 @@
 // Q2. Active pods leave by priority, then by the time they were queued or last failed.
 // Q3. An event that arrives while a pod is in flight counts for it: had it come a moment later it would have woken the pod.
 // Q4. While no pod is active, a rejected pod that was woken need not wait for its back-off. After an error, it must.
+// Q5. A gated pod is not tried. It is checked again when it or a ResourceClaim changes.
 // Upstream: pkg/scheduler/backend/queue.
 import type { Clock } from "@lenj/base";
 import { eventRevision, withRevision } from "@lenj/client/cause";
@@ -33,6 +34,8 @@ export interface QueuedPod {
 export interface SchedulingQueueOptions {
   readonly clock: Clock;
   readonly plugins: readonly Plugin[];
+  /** Whether a plugin's `preEnqueue` holds the pod back. */
+  readonly isGated: (pod: corev1.Pod) => boolean;
   readonly initialBackoffMs: number;
   readonly maxBackoffMs: number;
   /** A pod waits for events at most this long. */
@@ -79,6 +82,7 @@ export class SchedulingQueue {
   );
   /** The one that failed first comes first. */
   readonly #unschedulable = new Set<Entry>();
+  readonly #gated = new Set<Entry>();
   readonly #plugins: ReadonlyMap<string, { readonly plugin: Plugin; readonly wakesOn: ReadonlySet<ClusterEvent> }>;
   /** What happened since the pod in flight was taken. */
   #missed: Happening[] = [];
@@ -103,7 +107,7 @@ export class SchedulingQueue {
   /** A pod without a node appeared or changed. */
   put(key: string, pod: corev1.Pod): void {
     const known = this.#entries.get(key);
-    const isGated = this.#gate(pod) !== undefined;
+    const isGated = this.options.isGated(pod);
     if (known === undefined) {
       const nowMs = this.options.clock.monotonicMs();
       const queued = {
@@ -120,8 +124,7 @@ export class SchedulingQueue {
       const entry: Entry = { queued, place: "gated", dueMs: 0, errors: 0, rejections: 0 };
       this.#entries.set(key, entry);
       this.#places.gated += 1;
-      if (isGated) this.options.onIncoming?.("gated", "PodAdd");
-      else this.#move(entry, "active", "PodAdd");
+      this.#move(entry, isGated ? "gated" : "active", "PodAdd");
       return;
     }
     const { place } = known;
@@ -143,7 +146,9 @@ export class SchedulingQueue {
   /** The next pod to try, now in flight; undefined when none is due. */
   take(): QueuedPod | undefined {
     this.#promoteDue();
-    const entry = this.#active.minKey() ?? this.#early.minKey();
+    const next = (): Entry | undefined => this.#active.minKey() ?? this.#early.minKey();
+    let entry = next();
+    for (; entry !== undefined && this.options.isGated(entry.queued.pod); entry = next()) this.#move(entry, "gated", "PreEnqueue");
     if (entry === undefined) return undefined;
     this.#move(entry, "inFlight", "");
     entry.queued.attempts += 1;
@@ -196,6 +201,8 @@ export class SchedulingQueue {
     const happening = { event, subject };
     if (this.#places.inFlight > 0) this.#missed.push(happening);
     for (const entry of this.#unschedulable) if (this.#isWokenBy(entry.queued, happening)) this.#wake(entry, event);
+    if (event !== "ResourceClaim") return;
+    for (const entry of this.#gated) if (!this.options.isGated(entry.queued.pod)) this.#move(entry, "active", event);
   }
 
   /** Milliseconds until a waiting pod becomes due by time alone; undefined: none will. */
@@ -243,6 +250,7 @@ export class SchedulingQueue {
     if (entry.place === "active") this.#active.delete(entry);
     else if (entry.place === "backoff") this.#backingOff.delete(entry);
     else if (entry.place === "unschedulable") this.#unschedulable.delete(entry);
+    else this.#gated.delete(entry);
   }
 
   #enter(entry: Entry, place: Place, cause: string): void {
@@ -255,6 +263,7 @@ export class SchedulingQueue {
     if (place === "active") this.#active.set(entry, undefined);
     else if (place === "backoff") this.#backingOff.set(entry, undefined);
     else if (place === "unschedulable") this.#unschedulable.add(entry);
+    else if (place === "gated") this.#gated.add(entry);
   }
 
   #backoffEndsMs({ queued, errors, rejections }: Entry): number {
@@ -271,14 +280,6 @@ export class SchedulingQueue {
       if (known === undefined || (known.wakesOn.has(event) && known.plugin.isHelpedBy?.(pod, event, subject) !== false)) return true;
     }
     return false;
-  }
-
-  #gate(pod: corev1.Pod): string | undefined {
-    for (const plugin of this.options.plugins) {
-      const reason = plugin.preEnqueue?.(pod);
-      if (reason !== undefined) return reason;
-    }
-    return undefined;
   }
 }
 

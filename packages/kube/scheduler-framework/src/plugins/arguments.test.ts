@@ -82,11 +82,10 @@ it("PodTopologySpread: pods without constraints get those of the list, also hard
   const args = { defaultingType: "List", defaultConstraints: [{ topologyKey: "zone", maxSkew: 1, whenUnsatisfiable: "DoNotSchedule" }] };
   const plugin = read({ name: "PodTopologySpread", args }).plugin("PodTopologySpread");
   const owned: corev1.Pod = pod({ labels: { app: "web" } });
-  owned.metadata = {
-    ...owned.metadata,
-    ownerReferences: [{ apiVersion: "apps/v1", kind: "ReplicaSet", name: "web", uid: "u", controller: true }],
+  const nodes = {
+    ...snapshotOf([node("full", { ...zone("a"), pods: [owned] }), node("free", zone("b"))]),
+    ownerSelector: (about: corev1.Pod) => (about === owned ? { matchLabels: { app: "web" } } : undefined),
   };
-  const nodes = snapshotOf([node("full", { ...zone("a"), pods: [owned] }), node("free", zone("b"))]);
   expect(reasonsOf(plugin, owned, nodes)).toEqual({ full: ["node(s) didn't match pod topology spread constraints"] });
   // Alone it belongs to nothing that could be spread.
   expect(reasonsOf(plugin, pod(), nodes)).toEqual({});

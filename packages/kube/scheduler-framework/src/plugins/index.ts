@@ -3,6 +3,7 @@ import { dynamicResources } from "./dynamic-resources/dynamic-resources.js";
 import { imageLocality } from "./image-locality/image-locality.js";
 import { interPodAffinity, parseInterPodAffinity } from "./inter-pod-affinity/inter-pod-affinity.js";
 import { nodeAffinity, parseNodeAffinity } from "./node-affinity/node-affinity.js";
+import { nodeDeclaredFeatures } from "./node-declared-features/node-declared-features.js";
 import { nodeName } from "./node-name/node-name.js";
 import { nodePorts } from "./node-ports/node-ports.js";
 import {
@@ -39,6 +40,7 @@ export const defaultPlugins: readonly Plugin[] = [
   dynamicResources as Plugin,
   nodeResourcesBalancedAllocation,
   imageLocality as Plugin,
+  nodeDeclaredFeatures,
 ];
 
 /** Plugins that take arguments, made from those of the configuration file. Each throws an Error that names the field which is wrong. */

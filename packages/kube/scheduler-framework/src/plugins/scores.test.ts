@@ -1,4 +1,5 @@
 import type { corev1 } from "@lenj/proto/k8s";
+import { ownerSelectorOf } from "../core/spread-owners.js";
 import { node, pod, scoresOf, snapshotOf } from "../testing/cluster.js";
 import { imageLocality } from "./image-locality/image-locality.js";
 import { interPodAffinity } from "./inter-pod-affinity/inter-pod-affinity.js";
@@ -109,8 +110,14 @@ describe("PodTopologySpread", () => {
   };
 
   it("prefers hosts with fewer pods of the same workload, also when the pod asks for nothing", () => {
-    const nodes = snapshotOf([node("two", { pods: [owned, owned] }), node("one", { pods: [owned] }), node("none")]);
-    const scores = scoresOf(podTopologySpread, owned, nodes) as Record<string, number>;
+    // Its siblings match the ReplicaSet's selector, but do not have all of its labels.
+    const about = { ...owned, metadata: { ...owned.metadata, labels: { app: "web", own: "1" } } };
+    const replicaSet = { spec: { selector: { matchExpressions: [{ key: "app", operator: "Exists" }] } } };
+    const nodes = {
+      ...snapshotOf([node("two", { pods: [owned, owned] }), node("one", { pods: [owned] }), node("none")]),
+      ownerSelector: (of: corev1.Pod) => ownerSelectorOf(of, (_resource, _namespace, name) => (name === "web" ? replicaSet : undefined)),
+    };
+    const scores = scoresOf(podTopologySpread, about, nodes) as Record<string, number>;
     expect(scores["none"]).toBe(100);
     expect(scores["one"]).toBeLessThan(scores["none"] as number);
     expect(scores["two"]).toBeLessThan(scores["one"] as number);
@@ -154,4 +161,10 @@ describe("InterPodAffinity", () => {
     expect(scoresOf(interPodAffinity, db, nodes([liking]))).toEqual({ a: 100, b: 0 });
     expect(scoresOf(interPodAffinity, pod(), nodes([db]))).toBe("skip");
   });
+});
+
+it("ImageLocality counts the images of volumes", () => {
+  const about = pod({ image: "web:1", spec: { volumes: [{ name: "v", image: { reference: "model:1" } }] } });
+  const nodes = snapshotOf([node("has", { images: { "model:1": 2_000 * mebibyte } }), node("lacks")]);
+  expect(scoresOf(imageLocality, about, nodes)).toEqual({ has: 100, lacks: 0 });
 });

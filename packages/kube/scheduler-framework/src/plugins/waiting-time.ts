@@ -2,14 +2,20 @@
 import { parseDuration } from "@lenj/component-base";
 import { fieldsOf } from "../config/configuration-fields.js";
 import type { Plugin } from "../core/framework.js";
-import { dynamicResources } from "./dynamic-resources/dynamic-resources.js";
+import { createDynamicResources } from "./dynamic-resources/dynamic-resources.js";
 import { volumeBinding } from "./volumes/volume-binding.js";
 
 /** From VolumeBindingArgs. */
 export function parseVolumeBinding(args: unknown, path: string): Plugin {
   const { bindTimeoutSeconds: seconds = 600 } = fieldsOf(args, path, ["apiVersion", "kind", "bindTimeoutSeconds"]);
   if (typeof seconds !== "number" || !(seconds >= 0)) throw new Error(`${path}.bindTimeoutSeconds: should not be a negative value`);
-  return waitingFor(volumeBinding as Plugin, seconds * 1_000);
+  return {
+    ...(volumeBinding as Plugin),
+    prepare: (...placement) => {
+      const preparation = volumeBinding.prepare?.(...placement);
+      return preparation && { ...preparation, waitMaxMs: seconds * 1_000 };
+    },
+  };
 }
 
 /** From DynamicResourcesArgs. The search for devices ends after so many steps here, whatever time they take. */
@@ -17,15 +23,5 @@ export function parseDynamicResources(args: unknown, path: string): Plugin {
   const { bindingTimeout = "600s" } = fieldsOf(args, path, ["apiVersion", "kind", "filterTimeout", "bindingTimeout"]);
   const waitMaxMs = parseDuration(String(bindingTimeout));
   if (!(waitMaxMs >= 1_000)) throw new Error(`${path}.bindingTimeout: must be at least 1 second`);
-  return waitingFor(dynamicResources as Plugin, waitMaxMs);
-}
-
-function waitingFor(plugin: Plugin, waitMaxMs: number): Plugin {
-  return {
-    ...plugin,
-    prepare: (...placement) => {
-      const preparation = plugin.prepare?.(...placement);
-      return preparation && { ...preparation, waitMaxMs };
-    },
-  };
+  return createDynamicResources(waitMaxMs) as Plugin;
 }

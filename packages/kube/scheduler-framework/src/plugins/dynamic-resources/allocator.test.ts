@@ -98,7 +98,52 @@ it("waits for a driver that is still publishing, and says what an expression is 
   const halfWay = { ...slice, spec: { ...slice.spec, driver, pool: { name: "n1", generation: 3, resourceSliceCount: 2 } } };
   expect(names(allocate({ requests: [exactly()] }, [], [slice, halfWay]))).toBeUndefined();
   expect(() => allocate({ requests: [exactly({ allocationMode: "All" })] }, [], [halfWay])).toThrow("is currently being updated");
-  expect(() => allocate({ requests: [exactly({ selectors: select("device.colour") })] })).toThrow("claim shop/c: selector #1: CEL error:");
+  expect(() => allocate({ requests: [exactly({ selectors: select("device.colour") })] })).toThrow(
+    "claim shop/c: selector #0: CEL runtime error:",
+  );
+});
+
+describe("pools", () => {
+  const part = (name: string, pool: string, devices: resourcev1.Device[], resourceSliceCount = 1): resourcev1.ResourceSlice => ({
+    metadata: { name },
+    spec: { driver, nodeName: "n1", pool: { name: pool, generation: 1, resourceSliceCount }, devices },
+  });
+
+  it("IN2 are tried by name, and last if they have binding conditions", () => {
+    const slices = [
+      part("s1", "a", [{ name: "slow", bindingConditions: ["Attached"] }]),
+      part("s2", "c", [{ name: "third" }]),
+      part("s4", "b", [{ name: "second" }], 2),
+      part("s3", "b", [{ name: "first" }], 2),
+    ];
+    expect(names(allocate({ requests: [exactly({ count: 4 })] }, [], slices))).toEqual(["first", "second", "third", "slow"]);
+  });
+
+  it("IN3 offer nothing if two devices have one name, or a counter is missing", () => {
+    const twice = ["s1", "s2"].map((name) => part(name, "a", [{ name: "d" }], 2));
+    const drawing = { name: "e", consumesCounters: [{ counterSet: "absent", counters: { memory: { value: "1" } } }] };
+    for (const slices of [twice, [part("s", "a", [{ name: "d" }, drawing])]]) {
+      expect(allocate({ requests: [exactly()] }, [], slices)).toBeUndefined();
+      expect(() => allocate({ requests: [exactly({ allocationMode: "All" })] }, [], slices)).toThrow("is currently invalid");
+    }
+  });
+
+  it("cannot give all devices if one has a taint that the request does not tolerate", () => {
+    const slices = [part("s", "a", [{ name: "well" }, { name: "ill", taints: [{ key: "k", effect: "NoSchedule" }] }])];
+    expect(allocate({ requests: [exactly({ allocationMode: "All" })] }, [], slices)).toBeUndefined();
+  });
+
+  it("evaluate a selector only for the devices that the search reaches", () => {
+    const slices = [part("s", "a", [card("a", "small", 1, 8), { name: "bare" }])];
+    const selectors = select(`device.attributes["${driver}"].model == "small"`);
+    expect(names(allocate({ requests: [exactly({ selectors })] }, [], slices))).toEqual(["a"]);
+  });
+});
+
+it("fails a claim for too many devices, or for all of them against a constraint", () => {
+  expect(() => allocate({ requests: [exactly({ count: 33 })] })).toThrow("adding 33 devices exceeds the claim limit of 32");
+  const constraints = [{ matchAttribute: `${driver}/board` }];
+  expect(() => allocate({ requests: [exactly({ allocationMode: "All" })], constraints })).toThrow(`cannot add device ${driver}/n1/c`);
 });
 
 describe("what devices share", () => {

@@ -7,23 +7,12 @@
 import { tolerates } from "@lenj/api/node-selection";
 import { createHash } from "@lenj/base/hash";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
-import { selectsDevice } from "./device-selector.js";
 import { type DeviceChoice, type NodeInventory, placeOf } from "./inventory.js";
+import { type Alternative, alternativesOf, devicesMax, subjectOf, type Wanted } from "./requests.js";
 import type { Capacity, SharedResources, Taken } from "./shared-resources.js";
 
-/** Of one claim. */
-const devicesMax = 32;
 /** Combinations that are tried for one node: a search that goes on for longer seldom ends well. */
 const stepsMax = 50_000;
-
-type Wanted = resourcev1.ExactDeviceRequest | resourcev1.DeviceSubRequest;
-
-/** One way to serve a request. */
-interface Alternative {
-  readonly name: string;
-  readonly wanted: Wanted;
-  readonly deviceClass: resourcev1.DeviceClass | undefined;
-}
 
 interface Chosen extends Alternative, Taken {
   readonly claim: resourcev1.ResourceClaim;
@@ -43,38 +32,43 @@ export function allocateDevices(input: AllocationInput): resourcev1.AllocationRe
   const { claims } = input;
   const chosen: Chosen[] = [];
   let steps = 0;
+  const alternatives = new Map(claims.map((claim) => [claim, alternativesOf(claim, input)]));
   const serve = (claimAt: number, requestAt: number): boolean => {
     const claim = claims[claimAt];
     if (claim === undefined) return true;
-    const request = claim.spec?.devices?.requests?.[requestAt];
-    if (request === undefined) return serve(claimAt + 1, 0);
-    return alternativesOf(request, input.deviceClass).some((alternative) => {
-      const candidates = candidatesFor(claim, alternative, input.inventory);
-      const isAll = alternative.wanted.allocationMode === "All";
-      const count = isAll ? candidates.length : (alternative.wanted.count ?? 1);
+    const ways = alternatives.get(claim)?.[requestAt];
+    if (ways === undefined) return serve(claimAt + 1, 0);
+    return ways.some((alternative) => {
+      const { count } = alternative;
       if (count === 0 || chosen.filter((one) => one.claim === claim).length + count > devicesMax) return false;
-      return choose(claim, alternative, { candidates, from: 0, left: count, onDone: () => serve(claimAt, requestAt + 1) });
+      return choose(claim, alternative, { from: 0, left: count, onDone: () => serve(claimAt, requestAt + 1) });
     });
   };
   interface Search {
-    readonly candidates: readonly DeviceChoice[];
     /** Devices of one request are as good in any order: only those after the last one are tried. */
     readonly from: number;
     readonly left: number;
     readonly onDone: () => boolean;
   }
-  const choose = (claim: resourcev1.ResourceClaim, alternative: Alternative, { candidates, from, left, onDone }: Search): boolean => {
+  const choose = (claim: resourcev1.ResourceClaim, alternative: Alternative, { from, left, onDone }: Search): boolean => {
+    const { candidates, wanted } = alternative;
     if (left === 0) return onDone();
     for (let at = from; at <= candidates.length - left; at++) {
       steps += 1;
-      if (steps > stepsMax) throw new Error("timed out trying to allocate devices");
+      if (steps > stepsMax) throw new Error(`node ${input.nodeName}: timed out trying to allocate devices`);
       const choice = candidates[at] as DeviceChoice;
       const tried = { ...alternative, claim, choice };
-      if (!isFree(tried, chosen, input) || !keepsConstraints(tried, chosen)) continue;
-      const capacity = input.shared.offer(choice, alternative.wanted.capacity, chosen);
+      if (!isFree(tried, chosen, input) || !alternative.selects(choice) || !isTolerated(choice, wanted)) continue;
+      if (!keepsConstraints(tried, chosen)) {
+        if (wanted.allocationMode !== "All") continue;
+        throw new Error(
+          `${subjectOf(claim, alternative)}: cannot add device ${choice.id} because a claim constraint would not be satisfied`,
+        );
+      }
+      const capacity = input.shared.offer(choice, wanted.capacity, chosen);
       if (capacity === undefined) continue;
       chosen.push({ ...tried, capacity });
-      if (choose(claim, alternative, { candidates, from: at + 1, left: left - 1, onDone })) return true;
+      if (choose(claim, alternative, { from: at + 1, left: left - 1, onDone })) return true;
       chosen.pop();
     }
     return false;
@@ -89,36 +83,10 @@ export function allocateDevices(input: AllocationInput): resourcev1.AllocationRe
   );
 }
 
-function alternativesOf(request: resourcev1.DeviceRequest, classOf: AllocationInput["deviceClass"]): Alternative[] {
-  const of = (name: string, wanted: Wanted): Alternative => ({ name, wanted, deviceClass: classOf(wanted.deviceClassName) });
-  if (request.exactly !== undefined) return [of(request.name, request.exactly)];
-  return (request.firstAvailable ?? []).map((wanted) => of(`${request.name}/${wanted.name}`, wanted));
-}
+const isTolerated = ({ device: { taints = [] } }: DeviceChoice, { tolerations = [] }: Wanted): boolean =>
+  taints.every((taint) => !["NoSchedule", "NoExecute"].includes(taint.effect) || tolerations.some((one) => tolerates(one, taint)));
 
-function candidatesFor(claim: resourcev1.ResourceClaim, { wanted, deviceClass }: Alternative, inventory: NodeInventory): DeviceChoice[] {
-  const { namespace, name } = claim.metadata ?? {};
-  if (wanted.allocationMode === "All" && inventory.incompletePool !== undefined)
-    throw new Error(
-      `claim ${namespace}/${name}: asks for all devices, but resource pool ${inventory.incompletePool} is currently being updated`,
-    );
-  const selectors = [
-    ...(deviceClass?.spec?.selectors ?? []).map(({ cel }) => ({ cel, of: `class ${deviceClass?.metadata?.name}` })),
-    ...(wanted.selectors ?? []).map(({ cel }) => ({ cel, of: `claim ${namespace}/${name}` })),
-  ];
-  return inventory.devices.filter(
-    ({ driver, device }) =>
-      selectors.every(({ cel, of }, position) => {
-        try {
-          return selectsDevice(cel?.expression ?? "", driver, device);
-        } catch (error) {
-          throw new Error(`${of}: selector #${position}: CEL error: ${(error as Error).message}`, { cause: error });
-        }
-      }) &&
-      (device.taints ?? []).every((taint) => taint.effect === "None" || (wanted.tolerations ?? []).some((one) => tolerates(one, taint))),
-  );
-}
-
-const isAdmin = ({ wanted }: Alternative): boolean => "adminAccess" in wanted && wanted.adminAccess === true;
+const isAdmin = ({ wanted }: Pick<Alternative, "wanted">): boolean => "adminAccess" in wanted && wanted.adminAccess === true;
 
 const isShared = ({ device }: DeviceChoice): boolean => device.allowMultipleAllocations === true;
 
@@ -127,7 +95,7 @@ function isFree(one: Omit<Chosen, "capacity">, chosen: readonly Chosen[], { isIn
   if (isShared(one.choice)) return true;
   const others = chosen.filter(({ choice }) => choice.id === one.choice.id);
   if (isAdmin(one)) return !others.some(({ claim }) => claim === one.claim);
-  return !isInUse(one.choice.id) && others.every(isAdmin);
+  return !isInUse(one.choice.id) && others.length === 0;
 }
 
 function keepsConstraints(one: Omit<Chosen, "capacity">, chosen: readonly Chosen[]): boolean {
@@ -160,8 +128,9 @@ function resultOf(claim: resourcev1.ResourceClaim, chosen: readonly Chosen[], no
       bindingConditions: choice.device.bindingConditions,
       bindingFailureConditions: choice.device.bindingFailureConditions,
     }),
-    ...(isShared(choice) && { shareID: shareIDOf(claim, choice, position), consumedCapacity: textsOf(capacity) }),
-    ...("adminAccess" in wanted && wanted.adminAccess !== undefined && { adminAccess: wanted.adminAccess }),
+    ...(isShared(choice) && { shareID: shareIDOf(claim, choice, position) }),
+    ...(Object.keys(capacity).length > 0 && { consumedCapacity: textsOf(capacity) }),
+    ...(isAdmin({ wanted }) && { adminAccess: true }),
     ...((wanted.tolerations ?? []).length > 0 && { tolerations: wanted.tolerations }),
   }));
   const config = configurationOf(claim, chosen);
@@ -187,12 +156,12 @@ function configurationOf(claim: resourcev1.ResourceClaim, chosen: readonly Chose
     const requests = names.filter((name) => chosen.some((one) => one.name === name && one.deviceClass?.metadata?.name === className));
     return (deviceClass?.spec?.config ?? []).map((config) => ({ ...config, source: "FromClass" as const, requests }));
   });
-  const own = (claim.spec?.devices?.config ?? [])
-    .filter(
-      ({ requests = [] }) =>
-        requests.length === 0 || names.some((name) => requests.includes(name) || requests.includes(name.split("/")[0] ?? "")),
-    )
-    .map((config) => ({ ...config, source: "FromClaim" as const }));
+  // Upstream repeats an entry for each request that it names.
+  const own = (claim.spec?.devices?.config ?? []).flatMap((config) => {
+    const { requests = [] } = config;
+    const named = names.filter((name) => requests.includes(name) || requests.includes(name.split("/")[0] ?? ""));
+    return (requests.length === 0 ? [""] : named).map(() => ({ ...config, source: "FromClaim" as const }));
+  });
   return [...fromClasses, ...own];
 }
 

@@ -22,8 +22,13 @@ export function isReadyToBind(claim: resourcev1.ResourceClaim | undefined): bool
   );
 }
 
-/** The claim has to get other devices. */
-export function failedCondition(claim: resourcev1.ResourceClaim): metav1.Condition | undefined {
+/** The claim has to get other devices: a driver gave up, or was not ready for a claim that it got before `sinceMs`. */
+export function hasFailedToBind(claim: resourcev1.ResourceClaim, sinceMs: number): boolean {
+  const allocatedMs = Date.parse(claim.status?.allocation?.allocationTimestamp ?? "");
+  return failedCondition(claim) !== undefined || (allocatedMs < sinceMs && !isReadyToBind(claim));
+}
+
+function failedCondition(claim: resourcev1.ResourceClaim): metav1.Condition | undefined {
   const results = claim.status?.allocation?.devices?.results ?? [];
   return results
     .flatMap(({ bindingFailureConditions = [], ...device }) =>

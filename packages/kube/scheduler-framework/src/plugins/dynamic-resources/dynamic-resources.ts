@@ -1,13 +1,16 @@
 // Pods that need devices go where their ResourceClaims have them, or can get them; what is chosen is written into the claims.
 // Source: pkg/scheduler/framework/plugins/dynamicresources.
 import { matchesNodeSelectorTerm } from "@lenj/api/node-selection";
+import { messageOf } from "@lenj/base";
+import { objectName } from "@lenj/client";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
-import { type ClaimWrite, type Plugin, PodRefusal, type Preparation } from "../../core/framework.js";
+import { type ClaimWrite, type Plugin, PodRefusal, type Preparation, type Rejection, type Release } from "../../core/framework.js";
 import type { DeviceUse, DeviceView, NodeInfo, NodeSnapshot, PlacedPod } from "../../core/node-snapshot.js";
 import { allocateDevices } from "./allocator.js";
-import { awaitsConditions, failedCondition, isReadyToBind } from "./binding-conditions.js";
+import { awaitsConditions, hasFailedToBind, isReadyToBind } from "./binding-conditions.js";
 import { backedResources, type ExtendedClaim, extendedClaimOn } from "./extended-resources.js";
 import { inventoryOf, usesOf } from "./inventory.js";
+import { claimsOf, problemOf } from "./pod-claims.js";
 import { SharedResources } from "./shared-resources.js";
 
 interface State {
@@ -20,70 +23,99 @@ interface State {
   readonly placed: PlacedPod;
   /** Made for the extended resources by a try that failed afterwards. */
   readonly leftOver: resourcev1.ResourceClaim | undefined;
+  /** Devices that were allocated before this time have to be ready by now. */
+  readonly overdueMs: number;
   shared: SharedResources | undefined;
 }
 
 const finalizer = "resource.kubernetes.io/delete-protection";
-/** Of one claim. */
-const consumersMax = 256;
 /** The first alternative of a request counts this much, each further one less. */
 const alternativesMax = 8;
 
-export const dynamicResources: Plugin<State> = {
-  name: "DynamicResources",
-  weight: 2,
-  wakesOn: ["NodeAdd", "NodeLabel", "PodUpdate", "ResourceClaim"],
-  preFilter: readClaims,
-  filter: (_, node, state) => {
-    const refuse = (reason: string) => ({ isResolvable: false, reasons: [reason] });
-    if (state.leftOver !== undefined) return refuse("cannot schedule extended resource claim");
-    if (!state.claims.every((claim) => isUsableOn(node, claim.status?.allocation) && failedCondition(claim) === undefined))
-      return refuse("resourceclaim not available on the node");
-    try {
-      return allocationsOn(node, state) === undefined ? refuse("cannot allocate all claims") : undefined;
-    } catch (error) {
-      return refuse((error as Error).message);
-    }
-  },
-  preScore: (placed, _nodes, snapshot) => {
-    const state = readClaims(placed, snapshot);
-    if (state === "skip" || state instanceof PodRefusal) return "skip";
-    return state.claims.some(({ spec }) => spec?.devices?.requests?.some(({ firstAvailable }) => firstAvailable !== undefined))
-      ? state
-      : "skip";
-  },
-  score: (_, node, state) => {
-    const made = [...(allocationsOn(node, state) ?? [])];
-    return state.claims.reduce((sum, { spec, status }) => {
-      const taken = new Set((status?.allocation ?? made.shift())?.devices?.results?.map(({ request }) => request));
-      const scores = (spec?.devices?.requests ?? []).flatMap(({ name, firstAvailable = [] }) =>
-        firstAvailable.map((one, position) => (taken.has(`${name}/${one.name}`) ? alternativesMax - position : 0)),
+const name = "DynamicResources";
+
+export const dynamicResources = createDynamicResources(600_000);
+
+/** `waitMaxMs`: how long drivers may take to meet binding conditions. */
+export function createDynamicResources(waitMaxMs: number): Plugin<State> {
+  const stateOf = (placed: PlacedPod, snapshot: NodeSnapshot): State | undefined => {
+    const state = readState(placed, snapshot, waitMaxMs);
+    return state === "skip" || state instanceof PodRefusal ? undefined : state;
+  };
+  return {
+    name,
+    weight: 2,
+    wakesOn: ["NodeAdd", "NodeAllocatable", "NodeLabel", "PodUpdate", "ResourceClaim"],
+    preEnqueue: (pod, devices) => {
+      const claims = devices && claimsOf(pod, devices);
+      return claims instanceof PodRefusal ? claims.reason : undefined;
+    },
+    preFilter: (placed, snapshot) => readState(placed, snapshot, waitMaxMs),
+    filter: (_, node, state) => rejectionOn(node, state),
+    preScore: (placed, _nodes, snapshot) => {
+      const state = stateOf(placed, snapshot);
+      return state?.claims.some(({ spec }) => spec?.devices?.requests?.some(({ firstAvailable }) => firstAvailable)) ? state : "skip";
+    },
+    score: (_, node, state) => scoreOn(node, state),
+    normalize: "max",
+    prepare: (placed, node, snapshot) => {
+      const state = stateOf(placed, snapshot);
+      return state && { ...preparationOf(placed.pod, node, state), waitMaxMs };
+    },
+    release: (placed, snapshot, rejections) => {
+      // Upstream's plugin misses its state if an earlier plugin refused the pod, and says so in every such message.
+      const [first] = rejections.values();
+      if (first?.isPodWide && first.plugin !== name) return { message: "not found", isError: true };
+      const state = stateOf(placed, snapshot);
+      const reached = snapshot.nodes.filter((node) => rejections.get(node.name)?.plugin === name);
+      return state === undefined ? { message: "no new claims to deallocate" } : releaseOf(reached, state);
+    },
+  };
+}
+
+function rejectionOn(node: NodeInfo, state: State): Omit<Rejection, "plugin"> | undefined {
+  const refuse = (reason: string): Omit<Rejection, "plugin"> => ({ isResolvable: false, reasons: [reason] });
+  if (state.leftOver !== undefined) return refuse("cannot schedule extended resource claim");
+  try {
+    if (allocationsOn(node, state) === undefined)
+      return refuse(
+        inventoryOf(node, state.devices.slices()).invalidPool ? "invalid resource pools were encountered" : "cannot allocate all claims",
       );
-      return scores.reduce((total, one) => total + one, sum);
-    }, 0);
-  },
-  normalize: "max",
-  prepare: (placed, node, snapshot) => {
-    const state = readClaims(placed, snapshot);
-    return state === "skip" || state instanceof PodRefusal ? undefined : preparationOf(placed.pod, node, state);
-  },
-  release: (placed, snapshot) => {
-    const state = readClaims(placed, snapshot);
-    if (state === "skip" || state instanceof PodRefusal) return undefined;
-    const { pod } = placed;
-    const givenBack = () => ({ allocation: null, reservedFor: null, devices: null });
-    if (state.leftOver !== undefined) return { claim: state.leftOver, status: givenBack };
-    // Its devices are nowhere that the pod can run, and nobody else uses them: others may do.
-    const idle = state.claims.find(
-      (claim) =>
-        claim.status?.allocation !== undefined &&
-        (claim.status.reservedFor ?? []).every(({ uid }) => uid === pod.metadata?.uid) &&
-        (failedCondition(claim) !== undefined ||
-          !snapshot.nodes.some((node) => isUsableOn(node, claim.status?.allocation) && node.node.spec?.unschedulable !== true)),
+  } catch (error) {
+    return { ...refuse(messageOf(error)), isError: true };
+  }
+  return state.claims.every((claim) => isAvailableOn(node, claim, state)) ? undefined : refuse("resourceclaim not available on the node");
+}
+
+function scoreOn(node: NodeInfo, state: State): number {
+  const made = [...(allocationsOn(node, state) ?? [])];
+  return state.claims.reduce((sum, { spec, status }) => {
+    const taken = new Set((status?.allocation ?? made.shift())?.devices?.results?.map(({ request }) => request));
+    const scores = (spec?.devices?.requests ?? []).flatMap(({ name, firstAvailable = [] }) =>
+      firstAvailable.map((one, position) => (taken.has(`${name}/${one.name}`) ? alternativesMax - position : 0)),
     );
-    return idle && { claim: idle, status: givenBack };
-  },
-};
+    return scores.reduce((total, one) => total + one, sum);
+  }, 0);
+}
+
+/** Deallocates a claim that nobody else uses, if it alone keeps the pod off a node. `reached`: the nodes that passed the other filters. */
+function releaseOf(reached: readonly NodeInfo[], state: State): Release {
+  if (state.leftOver !== undefined) return { message: "deletion of ResourceClaim completed", deletion: state.leftOver };
+  const claim = state.claims.find(
+    (one) =>
+      (one.status?.reservedFor ?? []).every(({ uid }) => uid === state.placed.pod.metadata?.uid) &&
+      reached.some((node) => !isAvailableOn(node, one, state) && allocationsOn(node, state) !== undefined),
+  );
+  if (claim === undefined) return { message: "still not schedulable" };
+  const status = (now: resourcev1.ResourceClaim): object => {
+    if (now !== claim) throw new Error("the claim has changed");
+    return { allocation: null, reservedFor: null, devices: null };
+  };
+  return { message: "deallocation of ResourceClaim completed", write: { claim, status } };
+}
+
+const isAvailableOn = (node: NodeInfo, claim: resourcev1.ResourceClaim, { overdueMs }: State): boolean =>
+  isUsableOn(node, claim.status?.allocation) && !hasFailedToBind(claim, overdueMs);
 
 const isUsableOn = (node: NodeInfo, allocation: resourcev1.AllocationResult | undefined): boolean =>
   allocation?.nodeSelector === undefined ||
@@ -111,61 +143,30 @@ function allocationsOn(node: NodeInfo, state: State): readonly resourcev1.Alloca
 const extendedOn = (node: NodeInfo, { placed, backed, devices }: State): ExtendedClaim | undefined =>
   backed.size === 0 ? undefined : extendedClaimOn(placed, node, backed, devices);
 
-function readClaims(placed: PlacedPod, { devices }: NodeSnapshot): State | "skip" | PodRefusal {
+function readState(placed: PlacedPod, { devices, nowMs = 0 }: NodeSnapshot, waitMaxMs: number): State | "skip" | PodRefusal {
   const { pod } = placed;
-  const entries = pod.spec?.resourceClaims ?? [];
   const backed = backedResources(placed, devices);
-  if (devices === undefined || (entries.length === 0 && backed.size === 0)) return "skip";
-  const { namespace = "", name: podName = "", uid } = pod.metadata ?? {};
-  const claims: resourcev1.ResourceClaim[] = [];
-  for (const entry of entries) {
-    const made = pod.status?.resourceClaimStatuses?.find(({ name }) => name === entry.name);
-    if (entry.resourceClaimName === undefined && made === undefined)
-      return new PodRefusal(`pod "${namespace}/${podName}": ResourceClaim not created yet`);
-    const name = entry.resourceClaimName ?? made?.resourceClaimName;
-    // A template may come to nothing for a pod: then there is nothing to wait for.
-    if (name === undefined) continue;
-    const claim = devices.claim(namespace, name);
-    const problem = problemOf(claim, name, devices);
-    if (claim === undefined || problem !== undefined) return new PodRefusal(problem ?? "");
-    const isOwn = claim.metadata?.ownerReferences?.some((owner) => owner.controller === true && owner.uid === uid);
-    if (entry.resourceClaimName === undefined && isOwn !== true)
-      return new PodRefusal(`ResourceClaim ${namespace}/${name} was not created for pod ${namespace}/${podName} (pod is not owner)`);
-    const { allocation, reservedFor = [] } = claim.status ?? {};
-    if (allocation !== undefined && reservedFor.length >= consumersMax && !reservedFor.some((user) => user.uid === uid))
-      return new PodRefusal("resourceclaim in use");
-    claims.push(claim);
-  }
+  if (devices === undefined) return "skip";
+  const claims = claimsOf(pod, devices);
+  if (claims instanceof PodRefusal) return claims;
   if (claims.length === 0 && backed.size === 0) return "skip";
-  const earlier = backed.size === 0 ? undefined : devices.extendedClaim(uid ?? "");
-  const leftOver = earlier?.status?.allocation === undefined ? undefined : earlier;
-  return { claims, devices, allocations: new Map(), shared: undefined, backed, placed, leftOver };
-}
-
-function problemOf(claim: resourcev1.ResourceClaim | undefined, name: string, devices: DeviceView): string | undefined {
-  if (claim === undefined) return `resourceclaim.resource.k8s.io ${JSON.stringify(name)} not found`;
-  if (claim.metadata?.deletionTimestamp !== undefined) return `resourceclaim ${JSON.stringify(name)} is being deleted`;
-  if (claim.status?.allocation !== undefined) return undefined;
-  const { namespace = "", uid = "" } = claim.metadata ?? {};
-  if (devices.isPending(uid)) return `resource claim ${namespace}/${name} is in the process of being allocated`;
-  for (const request of claim.spec?.devices?.requests ?? []) {
-    const wanted = request.exactly === undefined ? (request.firstAvailable ?? []) : [{ ...request.exactly, name: "" }];
-    const missing = wanted.find(({ deviceClassName }) => devices.deviceClass(deviceClassName) === undefined);
-    const requestName = missing?.name ? `${request.name}/${missing.name}` : request.name;
-    if (missing !== undefined) return `request ${requestName}: device class ${missing.deviceClassName} does not exist`;
-  }
-  return undefined;
+  const [problem] = claims.flatMap((claim) => problemOf(claim, pod, devices) ?? []);
+  if (problem !== undefined) return new PodRefusal(problem);
+  const leftOver = backed.size === 0 ? undefined : devices.extendedClaim(pod.metadata?.uid ?? "");
+  return { claims, devices, allocations: new Map(), shared: undefined, backed, placed, leftOver, overdueMs: nowMs - waitMaxMs };
 }
 
 /** Every claim is reserved for the pod; those without devices get theirs in the same write. */
-function preparationOf(pod: corev1.Pod, node: NodeInfo, state: State): Preparation | undefined {
+function preparationOf(pod: corev1.Pod, node: NodeInfo, state: State): Preparation {
   const { name = "", uid = "" } = pod.metadata ?? {};
   const made = [...(allocationsOn(node, state) ?? [])];
   const devices = new Map<string, readonly DeviceUse[]>();
   const writeOf = (claim: resourcev1.ResourceClaim, allocation: resourcev1.AllocationResult | undefined): ClaimWrite => {
     const status = (now: resourcev1.ResourceClaim, allocationTimestamp: string): object => {
       if (allocation !== undefined && now.status?.allocation !== undefined)
-        throw new Error(`claim ${now.metadata?.name} got allocated elsewhere in the meantime`);
+        throw new Error(`claim ${objectName(now)} got allocated elsewhere in the meantime`);
+      if ((allocation ?? now.status?.allocation) === undefined)
+        throw new Error(`claim ${objectName(now)} got deallocated elsewhere in the meantime`);
       return {
         ...(allocation !== undefined && { allocation: { ...allocation, allocationTimestamp } }),
         reservedFor: [...(now.status?.reservedFor ?? []), { resource: "pods", name, uid }],
@@ -187,5 +188,15 @@ function preparationOf(pod: corev1.Pod, node: NodeInfo, state: State): Preparati
     state.claims.every(({ metadata }) => isReadyToBind(state.devices.claim(metadata?.namespace ?? "", metadata?.name ?? "")));
   const hasConditions =
     state.claims.some(({ status }) => awaitsConditions(status?.allocation)) || (allocationsOn(node, state) ?? []).some(awaitsConditions);
-  return { volumes: [], writes: [], devices, claimWrites, ...(newClaim && { newClaim }), isReady: hasConditions ? isReady : () => true };
+  return {
+    plugin: "DynamicResources",
+    volumes: [],
+    writes: [],
+    devices,
+    claimWrites,
+    ...(newClaim && { newClaim }),
+    awaitsConditions: hasConditions,
+    isReady: hasConditions ? isReady : () => true,
+    timeoutMessage: "device binding timeout: context deadline exceeded",
+  };
 }

@@ -1,8 +1,11 @@
 // Which devices there are for a node, from the slices that drivers publish.
 //
 // IN1. Of a pool only the newest generation counts, and only when all its slices are there.
+// IN2. Pools are tried by driver and name, those with binding conditions last, and their slices by name.
+// IN3. A pool whose slices contradict each other offers nothing.
 // Source: k8s.io/dynamic-resource-allocation structured, pools.
 import { matchesNodeSelectorTerm, type SelectableNode } from "@lenj/api/node-selection";
+import { compareStrings } from "@lenj/base";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
 import type { DeviceUse } from "../../core/node-snapshot.js";
 
@@ -19,6 +22,8 @@ export interface NodeInventory {
   readonly devices: readonly DeviceChoice[];
   /** A driver is still publishing: whoever wants all devices has to wait. */
   readonly incompletePool?: string;
+  /** IN3. */
+  readonly invalidPool?: string;
 }
 
 export const deviceID = (driver: string, pool: string, device: string): string => `${driver}/${pool}/${device}`;
@@ -52,15 +57,31 @@ export function newestSlices(slices: readonly resourcev1.ResourceSlice[]): resou
 }
 
 export function inventoryOf(node: SelectableNode, slices: readonly resourcev1.ResourceSlice[]): NodeInventory {
-  const devices: DeviceChoice[] = [];
-  let incompletePool: string | undefined;
+  const pools: DeviceChoice[][] = [];
+  const problems: { incompletePool?: string; invalidPool?: string } = {};
   for (const [key, all] of poolsOf(slices)) {
-    const near = all.flatMap((slice) => devicesFor(node, slice));
-    if (near.length === 0) continue;
-    if (all.length !== all[0]?.spec?.pool.resourceSliceCount) incompletePool = key;
-    else devices.push(...near);
+    const isNear = (slice: resourcev1.ResourceSlice): boolean => isFor(node, slice.spec ?? {}) || devicesFor(node, slice).length > 0;
+    if (!all.some(isNear)) continue;
+    const byName = [...all].sort((a, b) => compareStrings(a.metadata?.name ?? "", b.metadata?.name ?? ""));
+    const near = byName.flatMap((slice) => devicesFor(node, slice));
+    if (all.length !== all[0]?.spec?.pool.resourceSliceCount) problems.incompletePool ??= key;
+    else if (!isConsistent(all, near)) problems.invalidPool ??= key;
+    else if (near.length > 0) pools.push(near);
   }
-  return { devices, ...(incompletePool !== undefined && { incompletePool }) };
+  const rankOf = (pool: readonly DeviceChoice[]): string =>
+    [pool.some(({ device }) => device.bindingConditions?.length), pool[0]?.driver, pool[0]?.pool].join(" ");
+  return { devices: pools.sort((a, b) => compareStrings(rankOf(a), rankOf(b))).flat(), ...problems };
+}
+
+function isConsistent(slices: readonly resourcev1.ResourceSlice[], near: readonly DeviceChoice[]): boolean {
+  const sets = slices.flatMap(({ spec }) => spec?.sharedCounters ?? []);
+  const counters = new Map(sets.map(({ name, counters }) => [name, counters]));
+  const draws = slices.flatMap(({ spec }) => spec?.devices ?? []).flatMap(({ consumesCounters = [] }) => consumesCounters);
+  return (
+    counters.size === sets.length &&
+    new Set(near.map(({ id }) => id)).size === near.length &&
+    draws.every((draw) => Object.keys(draw.counters).every((name) => counters.get(draw.counterSet)?.[name] !== undefined))
+  );
 }
 
 /** Where a device can be used: a slice says it for all of its devices, or leaves it to each. */

@@ -42,13 +42,21 @@ export class SharedResources {
 
   /** What the device gives to such a request beside the others; undefined: it has not enough. */
   offer(choice: DeviceChoice, wanted: resourcev1.CapacityRequirements | undefined, others: readonly Taken[]): Capacity | undefined {
-    const { device, id } = choice;
+    // SR2.
+    const hasDrawn = this.#capacity.has(choice.id) || others.some((one) => one.choice.id === choice.id);
+    return hasDrawn || this.#suffices(choice, others) ? this.capacityFor(choice, wanted, others) : undefined;
+  }
+
+  /** The same without regard to counters. */
+  capacityFor(
+    { device, id }: DeviceChoice,
+    wanted: resourcev1.CapacityRequirements | undefined,
+    others: readonly Taken[],
+  ): Capacity | undefined {
     const isShared = device.allowMultipleAllocations === true;
     const inUse = isShared
       ? [...(this.#capacity.get(id) ?? []), ...others.filter((one) => one.choice.id === id).map(({ capacity }) => capacity)]
       : [];
-    // SR2.
-    if (inUse.length === 0 && !this.#suffices(choice, others)) return undefined;
     const requests = parse(wanted?.requests ?? {});
     if (Object.keys(requests).some((name) => device.capacity?.[name] === undefined)) return undefined;
     const given: Record<string, Quantity> = {};

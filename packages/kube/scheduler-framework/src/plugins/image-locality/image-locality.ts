@@ -13,23 +13,26 @@ interface WantedImage {
 }
 
 /** Prefers nodes that already have the pod's images, weighed by how many nodes have them. */
-export const imageLocality: Plugin<readonly WantedImage[]> = {
+export const imageLocality: Plugin<{ readonly wanted: readonly WantedImage[]; readonly most: number }> = {
   name: "ImageLocality",
   weight: 1,
   isLocal: true,
   wakesOn: [],
   preScore: ({ pod }, _nodes, snapshot) => {
     const containers = [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])];
+    const images = [
+      ...containers.map(({ image = "" }) => image),
+      ...(pod.spec?.volumes ?? []).flatMap(({ image }) => image?.reference ?? []),
+    ];
     const nodeStats = nodeStatsOf(snapshot);
-    const wanted = containers.map(({ image = "" }) => {
+    const wanted = images.map((image) => {
       const name = withTag(image);
       return { name, share: nodeStats.shareWithImage(name) };
     });
-    return wanted.some(({ share }) => share > 0) ? wanted : "skip";
+    return wanted.some(({ share }) => share > 0) ? { wanted, most: mostBytesPerContainer * containers.length } : "skip";
   },
-  score: (_pod, { images }, wanted) => {
+  score: (_pod, { images }, { wanted, most }) => {
     const bytes = wanted.reduce((sum, { name, share }) => sum + Math.floor((images.get(name) ?? 0) * share), 0);
-    const most = mostBytesPerContainer * wanted.length;
     return Math.floor((scoreMax * (Math.min(Math.max(bytes, leastBytes), most) - leastBytes)) / (most - leastBytes));
   },
 };

@@ -1,7 +1,7 @@
 import { matchesNodeSelectorTerm, matchesRequiredAffinity } from "@lenj/api/node-selection";
 import type { corev1 } from "@lenj/proto/k8s";
 import { fieldsOf } from "../../config/configuration-fields.js";
-import type { Plugin } from "../../core/framework.js";
+import { type Plugin, PodRefusal } from "../../core/framework.js";
 
 /** nodeSelector and node affinity, required and preferred. */
 export const nodeAffinity = createNodeAffinity();
@@ -36,12 +36,11 @@ function createNodeAffinity(added: corev1.NodeAffinity = {}): Plugin {
     isLocal: true,
     wakesOn: ["NodeAdd", "NodeLabel"],
     nodeNames: ({ pod }) => namesOf(pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution),
-    preFilter: ({ pod: { spec } }) =>
-      !isEnforcing &&
-      spec?.nodeSelector === undefined &&
-      spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution === undefined
-        ? "skip"
-        : undefined,
+    preFilter: ({ pod: { spec } }) => {
+      const required = spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
+      if (namesOf(required)?.size === 0) return new PodRefusal("pod affinity terms conflict");
+      return !isEnforcing && spec?.nodeSelector === undefined && required === undefined ? "skip" : undefined;
+    },
     filter: ({ pod }, node) => {
       if (isEnforcing && !matchesRequiredAffinity(enforced, node))
         return { isResolvable: false, reasons: ["node(s) didn't match scheduler-enforced node affinity"] };
@@ -68,6 +67,10 @@ function namesOf(required: corev1.NodeSelector | undefined): ReadonlySet<string>
   const terms = required?.nodeSelectorTerms ?? [];
   if (terms.length === 0 || !terms.every(({ matchFields }) => matchFields?.some(({ operator }) => operator === "In"))) return undefined;
   return new Set(
-    terms.flatMap(({ matchFields }) => (matchFields ?? []).flatMap(({ operator, values }) => (operator === "In" ? (values ?? []) : []))),
+    terms.flatMap(({ matchFields = [] }) =>
+      matchFields
+        .flatMap(({ operator, values = [] }) => (operator === "In" ? [values] : []))
+        .reduce((names, values) => names.filter((name) => values.includes(name))),
+    ),
   );
 }

@@ -45,7 +45,7 @@ export function scoreResources({ requests }: PlacedPod, node: NodeInfo, { resour
             ? [requests.actual.ephemeralBytes, node.requested.ephemeralBytes, node.allocatable.ephemeralBytes]
             : [requests.actual.scalars.get(name) ?? 0, node.requested.scalars.get(name) ?? 0, node.allocatable.scalars.get(name) ?? 0];
     // Special hardware matters only to pods that ask for it.
-    if (offered === 0 || (wanted === 0 && name.includes("/"))) continue;
+    if (offered === 0 || (wanted === 0 && /\/|^hugepages-/.test(name))) continue;
     const score = scoreOf(wanted + taken, offered);
     if (skipsZero === true && score === 0) continue;
     sum += score * weight;

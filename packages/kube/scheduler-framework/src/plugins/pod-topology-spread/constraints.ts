@@ -94,27 +94,19 @@ export const systemDefaults: readonly corev1.TopologySpreadConstraint[] = [
   { topologyKey: "topology.kubernetes.io/zone", maxSkew: 5, whenUnsatisfiable: "ScheduleAnyway" },
 ];
 
-const perPodLabels: ReadonlySet<string> = new Set([
-  "statefulset.kubernetes.io/pod-name",
-  "apps.kubernetes.io/pod-index",
-  "controller-revision-hash",
-]);
-const spreadOwners: ReadonlySet<string> = new Set(["ReplicaSet", "ReplicationController", "StatefulSet"]);
-
-/** The workload's own selector is not at hand; its pods share all labels that the workload stamps on them. */
+/** Default constraints count the pods that the pod's Services and its workload all select. */
 export function withOwnSelector(
   defaults: readonly corev1.TopologySpreadConstraint[],
-  { metadata }: corev1.Pod,
+  pod: corev1.Pod,
   snapshot: NodeSnapshot,
 ): readonly corev1.TopologySpreadConstraint[] {
   if (defaults.length === 0) return [];
-  const { namespace = "", labels = {}, ownerReferences = [] } = metadata ?? {};
-  const isOwned = ownerReferences.some(({ controller, kind }) => controller === true && spreadOwners.has(kind ?? ""));
-  const own = isOwned ? Object.entries(labels).filter(([key]) => !perPodLabels.has(key)) : [];
+  const { namespace = "", labels = {} } = pod.metadata ?? {};
   const served = (snapshot.services?.(namespace) ?? [])
     .map(({ spec }) => Object.entries(spec?.selector ?? {}))
-    .filter((selector) => selector.length > 0 && selector.every(([key, value]) => labels[key] === value));
-  const matchLabels = Object.fromEntries([...served.flat(), ...own]);
-  if (Object.keys(matchLabels).length === 0) return [];
-  return defaults.map((constraint) => ({ ...constraint, labelSelector: { matchLabels } }));
+    .filter((selector) => selector.every(([key, value]) => labels[key] === value));
+  const { matchLabels: own, matchExpressions = [] } = snapshot.ownerSelector?.(pod) ?? {};
+  const matchLabels = { ...Object.fromEntries(served.flat()), ...own };
+  if (Object.keys(matchLabels).length + matchExpressions.length === 0) return [];
+  return defaults.map((constraint) => ({ ...constraint, matchLabelKeys: [], labelSelector: { matchLabels, matchExpressions } }));
 }

@@ -82,6 +82,8 @@ function preparationOf(node: NodeInfo, state: State): Preparation | undefined {
   if (chosen === undefined) return undefined;
   const checks = state.waiting.map(({ claim }, position) => bindingCheck(claim, chosen[position], node));
   return {
+    plugin: "VolumeBinding",
+    timeoutMessage: "binding volumes: context deadline exceeded",
     volumes: chosen.flatMap((volume) => volume?.metadata?.name ?? []),
     writes: state.waiting.map(({ claim }, position) => {
       const { namespace = "", name = "", uid, resourceVersion } = claim.metadata ?? {};
@@ -90,8 +92,9 @@ function preparationOf(node: NodeInfo, state: State): Preparation | undefined {
         const body = { metadata: { resourceVersion, annotations: { [selectedNode]: node.name } } };
         return { resource: resources.persistentVolumeClaims, key: { namespace, name }, body };
       }
-      const claimRef = { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name, uid };
-      const annotations = { [boundByController]: "yes" };
+      const claimRef = { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name, uid, resourceVersion };
+      // A volume that its author reserved for the claim stays reserved after the claim.
+      const annotations = volume.spec?.claimRef === undefined ? { [boundByController]: "yes" } : {};
       const body = { metadata: { resourceVersion: volume.metadata?.resourceVersion, annotations }, spec: { claimRef } };
       return { resource: resources.persistentVolumes, key: { name: volume.metadata?.name ?? "" }, body };
     }),
@@ -110,7 +113,7 @@ function bindingCheck(
 ): (view: VolumeView) => boolean {
   const { namespace = "", name = "", uid, resourceVersion } = claim.metadata ?? {};
   const fail = (reason: string): never => {
-    throw new Error(`running PreBind plugin "VolumeBinding": binding volumes: ${reason}`);
+    throw new Error(`binding volumes: ${reason}`);
   };
   // The scheduler's own write has the version that it saw as a precondition, so any other version comes after that write.
   return (view) => {

@@ -1,4 +1,5 @@
-// A claim for one pod alone is not given to a second one. Source: pkg/scheduler/framework/plugins/volumerestrictions.
+// A ReadWriteOncePod claim has one pod, and a disk that pods name directly has one writer on a node.
+// Source: pkg/scheduler/framework/plugins/volumerestrictions.
 import { claimNamesOf } from "@lenj/api/volume-matching";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Plugin } from "../../core/framework.js";
@@ -19,19 +20,33 @@ export const volumeRestrictions: Plugin<State> = {
     const isExclusive = (name: string): boolean =>
       volumes?.claim(namespace, name)?.spec?.accessModes?.includes("ReadWriteOncePod") === true;
     const claims = new Set(claimNamesOf(pod).flatMap(({ claim }) => (isExclusive(claim) ? [claim] : [])));
-    if (claims.size === 0) return "skip";
+    if (claims.size === 0 && disksOf(pod).length === 0) return "skip";
     const users = nodes.reduce((sum, node) => sum + node.pods.filter((other) => uses(other.pod, { namespace, claims })).length, 0);
     return { namespace, claims, users };
   },
   suppose: (state, _pod, other, _node, sign) => (uses(other.pod, state) ? { ...state, users: state.users + sign } : state),
-  filter: (_pod, _node, { users }) =>
-    users === 0
-      ? undefined
-      : {
-          isResolvable: true,
-          reasons: ["node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by another pod"],
-        },
+  filter: ({ pod }, node, { users }) => {
+    const isTaken = ([id, isReadOnly]: Disk): boolean =>
+      node.pods.some((other) => disksOf(other.pod).some(([same, isShared]) => same === id && !(isReadOnly && isShared)));
+    if (disksOf(pod).some(isTaken)) return { isResolvable: true, reasons: ["node(s) had no available disk"] };
+    if (users === 0) return undefined;
+    return {
+      isResolvable: true,
+      reasons: ["node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by another pod"],
+    };
+  },
 };
+
+type Disk = readonly [id: string, isReadOnly: boolean | undefined];
+
+function disksOf({ spec }: corev1.Pod): Disk[] {
+  return (spec?.volumes ?? []).flatMap(({ gcePersistentDisk: gce, awsElasticBlockStore: aws, iscsi, rbd }): Disk[] => {
+    if (gce) return [[`gce ${gce.pdName}`, gce.readOnly]];
+    if (aws) return [[`aws ${aws.volumeID}`, false]];
+    if (iscsi) return [[`iscsi ${iscsi.iqn}`, iscsi.readOnly]];
+    return rbd?.monitors.map((monitor) => [`rbd ${monitor} ${rbd.pool} ${rbd.image}`, rbd.readOnly]) ?? [];
+  });
+}
 
 function uses({ metadata, ...pod }: corev1.Pod, { namespace, claims }: Pick<State, "namespace" | "claims">): boolean {
   return metadata?.namespace === namespace && claimNamesOf({ metadata, ...pod }).some(({ claim }) => claims.has(claim));
